@@ -1,21 +1,17 @@
-import { readFileSync, statSync } from 'node:fs'
 import { replaceFile, socketPath, until } from '@bazaar/contract'
 import { type LocalControl, localControl } from './control.ts'
 import { type ControlServer, openControl } from './control-server.ts'
-import { adminTokenOf, checkStorage, keptOrders, listFile, logFileOf, prepareDataFolder } from './data-folder.ts'
+import { adminTokenOf, checkStorage, keptOrders, listFile, prepareDataFolder } from './data-folder.ts'
 import { ClusterError } from './errors.ts'
 import { watchLeader } from './leader-watch.ts'
 import type { ManagedProcess, Notice } from './managed-process.ts'
 import { frontendUrl, openPublicPort, type PublicPort } from './public-port.ts'
 import { commandFor } from './shell.ts'
+import { readyTimeoutMs, readyTimeoutOf, startPatience } from './start-patience.ts'
 import { isWell, type Readiness, readinessOf, type SupervisorStatus } from './status.ts'
 import { Supervisor } from './supervisor.ts'
 import { type ClusterSettings, defaultSettings, type ProcessSpec, serviceOf, topology } from './topology.ts'
 
-/** How long a shop without orders may take to open. */
-export const readyTimeoutMs = 30_000
-/** How much longer a shop may take for each MiB of its log, because each replica first reads the whole log. */
-const recoveryMsPerMiB = 200
 /** If a process dies this many times before the shop has opened, the start has failed. */
 const deathsBeforeReadyMax = 3
 export const probeTimeoutMs = 1000
@@ -114,25 +110,19 @@ function onPublicPort(spec: ProcessSpec, { descriptors }: PublicPort): ProcessSp
   return { ...spec, descriptors, env: { ...spec.env, BAZAAR_INHERITED_SOCKETS: String(descriptors.length) } }
 }
 
-/** How long the shop of a data folder may take to open after its processes have started, in ms. */
-export function readyTimeoutOf(data: string, names: readonly string[]): number {
-  const sizes = names.map(name => statSync(logFileOf(data, name), { throwIfNoEntry: false })?.size ?? 0)
-  return readyTimeoutMs + Math.ceil(Math.max(0, ...sizes) / 2 ** 20) * recoveryMsPerMiB
-}
-
 /** Returns null when the shop sells, or the reason when it stands by. Throws `NOT_READY` if neither happens in time. */
 async function untilOpen(cluster: Cluster, { processes }: Supervisor, signal?: AbortSignal): Promise<string | null> {
   const { url, data, adminToken, status } = cluster
   const names = processes.map(({ name }) => name)
   const startedAtMs = performance.now()
-  const isOver = startPatience(processes, readyTimeoutOf(data, names))
+  const isOver = startPatience(readyTimeoutOf(data, names), readyTimeoutMs)
   let told: Readiness = { state: 'not ready', message: null }
   const isDecided = async () => {
     signal?.throwIfAborted()
     const dying = processes.find(process => process.deaths >= deathsBeforeReadyMax)
     if (dying !== undefined) throw new ClusterError('NOT_READY', `${dying.name} keeps dying: ${reasonOf(dying)}`)
     if (processes.at(-1)?.state === 'up') told = await readinessOf(url, probeTimeoutMs, adminToken)
-    return told.state !== 'not ready' || isOver()
+    return told.state !== 'not ready' || isOver(processes)
   }
   await until(isDecided, Number.POSITIVE_INFINITY)
   if (told.state !== 'not ready') return told.message
@@ -158,48 +148,4 @@ function adviceFor({ data, processes }: SupervisorStatus): string | null {
 /** Says how a process died, and its last message. A process that the kernel has killed leaves no message. */
 function reasonOf({ howItDied, lastWords }: ManagedProcess): string {
   return `it ${howItDied}${lastWords === '' ? ' and said nothing' : `; the last it said: ${lastWords}`}`
-}
-
-/** How much processor time a process may use before it first answers. A process that needs more will never answer. */
-const startProcessorMsMax = 60_000
-/** How many times longer than usual the processes may take to find each other on a slow machine. */
-const slownessMax = 10
-
-/**
- * Returns a function that tells whether to give up the start of these processes, because there was no progress for `timeoutMs`.
- * Progress means that a process has used processor time, or that all processes answer. On a slow machine, the time is longer.
- */
-export function startPatience(
-  processes: readonly Pick<ManagedProcess, 'pid' | 'state'>[],
-  timeoutMs: number,
-  processorMsOf = processorTimeOf,
-): () => boolean {
-  const startedAtMs = performance.now()
-  let endsAtMs = startedAtMs + timeoutMs
-  let knownMs = 0
-  let allCameUp = false
-  return () => {
-    const now = performance.now()
-    if (allCameUp) return now >= endsAtMs
-    const times = processes.map(({ pid }) => (pid === null ? 0 : processorMsOf(pid)))
-    const processorMs = times.reduce((sum, time) => sum + time, 0)
-    const getsOn = processorMs > knownMs && times.every(time => time < startProcessorMsMax)
-    knownMs = Math.max(processorMs, knownMs)
-    allCameUp = processes.every(({ state }) => state === 'up')
-    const slowness = allCameUp ? (now - startedAtMs) / Math.max(1, processorMs) : 1
-    if (getsOn || allCameUp) endsAtMs = now + timeoutMs * Math.min(slownessMax, Math.max(1, slowness))
-    return now >= endsAtMs
-  }
-}
-
-/** The processor time that a process has used, in ms. 0 on systems without /proc. */
-function processorTimeOf(pid: number): number {
-  try {
-    const stat = readFileSync(`/proc/${pid}/stat`, 'latin1')
-    const [user = 0, system = 0] = stat.slice(stat.lastIndexOf(')')).split(' ').slice(12, 14).map(Number)
-    // The kernel counts processor time in steps of 10 ms.
-    return (user + system) * 10
-  } catch {
-    return 0
-  }
 }

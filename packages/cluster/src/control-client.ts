@@ -1,12 +1,16 @@
 import { readFileSync } from 'node:fs'
 import { resolve } from 'node:path'
 import type { Answer } from '@bazaar/client'
-import { socketPath } from '@bazaar/contract'
+import { socketPath, until } from '@bazaar/contract'
 import { type Action, actionTimeoutMs, type Control } from './control.ts'
 import { controlSocket } from './data-folder.ts'
 import { ClusterError, type ControlErrorBody } from './errors.ts'
 import { commandFor } from './shell.ts'
+import { readyTimeoutOf, startPatience } from './start-patience.ts'
 import { ask, nobodyListens, type SupervisorStatus } from './status.ts'
+
+/** A process that is starting hangs if it uses no processor time for this long. */
+const idleMsMax = 5000
 
 /**
  * Controls the shop that another process has started on this data folder. Every method rejects with `NOT_RUNNING` if no
@@ -19,16 +23,32 @@ export function connectCluster(path: string): Control {
     const body = await question('POST', `/processes/${encodeURIComponent(name)}/${action}${query}`)
     return (body as { name: string }).name
   }
+  const status = async (): Promise<SupervisorStatus> => {
+    const told = (await question('GET', '/status')) as SupervisorStatus
+    return { ...told, pid: told.pid ?? parentOf(told.processes) }
+  }
+  /** The supervisor waits only 10 s for a start, and `upgrade` does not renew the supervisor. So the client waits for a long log. */
+  const waitLonger = async (error: Error): Promise<string> => {
+    const [, name] = /^(\S+) is starting \d+ ms after its start$/.exec(error.message) ?? []
+    if (name === undefined) throw error
+    const isOver = startPatience(readyTimeoutOf(data, [name]), idleMsMax)
+    const look = async () => (await status()).processes.find(process => process.name === name)
+    const first = await look()
+    const outcome = await until(async () => {
+      const now = await look()
+      if (now === undefined || now.pid !== first?.pid) return 'has died'
+      return now.state === 'up' ? 'up' : isOver([now]) && 'hangs'
+    }, Number.POSITIVE_INFINITY)
+    if (outcome === 'up') return name
+    throw new ClusterError('WRONG_STATE', `${name} ${outcome} during its start; see: ${commandFor(data, `logs ${name}`)}`)
+  }
   return {
-    async status() {
-      const status = (await question('GET', '/status')) as SupervisorStatus
-      return { ...status, pid: status.pid ?? parentOf(status.processes) }
-    },
+    status,
     kill: (name, { keepDown = false } = {}) => act('kill', name, keepDown ? '?hold' : ''),
     pause: name => act('pause', name),
     resume: name => act('resume', name),
-    start: name => act('start', name),
-    restart: name => act('restart', name),
+    start: name => act('start', name).catch(waitLonger),
+    restart: name => act('restart', name).catch(waitLonger),
   }
 }
 

@@ -1,14 +1,31 @@
 import t from 'tap'
-import { startPatience } from '../src/cluster.ts'
+import { startPatience } from '../src/start-patience.ts'
+
+const replica = { pid: 1, state: 'starting' } as const
+const frontend = { pid: 2, state: 'up' } as const
 
 t.test('nobody gives up on a process that gets on, and soon on one that does not', async t => {
-  let processorMs = 0
-  const process = { pid: 1, state: 'starting' as 'starting' | 'up' }
-  const patience = startPatience([process], 0, () => processorMs)
-  t.equal(patience(), true, 'it has done nothing yet')
-  const slow = startPatience([process], 60_000, () => processorMs)
-  processorMs = 10
-  t.equal(slow(), false)
-  const stuck = startPatience([process], 0, () => 60_000)
-  t.equal(stuck(), true, 'who is busy for a minute and does not answer will not answer')
+  t.equal(startPatience(30_000, 0, () => 0)([replica]), true, 'it has done nothing yet')
+  t.equal(startPatience(30_000, 60_000, () => 10)([replica]), false)
+})
+
+t.test('only the work of a process that starts counts, and only as much as its log can need', async t => {
+  let nowMs = 0
+  t.capture(performance, 'now', () => nowMs)
+  const givesUpAtMs = (timeoutMs: number, processorMsOf: (pid: number) => number) => {
+    nowMs = 0
+    const isOver = startPatience(timeoutMs, 5000, processorMsOf)
+    while (!isOver([replica, frontend])) nowMs += 1000
+    return nowMs
+  }
+  t.equal(
+    givesUpAtMs(370_000, pid => (pid === frontend.pid ? nowMs : 10)),
+    5000,
+    'the replica hangs beside a busy front-end',
+  )
+  const spins = () => nowMs
+  t.equal(givesUpAtMs(30_000, spins), 64_000, 'an endless loop with an empty log')
+  t.equal(givesUpAtMs(370_000, spins), 744_000, 'ten million orders')
+  const ticks = () => nowMs / 100
+  t.equal(givesUpAtMs(30_000, ticks), 604_000, 'only its timers run')
 })

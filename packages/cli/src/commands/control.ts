@@ -79,7 +79,7 @@ function isRunning(pid: number): boolean {
   }
 }
 
-/** How long a restarted replica may take to copy the entries that it has missed. */
+/** How long a restarted replica may go without copying any of the entries that it has missed. */
 const catchUpMaxMs = 60_000
 
 export const restartCommand = defineCommand({
@@ -114,12 +114,15 @@ async function untilAllFollow(cluster: Control): Promise<void> {
   const committed = ({ commitIndex }: ProcessStatus) => commitIndex ?? 0
   const target = Math.max(...replicasOf(await cluster.status()).map(committed))
   let missing = ''
+  let copied = 0
   const follow = async () => {
     const status = await cluster.status()
     const behind = replicasOf(status).find(process => process.state !== 'up' || committed(process) < target)
     missing = behind?.name ?? 'no replica that leads'
+    copied = Math.max(copied, behind?.lastIndex ?? 0)
     return status.leader !== null && behind === undefined
   }
-  if ((await until(follow, catchUpMaxMs)) === null)
-    throw new ClusterError('WRONG_STATE', `${missing} has not caught up within ${catchUpMaxMs / 1000} s`)
+  for (let before = 0; (await until(follow, catchUpMaxMs)) === null; before = copied) {
+    if (copied === before) throw new ClusterError('WRONG_STATE', `${missing} has not caught up within ${catchUpMaxMs / 1000} s`)
+  }
 }

@@ -1,0 +1,54 @@
+import { existsSync, readFileSync, statSync } from 'node:fs'
+import { logFileOf } from './data-folder.ts'
+import type { ManagedProcess } from './managed-process.ts'
+
+/** How long a shop without orders may take to open. */
+export const readyTimeoutMs = 30_000
+/** How much longer a shop may take for each MiB of its log, because each replica first reads the whole log. */
+const recoveryMsPerMiB = 200
+/** How many times longer than usual a start may take on a slow machine. */
+const slownessMax = 10
+
+/** How long the shop of a data folder may take to open after its processes have started, in ms. */
+export function readyTimeoutOf(data: string, names: readonly string[]): number {
+  const sizes = names.map(name => statSync(logFileOf(data, name), { throwIfNoEntry: false })?.size ?? 0)
+  return readyTimeoutMs + Math.ceil(Math.max(0, ...sizes) / 2 ** 20) * recoveryMsPerMiB
+}
+
+/**
+ * Returns a function that tells whether to give up the start of some processes. A process that does not answer yet hangs if it
+ * uses no processor time for `idleMs`, or twice as much as `timeoutMs`. Once all answer, they have `timeoutMs` to find each
+ * other, and longer on a slow machine.
+ */
+export function startPatience(timeoutMs: number, idleMs: number, processorMsOf = processorTimeOf) {
+  const startedAtMs = performance.now()
+  let endsAtMs = startedAtMs + (existsSync('/proc/self/stat') ? idleMs : timeoutMs)
+  let knownMs = 0
+  let allCameUp = false
+  return (processes: readonly Pick<ManagedProcess, 'pid' | 'state'>[]): boolean => {
+    const now = performance.now()
+    if (allCameUp) return now >= endsAtMs
+    const starting = processes.filter(({ state }) => state !== 'up')
+    allCameUp = starting.length === 0
+    const times = (allCameUp ? processes : starting).map(({ pid }) => (pid === null ? 0 : processorMsOf(pid)))
+    const processorMs = times.reduce((sum, time) => sum + time, 0)
+    const isOverdue = Math.max(...times, (now - startedAtMs) / slownessMax) >= 2 * timeoutMs
+    const slowness = Math.min(slownessMax, Math.max(1, (now - startedAtMs) / Math.max(1, processorMs)))
+    if (allCameUp) endsAtMs = now + timeoutMs * slowness
+    else if (processorMs !== knownMs && !isOverdue) endsAtMs = now + idleMs
+    knownMs = processorMs
+    return now >= endsAtMs
+  }
+}
+
+/** The processor time that a process has used, in ms. 0 on systems without /proc. */
+function processorTimeOf(pid: number): number {
+  try {
+    const stat = readFileSync(`/proc/${pid}/stat`, 'latin1')
+    const [user = 0, system = 0] = stat.slice(stat.lastIndexOf(')')).split(' ').slice(12, 14).map(Number)
+    // The kernel counts processor time in steps of 10 ms.
+    return (user + system) * 10
+  } catch {
+    return 0
+  }
+}

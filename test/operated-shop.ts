@@ -1,0 +1,72 @@
+import { execFile } from 'node:child_process'
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import type { Test } from 'tap'
+import { root } from './deploy/run.ts'
+
+/** The built clone under test. `TESTED_CLONE` names another one, to see that a test fails on an older release. */
+export const testedClone = process.env.TESTED_CLONE ?? root
+
+export interface Outcome {
+  status: number
+  stdout: string
+  stderr: string
+}
+
+/** A shop in a folder of its own, which a test looks after with the commands that an operator types. */
+export class OperatedShop {
+  readonly folder = mkdtempSync(join(tmpdir(), 'bz-'))
+  data = join(this.folder, 'data')
+  clone = testedClone
+  variables: Record<string, string> = { BAZAAR_PORT: '0' }
+  url = ''
+
+  constructor(t: Test) {
+    t.teardown(async () => {
+      await this.run('down')
+      rmSync(this.folder, { recursive: true })
+    })
+  }
+
+  get token(): string {
+    return readFileSync(join(this.data, 'admin-token'), 'latin1').trim()
+  }
+
+  run(...words: string[]): Promise<Outcome> {
+    return this.program(join(this.clone, 'bin/bazaar'), ...words)
+  }
+
+  program(path: string, ...words: string[]): Promise<Outcome> {
+    const env = { ...process.env, NODE_OPTIONS: '', ADMIN_TOKEN: '', BAZAAR_DATA: this.data, ...this.variables }
+    return new Promise(resolve => {
+      execFile(path, words, { cwd: this.folder, env, maxBuffer: 2 ** 28 }, (error, stdout, stderr) => {
+        resolve({ status: error === null ? 0 : Number(error.code), stdout, stderr })
+      })
+    })
+  }
+
+  /** Runs a command that must succeed, and returns all that it has printed. */
+  async must(...words: string[]): Promise<string> {
+    const { status, stdout, stderr } = await this.run(...words)
+    if (status !== 0) throw new Error(`bazaar ${words.join(' ')} ended with ${status}: ${stdout}${stderr}`)
+    return stdout + stderr
+  }
+
+  async up(...words: string[]): Promise<void> {
+    this.url = /^ready (\S+)$/m.exec(await this.must('up', '-d', ...words))?.[1] ?? ''
+  }
+
+  /** Sends a request with the owner's token, unless `headers` has another `authorization`. */
+  async ask(method: string, path: string, body?: unknown, headers: Record<string, string> = {}) {
+    const all = { authorization: `Bearer ${this.token}`, ...headers }
+    const response = await fetch(this.url + path, { method, headers: all, body: JSON.stringify(body) })
+    const text = await response.text()
+    const isJSON = response.headers.get('content-type')?.includes('json')
+    return { status: response.status, text, ...(isJSON && JSON.parse(text)) }
+  }
+
+  log(name: string): string {
+    return readFileSync(join(this.data, `logs/${name}.log`), 'utf8')
+  }
+}
