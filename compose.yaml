@@ -1,4 +1,4 @@
-# The shop alone:     docker compose up shop
+# The shop alone:     BAZAAR_TIME_ZONE=Europe/Berlin docker compose up shop
 # With its orders in PostgreSQL, on two servers of which each has every order before it is confirmed:
 #                     DATABASE_PASSWORD=secret docker compose up shop-on-postgres
 services:
@@ -7,6 +7,8 @@ services:
     restart: unless-stopped
     ports: ["8080:8080"]
     volumes: ["shop:/data"]
+    environment:
+      BAZAAR_TIME_ZONE: ${BAZAAR_TIME_ZONE:-}
     read_only: true
     mem_limit: 512m
 
@@ -14,6 +16,7 @@ services:
     <<: *shop
     volumes: ["shop-on-postgres:/data"]
     environment:
+      BAZAAR_TIME_ZONE: ${BAZAAR_TIME_ZONE:-}
       BAZAAR_DATABASE: postgres://bazaar:${DATABASE_PASSWORD:-}@database,standby/bazaar
     depends_on:
       database: { condition: service_healthy }

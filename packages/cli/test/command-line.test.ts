@@ -136,6 +136,7 @@ t.test('up checks its options before anything starts', async t => {
     cors: 'https://Shop.example:443/,http://localhost:5173',
     rateLimit: '20',
     trustProxy: '10.0.0.0/8, ::1',
+    timeZone: 'europe/BERLIN',
     class: false,
     detach: false,
   }
@@ -145,6 +146,7 @@ t.test('up checks its options before anything starts', async t => {
     cors: ['https://shop.example', 'http://localhost:5173'],
     rateLimit: 20,
     trustProxy: ['10.0.0.0/8', '::1'],
+    timeZone: 'Europe/Berlin',
     tlsCert: '',
     data: '/d',
     port: 0,
@@ -172,6 +174,7 @@ t.test('up checks its options before anything starts', async t => {
   for (const [option, values] of Object.entries({
     cors: ['', 'shop.example', 'https://shop.example/cart', 'https://shop.example?', 'ftp://shop.example', 'null'],
     rateLimit: ['-1', '1.5', 'many'],
+    timeZone: ['', 'Berlin', 'Europe/Bonn', 'BST', '+01:00'],
     trustProxy: ['', 'proxy', '10.0.0.0/33', '10.0.0.0/0', '10.0.0.0/8/8', '10.0.0.0/'],
     tlsCert: ['', '/nowhere/cert.pem'],
     tlsKey: ['/nowhere/key.pem'],

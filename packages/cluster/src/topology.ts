@@ -62,6 +62,7 @@ export function topology(settings: ClusterSettings, data: string): ProcessSpec[]
       NODE_OPTIONS: nodeOptions(service),
       // Makes all threads share one pool of memory. With a pool for each thread, a replica would take 10 MB more.
       MALLOC_ARENA_MAX: '1',
+      ...(settings.timeZone !== '' && { TZ: settings.timeZone, BAZAAR_TIME_ZONE: settings.timeZone }),
     }
     const entry = fileURLToPath(new URL(`../../../apps/${service}/dist/bundle.js`, import.meta.url))
     return { name, entry, env: { ...common, ...env } }

@@ -6,17 +6,18 @@ let known: string | undefined
 
 /** The time zone of this machine or of the variable `TZ`, as an IANA name; `UTC` if that zone does not exist. */
 export function ownZone(): string {
-  known ??= findZone()
+  known ??= zoneNamed(new Intl.DateTimeFormat().resolvedOptions().timeZone ?? '') ?? 'UTC'
   return known
 }
 
-function findZone(): string {
+/** The usual spelling of an IANA time zone, such as `Europe/Berlin` for `europe/berlin`. Undefined if there is no such zone. */
+export function zoneNamed(typed: string): string | undefined {
+  // `Intl` also takes abbreviations, and reads them as few people mean them: BST is the time of Bangladesh.
+  if (!/^(UTC|\w+\/.+)$/i.test(typed)) return undefined
   try {
-    const { timeZone } = new Intl.DateTimeFormat().resolvedOptions()
-    return new Intl.DateTimeFormat('en', { timeZone }).resolvedOptions().timeZone
-  } catch (error) {
-    if (error instanceof RangeError) return 'UTC'
-    throw error
+    return new Intl.DateTimeFormat('en', { timeZone: typed }).resolvedOptions().timeZone
+  } catch {
+    return undefined
   }
 }
 

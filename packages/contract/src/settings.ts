@@ -1,5 +1,6 @@
 import { isIP } from 'node:net'
 import { resolve } from 'node:path'
+import { zoneNamed } from './days.ts'
 import { quantityMax } from './limits.ts'
 import { priceDecimals } from './money.ts'
 import { serversOf } from './postgres-address.ts'
@@ -109,6 +110,13 @@ export const shopSettings = {
     100,
     0,
     quantityMax,
+  ),
+  timeZone: setting(
+    'Europe/Berlin',
+    "the time zone in which the days of the shop begin (the machine's)",
+    '',
+    'a time zone such as Europe/Berlin, America/New_York or UTC',
+    zoneNamed,
   ),
   logs: choice(
     ['files', 'stdout'],
