@@ -55,6 +55,11 @@ t.test('a shop sells what the old one exported, and files change it while it sel
     t.match(await bazaarIn(zone, 'sales'), [/^nothing was sold on \d{4}-\d\d-\d\d$/])
     t.match(await bazaarIn(zone, 'orders'), [new RegExp(`^number  time \\(${ownZone()}\\) `)])
   }
+  t.strictSame(await command('--low', '7'), [''], 'nothing sells out soon, so cron has nothing to send')
+  await shop.order({ name: 'TS-4/B', quantity: 3 })
+  await shop.order({ name: 'TS-1/B', quantity: 1 })
+  t.match(await command('--low', '7'), { length: 4, 2: /^TS-1\/B .* 0 +sold out$/, 3: /^TS-4\/B +T-Shirt 4 - Blue +1 +5$/ })
+  t.match(await command('--low', '28'), { length: 5, 4: /^TS-499\/R .* 2 +28$/ })
   await command('export', 'shop.csv')
   t.strictSame(await command('import', 'shop.csv', '--counted', '--replace'), ['nothing to change'])
 
@@ -90,6 +95,8 @@ t.test('a shop sells what the old one exported, and files change it while it sel
   t.match(await command('import', 'lista.csv', '--yes', '--column', 'Kod=SKU', '--column', 'Cena=price'), [
     'new prices: "Mug" 14.9 → 15',
   ])
+  writeFileSync(join(folder, 'lista.csv'), 'Cena;Kod\n"16,00";MUG\n')
+  t.match(await command('import', 'lista.csv', '--yes'), ['new prices: "Mug" 15 → 16'], 'the shop remembers the columns')
   await command('export', 'other.csv', '--for', 'shopify')
   await t.rejects(command('import', 'other.csv', '--counted'), { stderr: /was exported for another shop/ })
   t.equal((await command('import', 'other.csv', '--replace')).at(-1), 'nothing to change')

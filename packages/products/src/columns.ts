@@ -17,6 +17,13 @@ export const columnMeanings = {
 export type ColumnMeaning = keyof typeof columnMeanings
 
 export type ToldColumns = ReadonlyMap<string, ColumnMeaning>
+/** What the owner has said about the columns of earlier files, the newest first. */
+export type RememberedColumns = readonly (readonly [heading: string, meaning: ColumnMeaning])[]
+const rememberedMax = 200
+
+export function withTold(remembered: RememberedColumns, told: ToldColumns): RememberedColumns {
+  return [...told, ...remembered.filter(([heading]) => !told.has(heading))].slice(0, rememberedMax)
+}
 
 export interface FileColumn {
   heading: string
@@ -47,7 +54,7 @@ export type Columns = Record<Field, number[]>
 
 export interface Headings {
   columns: Columns
-  /** The fields for which the owner has said which column they are in */
+  /** The fields for which the owner has said, for this very file, which column they are in */
   told: ReadonlySet<Field>
 }
 
@@ -56,25 +63,27 @@ const several: readonly Field[] = ['choices', 'variant', 'attribute', 'published
 const currencies = new Set(Intl.supportedValuesOf('currency'))
 
 /** Finds the columns of each field, such as the price. Throws if two could be the same field and the owner has chosen none. */
-export function readHeadings(row: readonly string[], toldColumns: ToldColumns): Headings {
+export function readHeadings(row: readonly string[], toldColumns: ToldColumns, remembered: RememberedColumns): Headings {
   const columns = Object.fromEntries(fields.map(field => [field, []])) as unknown as Columns
   const free = new Set([...row.keys()].filter(column => row[column] !== ''))
-  const take = (field: Field, found: readonly number[]) => {
-    columns[field].push(...found)
+  const take = (field: Field | null, found: readonly number[]) => {
+    if (field !== null) columns[field].push(...found)
     for (const column of found) free.delete(column)
   }
   for (const [at, heading] of row.entries()) {
     const meaning = toldColumns.get(heading)
-    if (meaning === undefined) continue
-    const field = columnMeanings[meaning]
-    if (field === null) free.delete(at)
-    else take(field, [at])
+    if (meaning !== undefined) take(columnMeanings[meaning], [at])
   }
   const told = new Set(fields.filter(field => columns[field].length > 0))
+  for (const [heading, meaning] of remembered) {
+    const [field, at] = [columnMeanings[meaning], row.indexOf(heading)]
+    if (free.has(at) && (field === null || several.includes(field) || columns[field].length === 0)) take(field, [at])
+  }
+  const settled = new Set(fields.filter(field => columns[field].length > 0))
   const words = row.map(plainWord)
   for (const [word, field] of exporterOf(words)) {
     const found = [...free].filter(column => isNamed(words[column] ?? '', word))
-    if (field !== '-' && !told.has(field)) take(field, found)
+    if (field !== '-' && !settled.has(field)) take(field, found)
   }
   // The headings with and without the text in brackets. Whole ones come first: `Price (tax incl.)` says more than `Price`.
   const spellings = [words, row.map(bareWord)]

@@ -66,6 +66,7 @@ export const ownWords = {
   sku: [
     'sku variantsku artikelnummer artikelnr itemno itemnumber articleno articlenumber ugs defaultcode',
     'reference referenz referencia riferimento referentie internalreference internereferenz referenceinterne referenciainterna riferimentointerno',
+    'artnr artno artikelcode ref refinterne refarticle codearticle codart codicearticolo',
     // In the files that Bazaar exports, `name` is the article number if there is also a column `title`.
     'name+title',
   ],
@@ -85,13 +86,14 @@ export const ownWords = {
   ],
   price: [
     'pricetaxincl pricetaxincluded priceinclvat prixttc montantttc preisinklmwst preisinklsteuern bruttopreis precioimpincl precioimpuestosincl prezzotasseincl prijsinclbtw precocomiva precocomimpostos',
+    'vkbrutto bruttovk verkaufspreisbrutto preisbrutto prixdeventettc prixunitairettc pvttc pvp',
     'regularprice regularerpreis normalerpreis tarifregulier precionormal prezzodilistino reguliereprijs preconormal',
     'price variantprice unitprice sellingprice salesprice retailprice listprice preis einzelpreis stuckpreis verkaufspreis vk vkpreis prix prixunitaire prixdevente precio preciounitario preciodeventa prezzo prezzounitario prezzodivendita preco precounitario prijs stukprijs verkoopprijs',
-    'pricetaxexcl pricetaxexcluded prixht montantht precioimpexcl prezzotasseescl',
+    'pricetaxexcl pricetaxexcluded prixht montantht precioimpexcl prezzotasseescl vknetto prixdeventeht',
   ],
   available: ['availability'],
   quantity: [
-    'quantity qty stock instock onhand stocklevel stockquantity units menge anzahl bestand lager lagerbestand stuck stuckzahl quantite enstock cantidad existencias inventario quantita giacenza magazzino quantidade estoque aantal voorraad variantinventoryqty inventoryquantity quantityonhand qtyavailable quantiteenmain cantidadalamano verfugbaremenge vorhandenemenge',
+    'quantity qty stock instock onhand stocklevel stockquantity units menge anzahl bestand lager lagerbestand stuck stuckzahl quantite qte enstock cantidad existencias inventario quantita giacenza magazzino quantidade estoque aantal voorraad variantinventoryqty inventoryquantity quantityonhand qtyavailable quantiteenmain cantidadalamano verfugbaremenge vorhandenemenge',
   ],
   title: [
     'name productname articlename itemname productnaam artikelnaam produktname artikelname naam nom nomduproduit nombre nome',

@@ -1,6 +1,6 @@
 import { dayOf, ownZone } from '@bazaar/contract/days'
 import { listedProductsMax } from '@bazaar/contract/limits'
-import { type FileColumn, type ToldColumns, UnreadableProducts } from './columns.ts'
+import { type FileColumn, type RememberedColumns, type ToldColumns, UnreadableProducts } from './columns.ts'
 import { belowEachOther, checkProducts, type Draft, type FileProduct, shown } from './draft.ts'
 import type { OpenedFile } from './open-file.ts'
 import { isForOtherShop } from './product-sheet.ts'
@@ -21,6 +21,7 @@ export interface ProductFile {
 export interface ReadOptions {
   /** What the owner has said that columns contain. The keys are the headings of these columns. */
   told?: ToldColumns
+  remembered?: RememberedColumns
   /** Today's date, such as `2026-12-24`. It decides whether a product has its sale price or its regular price. */
   today?: string
   /** How many decimals a price has in the currency of the shop; 2 if this is left out. */
@@ -29,10 +30,10 @@ export interface ReadOptions {
 
 /** Reads products from a file. Throws `UnreadableProducts` if rows have mistakes, or if names or prices have no column. */
 export function readProducts({ sheets, list, isGuessed }: OpenedFile, options: ReadOptions = {}): ProductFile {
-  const { told = new Map(), today = dayOf(Date.now(), ownZone()), decimals = 2 } = options
+  const { told = new Map(), remembered = [], today = dayOf(Date.now(), ownZone()), decimals = 2 } = options
   let columns: FileColumn[] = []
   try {
-    const table = sheets.length === 0 ? null : findTable(sheets, told)
+    const table = sheets.length === 0 ? null : findTable(sheets, told, remembered)
     columns = table?.fileColumns ?? []
     const { drafts, remarks } = table === null ? { drafts: listDrafts(list), remarks: [] } : draftsOf(table, today, decimals)
     if (drafts.length === 0) throw new Error('it has no products')

@@ -5,6 +5,7 @@ import {
   type FileColumn,
   type Headings,
   howToTell,
+  type RememberedColumns,
   readHeadings,
   type ToldColumns,
   UnreadableProducts,
@@ -34,7 +35,7 @@ export interface ProductRow {
 }
 
 /** Finds the first table with names and prices. If there is none, throws an error that says what the closest table lacks. */
-export function findTable(sheets: readonly Sheet[], told: ToldColumns): ProductTable {
+export function findTable(sheets: readonly Sheet[], told: ToldColumns, remembered: RememberedColumns): ProductTable {
   let refusal: unknown = null
   const none = 'no row has the headings of a table of products: name, price and quantity'
   let nearest = { score: 0, error: new UnreadableProducts(none, {}) }
@@ -42,7 +43,7 @@ export function findTable(sheets: readonly Sheet[], told: ToldColumns): ProductT
     try {
       const top = firstRows(sheet)
       for (const [at, cells] of top.entries()) {
-        const headings = readHeadings(cells, told)
+        const headings = readHeadings(cells, told, remembered)
         const { columns } = headings
         const isNamed = columns.title.length + columns.sku.length > 0
         const fileColumns = describeColumns(cells, columns, top.slice(at + 1))

@@ -1,5 +1,5 @@
 import t from 'tap'
-import { openProductFile, readProducts } from '../src/index.ts'
+import { openProductFile, readProducts, withTold } from '../src/index.ts'
 
 const today = '2026-12-21'
 const read = async (text: string) => readProducts(await openProductFile(Buffer.from(text), 'export.csv'), { today })
@@ -105,4 +105,31 @@ t.test('an owner says what a column is, and sees what each is taken for', async 
   t.match(readProducts(sale, { told: isOn }).products, [{ price: 9 }])
   const isOff = new Map([['Gross', 'price'] as const, ['Sale price', 'not used'] as const])
   t.match(readProducts(sale, { told: isOff }).products, [{ price: 12 }])
+})
+
+t.test('the short headings of German and French lists are known, and the price with tax counts', async t => {
+  for (const headings of [
+    'Art.-Nr.;Bezeichnung;VK netto;VK brutto;Bestand',
+    'Art.Nr;Artikel;VK (netto);VK brutto (€);Menge',
+    'Réf.;Désignation;Prix de vente HT;Prix de vente TTC;Qté',
+  ]) {
+    const { products } = await read(`${headings}\nT-1;Tux;10,00;11,90;3\n`)
+    t.strictSame(products, [{ name: 'T-1', price: 11.9, title: 'Tux', quantity: 3 }], headings)
+  }
+})
+
+t.test('a column that was told once is known in later files', async t => {
+  const first = withTold([], new Map([['Netto', 'price'] as const, ['Akcja', 'sale price'] as const]))
+  const remembered = withTold(first, new Map([['Brutto', 'price'] as const]))
+  const priceIn = async (text: string, told = new Map()) =>
+    readProducts(await openProductFile(Buffer.from(text), 'next.csv'), { remembered, told }).products[0]?.price
+  t.equal(await priceIn('Name,Netto\nTux,10\n'), 10)
+  t.equal(await priceIn('Name,Price\nTux,11\n'), 11, 'a file need not have the column')
+  t.equal(await priceIn('Name,Netto,Brutto\nTux,10,12\n'), 12, 'the newer word counts')
+  t.equal(
+    await priceIn('Name,Netto,Brutto\nTux,10,12\n', new Map([['Netto', 'price']])),
+    10,
+    'and most of all that for this file',
+  )
+  await t.rejects(priceIn('Name,Netto,Akcja\nTux,10,8\n'), /if the sale is on/, 'that a sale was on says nothing about today')
 })

@@ -1,15 +1,17 @@
 import { randomUUID } from 'node:crypto'
 import { resolve } from 'node:path'
 import { logFormatOf } from '@bazaar/cluster'
-import { BazaarError, type ErrorBody, type Product, priceDecimals, sleep, systemClock } from '@bazaar/contract'
-import { type ImportPlan, planImport, productSheet, sheetReaders, shown } from '@bazaar/products'
-import { columnOption, columnsOption, readProductFile } from '../products/product-file.ts'
+import { BazaarError, dayOf, type ErrorBody, type Product, priceDecimals, sleep, systemClock } from '@bazaar/contract'
+import { daysLeft, type ImportPlan, lookedBackDays, planImport, productSheet, sheetReaders, shown } from '@bazaar/products'
+import { columnOption, columnsOption, readProductFile, rememberColumns, rememberedColumns } from '../products/product-file.ts'
 import { CommandLineError, defineCommand, exitStatus, flag, option } from '../terminal/command.ts'
-import { choiceOption, dataOption, outputOption, writeOutput } from '../terminal/option-values.ts'
+import { textTable } from '../terminal/format.ts'
+import { choiceOption, dataOption, integerOption, outputOption, writeOutput } from '../terminal/option-values.ts'
 import { askPerson } from '../terminal/question.ts'
-import { type OwnShop, withShop } from './with-shop.ts'
+import { type OwnShop, withShop, zoneOf } from './with-shop.ts'
 
 const pageLength = 1_000
+const dayMs = 24 * 60 * 60 * 1000
 
 export const productsCommand = defineCommand({
   meta: {
@@ -20,9 +22,10 @@ export const productsCommand = defineCommand({
       'spreadsheet, which import can read again.',
   },
   args: {
-    action: { type: 'positional', description: 'import or export' },
+    action: { type: 'positional', optional: true, description: 'import or export' },
     file: {
       type: 'positional',
+      optional: true,
       description: 'import: a workbook (.xlsx), CSV or JSON file; export: the CSV file to write',
     },
     counted: flag(
@@ -30,12 +33,21 @@ export const productsCommand = defineCommand({
     ),
     column: columnOption,
     for: option('READER', `with export: the program that will read the file: ${sheetReaders.join(', ')}`, 'spreadsheet'),
+    low: option('DAYS', `alone: list what sells out within so many days, by the sales of the last ${lookedBackDays}`),
     replace: flag('stop selling products that are not in the file'),
     yes: flag('do not ask before the change; for scripts'),
     ...dataOption,
   },
   async run({ args }) {
-    if (choiceOption('action', args.action, ['import', 'export']) === 'export') {
+    if (args.low !== undefined) {
+      if (args.action !== undefined) throw new CommandLineError(`--low cannot be used with ${args.action}`)
+      const days = integerOption('low', args.low, 1, 365)
+      return withShop(args.data, shop => printLow(days, shop))
+    }
+    if (args.action === undefined) throw new CommandLineError('ACTION is missing: import FILE, export FILE, or --low DAYS')
+    const action = choiceOption('action', args.action, ['import', 'export'])
+    if (args.file === undefined) throw new CommandLineError(`FILE is missing: bazaar products ${action} products.csv`)
+    if (action === 'export') {
       const file = outputOption('file', args.file) ?? '-'
       const reader = choiceOption('for', args.for, sheetReaders)
       return withShop(args.data, async shop => writeOutput(file, productSheet(await productsOf(shop), reader)))
@@ -45,7 +57,8 @@ export const productsCommand = defineCommand({
     await withShop(args.data, async shop => {
       const { data } = await shop.requester.get<{ data: { currency: string } }>('/page/shop')
       const decimals = priceDecimals(data.currency) ?? undefined
-      const file = await readProductFile(path, { told: columnsOption(args.column), decimals })
+      const told = columnsOption(args.column)
+      const file = await readProductFile(path, { told, remembered: await rememberedColumns(shop.data), decimals })
       const { products, remarks, isPriceList } = file
       if (args.counted && file.isForOtherShop)
         throw new CommandLineError(
@@ -55,8 +68,9 @@ export const productsCommand = defineCommand({
       const plan = planImport(products, await productsOf(shop), wishes)
       for (const line of [...remarks, ...plan.lines]) console.log(line)
       const changes = plan.changes.length + plan.counts.length + plan.gone.length
+      if (changes > 0 && !args.yes && !(await isWanted(changes))) return console.log('nothing was changed')
+      await rememberColumns(shop.data, told)
       if (changes === 0) return console.log('nothing to change')
-      if (!args.yes && !(await isWanted(changes))) return console.log('nothing was changed')
       // The format of the shop's log. Null if no replica answers at this moment.
       const format = () => logFormatOf(shop.status).catch(() => null)
       const before = await format()
@@ -73,13 +87,28 @@ export const productsCommand = defineCommand({
 
 async function productsOf({ requester }: OwnShop): Promise<Product[]> {
   const products: Product[] = []
-  let page: { data: Product[]; next: string | null } = await requester.get(`/products?limit=${pageLength}`)
-  products.push(...page.data)
-  while (page.next !== null) {
-    page = await requester.get(`/products?limit=${pageLength}&after=${encodeURIComponent(page.next)}`)
+  for (let after = ''; ; ) {
+    const page: { data: Product[]; next: string | null } = await requester.get(`/products?limit=${pageLength}${after}`)
     products.push(...page.data)
+    if (page.next === null) return products
+    after = `&after=${encodeURIComponent(page.next)}`
   }
-  return products
+}
+
+/** Prints nothing if no product sells out within these days, because cron sends an e-mail for any output. */
+async function printLow(daysMax: number, shop: OwnShop): Promise<void> {
+  const zone = await zoneOf(shop)
+  const { data } = await shop.client.sales({
+    from: dayOf(Date.now() - lookedBackDays * dayMs, zone),
+    to: dayOf(Date.now(), zone),
+  })
+  const sold = new Map(data.map(({ name, sold }) => [name, sold]))
+  const all = (await productsOf(shop)).map(product => ({ ...product, days: daysLeft(product, sold.get(product.name)) }))
+  const low = all.filter(({ days }) => days <= daysMax).sort((one, other) => one.days - other.days)
+  const rows = low.map(({ name, title = '', quantity, days }) => {
+    return [name, title, String(quantity), quantity === 0 ? 'sold out' : String(Math.max(1, days))]
+  })
+  if (rows.length > 0) console.log(textTable(['<product', '<title', 'free', 'days left'], rows))
 }
 
 async function isWanted(changes: number): Promise<boolean> {

@@ -3,7 +3,7 @@ import { once } from 'node:events'
 import { type ClusterSettings, type Notice, prepareDataFolder, replicaFolders, startCluster } from '@bazaar/cluster'
 import { isOfClass as isFolderOfClass, priceDecimals, readKeyPair, shopSettings, variableName } from '@bazaar/contract'
 import type { ProductFile, ReadOptions } from '@bazaar/products'
-import { columnOption, columnsOption, readProductFile } from '../products/product-file.ts'
+import { columnOption, columnsOption, readProductFile, rememberColumns, rememberedColumns } from '../products/product-file.ts'
 import {
   type ArgumentValues,
   CommandLineError,
@@ -51,8 +51,9 @@ export const upCommand = defineCommand({
     if (options.isOfClass) checkClassFolder(options.data)
     if (args.detach) return startDetached(await prepareDataFolder(options.data))
     const decimals = priceDecimals(options.currency) ?? undefined
-    const file = await productsOf(options.products, { told: columnsOption(args.column), decimals })
-    enterDataFolder(await prepareDataFolder(options.data))
+    const told = columnsOption(args.column)
+    const file = await productsOf(options.products, { told, remembered: await rememberedColumns(options.data), decimals })
+    await rememberColumns(enterDataFolder(await prepareDataFolder(options.data)), told)
     const isTryout = process.stdout.isTTY && isLoopback(options.host)
     await up({ ...options, isTryout, products: file?.products ?? null }, file?.remarks ?? [])
   },

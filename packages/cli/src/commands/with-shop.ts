@@ -14,6 +14,7 @@ export interface OwnShop {
   /** For requests for which `client` has no method. */
   requester: PatientRequester
   status: SupervisorStatus
+  data: string
 }
 
 export async function withShop(folder: string, use: (shop: OwnShop) => Promise<void>): Promise<void> {
@@ -21,7 +22,7 @@ export async function withShop(folder: string, use: (shop: OwnShop) => Promise<v
   const status = await connectCluster(data).status()
   const token = process.env.ADMIN_TOKEN || (await adminTokenOf(data))
   const requester = new PatientRequester(status.url, { token, timeoutMs })
-  await use({ client: new BazaarClient(requester), requester, status }).finally(() => requester.close())
+  await use({ client: new BazaarClient(requester), requester, status, data }).finally(() => requester.close())
 }
 
 /** The time zone of the shop. The shop's days begin at midnight in this zone, even if this command runs in another one. */

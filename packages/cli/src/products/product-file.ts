@@ -1,13 +1,17 @@
-import { open } from 'node:fs/promises'
+import { open, readFile } from 'node:fs/promises'
+import { join } from 'node:path'
 import { ClusterError } from '@bazaar/cluster'
+import { replaceFile } from '@bazaar/contract'
 import {
   type ColumnMeaning,
   columnMeanings,
   openProductFile,
   type ProductFile,
   type ReadOptions,
+  type RememberedColumns,
   readProducts,
   type ToldColumns,
+  withTold,
 } from '@bazaar/products'
 import { CommandLineError } from '../terminal/command.ts'
 
@@ -20,7 +24,7 @@ export const columnOption = {
   type: 'string',
   multiple: true,
   valueHint: "'HEADING=WHAT'",
-  description: `what a column of the file is: ${meanings.join(', ')}; may be given for several columns`,
+  description: `what a column of the file is: ${meanings.join(', ')}; may be given for several columns; the shop remembers it for later files`,
 } as const
 
 /** Reads the values of `--column`. Each says what a column of the product file means, for example that it has the prices. */
@@ -32,6 +36,17 @@ export function columnsOption(texts: readonly string[] = []): ToldColumns {
     throw new CommandLineError(`--column must be 'HEADING=WHAT' with one of ${meanings.join(', ')}, got ${text}`)
   })
   return new Map(told)
+}
+
+/** What `--column` has said in earlier commands for this data folder. */
+export function rememberedColumns(data: string): Promise<RememberedColumns> {
+  return readFile(join(data, 'columns.json'), 'utf8')
+    .then(JSON.parse)
+    .catch(() => [])
+}
+
+export async function rememberColumns(data: string, told: ToldColumns): Promise<void> {
+  if (told.size > 0) await replaceFile(join(data, 'columns.json'), JSON.stringify(withTold(await rememberedColumns(data), told)))
 }
 
 /** Reads a file of products. If it has mistakes, throws a `ClusterError` (`PRODUCTS_UNREADABLE`) whose message lists them. */

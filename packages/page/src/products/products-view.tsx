@@ -1,6 +1,6 @@
 import type { Product } from '@bazaar/contract'
 import { dayOf } from '@bazaar/contract/days'
-import { productSheet } from '@bazaar/products'
+import { daysLeft, lookedBackDays, productSheet } from '@bazaar/products'
 import { useEffect, useState } from 'preact/hooks'
 import { call, callAll, refusalOf } from '../api.ts'
 import { followShelves, now, products, zone } from '../live.ts'
@@ -16,8 +16,7 @@ import { Edit, forgetSaid, pathOf, SaidOf } from './edits.tsx'
 import { Titled, useFound } from './find.tsx'
 import { NewProduct, ProductPanel } from './product-panel.tsx'
 
-/** How many days of sales the page uses to estimate how long a stock will last. It shows only results up to `toldDays`. */
-const lookedBackDays = 14
+/** The page says when a product sells out only if that is within this many days. */
 const toldDays = 10
 
 export function ProductsView() {
@@ -30,7 +29,7 @@ export function ProductsView() {
 function ProductList({ at }: { at: string | null }) {
   useEffect(followShelves, [])
   useEffect(forgetSaid, [])
-  const soldADay = useRead(readSoldADay, []) ?? new Map()
+  const sold = useRead(readSold, []) ?? new Map()
   const [sought, setSought] = useState('')
   const [isOffSale, setOffSale] = useState(false)
   const [shown, setShown] = useState(pageLength)
@@ -40,7 +39,7 @@ function ProductList({ at }: { at: string | null }) {
   const all = isOffSale ? offSale : onSale
   const found = useFound(all, sought)
   const open = at === null ? undefined : onSale.get(at)
-  const days = ({ name, quantity }: Product) => Math.round(quantity / (soldADay.get(name) ?? 0))
+  const days = (product: Product) => daysLeft(product, sold.get(product.name))
   const save = () => {
     const listed = found.flatMap(name => all.get(name) ?? [])
     download('products.csv', productSheet(listed, 'spreadsheet', decimalMark))
@@ -144,9 +143,9 @@ function Row({ product, days }: { product: Product; days: number }) {
   )
 }
 
-async function readSoldADay(): Promise<ReadonlyMap<string, number>> {
+async function readSold(): Promise<ReadonlyMap<string, number>> {
   const from = dayOf(now.peek() - lookedBackDays * 86_400_000, zone.peek())
   const path = `/sales?from=${from}&to=${dayOf(now.peek(), zone.peek())}`
   const { data } = await call<{ data: { name: string; sold: number }[] }>(path)
-  return new Map(data.map(({ name, sold }) => [name, sold / lookedBackDays]))
+  return new Map(data.map(({ name, sold }) => [name, sold]))
 }

@@ -8,9 +8,11 @@ import {
   type OpenedFile,
   openProductFile,
   planImport,
+  type RememberedColumns,
   readProducts,
   type ToldColumns,
   UnreadableProducts,
+  withTold,
 } from '@bazaar/products'
 import { signal } from '@preact/signals'
 import { useMemo, useState } from 'preact/hooks'
@@ -19,6 +21,7 @@ import { facts, hasOnlySamples, isSample, products, today } from '../live.ts'
 import { send } from '../outbox.ts'
 import { go, linkTo, route } from '../route.ts'
 import { say } from '../say.ts'
+import { keptSignal, ofBrowser } from '../storage.ts'
 import { Choice, type Fields, Form, RefusalNote, useAction } from '../ui/form.tsx'
 import { Button, Go, Lines, Top } from '../ui/parts.tsx'
 import { count, plain, signed } from '../words.ts'
@@ -40,6 +43,7 @@ interface Brought {
   told: ToldColumns
 }
 const brought = signal<Brought | null>(null)
+const remembered = keptSignal<RememberedColumns>('columns', [], ofBrowser)
 
 async function bring(files: FileList | null | undefined): Promise<void> {
   const file = files?.[0]
@@ -60,7 +64,8 @@ function read({ opened, problem, told }: Brought) {
   const nothing = { listed: null, columns: [], unreadable: 0, isPriceList: false, isForOtherShop: false }
   if (opened === null) return { ...nothing, remarks: problem.split(/\n\s*/) }
   try {
-    const { products: listed, ...rest } = readProducts(opened, { told, today: today.peek(), decimals: decimals() })
+    const options = { told, remembered: remembered.peek(), today: today.peek(), decimals: decimals() }
+    const { products: listed, ...rest } = readProducts(opened, options)
     return { listed, unreadable: 0, ...rest }
   } catch (error) {
     const remarks = (error as Error).message.split(/\n\s*/)
@@ -204,6 +209,7 @@ function FileView({ file }: { file: Brought }) {
     listed === null ? { changes: [], counts: [] } : planImport(listed, shop, { counted: !isForOtherShop, isPriceList })
   const start = () =>
     run(async () => {
+      remembered.value = withTold(remembered.value, file.told)
       if (isCounted) await together(counts, ({ name, ...count }) => saveCount(name, count))
       setProblems(await openWith(fileName, changes, isWithoutSamples && samples.length > 0))
     })
