@@ -28,6 +28,30 @@ async function shopOf(stock: Readonly<Record<string, number>>) {
 
 const refused = (reason: string, rest: object = {}) => ({ error: { reason, ...rest } })
 
+t.test('orders whose customers are owed money are listed until all of it is given back', async t => {
+  const { order, change, find, one, may } = await shopOf({ Tux: 99 })
+  may.begin = 4
+  const lines = [{ name: 'Tux', quantity: 2 }]
+  // In format 2, a cancellation does not say whether the order was paid.
+  await order(lines, { hold: 60 })
+  await order(lines)
+  await one({ type: 'buy', key: 'plain', name: 'Tux', quantity: 1 })
+  for (const number of [1, 2, 3]) await change(number, { state: 'cancelled' })
+  t.same(await find({ owed: true }), [2, 3], 'nobody has paid for order 1')
+  await order(lines, { hold: 60, reference: 'unpaid' })
+  await change(4, { state: 'cancelled' })
+  await order(lines)
+  await order(lines)
+  await change(6, { lines: [{ name: 'Tux', returned: 1 }] })
+  t.same(await find({ owed: true, before: 99 }), [6, 3, 2])
+  await change(2, { refunded: price })
+  await change(6, { refunded: price })
+  t.same(await find({ owed: true }), [2, 3], 'order 2 has got back only a half')
+  await change(6, { state: 'cancelled' })
+  await change(2, { refunded: 2 * price })
+  t.same(await find({ owed: true }), [3, 6])
+})
+
 t.test('an order is found by what it carries, whatever becomes of it', async t => {
   const { order, change, find, ledger, reader, clock, one } = await shopOf({ Tux: 99 })
   await one({ type: 'buy', key: 'plain', name: 'Tux', quantity: 1 })

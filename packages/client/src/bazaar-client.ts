@@ -55,6 +55,8 @@ export interface OrderListQuery {
   to?: string | undefined
   /** `false` lists only paid orders that are not packed yet, the oldest first. */
   packed?: false | undefined
+  /** True lists only orders whose customers should still get money back. */
+  owed?: true | undefined
   key?: string | undefined
 }
 

@@ -147,6 +147,7 @@ export const OrderQuestion = Type.Union([
     alike: Type.Optional(Type.Literal(true)),
     product: Type.Optional(Name),
     packed: Type.Optional(Type.Literal(false)),
+    owed: Type.Optional(Type.Literal(true)),
     from: Type.Optional(Type.String()),
     to: Type.Optional(Type.String()),
   }),

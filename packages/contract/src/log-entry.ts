@@ -145,6 +145,11 @@ export function isToPack({ state, packed }: { state: OrderState; packed?: boolea
   return state === 'placed' && packed === false
 }
 
+/** Whether an order is or was paid. An order of a single product was paid at once, even if an old release stored no time. */
+export function wasPaid({ state, paid, plain }: Pick<LoggedOrder, 'state' | 'paid' | 'plain'>): boolean {
+  return state === 'placed' || (state === 'cancelled' && (paid !== 0 || plain !== undefined))
+}
+
 /** An order, without the members that only describe its last change. */
 export interface OrderRecord {
   number: number

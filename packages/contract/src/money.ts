@@ -1,4 +1,4 @@
-import type { Extra, OrderLine } from './api.ts'
+import type { Extra, OrderDetails, OrderLine } from './api.ts'
 
 /** How many decimals a price may have. Most prices have two. */
 const decimalsMax = 9
@@ -24,6 +24,14 @@ export function moneyOf(amounts: readonly number[]): number {
 export function totalOf({ lines, extras = [] }: { lines: readonly OrderLine[]; extras?: readonly Extra[] }): number {
   if (extras.length === 0) return sumOf(lines, ({ quantity }) => quantity)
   return sumOf([...lines, ...extras.map(({ price }) => ({ price, quantity: 1 }))], ({ quantity }) => quantity)
+}
+
+type Refundable = Pick<OrderDetails, 'state' | 'refunded'> & Parameters<typeof totalOf>[0]
+
+/** How much money the customer of a paid order should still get back. `more` is the price of units that he returns now. */
+export function refundDueOf(order: Refundable, more = 0): number {
+  const due = order.state === 'cancelled' ? totalOf(order) : sumOf(order.lines, ({ returned }) => returned) + more
+  return due === 0 ? 0 : Math.max(0, moneyOf([Math.min(due, totalOf(order)), -(order.refunded ?? 0)]))
 }
 
 function isWhole(price: number, scale: number): boolean {

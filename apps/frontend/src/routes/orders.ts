@@ -56,6 +56,9 @@ const ListQuery = Type.Object(
         title: 'Only paid orders with `"packed": false`, the oldest first. Orders without `packed` are not listed.',
       }),
     ),
+    owed: Type.Optional(
+      Type.Literal('true', { title: 'Only paid orders with a cancellation or a return that is not refunded.' }),
+    ),
     key: Type.Optional(
       Type.String({
         title:
@@ -140,7 +143,7 @@ export function orderRoutes(app: Service, { commands, queries, access, underKey,
       answer: OrderPage,
     }),
     async request => {
-      const { key, packed, alike, ...page } = request.query
+      const { key, packed, alike, owed, ...page } = request.query
       if (key !== undefined) {
         if (Object.keys(request.query).length > 1)
           throw new BazaarError('INVALID', 'key must be the only parameter, and come once')
@@ -155,6 +158,7 @@ export function orderRoutes(app: Service, { commands, queries, access, underKey,
         ...page,
         ...askedSpan(page),
         packed: packed === undefined ? undefined : false,
+        owed: owed === undefined ? undefined : true,
         alike: alike === undefined ? undefined : true,
       })
       return { data: orders.map(order => shown(order, true)), next }

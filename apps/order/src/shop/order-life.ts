@@ -14,6 +14,7 @@ import {
   type OrderState,
   productName,
   totalOf,
+  wasPaid,
 } from '@bazaar/contract'
 import { priceChanged } from './refusals.ts'
 import { addedUp } from './requests.ts'
@@ -151,11 +152,9 @@ export function checkTotal(lines: readonly OrderLine[], extras: readonly Extra[]
 
 /** Stores how much money the customer has got back in all. Reports may arrive in any order, so only a higher amount counts. */
 function refund(order: LoggedOrder, refunded: number): OrderStep | null {
-  const { state, paid, refunded: before = 0 } = order
+  const { refunded: before = 0 } = order
   if (refunded <= before) return null
-  // An order of a single product was paid at once, even if an old release stored no time of payment.
-  const wasPaid = state === 'placed' || (state === 'cancelled' && (paid !== 0 || order.plain !== undefined))
-  if (order.plain === 'sell' || !wasPaid) throw wrongState(order, 'refunded: it was not paid')
+  if (order.plain === 'sell' || !wasPaid(order)) throw wrongState(order, 'refunded: it was not paid')
   const total = totalOf(order)
   if (refunded > total) throw new BazaarError('INVALID', `refunded must be at most ${total}, the total, got ${refunded}`)
   return { ...unchanged(order), refunded }

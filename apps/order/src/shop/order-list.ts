@@ -1,4 +1,13 @@
-import { folded, isToPack, type LoggedOrder, numberIn, type OrderPage, type OrderQuestion, spanOf } from '@bazaar/contract'
+import {
+  folded,
+  isToPack,
+  type LoggedOrder,
+  numberIn,
+  type OrderPage,
+  type OrderQuestion,
+  spanOf,
+  wasPaid,
+} from '@bazaar/contract'
 import type { Ledger } from './ledger.ts'
 
 /** How many orders may be looked at in memory for one page, so that a search for a rare state does not delay other requests. */
@@ -46,7 +55,7 @@ function* candidates(ledger: Ledger, question: PageQuestion): Iterable<number> {
 
 /** Two tests for an order: `mayFit` is quick and needs only its number; `fits` needs the order itself, which is read from the log. */
 function filterOf(ledger: Ledger, question: PageQuestion, zone: string) {
-  const { state, reference, customer, alike, product, packed, from, to } = question
+  const { state, reference, customer, alike, product, packed, owed, from, to } = question
   const [start, end] = spanOf(from, to, zone)
   const name = product === undefined ? undefined : ledger.nameOf(product)
   const isSame = (text: string | undefined, asked: string | undefined): boolean =>
@@ -55,12 +64,14 @@ function filterOf(ledger: Ledger, question: PageQuestion, zone: string) {
     mayFit(number: number): boolean {
       const stateNow = ledger.stateOf(number)
       if (stateNow === null || (state !== undefined && stateNow !== state)) return false
+      if (owed && !ledger.mayBeOwed(number)) return false
       const created = ledger.created(number)
       return created >= start && created < end
     },
     fits: (order: LoggedOrder): boolean =>
       (isSame(order.reference, reference) || (alike === true && numberIn(order.reference ?? '') === reference)) &&
       isSame(order.customer, customer) &&
+      (owed === undefined || wasPaid(order)) &&
       // An order whose units have all come back need not be packed.
       (packed === undefined || (isToPack(order) && order.lines.some(line => line.returned < line.quantity))) &&
       (name === undefined || order.lines.some(line => line.name === name)),

@@ -1,10 +1,9 @@
-import type { ExtrasOfDays, OrderDetails, Payment, ProductSales } from '@bazaar/contract'
+import type { ExtrasOfDays, Payment, ProductSales } from '@bazaar/contract'
 import { signal } from '@preact/signals'
 import { useEffect } from 'preact/hooks'
 import { call, together } from '../api.ts'
 import { today } from '../live.ts'
-import { owedOf } from './order.ts'
-import { orders, takeIn } from './orders.ts'
+import { orders } from './orders.ts'
 
 export interface Books extends ExtrasOfDays {
   data: ProductSales[]
@@ -58,19 +57,4 @@ export function useBooks(spans: readonly Span[], more: '' | '&payments' = ''): v
       clearInterval(timer)
     }
   }, [spans.join(' ')])
-}
-
-/** How many of the newest orders the page searches for customers who should get money back */
-const lookedThrough = 1000
-
-/** The orders that somebody still has to give money back for, the newest first. */
-export function useOwed(): readonly OrderDetails[] {
-  useEffect(() => {
-    const read = async (state: 'cancelled' | 'placed') => {
-      const path = `/orders?state=${state}&before=${Number.MAX_SAFE_INTEGER}&limit=${lookedThrough}`
-      takeIn((await call<{ data: OrderDetails[] }>(path)).data.filter(order => owedOf(order) > 0))
-    }
-    void together(['cancelled', 'placed'] as const, read).catch(() => {})
-  }, [])
-  return [...orders.value.values()].filter(order => owedOf(order) > 0).sort((one, other) => other.number - one.number)
 }

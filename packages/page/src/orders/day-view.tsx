@@ -1,14 +1,14 @@
 import type { Payment } from '@bazaar/contract'
 import { paymentSheet } from '@bazaar/products'
-import { useEffect } from 'preact/hooks'
+import { useEffect, useState } from 'preact/hooks'
 import { now, today, zone } from '../live.ts'
 import { go, linkTo, route } from '../route.ts'
 import { say } from '../say.ts'
-import { Button, Lines, Top } from '../ui/parts.tsx'
+import { Button, Lines, More, pageLength, Top } from '../ui/parts.tsx'
 import { clockOf, count, dayName, dayOfShop, decimalMark, download, money, monthName, plain } from '../words.ts'
-import { type Books, booksOf, leftIn, type Span, useBooks, useOwed } from './books.ts'
+import { type Books, booksOf, leftIn, type Span, useBooks } from './books.ts'
 import { owedOf } from './order.ts'
-import { followOrders } from './orders.ts'
+import { followOrders, owed, readOwed } from './orders.ts'
 
 /** The hours that are always shown. Others are shown if something was sold in them. */
 const usualHours = { from: 6, to: 22 }
@@ -19,7 +19,7 @@ const sumOf = (payments: readonly Payment[], isMeant: (payment: Payment) => bool
   payments.reduce((sum, payment) => (isMeant(payment) ? sum + payment.amount : sum), 0)
 
 export function DayView() {
-  useEffect(followOrders, [])
+  useEffect(() => followOrders(readOwed), [])
   const { at } = route.value
   const yesterday = dayAfter(today.value, -1)
   const day = at === 'yesterday' ? yesterday : /^\d{4}-\d\d-\d\d$/.test(at ?? '') ? (at as string) : today.value
@@ -131,18 +131,21 @@ function Ways({ payments }: { payments: readonly Payment[] }) {
 
 /** Orders of any day whose customers should get money back */
 function Owed() {
-  const orders = useOwed()
+  const [shown, setShown] = useState(pageLength)
+  const orders = owed.value.toReversed()
   if (orders.length === 0) return null
-  const owed = money(orders.reduce((sum, order) => sum + owedOf(order), 0))
   return (
     <section class="card">
-      <h2>{say('Give back {sum}.', { sum: owed })}</h2>
+      <h2>{say('Give back {sum}.', { sum: money(orders.reduce((sum, order) => sum + owedOf(order), 0)) })}</h2>
       <Lines
-        rows={orders.map(order => [
-          <a href={linkTo('orders', String(order.number))}>{say('Order {number}', { number: order.number })}</a>,
-          money(owedOf(order)),
-        ])}
+        rows={orders
+          .slice(0, shown)
+          .map(order => [
+            <a href={linkTo('orders', String(order.number))}>{say('Order {number}', { number: order.number })}</a>,
+            money(owedOf(order)),
+          ])}
       />
+      <More of={orders.length} shown={shown} onMore={setShown} />
     </section>
   )
 }

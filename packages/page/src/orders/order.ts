@@ -1,5 +1,6 @@
 import type { OrderDetails } from '@bazaar/contract'
 import { dayOf, isDayOrMoment } from '@bazaar/contract/days'
+import { refundDueOf } from '@bazaar/contract/money'
 import { folded, numberIn } from '@bazaar/contract/product-name'
 import { products, today, zone } from '../live.ts'
 import { finder, textOf } from '../products/find.tsx'
@@ -22,11 +23,10 @@ export function stateOf({ state, packed }: OrderDetails): OrderWord {
 /** The index of the log entry that last changed the order. The newer one of two versions has the larger index. */
 export const placeOf = ({ version }: OrderDetails): number => Number(/\d+/.exec(version ?? '')?.[0] ?? 0)
 
-/** How much money a customer should still get back, at most what he has paid. `more` is the price of units he returns now. */
-export function owedOf({ state, paidAt, type, total, refund, refunded = 0 }: OrderDetails, more = 0): number {
+/** How much money a customer should still get back. `more` is the price of units that he returns now. */
+export function owedOf(order: OrderDetails, more = 0): number {
   // An order with the type `buy` was paid at once, even if an old release did not store when.
-  const due = state === 'placed' ? refund + more : state === 'cancelled' && (paidAt || type === 'buy') ? total : 0
-  return Math.max(0, Math.round((Math.min(due, total) - refunded) * 1000) / 1000)
+  return order.state === 'placed' || order.paidAt || order.type === 'buy' ? refundDueOf(order, more) : 0
 }
 
 export const extrasOf = ({ extras = [] }: OrderDetails): string => extras.map(({ title }) => title).join(', ')

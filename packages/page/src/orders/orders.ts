@@ -2,7 +2,7 @@ import type { OrderDetails } from '@bazaar/contract'
 import { computed, signal } from '@preact/signals'
 import { call, callAll, type Part, refusalOf, together } from '../api.ts'
 import { followEvents } from '../event-stream.ts'
-import { type OrderWord, placeOf, questionOf, stateOf, unitsOf } from './order.ts'
+import { type OrderWord, owedOf, placeOf, questionOf, stateOf, unitsOf } from './order.ts'
 
 const asked = { unpaid: 'held', paid: 'placed', packed: 'placed', cancelled: 'cancelled', late: 'expired' } as const
 
@@ -21,11 +21,16 @@ const knownMax = 10_000
 export const orders = signal<ReadonlyMap<number, OrderDetails>>(new Map())
 const isToPack = (order: OrderDetails): boolean => order.state === 'placed' && order.packed === false && unitsOf(order) > 0
 const isUnpaid = ({ state }: OrderDetails): boolean => state === 'held'
+const isOwed = (order: OrderDetails): boolean => owedOf(order) > 0
+/** Whether somebody still has to act on an order. The page keeps all such orders up to date. */
+const isOpen = (order: OrderDetails): boolean => isToPack(order) || isUnpaid(order) || isOwed(order)
 const those = (isMeant: (order: OrderDetails) => boolean) =>
   computed(() => [...orders.value.values()].filter(isMeant).sort((one, other) => one.number - other.number))
 /** The paid orders that still have to be packed, the oldest first */
 export const toPack = those(isToPack)
 export const unpaid = those(isUnpaid)
+/** The orders whose customers should still get money back */
+export const owed = those(isOwed)
 
 export interface Query {
   text: string
@@ -41,19 +46,14 @@ export const next = signal<number | null>(null)
 /** Numbers of new orders that fit the search. They wait until the user asks for them, so that the list does not move. */
 export const newer = signal<ReadonlySet<number>>(new Set())
 
-/** Keeps the orders up to date, until the returned function is called. */
-export function followOrders(): () => void {
-  let changed: OrderDetails[] = []
-  const timer = setInterval(() => {
-    if (changed.length === 0) return
-    const seen = changed
-    changed = []
-    hear(seen)
-  }, drawnEveryMs)
+/** Keeps the orders up to date, until the returned function is called. `read` reads the orders that the view begins with. */
+export function followOrders(read = readAll): () => void {
+  const changed: OrderDetails[] = []
+  const timer = setInterval(() => changed.length > 0 && hear(changed.splice(0)), drawnEveryMs)
   // Reads the orders at once, because the events take a moment to begin.
-  void readAll().catch(() => {})
+  void read()
   const stop = followEvents('/events?orders', {
-    onOpen: readAll,
+    onOpen: read,
     onEvent({ event, data }) {
       if (event === 'order') changed.push(JSON.parse(data))
     },
@@ -71,6 +71,9 @@ async function readAll(): Promise<void> {
 
 export const readToPack = (): Promise<void> =>
   callAll<OrderDetails>(`/orders?packed=false&limit=${togetherMax}`).then(told => refresh(toPack.peek(), told))
+
+export const readOwed = (): Promise<void> =>
+  callAll<OrderDetails>(`/orders?owed=true&limit=${togetherMax}`).then(told => refresh(owed.peek(), told))
 
 /** Reads only the newest unpaid orders. The others may be left out, because their time to pay is soon over. */
 const readUnpaid = (): Promise<void> =>
@@ -100,7 +103,7 @@ export function takeIn(told: readonly OrderDetails[]): void {
   if (all.size > knownMax) {
     const shown = new Set(found.peek())
     for (const [number, order] of all) {
-      if (!shown.has(number) && !isToPack(order) && !isUnpaid(order)) all.delete(number)
+      if (!shown.has(number) && !isOpen(order)) all.delete(number)
     }
   }
   orders.value = all
@@ -111,7 +114,7 @@ function hear(changed: readonly OrderDetails[]): void {
   const fits = fitting(query.peek())
   const fresh = changed.filter(order => order.number > top && fits(order)).map(({ number }) => number)
   if (fresh.length > 0 && found.peek() !== null) newer.value = new Set([...newer.peek(), ...fresh])
-  takeIn(changed.filter(order => orders.peek().has(order.number) || isToPack(order) || isUnpaid(order)))
+  takeIn(changed.filter(order => orders.peek().has(order.number) || isOpen(order)))
 }
 
 function fitting({ text, state }: Query): (order: OrderDetails) => boolean {
