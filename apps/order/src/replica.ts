@@ -47,7 +47,11 @@ export async function buildReplica(options: ReplicaOptions) {
       return options.zone ?? ownZone()
     },
   }
-  const sequencer = new Sequencer({ log, ledger, onApplied: () => feed.advance(), wallClock, formats, Judges })
+  const onApplied = (): void => {
+    feed.advance()
+    if (!ledger.isFenced) upkeep.look()
+  }
+  const sequencer = new Sequencer({ log, ledger, onApplied, wallClock, formats, Judges })
   const upkeep = new Upkeep({ ledger, sequencer, clock, wallClock, formats })
   const status = (): OrderStatus => {
     const { leader, term } = log.leadership

@@ -22,9 +22,9 @@ export interface UpkeepParts {
 }
 
 /**
- * The work that the leader does without a request. It ends held (reserved) orders whose time is up, and begins the usual log
- * format once every replica can read it. Both are ordinary commands, which wait in line with those of clients. So a payment that
- * comes before the end of its order still counts.
+ * The work that the leader does without a request. It ends held (reserved) orders whose time is up, begins the usual log format
+ * once every replica can read it, and closes the log to releases that cannot. All are ordinary commands, which wait in line with
+ * those of clients. So a payment that comes before the end of its order still counts.
  */
 export class Upkeep {
   readonly #parts: UpkeepParts
@@ -44,7 +44,7 @@ export class Upkeep {
     const { sequencer, ledger, clock, wallClock } = this.#parts
     if (this.#timer !== null || this.#isBusy || this.#isStopped || !sequencer.isJudging) return
     const { nextUntil } = ledger.holds
-    const isOld = ledger.format < usualFormat
+    const isOld = ledger.format < usualFormat || !ledger.isFenced
     if (!isOld && nextUntil === Number.POSITIVE_INFINITY) return
     const waitMs = Math.max(pauseMs, Math.min(isOld ? this.#formatLookMs : lookMs, nextUntil - wallClock()))
     if (isOld) this.#formatLookMs = Math.min(lookMs, 2 * this.#formatLookMs)
@@ -68,6 +68,7 @@ export class Upkeep {
     try {
       const isOld = ledger.format < usualFormat && formats.mayBegin(usualFormat)
       if (isOld) await sequencer.execute([{ type: 'format', version: usualFormat }])
+      if (!ledger.isFenced) await sequencer.execute([{ type: 'fence' }])
       if (due.length > 0) await sequencer.execute(due.map(number => ({ type: 'expire', number })))
     } catch {
       // Either the shop is overloaded, or the disk is full, or another replica leads by now and ends the held orders itself.

@@ -31,7 +31,7 @@ export type Fact =
   | ProductFact
   | { type: 'stock'; name: string; quantity: number; counted?: number; reason?: string; at?: number; key: string }
   | { type: 'buy' | 'sell'; number: number; name: string; quantity: number; price: number; at?: number; key: string }
-  | { type: 'format'; version: number; zone?: string; key: string }
+  | { type: 'format'; version: number; zone?: string; release?: string; key: string | number | null }
   | { type: 'withdrawn'; name: string; at?: number; key: string }
   | { type: 'restored'; lastOrder: number; position: number; key: string }
   | OrderFact
@@ -92,10 +92,20 @@ export interface OrderFact {
   broken?: readonly number[]
 }
 
+/**
+ * What a `format` entry has from format 4 on. `release` is the first release that reads the format. Releases up to 7007e95 never look
+ * at the format, so `key` stops them with an error: a number stops those before 7007e95, and null stops 7007e95, too.
+ */
+const formatMarks: Readonly<Record<number, { release: string; key: number | null }>> = { 4: { release: '7007e95', key: 4 } }
+
 /** The log entry that begins a new format of the log. From format 3 on, it also has the shop's time zone as an IANA name. */
 export function formatFact(version: number, shop: { readonly zone: string }): Fact {
-  const key = `format ${version}`
-  return version < 3 ? { type: 'format', version, key } : { type: 'format', version, zone: shop.zone, key }
+  return { type: 'format', version, zone: version < 3 ? undefined : shop.zone, key: `format ${version}`, ...formatMarks[version] }
+}
+
+/** The idempotency key of the command that made the entry; '' if the leader wrote the entry by itself. */
+export function keyIn(fact: Fact): string {
+  return fact.type === 'noop' || fact.type === 'format' ? '' : fact.key
 }
 
 /** The lowest log format that allows this entry. The time `at` of `buy` and `sell` does not count: format 1 leaves it out. */

@@ -1,4 +1,6 @@
-import type { Ballot, LineCursor, OrderStatus } from '@bazaar/contract'
+import { tooNew } from '@bazaar/client/log-entry'
+import type { Ballot, LineCursor, LogEntry, OrderStatus } from '@bazaar/contract'
+import { ConfigError } from '@bazaar/service'
 
 /** The most log lines that are sent, written or applied at a time: about 60 KiB if the lines have the usual length. */
 export const linesTogetherMax = 400
@@ -28,6 +30,12 @@ export interface Fold {
   apply(line: LineCursor): void
   /** Forgets all lines, because the stored log turned out to be damaged. The lines then come again from the first. */
   reset(): void
+}
+
+/** Throws a ConfigError if the entry begins a format of the log that only a newer release can read. */
+export function refuseNewer(entry: LogEntry): void {
+  const why = tooNew(entry)
+  if (why !== null) throw new ConfigError(why)
 }
 
 /** Which replica opens its log, and where the log is stored. */

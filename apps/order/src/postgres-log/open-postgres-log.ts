@@ -42,6 +42,7 @@ export function openPostgresLog({ name, replicas, data, database, warn, fatal }:
         .then(indexTimes)
         .catch(({ message }: Error) => warn(`the index that sorts orders by time is not made yet: ${message}`))
     } catch (error) {
+      if (error instanceof ConfigError) throw error
       if (isRefusal(error)) throw new ConfigError(refusalIn(error as Error))
       // The member starts all the same, and `SessionKeeper` tries again until the database answers.
       warn(`the database cannot be used now: ${(error as Error).message}`)

@@ -1,12 +1,12 @@
 import { mkdir } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
-import { jsonCrc, type LineCursor, syncFolder } from '@bazaar/contract'
+import { decode, jsonCrc, type LineCursor, syncFolder } from '@bazaar/contract'
 import { type HardState, unknownVote } from '@bazaar/raft'
 import { CorruptFileError, DurableJSONFile } from '@bazaar/service'
 import { type Adapter, Low } from 'lowdb'
 import { type Disk, realDisk } from '../log/disk.ts'
 import { LogFile, type RecentSizes, RotError } from '../log/log-file.ts'
-import type { Fold } from '../log/replicated-log.ts'
+import { type Fold, refuseNewer } from '../log/replicated-log.ts'
 import { Ring } from '../log/ring.ts'
 
 export interface RecoveryOptions {
@@ -62,6 +62,8 @@ export async function recover(options: RecoveryOptions): Promise<{ logFile: LogF
   try {
     const onLine = (line: LineCursor) => {
       if (++index <= commitIndex) options.fold.apply(line)
+      // The next lines of a newer format may look damaged, so the format counts even if its entry is not known to be committed.
+      else if (line.text.includes('"type":"format"')) refuseNewer(decode(line.text))
     }
     await logFile.recover(knowsTerm ? syncedBytes : null, onLine, term)
   } catch (error) {

@@ -145,6 +145,18 @@ export class Batch {
     return { type: 'accept', begins: null, fact, result: index => ({ index }) }
   }
 
+  /**
+   * Writes an entry at which the releases that cannot read the log's format stop with an error. They would otherwise open the log, and
+   * drop what they do not know. In format 3, this is a `restored` entry that skips nothing. Later it is the `format` entry once more.
+   */
+  fence(): Ruling {
+    const { isFenced, format, positions, zone } = this.#ledger
+    if (isFenced || this.format !== format) return this.confirm()
+    const position = positions.of(this.#lastIndex + 1)
+    const skipsNothing: Fact = { type: 'restored', lastOrder: this.#lastOrder, position, key: '' }
+    return this.accept(format === 3 ? skipsNothing : formatFact(format, { zone: zone ?? this.#formats.zone }), {})
+  }
+
   /** Answers with the order as it is now, including the changes of this batch. */
   confirmOrder(number: number): Ruling {
     const order = (this.#orders.get(number) ?? this.#ledger.order(number)) as PlainOrder | LoggedOrder

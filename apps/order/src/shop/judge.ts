@@ -21,8 +21,8 @@ import { customerMissing, keyReused, outOfStock, priceChanged } from './refusals
 import { addedUp, requestIn, requestOf, withoutCondition } from './requests.ts'
 import { productOf, type Stocked } from './stock-table.ts'
 
-/** Commands that the leader gives itself: to end the hold of an order, and to begin a new format of the log. */
-export type OwnCommand = { type: 'expire'; number: number } | { type: 'format'; version: number }
+/** Commands that the leader gives itself: to end the hold of an order, to begin a format of the log, and to stop older releases. */
+export type OwnCommand = { type: 'expire'; number: number } | { type: 'format'; version: number } | { type: 'fence' }
 
 /** The longest entry for a new or a growing order: half a log line, because later entries repeat the order and add to it. */
 const orderLengthMax = logLineBytesMax / 2
@@ -49,6 +49,7 @@ export class Judge {
   judge(command: Command | OwnCommand): Ruling {
     try {
       if ('key' in command) return this.#judgeKeyed(command)
+      if (command.type === 'fence') return this.#batch.fence()
       return command.type === 'format' ? this.#batch.beginFormat(command.version) : this.#expire(command.number)
     } catch (error) {
       if (error instanceof BazaarError) return { type: 'refuse', refusal: error }

@@ -4,8 +4,10 @@ import { createServer, type Server } from 'node:net'
 import { basename, dirname, join } from 'node:path'
 import { parseArgs } from 'node:util'
 import { claimSocket, clearSocket, decode, socketPath } from '@bazaar/contract'
+import { ConfigError } from '@bazaar/service'
 import { openFile, realDisk, UnsyncedFile } from '../log/disk.ts'
 import { LogFile } from '../log/log-file.ts'
+import { refuseNewer } from '../log/replicated-log.ts'
 import { openReplicaFiles, type StateFile } from '../raft-log/recovery.ts'
 
 /**
@@ -40,9 +42,6 @@ interface Replica {
   readonly newest: Remains
 }
 
-/** An error that the person at the terminal can understand and act on. */
-class Refusal extends Error {}
-
 /** A file that ignores all writes. `LogFile` repairs each log that it reads, but an old log must stay as it is. */
 class UntouchedFile extends UnsyncedFile {
   override append(): void {}
@@ -59,7 +58,7 @@ const timestamp = new Date().toISOString().replaceAll(':', '')
 
 /** Makes sure that no process of the shop runs. Then it takes the shop's sockets, so that the shop cannot start meanwhile. */
 async function* claim(data: string, names: readonly string[]): AsyncGenerator<Server> {
-  const refuse = (socket: string) => new Refusal(`${socket.replace('.peer', '')} is running: stop the shop first`)
+  const refuse = (socket: string) => new ConfigError(`${socket.replace('.peer', '')} is running: stop the shop first`)
   for (const file of await readdir(data)) {
     if (!file.endsWith('.sock')) continue
     const socket = basename(file, '.sock')
@@ -76,7 +75,7 @@ async function* claim(data: string, names: readonly string[]): AsyncGenerator<Se
 async function examine(data: string, name: string, replicas: number): Promise<Replica> {
   const { logPath, logFile, stateFile } = await openReplicaFiles(join(data, name), {
     replicas,
-    fold: { apply: () => {}, reset: () => {} },
+    fold: { apply: line => refuseNewer(decode(line.text)), reset: () => {} },
     timestamp: () => timestamp,
     warn: () => {},
   })
@@ -108,10 +107,10 @@ async function recoverShop(data: string, names: readonly string[], acceptLoss: b
   const isMajority = (members: number): boolean => members > names.length / 2
   if (isMajority(count(({ votes }) => votes))) return 'nothing to recover: a majority has a vote'
   const newest = replicas.map(replica => replica.newest).reduce(newer)
-  if (newest.lastIndex === 0) throw new Refusal('nothing can be recovered: all logs are empty')
+  if (newest.lastIndex === 0) throw new ConfigError('nothing can be recovered: all logs are empty')
   const whole = count(({ isWhole }) => isWhole)
   if (!isMajority(whole) && !acceptLoss) {
-    throw new Refusal(
+    throw new ConfigError(
       `the newest log has ${newest.orders} orders, but some confirmed orders may be missing: to be sure, most of the logs must be ` +
         `complete, and ${whole} of ${names.length} are known to be. To open the shop with the newest log, add --accept-loss`,
     )
@@ -159,7 +158,7 @@ try {
   for await (const server of claim(data, names)) claimed.push(server)
   console.log(await recoverShop(data, names, values['accept-loss']))
 } catch (error) {
-  const isForeseen = error instanceof Refusal || (error as NodeJS.ErrnoException).syscall !== undefined
+  const isForeseen = error instanceof ConfigError || (error as NodeJS.ErrnoException).syscall !== undefined
   console.error(isForeseen ? `bazaar: ${(error as Error).message}` : error)
   process.exitCode = 1
 } finally {

@@ -1,4 +1,5 @@
 import { createHash } from 'node:crypto'
+import { tooNew } from '@bazaar/client/log-entry'
 import {
   decode,
   encodeFact,
@@ -78,6 +79,8 @@ export class CopiedLog {
       this.lastOrder = Math.max(this.lastOrder, number)
       this.lastOrderAt = Math.max(this.lastOrderAt, at)
     }
+    const why = tooNew(entry)
+    if (why !== null) throw new CommandLineError(why)
     if (entry.type === 'format') this.format = entry.version
     if (entry.type !== 'restored') return
     this.ahead = entry.position - entry.index

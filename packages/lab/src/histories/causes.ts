@@ -1,5 +1,5 @@
 import { isDeepStrictEqual } from 'node:util'
-import type { Command, LogEntry } from '@bazaar/contract'
+import { type Command, keyIn, type LogEntry } from '@bazaar/contract'
 import { requestIn, requestOf } from '@bazaar/order/shop/requests'
 import type { ShopCall } from './shop-call.ts'
 
@@ -17,7 +17,7 @@ export class Causes {
   /** All calls that sent the command behind this entry. A call with the same key but another command does not count. */
   of(entry: LogEntry): readonly CommandCall[] {
     if (entry.type === 'noop') return []
-    const attempts = this.#callsByKey.get(entry.key) ?? []
+    const attempts = this.#callsByKey.get(keyIn(entry)) ?? []
     return attempts.filter(({ asked }) => {
       const request = requestOf(asked, name => name)
       return isDeepStrictEqual(request, requestIn(entry, asked))

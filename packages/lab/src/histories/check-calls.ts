@@ -1,4 +1,4 @@
-import type { LogEntry } from '@bazaar/contract'
+import { keyIn, type LogEntry } from '@bazaar/contract'
 import type { OwnCommand } from '@bazaar/order/shop/judge'
 import { Causes } from './causes.ts'
 import { LoggedShop } from './logged-shop.ts'
@@ -79,7 +79,7 @@ class Replay {
   }
 
   #wrongWith(entry: LogEntry): string | null {
-    const own = ownCommandOf(entry)
+    const own = ownCommandOf(entry, this.#shop.format)
     if (own === null && !isOfClient(entry)) return null
     const commands = own === null ? this.#causes.of(entry).map(({ asked }) => asked) : [own]
     if (commands.length === 0) return `nobody asked for ${JSON.stringify(entry)}`
@@ -104,14 +104,15 @@ class Replay {
 }
 
 /** The command that the leader gave itself to write this entry; null if the entry has another cause. */
-function ownCommandOf(entry: LogEntry): OwnCommand | null {
-  if (entry.type === 'format') return { type: 'format', version: entry.version }
+function ownCommandOf(entry: LogEntry, format: number): OwnCommand | null {
+  if (entry.type === 'format') return entry.version > format ? { type: 'format', version: entry.version } : { type: 'fence' }
+  if (entry.type === 'restored' && entry.key === '') return { type: 'fence' }
   return entry.type === 'order' && entry.key === '' ? { type: 'expire', number: entry.number } : null
 }
 
 /** Whether a client's command made the entry. The keys of the shop's own commands have a space, which no client's key can have. */
 function isOfClient(entry: LogEntry): boolean {
-  return entry.type !== 'noop' && !entry.key.includes(' ')
+  return /^[^ ]+$/.test(keyIn(entry))
 }
 
 function describe({ client, invoked, returned, asked, outcome }: ShopCall): string {

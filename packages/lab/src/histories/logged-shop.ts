@@ -1,4 +1,4 @@
-import { type LogEntry, type OrderRecord, orderRecordOf, stockChangesOf } from '@bazaar/contract'
+import { keyIn, type LogEntry, type OrderRecord, orderRecordOf, stockChangesOf } from '@bazaar/contract'
 
 /** The state of a product after some entry of the log. */
 export interface LoggedProduct {
@@ -28,7 +28,7 @@ export class LoggedShop {
   apply(entry: LogEntry): Fault | null {
     const order = orderRecordOf(entry)
     const text = this.#wrongWithPlace(entry, order) ?? this.#wrongWithStock(entry, order)
-    const key = entry.type === 'noop' ? '' : entry.key
+    const key = keyIn(entry)
     const isRepeated = this.#keys.has(key)
     if (key !== '') this.#keys.add(key)
     this.index = entry.index

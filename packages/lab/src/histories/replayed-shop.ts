@@ -25,6 +25,10 @@ export class ReplayedShop {
     return this.#ledger.appliedIndex
   }
 
+  get format(): number {
+    return this.#ledger.format
+  }
+
   apply(entry: LogEntry): void {
     const line = new LineCursor(Buffer.from(seal(entry.index, entry.term, textOf(entry))))
     line.next()
