@@ -139,7 +139,14 @@ t.test('a shop whose replicas lost their votes or their logs opens again with wh
   for (const name of ['order-1', 'order-3']) rmSync(shop(name), { recursive: true })
   t.match(await ends('recover', '--data', 'shop'), { status: 1, stderr: /has 5 orders.* 1 of 3 are known to be/ })
   t.match(await ends('recover', '--data', 'shop', '--accept-loss'), { status: 0 })
-  t.strictSame(logs(), [whole, whole, whole], 'the last log was given to all')
+  const [recovered = ''] = logs()
+  t.strictSame(logs(), [recovered, recovered, recovered])
+  t.equal(recovered.slice(0, whole.length), whole, 'the last log was given to all')
+  t.match(
+    recovered.slice(whole.length),
+    /^.*"type":"format".*\n.*"type":"restored","lastOrder":1100,.*\n$/,
+    'numbers are skipped',
+  )
 
   // Bad from the third, the fourth and the fifth order on, in what was synced, and is on no ring.
   for (const [at, log] of logs().entries())
@@ -154,7 +161,7 @@ t.test('a shop whose replicas lost their votes or their logs opens again with wh
   const again = new Up(t, '--data', 'shop', '--restock', 'off')
   t.match(await json(`${await again.url()}/orders/4`), { data: { number: 4, name: 'Tux' } })
   t.match(await json(`${await again.url()}/products/Tux`), { data: { quantity: 96 } }, 'the stock is as the orders left')
-  t.match(await json(`${await again.url()}/orders`, { name: 'Tux', quantity: 1 }), { data: { number: 5 } })
+  t.match(await json(`${await again.url()}/orders`, { name: 'Tux', quantity: 1 }), { data: { number: 1101 } }, 'a customer has 5')
   again.interrupt()
   t.strictSame(await again.exit, [0, null])
 })

@@ -29,7 +29,11 @@ async function startMember(database: string, data: string, id: number): Promise<
     warn: message => warnings.push(message),
     fatal: error => failures.push(error),
   })
-  const log = await open({ apply: line => void applied.push(line.text), reset: () => void applied.splice(0) })
+  const log = await open({
+    end: { lastOrder: 0, position: 0, format: 1 },
+    apply: line => void applied.push(line.text),
+    reset: () => void applied.splice(0),
+  })
   log.onCommitted = lines => {
     while (lines.next()) applied.push(lines.text)
   }

@@ -1,4 +1,5 @@
 /** Everything that clients and services share. Services start faster with this package than with `client`, which loads undici. */
+export * from './after-loss.ts'
 export * from './api.ts'
 export * from './caller.ts'
 export * from './claim-socket.ts'

@@ -1,5 +1,5 @@
 import { tooNew } from '@bazaar/client/log-entry'
-import type { Ballot, LineCursor, LogEntry, OrderStatus } from '@bazaar/contract'
+import type { Ballot, LineCursor, LogEnd, LogEntry, OrderStatus } from '@bazaar/contract'
 import { ConfigError } from '@bazaar/service'
 
 /** The most log lines that are sent, written or applied at a time: about 60 KiB if the lines have the usual length. */
@@ -26,6 +26,8 @@ export interface LogStatus {
 
 /** Builds the state of the shop from the committed lines of the log. */
 export interface Fold {
+  /** How far the log has got with the lines that were taken so far. */
+  readonly end: LogEnd
   /** Takes the next committed line. Each line comes once, in order. */
   apply(line: LineCursor): void
   /** Forgets all lines, because the stored log turned out to be damaged. The lines then come again from the first. */

@@ -20,12 +20,11 @@ export async function openLocalCopy(path: string, fold: Fold): Promise<LogFile> 
   return copy
 }
 
-/** Whether the database has the copy's last entry. A standby server that took over may lack it, and so may another database. */
-export async function isCopyOf(session: Session, copy: LogFile): Promise<boolean> {
-  const { lastIndex } = copy
-  if (lastIndex === 0) return true
-  const { rows } = await session.query(statements.lineAt, [lastIndex])
-  return copy.read(lastIndex, lastIndex).toString('latin1').trimEnd() === rows[0]?.[0]
+/** Whether the database has the copy's entry at this index. A standby server that took over may lack it, and so may a restored dump. */
+export async function hasEntry(session: Session, copy: LogFile, index: number): Promise<boolean> {
+  if (index === 0) return true
+  const { rows } = await session.query(statements.lineAt, [index])
+  return copy.read(index, index).toString('latin1').trimEnd() === rows[0]?.[0]
 }
 
 interface FetchOptions {
@@ -39,7 +38,7 @@ interface FetchOptions {
 
 /** Fetches the lines that a copy lacks. One member on a machine reads the database, the others its copy, eight times as fast. */
 export async function fetchLog(session: Session, { copy, fold, place, otherCopies }: FetchOptions): Promise<void> {
-  if (!(await isCopyOf(session, copy))) return
+  if (!(await hasEntry(session, copy, copy.lastIndex))) return
   const last = Number((await session.query(statements.look)).rows[0]?.[4])
   const scratch = Buffer.allocUnsafeSlow(bytesTogether)
   let isReader = false

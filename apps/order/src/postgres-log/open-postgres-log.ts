@@ -5,9 +5,11 @@ import { join } from 'node:path'
 import { ConfigError } from '@bazaar/service'
 import type { LogPlace, OpenLog } from '../log/replicated-log.ts'
 import { fetchLog, openLocalCopy } from './local-copy.ts'
+import { LostEntries } from './lost-entries.ts'
 import { PostgresLog } from './postgres-log.ts'
-import { isRefusal, refusalIn, Session } from './session.ts'
+import { Session } from './session.ts'
 import { applicationName } from './statements.ts'
+import { isRefusal, refusalIn } from './troubles.ts'
 import { indexTimes, makeTables, Views } from './views.ts'
 
 /** Names the shop's machine and folder, as other shops may use the same server. The boot's ID tells cloned machines apart. */
@@ -47,6 +49,8 @@ export function openPostgresLog({ name, replicas, data, database, warn, fatal }:
       // The member starts all the same, and `SessionKeeper` tries again until the database answers.
       warn(`the database cannot be used now: ${(error as Error).message}`)
     }
-    return new PostgresLog({ name, place, openSession, copy, views, warn, fatal })
+    const folders = members.map(member => join(data, member))
+    const lost = new LostEntries(folder, folders, fold)
+    return new PostgresLog({ name, place, openSession, copy, fold, lost, views, warn, fatal })
   }
 }

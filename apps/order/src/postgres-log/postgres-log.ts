@@ -2,11 +2,13 @@ import { BazaarError, systemClock as clock, elsewhere, LineCursor, sleep } from 
 import type { Entry } from '@bazaar/raft'
 import { isDiskFull } from '@bazaar/service'
 import { entryOf, type LogFile } from '../log/log-file.ts'
-import { bytesTogetherMax, type Leadership, type LogStatus, type ReplicatedLog } from '../log/replicated-log.ts'
-import { isCopyOf } from './local-copy.ts'
-import { isFull, isKeyTaken, type Session, troubleIn } from './session.ts'
+import { bytesTogetherMax, type Fold, type Leadership, type LogStatus, type ReplicatedLog } from '../log/replicated-log.ts'
+import { hasEntry } from './local-copy.ts'
+import type { LostEntries } from './lost-entries.ts'
+import type { Session } from './session.ts'
 import { SessionKeeper } from './session-keeper.ts'
 import { statements } from './statements.ts'
+import { isFull, isKeyTaken, standbyMissing, troubleIn } from './troubles.ts'
 import type { Views } from './views.ts'
 
 /** How often a member, one of the replicas that share the database, asks for new lines and for the leader, in ms. */
@@ -22,8 +24,8 @@ export const writeTimeoutMs = 1500
 export const leaseMs = 2000
 /** How often a leader checks whether a full disk of the database has room again. */
 const fullRetryMs = 500
-/** How often a leader asks which formats of the log the other members can read. */
-const formatsIntervalMs = 500
+/** How often a leader asks which formats of the log the other members can read, and whether they know of lost entries. */
+const askIntervalMs = 500
 /** How many lines are read from the database at once. */
 const linesReadTogether = 8192
 
@@ -35,6 +37,8 @@ export interface PostgresLogOptions {
   readonly openSession: () => Promise<Session>
   /** The member's own copy of the log. All its lines are applied already. */
   readonly copy: LogFile
+  readonly fold: Fold
+  readonly lost: LostEntries
   readonly views: Views
   readonly warn: (message: string) => void
   /** Ends the process, which then starts again. */
@@ -59,7 +63,7 @@ export class PostgresLog implements ReplicatedLog {
   leadership = nobody
   /** The newest log format that all connected members can read. A machine that is off must be upgraded before it starts again. */
   formatsRead = 0
-  #formatsAskedAtMs = Number.NEGATIVE_INFINITY
+  #askedAtMs = Number.NEGATIVE_INFINITY
   /** False while this machine's disk is full. */
   #accepting = true
   appliedIndex: number
@@ -224,17 +228,16 @@ export class PostgresLog implements ReplicatedLog {
     this.onLeadership(leadership)
   }
 
-  /** If the database has lost the copy's last entry, or the copy is from another database, deletes the copy and starts the member again. */
+  /** If the database has lost entries of the copy, or the copy is from another database, sets them aside and starts the member again. */
   async #compare(session: Session): Promise<void> {
-    const { copy, fatal } = this.#options
+    const { copy, lost, warn, fatal } = this.#options
     const isOlder = session.timeline < this.#timeline
     this.#timeline = Math.max(this.#timeline, session.timeline)
-    if (await isCopyOf(session, copy)) return
-    const error = new Error(`the database no longer has entry ${copy.lastIndex}, which was read from it`)
-    if (isOlder) return session.end(error)
-    await copy.truncate(1)
+    if (await hasEntry(session, copy, copy.lastIndex)) return
+    if (isOlder) return session.end(new Error(`a standby has replaced this server, which lacks entry ${copy.lastIndex}`))
+    warn(await lost.setAside(session, copy))
     this.#keeper.stop()
-    fatal(new Error(`${error.message}: this member starts again and reads the whole log`))
+    fatal(new Error('the database has lost entries: this member starts again without them'))
   }
 
   async #turn(session: Session): Promise<void> {
@@ -243,7 +246,8 @@ export class PostgresLog implements ReplicatedLog {
     if (!this.#accepting) this.#saveCopy()
     await views.renew(session)
     if (this.leadership.leading) {
-      await this.#askFormats(session)
+      await this.#askOthers(session)
+      await views.refuseOlder(session, this.#options.fold.end.format)
       if (clock.now() - this.#confirmedAtMs >= beatMs) await this.barrier().catch(() => {})
       await this.#lookForRoom(session)
       await views.addUp(session, this.appliedIndex, true)
@@ -256,10 +260,12 @@ export class PostgresLog implements ReplicatedLog {
     if (!this.leadership.leading) await sleep(clock, isQuiet ? restPollMs : pollMs, stopping)
   }
 
-  async #askFormats(session: Session): Promise<void> {
-    if (clock.now() - this.#formatsAskedAtMs < formatsIntervalMs) return
+  async #askOthers(session: Session): Promise<void> {
+    if (clock.now() - this.#askedAtMs < askIntervalMs) return
     this.formatsRead = Number((await session.query(statements.formats)).rows[0]?.[0])
-    this.#formatsAskedAtMs = clock.now()
+    this.#askedAtMs = clock.now()
+    // Only a new leader skips order numbers. So this leader steps down if a member that started later has found lost entries.
+    if ((await this.#options.lost.factsDue()).length > 0) session.end(new Error('another member knows of lost entries'))
   }
 
   async #follow(session: Session): Promise<void> {
@@ -293,10 +299,10 @@ export class PostgresLog implements ReplicatedLog {
 
   /** Tries to become the leader of the term after `seen`. */
   async #stand(session: Session, seen: number): Promise<void> {
-    const { name, place, copy } = this.#options
+    const { name, place, copy, lost } = this.#options
     const term = seen + 1
     const { rows } = await session.query(statements.lock, [term])
-    if (rows[0]?.[0] !== true) return
+    if (rows[0]?.[0] !== true) return this.#checkStandby(session)
     if (seen > 0) await session.query(statements.evict, [seen])
     const taken = await session.query(statements.takeLead, [seen, term, name, place], writeTimeoutMs)
     if (taken.count !== 1) {
@@ -308,9 +314,10 @@ export class PostgresLog implements ReplicatedLog {
       const found = (await session.query(statements.look)).rows[0]
       if (Number(found?.[0]) !== term) return
       await this.#catchUp(session, Number(found?.[4]))
-      const entry = entryOf(this.appliedIndex + 1, term, null)
+      const facts = [null, ...(await lost.factsDue())]
+      const entries = facts.map((fact, at) => entryOf(this.appliedIndex + 1 + at, term, fact))
       const sentAtMs = clock.now()
-      const count = await this.#append(session, term, [entry]).catch(async error => {
+      const count = await this.#append(session, term, entries).catch(async error => {
         if (isFull(error)) {
           // The disk is full for every member. This write keeps the others from taking over in vain.
           await session.query(statements.beat, [term], writeTimeoutMs)
@@ -318,14 +325,21 @@ export class PostgresLog implements ReplicatedLog {
         } else if (!isKeyTaken(error)) throw error
         return 0
       })
-      if (count !== 1) continue
+      if (count !== entries.length) continue
       this.#confirmedAtMs = sentAtMs
-      await this.#askFormats(session)
-      copy.append([entry])
+      copy.append(entries)
       this.#apply()
-      this.#lead({ leading: true, leader: name, term })
+      await this.#askOthers(session)
+      if (session.isOpen) this.#lead({ leading: true, leader: name, term })
       return
     }
+  }
+
+  /** Ends the session and throws if nobody can become the leader, because the database waits for a standby to confirm a write. */
+  async #checkStandby(session: Session): Promise<void> {
+    if ((await session.query(statements.waitsForStandby)).rows[0]?.[0] !== true) return
+    session.end(standbyMissing)
+    throw standbyMissing
   }
 
   /** Saves the new lines of the member's copy of the log, and passes them to `onCommitted`. */

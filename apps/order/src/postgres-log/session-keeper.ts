@@ -1,5 +1,6 @@
 import { type Backoff, pauseAfter, sleep, systemClock } from '@bazaar/contract'
-import { type Session, troubleIn } from './session.ts'
+import type { Session } from './session.ts'
+import { troubleIn } from './troubles.ts'
 
 /** How long to wait between two attempts to open a session. */
 const retries: Backoff = { firstMs: 20, maxMs: 250 }

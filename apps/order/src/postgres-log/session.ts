@@ -1,6 +1,7 @@
 import { nameOfServer, serversOf } from '@bazaar/contract'
 import pg from 'pg'
-import type { Statement } from './statements.ts'
+import { type Statement, statements } from './statements.ts'
+import { type DatabaseError, pooler, readOnly, standby } from './troubles.ts'
 
 /** How long a server may take to accept a connection. */
 const connectTimeoutMs = 1000
@@ -12,27 +13,20 @@ const lockTimeoutMs = 1000
 /**
  * The settings of every session:
  * - A commit waits for the standby.
+ * - The session gets a mark. If a new session finds this mark, a pooler shares the server's sessions among its clients.
  * - The server sends warnings, which end the session, but no notices. `Session` could not tell warnings from notices, because a
  *   server may write these words in another language than English.
  * - The server ends a session 5 s after its client is cut off, so that the session's locks hold nobody up.
  * - The time limits that the database's provider has set are off, because making an index may take an hour. Each statement has a
  *   limit of its own. The limits are looked up in `pg_settings`, because older versions of PostgreSQL lack some of them.
  */
-const settings = `SET synchronous_commit = on; SET client_min_messages = warning;
+const settings = `SET synchronous_commit = on; SET bazaar.mark = 'set'; SET lock_timeout = ${lockTimeoutMs}; SET client_min_messages = warning;
 SET tcp_keepalives_idle = 2; SET tcp_keepalives_interval = 1; SET tcp_keepalives_count = 3;
 SELECT set_config(name, '0', false) FROM pg_settings
 WHERE name IN ('statement_timeout', 'transaction_timeout', 'idle_session_timeout', 'idle_in_transaction_session_timeout')`
 
 /** Warnings from this PostgreSQL source file are ignored. They come with every write, months before transaction IDs run out. */
 const harmlessSource = 'varsup.c'
-
-/** An error of PostgreSQL, whose code is an SQLSTATE such as `23505`, or of the connection, with a code like `ECONNREFUSED`. */
-type DatabaseError = Error & { readonly code?: string | undefined }
-
-/** Our own error code for a standby: a server that only copies the database and takes no writes. */
-const standbyCode = 'STANDBY'
-/** PostgreSQL's error code for a database that is read-only, for example because its disk is nearly full. */
-const readOnlyCode = '25006'
 
 type Row = readonly (string | boolean | null)[]
 
@@ -42,8 +36,8 @@ type Row = readonly (string | boolean | null)[]
  */
 export class Session {
   readonly #client: pg.Client
-  /** The database's timeline: a number that grows whenever a standby takes over. */
-  readonly timeline: number
+  /** The highest timeline of all servers that answered. PostgreSQL begins a new timeline whenever a standby takes over. */
+  timeline: number
   /** For each query that waits or runs, the function that rejects its promise. */
   readonly #rejections = new Set<(reason: Error) => void>()
   /** Resolves when the last query has ended. The next query waits for this, because node-postgres runs one query at a time. */
@@ -64,8 +58,8 @@ export class Session {
   }
 
   /**
-   * Connects to the server that takes writes. If several servers do, an earlier server has come back after a standby replaced it.
-   * Then the session is with the server that took over last.
+   * Connects to the server that takes writes. Several servers do if an old one has come back after a standby replaced it, or
+   * if somebody has started a copy. Then the server with the newest log counts.
    *
    * @throws Error that says for each server why it cannot be used
    */
@@ -73,13 +67,11 @@ export class Session {
     const servers = serversOf(url)
     const sessions = await Promise.allSettled(servers.map(server => Session.#connect(server, applicationName)))
     const open = sessions.flatMap(session => (session.status === 'fulfilled' ? session.value : []))
-    const [newest, ...others] = open.sort((one, other) => other.timeline - one.timeline)
-    for (const session of others) session.end(new Error('another server is newer'))
-    if (newest !== undefined) return newest
+    if (open.length > 0) return open.length > 1 ? newestOf(open) : (open[0] as Session)
     const reasons = sessions.map(session => (session as PromiseRejectedResult).reason as DatabaseError)
     const text = reasons.map(({ message, code }, at) => `${nameOfServer(servers[at] as string)}: ${message || code}`)
     // The error gets a code only if all servers failed with the same code. Standbys do not count, because a standby is no fault.
-    const codes = new Set(reasons.flatMap(({ code }) => (code === standbyCode ? [] : code)))
+    const codes = new Set(reasons.flatMap(({ code }) => (code === standby.code ? [] : code)))
     throw Object.assign(new Error(text.join('; ')), { code: codes.size === 1 ? [...codes][0] : undefined })
   }
 
@@ -88,7 +80,6 @@ export class Session {
       connectionString: url,
       connectionTimeoutMillis: connectTimeoutMs,
       query_timeout: answerTimeoutMs,
-      lock_timeout: lockTimeoutMs,
       keepAlive: true,
       application_name: applicationName,
     })
@@ -96,10 +87,11 @@ export class Session {
     client.on('error', () => {})
     try {
       await client.connect()
-      const text = "SELECT pg_is_in_recovery(), current_setting('transaction_read_only')"
+      const text = "SELECT pg_is_in_recovery(), current_setting('transaction_read_only'), current_setting('bazaar.mark', true)"
       const { rows } = await client.query({ text, rowMode: 'array' })
-      if (rows[0]?.[0] !== false) throw Object.assign(new Error('a standby, which takes no writes'), { code: standbyCode })
-      if (rows[0]?.[1] !== 'off') throw Object.assign(new Error('read-only'), { code: readOnlyCode })
+      if (rows[0]?.[0] !== false) throw standby
+      if (rows[0]?.[1] !== 'off') throw readOnly
+      if (rows[0]?.[2] === 'set') throw pooler
       await client.query(settings)
       return new Session(client, await timelineOf(client))
     } catch (error) {
@@ -197,6 +189,30 @@ export class Session {
   }
 }
 
+/**
+ * Returns the session whose log ends with the highest term, and ends the other sessions. If the terms are the same, the longer log
+ * counts, and then the server that took over last.
+ */
+async function newestOf(sessions: readonly Session[]): Promise<Session> {
+  let newest: Session | undefined
+  try {
+    const ranked = await Promise.all(
+      sessions.map(async session => {
+        const { rows } = await session
+          .query(statements.last)
+          .catch(error => (session.isOpen ? { rows: [] } : Promise.reject(error)))
+        return { session, term: Number(rows[0]?.[0] ?? 0), index: Number(rows[0]?.[1] ?? 0) }
+      }),
+    )
+    ranked.sort((a, b) => b.term - a.term || b.index - a.index || b.session.timeline - a.session.timeline)
+    newest = ranked[0]?.session as Session
+    newest.timeline = Math.max(...sessions.map(({ timeline }) => timeline))
+    return newest
+  } finally {
+    for (const session of sessions) if (session !== newest) session.end(new Error('another server is newer'))
+  }
+}
+
 /** A query for `COPY`. node-postgres calls its `handleCopyData` with the bytes of each row. */
 class CopyQuery extends pg.Query {
   /** How long the whole copy may take, in ms: as long as possible, because `Session.copy` limits the server's silence instead. */
@@ -214,32 +230,4 @@ async function timelineOf(client: pg.Client): Promise<number> {
 /** Closes the connection at once, because the usual way to close it would wait for a server that hangs. */
 function close(client: pg.Client): void {
   ;(client as unknown as { connection: { stream: { destroy(): void } } }).connection.stream.destroy()
-}
-
-/** Whether the error says that a row was refused because another row has the same primary key. */
-export const isKeyTaken = (error: unknown): boolean => codeOf(error) === '23505'
-
-/** Whether the error says that nothing was stored because the database's disk is full. */
-export const isFull = (error: unknown): boolean => codeOf(error) === '53100'
-
-/** Whether the error says that the server refuses the shop's user or has no such database. Trying again would not help. */
-export const isRefusal = (error: unknown): boolean => /^(28...|3D000|42501)$/.test(codeOf(error))
-
-/** Tells the shop's owner why the server refuses the shop (see `isRefusal`), and what to do about it. */
-export function refusalIn(error: Error): string {
-  if (codeOf(error) !== '42501') return `the database lets nobody in: ${error.message}`
-  return `the database gives the shop's user too few rights: ${error.message}; let the user own the database, or create tables in it`
-}
-
-/** Says what is wrong with the database, without addresses and names, because everybody may read this text. */
-export function troubleIn(error: unknown): string {
-  if (isFull(error)) return 'the disk of the database is full: it stores nothing until there is room'
-  if (codeOf(error) === readOnlyCode)
-    return 'the database is read-only: its provider may have made it so because its disk is nearly full'
-  if (isRefusal(error)) return 'the database refuses the user or the name that the shop gives: bazaar logs says why'
-  return 'the database cannot be reached, or does not answer'
-}
-
-function codeOf(error: unknown): string {
-  return (error as DatabaseError).code ?? ''
 }

@@ -35,6 +35,24 @@ SELECT $1::bigint + place - 1, line FROM unnest(string_to_array(${lines}::text, 
 /** Matches every error code of PostgreSQL. Statements that only the views need use this, so that no failure disturbs orders. */
 const anyState = /^(?!E)[0-9A-Z]{5}$/
 
+/**
+ * Makes a trigger that refuses the lead to every member that cannot read this format. Releases before 7007e95 usually stop at the
+ * entry that begins the format, but they skip this entry if they fetch it with many others.
+ */
+export const refuseOlderThan = (format: number): Statement => ({
+  name: `refuse ${format}`,
+  text: `DO $$ BEGIN
+  SET LOCAL lock_timeout = '20ms';
+  IF NOT EXISTS (SELECT FROM pg_trigger WHERE tgrelid = 'bazaar_leader'::regclass AND tgname = 'bazaar_format_${format}') THEN
+    CREATE OR REPLACE FUNCTION bazaar_refuse() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN RAISE ''%'', TG_ARGV[0]; END';
+    CREATE TRIGGER bazaar_format_${format} BEFORE UPDATE OF term ON bazaar_leader FOR EACH ROW
+    WHEN (current_setting('application_name') ~ '^${memberName('order-')}.(${readsFormat}[0-${format - 1}])?$')
+    EXECUTE FUNCTION bazaar_refuse('the log has format ${format}, which this release of Bazaar cannot read: install a newer one');
+  END IF;
+END $$`,
+  mayFail: anyState,
+})
+
 export const statements = {
   /**
    * Appends the lines `$3` for the leader of term `$2`; the first line gets index `$1`. Appends nothing if `$1` is not the next
@@ -111,6 +129,20 @@ EXCEPTION WHEN SQLSTATE 'BZ000' THEN NULL; END $$`,
     text: `SELECT string_agg(DISTINCT format('%s (%s, process %s)', usename, coalesce(nullif(application_name, ''), 'no name'), pid), ', ')
 FROM pg_locks JOIN pg_stat_activity USING (pid)
 WHERE relation = to_regclass($1::text) AND granted AND pid <> pg_backend_pid()`,
+  },
+
+  /** Reads the term and the index of the last entry. Fails without harm if the database has no log yet. */
+  last: {
+    name: 'last',
+    text: `SELECT substring(line FROM '"term":([0-9]+)'), index FROM bazaar_log ORDER BY index DESC LIMIT 1`,
+    mayFail: /^42P01$/,
+  },
+
+  /** Tells whether a member's write has been waiting for more than a second until a standby confirms it. */
+  waitsForStandby: {
+    name: 'standby',
+    text: `SELECT count(*) > 0 FROM pg_stat_activity WHERE datname = current_database()
+AND application_name LIKE '${memberName('order-')}%' AND wait_event = 'SyncRep' AND query_start < now() - interval '1 s'`,
   },
 
   lineAt: { name: 'line', text: 'SELECT line FROM bazaar_log WHERE index = $1' },

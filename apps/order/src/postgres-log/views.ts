@@ -1,7 +1,7 @@
 import { systemClock } from '@bazaar/contract'
 import { isIncompleteText, isUnsortedText, schema, sortText, viewNames } from './schema.ts'
 import type { Session } from './session.ts'
-import { statements } from './statements.ts'
+import { refuseOlderThan, statements } from './statements.ts'
 
 /** How many new log entries the table `bazaar_stock` may lack. The view `stock` reads them whenever somebody queries the view. */
 const uncountedMax = 200
@@ -38,6 +38,8 @@ export class Views {
   #triedAtMs = Number.NEGATIVE_INFINITY
   /** The index of the last log entry that is included in `bazaar_stock`, as far as this member knows. */
   #countedIndex = 0
+  /** The newest log format whose older releases the database refuses, as far as this member knows. */
+  #guardedFormat = 2
   /** The last warning, kept so that the same warning is not printed twice in a row. */
   #complaint = ''
 
@@ -59,6 +61,15 @@ export class Views {
         this.#complain(`the view "${name}" stays as an older release made it: ${why}`)
       }
     }
+  }
+
+  /** Makes the database refuse releases that cannot read this format. If that fails, the next leader tries again. */
+  async refuseOlder(session: Session, format: number): Promise<void> {
+    if (format <= this.#guardedFormat) return
+    this.#guardedFormat = format
+    await session.query(refuseOlderThan(format)).catch(({ message }: Error) => {
+      this.#complain(`the database cannot refuse releases that are too old for the log: ${message}`)
+    })
   }
 
   /** Adds the next log entries to `bazaar_stock` if it lacks too many. Resolves with whether it lacked too many. */

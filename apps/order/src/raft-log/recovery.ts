@@ -22,7 +22,7 @@ export interface RecoveryOptions {
   /** The number of replicas in the shop, including this replica. It never changes. */
   readonly replicas: number
   /** Builds the state of the shop from the log lines that are known to be committed. */
-  readonly fold: Fold
+  readonly fold: Pick<Fold, 'apply' | 'reset'>
   /** Returns the time that becomes part of a damaged log's new name when the log is set aside. */
   readonly timestamp: () => string
   readonly warn: (message: string) => void

@@ -1,14 +1,15 @@
 import { once } from 'node:events'
-import { copyFile, link, readdir, rm, stat } from 'node:fs/promises'
+import { appendFile, copyFile, link, readdir, rm, stat } from 'node:fs/promises'
 import { createServer, type Server } from 'node:net'
 import { basename, dirname, join } from 'node:path'
 import { parseArgs } from 'node:util'
-import { claimSocket, clearSocket, decode, socketPath } from '@bazaar/contract'
+import { claimSocket, clearSocket, decode, encodeFact, factsAfterLoss, numberAfterLoss, seal, socketPath } from '@bazaar/contract'
 import { ConfigError } from '@bazaar/service'
 import { openFile, realDisk, UnsyncedFile } from '../log/disk.ts'
 import { LogFile } from '../log/log-file.ts'
 import { refuseNewer } from '../log/replicated-log.ts'
 import { openReplicaFiles, type StateFile } from '../raft-log/recovery.ts'
+import { Ledger } from '../shop/ledger.ts'
 
 /**
  * `node recover-shop.js --data FOLDER --replicas N [--accept-loss]` repairs a stopped shop in which too few replicas may vote to
@@ -123,10 +124,23 @@ async function recoverShop(data: string, names: readonly string[], acceptLoss: b
     if (/^catalog-\d+$/.test(folder)) await rm(join(data, folder, 'catalog.json'), { force: true })
   }
   const term = termGap + Math.max(newest.lastTerm, ...replicas.map(({ stateFile }) => stateFile.state.term))
+  const nextOrder = isMajority(whole) ? newest.orders + 1 : numberAfterLoss(newest.orders)
+  const gap = isMajority(whole) ? '' : await linesAfterLoss(newest, term, nextOrder)
+  for (const { logPath } of replicas) await appendFile(logPath, gap, { flush: true })
   for (const { logPath, stateFile } of replicas) {
     await stateFile.save({ term, vote: null, voting: true, syncedBytes: (await stat(logPath)).size, commitIndex: 0 })
   }
-  return `recovered: each replica has the log with ${newest.orders} orders, and a vote`
+  return `recovered: each replica has the log with ${newest.orders} orders, and a vote; the next order gets number ${nextOrder}`
+}
+
+/** The lines that make a log go on at `nextOrder`, because customers may have the numbers of lost orders. */
+async function linesAfterLoss({ path, lastIndex }: Remains, term: number, nextOrder: number): Promise<string> {
+  const log = new LogFile(await openFile(path, UntouchedFile))
+  const ledger = new Ledger(index => log.read(index, index), 0)
+  await log.recover(0, line => ledger.apply(line))
+  log.close()
+  const facts = factsAfterLoss(ledger.end, nextOrder)
+  return facts.map((fact, at) => seal(lastIndex + 1 + at, term, encodeFact(fact))).join('')
 }
 
 /** If root runs this program, it goes on as the owner of the replicas' folders. Otherwise the shop could not open the new files. */

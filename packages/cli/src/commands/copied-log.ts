@@ -3,12 +3,10 @@ import { tooNew } from '@bazaar/client/log-entry'
 import {
   decode,
   encodeFact,
-  type Fact,
-  formatFact,
-  formatOf,
+  factsAfterLoss,
   LineCursor,
   type LogEntry,
-  ownZone,
+  numberAfterLoss,
   seal as sealEntry,
 } from '@bazaar/contract'
 import { CommandLineError } from '../terminal/index.ts'
@@ -105,20 +103,12 @@ export function readSeal(line: string): CopySeal | null {
   }
 }
 
-/** The fewest order numbers that a restore skips, because orders after the copy may have them. A large shop skips a tenth. */
-const gapMin = 1000
-/** After a restore, order numbers go on 1 above a multiple of this, such as 1101, so that people notice the gap. */
-const gapUnit = 100
-/** After a restore, the positions of events go on at a multiple of this. No program can have read events up to there before. */
-const positionsUnit = 1e9
-
 /**
  * The number of the next order after a restore. Customers may have orders that are newer than the copy, so the numbers of these
  * orders are skipped. After a copy from an old release, none is skipped, because that release may have to read the restored log.
  */
 function nextAfter({ lastOrder }: CopiedLog, { madeAt }: CopySeal): number {
-  if (madeAt === undefined) return lastOrder + 1
-  return Math.ceil((lastOrder + Math.max(gapMin, lastOrder / 10)) / gapUnit) * gapUnit + 1
+  return madeAt === undefined ? lastOrder + 1 : numberAfterLoss(lastOrder)
 }
 
 /**
@@ -134,10 +124,7 @@ export function linesAfterCopy(log: CopiedLog, seal: CopySeal, wanted: number | 
     throw new CommandLineError(`${rule}, got ${nextOrder}; nothing was restored`)
   }
   if (nextOrder === lastOrder + 1) return { lines: Buffer.alloc(0), nextOrder }
-  const position = (Math.floor((lastIndex + ahead) / positionsUnit) + 1) * positionsUnit
-  const restored: Fact = { type: 'restored', lastOrder: nextOrder - 1, position, key: `restored ${position}` }
-  const needed = formatOf(restored)
-  const facts = format < needed ? [formatFact(needed, { zone: ownZone() }), restored] : [restored]
+  const facts = factsAfterLoss({ lastOrder, position: lastIndex + ahead, format }, nextOrder)
   const lines = facts.map((fact, at) => sealEntry(lastIndex + at + 1, lastTerm, encodeFact(fact)))
   return { lines: Buffer.from(lines.join('')), nextOrder }
 }

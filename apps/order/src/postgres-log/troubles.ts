@@ -1,0 +1,52 @@
+/** An error of PostgreSQL, whose code is an SQLSTATE such as `23505`, or of the connection, with a code like `ECONNREFUSED`. */
+export type DatabaseError = Error & { readonly code?: string | undefined }
+
+const errorOf = (code: string, message: string): DatabaseError => Object.assign(new Error(message), { code })
+
+export const standby = errorOf('STANDBY', 'a standby, which takes no writes')
+export const readOnly = errorOf(
+  '25006',
+  'the database is read-only: its provider may have made it so because its disk is nearly full',
+)
+export const standbyMissing = errorOf(
+  'NO_STANDBY',
+  'the database waits for a standby that does not answer: start the standby, or, to sell with the orders on one server only, ' +
+    "run these two commands in psql: ALTER SYSTEM SET synchronous_standby_names = ''; SELECT pg_reload_conf();",
+)
+export const pooler = errorOf(
+  'POOLER',
+  "the address is that of a pooler, such as PgBouncer, which shares sessions among its clients: use the database's direct address, " +
+    'or, if that has IPv6 only and this machine has not, the pooler in session mode (at Supabase: port 5432, not 6543)',
+)
+
+/** Whether the error says that a row was refused because another row has the same primary key. */
+export const isKeyTaken = (error: unknown): boolean => codeOf(error) === '23505'
+
+/** Whether the error says that nothing was stored because the database's disk is full. */
+export const isFull = (error: unknown): boolean => codeOf(error) === '53100'
+
+/** Whether the error shows a pooler: a new session has the mark or a prepared statement of another session, or lacks its own. */
+const isPooler = (error: unknown): boolean => /^(POOLER|42P05|26000)$/.test(codeOf(error))
+
+/** Whether the server refuses the shop's user, has no such database, or is a pooler. Trying again would not help. */
+export const isRefusal = (error: unknown): boolean => /^(28...|3D000|42501)$/.test(codeOf(error)) || isPooler(error)
+
+/** Tells the shop's owner why the shop cannot use the server (see `isRefusal`), and what to do about it. */
+export function refusalIn(error: Error): string {
+  if (isPooler(error)) return pooler.message
+  if (codeOf(error) !== '42501') return `the database lets nobody in: ${error.message}`
+  return `the database gives the shop's user too few rights: ${error.message}; let the user own the database, or create tables in it`
+}
+
+/** Says what is wrong with the database, without addresses and names, because everybody may read this text. */
+export function troubleIn(error: unknown): string {
+  if (isFull(error)) return 'the disk of the database is full: it stores nothing until there is room'
+  if (isPooler(error)) return pooler.message
+  if (isRefusal(error)) return 'the database refuses the user or the name that the shop gives: bazaar logs says why'
+  const known = [readOnly, standbyMissing].find(({ code }) => code === codeOf(error))
+  return known?.message ?? 'the database cannot be reached, or does not answer'
+}
+
+function codeOf(error: unknown): string {
+  return (error as DatabaseError).code ?? ''
+}
