@@ -1,4 +1,3 @@
-import { join } from 'node:path'
 import t from 'tap'
 import { type AgainstResult, againstReport, startUsual } from '../src/bench/against/against.ts'
 import { findPostgres, PostgresServer } from '../src/bench/against/postgres-server.ts'
@@ -26,8 +25,9 @@ const result: AgainstResult = {
 
 t.test('the report says how many times as many orders the shop takes', async t => {
   const { text, json } = againstReport(result)
-  t.match(text, /64 connections, one hot product +9,500 +500 +19\.0 × +1,000 +9\.5 × +8,000 +8\.0 ×/)
+  t.match(text, /64 connections, one hot product +9,500 +1,000 +9\.5 +500 +19\.0 +8,000 +8\.0\n/)
   t.match(json, { loads: [{ times: { bazaar: 9.5, bazaarOnTwo: 19, onPostgres: 8 } }], passed: true })
+  t.notMatch(JSON.stringify(json), /cpuMs/i, 'the processor time of the database is not known')
   const doubled = { ...result, orders: { acknowledged: 700, counted: 701 } }
   t.match(againstReport(doubled), { text: /FAILED$/, failures: [/not taken each order once/] })
 })
@@ -38,13 +38,7 @@ t.test(
   async t => {
     const database = await PostgresServer.create()
     t.teardown(() => database.end())
-    const services = await startUsual(
-      database,
-      ['Tux', 'Whale'],
-      join(import.meta.dirname, '../dist/bench/against/usual-service.js'),
-    )
-    t.teardown(() => Promise.all(services.map(({ stop }) => stop())))
-    const [service] = services
+    const [service] = await startUsual(database, ['Tux', 'Whale'], { add: step => t.teardown(step), waitsForWork: false })
     database.sql("UPDATE products SET stock = 3 WHERE name = 'Tux'", 'usual')
     const order = async (key: string, quantity: number, name = 'Tux') => {
       const headers = { 'content-type': 'application/json', 'idempotency-key': key }

@@ -5,21 +5,14 @@ import { join } from 'node:path'
 import type { Cluster } from '@bazaar/cluster'
 import { socketPath } from '@bazaar/contract'
 import t, { type Test } from 'tap'
+import type { AgainstResult } from '../src/bench/against/against.ts'
 import { type Limits, limitsReport } from '../src/bench/baseline/limits.ts'
 import { type BenchArguments, parseBenchOptions } from '../src/bench/bench-options.ts'
 import { type Evaluation, evaluationMarkdown } from '../src/bench/evaluation.ts'
 import { type BenchmarkResult, runBenchmark } from '../src/bench/experiment/benchmark.ts'
-import { benchmarkCsv, benchmarkReport, cachePairs } from '../src/bench/experiment/benchmark-report.ts'
-import type { Venue } from '../src/bench/experiment/venue.ts'
-import {
-  type GrowthResult,
-  growthFigures,
-  largeFigures,
-  measureCatchUp,
-  measureRestart,
-  meetsGoal,
-  missesByHalf,
-} from '../src/bench/growth/growth.ts'
+import { benchmarkCsv, benchmarkReport } from '../src/bench/experiment/benchmark-report.ts'
+import type { openVenue, Venue } from '../src/bench/experiment/venue.ts'
+import { type GrowthResult, growthFigures, measureCatchUp, measureRestart } from '../src/bench/growth/growth.ts'
 import { type LinePlot, linePlotSvg } from '../src/bench/line-plot.ts'
 import type { Meter } from '../src/bench/meter.ts'
 import { benchmarkPlot, failoverPlot } from '../src/bench/plots.ts'
@@ -45,17 +38,12 @@ const machine = { cpu: 'Test CPU', cores: 2, memoryGiB: 4, system: 'Linux', node
 
 /** Opens a shop in memory for each setting of the cache. */
 const shopsIn =
-  (shops = new Map<string, FakeShop>(), options: FakeShopOptions = {}) =>
-  async (cache: Venue['cache']): Promise<Venue> => {
+  (shops = new Map<string, FakeShop>(), options: FakeShopOptions = {}): typeof openVenue =>
+  (cache, { clients }, cleanUp) => {
     const shop = new FakeShop(options)
     shops.set(cache, shop)
-    return {
-      url: 'http://shop',
-      cache,
-      connect: () => shop.shopper(),
-      measureNetwork: async () => summarize([0.1]),
-      close: async () => void shops.delete(cache),
-    }
+    cleanUp.add(() => shops.delete(cache))
+    return shop.venue(cache, clients)
   }
 
 const summary = (mean: number | null) =>
@@ -177,15 +165,9 @@ t.test('the benchmark measures each cache and probability and verifies what it o
 t.test('a running shop is as before: it gets back what was bought, or nothing is bought', async t => {
   const few = defaultProducts.map(product => ({ ...product, quantity: 5 }))
   const measure = async (p: string, takesBack: boolean) => {
-    const shops = new Map<string, FakeShop>()
-    const options = parseBenchOptions({ ...given, p, url: 'http://x' })
-    let shop = new FakeShop()
-    const open = async (cache: Venue['cache']) => {
-      const venue = await shopsIn(shops, { products: few, takesBack })(cache)
-      shop = shops.get(cache) as FakeShop
-      return venue
-    }
-    const result = await runBenchmark(options, open).catch((error: Error) => error)
+    const options = parseBenchOptions({ ...given, p, url: 'http://shop' })
+    const shop = new FakeShop({ products: few, takesBack })
+    const result = await runBenchmark(options, cache => shop.venue(cache, 2)).catch((error: Error) => error)
     return { result, orders: shop.orders.length, stock: [...shop.stock.values()] }
   }
   const samples = await measure('0,0.8', true)
@@ -223,12 +205,7 @@ t.test('errors, mismatches and a wrong stock make it fail', async t => {
 
 t.test('an error of the warm-up is told and fails the check; a shop that answers nothing is not measured', async t => {
   const options = parseBenchOptions({ ...given, p: '0,0', iterations: '5', url: 'http://x' })
-  const failing = (failures: number) => async (cache: Venue['cache']) => {
-    const shops = new Map<string, FakeShop>()
-    const venue = await shopsIn(shops)(cache)
-    Object.assign(shops.get(cache) as FakeShop, { failures })
-    return venue
-  }
+  const failing = (failures: number) => (cache: Venue['cache']) => Object.assign(new FakeShop(), { failures }).venue(cache, 2)
   const result = await runBenchmark(options, failing(2))
   t.match(result, { warmUp: { iterations: 400, errors: 2 }, runs: [{ errors: 0 }, { errors: 0 }] })
   t.notOk(benchmarkPassed(result))
@@ -296,15 +273,8 @@ t.test('the same p twice is two runs, each with orders of its own', async t => {
 
 t.test('what was asked for is told as it was, and how far a rate was from what was reached', async t => {
   const runs = [run(0.2, 'on', 1, 1), run(0.2, 'on', 2, 1), run(0.2, 'off', 4, 1), run(0.2, 'off', 8, 1)]
-  const pairs = cachePairs(runs).map(({ on, off }) => [on.lookup.mean, off.lookup.mean])
-  t.strictSame(
-    pairs,
-    [
-      [1, 4],
-      [2, 8],
-    ],
-    'the same p twice',
-  )
+  const twice = evaluationMarkdown({ ...evaluation, benchmark: { ...example, runs } })
+  t.match(twice, '| 0.2 | 1.20±0.010 | 4.20±0.010 | 57.47 |\n| 0.2 | 2.20±0.010 | 8.20±0.010 |', 'the same p twice')
   const tiny = { ...example, runs: [run(0.00001, 'on', 1, 1)], ratePerSecond: 0.00001 }
   t.match(benchmarkJson(tiny), { runs: [{ p: 0.00001 }], ratePerSecond: 0.00001 })
   t.match(benchmarkCsv(tiny), /^0\.00001,on,/m)
@@ -527,16 +497,16 @@ const growth: GrowthResult = {
 }
 
 t.test('growth is judged by its goals', async t => {
-  const figures = growthFigures(growth)
+  const figures = Object.entries(growthFigures(growth))
   t.strictSame(
-    figures.filter(figure => !meetsGoal(figure)).map(({ name }) => name),
+    figures.filter(([, { met }]) => !met).map(([name]) => name),
     ['growthQuery', 'growthStore', 'growthMeanwhile'],
   )
   t.strictSame(
-    figures.filter(missesByHalf).map(({ name }) => name),
+    figures.filter(([, { verdict }]) => verdict === 'MISSED').map(([name]) => name),
     ['growthStore'],
   )
-  t.match(limitsReport(limits, growth).text, /\n\nMISSED, .*: memory of the whole store .*\nFAILED$/)
+  t.match(limitsReport(limits, growth).text, /\n\nMISSED, .*: the shop’s memory, MiB\nFAILED$/)
   t.match(limitsReport({ ...limits, disturbance: 0.4 }, growth).text, /FAILED$/, 'whatever disturbed the machine before')
   const disturbed = { ...growth, disturbance: 0.4 }
   const unjudged = limitsReport(limits, disturbed)
@@ -549,33 +519,51 @@ t.test('growth is judged by its goals', async t => {
   const few = growthFigures({ ...growth, stored: 50_000 })
   const caughtUp = ['growthCatchUp', 'growthMeanwhile']
   t.notOk(
-    few.some(({ name }) => caughtUp.includes(name)),
+    caughtUp.some(name => name in few),
     'nothing can be measured while a few orders are fetched',
   )
-  const tenMillion = largeFigures({ ...growth, stored: 10_000_000 })
+  const tenMillion = growthFigures({ stored: 10_000_000, restartMs: 2000, memory: growth.memory, disturbance: 0 })
   t.strictSame(
-    tenMillion.map(({ name, goal }) => [name, goal]),
+    Object.entries(tenMillion).map(([name, { goal }]) => [name, goal]),
     [['growthRestart', 15]],
     'with ten million it has to restart in 15 s; their memory has no goal',
   )
   const dear = { ...growth.order, many: measured(1.05, 5000, 0.15) }
-  t.match(growthFigures({ ...growth, order: dear })[1], { name: 'growthOrderCpu', value: 0.15 / 0.1 })
+  t.match(growthFigures({ ...growth, order: dear }).growthOrderCpu, { value: 0.15 / 0.1 })
   t.match(limitsReport(limits, growth).text, /fetched 1,001,234 orders in 8\.0 s, its start included/)
-  for (const better of ['above', 'below'] as const) {
-    const none = { name: 'x', what: 'x', value: Number.NaN, goal: 1, better }
-    t.strictSame([meetsGoal(none), missesByHalf(none)], [false, true], 'a figure that is no number meets no goal')
-  }
+  const none = growthFigures({ ...growth, restartMs: Number.NaN, catchUp: { ...growth.catchUp, perSecond: Number.NaN } })
+  for (const figure of [none.growthRestart, none.growthCatchUp])
+    t.match(figure, { met: false, verdict: 'MISSED' }, 'a figure that is no number meets no goal')
 })
 
+const beside = (connections: number, products: number, rates: number[]) => {
+  const [bazaar, usual, usualOnTwo, onPostgres] = rates.map(perSecond => measured(1, perSecond))
+  return { connections, products, bazaar, usual, usualOnTwo, onPostgres } as AgainstResult['loads'][number]
+}
+const probabilities = [0, 0.2, 0.4, 0.6, 0.8]
+
 const evaluation: Evaluation = {
-  benchmark: example,
-  against: null,
+  benchmark: {
+    ...example,
+    runs: [...probabilities.map(p => run(p, 'on', 0.42, 1.5)), ...probabilities.map(p => run(p, 'off', 0.75, 1.5))],
+  },
+  against: {
+    loads: [
+      beside(64, 12, [15_600, 5400, 2800, 11_600]),
+      beside(64, 1, [16_200, 2400, 1100, 11_400]),
+      beside(5, 12, [5100, 5200, 2500, 4300]),
+      beside(1, 12, [1700, 3600, 1300, 1200]),
+    ],
+    orders: { acknowledged: 700, counted: 700 },
+    machine,
+    disturbance: 0,
+    seconds: 5,
+  },
   limits,
   growth,
   large: { stored: 10_000_000, restartMs: 12_000, memory: { replica: 220, store: 740 }, disturbance: 0.03 },
   failover: {
     record: { ...new ChaosRecord(), requests: 12_345 },
-    faults: [],
     stallsMs: [],
     slowestLookupsMs: [],
     failoversMs: [60, 45, 80],
@@ -586,11 +574,7 @@ const evaluation: Evaluation = {
     orders: { ok: true },
     lookups: { ok: true },
     elapsedMs: 1000,
-    options: parseChaosOptions(
-      { failover: '3' },
-      () => false,
-      () => 1,
-    ),
+    options: parseChaosOptions({ failover: '3', seed: '1' }),
   },
   replacement: {
     products: ['Tux', 'Whale'],
@@ -601,10 +585,13 @@ const evaluation: Evaluation = {
   date: '2026-11-23',
 }
 
-t.test('the evaluation tells what a reader wants to know first, on two screens', async t => {
+t.test('the evaluation tells what a reader wants to know first, in few words', async t => {
   const text = evaluationMarkdown(evaluation)
   t.matchSnapshot(text)
-  t.ok(text.split('\n').length <= 80, `${text.split('\n').length} lines`)
+  // A real machine has a longer name, and may be disturbed.
+  const words = text.match(/\S+/g)?.length ?? 0
+  t.ok(words <= 830, `${words} words`)
+  t.match(evaluationMarkdown({ ...evaluation, against: null }), 'Not measured, because PostgreSQL is not installed.')
 })
 
 t.test('what went wrong is told in the evaluation as it was', async t => {
@@ -627,12 +614,12 @@ t.test('what went wrong is told in the evaluation as it was', async t => {
     },
     replacement: { ...replacement, steps: [{ ...replacement.steps[0], event: 'hit' } as ReplacementStep] },
   })
-  t.match(text, /\*\*only\*\* 21,656 of 21,659 orders could be read back/)
+  t.match(text, /Of 21,656 orders read back, 0 differed; \*\*3 more could not be read\*\*/)
   t.match(text, /^at p 0\.8 cache off, 100 of 1,000 iterations were sold out or failed: the average is not compared$/m)
-  t.match(text, /^\| 0\.8 \| 1\.62 ± 0\.010 \| – \| 111\.17 \|$/m, 'nor is there a figure of it')
+  t.match(text, /^\| 0\.8 \| 1\.62±0\.010 \| – \| 111\.17 \|$/m, 'nor is there a figure of it')
   t.match(text, /Disturbed: other programs took 40 %/)
-  t.match(text, /the cache did \*\*not\*\* always do what an LRU/)
-  t.match(text, /killed with SIGKILL 3 times .* 80\.0 \(longest\)\. After 1 kill \*\*no order\*\* was answered any more\./)
+  t.match(text, /did \*\*not\*\* behave like an LRU/)
+  t.match(text, /killed 3 times .* 80\.0 \(longest\)\. After 1 kill \*\*no order\*\* was answered any more\./)
   t.match(text, /11111 were lost.* \*\*not\*\* linearizable.* \*\*different\*\*/)
 })
 
@@ -672,13 +659,9 @@ function cachingShopper(entriesMax: number): Shopper {
   }
 }
 
-const watching = {
-  products: names,
-  entriesMax: 2,
-  lookups: 30,
-  p: 0.2,
-  seed: 1,
-  orders: [],
+async function watch(shopper: Shopper, entriesMax = 2, p = 0.2): Promise<ReplacementStep[]> {
+  const venue = { ...(await new FakeShop().venue()), shopper: { ...shopper, cacheSize: async () => entriesMax } }
+  return (await watchReplacement(venue, 30, p, 1)).steps
 }
 
 t.test('the model forgets what was not used for longest', async t => {
@@ -696,7 +679,7 @@ t.test('the model forgets what was not used for longest', async t => {
 })
 
 t.test('an LRU of the right size agrees every time, and the picture shows what it holds', async t => {
-  const steps = await watchReplacement(cachingShopper(2), watching)
+  const steps = await watch(cachingShopper(2))
   t.ok(replacementPassed(steps))
   t.equal(steps.filter(({ event }) => event !== 'order').length, 30)
   t.matchSnapshot(replacementText(names, 2, steps))
@@ -705,7 +688,7 @@ t.test('an LRU of the right size agrees every time, and the picture shows what i
 t.test('what is sold out is looked up, and not ordered', async t => {
   const shop = new FakeShop()
   for (const product of shop.stock.values()) product.quantity = product.name === 'Tux' ? 0 : 1
-  const steps = await watchReplacement(shop.shopper(), { ...watching, p: 1 })
+  const steps = await watch(shop.shopper(), 2, 1)
   t.equal(steps.filter(({ event }) => event !== 'order').length, 30)
   t.same(shop.orders.map(({ name }) => name).sort(), ['Elephant', 'Whale'])
 })
@@ -741,22 +724,21 @@ t.test('the picture lines up, however wide the letters of the names are', async 
 })
 
 t.test('a cache that is off holds nothing, and what was seen is told', async t => {
-  const off = { ...watching, entriesMax: 0 }
-  const steps = await watchReplacement(cachingShopper(0), { ...off })
+  const steps = await watch(cachingShopper(0), 0)
   t.matchSnapshot(replacementText(names, 0, steps))
-  const wrong = replacementText(names, 0, await watchReplacement(cachingShopper(2), off))
+  const wrong = replacementText(names, 0, await watch(cachingShopper(2), 0))
   t.match(wrong, /\n[1-9]\d* of 30 look-ups were hits; .*\n\n.*\nFAILED$/)
 })
 
 t.test('answers that do not say whether the cache had them are no misses', async t => {
   const shopper = cachingShopper(2)
   const untold = { ...shopper, lookUp: async (name: string) => ({ ...(await shopper.lookUp(name)), hit: null }) }
-  await t.rejects(watchReplacement(untold, watching), { name: 'ConnectionError', message: /Cache-Status is missing/ })
+  await t.rejects(watch(untold), { name: 'ConnectionError', message: /Cache-Status is missing/ })
 })
 
 t.test('a cache of another size or kind is found out', async t => {
-  t.notOk(replacementPassed(await watchReplacement(cachingShopper(1), { ...watching })))
-  const steps = await watchReplacement(new FakeShop().shopper(), watching)
+  t.notOk(replacementPassed(await watch(cachingShopper(1))))
+  const steps = await watch(new FakeShop().shopper())
   t.match(replacementText(names, 2, steps), /\nFAILED$/)
   t.match(replacementReport({ products: names, entriesMax: 2, steps }).json, { entriesMax: 2, passed: false })
 })

@@ -9,10 +9,17 @@ import { checkCalls, checkLookups, type LookupOperation, type ShopCall } from '@
 import t, { type Test } from 'tap'
 import { runChaosClient } from '../src/chaos/chaos-client.ts'
 import { parseChaosOptions } from '../src/chaos/chaos-options.ts'
-import { type Acknowledged, ChaosRecord, FaultHistory, failoversOf, slowestLookups, stallsOf } from '../src/chaos/chaos-record.ts'
+import {
+  type Acknowledged,
+  ChaosRecord,
+  failoversOf,
+  type RequestKind,
+  slowestLookups,
+  stallsOf,
+} from '../src/chaos/chaos-record.ts'
 import { chaosReport } from '../src/chaos/chaos-report.ts'
 import {
-  canInjectSystemCallFaults,
+  canFailSystemCalls,
   type FaultKind,
   type FaultTarget,
   failSystemCalls,
@@ -20,6 +27,7 @@ import {
   faultKinds,
   faultPlan,
   faultTargets,
+  type InjectedFault,
 } from '../src/chaos/fault-injector.ts'
 import { auditLog, hashLogs, readLog } from '../src/chaos/log-audit.ts'
 import type { ChaosResult } from '../src/chaos/run-chaos.ts'
@@ -38,21 +46,14 @@ const given = { seconds: '30', clients: '5', fault: 'kill,pause', target: 'leade
 const no = () => false
 
 t.test('chaos options are read, and mistakes are named', async t => {
-  const options = parseChaosOptions({ ...given, seed: '4' }, no, () => 9)
+  const options = parseChaosOptions({ ...given, seed: '4' }, no)
   t.strictSame(options.faults, ['kill', 'pause'])
   t.strictSame([options.seed, options.seconds, options.failovers], [4, 30, null])
-  t.equal(parseChaosOptions(given, no, () => 9).seed, 9)
+  t.ok(new Set([1, 2, 3].map(() => parseChaosOptions(given, no).seed)).size > 1, 'without a seed, each run has a new one')
   const all = { seconds: '30', clients: '5', target: 'leader' }
-  t.strictSame(parseChaosOptions(all, no, () => 9).faults, ['kill', 'down', 'pause', 'both'])
-  t.strictSame(
-    parseChaosOptions(
-      all,
-      () => true,
-      () => 9,
-    ).faults,
-    faultKinds,
-  )
-  const failover = parseChaosOptions({ failover: '100' }, no, () => 9)
+  t.strictSame(parseChaosOptions(all, no).faults, ['kill', 'down', 'pause', 'both'])
+  t.strictSame(parseChaosOptions(all, () => true).faults, faultKinds)
+  const failover = parseChaosOptions({ failover: '100' }, no)
   t.strictSame([failover.faults, failover.targets, failover.failovers], [['kill'], ['leader'], 100])
   const mistakes: [Partial<typeof given> & { failover?: string; json?: string }, RegExp][] = [
     [{ json: '/none/a.json' }, /--json cannot be written: ENOENT/],
@@ -64,7 +65,7 @@ t.test('chaos options are read, and mistakes are named', async t => {
     [{ failover: '9' }, /--failover cannot be used with --seconds/],
   ]
   for (const [mistake, message] of mistakes) {
-    t.throws(() => parseChaosOptions({ ...given, ...mistake }, no, () => 9), { name: 'CommandLineError', message })
+    t.throws(() => parseChaosOptions({ ...given, ...mistake }, no), { name: 'CommandLineError', message })
   }
 })
 
@@ -127,8 +128,11 @@ function noteCluster(t: Test): { cluster: Cluster; done: string[]; fail: typeof 
 t.test('the injector finds its targets and brings them back', async t => {
   const { cluster, done, fail } = noteCluster(t)
   const injector = faultInjector(cluster, names, seededRandom(1), fail)
-  const inject = (fault: FaultKind, target: FaultTarget, holdMs: number) =>
-    injector({ fault, target, afterMs: 0, holdMs }, () => {})
+  const inject = async (fault: FaultKind, target: FaultTarget, holdMs: number) => {
+    const faults: InjectedFault[] = []
+    await injector({ fault, target, holdMs }, faults)
+    return faults[0] as InjectedFault
+  }
   const killed = await inject('kill', 'leader', 0)
   t.match(killed, { names: ['order-3'], leaderKilled: true })
   t.ok(killed.to > killed.from)
@@ -172,9 +176,13 @@ t.test('a fault is noted before it is injected, and over when all whom it befell
     asked.push(state)
     return { processes: names.map(name => ({ name, ...state })) } as unknown as SupervisorStatus
   }
-  const injector = faultInjector({ ...cluster, status }, names, seededRandom(1), fail)
-  const inject = (fault: FaultKind) =>
-    injector({ fault, target: 'leader', afterMs: 0, holdMs: 1 }, ({ names, to }) => done.push(`${names} ${to}`))
+  const faults: InjectedFault[] = []
+  const kill: Cluster['kill'] = name => {
+    done.push(...faults.map(({ names, to }) => `${names} ${to}`))
+    return cluster.kill(name)
+  }
+  const injector = faultInjector({ ...cluster, status, kill }, names, seededRandom(1), fail)
+  const inject = (fault: FaultKind) => injector({ fault, target: 'leader', holdMs: 1 }, faults)
   await inject('kill')
   t.strictSame(done, ['order-3 Infinity', 'kill order-3'])
   t.equal(asked.length, 3, 'up is not enough, it has to answer')
@@ -294,7 +302,6 @@ t.test('a cluster is settled when all are up and at one index', async t => {
 t.test('a client tries again with its key, and a failure counts unless the front-end was down', async t => {
   const checkout = new FakeCheckout(defaultProducts)
   const record = new ChaosRecord()
-  const history = new FaultHistory()
   const run = (turns: number) => {
     let begun = 0
     return runChaosClient({
@@ -305,8 +312,6 @@ t.test('a client tries again with its key, and a failure counts unless the front
       looksUp: true,
       record,
       isOver: () => begun++ >= turns,
-      history,
-      retryPauseMs: 0,
     })
   }
   await run(60)
@@ -317,7 +322,7 @@ t.test('a client tries again with its key, and a failure counts unless the front
   await run(8)
   t.strictSame([record.failed, record.retried], [2, 0])
   t.match(record.failures[0], /: Error: connection reset after \d+ ms$/)
-  history.note({ ...leaderKill, names: ['frontend-1'], to: Number.POSITIVE_INFINITY })
+  record.faults.push({ ...leaderKill, names: ['frontend-1'], to: Number.POSITIVE_INFINITY })
   checkout.failures = 3
   await run(9)
   t.strictSame([record.failed, record.retried], [2, 3])
@@ -339,10 +344,9 @@ t.test('a look-up that does not find a product that is there is a failure', asyn
     looksUp: true,
     record,
     isOver: () => lookedUp > 0,
-    history: new FaultHistory(),
   })
   t.strictSame([record.failed, record.lookups.length], [1, 1])
-  t.match(record.failures, [/^look-up Tux: .*gone after/])
+  t.match(record.failures, [/^look-up "Tux": .*gone after/])
 })
 
 /** Notes what a client is told; one answer of twenty is lost. */
@@ -380,14 +384,13 @@ t.test('what a client asked and was told, of whom and when, is on its record', a
   const checkout = new FakeCheckout(products)
   const { shop, told, numbersAhead } = moody(checkout)
   const record = new ChaosRecord()
-  const history = new FaultHistory()
-  history.note({ ...leaderKill, names: ['frontend-1'], to: Number.POSITIVE_INFINITY })
+  record.faults.push({ ...leaderKill, names: ['frontend-1'], to: Number.POSITIVE_INFINITY })
   const run = async (looksUp: boolean) => {
     let begun = 0
     const names = products.map(({ name }) => name)
     const isOver = () => begun++ >= 300
     const client = { checkout: shop, name: `${looksUp}`, random: seededRandom(5), products: names, looksUp }
-    await runChaosClient({ ...client, record, isOver, history, retryPauseMs: 0 })
+    await runChaosClient({ ...client, record, isOver })
   }
   await run(true)
   const lookedUp = record.lookups.length
@@ -405,7 +408,10 @@ t.test('what a client asked and was told, of whom and when, is on its record', a
   const firstAsked = (key: string) =>
     Math.min(...record.calls.flatMap(({ asked, invoked }) => ('type' in asked && asked.key === key ? invoked : [])))
   t.ok(
-    record.acknowledged.every(({ key, invoked }) => invoked === firstAsked(key)),
+    record.acknowledged.every(({ key, invoked }) => {
+      const first = firstAsked(key)
+      return invoked <= first && !record.calls.some(call => call.invoked >= invoked && call.invoked < first)
+    }),
     'an order may be seen from its first attempt on',
   )
   t.equal(record.acknowledged.length, checkout.orders, 'nothing was ordered twice')
@@ -424,11 +430,16 @@ t.test('what a client asked and was told, of whom and when, is on its record', a
 })
 
 const good: ChaosResult = {
-  record: { ...new ChaosRecord(), requests: 1200, retried: 3, acknowledged: [first, second] },
-  faults: [
-    { ...leaderKill, names: ['order-3'] },
-    { ...leaderKill, names: ['order-2'], fault: 'pause', leaderKilled: false },
-  ],
+  record: {
+    ...new ChaosRecord(),
+    requests: 1200,
+    retried: 3,
+    acknowledged: [first, second],
+    faults: [
+      { ...leaderKill, names: ['order-3'] },
+      { ...leaderKill, names: ['order-2'], fault: 'pause', leaderKilled: false },
+    ],
+  },
   stallsMs: [61.4, 212],
   slowestLookupsMs: [1.5, null],
   failoversMs: [58.2],
@@ -439,30 +450,36 @@ const good: ChaosResult = {
   orders: { ok: true },
   lookups: { ok: true },
   elapsedMs: 30_000,
-  options: parseChaosOptions(given, no, () => 7),
+  options: parseChaosOptions({ ...given, seed: '7' }, no),
 }
 
 t.test('only a closed door and a full disk excuse a failure, and only their own kind', async t => {
-  const history = new FaultHistory()
+  const record = new ChaosRecord()
+  const excuses = (kind: RequestKind, error: Error, invoked: number): boolean => {
+    const { retried, failed } = record
+    record.noteFailure(kind, 'Tux', error, invoked)
+    t.equal(record.retried + record.failed, retried + failed + 1)
+    return record.retried > retried
+  }
   const [reset, refused] = [new Error('reset'), new BazaarError('OVERLOADED', 'the disk is full')]
-  history.note({ ...leaderKill, names: ['order-3'], to: 400 })
-  t.notOk(history.excuses('order', reset, 100), 'a replica')
-  history.note({ ...leaderKill, fault: 'pause', names: ['frontend-1'], to: 400 })
-  t.notOk(history.excuses('order', reset, 100), 'a pause breaks no connection')
-  history.note({ ...leaderKill, names: ['frontend-1'], to: 400 })
-  t.ok(history.excuses('order', reset, 100))
-  t.ok(history.excuses('order', reset, 600), 'a moment later')
-  t.notOk(history.excuses('order', reset, 1000), 'long after')
-  t.notOk(history.excuses('order', refused, 100), 'an answer came through the door')
-  t.equal(history.frontend(), 'frontend-1, start 2')
-  history.note({ ...leaderKill, fault: 'enospc', names: ['order-1'], to: 2000 })
-  t.ok(history.excuses('order', refused, 1500))
-  t.notOk(history.excuses('query', refused, 1500), 'reads go on')
-  t.notOk(history.excuses('order', reset, 1500), 'and no connection breaks')
-  t.notOk(history.excuses('order', new BazaarError('INTERNAL', 'oops'), 1500))
+  record.faults.push({ ...leaderKill, names: ['order-3'], to: 400 })
+  t.notOk(excuses('order', reset, 100), 'a replica')
+  record.faults.push({ ...leaderKill, fault: 'pause', names: ['frontend-1'], to: 400 })
+  t.notOk(excuses('order', reset, 100), 'a pause breaks no connection')
+  record.faults.push({ ...leaderKill, names: ['frontend-1'], to: 400 })
+  t.ok(excuses('order', reset, 100))
+  t.ok(excuses('order', reset, 600), 'a moment later')
+  t.notOk(excuses('order', reset, 1000), 'long after')
+  t.notOk(excuses('order', refused, 100), 'an answer came through the door')
+  t.equal(record.frontend(), 'frontend-1, start 2')
+  record.faults.push({ ...leaderKill, fault: 'enospc', names: ['order-1'], to: 2000 })
+  t.ok(excuses('order', refused, 1500))
+  t.notOk(excuses('query', refused, 1500), 'reads go on')
+  t.notOk(excuses('order', reset, 1500), 'and no connection breaks')
+  t.notOk(excuses('order', new BazaarError('INTERNAL', 'oops'), 1500))
 })
 
-const strace = canInjectSystemCallFaults()
+const strace = canFailSystemCalls()
 
 t.test('system calls of a running process fail and succeed again', { skip: !strace && 'no strace' }, async t => {
   const path = join(t.testdir(), 'file')
@@ -493,7 +510,7 @@ t.test('the report of a good run answers both questions well', async t => {
   t.matchSnapshot(chaosText(good))
   const fault = (fault: FaultKind, target: FaultTarget) => ({ ...leaderKill, names: ['order-3'], fault, target })
   const faults = [fault('pause', 'leader'), fault('enospc', 'leader'), fault('kill', 'leader'), fault('kill', 'leader')]
-  const text = chaosText({ ...good, faults, stallsMs: [1, 2, 3, 4], slowestLookupsMs: [5, 6, 7, 8] })
+  const text = chaosText({ ...good, record: { ...good.record, faults }, stallsMs: [1, 2, 3, 4], slowestLookupsMs: [5, 6, 7, 8] })
   t.match(
     text,
     /^enospc +replicas +1 .*\nkill +leader +2 +3\.00 +4\.00 +4\.00 +7\.00 +8\.00\npause .*\nall +4 +2\.00 .* 8\.00$/m,

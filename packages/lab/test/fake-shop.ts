@@ -1,5 +1,7 @@
 import { BazaarError, type Order, type OrderRequest, type Product } from '@bazaar/contract'
+import type { Venue } from '../src/bench/experiment/venue.ts'
 import type { Shopper } from '../src/workload/shopper.ts'
+import { summarize } from '../src/workload/statistics.ts'
 
 export interface FakeShopOptions {
   products?: Product[]
@@ -46,8 +48,14 @@ export class FakeShop {
         if (order === undefined) throw new BazaarError('ORDER_NOT_FOUND', `no order ${number}`)
         return order
       },
-      close: async () => {},
+      cacheSize: async () => 2,
     }
+  }
+
+  async venue(cache: Venue['cache'] = 'on', clients = 1): Promise<Venue> {
+    const shoppers = Array.from({ length: clients }, () => this.shopper())
+    const shopper = shoppers[0] as Shopper
+    return { cache, shopper, shoppers, before: await shopper.products(), orders: [], network: summarize([0.1]) }
   }
 
   #accept({ name, quantity, type = 'buy' }: OrderRequest, key: string): Order {

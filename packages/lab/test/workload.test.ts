@@ -9,17 +9,18 @@ import { availableParallelism } from 'node:os'
 import { join } from 'node:path'
 import { text } from 'node:stream/consumers'
 import { getCACertificates, setDefaultCACertificates } from 'node:tls'
-import { errorText, formatMs } from '@bazaar/cli/terminal'
+import { errorText, formatMs, progress } from '@bazaar/cli/terminal'
 import type { Order, Product } from '@bazaar/contract'
 import t, { type Test } from 'tap'
 import { eventually } from '../../../test/patience.ts'
 import { measureNetwork } from '../src/bench/experiment/venue.ts'
 import { cpuTimeMs, familyTimeMs, tickMs, watchDisturbance } from '../src/bench/machine.ts'
-import { loadOn, Meter, measureInTurns, nextOrder } from '../src/bench/meter.ts'
+import { bodyOf, Meter, measuredServer, Turns } from '../src/bench/meter.ts'
+import { withCleanUp } from '../src/workload/clean-up.ts'
 import { closedPace, type ExperimentOptions, openPace, runExperiment as run } from '../src/workload/experiment.ts'
 import { type HttpAnswer, HttpConnection } from '../src/workload/http-connection.ts'
 import { seededRandom } from '../src/workload/seeded-random.ts'
-import { httpShopper, type Shopper } from '../src/workload/shopper.ts'
+import { httpCheckout, type Shopper } from '../src/workload/shopper.ts'
 import { Recorder, summarize } from '../src/workload/statistics.ts'
 import { compareStock, stockAfter, verifyOrders } from '../src/workload/verification.ts'
 import { defaultProducts, FakeShop } from './fake-shop.ts'
@@ -48,9 +49,9 @@ t.test('no sample means no figures, and a few are too few for an interval', asyn
 })
 
 t.test('times have three digits that matter, also where they are rounded up', async t => {
-  const times = [null, 0, 0.00004, 0.9994, 0.9996, 9.994, 9.996, 99.94, 99.96, 999.96, 12_345]
+  const given = [null, 0, 0.00004, 0.9994, 0.9996, 9.994, 9.996, 99.94, 99.96, 999.96, 12_345]
   const texts = ['–', '0.000', '0.000', '0.999', '1.00', '9.99', '10.0', '99.9', '100', '1000', '12345']
-  t.strictSame(times.map(formatMs), texts)
+  t.strictSame(given.map(formatMs), texts)
 })
 
 t.test('what others write into an error does not move the terminal', async t => {
@@ -73,28 +74,31 @@ t.test('a seed decides the numbers, and streams differ', async t => {
 })
 
 /** Also returns the orders that the shop acknowledged. */
-async function runExperiment(shoppers: readonly Shopper[], options: ExperimentOptions) {
+async function runExperiment(shoppers: readonly Shopper[], options: Omit<ExperimentOptions, 'orders'>) {
   const acknowledged: Order[] = []
-  const result = await run(shoppers, { ...options, onOrder: order => void acknowledged.push(order) })
+  const result = await run(shoppers, { ...options, orders: acknowledged })
   return { ...result, acknowledged }
 }
 
+const times = (iterations: number) => ({ iterations, seconds: Number.POSITIVE_INFINITY })
+const during = (seconds: number) => ({ iterations: 1_000_000, seconds })
+
 const options = {
   p: 0.5,
-  extent: { iterations: 40 },
+  extent: times(40),
   ratePerSecond: null,
   seed: 3,
   products: defaultProducts.map(product => product.name),
-  keyPrefix: 'test',
+  silenceMaxMs: 30_000,
 }
 
 t.test('the experiment orders with the probability asked, counts all, and acknowledges what the shop has', async t => {
   const shop = new FakeShop()
-  let iterations = 0
+  const steps = t.capture(progress, 'step')
   const shoppers = [shop.shopper(), shop.shopper()]
-  const result = await runExperiment(shoppers, { ...options, onIteration: () => (iterations += 1) })
+  const result = await runExperiment(shoppers, options)
   t.equal(result.iterations, 80)
-  t.equal(iterations, 80)
+  t.equal(steps().length, 80)
   t.equal(result.lookup.count, 80)
   t.equal(result.lookupAndOrder.count, 80)
   t.equal(result.order.count, shop.orders.length)
@@ -157,7 +161,7 @@ t.test('a refusal is no error, and an error is counted with its message', async 
   })
   // All look at the last one before any of them has it.
   const crowd = Array.from({ length: 5 }, () => shop.shopper())
-  const race = await runExperiment(crowd, { ...options, p: 1, extent: { iterations: 1 }, products: ['Tux'] })
+  const race = await runExperiment(crowd, { ...options, p: 1, extent: times(1), products: ['Tux'] })
   t.strictSame([race.order.count, race.refused, race.errors], [1, 4, 0])
   t.equal(race.perSecond, 10_000 / race.elapsedMs, 'a refusal is an answer')
   shop.failures = 1
@@ -183,7 +187,7 @@ t.test('an order that is not the one asked for is an error, however well it read
       ...shopper,
       order: async (...asked: Parameters<typeof shopper.order>) => ({ ...(await shopper.order(...asked)), ...wrong }),
     }
-    const asked = { ...options, p: 1, products: ['Tux'], extent: { iterations: 1 } }
+    const asked = { ...options, p: 1, products: ['Tux'], extent: times(1) }
     const { errors, errorMessages, acknowledged } = await runExperiment([liar], asked)
     t.strictSame([errors, errorMessages, acknowledged], [1, [message], []])
   }
@@ -195,7 +199,7 @@ t.test('a shop that answers nothing for long enough is given up', async t => {
   const crowd = [shop.shopper(), shop.shopper()]
   const atOnce = await runExperiment(crowd, { ...options, silenceMaxMs: 0 })
   t.ok(atOnce.errors >= 1 && atOnce.errors <= 2, `${atOnce.errors} errors`)
-  const later = await runExperiment(crowd, { ...options, silenceMaxMs: 120, extent: { iterations: 1000 } })
+  const later = await runExperiment(crowd, { ...options, silenceMaxMs: 120, extent: times(1000) })
   t.ok(later.errors > 2 && later.errors < 20, `${later.errors} errors`)
   t.equal(later.errorMessages.at(-1), 'nothing was answered for 0.12 s: the rest was not tried')
   const open = await runExperiment(crowd, { ...options, ratePerSecond: 10, silenceMaxMs: 0 })
@@ -230,24 +234,24 @@ t.test('a shop that answers no more is not asked for every order', async t => {
   const shop = new FakeShop()
   const { acknowledged } = await runExperiment([shop.shopper()], { ...options, p: 1 })
   shop.failures = Number.POSITIVE_INFINITY
-  let asked = 0
-  const { orders, mismatches, unread } = await verifyOrders([shop.shopper()], acknowledged, () => (asked += 1))
-  t.strictSame([orders, mismatches, unread, asked], [0, 0, 40, 20])
+  const steps = t.capture(progress, 'step')
+  const { orders, mismatches, unread } = await verifyOrders([shop.shopper()], acknowledged)
+  t.strictSame([orders, mismatches, unread, steps().length], [0, 0, 40, 20])
 })
 
 t.test('a closed loop ends by count or by time', async t => {
-  const counted = closedPace({ iterations: 2 }, performance.now())
-  t.ok(counted.next() !== null && counted.next() !== null)
-  t.equal(counted.next(), null)
-  const timed = closedPace({ seconds: 10 }, performance.now() - 10_001)
-  t.equal(timed.next(), null)
+  const counted = closedPace(times(2), performance.now())
+  t.ok(counted() !== null && counted() !== null)
+  t.equal(counted(), null)
+  const timed = closedPace(during(10), performance.now() - 10_001)
+  t.equal(timed(), null)
 })
 
 t.test('an open loop measures from the intended start when every client was busy', async t => {
   const startedAt = performance.now() - 1000
-  const pace = openPace({ iterations: 12 }, startedAt, 10, 1)
+  const pace = openPace(times(12), startedAt, 10, 1)
   for (let start = 0; start < 10; start += 1) t.equal(await pace.next(), startedAt + start * 100)
-  t.equal(pace.lateStarts, 9, 'nobody was busy when the first was due')
+  t.equal(pace.lateStarts(), 9, 'nobody was busy when the first was due')
   const waited = (await pace.next()) ?? 0
   t.ok(waited >= startedAt + 1000, 'a start that is still to come is waited for')
   t.ok(waited < startedAt + 1100)
@@ -259,14 +263,14 @@ t.test('an open loop measures from the intended start when every client was busy
 t.test('an open loop in seconds ends with them, also where the shop cannot keep up, and counts a slow rate right', async t => {
   const shop = new FakeShop({ delayMs: () => 20 })
   const asked = { ...options, p: 0 }
-  const fast = await runExperiment([shop.shopper()], { ...asked, ratePerSecond: 10_000, extent: { seconds: 0.2 } })
+  const fast = await runExperiment([shop.shopper()], { ...asked, ratePerSecond: 10_000, extent: during(0.2) })
   t.ok(fast.iterations >= 1 && fast.iterations <= 10, `${fast.iterations} of 2,000`)
   t.ok(fast.lateStarts >= fast.iterations - 1, `${fast.lateStarts} late`)
   t.equal(fast.iterations + fast.missedStarts, 2000)
   t.strictSame([fast.lookup.count, fast.lookupAndOrder.count], [2000, 2000], 'who never started has waited, too')
   t.ok((fast.lookup.p50 ?? 0) > 90, `p50 ${fast.lookup.p50}`)
   t.ok(fast.perSecond <= 50, `${fast.perSecond} a second were answered`)
-  const slow = await runExperiment([shop.shopper()], { ...asked, ratePerSecond: 4, extent: { seconds: 0.2 } })
+  const slow = await runExperiment([shop.shopper()], { ...asked, ratePerSecond: 4, extent: during(0.2) })
   t.strictSame([slow.iterations, slow.lateStarts, slow.missedStarts], [1, 0, 0])
   t.ok(close(slow.perSecond, 5, 0.1), `${slow.perSecond} a second`)
 })
@@ -433,7 +437,8 @@ t.test('a shopper turns the shop’s errors into errors and escapes names', asyn
     const answer = JSON.stringify(found ? { data: { name: 'Café', price: 1, quantity: 2 } } : error)
     response.writeHead(found ? 200 : 409, cache).end(answer)
   })
-  const shopper = httpShopper(open(t, url))
+  const shopper = httpCheckout(url)
+  t.teardown(shopper.close)
   t.strictSame(await shopper.lookUp('Café'), { product: { name: 'Café', price: 1, quantity: 2 }, hit: false })
   cache = { 'cache-status': 'bazaar; hit' }
   t.equal((await shopper.lookUp('Café')).hit, true)
@@ -444,7 +449,8 @@ t.test('a shopper turns the shop’s errors into errors and escapes names', asyn
 })
 
 t.test('a page of another web server is no answer', async t => {
-  const shopper = httpShopper(open(t, await serve(t, (_, response) => response.end('<!doctype html>'))))
+  const shopper = httpCheckout(await serve(t, (_, response) => response.end('<!doctype html>')))
+  t.teardown(shopper.close)
   await t.rejects(shopper.products(), { message: 'GET /products answered 200 with "<!doctype html>"' })
 })
 
@@ -455,9 +461,9 @@ t.test('load goes on over every connection until its time is over, and stops at 
     requests += 1
     response.writeHead(status).end('{}')
   })
-  const meter = loadOn({ url, pids: [process.pid] }, 2, () => ({ method: 'GET', path: '/' }))
+  const meter = measuredServer(url, [process.pid]).load(2, connection => bodyOf(connection, { method: 'GET', path: '/' }))
   await meter.slice(50)
-  t.equal(meter.done, requests)
+  t.equal(meter.measured().count, requests)
   meter.restart()
   t.equal(meter.measured().count, 0)
   const [before, startedAt, cpuBeforeMs, clientBefore] = [requests, performance.now(), cpuTimeMs(process.pid), process.cpuUsage()]
@@ -466,7 +472,6 @@ t.test('load goes on over every connection until its time is over, and stops at 
   const { count, mean, perSecond, cpuMs, clientCpuMs } = meter.measured()
   const { user, system } = process.cpuUsage(clientBefore)
   t.equal(count, requests - before)
-  t.equal(meter.done, requests, 'those from before the restart were answered, too')
   t.ok(perSecond < count / 0.099 && perSecond > (count * 999) / elapsedMs, `${perSecond} a second`)
   t.ok((mean ?? 0) * count <= elapsedMs * 2, `${mean} ms, one request after the other on each`)
   // Less than a tick more: products of quotients are rounded.
@@ -481,9 +486,19 @@ t.test('what is measured in turns warms up first, and then each has the same tim
   const sliced = (name: string) => ({
     slice: async (durationMs: number) => void log.push(`${name} ${durationMs}`),
     restart: () => void log.push(`${name} again`),
+    measured: () => ({ count: log.length }),
   })
+  const measureInTurns = async (meters: object[], seconds: number) => {
+    const turns = new Turns()
+    const figures = meters.map(meter => turns.add(meter as Meter))
+    await turns.measure(seconds)
+    t.ok(
+      figures.every(({ count }) => count === log.length),
+      'the figures are those at the end',
+    )
+  }
   await measureInTurns([sliced('a'), sliced('b')], 1)
-  t.strictSame(log.slice(0, 6), ['a 1000', 'a again', 'b 1000', 'b again', 'a 100', 'b 100'])
+  t.strictSame(log.slice(0, 6), ['a 1000', 'b 1000', 'a again', 'b again', 'a 100', 'b 100'])
   t.equal(log.length, 4 + 2 * 10)
   log.length = 0
   await measureInTurns([sliced('a')], 20)
@@ -492,17 +507,38 @@ t.test('what is measured in turns warms up first, and then each has the same tim
 })
 
 t.test('each order of a load has a key of its own', async t => {
-  const next = nextOrder(['Tux', 'Whale'], 'run')
-  const orders = Array.from({ length: 100 }, next)
-  t.equal(new Set(orders.map(order => order.key)).size, 100)
-  t.equal(new Set(orders.map(order => order.json)).size, 2)
+  const [keys, bodies] = [new Set<unknown>(), new Set<string>()]
+  const url = await serve(t, async (request, response) => {
+    keys.add(request.headers['idempotency-key'])
+    bodies.add(await text(request))
+    response.end('{}')
+  })
+  const server = measuredServer(url, [])
+  const meter = server.orders(3, ['Tux', 'Whale'])
+  await meter.slice(50)
+  const { count } = meter.measured()
+  meter.restart()
+  t.strictSame([keys.size, server.ordered(), bodies.size], [count, count, 2], 'and counts, also after a restart')
+})
+
+t.test('the clean-up runs its last step first, and every step even if the work or another step fails', async t => {
+  const done: number[] = []
+  const failing = withCleanUp(async cleanUp => {
+    cleanUp.add(() => done.push(1))
+    cleanUp.add(() => Promise.reject(new Error('stuck')))
+    cleanUp.add(async () => done.push(3))
+    throw new Error('broken')
+  })
+  await t.rejects(failing)
+  t.strictSame(done, [3, 1])
 })
 
 t.test('what several workers do again and again is timed', async t => {
-  const meter = new Meter([() => {}, () => new Promise(resolve => setImmediate(resolve))])
+  let done = 0
+  const meter = new Meter([() => done++, () => new Promise(resolve => setImmediate(resolve, done++))])
   await meter.slice(20)
   const { count, p50, cpuMs } = meter.measured()
-  t.equal(count, meter.done)
+  t.equal(count, done)
   t.ok(p50 !== null && p50 > 0)
   t.equal(cpuMs, 0, 'of no process')
 })

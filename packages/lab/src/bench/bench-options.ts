@@ -10,30 +10,22 @@ import {
   outputOption,
   refuseMeaningless,
 } from '@bazaar/cli/terminal'
-import { type Extent, iterationsMax } from '../workload/experiment.ts'
 
-export type CacheMode = 'on' | 'off'
+/** `deployed` means that the shop was already running at a URL. Nobody knows whether its cache is on or off. */
+export type CacheMode = 'on' | 'off' | 'deployed'
 
 export type BenchOptions = ReturnType<typeof parseBenchOptions>
 
 const probabilitiesMax = 20
 const clientsMax = 1_000
+/** The most iterations of a client in one run, even if the run's length is given in seconds. */
+const iterationsMax = 1_000_000
 const secondsMax = 3_600
 const rateMax = 100_000
 const preloadMax = 20_000_000
 export const seedMax = 2 ** 31 - 1
 
-export const benchDefaults = {
-  p: '0,0.2,0.4,0.6,0.8',
-  clients: '5',
-  iterations: '200',
-  cache: 'on',
-  seed: '1',
-  preload: '0',
-} as const
-
-/** How long --limits, --checkout and --against measure each kind of load, if --seconds is not given. */
-const secondsDefault = 5
+export const benchDefaults = { p: '0,0.2,0.4,0.6,0.8', clients: 5, iterations: 200, cache: 'on', seed: 1, preload: 0, seconds: 5 }
 
 /** The options have no default values here, only in their help texts. So `refuseMeaningless` knows what the user gave. */
 export const benchArguments = {
@@ -46,7 +38,7 @@ export const benchArguments = {
   ),
   seconds: option(
     'N',
-    `how long to measure each probability, instead of --iterations; with --limits, --checkout and --against, how long to measure each kind of load (${secondsDefault})`,
+    `how long to measure each probability, instead of --iterations; with --limits, --checkout, --against and --evaluation, how long to measure each kind of load (${benchDefaults.seconds})`,
   ),
   rate: option('N', 'start N look-ups a second, without waiting for earlier answers'),
   cache: option('on|off|both', `the front-end's cache (${benchDefaults.cache})`),
@@ -75,10 +67,8 @@ const meaningless: [option: keyof BenchArguments, others: (keyof BenchArguments)
   ['replacement', ['p', 'clients', 'seconds', 'rate', 'cache', 'csv', 'plot', 'evaluation']],
   ['checkout', [...ofExperiment, 'preload', 'limits', 'replacement', 'evaluation']],
   ['against', [...ofExperiment, 'preload', 'limits', 'checkout', 'replacement', 'evaluation']],
-  ['evaluation', [...ofExperiment, 'seconds', 'json']],
+  ['evaluation', [...ofExperiment, 'json']],
 ]
-
-export const picturesFolder = 'pictures'
 
 export function parseBenchOptions(given: BenchArguments) {
   for (const [option, others] of meaningless) refuseMeaningless(option, others, given)
@@ -91,21 +81,23 @@ export function parseBenchOptions(given: BenchArguments) {
   const written = Object.values(files).filter(file => file !== null)
   const twice = written.find((file, at) => written.indexOf(file) !== at)
   if (twice !== undefined) throw new CommandLineError(`each result needs a file of its own, got ${twice} twice`)
-  const seconds = given.seconds === undefined ? undefined : numberOption('seconds', given.seconds, 0.1, secondsMax)
-  const iterations = integerOption('iterations', given.iterations ?? benchDefaults.iterations, 1, iterationsMax)
+  const integer = (name: 'iterations' | 'clients' | 'seed' | 'preload', min: number, max: number): number =>
+    integerOption(name, given[name] ?? String(benchDefaults[name]), min, max)
+  const seconds = given.seconds === undefined ? null : numberOption('seconds', given.seconds, 0.1, secondsMax)
+  const iterations = seconds === null ? integer('iterations', 1, iterationsMax) : iterationsMax
   const cache = choiceOption('cache', given.cache ?? benchDefaults.cache, ['on', 'off', 'both'])
   return {
     /** The address of the shop to measure; null starts a test shop. */
     url: given.url === undefined ? null : urlOption(given.url),
     probabilities: listOption('p', given.p ?? benchDefaults.p, probabilitiesMax, text => numberOption('p', text, 0, 1)),
-    clients: integerOption('clients', given.clients ?? benchDefaults.clients, 1, clientsMax),
-    extent: (seconds === undefined ? { iterations } : { seconds }) as Extent,
-    /** How long --limits, --checkout and --against measure each kind of load. */
-    seconds: seconds ?? secondsDefault,
+    clients: integer('clients', 1, clientsMax),
+    extent: { iterations, seconds: seconds ?? Number.POSITIVE_INFINITY },
+    /** How long --limits, --checkout, --against and --evaluation measure each kind of load. */
+    seconds: seconds ?? benchDefaults.seconds,
     ratePerSecond: given.rate === undefined ? null : numberOption('rate', given.rate, 0.1, rateMax),
-    cacheModes: (cache === 'both' ? ['on', 'off'] : [cache]) as CacheMode[],
-    seed: integerOption('seed', given.seed ?? benchDefaults.seed, 0, seedMax),
-    preload: integerOption('preload', given.preload ?? benchDefaults.preload, 0, preloadMax),
+    cacheModes: (given.url !== undefined ? ['deployed'] : cache === 'both' ? ['on', 'off'] : [cache]) as CacheMode[],
+    seed: integer('seed', 0, seedMax),
+    preload: integer('preload', 0, preloadMax),
     ...files,
     evaluationFile: outputOption('evaluation', endingIn(['.md'], 'evaluation', given.evaluation)),
   }

@@ -1,204 +1,173 @@
 import { mkdirSync } from 'node:fs'
 import { dirname, join, relative } from 'node:path'
-import {
-  formatCount,
-  formatMean,
-  formatMs,
-  formatPercent,
-  markdownTable,
-  plural,
-  type Table,
-  writeOutput,
-} from '@bazaar/cli/terminal'
+import { formatCount, formatMean, formatMs, formatPercent, markdownTable, plural, writeOutput } from '@bazaar/cli/terminal'
 import { shellWord } from '@bazaar/cluster'
 import { parseChaosOptions } from '../chaos/chaos-options.ts'
 import { chaosReport } from '../chaos/chaos-report.ts'
 import { type ChaosResult, runChaos } from '../chaos/run-chaos.ts'
 import { summarize } from '../workload/statistics.ts'
-import { type AgainstResult, againstReport, againstTable, runAgainst, usualNote } from './against/against.ts'
+import { type AgainstResult, againstReport, againstTable, runAgainst, timesOf, usualNote } from './against/against.ts'
 import { findPostgres } from './against/postgres-server.ts'
 import { baselinesNote, type Limits, limitsReport, runLimits } from './baseline/limits.ts'
-import { type BenchOptions, benchDefaults, picturesFolder } from './bench-options.ts'
-import { type BenchmarkResult, type BenchmarkRun, runBenchmark } from './experiment/benchmark.ts'
-import { benchmarkReport, cachePairs, lackNotes, originalReportMs, sumMean } from './experiment/benchmark-report.ts'
-import { growthFailures, growthFigures, judgedTable, largeFigures, memoryNote, runGrowth, runLarge } from './growth/growth.ts'
+import { type BenchOptions, benchDefaults } from './bench-options.ts'
+import { type BenchmarkRun, runBenchmark } from './experiment/benchmark.ts'
+import { benchmarkReport, lackNotes, lacksOrders, originalReportMs } from './experiment/benchmark-report.ts'
+import { growthFailures, growthTable, runGrowth, runLarge, sizeNote } from './growth/growth.ts'
 import { disturbanceNote, machineLine } from './machine.ts'
 import { benchmarkPlot, failoverPlot } from './plots.ts'
-import { type ReplacementResult, replacementReport, runReplacement } from './replacement.ts'
+import { replacementReport, runReplacement } from './replacement.ts'
 import { writePlot } from './report.ts'
 
-const iterations = 1_000
-const storedDefault = 1_000_000
-const storedLarge = 10_000_000
-const kills = 100
+/** How many iterations each client makes, and how often the leader is killed, for each second of `--seconds`. */
+const perSecond = { iterations: 200, kills: 20 }
+const stored = { usual: 1_000_000, large: 10_000_000 }
 const replacementLookups = 70
 
-export type Evaluation = Awaited<ReturnType<typeof measureAll>> & {
-  /** The command that measured all this. The document names the command and the `date`, such as 2026-11-23. */
-  command: string
-  date: string
-}
+export type Evaluation = Awaited<ReturnType<typeof measureAll>>
 
-async function measureAll(options: BenchOptions) {
-  const { seed, preload } = options
-  const stored = preload === 0 ? storedDefault : preload
-  const experiment: BenchOptions = { ...options, extent: { iterations }, cacheModes: ['on', 'off'], preload: 0 }
-  const failovers = parseChaosOptions({ failover: String(kills), seed: String(seed) })
+async function measureAll(file: string, options: BenchOptions) {
+  const { seed, preload, seconds } = options
+  const changed = (['seconds', 'seed', 'preload'] as const).filter(name => options[name] !== benchDefaults[name])
+  const withIterations = (iterations: number) => ({ ...options, preload: 0, extent: { iterations, seconds: Infinity } })
   return {
-    benchmark: await runBenchmark(experiment),
-    against: findPostgres() === null ? null : await runAgainst(5),
-    limits: await runLimits({ ...options, seconds: 10 }),
-    growth: await runGrowth({ stored, seconds: 5, seed }),
+    command: `./bin/bazaar bench --evaluation ${shellWord(relative('', file))}${changed.map(name => ` --${name} ${options[name]}`).join('')}`,
+    date: new Date().toISOString().slice(0, 10),
+    benchmark: await runBenchmark({ ...withIterations(Math.ceil(perSecond.iterations * seconds)), cacheModes: ['on', 'off'] }),
+    against: findPostgres() === null ? null : await runAgainst(seconds),
+    limits: await runLimits(options),
+    growth: await runGrowth({ ...options, preload: preload || stored.usual }),
     /** The figures of a shop with ten million orders; null if the user asked for another number with --preload. */
-    large: preload === 0 ? await runLarge(storedLarge) : null,
-    failover: await runChaos(failovers),
-    replacement: await runReplacement({ ...options, extent: { iterations: replacementLookups } }),
+    large: preload === 0 ? await runLarge(stored.large) : null,
+    failover: await runChaos(parseChaosOptions({ failover: String(Math.ceil(perSecond.kills * seconds)), seed: String(seed) })),
+    replacement: await runReplacement(withIterations(replacementLookups)),
   }
 }
 
-/** Measures everything, and writes the document and its pictures. Needs 15 minutes and 4.2 GB of disk. True if all is well. */
+/** Measures everything, and writes the document and its pictures. Needs 12 minutes and 4.2 GB of disk. True if all is well. */
 export async function runEvaluation(file: string, options: BenchOptions): Promise<boolean> {
-  const { seed, preload } = options
-  const pictures = join(dirname(file), picturesFolder)
+  const pictures = join(dirname(file), 'pictures')
   // Creates the folder before the long measurement, so that a full disk is reported at once.
   mkdirSync(pictures, { recursive: true })
-  const measured = await measureAll(options)
-  const { benchmark, against, limits, growth, large, failover, replacement } = measured
+  const evaluation = await measureAll(file, options)
+  const { benchmark, against, limits, growth, large, failover, replacement } = evaluation
+  writeOutput(file, evaluationMarkdown(evaluation))
   await writePlot(join(pictures, 'latency.svg'), benchmarkPlot(benchmark))
   await writePlot(join(pictures, 'failover.svg'), failoverPlot(failover))
-  const seedWords = String(seed) === benchDefaults.seed ? '' : ` --seed ${seed}`
-  const preloadWords = String(preload) === benchDefaults.preload ? '' : ` --preload ${preload}`
-  const command = `./bin/bazaar bench --evaluation ${shellWord(relative('', file))}${seedWords}${preloadWords}`
-  writeOutput(file, evaluationMarkdown({ ...measured, command, date: new Date().toISOString().slice(0, 10) }))
-  const reports = {
-    'the experiment': benchmarkReport(benchmark),
-    ...(against && { 'beside the usual service': againstReport(against) }),
-    'the limits': limitsReport(limits, growth),
-    failover: chaosReport(failover),
-    'the cache': replacementReport(replacement),
-  }
-  const failures = [
-    ...Object.entries(reports).flatMap(([name, report]) => report.failures.map(failure => `${name}: ${failure}`)),
-    ...(large === null ? [] : growthFailures(largeFigures(large), large.disturbance)),
+  const reports = [
+    benchmarkReport(benchmark),
+    limitsReport(limits, growth),
+    chaosReport(failover),
+    replacementReport(replacement),
   ]
-  console.log([`${file} is written`, ...failures, failures.length === 0 ? 'all well' : 'FAILED'].join('\n'))
+  const failed = [...reports, ...(against ? [againstReport(against)] : [])].filter(({ failures }) => failures.length > 0)
+  const failures = [...failed.map(({ text }) => text), ...(large ? growthFailures(large) : [])]
+  console.log([...failures, `${file} is written\n${failures.length === 0 ? 'all well' : 'FAILED'}`].join('\n\n'))
   return failures.length === 0
 }
 
 export function evaluationMarkdown(evaluation: Evaluation): string {
-  const { benchmark, against, limits, growth, large, failover, replacement, command, date } = evaluation
-  const figures = [...growthFigures(growth), ...(large === null ? [] : largeFigures(large))]
-  const besideUsual = (result: AgainstResult) => [
-    '## Beside the usual order service',
-    usualNote,
-    markdownTable(...againstTable(result)),
-    ...disturbanceNote(result.disturbance),
-  ]
+  const { benchmark, against, limits, growth, large, failover, command, date } = evaluation
+  const disturbance = Math.max(...[benchmark, against, limits, growth, large].map(part => part?.disturbance ?? 0))
   const paragraphs = [
     '# Evaluation',
-    `Measured on ${date}, clients and shop on one machine: ${machineLine(benchmark.machine)}. All times are in ms. This command ` +
-      'measures everything:',
+    'Is Bazaar fast enough for your shop? Read its figures here, or measure them on your machine:',
     `\`\`\`sh\n${command}\n\`\`\``,
-
-    ...(against === null ? [] : besideUsual(against)),
-
-    '## Look-up plus order',
-    experimentText(benchmark),
-    'The original report of the course project measured the same steps from a laptop, over an ocean.',
-    markdownTable(...experimentTable(benchmark)),
-    ...lackNotes(benchmark),
-    ...disturbanceNote(benchmark.disturbance),
-    `![Average latency against p](${picturesFolder}/latency.svg)`,
-    'An order gets cheaper as p rises, because the front-end waits up to 2 ms for orders that can travel together. At a low p, ' +
-      'it often waits in vain.',
-
+    `Measured on ${date}: ${machineLine(benchmark.machine)}. Each load ran for ${limits.seconds} s, in turns with those ` +
+      'beside it, after a warm-up. Times are in ms.',
+    ...disturbanceNote(disturbance),
+    '## Beside the usual order service',
+    ...(against === null ? ['Not measured, because PostgreSQL is not installed.'] : besideUsual(against)),
     '## Baselines',
-    baselinesNote,
-    markdownTable(...baselineTable(limits)),
-    `The disk alone takes ${formatMs(limits.append.p50)} to append a line to a file and sync it (median).`,
-    ...disturbanceNote(limits.disturbance),
-
-    '## Cache',
-    cacheText(benchmark, replacement),
-
+    ...baselines(limits),
+    '## Look-up plus order',
+    ...experiment(evaluation),
     '## Growth',
-    markdownTable(...judgedTable(figures)),
-    ...(large === null ? [] : [memoryNote(large)]),
-    ...disturbanceNote(growth.disturbance),
-
+    markdownTable(...growthTable(growth)),
+    ...(large === null ? [] : [sizeNote(large)]),
     '## Failover',
     failoverText(failover),
-    `![Failover](${picturesFolder}/failover.svg)`,
+    '![Failover](pictures/failover.svg)',
+    '## Limits',
+    '- **One machine:** clients, shop and databases share its processors and one disk. No network is between them.\n' +
+      '- **One run:** the next may differ by more than the intervals say.\n' +
+      '- **The original report** of the course project timed a laptop overseas, so no factor follows.',
   ]
   return `${paragraphs.join('\n\n')}\n`
 }
 
-function experimentText({ runs, seed, products, verified }: BenchmarkResult): string {
-  const [run] = runs
-  const [read, asked] = [verified.orders, verified.orders + verified.unread].map(formatCount)
-  const readBack = verified.unread === 0 ? `all ${read} orders were` : `**only** ${read} of ${asked} orders could be`
-  return (
-    `${run?.clients} clients look up one of ${products} products at random. With probability p, they then order it. ` +
-    `Each figure is the average of ${formatCount(run?.iterations ?? 0)} such turns (seed ${seed}). The number after ± is half of ` +
-    'the 95 % confidence interval within this run. The shop answers an order when two of its three replicas have it on ' +
-    `disk. Afterwards ${readBack} read back; ${verified.mismatches} differed.`
-  )
+function besideUsual(result: AgainstResult): string[] {
+  const [headings, rows] = againstTable(result)
+  // The last two columns are about Bazaar on PostgreSQL, which gets a sentence in their place.
+  const shown = (cells: readonly string[]) => cells.slice(0, -2)
+  const slower = (times: 'bazaar' | 'bazaarOnTwo', rival: string): string[] => {
+    const loads = result.loads.filter(load => timesOf(load)[times] < 1).map(load => plural(load.connections, 'connection'))
+    return loads.length === 0 ? [] : [`**Bazaar is slower** than ${rival} at ${[...new Set(loads)].join(' and at ')}.`]
+  }
+  return [
+    `${usualNote} \`bench --against postgres\` measures only this.`,
+    markdownTable(shown(headings), rows.map(shown)),
+    [
+      ...slower('bazaar', 'one database without a standby'),
+      ...slower('bazaarOnTwo', 'a database with a standby'),
+      `With its own orders in PostgreSQL, Bazaar takes ${rows.map(row => row.at(-2)).join(' / ')} orders a second.`,
+    ].join(' '),
+  ]
 }
 
-function experimentTable({ runs }: BenchmarkResult): Table {
-  const mean = (run: BenchmarkRun) => (sumMean(run) === null ? '–' : formatMean(run.lookupAndOrder))
-  const rows = cachePairs(runs).map(({ on, off }) => {
-    return [String(on.p), mean(on), mean(off), originalReportMs[String(on.p)]?.toFixed(2) ?? '–']
-  })
-  return [['p', 'with cache', 'without cache', 'original report, from overseas'], rows]
-}
-
-function baselineTable({ loads: { lookups50, orders64, order5, order1 } }: Limits): Table {
-  const row = (what: string, { bare, chain, bazaar }: typeof order1, figure: 'perSecond' | 'p50'): string[] => {
+function baselines({ loads: { lookups50, orders64, order5, order1 }, append }: Limits): string[] {
+  const row = (
+    what: string,
+    { bare, chain, bazaar }: typeof order1 | typeof lookups50,
+    figure: 'perSecond' | 'p50',
+  ): string[] => {
     const format = figure === 'p50' ? formatMs : formatCount
-    const cells = [bare, chain, bazaar].map(server => (server === null ? '–' : format(server[figure] ?? Number.NaN)))
-    return [what, ...cells]
+    return [what, ...[bare, chain, bazaar].map(server => (server === null ? '–' : format(server[figure] ?? Number.NaN)))]
   }
   const rows = [
     row('cached look-ups a second, 50 connections', lookups50, 'perSecond'),
     row('orders a second, 64 connections', orders64, 'perSecond'),
-    row('an order with 5 connections, median', order5, 'p50'),
-    row('an order with 1 connection, median', order1, 'p50'),
+    row('median order, 5 connections', order5, 'p50'),
+    row('median order, 1 connection', order1, 'p50'),
   ]
-  return [['<load', 'bare Fastify', 'bare chain', 'Bazaar'], rows]
+  return [
+    baselinesNote,
+    markdownTable(['<load', 'bare Fastify', 'bare chain', 'Bazaar'], rows),
+    `**One client alone** waits for each hop and for the disk (${formatMs(append.p50)} ms to append and sync a line), so even the ` +
+      `bare chain needs ${formatMs(order1.chain.p50)} ms and takes only ${formatCount(order1.chain.perSecond)} orders a second.`,
+  ]
 }
 
-function cacheText({ runs }: BenchmarkResult, replacement: ReplacementResult): string {
-  const pairs = cachePairs(runs)
-  type Figure = (pair: (typeof pairs)[number]) => number | null
-  const range = (figureOf: Figure, format: (value: number) => string): string => {
-    const known = pairs.map(figureOf).filter(value => value !== null)
-    return [...new Set([Math.min(...known), Math.max(...known)].map(format))].join(' to ')
-  }
-  const on = range(pair => pair.on.lookup.mean, formatMs)
-  const off = range(pair => pair.off.lookup.mean, formatMs)
-  const hits = range(pair => pair.on.cacheHitRatio, formatPercent)
-  const { entriesMax, products, steps } = replacement
-  const lookups = steps.filter(({ event }) => event !== 'order').length
-  const verdict = replacementReport(replacement).failures.length === 0 ? 'always did' : 'did **not** always do'
-  return (
-    `The front-end caches ${entriesMax} of the ${products.length} products. Its cache answered ${hits} of the look-ups ` +
-    `above. A look-up alone took ${on} with the cache and ${off} without it. In ${formatCount(lookups)} more look-ups, the ` +
-    `cache ${verdict} what an LRU cache of this size does.`
-  )
+function experiment({ benchmark, replacement }: Evaluation): string[] {
+  const { runs, products, verified } = benchmark
+  const [on = [], off = []] = ['on', 'off'].map(mode => runs.filter(({ cache }) => cache === mode))
+  const mean = (run?: BenchmarkRun) =>
+    run === undefined || lacksOrders(run) ? '–' : formatMean(run.lookupAndOrder).replaceAll(' ', '')
+  const rows = on.map((run, at) => [String(run.p), mean(run), mean(off[at]), originalReportMs[run.p]?.toFixed(2) ?? '–'])
+  const hits = on.reduce((sum, run) => sum + (run.cacheHitRatio ?? 0), 0) / on.length
+  const isLru = replacementReport(replacement).failures.length === 0
+  return [
+    `${on[0]?.clients} clients look up one of ${products} products, and order it with probability p. Each figure is the average of ` +
+      `${formatCount(on[0]?.iterations ?? 0)} turns, with its 95 % confidence interval. Of ${formatCount(verified.orders)} orders ` +
+      `read back, ${verified.mismatches} differed${verified.unread === 0 ? '' : `; **${formatCount(verified.unread)} more could not be read**`}.`,
+    markdownTable(['p', 'with cache', 'without cache', 'original report, over an ocean'], rows),
+    ...lackNotes(benchmark),
+    '![Latency](pictures/latency.svg)',
+    `The cache holds ${plural(replacement.entriesMax, 'product')}, answered ${formatPercent(hits)} of the look-ups, and ` +
+      `${isLru ? 'behaved' : 'did **not** behave'} like an LRU cache. At a low p, the front-end often waits in vain, up to 2 ms, ` +
+      'for orders that can travel together.',
+  ]
 }
 
 function failoverText({ failoversMs, record, audit, readBack, sha256, orders, options }: ChaosResult): string {
-  const { count, p50, p99, max } = summarize(failoversMs.filter(time => time !== null))
+  const { count, p50, p99, max } = summarize(failoversMs)
   const unanswered = failoversMs.length - count
   const harmed = audit.lost + audit.wrong + audit.duplicated + readBack.mismatches + readBack.unread
   return (
-    `The order leader was killed with SIGKILL ${plural(failoversMs.length, 'time')} while ${options.clients} clients ` +
-    `shopped (seed ${options.seed}). The next order that a client sent after the kill was answered within ` +
-    `${formatMs(p50)} (median), ${formatMs(p99)} (p99) and ${formatMs(max)} (longest). ` +
+    `The leader was killed ${plural(failoversMs.length, 'time')} while ${options.clients} clients shopped. The next order was ` +
+    `answered within ${formatMs(p50)} (median), ${formatMs(p99)} (p99) and ${formatMs(max)} (longest). ` +
     (unanswered === 0 ? '' : `After ${plural(unanswered, 'kill')} **no order** was answered any more. `) +
     `Of ${formatCount(record.requests)} requests ${record.failed} failed; of ${formatCount(record.acknowledged.length)} ` +
-    `acknowledged orders ${harmed} were lost, wrong or doubled. The history is ${orders.ok ? '' : '**not** '}linearizable, ` +
+    `orders ${harmed} were lost, wrong or doubled. The history is ${orders.ok ? '' : '**not** '}linearizable, ` +
     `and the replicas’ files are ${new Set(sha256).size === 1 ? 'identical' : '**different**'}.`
   )
 }

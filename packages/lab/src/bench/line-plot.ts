@@ -2,18 +2,12 @@ import { cut } from '@bazaar/cli/terminal'
 import { axisX, axisY, dot, gridY, lineY, plot, ruleX, ruleY } from '@observablehq/plot'
 import { parseHTML } from 'linkedom'
 
-export interface PlotPoint {
-  x: number
-  y: number
-  low?: number
-  high?: number
-}
-
 export interface PlotSeries {
   name: string
-  color: 'blue' | 'orange' | 'green' | 'grey'
+  color: 'blue' | 'orange' | 'green'
   dashed?: boolean
-  points: readonly PlotPoint[]
+  /** `low` and `high` are the ends of a point's confidence interval. */
+  points: readonly { x: number; y: number; low?: number; high?: number }[]
 }
 
 export interface LinePlot {
@@ -61,7 +55,7 @@ export function linePlotSvg(spec: LinePlot): string {
     y: { zero: true, nice: true },
     style: { fontFamily, fontSize: '12px' },
     marks: marksOf(spec),
-  }) as SVGElementLike
+  })
   const attributes = {
     xmlns: 'http://www.w3.org/2000/svg',
     color: palette.text.light,
@@ -78,14 +72,6 @@ export function linePlotSvg(spec: LinePlot): string {
   return `${svg.outerHTML}\n`
 }
 
-/** The members of an SVG element that this file uses. The browser's own types are not loaded here. */
-interface SVGElementLike {
-  setAttribute(name: string, value: string): void
-  querySelector(selector: string): { remove(): void } | null
-  insertAdjacentHTML(where: string, html: string): void
-  outerHTML: string
-}
-
 function marksOf(spec: LinePlot) {
   const axis = { fontSize: 13, labelArrow: 'none', labelAnchor: 'center', color: 'currentColor', tickSize: 4 } as const
   return [
@@ -96,9 +82,8 @@ function marksOf(spec: LinePlot) {
     ...spec.series.flatMap(({ points, color, dashed }) => {
       const stroke = palette[color].light
       const fill = dashed ? palette.paper.light : stroke
-      const intervals = points.filter(point => point.low !== undefined && point.high !== undefined)
       return [
-        ruleX(intervals, { x: 'x', y1: 'low', y2: 'high', stroke, strokeWidth: 1.5, strokeOpacity: 0.6 }),
+        ruleX(points, { x: 'x', y1: 'low', y2: 'high', stroke, strokeWidth: 1.5, strokeOpacity: 0.6 }),
         lineY(points, { x: 'x', y: 'y', stroke, strokeWidth: 2.25, strokeDasharray: dashed ? '6 5' : undefined }),
         ...(points.length > dotsMax ? [] : [dot(points, { x: 'x', y: 'y', r: 3.5, stroke, strokeWidth: 2, fill })]),
       ]
@@ -140,5 +125,4 @@ function header({ title, subtitle, series }: LinePlot): string {
   return `${paper}<g text-anchor="start">${lines.join('')}</g>`
 }
 
-const escapeXml = (text: string): string =>
-  text.replaceAll('&', '&amp;').replaceAll('<', '&lt;').replaceAll('>', '&gt;').replaceAll('"', '&quot;')
+const escapeXml = (text: string): string => text.replaceAll('&', '&amp;').replaceAll('<', '&lt;').replaceAll('>', '&gt;')

@@ -1,24 +1,22 @@
+import { randomUUID } from 'node:crypto'
 import { progress } from '@bazaar/cli/terminal'
+import { OrderClient } from '@bazaar/client'
 import type { Cluster } from '@bazaar/cluster'
+import { type OrderStatus, socketPath } from '@bazaar/contract'
+import type { CleanUp } from '../workload/clean-up.ts'
 import { HttpConnection, type HttpRequest } from '../workload/http-connection.ts'
+import { startOwnCluster, type TestShop } from '../workload/own-cluster.ts'
+import { httpCheckout } from '../workload/shopper.ts'
 import { Recorder } from '../workload/statistics.ts'
 import { cpuTimeMs } from './machine.ts'
-
-/** A server on this machine, with all processes that work on its answers. */
-export interface MeasuredServer {
-  url: string
-  pids: readonly number[]
-}
 
 export type Measured = ReturnType<Meter['measured']>
 
 /** Calls each worker again and again, all workers at the same time, and records how long each call takes. */
 export class Meter {
-  /** How many calls have ended since the meter was created. `restart` does not reset this number. */
-  done = 0
   readonly #workers: readonly (() => unknown)[]
   readonly #pids: readonly number[]
-  #recorder = new Recorder()
+  readonly #recorder = new Recorder()
   #spent = { elapsedMs: 0, cpuMs: 0, clientCpuMs: 0 }
 
   /** `pids` are the server's processes. The meter measures their processor time, too. */
@@ -34,12 +32,10 @@ export class Meter {
     const repeat = async (work: () => unknown): Promise<void> => {
       for (let startedAt = performance.now(); startedAt < beganAt + durationMs; startedAt = performance.now()) {
         await work()
-        this.done += 1
         this.#recorder.record(performance.now() - startedAt)
       }
     }
-    const outcomes = await Promise.allSettled(this.#workers.map(repeat))
-    for (const outcome of outcomes) if (outcome.status === 'rejected') throw outcome.reason
+    await Promise.all(this.#workers.map(repeat))
     this.#spent.elapsedMs += performance.now() - beganAt
     const { user, system } = process.cpuUsage(clientBefore)
     this.#spent.clientCpuMs += (user + system) / 1000
@@ -47,7 +43,7 @@ export class Meter {
   }
 
   restart(): void {
-    this.#recorder = new Recorder()
+    this.#recorder.restart()
     this.#spent = { elapsedMs: 0, cpuMs: 0, clientCpuMs: 0 }
   }
 
@@ -60,58 +56,81 @@ export class Meter {
   }
 }
 
-export type NextRequest = () => HttpRequest
-
-export function loadOn({ url, pids }: MeasuredServer, connections: number, next: NextRequest): Meter {
-  const clients = Array.from({ length: connections }, () => new HttpConnection(url))
-  const workers = clients.map(client => () => bodyOf(client, next()))
-  return new Meter(workers, pids)
-}
-
-/** Returns the body as text, because parsing would take processor time from the shop. Throws unless the status is 200. */
-export async function bodyOf(client: HttpConnection, request: HttpRequest): Promise<string> {
-  try {
-    const { status, body } = await client.send(request)
-    if (status === 200) return body
-    throw new Error(`${status} ${body}`)
-  } catch (error) {
-    throw new Error(`a request under load failed: ${(error as Error).message}`)
-  }
-}
-
-export async function serverOf(cluster: Cluster): Promise<MeasuredServer> {
-  const { processes } = await cluster.status()
-  return { url: cluster.url, pids: processes.flatMap(({ pid }) => pid ?? []) }
-}
-
-export function nextOrder(products: readonly string[], runId: string): NextRequest {
-  const bodies = products.map(name => JSON.stringify({ name, quantity: 1, type: 'buy' }))
-  let sent = 0
-  return () => {
-    sent += 1
-    return { method: 'POST', path: '/orders', json: bodies[sent % bodies.length] as string, key: `${runId}-${sent}` }
-  }
-}
-
-/** The least number of turns for each meter. With many short turns, a slow moment of the machine affects all meters alike. */
+/** The least number of turns for each meter. */
 const roundsMin = 10
 /** The longest turn, in ms. The other meters' connections are idle meanwhile, and servers close them after a while. */
 const sliceMsMax = 1000
 /** How long a meter may warm up before it is measured, in ms. During this time, V8 compiles the code. */
 const warmUpMsMax = 2000
 
-export async function measureInTurns(meters: readonly Pick<Meter, 'slice' | 'restart'>[], seconds: number) {
-  const durationMs = seconds * 1000
-  progress.stage('warming up', meters.length)
-  for (const meter of meters) {
-    await meter.slice(Math.min(warmUpMsMax, durationMs))
-    meter.restart()
-    progress.step()
+/** Runs several meters in many short turns, so that a slow moment of the machine affects all of them alike. */
+export class Turns {
+  readonly #figures = new Map<Meter, Measured>()
+
+  /** Returns the meter's figures, which are empty until `measure` has filled them in. */
+  add(meter: Meter): Measured {
+    const figures = meter.measured()
+    this.#figures.set(meter, figures)
+    return figures
   }
-  const rounds = Math.max(roundsMin, Math.ceil(durationMs / sliceMsMax))
-  progress.stage('measuring in turns', rounds)
-  for (let round = 0; round < rounds; round += 1) {
-    for (const meter of meters) await meter.slice(durationMs / rounds)
-    progress.step()
+
+  /** Warms all meters up, and then runs each for `seconds`. `recorders` also forget the times of the warm-up. */
+  async measure(seconds: number, recorders: readonly Recorder[] = []): Promise<void> {
+    const meters = [...this.#figures.keys()]
+    const run = async (label: string, rounds: number, sliceMs: number): Promise<void> => {
+      progress.stage(label, rounds * meters.length)
+      for (let turn = 0; turn < rounds * meters.length; turn += 1, progress.step())
+        await meters[turn % meters.length]?.slice(sliceMs)
+    }
+    const durationMs = seconds * 1000
+    await run('warming up', 1, Math.min(warmUpMsMax, durationMs))
+    for (const warm of [...meters, ...recorders]) warm.restart()
+    const rounds = Math.max(roundsMin, Math.ceil(durationMs / sliceMsMax))
+    await run('measuring in turns', rounds, durationMs / rounds)
+    for (const [meter, figures] of this.#figures) Object.assign(figures, meter.measured())
   }
+}
+
+export type MeasuredServer = ReturnType<typeof measuredServer>
+
+/** Makes meters for a server on this machine. `pids` are all processes that work on its answers. */
+export function measuredServer(url: string, pids: readonly number[]) {
+  const runId = randomUUID()
+  let ordered = 0
+  const nextKey = (): string => `${runId}-${++ordered}`
+  const load = (connections: number, work: (connection: HttpConnection) => unknown): Meter => {
+    const all = Array.from({ length: connections }, () => new HttpConnection(url))
+    const workers = all.map(connection => () => work(connection))
+    return new Meter(workers, pids)
+  }
+  const orders = (connections: number, products: readonly string[]): Meter => {
+    const bodies = products.map(name => JSON.stringify({ name, quantity: 1, type: 'buy' }))
+    const next = () => ({ method: 'POST', path: '/orders', json: bodies[ordered % bodies.length], key: nextKey() }) as const
+    return load(connections, connection => bodyOf(connection, next()))
+  }
+  /** `ordered` tells how many orders the server has confirmed: one for each key, because a refusal ends the measurement. */
+  return { url, pids, load, orders, nextKey, ordered: () => ordered }
+}
+
+/** Returns the body as text, because parsing would take processor time from the shop. Throws unless the status is 200. */
+export async function bodyOf(connection: HttpConnection, request: HttpRequest): Promise<string> {
+  const { status, body } = await connection.send(request)
+  if (status === 200) return body
+  throw new Error(`a request under load failed: ${status} ${body}`)
+}
+
+export type MeasuredShop = Awaited<ReturnType<typeof startMeasuredShop>>
+
+export async function startMeasuredShop(options: TestShop, cleanUp: CleanUp) {
+  const cluster = await startOwnCluster(options, cleanUp)
+  const pids = (await cluster.status()).processes.flatMap(({ pid }) => pid ?? [])
+  const checkout = httpCheckout(cluster.url, cluster.adminToken)
+  const products = (await checkout.products()).map(({ name }) => name)
+  const countOrders = async () => (await statusOf(cluster, await cluster.leader())).orders
+  return { ...measuredServer(cluster.url, pids), cluster, checkout, products, countOrders }
+}
+
+export function statusOf(cluster: Cluster, name: string): Promise<OrderStatus> {
+  const replica = new OrderClient(socketPath(cluster.data, name))
+  return replica.status().finally(() => replica.close())
 }

@@ -2,7 +2,7 @@ import { formatPercent, plural } from '@bazaar/cli/terminal'
 import type { ChaosResult } from '../chaos/run-chaos.ts'
 import type { BenchmarkResult, BenchmarkRun } from './experiment/benchmark.ts'
 import { lacksOrders } from './experiment/benchmark-report.ts'
-import type { LinePlot, PlotPoint, PlotSeries } from './line-plot.ts'
+import type { LinePlot, PlotSeries } from './line-plot.ts'
 import { isDisturbed } from './machine.ts'
 
 const measures = [
@@ -35,12 +35,11 @@ export function benchmarkPlot({ runs, machine, seed, url, disturbance }: Benchma
   }
 }
 
-function pointsOf(runs: readonly BenchmarkRun[], key: (typeof measures)[number]['key']): PlotPoint[] {
-  const points = runs.map(({ p: x, [key]: { mean: y, ci95 } }) => ({ x, y, ci95 })).sort((a, b) => a.x - b.x)
-  return points.flatMap(({ x, y, ci95 }): PlotPoint[] => {
-    if (y === null) return []
-    return [ci95 === null ? { x, y } : { x, y, low: Math.max(0, y - ci95), high: y + ci95 }]
+function pointsOf(runs: readonly BenchmarkRun[], key: (typeof measures)[number]['key']): PlotSeries['points'] {
+  const points = runs.flatMap(({ p: x, [key]: { mean: y, ci95 } }) => {
+    return y === null ? [] : { x, y, ...(ci95 !== null && { low: Math.max(0, y - ci95), high: y + ci95 }) }
   })
+  return points.sort((a, b) => a.x - b.x)
 }
 
 export function failoverPlot({ failoversMs, options }: ChaosResult): LinePlot {

@@ -1,13 +1,11 @@
 import { randomUUID } from 'node:crypto'
 import { cut, errorText, formatCount, isInterrupted, plural, progress, textWidth } from '@bazaar/cli/terminal'
-import { FrontendClient } from '@bazaar/client'
 import { ConnectionError } from '@bazaar/contract'
+import { withCleanUp } from '../workload/clean-up.ts'
 import { seededRandom } from '../workload/seeded-random.ts'
-import { orderOne, type Shopper } from '../workload/shopper.ts'
-import type { StockMove } from '../workload/verification.ts'
+import { orderOne } from '../workload/shopper.ts'
 import type { BenchOptions } from './bench-options.ts'
-import { borrowStock } from './experiment/borrowed-stock.ts'
-import { openVenue } from './experiment/venue.ts'
+import { borrowStock, openVenue, type Venue } from './experiment/venue.ts'
 import { type Report, reportOf } from './report.ts'
 
 export interface ReplacementStep {
@@ -22,63 +20,29 @@ export interface ReplacementStep {
   evicted: string | null
 }
 
-export type ReplacementResult = Awaited<ReturnType<typeof runReplacement>>
+export type ReplacementResult = Awaited<ReturnType<typeof watchReplacement>>
 
 /** The probability that an order follows a look-up. It is high enough for some orders to appear in the picture of the cache. */
 const orderProbability = 0.125
 
-export async function runReplacement({ url, preload, seed, extent }: BenchOptions) {
-  progress.stage(url === null ? 'starting the shop' : `reaching ${url}`, null)
-  const venue = await openVenue(url === null ? 'on' : 'deployed', url, preload)
-  const frontend = new FrontendClient(venue.url, 1)
-  const shopper = venue.connect()
-  const orders: StockMove[] = []
-  let giveBack: (() => Promise<void>) | null = null
-  try {
-    const before = await shopper.products()
-    const products = before.map(product => product.name)
-    const entriesMax = await cacheSizeOf(frontend)
-    const lookups = extent.iterations ?? 0
-    if (url !== null) giveBack = await borrowStock(shopper, before, orders)
-    // If the shop takes no units back, the clients order nothing and only look products up.
-    const p = url !== null && giveBack === null ? 0 : orderProbability
-    progress.stage('watching the cache', lookups)
-    const steps = await watchReplacement(shopper, { products, entriesMax, lookups, p, seed, orders })
-    return { products, entriesMax, steps }
-  } finally {
-    await giveBack?.()
-    progress.clear()
-    shopper.close()
-    await frontend.close()
-    await venue.close()
-  }
-}
-
-async function cacheSizeOf(frontend: FrontendClient): Promise<number> {
-  const refuse = (why: string): never => {
-    throw new ConnectionError(`--replacement asks GET /cluster how many products the cache holds: ${why}`)
-  }
-  const status = await frontend.cluster().catch(error => refuse(errorText(error)))
-  const entriesMax: unknown = status?.frontend?.cache?.entriesMax
-  return typeof entriesMax === 'number' ? entriesMax : refuse('the answer does not say')
-}
-
-interface WatchOptions {
-  products: readonly string[]
-  entriesMax: number
-  lookups: number
-  p: number
-  seed: number
-  /** The orders that the clients place are added to this list. */
-  orders: StockMove[]
+export function runReplacement(options: BenchOptions): Promise<ReplacementResult> {
+  return withCleanUp(async cleanUp => {
+    const venue = await openVenue('on', options, cleanUp)
+    // If the shop takes no units back, the client orders nothing and only looks products up.
+    const mayBuy = options.url === null || (await borrowStock(venue, cleanUp)) !== null
+    return watchReplacement(venue, options.extent.iterations, mayBuy ? orderProbability : 0, options.seed)
+  })
 }
 
 /** Looks up each product once, then random ones. Notes for each answer what an LRU cache would have done. */
-export async function watchReplacement(shopper: Shopper, options: WatchOptions): Promise<ReplacementStep[]> {
-  const { products, entriesMax, lookups, p, seed, orders } = options
-  const keyPrefix = `replacement-${randomUUID()}`
+export async function watchReplacement({ shopper, before, orders }: Venue, lookups: number, p: number, seed: number) {
+  const entriesMax = (await shopper.cacheSize().catch(errorText)) ?? 'the answer does not say'
+  if (typeof entriesMax !== 'number')
+    throw new ConnectionError(`--replacement asks GET /cluster how many products the cache holds: ${entriesMax}`)
+  const products = before.map(({ name }) => name)
   const random = seededRandom(seed)
   const use = lruOf(entriesMax)
+  progress.stage('watching the cache', lookups)
   for (const name of products) {
     await shopper.lookUp(name)
     use(name)
@@ -92,14 +56,13 @@ export async function watchReplacement(shopper: Shopper, options: WatchOptions):
     const { wasHeld, ...after } = use(name)
     steps.push({ name, event: hit ? 'hit' : 'miss', expected: wasHeld ? 'hit' : 'miss', ...after })
     progress.step()
-    if (random.next() >= p || product.quantity === 0) continue
-    const order = await orderOne(shopper, name, `${keyPrefix}-${lookup}`)
+    const order = random.next() < p && product.quantity > 0 ? await orderOne(shopper, name, randomUUID()) : null
     if (order === null) continue
     orders.push(order)
     const { held, evicted } = use(name)
     steps.push({ name, event: 'order', expected: 'order', held, evicted })
   }
-  return steps
+  return { products, entriesMax, steps }
 }
 
 /** A model of the front-end's cache. It drops the product that was not looked up or ordered for the longest time. */

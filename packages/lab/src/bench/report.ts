@@ -13,10 +13,7 @@ export interface Report {
   plot?: LinePlot
 }
 
-interface Findings extends Pick<Report, 'json' | 'failures'> {
-  parts: readonly string[]
-  disturbance?: number | null
-}
+type Findings = Pick<Report, 'json' | 'failures'> & { parts: readonly string[]; disturbance?: number | null }
 
 export function reportOf({ parts, json, failures, disturbance = null }: Findings): Report {
   const verdict = failures.length === 0 ? 'all well' : [...failures, 'FAILED'].join('\n')
@@ -27,8 +24,8 @@ export function reportOf({ parts, json, failures, disturbance = null }: Findings
 /** The files that a report is written to. With `-`, the file goes to standard output, and the report's text is not printed. */
 type Files = Partial<Record<'jsonFile' | 'csvFile' | 'plotFile', string | null>>
 
-export async function tell(report: Report, { jsonFile, csvFile, plotFile }: Files): Promise<boolean> {
-  const { text, json, failures, csv, plot } = report
+export async function tell({ text, json, failures, csv, plot }: Report, files: Files): Promise<boolean> {
+  const { jsonFile, csvFile, plotFile } = files
   if (jsonFile !== '-' && csvFile !== '-') console.log(text)
   if (jsonFile) writeOutput(jsonFile, `${JSON.stringify(json, null, 2)}\n`)
   if (csvFile && csv !== undefined) writeOutput(csvFile, csv)
@@ -52,11 +49,7 @@ const figures: readonly (readonly [heading: string, cell: (times: Times) => stri
 ]
 
 /** A table of measured times in ms. `before` and `after` are the headings of the columns on the left and right of the times. */
-export function timesTable(
-  before: readonly string[],
-  rows: readonly (readonly (string | Times)[])[],
-  after: readonly string[] = [],
-): string {
+export function timesTable(before: string[], rows: readonly (readonly (string | Times)[])[], after: string[] = []): string {
   const all = rows.flat().filter(cell => typeof cell !== 'string')
   const shown = figures.filter(([, cell]) => all.some(times => cell(times) !== null))
   const cells = rows.map(row =>

@@ -2,8 +2,8 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { BazaarError, type ErrorReason, type OrderChange, type OrderDetails, type Product } from '@bazaar/contract'
 import type { ShopCall, ShopOutcome } from '../histories/shop-call.ts'
 import type { Random } from '../workload/seeded-random.ts'
-import type { CheckoutClient, CheckoutCommand } from '../workload/shopper.ts'
-import { type ChaosRecord, type FaultHistory, failuresMax, type RequestKind } from './chaos-record.ts'
+import { type CheckoutClient, type CheckoutCommand, nullIf } from '../workload/shopper.ts'
+import type { ChaosRecord, RequestKind } from './chaos-record.ts'
 
 export interface ChaosClientOptions {
   checkout: CheckoutClient
@@ -14,13 +14,11 @@ export interface ChaosClientOptions {
   looksUp: boolean
   record: ChaosRecord
   isOver(): boolean
-  history: FaultHistory
-  retryPauseMs?: number
 }
 
 /** For how many ms a client repeats a request that the shop has not answered. Each repeat has the same key. */
 const retryForMs = 30_000
-const usualRetryPauseMs = 25
+const retryPauseMs = 25
 const quantityMax = 3
 /** For how many seconds an order may hold its units unpaid. Few, because the run waits at its end until no units are held. */
 const holdSecondsMax = 2
@@ -89,22 +87,15 @@ function changeOf(random: Random, { state, lines }: OrderDetails, product: strin
   return { lines: lines.map(({ name, quantity }) => ({ name, returned: random.below(quantity + 1) })), restock }
 }
 
-export async function limitProduct(options: ChaosClientOptions, product: Product, perCustomer: number): Promise<void> {
-  const { name, price } = product
-  const asked = { type: 'product' as const, key: `${options.name}-limit`, name, price, perCustomer }
-  await untilAnswered(options, { kind: 'order', what: JSON.stringify(asked) }, async invoked => {
-    const note = noteCall(options, asked, invoked)
-    await options.checkout.setProduct(asked)
-    note({ done: true })
-  })
+export async function limitProduct(options: ChaosClientOptions, { name, price }: Product, perCustomer: number): Promise<void> {
+  const asked = { type: 'product', key: `${options.name}-limit`, name, price, perCustomer } as const
+  await call(options, asked, () => options.checkout.setProduct(asked).then(() => ({ done: true })))
 }
 
-async function lookUp(options: ChaosClientOptions, name: string): Promise<void> {
-  const { checkout, record, history } = options
-  await untilAnswered(options, { kind: 'look-up', what: name }, async invoked => {
-    const frontend = history.frontend()
+async function lookUp({ checkout, record }: ChaosClientOptions, name: string): Promise<void> {
+  await untilAnswered(record, 'look-up', name, async attempt => {
     const { product } = await checkout.lookUp(name)
-    record.lookups.push({ frontend, name, invoked, returned: performance.now(), product })
+    record.lookups.push({ ...attempt, name, returned: performance.now(), product })
   })
 }
 
@@ -113,72 +104,54 @@ async function query(options: ChaosClientOptions): Promise<void> {
   const newest = record.acknowledged.at(-1)?.order.number ?? 0
   // Sometimes asks for an order that does not exist yet, so that this answer is checked, too.
   const number = random.next() < 0.7 ? 1 + random.below(newest + 1) : newest + 1 + random.below(3)
-  await untilAnswered(options, { kind: 'query', what: `${number}` }, async invoked => {
-    const note = noteCall(options, { number, withKey: true }, invoked)
-    const order = await checkout.findOrder(number).catch(error => {
-      if (error instanceof BazaarError && error.reason === 'ORDER_NOT_FOUND') return null
-      throw error
-    })
-    note({ order })
-  })
+  const find = async () => ({ order: await checkout.findOrder(number).catch(nullIf('ORDER_NOT_FOUND')) })
+  await call(options, { number, withKey: true }, find)
 }
 
 /** Returns the order as it is after the command; null if the shop refused, or if the client gave up. */
 async function execute(options: ChaosClientOptions, asked: CheckoutCommand): Promise<OrderDetails | null> {
-  let firstInvoked: number | null = null
-  let told: OrderDetails | null = null
-  await untilAnswered(options, { kind: 'order', what: JSON.stringify(asked) }, async invoked => {
-    // Even if the first answer was lost, the shop may have placed the order. So others may see it from the first attempt on.
-    firstInvoked ??= invoked
-    const note = noteCall(options, asked, invoked)
+  // Even if the first answer is lost, the shop may have placed the order. So others may see it from the first attempt on.
+  const invoked = performance.now()
+  const outcome = await call(options, asked, () => options.checkout.execute(asked).then(order => ({ order }), refusalIn))
+  if (outcome === null || !('order' in outcome) || outcome.order === null) return null
+  const { order } = outcome
+  if (asked.type !== 'change') options.record.acknowledged.push({ order, key: asked.key, invoked, returned: performance.now() })
+  return order
+}
+
+function refusalIn(error: unknown): ShopOutcome {
+  if (error instanceof BazaarError && refusals.includes(error.reason)) return { refused: error.reason, ...error.details }
+  throw error
+}
+
+/** Sends a command or a query until it is answered, and puts every attempt on the record. */
+function call({ record, name: client }: ChaosClientOptions, asked: ShopCall['asked'], send: () => Promise<ShopOutcome>) {
+  return untilAnswered(record, 'type' in asked ? 'order' : 'query', asked, async attempt => {
+    let outcome: ShopOutcome | null = null
     try {
-      told = await options.checkout.execute(asked)
-    } catch (error) {
-      note(isRefusal(error) ? { refused: error.reason, ...error.details } : null)
-      throw error
+      outcome = await send()
+      return outcome
+    } finally {
+      record.calls.push({ ...attempt, client, asked, returned: outcome && performance.now(), outcome })
     }
-    note({ order: told })
-    if (asked.type === 'change') return
-    const acknowledged = { order: told, key: asked.key, invoked: firstInvoked, returned: performance.now() }
-    options.record.acknowledged.push(acknowledged)
   })
-  return told
 }
 
-function noteCall({ record, history, name: client }: ChaosClientOptions, asked: ShopCall['asked'], invoked: number) {
-  const call = { client, frontend: history.frontend(), asked, invoked }
-  return (outcome: ShopOutcome | null): void => {
-    record.calls.push({ ...call, returned: outcome === null ? null : performance.now(), outcome })
-  }
-}
-
-function isRefusal(error: unknown): error is BazaarError {
-  return error instanceof BazaarError && refusals.includes(error.reason)
-}
-
-/** Sends a request again and again until the shop answers or refuses it. Counts the failures that a client would notice. */
-async function untilAnswered(
-  { record, history, retryPauseMs = usualRetryPauseMs }: ChaosClientOptions,
-  { kind, what }: { kind: RequestKind; what: string },
-  send: (invoked: number) => Promise<void>,
-): Promise<void> {
-  const giveUpAt = performance.now() + retryForMs
-  for (;;) {
+/** Sends a request again and again until the shop answers it, and counts the failures. Returns null if the client gives up. */
+async function untilAnswered<Answer>(
+  record: ChaosRecord,
+  kind: RequestKind,
+  asked: unknown,
+  send: (attempt: Pick<ShopCall, 'invoked' | 'frontend'>) => Promise<Answer>,
+): Promise<Answer | null> {
+  for (const giveUpAt = performance.now() + retryForMs; performance.now() < giveUpAt; await sleep(retryPauseMs)) {
     const invoked = performance.now()
     record.requests += 1
     try {
-      return await send(invoked)
+      return await send({ invoked, frontend: record.frontend() })
     } catch (error) {
-      if (kind === 'order' && isRefusal(error)) return
-      const now = performance.now()
-      if (history.excuses(kind, error, invoked)) record.retried += 1
-      else {
-        record.failed += 1
-        const text = `${kind} ${what}: ${error} after ${(now - invoked).toFixed(0)} ms`
-        if (record.failures.length < failuresMax) record.failures.push(text)
-      }
-      if (now > giveUpAt) return
-      await sleep(retryPauseMs)
+      record.noteFailure(kind, asked, error, invoked)
     }
   }
+  return null
 }

@@ -13,14 +13,7 @@ import {
 } from '@bazaar/cli/terminal'
 import { shopSettings } from '@bazaar/contract'
 import { seedMax } from '../bench/bench-options.ts'
-import {
-  canInjectSystemCallFaults,
-  diskFaults,
-  type FaultKind,
-  type FaultTarget,
-  faultKinds,
-  faultTargets,
-} from './fault-injector.ts'
+import { canFailSystemCalls, type FaultKind, faultKinds, faultTargets } from './fault-injector.ts'
 
 export type ChaosOptions = ReturnType<typeof parseChaosOptions>
 
@@ -42,11 +35,7 @@ const clientsMax = 100
 const failoversMax = 10_000
 
 /** `canFailDisks` returns true if strace works on this machine, because the faults `eio` and `enospc` need strace. */
-export function parseChaosOptions(
-  given: Partial<ArgumentValues<typeof chaosArguments>>,
-  canFailDisks: () => boolean = canInjectSystemCallFaults,
-  newSeed: () => number = () => randomInt(seedMax),
-) {
+export function parseChaosOptions(given: Partial<ArgumentValues<typeof chaosArguments>>, canFailDisks = canFailSystemCalls) {
   const failovers = given.failover === undefined ? null : integerOption('failover', given.failover, 1, failoversMax)
   refuseMeaningless('failover', ['seconds', 'fault', 'target'], given)
   const target = failovers === null ? (given.target ?? chaosDefaults.target) : 'leader'
@@ -55,15 +44,17 @@ export function parseChaosOptions(
     seconds: numberOption('seconds', given.seconds ?? chaosDefaults.seconds, 1, secondsMax),
     clients: integerOption('clients', given.clients ?? chaosDefaults.clients, 1, clientsMax),
     faults: faultOption(fault, canFailDisks, given.database !== undefined),
-    targets: listOption('target', target, faultTargets.length, item => choiceOption<FaultTarget>('target', item, faultTargets)),
+    targets: listOption('target', target, faultTargets.length, item => choiceOption('target', item, faultTargets)),
     /** After how many kills of the leader the run ends; null if the run ends after `seconds`. */
     failovers,
     /** `database` is the address of the database that keeps the orders, or '' for files. */
     ...settingValues({ database: shopSettings.database }, given),
-    seed: given.seed === undefined ? newSeed() : integerOption('seed', given.seed, 0, seedMax),
+    seed: given.seed === undefined ? randomInt(seedMax) : integerOption('seed', given.seed, 0, seedMax),
     jsonFile: outputOption('json', given.json),
   }
 }
+
+const diskFaults: readonly FaultKind[] = ['eio', 'enospc']
 
 function faultOption(text: string | undefined, canFailDisks: () => boolean, isInDatabase: boolean): FaultKind[] {
   // The fault `eio` makes the sync of a file fail. If a database keeps the orders, the replicas sync no files.
@@ -72,6 +63,5 @@ function faultOption(text: string | undefined, canFailDisks: () => boolean, isIn
   const faults = listOption('fault', text, faultKinds.length, item => choiceOption('fault', item, possible))
   const needsStrace = faults.find(fault => diskFaults.includes(fault))
   if (needsStrace === undefined || canFailDisks()) return faults
-  const why = 'which is not installed or may not attach to processes here'
-  throw new CommandLineError(`--fault ${needsStrace} needs strace, ${why}`)
+  throw new CommandLineError(`--fault ${needsStrace} needs strace, which is not installed or may not attach to processes here`)
 }

@@ -10,10 +10,16 @@ export interface Acknowledged {
   returned: number
 }
 
-export const failuresMax = 10
+export type RequestKind = 'look-up' | 'query' | 'order'
 
-/** Everything that the clients of a chaos run asked for, and what the shop answered. */
+const failuresMax = 10
+/** How long after the end of a fault a request may still fail because of it. */
+const graceMs = 250
+
+/** The faults of a chaos run, everything that its clients asked for, and what the shop answered. */
 export class ChaosRecord {
+  /** A fault is added when it begins. The code that causes the fault later sets its end. */
+  readonly faults: InjectedFault[] = []
   readonly calls: ShopCall[] = []
   readonly lookups: LookupOperation[] = []
   readonly acknowledged: Acknowledged[] = []
@@ -23,43 +29,30 @@ export class ChaosRecord {
   /** How many requests had to be repeated for a good reason: the front-end was down, or the disk was full. */
   retried = 0
   readonly failures: string[] = []
-}
-
-export type RequestKind = 'look-up' | 'query' | 'order'
-
-/** How long after the end of a fault a request may still fail because of it. */
-const graceMs = 250
-
-/**
- * Decides whether a fault excuses a failed request. While the front-end is down, connections break, because the shop has only one
- * front-end. While the disk is full for all replicas, orders are refused with 503. Clients must not notice any other fault.
- */
-export class FaultHistory {
-  readonly #frontendDown: InjectedFault[] = []
-  readonly #diskFull: InjectedFault[] = []
-
-  /** Adds a fault that begins now. Its end, `to`, is set later by the code that causes the fault. */
-  note(fault: InjectedFault): void {
-    if (fault.fault === 'enospc') this.#diskFull.push(fault)
-    // For the fault `both`, the first name is the killed process. The second process is only paused, which breaks no connection.
-    else if (fault.fault !== 'pause' && fault.names[0]?.startsWith('frontend-')) this.#frontendDown.push(fault)
-  }
 
   /** A name for the present front-end process. After a restart the name is new, as the new process knows no earlier answers. */
   frontend(): string {
-    return `frontend-1, start ${this.#frontendDown.length + 1}`
+    return `frontend-1, start ${this.faults.filter(killsFrontend).length + 1}`
   }
 
-  /** True if a fault explains why a request has just failed. The request was sent at the time `invoked`. */
-  excuses(kind: RequestKind, error: unknown, invoked: number): boolean {
-    const during = (faults: readonly InjectedFault[]) => faults.some(({ to }) => to + graceMs >= invoked)
-    if (!(error instanceof BazaarError)) return during(this.#frontendDown)
-    return kind === 'order' && error.code === 503 && during(this.#diskFull)
+  /**
+   * Counts a request that has just failed. While the only front-end is down, connections break. While the disk is full for all
+   * replicas, orders are refused with 503. Clients must not notice any other fault.
+   */
+  noteFailure(kind: RequestKind, asked: unknown, error: unknown, invoked: number): void {
+    const felt = this.faults.filter(({ to }) => to + graceMs >= invoked)
+    const isDiskFull = kind === 'order' && felt.some(({ fault }) => fault === 'enospc')
+    const isExcused = error instanceof BazaarError ? error.code === 503 && isDiskFull : felt.some(killsFrontend)
+    this[isExcused ? 'retried' : 'failed'] += 1
+    if (isExcused || this.failures.length >= failuresMax) return
+    this.failures.push(`${kind} ${JSON.stringify(asked)}: ${error} after ${(performance.now() - invoked).toFixed(0)} ms`)
   }
 }
 
+/** For the fault `both`, the first name is the killed process. The second process is only paused, which breaks no connection. */
+const killsFrontend = ({ fault, names }: InjectedFault): boolean => fault !== 'pause' && names[0] === 'frontend-1'
+
 type Answer = Pick<Acknowledged, 'invoked' | 'returned'>
-type Times = Pick<InjectedFault, 'from' | 'to'>
 
 /** For how many ms after the end of a fault clients may still have to wait longer because of it. */
 const aftermathMs = 1_000
@@ -68,7 +61,7 @@ const aftermathMs = 1_000
  * For each fault, the longest time in ms in which no order was answered. Only times count that begin during the fault or within a
  * second after its end. They end at the latest when the next fault begins.
  */
-export function stallsOf(faults: readonly Times[], answers: readonly Answer[], endedAt: number): number[] {
+export function stallsOf(faults: readonly InjectedFault[], answers: readonly Answer[], endedAt: number): number[] {
   const times = answers.map(answer => answer.returned).sort((a, b) => a - b)
   return faults.map(({ from, to }, which) => {
     const nextFrom = faults[which + 1]?.from ?? endedAt
@@ -83,10 +76,7 @@ export function stallsOf(faults: readonly Times[], answers: readonly Answer[], e
  * For each kill of a leader, the time in ms until the shop answered an order that was sent after the kill; null if it never did. The
  * answer to an earlier order does not count, because it may have been on its way already.
  */
-export function failoversOf(
-  faults: readonly Pick<InjectedFault, 'from' | 'leaderKilled'>[],
-  answers: readonly Answer[],
-): (number | null)[] {
+export function failoversOf(faults: readonly InjectedFault[], answers: readonly Answer[]): (number | null)[] {
   const byAnswer = answers.toSorted((a, b) => a.returned - b.returned)
   const kills = faults.filter(fault => fault.leaderKilled)
   return kills.map(({ from }) => {
@@ -96,7 +86,7 @@ export function failoversOf(
 }
 
 /** The slowest look-up during each fault and the second after it, in ms; null if there was none. */
-export function slowestLookups(faults: readonly Times[], lookups: readonly Answer[]): (number | null)[] {
+export function slowestLookups(faults: readonly InjectedFault[], lookups: readonly Answer[]): (number | null)[] {
   return faults.map(({ from, to }) => {
     const felt = lookups.filter(({ invoked, returned }) => returned >= from && invoked <= to + aftermathMs)
     const longer = (slowest: number | null, { invoked, returned }: Answer) => Math.max(slowest ?? 0, returned - invoked)

@@ -4,12 +4,11 @@ import { summarize } from '../workload/statistics.ts'
 import type { ChaosResult } from './run-chaos.ts'
 
 export function chaosReport(result: ChaosResult): Report {
-  const { record, faults, stallsMs, failoversMs, stock, sha256, options, elapsedMs, orders, lookups } = result
-  const { readBack, audit } = result
+  const { record, stallsMs, failoversMs, stock, sha256, options, elapsedMs, orders, lookups, readBack, audit } = result
+  const { faults, requests, failed, retried, failures } = record
   const { lost, duplicated } = audit
   const wrong = audit.wrong + readBack.mismatches + readBack.unread
   const isSame = new Set(sha256).size === 1
-  const answered = record.requests - record.failed - record.retried
   const counts = `${lost} lost, ${wrong} wrong, ${duplicated} duplicated`
   const wrongOf = stock.wrong === 0 ? '' : `, wrong for ${plural(stock.wrong, 'product')}`
   const units = `${formatCount(stock.actual)} units shown, ${formatCount(stock.expected)} by the log${wrongOf}`
@@ -17,8 +16,8 @@ export function chaosReport(result: ChaosResult): Report {
   const unanswered = failoversMs.filter(time => time === null).length
   const silence = `after ${plural(unanswered, 'kill')} of the leader no order was answered any more`
   const checks: (readonly [what: string, found: string, isRight: boolean])[] = [
-    ['requests', `${formatCount(answered)} answered, ${record.failed} failed`, record.failed === 0],
-    ['  sent again', `${record.retried}, while the front-end was down or the disk full`, true],
+    ['requests', `${formatCount(requests - failed - retried)} answered, ${failed} failed`, failed === 0],
+    ['  sent again', `${retried}, while the front-end was down or the disk full`, true],
     ['orders', `${formatCount(record.acknowledged.length)} acknowledged: ${counts}`, lost + wrong + duplicated === 0],
     ['stock', units, stock.wrong === 0],
     ['replicas', `${sha256.length} logs, ${hashes}`, isSame],
@@ -28,16 +27,12 @@ export function chaosReport(result: ChaosResult): Report {
   ]
   const rows = checks.map(([what, found, isRight]) => [what, found, isRight ? 'ok' : 'FAILED'])
   const details = [
-    ...record.failures,
+    ...failures,
     ...audit.examples,
     ...readBack.examples,
     ...(isSame ? [] : sha256.map((hash, at) => `order-${at + 1}: ${hash}`)),
     ...[orders, lookups].flatMap(verdict => (verdict.ok ? [] : [verdict.explanation])),
   ]
-  const figures = (times: readonly number[]) => {
-    const { p50, p99, max } = summarize(times)
-    return { p50, p99, max }
-  }
   return reportOf({
     parts: [
       `Bazaar chaos · ${plural(options.clients, 'client')} · ${(elapsedMs / 1000).toFixed(0)} s · ` +
@@ -50,9 +45,9 @@ export function chaosReport(result: ChaosResult): Report {
     failures: checks.every(([, , isRight]) => isRight) ? [] : [`run it again with --seed ${options.seed}`],
     json: roundDeep({
       faults: Object.fromEntries([...Map.groupBy(faults, ({ fault }) => fault)].map(([kind, { length }]) => [kind, length])),
-      requests: record.requests,
-      failed: record.failed,
-      retried: record.retried,
+      requests,
+      failed,
+      retried,
       acknowledged: record.acknowledged.length,
       lost,
       wrong,
@@ -62,29 +57,29 @@ export function chaosReport(result: ChaosResult): Report {
       sha256,
       linearizable: orders.ok,
       lookupsNeverBack: lookups.ok,
-      stallMs: figures(stallsMs),
-      failoverMs: { count: failoversMs.length, ...figures(failoversMs.filter(time => time !== null)) },
-      failures: record.failures,
+      stallMs: summarize(stallsMs),
+      failoverMs: { ...summarize(failoversMs), count: failoversMs.length },
+      failures,
       seed: options.seed,
       seconds: elapsedMs / 1000,
     }),
   })
 }
 
-function waits({ faults, stallsMs, slowestLookupsMs, failoversMs }: ChaosResult): string[] {
-  const felt = faults.map(({ fault, target }, at) => {
+function waits({ record, stallsMs, slowestLookupsMs, failoversMs }: ChaosResult): string[] {
+  const felt = record.faults.map(({ fault, target }, at) => {
     const name = `${fault} ${fault === 'enospc' ? 'replicas' : target}`
-    return { name, stallMs: stallsMs[at] ?? 0, lookupMs: slowestLookupsMs[at] ?? [] }
+    return { name, stallMs: stallsMs[at] ?? 0, lookupMs: slowestLookupsMs[at] ?? null }
   })
   const row = (name: string, group: typeof felt): string[] => {
     const { p50, p99, max } = summarize(group.map(({ stallMs }) => stallMs))
-    const lookups = summarize(group.flatMap(({ lookupMs }) => lookupMs))
+    const lookups = summarize(group.map(({ lookupMs }) => lookupMs))
     return [...name.split(' '), String(group.length), ...[p50, p99, max, lookups.p50, lookups.max].map(formatMs)]
   }
   const groups = [...Map.groupBy(felt, ({ name }) => name)].sort(([a], [b]) => a.localeCompare(b))
   const headings = ['<fault', '<target', 'times', 'no order p50', 'p99', 'max', 'slowest look-up p50', 'max']
   const table = textTable(headings, [...groups.map(([name, group]) => row(name, group)), row('all ', felt)])
-  const { count, p50, p99, max } = summarize(failoversMs.filter(time => time !== null))
+  const { count, p50, p99, max } = summarize(failoversMs)
   const failover = `p50 ${formatMs(p50)}, p99 ${formatMs(p99)}, max ${formatMs(max)} ms`
   return [
     `How long the clients had to wait (ms)\n\n${table}`,

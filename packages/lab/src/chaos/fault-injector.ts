@@ -14,24 +14,14 @@ import type { Random } from '../workload/seeded-random.ts'
 export const faultKinds = ['kill', 'down', 'pause', 'both', 'eio', 'enospc'] as const
 export type FaultKind = (typeof faultKinds)[number]
 
-export const diskFaults: readonly FaultKind[] = ['eio', 'enospc']
-
 /** The processes that a fault can hit. `random` is any process. `rolling` takes one process after the other. */
 export const faultTargets = ['leader', 'follower', 'catalog', 'frontend', 'random', 'rolling'] as const
 export type FaultTarget = (typeof faultTargets)[number]
 
-/** A fault that has not begun yet. If its target is the leader, the process is chosen only when the fault begins. */
-export interface PlannedFault {
-  fault: FaultKind
-  target: FaultTarget
-  afterMs: number
-  /** How long the process is paused or down, or the disk is full. It is 0 for `kill` and `eio`. */
-  holdMs: number
-}
-
 type Bounds = readonly [min: number, max: number]
 
 const quietMs: Bounds = [50, 1_000]
+/** How long the process is paused or down, or the disk is full. */
 const holdsMs: Record<FaultKind, Bounds> = {
   kill: [0, 0],
   down: [200, 2_000],
@@ -42,12 +32,14 @@ const holdsMs: Record<FaultKind, Bounds> = {
   enospc: [200, 2_000],
 }
 
+/** A fault that has not begun yet. Its process is chosen only when the fault begins, because the leader may change. */
+type PlannedFault = { fault: FaultKind; target: FaultTarget; holdMs: number }
+
 /** An endless list of random faults. Each fault is as likely as any other, and so is each target. */
 export function* faultPlan(faults: readonly FaultKind[], targets: readonly FaultTarget[], random: Random) {
   const between = ([min, max]: Bounds) => (max === 0 ? 0 : Math.round(min + random.next() * (max - min)))
   for (;;) {
-    const fault = random.pick(faults)
-    const target = random.pick(targets)
+    const [fault, target] = [random.pick(faults), random.pick(targets)]
     yield { fault, target, afterMs: between(quietMs), holdMs: between(holdsMs[fault]) }
   }
 }
@@ -71,7 +63,7 @@ const crashTimeoutMs = 5_000
 const crashPollMs = 5
 const writes = ['write', 'writev', 'pwrite64', 'pwritev']
 
-/** Returns a function that causes a fault and waits until the processes answer again. It throws if that takes over 30 s. */
+/** Returns a function that causes a fault, adds it to `faults`, and waits until the processes answer again, 30 s at most. */
 export function faultInjector(cluster: Cluster, names: readonly string[], random: Random, fail = failSystemCalls) {
   const replicas = names.filter(name => name.startsWith('order-'))
   let rolled = 0
@@ -98,7 +90,7 @@ export function faultInjector(cluster: Cluster, names: readonly string[], random
   const failSync = async (name: string): Promise<void> => {
     const pid = cluster.pidOf(name)
     const end = await failOn(name, ['fdatasync'], 'EIO')
-    const alive = () => (cluster.pidOf(name) === pid ? `${name} still runs, although its fdatasync failed` : null)
+    const alive = async () => (cluster.pidOf(name) === pid ? `${name} still runs, although its fdatasync failed` : null)
     await untilDone(alive, crashTimeoutMs, crashPollMs)
     await end()
   }
@@ -109,13 +101,12 @@ export function faultInjector(cluster: Cluster, names: readonly string[], random
   }
   const answersAgain = (name: string): Promise<void> =>
     untilDone(async () => {
-      const { processes } = await cluster.status()
-      const process = processes.find(process => process.name === name)
+      const process = (await cluster.status()).processes.find(process => process.name === name)
       // The process itself reports its memory, so `rssMiB` is null while it does not answer.
       return process?.state === 'up' && process.rssMiB !== null ? null : `${name} is ${process?.state ?? 'gone'}`
     }, recoveryTimeoutMs)
 
-  return async (planned: PlannedFault, onStart: (begun: InjectedFault) => void): Promise<InjectedFault> => {
+  return async (planned: PlannedFault, faults: InjectedFault[]): Promise<void> => {
     const { fault, holdMs } = planned
     const leader = await cluster.leader()
     const found = resolve(planned.target, leader)
@@ -131,7 +122,7 @@ export function faultInjector(cluster: Cluster, names: readonly string[], random
       from: performance.now(),
       to: Number.POSITIVE_INFINITY,
     }
-    onStart(injected)
+    faults.push(injected)
     const inflict: Record<FaultKind, () => Promise<unknown>> = {
       kill: () => cluster.kill(name),
       down: () => takeDown(name, holdMs),
@@ -143,14 +134,13 @@ export function faultInjector(cluster: Cluster, names: readonly string[], random
     await inflict[fault]()
     for (const victim of injected.names) await answersAgain(victim)
     injected.to = performance.now()
-    return injected
   }
 }
 
 const attachTimeoutMs = 5_000
 
 /** Whether strace is installed and may attach to our processes. */
-export function canInjectSystemCallFaults(): boolean {
+export function canFailSystemCalls(): boolean {
   return spawnSync('strace', ['-o', '/dev/null', 'true'], { stdio: 'ignore' }).status === 0
 }
 
@@ -158,21 +148,15 @@ export function canInjectSystemCallFaults(): boolean {
  * Makes system calls of a process fail, with the help of strace, if they use one of the files in `paths`. Returns a function that
  * ends this. Throws if the process is down, so that `pid` is null.
  */
-export async function failSystemCalls(
-  pid: number | null,
-  calls: readonly string[],
-  error: 'EIO' | 'ENOSPC',
-  paths: readonly string[],
-): Promise<() => Promise<void>> {
+export async function failSystemCalls(pid: number | null, calls: readonly string[], error: string, paths: readonly string[]) {
   const which = [...paths.flatMap(path => ['-P', path]), '-e', `trace=${calls}`, '-e', `inject=${calls}:error=${error}`]
-  const args = ['-o', '/dev/null', '-f', '-p', `${pid}`, ...which]
-  const child = spawn('strace', args, { stdio: ['ignore', 'ignore', 'pipe'] })
+  const child = spawn('strace', ['-o', '/dev/null', '-f', '-p', `${pid}`, ...which], { stdio: ['ignore', 'ignore', 'pipe'] })
   const exited = once(child, 'exit')
   let said = ''
   child.stderr.setEncoding('utf8').on('data', text => {
     said += text
   })
-  const attached = () => (said.includes(' attached') || child.exitCode !== null ? null : 'it is silent')
+  const attached = async () => (said.includes(' attached') || child.exitCode !== null ? null : 'it is silent')
   await untilDone(attached, attachTimeoutMs, crashPollMs).catch(() => child.kill('SIGKILL'))
   if (!said.includes(' attached')) throw new Error(`strace cannot attach to process ${pid}: ${said.trim()}`)
   return async () => {

@@ -1,24 +1,18 @@
-import { createHash } from 'node:crypto'
-import { createReadStream } from 'node:fs'
-import { createInterface } from 'node:readline'
+import { hash } from 'node:crypto'
+import { open, readFile } from 'node:fs/promises'
 import { logFileOf } from '@bazaar/cluster'
 import type { LogEntry, OrderDetails, OrderRecord } from '@bazaar/contract'
 import { LoggedShop } from '../histories/logged-shop.ts'
 import type { Acknowledged } from './chaos-record.ts'
 
-export async function hashLogs(data: string, replicas: readonly string[]): Promise<string[]> {
-  const hashes = replicas.map(async replica => {
-    const hash = createHash('sha256')
-    for await (const chunk of createReadStream(logFileOf(data, replica))) hash.update(chunk)
-    return hash.digest('hex')
-  })
-  return Promise.all(hashes)
+export function hashLogs(data: string, replicas: readonly string[]): Promise<string[]> {
+  return Promise.all(replicas.map(async replica => hash('sha256', await readFile(logFileOf(data, replica)))))
 }
 
 export async function readLog(data: string, replica: string): Promise<LogEntry[]> {
   const path = logFileOf(data, replica)
   const entries: LogEntry[] = []
-  for await (const line of createInterface({ input: createReadStream(path), crlfDelay: Number.POSITIVE_INFINITY })) {
+  for await (const line of (await open(path)).readLines()) {
     try {
       entries.push(JSON.parse(line))
     } catch (error) {

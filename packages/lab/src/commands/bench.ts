@@ -29,14 +29,11 @@ export const benchCommand = defineCommand({
 })
 
 async function measure(args: BenchArguments, options: BenchOptions): Promise<Report> {
-  const { seconds, seed, preload: stored } = options
+  const { seconds, preload } = options
   if (args.checkout) return runCheckout(seconds)
   if (args.against !== undefined) return againstReport(await runAgainst(seconds))
   if (args.replacement) return replacementReport(await runReplacement(options))
-  if (args.limits) {
-    const limits = await runLimits(options)
-    return limitsReport(limits, stored === 0 ? null : await runGrowth({ stored, seconds, seed }))
-  }
+  if (args.limits) return limitsReport(await runLimits(options), preload === 0 ? null : await runGrowth(options))
   const result = await runBenchmark(options)
   return { ...benchmarkReport(result), csv: benchmarkCsv(result), plot: benchmarkPlot(result) }
 }

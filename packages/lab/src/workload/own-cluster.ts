@@ -4,55 +4,31 @@ import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { isInterrupted, progress, root, whenInterrupted } from '@bazaar/cli/terminal'
+import { isInterrupted, progress, root } from '@bazaar/cli/terminal'
 import { type Cluster, ClusterError, type ClusterOptions, type SupervisorStatus, startCluster } from '@bazaar/cluster'
+import type { CleanUp } from './clean-up.ts'
 import type { CheckoutClient } from './shopper.ts'
 
 /** Units of each product in a benchmark's test shop: more than it can ever sell. */
-export const benchStock = 1_000_000
+const benchStock = 1_000_000
 
-export interface TestShop {
-  stock: number
-  cache?: number
-  database?: string
-  /** How many orders are stored before the shop opens. */
-  preload?: number
-}
+/** `preload` is how many orders are stored before the shop opens. */
+export type TestShop = Pick<ClusterOptions, 'stock' | 'cache' | 'database'> & { preload?: number }
 
-/** Starts a test shop, which never restocks. Its temporary folder is deleted when the shop stops, also after Ctrl-C. */
-export async function startOwnCluster({ preload = 0, ...options }: TestShop): Promise<Cluster> {
+/** Starts a test shop, which never restocks. The clean-up stops the shop and deletes its temporary folder. */
+export function startOwnCluster({ preload = 0, ...options }: TestShop, cleanUp: CleanUp): Promise<Cluster> {
   if (isInterrupted()) throw new Error('interrupted')
-  const interruption = new AbortController()
-  // Listens for Ctrl-C before the folder exists, so that no signal can leave the folder behind.
-  const forget = whenInterrupted(async () => {
-    interruption.abort(new Error('interrupted'))
-    await starting.then(cluster => cluster.stop()).catch(() => {})
-    remove()
-  })
+  progress.stage(preload === 0 ? 'starting the shop' : `storing ${preload} orders`, null)
   const data = mkdtempSync(join(tmpdir(), 'bazaar-bench-'))
-  const remove = () => rmSync(data, { recursive: true, force: true })
-  const end = () => {
-    forget()
-    remove()
-  }
-  const settings = { restock: 0, ...options, data, signal: interruption.signal }
+  const interruption = new AbortController()
+  const settings = { restock: 0, stock: benchStock, ...options, data, signal: interruption.signal }
   const starting = (preload === 0 ? Promise.resolve() : fill(settings, preload)).then(() => startCluster(settings))
-  const started = await starting.catch(error => {
-    end()
-    throw error
+  cleanUp.add(async () => {
+    interruption.abort(new Error('interrupted'))
+    await (await starting.catch(() => null))?.stop()
+    rmSync(data, { recursive: true, force: true })
   })
-  return { ...started, stop: () => started.stop().finally(end) }
-}
-
-export async function onOwnCluster<Result>(shop: TestShop, use: (cluster: Cluster) => Promise<Result>) {
-  progress.stage(shop.preload ? `storing ${shop.preload} orders` : 'starting the shop', null)
-  const cluster = await startOwnCluster(shop)
-  try {
-    return await use(cluster)
-  } finally {
-    progress.clear()
-    await cluster.stop()
-  }
+  return starting
 }
 
 /** Stores orders with the replicas' own code. Orders need products. So the shop first starts once to create them. */
@@ -68,14 +44,8 @@ async function fill(settings: ClusterOptions & { signal: AbortSignal }, orders: 
   if (status !== 0) throw new ClusterError('DATA_NOT_WRITABLE', `${orders} orders could not be stored`)
 }
 
-const usualPollMs = 50
-
 /** Waits until `missing` returns null instead of what is missing. After `timeoutMs`, throws an error with the last text. */
-export async function untilDone(
-  missing: () => string | null | Promise<string | null>,
-  timeoutMs: number,
-  pollMs = usualPollMs,
-): Promise<void> {
+export async function untilDone(missing: () => Promise<string | null>, timeoutMs: number, pollMs = 50): Promise<void> {
   for (const deadline = performance.now() + timeoutMs; ; await sleep(pollMs)) {
     const what = await missing()
     if (what === null) return

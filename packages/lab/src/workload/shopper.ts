@@ -1,4 +1,3 @@
-import { randomUUID } from 'node:crypto'
 import type { ClusterStatus } from '@bazaar/client'
 import {
   asciiJSON,
@@ -11,101 +10,62 @@ import {
 } from '@bazaar/contract'
 import { HttpConnection, type HttpRequest } from './http-connection.ts'
 
-/** What a client of the shop can do. The workloads use only this interface, so that tests can give them a shop in memory. */
-export interface Shopper {
-  products(): Promise<Product[]>
-  lookUp(name: string): Promise<LookUp>
-  /** Orders with an idempotency key. Throws a `BazaarError`, for example `OUT_OF_STOCK`. */
-  order(request: OrderRequest, key: string): Promise<Order>
-  findOrder(number: number): Promise<Order>
-  close(): void
-}
-
-interface LookUp {
-  product: Product
-  /** Whether the front-end's cache had the product (`Cache-Status`, RFC 9211); null if the answer does not say. */
-  hit: boolean | null
-}
-
-/**
- * A client that sends its requests over `connection`, which nobody else uses. It repeats no request, so each measured time is
- * that of one request. It throws the shop's errors as `BazaarError`, and a `ConnectionError` if there is no answer.
- */
-export function httpShopper(connection: HttpConnection): Shopper {
-  const get = <Data>(path: string) => ask<Data>(connection, { method: 'GET', path })
-  return {
-    products: async () => (await get<Product[]>('/products')).data,
-    async lookUp(name) {
-      const { data, cacheStatus } = await get<Product>(`/products/${encodeURIComponent(name)}`)
-      return { product: data, hit: cacheStatus === '' ? null : /;\s*hit\b/.test(cacheStatus) }
-    },
-    async order(request, key) {
-      return (await ask<Order>(connection, { method: 'POST', path: '/orders', json: asciiJSON(request), key })).data
-    },
-    findOrder: async number => (await get<Order>(`/orders/${number}`)).data,
-    close: () => connection.close(),
-  }
-}
-
 export type CheckoutCommand = Command & { type: 'buy' | 'sell' | 'order' | 'change' }
 
-/** A client like the checkout of a web shop. Its token lets it place, change and read all orders. */
-export interface CheckoutClient extends Pick<Shopper, 'products' | 'lookUp' | 'close'> {
-  /** Sends a command with its key. Returns the order as it is afterwards. */
-  execute(command: CheckoutCommand): Promise<OrderDetails>
-  setProduct(command: Command & { type: 'product' }): Promise<void>
-  findOrder(number: number): Promise<OrderDetails>
-  /** True if the shop takes baskets and holds units for later payment. At first, a new shop takes only plain orders. */
-  takesBaskets(): Promise<boolean>
-  holdsAny(): Promise<boolean>
-}
+export type CheckoutClient = ReturnType<typeof httpCheckout>
 
-export function httpCheckout(url: string, token: string): CheckoutClient {
+/** The requests that need no token. The workloads use only this type, so that tests can give them a shop in memory. */
+export type Shopper = Pick<CheckoutClient, 'products' | 'lookUp' | 'order' | 'findOrder' | 'cacheSize'>
+
+/**
+ * A client with a connection of its own. It repeats no request, so each measured time is that of one request. It throws the
+ * shop's errors as `BazaarError`, and a `ConnectionError` if there is no answer.
+ */
+export function httpCheckout(url: string, token?: string) {
   const connection = new HttpConnection(url)
-  const { products, lookUp, close } = httpShopper(connection)
-  const send = async <Data>(method: HttpRequest['method'], path: string, body?: object, key?: string) => {
-    const json = body && asciiJSON(body)
-    return (await ask<Data>(connection, { method, path, json, key, token })).data
-  }
+  const send = async <Data>(method: HttpRequest['method'], path: string, body?: object, key?: string): Promise<Data> =>
+    (await ask<Data>(connection, { method, path, json: body && asciiJSON(body), key, token })).data
   return {
-    products,
-    lookUp,
-    close,
-    execute({ key, ...command }) {
+    products: () => send<Product[]>('GET', '/products'),
+    /** `hit` says whether the front-end's cache had the product; null if the answer does not say. */
+    async lookUp(name: string): Promise<{ product: Product; hit: boolean | null }> {
+      const { data, cacheStatus } = await ask<Product>(connection, { method: 'GET', path: productPath(name), token })
+      return { product: data, hit: cacheStatus === '' ? null : /;\s*hit\b/.test(cacheStatus) }
+    },
+    order: (request: OrderRequest, key: string) => send<Order>('POST', '/orders', request, key),
+    findOrder: (number: number) => send<OrderDetails>('GET', `/orders/${number}`),
+    /** Sends a command with its key. Returns the order as it is afterwards. */
+    execute({ key, ...command }: CheckoutCommand): Promise<OrderDetails> {
       if (command.type === 'change') return send('PATCH', `/orders/${command.number}`, command.change, key)
       const { type, ...basket } = command
       return send('POST', '/orders', type === 'order' ? basket : command, key)
     },
-    setProduct: ({ key, type: _, name, ...product }) => send('PUT', `/products/${encodeURIComponent(name)}`, product, key),
-    findOrder: number => send('GET', `/orders/${number}`),
-    async takesBaskets() {
+    setProduct: ({ key, type: _, name, ...product }: Command & { type: 'product' }) =>
+      send<unknown>('PUT', productPath(name), product, key),
+    /** True if the shop takes baskets and holds units for later payment. At first, a new shop takes only plain orders. */
+    async takesBaskets(): Promise<boolean> {
       const { replicas } = await send<ClusterStatus>('GET', '/cluster')
       return replicas.some(replica => replica.role === 'leader' && replica.format >= 2)
     },
     holdsAny: async () => (await send<OrderDetails[]>('GET', '/orders?state=held&limit=1')).length > 0,
+    /** How many products the front-end's cache holds; undefined if the answer does not say. */
+    cacheSize: async () => (await send<ClusterStatus>('GET', '/cluster')).frontend?.cache?.entriesMax,
+    close: () => connection.close(),
   }
 }
 
-export async function productsOf(url: string): Promise<string[]> {
-  const shopper = httpShopper(new HttpConnection(url))
-  const products = await shopper.products().finally(shopper.close)
-  return products.map(({ name }) => name)
-}
+export const productPath = (name: string): string => `/products/${encodeURIComponent(name)}`
 
-/** How many orders the shop has taken. To find out, it places one more order and reads its number. */
-export async function countOrders(url: string, name: string): Promise<number> {
-  const shopper = httpShopper(new HttpConnection(url))
-  const order = shopper.order({ name, quantity: 1, type: 'buy' }, `last-${randomUUID()}`)
-  return (await order.finally(shopper.close)).number - 1
+/** For `catch`: turns the shop's refusal with this reason into null, and throws every other error again. */
+export const nullIf = (reason: BazaarError['reason']) => (error: unknown) => {
+  if (error instanceof BazaarError && error.reason === reason) return null
+  throw error
 }
 
 /** Orders one unit. Returns null if the product is sold out. Throws if the shop answers with an order of something else. */
 export async function orderOne(shopper: Shopper, name: string, key: string): Promise<Order | null> {
   const asked = { name, quantity: 1, type: 'buy' } as const
-  const order = await shopper.order(asked, key).catch(error => {
-    if (error instanceof BazaarError && error.reason === 'OUT_OF_STOCK') return null
-    throw error
-  })
+  const order = await shopper.order(asked, key).catch(nullIf('OUT_OF_STOCK'))
   // Compares the answer with the request here: the check at the end compares only the answer with the stored order.
   if (order === null || describe(order) === describe(asked)) return order
   throw new Error(`asked for ${describe(asked)}, answered order ${order.number}: ${describe(order)}`)
@@ -115,17 +75,13 @@ const describe = ({ type, quantity, name }: Pick<Order, 'type' | 'quantity' | 'n
 
 async function ask<Data>(connection: HttpConnection, request: HttpRequest) {
   const { status, body: text, cacheStatus } = await connection.send(request)
-  const body = parseAnswer(text)
-  if (status === 200 && body?.data !== undefined) return { data: body.data as Data, cacheStatus }
+  let body: { data?: Data } | null = null
+  try {
+    body = JSON.parse(text)
+  } catch {
+    // Another web server may answer with a page of its own. The error below shows how the page begins.
+  }
+  if (status === 200 && body?.data !== undefined) return { data: body.data, cacheStatus }
   const shown = `${request.method} ${request.path} answered ${status} with ${JSON.stringify(text.slice(0, 100))}`
   throw BazaarError.from(body) ?? new Error(shown)
-}
-
-/** Returns null if the text is not JSON, because another web server may answer with a page of its own. */
-function parseAnswer(text: string): { data?: unknown } | null {
-  try {
-    return JSON.parse(text)
-  } catch {
-    return null
-  }
 }

@@ -28,6 +28,10 @@ export class Recorder {
     this.#histogram.record(Math.min(longestNs, Math.max(1, Math.round(milliseconds * 1e6))))
   }
 
+  restart(): void {
+    this.#histogram.reset()
+  }
+
   summary(): Summary {
     const { count, mean, stddev, max } = this.#histogram
     if (count === 0) return { count, mean: null, ci95: null, p50: null, p99: null, max: null }
@@ -37,8 +41,9 @@ export class Recorder {
   }
 }
 
-export function summarize(milliseconds: readonly number[]): Summary {
+/** Leaves out the times that are null. */
+export function summarize(milliseconds: readonly (number | null)[]): Summary {
   const recorder = new Recorder()
-  for (const time of milliseconds) recorder.record(time)
+  for (const time of milliseconds) if (time !== null) recorder.record(time)
   return recorder.summary()
 }

@@ -1,75 +1,56 @@
-import { errorText, isInterrupted, plural } from '@bazaar/cli/terminal'
-import { BazaarError, type Order, type Product } from '@bazaar/contract'
+import { errorText, isInterrupted, plural, progress } from '@bazaar/cli/terminal'
+import type { Order, Product } from '@bazaar/contract'
+import { nullIf, type Shopper } from './shopper.ts'
 
 /** The parts of an order that never change. A basket has only its number, because its lines may change while it is held. */
 type ReadOrder = Pick<Order, 'number'> & Partial<Order>
-interface Reader {
-  findOrder(number: number): Promise<ReadOrder>
-}
 
 const examplesMax = 5
 /** After this many reads without an answer, the other orders are not read. */
 const unansweredMax = 20
 
 /** Reads all acknowledged orders back and compares them. The shoppers share the work, and stop if the shop does not answer. */
-export async function verifyOrders(shoppers: readonly Reader[], acknowledged: readonly ReadOrder[], onOrder?: () => void) {
+export async function verifyOrders(shoppers: readonly Shopper[], acknowledged: readonly ReadOrder[]) {
+  progress.stage('reading every order back', acknowledged.length)
   const doubles = acknowledged.length - new Set(acknowledged.map(order => order.number)).size
-  const verification = {
-    orders: 0,
-    /** How many orders are missing, differ from the first answer, or have the number of another order. */
-    mismatches: doubles,
-    unread: 0,
-    examples: doubles === 0 ? [] : [`${plural(doubles, 'order')} had the number of another`],
+  const examples = doubles === 0 ? [] : [`${plural(doubles, 'order')} had the number of another`]
+  /** `mismatches`: how many orders are missing, differ from the first answer, or have the number of another order. */
+  const counts = { orders: 0, mismatches: doubles, unread: 0 }
+  const complain = (kind: keyof typeof counts, { number }: ReadOrder, text: string): void => {
+    counts[kind] += 1
+    if (examples.length < examplesMax) examples.push(`order ${number}: ${text}`)
   }
-  const example = ({ number }: ReadOrder, text: string): void => {
-    if (verification.examples.length < examplesMax) verification.examples.push(`order ${number}: ${text}`)
-  }
-  let next = 0
-  const readBack = async (shopper: Reader): Promise<void> => {
-    while (next < acknowledged.length && verification.unread < unansweredMax && !isInterrupted()) {
-      const order = acknowledged[next++] as ReadOrder
+  const waiting = acknowledged.values()
+  const readBack = async (shopper: Shopper): Promise<void> => {
+    for (const order of waiting) {
+      if (counts.unread >= unansweredMax || isInterrupted()) return
       try {
-        const found = await read(shopper, order.number)
-        verification.orders += 1
-        if (found === describe(order)) continue
-        verification.mismatches += 1
-        example(order, `acknowledged ${describe(order)}, read ${found}`)
+        const found = describe(await shopper.findOrder(order.number).catch(nullIf('ORDER_NOT_FOUND')))
+        counts.orders += 1
+        if (found !== describe(order)) complain('mismatches', order, `acknowledged ${describe(order)}, read ${found}`)
       } catch (error) {
-        verification.unread += 1
-        example(order, errorText(error))
-      } finally {
-        onOrder?.()
+        complain('unread', order, errorText(error))
       }
+      progress.step()
     }
   }
   await Promise.all(shoppers.map(readBack))
-  verification.unread += acknowledged.length - next
-  return verification
+  return { ...counts, unread: acknowledged.length - counts.orders, examples }
 }
 
-const read = (shopper: Reader, number: number): Promise<string> =>
-  shopper.findOrder(number).then(describe, error => {
-    if (error instanceof BazaarError && error.reason === 'ORDER_NOT_FOUND') return 'nothing'
-    throw error
-  })
-
-const describe = ({ number, name, type, quantity, price }: ReadOrder): string =>
-  JSON.stringify({ number, name, type, quantity, price })
-
-export type StockMove = Pick<Order, 'name' | 'type' | 'quantity'>
+const describe = (order: ReadOrder | null): string =>
+  order === null ? 'nothing' : JSON.stringify(order, ['number', 'name', 'type', 'quantity', 'price'])
 
 /** The stock that these orders leave, if nobody else ordered or restocked. */
-export function stockAfter(before: readonly Product[], orders: readonly StockMove[]): Map<string, number> {
+export function stockAfter(before: readonly Product[], orders: readonly Order[]): Map<string, number> {
   const left = new Map(before.map(({ name, quantity }) => [name, quantity]))
-  for (const { name, type, quantity } of orders) {
-    left.set(name, (left.get(name) ?? 0) + (type === 'buy' ? -quantity : quantity))
-  }
+  for (const { name, type, quantity } of orders) left.set(name, (left.get(name) ?? 0) + (type === 'buy' ? -quantity : quantity))
   return left
 }
 
 /** Compares the stock of each product with what it should be. `expected` and `actual` are sums; `wrong` counts products. */
 export function compareStock(expected: ReadonlyMap<string, number>, products: readonly Product[]) {
-  const actual = new Map(products.map(({ name, quantity }) => [name, quantity]))
+  const actual = stockAfter(products, [])
   const unitsOf = (stock: ReadonlyMap<string, number>) => [...stock.values()].reduce((sum, units) => sum + units, 0)
   const names = [...new Set([...expected.keys(), ...actual.keys()])]
   const wrong = names.filter(name => expected.get(name) !== actual.get(name)).length

@@ -31,68 +31,85 @@ Elephant  ───●──●──  ○●×─●─ ○───    ○─�
 all well
 `
 
-exports[`packages/lab/test/bench.test.ts > TAP > the evaluation tells what a reader wants to know first, on two screens > must match snapshot 1`] = `
+exports[`packages/lab/test/bench.test.ts > TAP > the evaluation tells what a reader wants to know first, in few words > must match snapshot 1`] = `
 # Evaluation
 
-Measured on 2026-11-23, clients and shop on one machine: 2 × Test CPU, 4 GiB, Linux, Node 24. All times are in ms. This command measures everything:
+Is Bazaar fast enough for your shop? Read its figures here, or measure them on your machine:
 
 \`\`\`sh
 ./bin/bazaar bench --evaluation docs/evaluation.md
 \`\`\`
 
-## Look-up plus order
+Measured on 2026-11-23: 2 × Test CPU, 4 GiB, Linux, Node 24. Each load ran for 5 s, in turns with those beside it, after a warm-up. Times are in ms.
 
-5 clients look up one of 12 products at random. With probability p, they then order it. Each figure is the average of 1,000 such turns (seed 1). The number after ± is half of the 95 % confidence interval within this run. The shop answers an order when two of its three replicas have it on disk. Afterwards all 21,656 orders were read back; 0 differed.
+## Beside the usual order service
 
-The original report of the course project measured the same steps from a laptop, over an ocean.
+The usual service is Fastify with PostgreSQL, and has Bazaar’s requests and answers. An order is one prepared statement, which looks for the key, takes the units and writes the order. The best of three pool sizes counts. Bazaar answers when two processes have synced the order, and so does the database with a standby. \`bench --against postgres\` measures only this.
 
-| p | with cache | without cache | original report, from overseas |
-| ---: | ---: | ---: | ---: |
-| 0 | 0.310 ± 0.010 | 0.620 ± 0.010 | 45.98 |
-| 0.8 | 1.62 ± 0.010 | 1.97 ± 0.010 | 111.17 |
+| orders a second | Bazaar | one statement | × | with a synchronous standby | × |
+| --- | ---: | ---: | ---: | ---: | ---: |
+| 64 connections, 12 products | 15,600 | 5,400 | 2.9 | 2,800 | 5.6 |
+| 64 connections, one hot product | 16,200 | 2,400 | 6.8 | 1,100 | 14.7 |
+| 5 connections, 12 products | 5,100 | 5,200 | 0.98 | 2,500 | 2.0 |
+| 1 connection, 12 products | 1,700 | 3,600 | 0.47 | 1,300 | 1.3 |
 
-![Average latency against p](pictures/latency.svg)
-
-An order gets cheaper as p rises, because the front-end waits up to 2 ms for orders that can travel together. At a low p, it often waits in vain.
+**Bazaar is slower** than one database without a standby at 5 connections and at 1 connection. With its own orders in PostgreSQL, Bazaar takes 11,600 / 11,400 / 4,300 / 1,200 orders a second.
 
 ## Baselines
 
-The bare Fastify has the same requests, schemas and bodies as Bazaar, but stores nothing. In the bare chain, each order goes on to two more processes, which both write and sync it. So it takes the same steps as in Bazaar, without log, stock, key or election.
+The bare Fastify has Bazaar’s requests and answers, but stores nothing. The bare chain passes each order to two more processes, which both sync it: Bazaar’s steps without log, stock, key or election.
 
 | load | bare Fastify | bare chain | Bazaar |
 | --- | ---: | ---: | ---: |
 | cached look-ups a second, 50 connections | 10,000 | – | 8,000 |
 | orders a second, 64 connections | 10,000 | 9,000 | 8,000 |
-| an order with 5 connections, median | 0.400 | 1.00 | 1.20 |
-| an order with 1 connection, median | 0.400 | 1.00 | 1.20 |
+| median order, 5 connections | 0.400 | 1.00 | 1.20 |
+| median order, 1 connection | 0.400 | 1.00 | 1.20 |
 
-The disk alone takes 0.200 to append a line to a file and sync it (median).
+**One client alone** waits for each hop and for the disk (0.200 ms to append and sync a line), so even the bare chain needs 1.00 ms and takes only 9,000 orders a second.
 
-## Cache
+## Look-up plus order
 
-The front-end caches 1 of the 2 products. Its cache answered 83 % of the look-ups above. A look-up alone took 0.310 to 0.420 with the cache and 0.620 to 0.750 without it. In 1 more look-ups, the cache always did what an LRU cache of this size does.
+5 clients look up one of 12 products, and order it with probability p. Each figure is the average of 1,000 turns, with its 95 % confidence interval. Of 21,656 orders read back, 0 differed.
+
+| p | with cache | without cache | original report, over an ocean |
+| ---: | ---: | ---: | ---: |
+| 0 | 0.420±0.010 | 0.750±0.010 | 45.98 |
+| 0.2 | 0.720±0.010 | 1.05±0.010 | 57.47 |
+| 0.4 | 1.02±0.010 | 1.35±0.010 | 77.91 |
+| 0.6 | 1.32±0.010 | 1.65±0.010 | 90.48 |
+| 0.8 | 1.62±0.010 | 1.95±0.010 | 111.17 |
+
+![Latency](pictures/latency.svg)
+
+The cache holds 1 product, answered 83 % of the look-ups, and behaved like an LRU cache. At a low p, the front-end often waits in vain, up to 2 ms, for orders that can travel together.
 
 ## Growth
 
-| figure | measured | goal |  |
-| --- | ---: | ---: | --- |
-| order p50 with 1,000,000 orders stored ÷ with none | 1.05 | ≤ 1.1 | met |
-| CPU of an order with 1,000,000 orders stored ÷ with none | 1 | ≤ 1.1 | met |
-| order query p50 with 1,000,000 orders stored ÷ with none | 1.5 | ≤ 1.1 | missed |
-| a replica’s restart with 1,000,000 orders stored, s | 2 | ≤ 2.5 | met |
-| memory of a replica with 1,000,000 orders stored, MiB | 120 | ≤ 150 | met |
-| memory of the whole store with 1,000,000 orders stored, shared pages once, MiB | 1,300 | ≤ 600 | MISSED |
-| orders a second that an empty replica copies from the others | 125,154 | ≥ 100,000 | met |
-| clients’ orders a second during this copying ÷ without it | 0.45 | ≥ 0.8 | missed |
-| a replica’s restart with 10,000,000 orders stored, s | 12 | ≤ 15 | met |
+| with 1,000,000 orders stored | measured | goal |
+| --- | ---: | --- |
+| an order’s median, × a new shop’s | 1.05 | ≤1.1, met |
+| its processor time, × | 1 | ≤1.1, met |
+| a query’s median, × | 1.5 | ≤1.1, missed |
+| a replica’s restart, s | 2 | ≤2.5, met |
+| a replica’s memory, MiB | 120 | ≤150, met |
+| the shop’s memory, MiB | 1,300 | ≤600, MISSED |
+| orders a second that an empty replica copies | 125,154 | ≥100,000, met |
+| clients’ orders meanwhile, × | 0.45 | ≥0.8, missed |
 
-With 10,000,000 orders stored the largest replica takes 220 MiB, the whole store 740 MiB.
+With 10,000,000 orders, a replica restarts in 12.0 s and takes 220 MiB, the whole shop 740 MiB.
 
 ## Failover
 
-The order leader was killed with SIGKILL 3 times while 5 clients shopped (seed 1). The next order that a client sent after the kill was answered within 60.0 (median), 80.0 (p99) and 80.0 (longest). Of 12,345 requests 0 failed; of 0 acknowledged orders 0 were lost, wrong or doubled. The history is linearizable, and the replicas’ files are identical.
+The leader was killed 3 times while 5 clients shopped. The next order was answered within 60.0 (median), 80.0 (p99) and 80.0 (longest). Of 12,345 requests 0 failed; of 0 orders 0 were lost, wrong or doubled. The history is linearizable, and the replicas’ files are identical.
 
 ![Failover](pictures/failover.svg)
+
+## Limits
+
+- **One machine:** clients, shop and databases share its processors and one disk. No network is between them.
+- **One run:** the next may differ by more than the intervals say.
+- **The original report** of the course project timed a laptop overseas, so no factor follows.
 
 `
 
@@ -113,9 +130,8 @@ order, 1 connection             Bazaar        1,000       8,000     1.20   0.010
                                 bare chain    1,000       9,000     1.00   0.010   1.00   4.00  20.0  0.080     0.030
                                 bare Fastify  1,000      10,000    0.400   0.010  0.400   1.60  8.00  0.050     0.030
 append + fdatasync, 200 bytes   the disk      1,000           –    0.200   0.010  0.200  0.800  4.00      –         –
-The bare Fastify has the same requests, schemas and bodies as Bazaar, but stores nothing.
-In the bare chain, each order goes on to two more processes, which both write and sync it.
-So it takes the same steps as in Bazaar, without log, stock, key or election.
+The bare Fastify has Bazaar’s requests and answers, but stores nothing.
+The bare chain passes each order to two more processes, which both sync it: Bazaar’s steps without log, stock, key or election.
 
 Average of look-up plus order at p = 0.8 with five clients (ms): Bazaar 1.50 ± 0.020, bare chain 1.20 ± 0.020
 
@@ -141,7 +157,7 @@ network round trip 0.090 ms (p50 of 3 connections); 40,000 iterations to warm up
 
 Average time of a look-up and, with probability p, an order (ms)
 
-  p  cache      n  average  ± 95 %    p50   p99   max  original, from overseas
+  p  cache      n  average  ± 95 %    p50   p99   max  original, over an ocean
 ──────────────────────────────────────────────────────────────────────────────
   0  on     1,000    0.310   0.010  0.310  1.24  6.20                    45.98
   0  off    1,000    0.620   0.010  0.620  2.48  12.4                    45.98

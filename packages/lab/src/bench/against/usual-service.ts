@@ -2,12 +2,12 @@ import { randomUUID } from 'node:crypto'
 import { OrderRequest } from '@bazaar/contract'
 import fastify from 'fastify'
 import pg from 'pg'
-import { bareOrder } from '../baseline/bare-parts.ts'
+import { announce, bareOrder } from '../baseline/bare-parts.ts'
 
 /**
  * An order service as many shops have it, with Fastify and PostgreSQL. `bazaar bench --against postgres` compares the shop with
  * this service. Each order takes one SQL statement. The service takes the same requests as the shop's front-end, checks them with
- * the same schema, and sends the same answers. The program prints its address, and stops when its standard input closes.
+ * the same schema, and sends the same answers.
  *
  * Usage: usual-service.js DATABASE CONNECTIONS
  */
@@ -45,5 +45,4 @@ app.post<{ Body: OrderRequest }>('/orders', { schema: { body: OrderRequest } }, 
   return number === null ? reply.code(409).send({ error: { reason: 'OUT_OF_STOCK' } }) : { data: bareOrder(body, number) }
 })
 
-console.log(await app.listen({ host: '127.0.0.1', port: 0 }))
-process.stdin.on('end', () => process.exit()).resume()
+announce(await app.listen({ host: '127.0.0.1', port: 0 }))

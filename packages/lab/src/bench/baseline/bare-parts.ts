@@ -1,11 +1,24 @@
 import { fdatasyncSync, fsyncSync, openSync, writeSync } from 'node:fs'
-import type { Order, OrderRequest } from '@bazaar/contract'
+import type { Socket } from 'node:net'
+import { callLineBytesMax, LineSplitter, type OrderRequest } from '@bazaar/contract'
 
-export type BareOrder = Order & { order_number: number; transaction_number: number }
+export type BareOrder = ReturnType<typeof bareOrder>
 
 /** The answer to an order from the servers that the shop is compared with. They know no products, so all cost the same. */
-export function bareOrder({ name, quantity, type = 'buy' }: OrderRequest, number: number): BareOrder {
+export function bareOrder({ name, quantity, type = 'buy' }: OrderRequest, number: number) {
   return { number, name, type, quantity, price: 25.99, order_number: number, transaction_number: number }
+}
+
+/** Tells the benchmark, which has started this process, where the server listens. The process ends when the benchmark does. */
+export function announce(address: string): void {
+  process.on('disconnect', () => process.exit()).send?.(address)
+}
+
+export function onLines(socket: Socket, take: (line: string) => void): void {
+  const splitter = new LineSplitter(callLineBytesMax)
+  socket.on('data', chunk => {
+    for (const line of splitter.push(chunk)) take(line)
+  })
 }
 
 const ringBytes = 1024 * 1024
@@ -21,8 +34,7 @@ export function openRing(path: string): (bytes: Uint8Array) => void {
   let at = 0
   return bytes => {
     if (at + bytes.length > ringBytes) at = 0
-    writeSync(file, bytes, 0, bytes.length, at)
-    at += bytes.length
+    at += writeSync(file, bytes, 0, bytes.length, at)
     fdatasyncSync(file)
   }
 }

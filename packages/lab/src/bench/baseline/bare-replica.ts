@@ -1,29 +1,26 @@
 import { connect, createServer, type Socket } from 'node:net'
-import { callLineBytesMax, LineSplitter, type OrderRequest } from '@bazaar/contract'
-import { bareOrder, openRing } from './bare-parts.ts'
+import type { OrderRequest } from '@bazaar/contract'
+import { announce, bareOrder, onLines, openRing } from './bare-parts.ts'
 
 /**
- * One of the two processes that store the orders of the bare chain: the leader or the follower. They show how long it takes to
- * pass an order on and to store it twice, without rules or elections. The leader is started with the socket of the follower
- * (NEXT). It numbers the orders, and answers when both have them on disk. Each process prints its socket, and stops when its
- * standard input closes.
+ * The leader or the follower of the bare chain. They show how long it takes to pass an order on and to store it twice, without
+ * rules or elections. The leader gets the follower's socket (NEXT), numbers the orders, and answers when both have them on disk.
  *
  * Usage: bare-replica.js SOCKET FILE [NEXT]
  */
 const [socketPath, file, nextPath] = process.argv.slice(2) as [string, string, string?]
 
 const write = openRing(file)
+const follower = nextPath === undefined ? null : connect(nextPath)
 let number = 0
 
-/** Returns the leader's handler for a line of orders. bare-server.ts sends the next line only after the answer. */
-function lead(follower: Socket): (line: string, peer: Socket) => void {
-  return (line, peer) => {
-    const requests: OrderRequest[] = JSON.parse(line)
-    const orders = `${JSON.stringify(requests.map(request => bareOrder(request, ++number)))}\n`
-    follower.once('data', () => peer.write(orders))
-    follower.write(orders)
-    write(Buffer.from(orders))
-  }
+/** Handles a line of orders. bare-server.ts sends the next line only after the answer. */
+function lead(line: string, peer: Socket, follower: Socket): void {
+  const requests: OrderRequest[] = JSON.parse(line)
+  const orders = `${JSON.stringify(requests.map(request => bareOrder(request, ++number)))}\n`
+  follower.once('data', () => peer.write(orders))
+  follower.write(orders)
+  write(Buffer.from(orders))
 }
 
 function follow(line: string, peer: Socket): void {
@@ -31,11 +28,5 @@ function follow(line: string, peer: Socket): void {
   peer.write('\n')
 }
 
-const take = nextPath === undefined ? follow : lead(connect(nextPath))
-createServer(peer => {
-  const splitter = new LineSplitter(callLineBytesMax)
-  peer.on('data', chunk => {
-    for (const line of splitter.push(chunk)) take(line, peer)
-  })
-}).listen(socketPath, () => console.log(socketPath))
-process.stdin.on('end', () => process.exit()).resume()
+const server = createServer(peer => onLines(peer, line => (follower === null ? follow(line, peer) : lead(line, peer, follower))))
+server.listen(socketPath, () => announce(socketPath))

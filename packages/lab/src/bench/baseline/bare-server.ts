@@ -1,13 +1,13 @@
 import { connect } from 'node:net'
-import { callLineBytesMax, commandsPerRequestMax, LineSplitter, Name, OrderRequest } from '@bazaar/contract'
+import { commandsPerRequestMax, Name, OrderRequest } from '@bazaar/contract'
 import fastify from 'fastify'
 import Type from 'typebox'
-import { type BareOrder, bareOrder } from './bare-parts.ts'
+import { announce, type BareOrder, bareOrder, onLines } from './bare-parts.ts'
 
 /**
  * A minimal server with Fastify, which `bazaar bench --limits` compares the shop with. It takes the same requests as the
  * front-end, checks them with the same schemas, and sends the same answers, but stores nothing. With the socket of a
- * bare-replica.js (NEXT), it passes the orders on to that process. It prints its address, and stops when its input closes.
+ * bare-replica.js (NEXT), it passes the orders on to that process.
  *
  * Usage: bare-server.js [NEXT]
  */
@@ -25,31 +25,22 @@ app.post<{ Body: OrderRequest }>('/orders', { schema: { body: OrderRequest } }, 
   return { data: place === null ? bareOrder(body, ++number) : await place(body) }
 })
 
-console.log(await app.listen({ host: '127.0.0.1', port: 0 }))
-process.stdin.on('end', () => process.exit()).resume()
-
-interface Waiting {
-  request: OrderRequest
-  resolve: (order: BareOrder) => void
-}
+announce(await app.listen({ host: '127.0.0.1', port: 0 }))
 
 /** Passes orders on to a replica. Orders that come before it has answered are sent together, as the front-end does. */
 function relayTo(path: string): (request: OrderRequest) => Promise<BareOrder> {
   const next = connect(path)
-  const splitter = new LineSplitter(callLineBytesMax)
-  const waiting: Waiting[] = []
-  let underWay: Waiting[] = []
+  const waiting: { request: OrderRequest; resolve: (order: BareOrder) => void }[] = []
+  let underWay: typeof waiting = []
   const send = (): void => {
     if (underWay.length > 0 || waiting.length === 0) return
     underWay = waiting.splice(0, commandsPerRequestMax)
     next.write(`${JSON.stringify(underWay.map(({ request }) => request))}\n`)
   }
-  next.on('data', chunk => {
-    for (const line of splitter.push(chunk)) {
-      const orders: readonly BareOrder[] = JSON.parse(line)
-      for (const [place, { resolve }] of underWay.splice(0).entries()) resolve(orders[place] as BareOrder)
-      send()
-    }
+  onLines(next, line => {
+    const orders: readonly BareOrder[] = JSON.parse(line)
+    for (const [place, { resolve }] of underWay.splice(0).entries()) resolve(orders[place] as BareOrder)
+    send()
   })
   return request =>
     new Promise(resolve => {

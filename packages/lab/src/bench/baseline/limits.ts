@@ -1,31 +1,21 @@
-import { randomUUID } from 'node:crypto'
 import { fdatasyncSync, openSync, writeSync } from 'node:fs'
 import { join } from 'node:path'
 import { formatMean, formatMs, formatPercent, roundDeep, textTable } from '@bazaar/cli/terminal'
 import { OrderClient } from '@bazaar/client'
-import type { Cluster } from '@bazaar/cluster'
 import { type Command, socketPath } from '@bazaar/contract'
-import { HttpConnection } from '../../workload/http-connection.ts'
-import { benchStock, onOwnCluster } from '../../workload/own-cluster.ts'
+import { type CleanUp, withCleanUp } from '../../workload/clean-up.ts'
 import { seededRandom } from '../../workload/seeded-random.ts'
-import { countOrders, httpShopper, orderOne, productsOf } from '../../workload/shopper.ts'
+import { httpCheckout, orderOne, productPath } from '../../workload/shopper.ts'
 import type { BenchOptions } from '../bench-options.ts'
-import { type GrowthResult, growthFailures, growthFigures, growthParts, meetsGoal } from '../growth/growth.ts'
+import { type GrowthResult, growthFailures, growthFigures, growthParts } from '../growth/growth.ts'
 import { describeMachine, disturbanceNote, isDisturbed, machineLine, watchDisturbance } from '../machine.ts'
-import { loadOn, type MeasuredServer, Meter, measureInTurns, type NextRequest, nextOrder, serverOf } from '../meter.ts'
+import { bodyOf, type MeasuredServer, type MeasuredShop, Meter, measuredServer, startMeasuredShop, Turns } from '../meter.ts'
 import { type Report, reportOf, timesTable } from '../report.ts'
 import { openRing } from './bare-parts.ts'
-import { startBareServers } from './bare-process.ts'
+import { startServer } from './bare-process.ts'
 
-const kindNames = {
-  lookups50: 'cached look-up, 50 connections',
-  orders64: 'order, 64 connections',
-  order5: 'order, 5 connections',
-  order1: 'order, 1 connection',
-}
-type LoadKind = keyof typeof kindNames
-
-export type Limits = Awaited<ReturnType<typeof measure>>
+export type Limits = Awaited<ReturnType<typeof runLimits>>
+type Load = Limits['loads']['lookups50' | 'order1']
 
 /** How many products the look-ups ask for: so few that the cache holds them all. */
 const cachedProducts = 5
@@ -33,88 +23,106 @@ const cachedProducts = 5
 const shoppers = 5
 const probability = 0.8
 
-export function runLimits(options: BenchOptions): Promise<Limits> {
-  return onOwnCluster({ stock: benchStock }, async cluster => {
-    const { bare, chain, stop } = await startBareServers(cluster.data)
-    return measure(cluster, bare, chain, options).finally(stop)
-  })
-}
-
-async function measure(cluster: Cluster, bare: MeasuredServer, chain: MeasuredServer, { seconds, seed }: BenchOptions) {
-  const bazaar = await serverOf(cluster)
-  const products = await productsOf(cluster.url)
-  const lookups = nextLookup(products.slice(0, cachedProducts))
-  const orders = nextOrder(products, `limits-${randomUUID()}`)
-  const loadsOf = (connections: number, next: NextRequest) => ({
-    bazaar: loadOn(bazaar, connections, next),
-    bare: loadOn(bare, connections, next),
-    chain: next === lookups ? null : loadOn(chain, connections, next),
-  })
-  const kinds = {
-    lookups50: loadsOf(50, lookups),
-    orders64: loadsOf(64, orders),
-    order5: loadsOf(5, orders),
-    order1: loadsOf(1, orders),
-  }
-  // The bare chain, which the shop is compared with, has only one product: Tux.
-  const mixes = { bazaar: mixOn(bazaar.url, products, seed), chain: mixOn(chain.url, ['Tux'], seed) }
-  const leader = new OrderClient(socketPath(cluster.data, await cluster.leader()))
-  const parts = orderParts(leader, cluster.data, orders)
-  const meters = Object.values(kinds).flatMap(({ bazaar, bare, chain }) => [bazaar, bare, ...(chain ? [chain] : [])])
-  const disturbance = watchDisturbance()
-  try {
-    const mixed = Object.values(mixes).map(({ meter }) => meter)
-    await measureInTurns([...meters, ...mixed, ...Object.values(parts.meters)], seconds)
-    const ofOrders = [kinds.orders64, kinds.order5, kinds.order1]
-    const ordered = ofOrders.reduce((sum, { bazaar }) => sum + bazaar.done, parts.meters.direct.done)
-    const counted = await countOrders(cluster.url, products[0] as string)
-    const measuredOf = ({ bazaar, bare, chain }: ReturnType<typeof loadsOf>) => {
-      return { bazaar: bazaar.measured(), bare: bare.measured(), chain: chain?.measured() ?? null }
+/** Measures the shop in turns with a bare server, which stores nothing, and a bare chain, which has the shop's hops and syncs. */
+export function runLimits({ seconds, seed }: BenchOptions) {
+  return withCleanUp(async cleanUp => {
+    const bazaar = await startMeasuredShop({}, cleanUp)
+    const bare = await startServer('baseline/bare-server', [], cleanUp)
+    const chain = await startChain(bazaar.cluster.data, cleanUp)
+    const turns = new Turns()
+    const paths = bazaar.products.slice(0, cachedProducts).map(productPath)
+    let sent = 0
+    const lookups = (server: MeasuredServer) =>
+      turns.add(
+        server.load(50, connection => bodyOf(connection, { method: 'GET', path: paths[sent++ % paths.length] as string })),
+      )
+    const orders = (connections: number) => {
+      const on = (server: MeasuredServer) => turns.add(server.orders(connections, bazaar.products))
+      return { bazaar: on(bazaar), bare: on(bare), chain: on(chain) }
     }
-    const measured = Object.entries(kinds).map(([kind, load]) => [kind, measuredOf(load)])
-    const loads: Record<LoadKind, ReturnType<typeof measuredOf>> = Object.fromEntries(measured)
-    const { bazaar, bare } = loads.order1
+    const lookups50 = { bazaar: lookups(bazaar), bare: lookups(bare), chain: null }
+    const loads = { lookups50, orders64: orders(64), order5: orders(5), order1: orders(1) }
+    // The bare chain has only one product: Tux.
+    const lookupAndOrder5 = {
+      bazaar: turns.add(mixOn(bazaar, bazaar.products, seed)),
+      chain: turns.add(mixOn(chain, ['Tux'], seed)),
+    }
+    const { append, divide } = await probeLeader(bazaar, turns, cleanUp)
+    const disturbance = watchDisturbance()
+    await turns.measure(seconds)
     return {
       loads,
-      lookupAndOrder5: { bazaar: mixes.bazaar.meter.measured(), chain: mixes.chain.meter.measured() },
-      parts: parts.shares(bazaar.p50 ?? Number.NaN, bare.p50 ?? Number.NaN),
-      append: parts.meters.append.measured(),
-      /** `acknowledged`: how many orders the shop confirmed. `counted`: how many it stored, by its last order number. */
-      orders: { acknowledged: ordered + mixes.bazaar.ordered(), counted },
+      lookupAndOrder5,
+      parts: divide(median(loads.order1.bazaar), median(loads.order1.bare)),
+      append,
+      /** `acknowledged`: how many orders the shop confirmed. `counted`: how many its leader has stored. */
+      orders: { acknowledged: bazaar.ordered(), counted: await bazaar.countOrders() },
       machine: describeMachine(),
       disturbance: disturbance(),
       seconds,
     }
-  } finally {
-    await leader.close()
-  }
-}
-
-function nextLookup(products: readonly string[]): NextRequest {
-  const paths = products.map(name => `/products/${encodeURIComponent(name)}`)
-  let sent = 0
-  return () => ({ method: 'GET', path: paths[sent++ % paths.length] as string })
-}
-
-function mixOn(url: string, products: readonly string[], seed: number) {
-  const random = seededRandom(seed)
-  const keyPrefix = `mix-${randomUUID()}`
-  let ordered = 0
-  const workers = Array.from({ length: shoppers }, () => {
-    const shopper = httpShopper(new HttpConnection(url))
-    return async () => {
-      const name = random.pick(products)
-      await shopper.lookUp(name)
-      if (random.next() < probability) await orderOne(shopper, name, `${keyPrefix}-${ordered++}`)
-    }
   })
-  return { meter: new Meter(workers), ordered: () => ordered }
+}
+
+const median = ({ p50 }: { p50: number | null }): number => p50 ?? Number.NaN
+
+async function startChain(folder: string, cleanUp: CleanUp): Promise<MeasuredServer> {
+  const replica = (name: string, ...next: string[]) =>
+    startServer('baseline/bare-replica', [socketPath(folder, name), join(folder, `${name}.ring`), ...next], cleanUp)
+  const follower = await replica('bare-1')
+  const leader = await replica('bare-2', follower.url)
+  const first = await startServer('baseline/bare-server', [leader.url], cleanUp)
+  return measuredServer(first.url, [...first.pids, ...leader.pids, ...follower.pids])
+}
+
+function mixOn({ url, nextKey }: MeasuredServer, products: readonly string[], seed: number): Meter {
+  const random = seededRandom(seed)
+  const clients = Array.from({ length: shoppers }, () => httpCheckout(url))
+  const workers = clients.map(shopper => async () => {
+    const name = random.pick(products)
+    await shopper.lookUp(name)
+    if (random.next() < probability) await orderOne(shopper, name, nextKey())
+  })
+  return new Meter(workers)
+}
+
+/** How many known orders a test call repeats. Its extra time over a call with one order shows the leader's work on each. */
+const repeatedTogether = 101
+/** The bytes that are written to measure the disk. They are about as long as the line of an order in the log. */
+const line = Buffer.alloc(200, 'x')
+
+/** Adds meters that call the leader directly, and that write to its disk. Their differences show each part of an order's time. */
+async function probeLeader({ cluster, products, nextKey, ordered }: MeasuredShop, turns: Turns, cleanUp: CleanUp) {
+  const leader = new OrderClient(socketPath(cluster.data, await cluster.leader()))
+  cleanUp.add(() => leader.close())
+  const probe = (work: () => unknown) => turns.add(new Meter([work]))
+  let last: Command
+  const direct = probe(() => {
+    last = { type: 'buy', name: products[ordered() % products.length] as string, quantity: 1, key: nextKey() }
+    return leader.execute([last])
+  })
+  // Sends the last order again. The leader knows its key, so it stores nothing and only answers.
+  const known = probe(() => leader.execute([last]))
+  const knownMany = probe(() => leader.execute(Array(repeatedTogether).fill(last)))
+  const writeRing = openRing(join(cluster.data, 'probe.ring'))
+  const ring = probe(() => writeRing(line))
+  const log = openSync(join(cluster.data, 'probe.log'), 'w')
+  const append = probe(() => {
+    writeSync(log, line)
+    fdatasyncSync(log)
+  })
+  /** Divides `order`, the time that one client's order takes, between the parts of the shop. `partsTable` explains them. */
+  const divide = (order: number, publicHttp: number) => {
+    const judge = (median(knownMany) - median(known)) / (repeatedTogether - 1)
+    const [hop, disk, frontend] = [median(known) - judge, median(ring), order - publicHttp - median(direct)]
+    return { publicHttp, frontend, hop, judge, disk, replicate: median(direct) - hop - judge - disk }
+  }
+  return { append, divide }
 }
 
 export const baselinesNote =
-  'The bare Fastify has the same requests, schemas and bodies as Bazaar, but stores nothing. In the bare chain, each ' +
-  'order goes on to two more processes, which both write and sync it. So it takes the same steps as in Bazaar, without ' +
-  'log, stock, key or election.'
+  'The bare Fastify has Bazaar’s requests and answers, but stores nothing. The bare chain passes each order to two more ' +
+  'processes, which both sync it: Bazaar’s steps without log, stock, key or election.'
 
 /**
  * Compares the shop with the bare servers, and adds the figures of `growth` if they were measured. In the JSON, `ratios` has the
@@ -122,14 +130,9 @@ export const baselinesNote =
  * chain. Only `growth` has goals. If other programs disturbed the measurement, `judged` is false, and `passed` ignores the goals.
  */
 export function limitsReport(limits: Limits, growth: GrowthResult | null): Report {
-  const { seconds, machine, loads, lookupAndOrder5, disturbance, orders } = limits
-  const { acknowledged, counted } = orders
-  const figures = growth === null ? [] : growthFigures(growth)
-  const ofGrowth = figures.map(figure => {
-    const { name, value, goal, better } = figure
-    return [name, { value, goal, better, met: meetsGoal(figure) }]
-  })
-  const ofChain = (kind: LoadKind) => ({ chain: loads[kind].chain, bare: loads[kind].bare })
+  const { seconds, machine, loads, lookupAndOrder5, disturbance } = limits
+  const { acknowledged, counted } = limits.orders
+  const { lookups50, ...ofOrders } = loads
   return reportOf({
     parts: [
       `Bazaar bench --limits · ${seconds} s of each kind, in turns · ${machineLine(machine)}`,
@@ -139,39 +142,40 @@ export function limitsReport(limits: Limits, growth: GrowthResult | null): Repor
       `Where the time of one client’s order goes (medians)\n\n${partsTable(limits)}`,
       ...disturbanceNote(disturbance),
       ...(growth === null ? [] : growthParts(growth)),
-      ...(growth !== null && isDisturbed(growth.disturbance) ? ['The goals of growth are not judged.'] : []),
     ],
     failures: [
       ...(acknowledged === counted ? [] : [`${counted} orders are in the log, ${acknowledged} were acknowledged`]),
-      ...(growth === null ? [] : growthFailures(figures, growth.disturbance)),
+      ...(growth === null ? [] : growthFailures(growth)),
     ],
     json: roundDeep({
-      ratios: { ...ratiosToBare(limits), ...Object.fromEntries(ofGrowth) },
+      ratios: { ...ratiosToBare(limits), ...(growth && growthFigures(growth)) },
       ...limits,
       // Adds two of the loads again under their former names, because older programs read them there.
-      loads: { ...loads, leanLookups50: loads.lookups50, leanOrders64: loads.orders64 },
+      loads: { ...loads, leanLookups50: lookups50, leanOrders64: loads.orders64 },
       lookupAndOrder5: lookupAndOrder5.bazaar,
-      chain: {
-        loads: { orders64: ofChain('orders64'), order1: ofChain('order1'), order5: ofChain('order5') },
-        lookupAndOrder5: lookupAndOrder5.chain,
-      },
+      chain: { loads: ofOrders, lookupAndOrder5: lookupAndOrder5.chain },
       growth,
-      judged: ![limits, growth].some(part => part !== null && isDisturbed(part.disturbance)),
+      judged: !isDisturbed(disturbance) && !isDisturbed(growth?.disturbance ?? null),
     }),
   })
 }
 
 function loadsTable({ loads, append }: Limits): string {
-  const rows = Object.entries(kindNames).flatMap(([kind, name]) => {
-    const { bazaar, chain, bare } = loads[kind as LoadKind]
-    const beside = chain === null ? [] : [['', 'bare chain', chain] as const]
-    return [[name, 'Bazaar', bazaar] as const, ...beside, ['', 'bare Fastify', bare] as const]
-  })
-  return timesTable(['<request', '<server'], [...rows, ['append + fdatasync, 200 bytes', 'the disk', append]])
+  const rowsOf = (name: string, { bazaar, chain, bare }: Load) => {
+    return [[name, 'Bazaar', bazaar], ...(chain === null ? [] : [['', 'bare chain', chain]]), ['', 'bare Fastify', bare]]
+  }
+  const rows = [
+    ...rowsOf('cached look-up, 50 connections', loads.lookups50),
+    ...rowsOf('order, 64 connections', loads.orders64),
+    ...rowsOf('order, 5 connections', loads.order5),
+    ...rowsOf('order, 1 connection', loads.order1),
+    ['append + fdatasync, 200 bytes', 'the disk', append],
+  ]
+  return timesTable(['<request', '<server'], rows)
 }
 
 function partsTable({ parts, loads }: Limits): string {
-  const order = loads.order1.bazaar.p50 ?? Number.NaN
+  const order = median(loads.order1.bazaar)
   const rows = [
     ['public HTTP', 'a bare Fastify POST', parts.publicHttp],
     ['front-end', 'the order − public HTTP − an order given to the leader itself', parts.frontend],
@@ -186,71 +190,18 @@ function partsTable({ parts, loads }: Limits): string {
 }
 
 function ratiosToBare({ loads, lookupAndOrder5, append }: Limits): object {
-  const ratio = (better: 'above' | 'below', [bazaar, chain, bare]: readonly (number | null | undefined)[]) => {
-    const [value, ofChain] = [bazaar, chain].map(figure => (figure && bare ? figure / bare : undefined))
-    return { value, goal: null, better, met: null, chain: ofChain }
+  const ratio = (load: Load, figure: 'perSecond' | 'p50' | 'mean' | 'cpuMs', bare = load.bare[figure]) => {
+    const [value, chain] = [load.bazaar, load.chain].map(server => (server && bare ? Number(server[figure]) / bare : undefined))
+    return { value, goal: null, better: figure === 'perSecond' ? 'above' : 'below', met: null, chain }
   }
-  const figuresOf = (kind: LoadKind, figure: 'perSecond' | 'p50' | 'cpuMs') => {
-    const { bazaar, chain, bare } = loads[kind]
-    return [bazaar[figure], chain?.[figure], bare[figure]] as const
-  }
-  const [bazaar1, chain1, bare1] = figuresOf('order1', 'p50')
   return {
-    lookupThroughput: ratio('above', figuresOf('lookups50', 'perSecond')),
-    orderThroughput: ratio('above', figuresOf('orders64', 'perSecond')),
+    lookupThroughput: ratio(loads.lookups50, 'perSecond'),
+    orderThroughput: ratio(loads.orders64, 'perSecond'),
     // Adds the time that the disk takes to store an order, because the bare server stores nothing.
-    order1: ratio('below', [bazaar1, chain1, (bare1 ?? 0) + (append.p50 ?? 0)]),
-    order5: ratio('below', figuresOf('order5', 'p50')),
-    lookupAndOrder5: ratio('below', [lookupAndOrder5.bazaar.mean, lookupAndOrder5.chain.mean, loads.order5.bare.p50]),
-    lookupCpu: ratio('below', figuresOf('lookups50', 'cpuMs')),
-    orderCpu: ratio('below', figuresOf('orders64', 'cpuMs')),
+    order1: ratio(loads.order1, 'p50', median(loads.order1.bare) + median(append)),
+    order5: ratio(loads.order5, 'p50'),
+    lookupAndOrder5: ratio({ ...loads.order5, ...lookupAndOrder5 }, 'mean', median(loads.order5.bare)),
+    lookupCpu: ratio(loads.lookups50, 'cpuMs'),
+    orderCpu: ratio(loads.orders64, 'cpuMs'),
   }
-}
-
-/** How many known orders a test call repeats. Its extra time over a call with one order shows the leader's work on each. */
-const repeatedTogether = 101
-/** The bytes that are written to measure the disk. They are about as long as the line of an order in the log. */
-const line = Buffer.alloc(200, 'x')
-
-/** Measures each part of the leader's work on an order by comparing calls to it, and how fast the disk of `folder` is. */
-function orderParts(leader: OrderClient, folder: string, next: NextRequest) {
-  const log = openSync(join(folder, 'probe.log'), 'w')
-  const writeRing = openRing(join(folder, 'probe.ring'))
-  let last: readonly Command[] = []
-  const order = () => {
-    const { json, key } = next()
-    last = [{ ...JSON.parse(json as string), key }]
-    return leader.execute(last)
-  }
-  const append = () => {
-    writeSync(log, line)
-    fdatasyncSync(log)
-  }
-  const meters = {
-    direct: new Meter([order]),
-    // Sends the last order again. The leader knows its key, so it stores nothing and only answers.
-    known: new Meter([() => leader.execute(last)]),
-    knownMany: new Meter([() => leader.execute(Array.from({ length: repeatedTogether }, () => last).flat())]),
-    disk: new Meter([() => writeRing(line)]),
-    append: new Meter([append]),
-  }
-  /** Divides `order`, the time that one client's order takes, between the parts of the shop. All times are medians in ms. */
-  const shares = (order: number, publicHttp: number) => {
-    const median = (meter: Meter) => meter.measured().p50 ?? Number.NaN
-    const [direct, known, disk] = [median(meters.direct), median(meters.known), median(meters.disk)]
-    const judge = (median(meters.knownMany) - known) / (repeatedTogether - 1)
-    const hop = known - judge
-    return {
-      publicHttp,
-      /** The time of the front-end's own work: it makes the key, collects orders, and finds the leader. */
-      frontend: order - publicHttp - direct,
-      hop,
-      /** The time in which the leader reads the order, decides on it, and answers. */
-      judge,
-      disk,
-      /** The rest of the leader's time, which is mostly waiting for the followers. */
-      replicate: direct - hop - judge - disk,
-    }
-  }
-  return { meters, shares }
 }

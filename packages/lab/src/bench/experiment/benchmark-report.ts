@@ -5,13 +5,7 @@ import { type Report, reportOf, timesTable } from '../report.ts'
 import type { BenchmarkResult, BenchmarkRun } from './benchmark.ts'
 
 /** Average times of a look-up plus order in ms, by the probability of an order, from the course project's report of 2023. */
-export const originalReportMs: Readonly<Record<string, number>> = {
-  '0': 45.98,
-  '0.2': 57.47,
-  '0.4': 77.91,
-  '0.6': 90.48,
-  '0.8': 111.17,
-}
+export const originalReportMs: Readonly<Record<number, number>> = { 0: 45.98, 0.2: 57.47, 0.4: 77.91, 0.6: 90.48, 0.8: 111.17 }
 
 /** If a larger share of a run's iterations failed or found no stock, its average time is not compared with others. */
 const lackMax = 0.01
@@ -21,16 +15,14 @@ export function benchmarkReport(result: BenchmarkResult): Report {
   // Sorts the runs by p, the probability of an order. So the runs with and without cache stand below each other.
   const runs = result.runs.toSorted((one, other) => one.p - other.p)
   const rowsOf = (part: 'lookup' | 'order') => runs.map(run => [String(run.p), run.cache, run[part]])
-  const sums = runs.map(run => {
-    return [String(run.p), run.cache, run.lookupAndOrder, originalReportMs[String(run.p)]?.toFixed(2) ?? '–']
-  })
+  const sums = runs.map(run => [String(run.p), run.cache, run.lookupAndOrder, originalReportMs[run.p]?.toFixed(2) ?? '–'])
   const openLoop = `each time is measured from when the iteration should have started, except for delays of a timer up to ${timerLatenessMs} ms`
   const notes = [...lackNotes(result), ...(ratePerSecond === null ? [] : [openLoop])]
   return reportOf({
     parts: [
       headLines(result),
       `Average time of a look-up and, with probability p, an order (ms)\n\n` +
-        `${timesTable(['p', '<cache'], sums, ['original, from overseas'])}\n` +
+        `${timesTable(['p', '<cache'], sums, ['original, over an ocean'])}\n` +
         'original: the report of 2023, measured from a laptop over the internet, with the shop in us-east-1\n' +
         '± 95 %: for this run alone; another run may differ by more',
       ...(notes.length === 0 ? [] : [notes.join('\n')]),
@@ -62,17 +54,15 @@ function countsTable(runs: readonly BenchmarkRun[], isOpen: boolean): string {
     const counts = [refused, soldOut, errors, ...(isOpen ? [lateStarts, missedStarts] : [])].map(formatCount)
     return [String(p), cache, rate, formatPercent(cacheHitRatio), ...counts]
   })
-  const starts = isOpen ? ['late', 'never'] : []
-  const headings = ['p', '<cache', 'requests/s', 'hits', 'refused', 'sold out', 'errors', ...starts]
-  return textTable(headings, rows)
+  return textTable(
+    ['p', '<cache', 'requests/s', 'hits', 'refused', 'sold out', 'errors', ...(isOpen ? ['late', 'never'] : [])],
+    rows,
+  )
 }
 
 /** True if so many orders failed or found no stock that the average is no longer the time of a look-up and an order. */
 export const lacksOrders = ({ soldOut, refused, errors, iterations, givenUp }: BenchmarkRun): boolean =>
   givenUp || soldOut + refused + errors > lackMax * iterations
-
-/** The average time of a look-up and an order in ms; null if too many orders failed or found no stock. */
-export const sumMean = (run: BenchmarkRun): number | null => (lacksOrders(run) ? null : run.lookupAndOrder.mean)
 
 export function lackNotes({ runs }: BenchmarkResult): string[] {
   return runs.filter(lacksOrders).map(run => {
@@ -94,13 +84,6 @@ function headLines(result: BenchmarkResult): string {
     `network round trip ${formatMs(network.p50)} ms (p50 of ${network.count} connections); ` +
     `${plural(warmUp.iterations, 'iteration')} to warm up ${warmUp.iterations === 1 ? 'is' : 'are'} not counted`
   )
-}
-
-/** Pairs runs with and without cache by their place in the list, because the user may give the same p twice. */
-export function cachePairs(runs: readonly BenchmarkRun[]): { on: BenchmarkRun; off: BenchmarkRun }[] {
-  const without = runs.filter(({ cache }) => cache === 'off')
-  const pairs = runs.filter(({ cache }) => cache === 'on').map((on, at) => ({ on, off: without[at] as BenchmarkRun }))
-  return pairs.slice(0, without.length)
 }
 
 function checkLines({ verified: { orders, mismatches, unread, examples }, warmUp, stock }: BenchmarkResult): string {
@@ -125,7 +108,7 @@ function jsonOf(result: BenchmarkResult): object {
     ...rest,
     runs: runs.map(run => {
       const { p, cache, clients, iterations: _, ...measured } = run
-      const original = lacksOrders(run) ? null : (originalReportMs[String(p)] ?? null)
+      const original = lacksOrders(run) ? null : (originalReportMs[p] ?? null)
       return { p, cache, clients, iterations: iterationsEach(run), ...roundDeep(measured), originalReportMs: original }
     }),
     ...roundDeep({ networkMs: network, machine, disturbance }),

@@ -1,148 +1,100 @@
-import { randomUUID } from 'node:crypto'
 import { errorText, progress } from '@bazaar/cli/terminal'
 import { isOwnAddress } from '@bazaar/client'
-import { ConnectionError, type Order } from '@bazaar/contract'
-import { type ExperimentResult, runExperiment } from '../../workload/experiment.ts'
-import type { Shopper } from '../../workload/shopper.ts'
+import { ConnectionError } from '@bazaar/contract'
+import { type CleanUp, withCleanUp } from '../../workload/clean-up.ts'
+import { type ExperimentOptions, runExperiment } from '../../workload/experiment.ts'
 import { compareStock, stockAfter, verifyOrders } from '../../workload/verification.ts'
-import type { BenchOptions } from '../bench-options.ts'
+import type { BenchOptions, CacheMode } from '../bench-options.ts'
 import { describeMachine, watchDisturbance } from '../machine.ts'
-import { borrowStock } from './borrowed-stock.ts'
-import { openVenue, type Venue } from './venue.ts'
-
-export interface BenchmarkRun extends ExperimentResult {
-  p: number
-  cache: Venue['cache']
-  clients: number
-}
+import { borrowStock, openVenue, type Venue } from './venue.ts'
 
 export type BenchmarkResult = Awaited<ReturnType<typeof runBenchmark>>
+export type BenchmarkRun = Awaited<ReturnType<typeof runExperiment>> & { p: number; cache: CacheMode; clients: number }
 
-const warmUpProbability = 0.5
 /** How many iterations all clients make to warm a test shop up. Until V8 has compiled the code, requests take twice the time. */
 const warmUpIterationsOwn = 20_000
 /** How many iterations each client makes to warm up a shop that was running already. It needs few, and may be far away. */
 const warmUpIterationsDeployed = 200
-/** The longest warm-up, in seconds. If the shop is slow or far away, the clients make fewer iterations than planned. */
 const warmUpSecondsMax = 10
-/** If the shop answers nothing for this long during the warm-up, the benchmark ends. */
-const warmUpSilenceMaxMs = 1_000
+/** If the shop answers nothing for this many ms, the benchmark gives up. During a run, there is time for a restart. */
+const silenceMaxMs = { warmUp: 1_000, run: 30_000 }
 
 /**
  * Measures each probability of an order, with and without cache, then reads every order back and checks the stock. For `--cache
  * both`, two shops run at the same time and are measured in turns, so that a slow moment of the machine affects both.
  */
-export async function runBenchmark(
-  options: BenchOptions,
-  open = (cache: Venue['cache']) => openVenue(cache, options.url, options.preload),
-) {
-  const { url, seed, ratePerSecond, preload, probabilities } = options
-  const visits: Visit[] = []
-  /** Functions that close the connections and shops, and give back what was bought. They run at the end, the last one first. */
-  const ends: (() => unknown)[] = []
-  try {
-    for (const cache of url === null ? options.cacheModes : (['deployed'] as const)) {
-      progress.stage(url === null ? 'starting the shop' : 'reaching the shop', null)
-      visits.push(await visit(await open(cache), options, ends))
-    }
+export function runBenchmark(options: BenchOptions, open = openVenue) {
+  const { url, seed, ratePerSecond, preload, probabilities, cacheModes } = options
+  return withCleanUp(async cleanUp => {
+    const visits = []
+    for (const cache of cacheModes) visits.push(await visit(await open(cache, options, cleanUp), options, cleanUp))
     // A shop that already runs on this machine is not one of our processes, so its own work would count as a disturbance.
-    const disturbance = url !== null && isOwnAddress(new URL(url).hostname) ? () => null : watchDisturbance()
-    for (const p of probabilities) for (const { measure } of visits) await measure(p)
-    const disturbed = disturbance()
+    const watch = url !== null && isOwnAddress(new URL(url).hostname) ? null : watchDisturbance()
+    const runs: BenchmarkRun[] = []
+    for (const p of probabilities) for (const { measure } of visits) runs.push(await measure(p))
+    const disturbance = watch?.() ?? null
     const checks = []
     for (const { check } of visits) checks.push(await check())
-    const stocks = checks.flatMap(({ stock }) => stock ?? [])
-    const [first] = visits as [Visit]
+    const { network, before } = visits[0] as Venue
     return {
       url,
-      runs: visits.flatMap(({ runs }) => runs),
+      runs: cacheModes.flatMap(mode => runs.filter(({ cache }) => cache === mode)),
       /** What happened before the measurement. It is not in the figures, but its orders are checked with all others. */
       warmUp: addUp(visits.map(({ warmUp }) => warmUp)),
       verified: addUp(checks.map(({ verified }) => verified)),
       /** The stock beside what it should be. Null if other customers may have ordered, too. */
-      stock: stocks.length === 0 ? null : addUp(stocks),
-      network: first.network,
+      stock: url === null ? addUp(checks.map(({ stock }) => stock)) : null,
+      network,
       machine: describeMachine(),
-      /** The share of this machine's processor time that other programs took during the runs; null if unknown. */
-      disturbance: disturbed,
+      disturbance,
       seed,
       ratePerSecond,
       preload,
-      products: first.products.length,
+      products: before.length,
     }
-  } finally {
-    progress.clear()
-    for (const end of ends.reverse()) await end()
-  }
+  })
 }
 
-type Visit = Awaited<ReturnType<typeof visit>>
-
-async function visit(venue: Venue, options: BenchOptions, ends: (() => unknown)[]) {
-  const { url, cache } = venue
-  const { probabilities, clients, extent, ratePerSecond, seed } = options
-  const shoppers = Array.from({ length: clients }, venue.connect)
-  ends.push(venue.close, ...shoppers.map(({ close }) => close))
-  const [shopper] = shoppers as [Shopper]
-  const network = await venue.measureNetwork()
-  const before = await shopper.products()
-  const products = before.map(({ name }) => name)
-  const keyPrefix = `bench-${randomUUID()}`
-  const orders: Order[] = []
-  const runs: BenchmarkRun[] = []
-
-  const isBuying = cache === 'deployed' && probabilities.some(p => p > 0)
-  const giveBack = isBuying ? await borrowStock(shopper, before, orders) : async () => {}
+/** Warms a shop up. Returns functions that measure the shop with one probability, and that check it at the end. */
+async function visit(venue: Venue, options: BenchOptions, cleanUp: CleanUp) {
+  const { cache, shopper, shoppers, before, orders } = venue
+  const { url, probabilities, clients, extent, seed } = options
+  const isBuying = probabilities.some(p => p > 0)
+  const giveBack = url !== null && isBuying ? await borrowStock(venue, cleanUp) : async () => {}
   if (giveBack === null) {
     const why = 'it takes nothing back, so the benchmark would really buy its products'
     throw new ConnectionError(`${url} is not measured: ${why}. With --p 0, only look-ups are measured`)
   }
-  ends.push(() => giveBack().catch(() => {}))
-
-  const experiment = {
-    seed,
-    products,
-    onOrder: (order: Order) => orders.push(order),
-    onIteration: () => progress.step(),
+  const run = (label: string, how: Omit<ExperimentOptions, 'seed' | 'products' | 'orders'>) => {
+    if (how.extent === extent && Number.isFinite(extent.seconds)) progress.time(label, extent.seconds)
+    else progress.stage(label, how.extent.iterations * clients)
+    return runExperiment(shoppers, { ...how, seed, products: before.map(({ name }) => name), orders })
   }
-  const warmUpIterations = cache === 'deployed' ? warmUpIterationsDeployed : Math.ceil(warmUpIterationsOwn / clients)
-  progress.stage('warming up', warmUpIterations * clients)
-  const { order, givenUp, errors, errorMessages, iterations } = await runExperiment(shoppers, {
-    ...experiment,
-    p: probabilities.every(p => p === 0) ? 0 : warmUpProbability,
+  const warmUpIterations = url === null ? Math.ceil(warmUpIterationsOwn / clients) : warmUpIterationsDeployed
+  const { order, givenUp, errors, errorMessages, iterations } = await run('warming up', {
+    p: isBuying ? 0.5 : 0,
     extent: { iterations: warmUpIterations, seconds: warmUpSecondsMax },
     ratePerSecond: null,
-    keyPrefix: `${keyPrefix}-warm-up`,
-    silenceMaxMs: warmUpSilenceMaxMs,
+    silenceMaxMs: silenceMaxMs.warmUp,
   })
   if (givenUp) throw new ConnectionError(`the shop failed while warming up: ${errorMessages[0]}`)
-  return {
-    network,
-    products,
-    runs,
-    warmUp: { iterations, orders: order.count, errors, errorMessages },
-    async measure(p: number): Promise<void> {
-      const label = cache === 'deployed' ? `p = ${p}` : `p = ${p}, cache ${cache}`
-      if (extent.seconds === undefined) progress.stage(label, (extent.iterations ?? 0) * clients)
-      else progress.time(label, extent.seconds)
-      const run = { ...experiment, p, extent, ratePerSecond, keyPrefix: `${keyPrefix}-${runs.length}` }
-      runs.push({ p, cache, clients, ...(await runExperiment(shoppers, run)) })
-    },
-    async check() {
-      const trouble = await giveBack().then(() => null, errorText)
-      progress.stage('reading every order back', orders.length)
-      const verified = await verifyOrders(shoppers, orders, () => progress.step())
-      if (trouble !== null) {
-        verified.mismatches += 1
-        verified.examples.push(`not everything could be given back: ${trouble}`)
-      }
-      if (cache === 'deployed') return { verified, stock: null }
-      // If the shop has stopped answering, the report still shows what was measured.
-      const after = await shopper.products().catch(() => null)
-      const { expected, actual, wrong } = compareStock(stockAfter(before, orders), after ?? [])
-      return { verified, stock: { expected, actual: after && actual, wrong: after && wrong } }
-    },
+  const measure = async (p: number) => {
+    const label = url === null ? `p = ${p}, cache ${cache}` : `p = ${p}`
+    return { p, cache, clients, ...(await run(label, { ...options, p, silenceMaxMs: silenceMaxMs.run })) }
   }
+  const check = async () => {
+    const trouble = await giveBack().then(() => null, errorText)
+    const verified = await verifyOrders(shoppers, orders)
+    if (trouble !== null) {
+      verified.mismatches += 1
+      verified.examples.push(`not everything could be given back: ${trouble}`)
+    }
+    // If the shop has stopped answering, the report still shows what was measured.
+    const after = await shopper.products().catch(() => null)
+    const { expected, actual, wrong } = compareStock(stockAfter(before, orders), after ?? [])
+    return { verified, stock: { expected, actual: after && actual, wrong: after && wrong } }
+  }
+  return { ...venue, warmUp: { iterations, orders: order.count, errors, errorMessages }, measure, check }
 }
 
 /** Adds up objects of the same kind, field by field: adds numbers and joins lists. A sum is null if one of its parts is. */

@@ -1,63 +1,67 @@
+import { randomUUID } from 'node:crypto'
 import { once } from 'node:events'
 import { connect } from 'node:net'
-import { whenInterrupted } from '@bazaar/cli/terminal'
-import { ConnectionError } from '@bazaar/contract'
-import { addressOf, HttpConnection } from '../../workload/http-connection.ts'
-import { benchStock, startOwnCluster } from '../../workload/own-cluster.ts'
-import { httpShopper, productsOf, type Shopper } from '../../workload/shopper.ts'
+import { progress } from '@bazaar/cli/terminal'
+import { BazaarError, ConnectionError, type Order, type Product, quantityMax } from '@bazaar/contract'
+import type { CleanUp } from '../../workload/clean-up.ts'
+import { addressOf } from '../../workload/http-connection.ts'
+import { startOwnCluster } from '../../workload/own-cluster.ts'
+import { httpCheckout, type Shopper } from '../../workload/shopper.ts'
 import { type Summary, summarize } from '../../workload/statistics.ts'
-import type { CacheMode } from '../bench-options.ts'
+import { stockAfter } from '../../workload/verification.ts'
+import type { BenchOptions, CacheMode } from '../bench-options.ts'
 
-/** A shop that is measured. */
-export interface Venue {
-  url: string
-  /** `deployed` means that the shop was already running at a URL. Nobody knows whether its cache is on or off. */
-  cache: CacheMode | 'deployed'
-  connect(): Shopper
-  /** Measures how long it takes to open a connection. Each request takes about as long in the network. */
-  measureNetwork(): Promise<Summary>
-  close(): Promise<void>
-}
+/** A shop that is measured. `before` has its products as they were at the beginning. */
+export type Venue = Awaited<ReturnType<typeof openVenue>>
 
 /** How many products a test shop's cache holds. The shop has twelve, so the cache drops some, as in a larger shop. */
 const cacheEntries = 10
 const connectionsTried = 9
 const connectTimeoutMs = 5_000
 
-/** Returns the running shop at `url`, or starts a test shop that has `preload` orders stored. Throws if no shop is at `url`. */
-export async function openVenue(cache: Venue['cache'], url: string | null, preload: number): Promise<Venue> {
-  if (url === null) {
-    const cluster = await startOwnCluster({ stock: benchStock, cache: cache === 'off' ? 0 : cacheEntries, preload })
-    return venueAt(cluster.url, cache, () => cluster.stop())
-  }
-  const { promise, resolve } = Promise.withResolvers<void>()
-  let closed: Promise<void> | undefined
-  // After Ctrl-C, the command ends only when the benchmark has given back what it bought.
-  const forget = whenInterrupted(async () => closed)
-  const close = async (): Promise<void> => {
-    forget()
-    resolve()
-  }
-  try {
-    if ((await productsOf(url)).length === 0) throw new Error('it has no products')
-  } catch (error) {
-    await close()
-    const { message } = error as Error
+/** Connects the clients to the shop at the user's `url`, or to a new test shop. Throws if no shop is at `url`. */
+export async function openVenue(cache: CacheMode, { url: given, preload, clients }: BenchOptions, cleanUp: CleanUp) {
+  progress.stage('reaching the shop', null)
+  const url = given ?? (await startOwnCluster({ cache: cache === 'off' ? 0 : cacheEntries, preload }, cleanUp)).url
+  const shoppers = Array.from({ length: clients }, () => httpCheckout(url))
+  for (const { close } of shoppers) cleanUp.add(close)
+  const shopper = shoppers[0] as Shopper
+  const refuse = ({ message }: Error): never => {
     // Replaces OpenSSL's message for a server without TLS, because few users would understand it.
     const reason = message.includes('SSL routines') ? 'what answers there does not speak TLS' : message
-    throw new ConnectionError(`${url} cannot be measured: ${reason}`, { cause: error })
+    throw new ConnectionError(`${url} cannot be measured: ${reason}`)
   }
-  closed = promise
-  return venueAt(url, cache, close)
+  const before: readonly Product[] = await shopper.products().catch(refuse)
+  if (before.length === 0) refuse(new Error('it has no products'))
+  /** All orders that the measurement places in this shop. */
+  const orders: Order[] = []
+  return { cache, shopper, shoppers: shoppers as Shopper[], before, orders, network: await measureNetwork(url) }
 }
 
-const venueAt = (url: string, cache: Venue['cache'], close: Venue['close']): Venue => ({
-  url,
-  cache,
-  connect: () => httpShopper(new HttpConnection(url)),
-  measureNetwork: () => measureNetwork(url),
-  close,
-})
+/**
+ * Gives a running shop more units of each product than a benchmark can buy. Returns a function that restores the earlier stock,
+ * which the clean-up calls, too. Returns null if the shop takes no units back: without a token, it does so only for samples.
+ */
+export async function borrowStock({ shopper, before, orders }: Venue, cleanUp: CleanUp) {
+  const change = async (name: string, units: number): Promise<void> => {
+    const request = { name, quantity: Math.abs(units), type: units > 0 ? 'sell' : 'buy' } as const
+    if (units !== 0) orders.push(await shopper.order(request, randomUUID()))
+  }
+  const restore = async (): Promise<void> => {
+    const left = stockAfter(before, orders)
+    for (const { name, quantity } of before) await change(name, quantity - (left.get(name) ?? 0))
+  }
+  // After Ctrl-C, the stock can be restored only when the orders that are under way have been answered.
+  cleanUp.waitsForWork = true
+  cleanUp.add(() => restore().catch(error => console.error(`bazaar: the stock is not as before: ${error.message}`)))
+  try {
+    for (const { name } of before) await change(name, quantityMax)
+    return restore
+  } catch (error) {
+    if (error instanceof BazaarError && ['UNAUTHORIZED', 'FORBIDDEN'].includes(error.reason)) return null
+    throw error
+  }
+}
 
 /** Opens several TCP connections and measures how long each takes, in ms: one round trip of the network. */
 export async function measureNetwork(url: string): Promise<Summary> {

@@ -1,179 +1,70 @@
-import { randomUUID } from 'node:crypto'
 import { readFileSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { formatCount, plural, progress, type Table, textTable } from '@bazaar/cli/terminal'
-import { OrderClient } from '@bazaar/client'
 import type { Cluster } from '@bazaar/cluster'
-import { socketPath } from '@bazaar/contract'
-import { benchStock, onOwnCluster, untilDone } from '../../workload/own-cluster.ts'
+import { withCleanUp } from '../../workload/clean-up.ts'
+import { startOwnCluster, untilDone } from '../../workload/own-cluster.ts'
 import { seededRandom } from '../../workload/seeded-random.ts'
-import { productsOf } from '../../workload/shopper.ts'
+import type { BenchOptions } from '../bench-options.ts'
 import { disturbanceNote, isDisturbed, watchDisturbance } from '../machine.ts'
-import { loadOn, type Meter, measureInTurns, type NextRequest, nextOrder, serverOf } from '../meter.ts'
+import { bodyOf, type MeasuredShop, type Meter, measuredServer, startMeasuredShop, statusOf, Turns } from '../meter.ts'
 import { timesTable } from '../report.ts'
 
 export type GrowthResult = Awaited<ReturnType<typeof runGrowth>>
-
 export type LargeResult = Awaited<ReturnType<typeof runLarge>>
 
 const connections = 5
 const firstOrdersMs = 500
 
-/** Compares a shop that has `stored` orders with a new shop. Also measures how fast a replica restarts, and copies all orders. */
-export function runGrowth({ stored, seconds, seed }: { stored: number; seconds: number; seed: number }) {
-  return onOwnCluster({ stock: benchStock, preload: stored }, async many => {
+/** Compares a shop that has `preload` orders with a new shop. Also measures how fast a replica restarts, and copies all orders. */
+export function runGrowth({ preload: stored, seconds, seed }: BenchOptions) {
+  return withCleanUp(async cleanUp => {
+    const many = await startMeasuredShop({ preload: stored }, cleanUp)
+    const none = await startMeasuredShop({}, cleanUp)
     const disturbance = watchDisturbance()
-    const { order, query } = await onOwnCluster({ stock: benchStock }, async none => {
-      const few = await loadsOn(none, seed, 0)
-      const full = await loadsOn(many, seed, stored)
-      await measureInTurns([few.order, full.order, few.query, full.query], seconds)
-      return {
-        order: { none: few.order.measured(), many: full.order.measured() },
-        query: { none: few.query.measured(), many: full.query.measured() },
-      }
-    })
-    const restartMs = await measureRestart(many, await aFollower(many))
-    const orders = nextOrder(await productsOf(many.url), `catch-up-${randomUUID()}`)
+    const turns = new Turns()
+    const orders = (shop: MeasuredShop) => turns.add(shop.orders(connections, shop.products))
+    const order = { none: orders(none), many: orders(many) }
+    const query = { none: turns.add(await queriesOn(none, 0, seed)), many: turns.add(await queriesOn(many, stored, seed)) }
+    await turns.measure(seconds)
+    await none.cluster.stop()
+    const { cluster, url, products } = many
+    const restartMs = await measureRestart(cluster, await aFollower(cluster))
     // Gives no process ids, so that no processor time is measured. The process of the replica is replaced during the measurement.
-    const load = loadOn({ url: many.url, pids: [] }, connections, orders)
-    const catchUp = await measureCatchUp(many, await aFollower(many), load)
-    return { stored, order, query, restartMs, catchUp, memory: await memoryOf(many), disturbance: disturbance() }
+    const catchUp = await measureCatchUp(cluster, await aFollower(cluster), measuredServer(url, []).orders(connections, products))
+    return { stored, order, query, restartMs, catchUp, memory: await memoryOf(cluster), disturbance: disturbance() }
   })
 }
 
 export function runLarge(stored: number) {
-  return onOwnCluster({ stock: benchStock, preload: stored }, async cluster => {
+  return withCleanUp(async cleanUp => {
+    const cluster = await startOwnCluster({ preload: stored }, cleanUp)
     const disturbance = watchDisturbance()
     // Reads the memory before the restart, because a process that has just started does not report it yet.
     const memory = await memoryOf(cluster)
-    const restartMs = await measureRestart(cluster, await aFollower(cluster))
-    return { stored, restartMs, memory, disturbance: disturbance() }
+    return { stored, memory, restartMs: await measureRestart(cluster, await aFollower(cluster)), disturbance: disturbance() }
   })
 }
 
-/** Two loads: new orders, and queries for random orders. In a new shop, the queries ask for the first orders made here. */
-async function loadsOn(cluster: Cluster, seed: number, stored: number) {
-  const server = await serverOf(cluster)
-  const order = loadOn(server, connections, nextOrder(await productsOf(server.url), `growth-${randomUUID()}`))
-  // Places some orders first. If all queries asked for the same order, each query would be a tenth faster.
-  await order.slice(firstOrdersMs)
-  const asked = Math.max(stored, order.done)
-  const random = seededRandom(seed)
-  const query: NextRequest = () => ({ method: 'GET', path: `/orders/${1 + random.below(asked)}` })
-  return { order, query: loadOn(server, connections, query) }
+/** A meter that asks for random orders. */
+async function queriesOn(shop: MeasuredShop, stored: number, seed: number): Promise<Meter> {
+  // Places some orders first. If all queries of a new shop asked for the same order, each query would be a tenth faster.
+  await shop.orders(connections, shop.products).slice(firstOrdersMs)
+  const [random, asked] = [seededRandom(seed), Math.max(stored, shop.ordered())]
+  return shop.load(connections, connection => bodyOf(connection, { method: 'GET', path: `/orders/${1 + random.below(asked)}` }))
 }
 
-async function aFollower(cluster: Cluster): Promise<string> {
-  const { leader, processes } = await cluster.status()
-  const follower = processes.find(({ name }) => name.startsWith('order-') && name !== leader)
-  if (follower === undefined) throw new Error('the cluster has no follower')
-  return follower.name
-}
+const aFollower = async (cluster: Cluster): Promise<string> => ((await cluster.leader()) === 'order-1' ? 'order-2' : 'order-1')
 
 /** Memory in MiB of the largest replica and of the whole shop. Pages that processes share, such as Node's code, count once. */
 async function memoryOf(cluster: Cluster) {
   const { processes } = await cluster.status()
   const replicas = processes.filter(({ name }) => name.startsWith('order-'))
-  const kib = processes.map(({ pid }) => {
-    const rollup = pid === null ? '' : readFileSync(`/proc/${pid}/smaps_rollup`, 'latin1')
-    return Number(/^Pss: +(\d+) kB$/m.exec(rollup)?.[1] ?? 0)
-  })
+  const kibOf = (pid: number | null) => /^Pss: +(\d+) kB$/m.exec(readFileSync(`/proc/${pid}/smaps_rollup`, 'latin1'))?.[1]
   return {
     replica: Math.max(...replicas.map(({ rssMiB }) => rssMiB ?? Number.NaN)),
-    store: Math.round(kib.reduce((sum, each) => sum + each, 0) / 1024),
+    store: Math.round(processes.reduce((sum, { pid }) => sum + Number(kibOf(pid)), 0) / 1024),
   }
-}
-
-/** A measured figure with its goal. `better` says whether it should be above or below the goal. */
-export interface JudgedFigure {
-  name: string
-  what: string
-  value: number
-  goal: number
-  better: 'above' | 'below'
-}
-
-/** True if a figure reaches its goal. A figure that could not be measured is NaN, and misses its goal. */
-export function meetsGoal({ value, goal, better }: JudgedFigure): boolean {
-  return better === 'above' ? value >= goal : value <= goal
-}
-
-/** True if a figure is at least twice as bad as its goal. So large a difference cannot be chance. */
-export function missesByHalf(figure: JudgedFigure): boolean {
-  return !meetsGoal({ ...figure, goal: figure.better === 'above' ? figure.goal / 2 : figure.goal * 2 })
-}
-
-export function judgedTable(figures: readonly JudgedFigure[]): Table {
-  const format = (value: number) => (value >= 1000 ? formatCount(value) : String(Number(value.toFixed(2))))
-  const rows = figures.map(figure => {
-    const goal = `${figure.better === 'above' ? '≥' : '≤'} ${format(figure.goal)}`
-    const verdict = meetsGoal(figure) ? 'met' : missesByHalf(figure) ? 'MISSED' : 'missed'
-    return [figure.what, format(figure.value), goal, verdict]
-  })
-  return [['<figure', 'measured', 'goal', '<'], rows]
-}
-
-/** Up to how many stored orders the goals for memory apply. Each further order takes 12 bytes. */
-const memoryOrdersMax = 1_000_000
-/** The goals for copying apply from this many stored orders on. Fewer are copied before the replica has started. */
-const catchUpOrdersMin = 100_000
-
-export function growthFigures(growth: GrowthResult): JudgedFigure[] {
-  const { stored, order, query, catchUp } = growth
-  const compared = `with ${plural(stored, 'order')} stored ÷ with none`
-  const p50 = ({ none, many }: GrowthResult['order']) => (many.p50 ?? Number.NaN) / (none.p50 ?? Number.NaN)
-  const cpu = order.many.cpuMs / order.none.cpuMs
-  const kept = catchUp.ordersPerSecond.meanwhile / catchUp.ordersPerSecond.without
-  const copied = 'orders a second that an empty replica copies from the others'
-  const meanwhile = 'clients’ orders a second during this copying ÷ without it'
-  const caughtUp: JudgedFigure[] = [
-    { name: 'growthCatchUp', what: copied, value: catchUp.perSecond, goal: 100_000, better: 'above' },
-    { name: 'growthMeanwhile', what: meanwhile, value: kept, goal: 0.8, better: 'above' },
-  ]
-  return [
-    { name: 'growthOrder', what: `order p50 ${compared}`, value: p50(order), goal: 1.1, better: 'below' },
-    { name: 'growthOrderCpu', what: `CPU of an order ${compared}`, value: cpu, goal: 1.1, better: 'below' },
-    { name: 'growthQuery', what: `order query p50 ${compared}`, value: p50(query), goal: 1.1, better: 'below' },
-    ...largeFigures(growth),
-    ...(stored < catchUpOrdersMin ? [] : caughtUp),
-  ]
-}
-
-export function largeFigures({ stored, restartMs, memory }: LargeResult): JudgedFigure[] {
-  const what = `with ${plural(stored, 'order')} stored`
-  const isLarge = stored > memoryOrdersMax
-  const [restart, replica] = [`a replica’s restart ${what}, s`, `memory of a replica ${what}, MiB`]
-  const store = `memory of the whole store ${what}, shared pages once, MiB`
-  const figures: JudgedFigure[] = [
-    { name: 'growthRestart', what: restart, value: restartMs / 1000, goal: isLarge ? 15 : 2.5, better: 'below' },
-    { name: 'growthReplica', what: replica, value: memory.replica, goal: 150, better: 'below' },
-    { name: 'growthStore', what: store, value: memory.store, goal: 600, better: 'below' },
-  ]
-  return isLarge ? figures.slice(0, 1) : figures
-}
-
-/** A text for each figure that is far from its goal. There are none if other programs disturbed the measurement. */
-export function growthFailures(figures: readonly JudgedFigure[], disturbance: number | null): string[] {
-  if (isDisturbed(disturbance)) return []
-  return figures.filter(missesByHalf).map(({ what }) => `MISSED, twice as bad as its goal or worse: ${what}`)
-}
-
-export function memoryNote({ stored, memory: { replica, store } }: LargeResult): string {
-  return `With ${plural(stored, 'order')} stored the largest replica takes ${replica} MiB, the whole store ${store} MiB.`
-}
-
-export function growthParts(result: GrowthResult): string[] {
-  const { stored, order, query, catchUp, disturbance } = result
-  const many = formatCount(stored)
-  const orders = [['order', '0', order.none] as const, ['', many, order.many] as const]
-  const queries = [['order query', '0', query.none] as const, ['', many, query.many] as const]
-  const seconds = (catchUp.elapsedMs / 1000).toFixed(1)
-  return [
-    timesTable(['<Growth, 5 connections', 'orders stored'], [...orders, ...queries]),
-    `An empty replica fetched ${plural(catchUp.orders, 'order')} in ${seconds} s, its start included.\n${memoryNote(result)}`,
-    `${textTable(...judgedTable(growthFigures(result)))}\nMISSED: twice as bad as the goal or worse`,
-    ...disturbanceNote(disturbance),
-  ]
 }
 
 const restartTimeoutMs = 60_000
@@ -199,8 +90,7 @@ export async function measureCatchUp(cluster: Cluster, name: string, load: Meter
   const { orders, lastIndex } = await statusOf(cluster, await cluster.leader())
   const startedAt = performance.now()
   await cluster.start(name)
-  const orderAndAsk = () => load.slice(sliceMs).then(() => missing(cluster, name, lastIndex))
-  await untilDone(orderAndAsk, catchUpTimeoutMs, 0)
+  await untilDone(() => load.slice(sliceMs).then(() => missing(cluster, name, lastIndex)), catchUpTimeoutMs, 0)
   const elapsedMs = performance.now() - startedAt
   const meanwhile = load.measured().perSecond
   load.restart()
@@ -209,13 +99,82 @@ export async function measureCatchUp(cluster: Cluster, name: string, load: Meter
   return { orders, elapsedMs, perSecond: (orders * 1000) / elapsedMs, ordersPerSecond }
 }
 
-async function statusOf(cluster: Cluster, name: string) {
-  const replica = new OrderClient(socketPath(cluster.data, name))
-  return replica.status().finally(() => replica.close())
+async function missing(cluster: Cluster, name: string, index: number): Promise<string | null> {
+  const applied = (await statusOf(cluster, name).catch(() => null))?.appliedIndex
+  return applied !== undefined && applied >= index ? null : `the replica is at index ${applied ?? 'unknown'} of ${index}`
 }
 
-async function missing(cluster: Cluster, name: string, index: number): Promise<string | null> {
-  const status = await statusOf(cluster, name).catch(() => null)
-  if (status !== null && status.appliedIndex >= index) return null
-  return `the replica is at index ${status?.appliedIndex ?? 'unknown'} of ${index}`
+/** A measured figure with its goal. `MISSED` means more than twice as bad as the goal, which cannot be chance, or not measured. */
+function judged(what: string, value: number, better: 'above' | 'below', goal: number) {
+  const timesWorse = better === 'above' ? goal / value : value / goal
+  const met = timesWorse <= 1
+  return { what, value, goal, better, met, verdict: met ? 'met' : timesWorse <= 2 ? 'missed' : 'MISSED' }
+}
+
+/** Up to how many stored orders the goals for memory apply. Each further order takes 12 bytes. */
+const memoryOrdersMax = 1_000_000
+/** The goals for copying apply from this many stored orders on. Fewer are copied before the replica has started. */
+const catchUpOrdersMin = 100_000
+
+/** The figures that have a goal, by their names in the JSON. */
+export function growthFigures(result: GrowthResult | LargeResult): Record<string, ReturnType<typeof judged>> {
+  const { stored, restartMs, memory } = result
+  const ofSize = {
+    growthRestart: judged('a replica’s restart, s', restartMs / 1000, 'below', stored > memoryOrdersMax ? 15 : 2.5),
+    ...(stored <= memoryOrdersMax && {
+      growthReplica: judged('a replica’s memory, MiB', memory.replica, 'below', 150),
+      growthStore: judged('the shop’s memory, MiB', memory.store, 'below', 600),
+    }),
+  }
+  if (!('order' in result)) return ofSize
+  const { order, query, catchUp } = result
+  const { meanwhile, without } = catchUp.ordersPerSecond
+  const grown = ({ none, many }: typeof order, figure: 'p50' | 'cpuMs') => (many[figure] ?? Number.NaN) / Number(none[figure])
+  return {
+    growthOrder: judged('an order’s median, × a new shop’s', grown(order, 'p50'), 'below', 1.1),
+    growthOrderCpu: judged('its processor time, ×', grown(order, 'cpuMs'), 'below', 1.1),
+    growthQuery: judged('a query’s median, ×', grown(query, 'p50'), 'below', 1.1),
+    ...ofSize,
+    ...(stored >= catchUpOrdersMin && {
+      growthCatchUp: judged('orders a second that an empty replica copies', catchUp.perSecond, 'above', 100_000),
+      growthMeanwhile: judged('clients’ orders meanwhile, ×', meanwhile / without, 'above', 0.8),
+    }),
+  }
+}
+
+export function growthTable(result: GrowthResult): Table {
+  const format = (value: number) => (value >= 1000 ? formatCount(value) : String(Number(value.toFixed(2))))
+  const rows = Object.values(growthFigures(result)).map(({ what, value, goal, better, verdict }) => {
+    return [what, format(value), `${better === 'above' ? '≥' : '≤'}${format(goal)}, ${verdict}`]
+  })
+  return [[`<with ${plural(result.stored, 'order')} stored`, 'measured', '<goal'], rows]
+}
+
+/** A text for each figure that is far from its goal. There are none if other programs disturbed the measurement. */
+export function growthFailures(result: GrowthResult | LargeResult): string[] {
+  const missed = Object.values(growthFigures(result)).filter(({ verdict }) => verdict === 'MISSED')
+  const failures = missed.map(
+    ({ what }) => `MISSED, over twice as bad as its goal with ${plural(result.stored, 'order')}: ${what}`,
+  )
+  return isDisturbed(result.disturbance) ? [] : failures
+}
+
+export function sizeNote({ stored, restartMs, memory: { replica, store } }: LargeResult): string {
+  const restart = `a replica restarts in ${(restartMs / 1000).toFixed(1)} s`
+  return `With ${plural(stored, 'order')}, ${restart} and takes ${formatCount(replica)} MiB, the whole shop ${formatCount(store)} MiB.`
+}
+
+export function growthParts(result: GrowthResult): string[] {
+  const { stored, order, query, catchUp, disturbance } = result
+  const rows = Object.entries({ order, 'order query': query }).flatMap(([name, { none, many }]) => [
+    [name, '0', none],
+    ['', formatCount(stored), many],
+  ])
+  const seconds = (catchUp.elapsedMs / 1000).toFixed(1)
+  return [
+    timesTable(['<Growth, 5 connections', 'orders stored'], rows),
+    `An empty replica fetched ${plural(catchUp.orders, 'order')} in ${seconds} s, its start included.\n${sizeNote(result)}`,
+    textTable(...growthTable(result)),
+    ...disturbanceNote(disturbance).map(note => `${note}\nThe goals of growth are not judged.`),
+  ]
 }

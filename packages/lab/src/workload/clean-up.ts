@@ -1,0 +1,23 @@
+import { progress, whenInterrupted } from '@bazaar/cli/terminal'
+
+export interface CleanUp {
+  /** Adds a step of the clean-up, such as stopping a server. The step that was added last runs first. */
+  add(step: () => unknown): void
+  /** Usually Ctrl-C starts the clean-up at once. If this is true, the work first notices the interruption and ends by itself. */
+  waitsForWork: boolean
+}
+
+/** Runs `work`, and then the steps that it has added to `cleanUp`, also after an error or Ctrl-C. */
+export function withCleanUp<Result>(work: (cleanUp: CleanUp) => Promise<Result>): Promise<Result> {
+  const steps: (() => unknown)[] = []
+  const cleanUp: CleanUp = { add: step => steps.push(step), waitsForWork: false }
+  let cleaning = Promise.resolve()
+  const clean = (): Promise<void> => {
+    progress.clear()
+    for (const step of steps.splice(0).reverse()) cleaning = cleaning.finally(step)
+    return cleaning
+  }
+  const forget = whenInterrupted(async () => void (await (cleanUp.waitsForWork ? finished : clean())))
+  const finished: Promise<Result> = work(cleanUp).finally(clean)
+  return finished.finally(forget)
+}
