@@ -2,16 +2,14 @@ import { randomInt } from 'node:crypto'
 import t, { type Test } from 'tap'
 import { tryCrashPoints } from './simulation/crash-points.ts'
 import { plantedBugs } from './simulation/planted-bugs.ts'
+import { runsPerBugMax, seedCounts } from './simulation/seeds.ts'
 import { shrink } from './simulation/shrink.ts'
 import { type Outcome, simulate } from './simulation/simulation.ts'
 
 const isSoak = process.env.BAZAAR_SOAK === '1'
-/** Seeds that are tried every time, from 1 on. */
-const knownSeeds = isSoak ? 10_000 : 100
+const knownSeeds = isSoak ? seedCounts.knownInSoak : seedCounts.known
 /** Seeds that nobody has tried yet, since a fault may need a run that the known seeds do not make. */
-const newSeeds = 30
-/** Runs that may be needed to find a planted bug. */
-const runsPerBugMax = 500
+const newSeeds = seedCounts.fresh
 /** The ordinary run tries one of this many different disks that a power cut may leave. */
 const imagesPerTrial = 4
 /** Lines of the trace that a failure shows. */
@@ -74,6 +72,6 @@ async function explain(t: Test, { seed, violation }: Outcome): Promise<void> {
   const smallest = await shrink(await simulate({ seed }), { seed })
   const faults = smallest.plan.map(({ at, fault }) => `${at.toFixed(3)} ${JSON.stringify(fault)}`)
   for (const line of [...faults, ...smallest.trace.slice(-traceLinesShown)]) t.comment(line)
-  t.comment(`replay: node test/simulation/replay.ts ${seed} --shrink --trace`)
+  t.comment(`replay: ./node_modules/.bin/node test/simulation/replay.ts ${seed} --shrink --trace`)
   t.fail(`seed ${seed}: ${violation}`)
 }

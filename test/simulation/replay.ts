@@ -3,7 +3,7 @@ import { plantedBugs } from './planted-bugs.ts'
 import { shrink } from './shrink.ts'
 import { type Outcome, simulate } from './simulation.ts'
 
-const usage = `node test/simulation/replay.ts SEED [--to SEED] [--trace] [--messages] [--shrink] [--bug NAME]
+const usage = `./node_modules/.bin/node test/simulation/replay.ts SEED [--to SEED] [--trace] [--messages] [--shrink] [--bug NAME]
 
 Replays a run, or all up to another seed.
   --trace     everything that happened
