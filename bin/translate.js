@@ -4,13 +4,15 @@
  * translation. Where a number decides, the translation is an object with the forms that `Intl.PluralRules` knows.
  */
 import { readdirSync, readFileSync } from 'node:fs'
-import { join, relative, sep } from 'node:path'
+import { join } from 'node:path'
 
 const source = join(import.meta.dirname, '../packages/page/src')
+/** The files with sentences: the page's source, and the compiled package that reads files of products. */
+const translated = /packages[\\/](page[\\/]src|products[\\/]dist)[\\/].*\.(tsx?|js)$/
 export const languages = readdirSync(join(source, 'languages')).map(file => file.replace('.json', ''))
 
 /** A call with its sentence, and with its end where there are no values. */
-const calls = /\bsay\((?:\s*(?:'([^'\\\n]*)'|"([^"\\\n]*)")(,?\s*\))?)?/g
+const calls = /(?<!function )\bsay\((?:\s*(?:'([^'\\\n]*)'|"([^"\\\n]*)")(,?\s*\))?)?/g
 
 const marksOf = text => text.match(/\{\w+\}|<\/?\w+>/g) ?? []
 
@@ -48,14 +50,13 @@ export function translatorTo(language) {
     plugin: {
       name: `sentences in ${language}`,
       setup: ({ onLoad }) =>
-        onLoad({ filter: /\.tsx?$/ }, ({ path }) => {
-          if (!path.startsWith(source + sep) || path === join(source, 'say.ts')) return
+        onLoad({ filter: translated }, ({ path }) => {
           const errors = []
           const contents = readFileSync(path, 'utf8').replace(calls, (_call, ...found) => {
             try {
               return translate(...found.slice(0, 3))
             } catch ({ message }) {
-              errors.push({ text: message, location: { file: relative(source, path) } })
+              errors.push({ text: message, location: { file: path } })
               return ''
             }
           })

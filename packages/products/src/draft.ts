@@ -1,5 +1,6 @@
 import { nameLengthMax, namePattern, priceMax, quantityMax } from '@bazaar/contract/limits'
 import { productName, unfitCharacter } from '@bazaar/contract/product-name'
+import { fieldNames, say } from './say.ts'
 
 /** A product as the file has it, before it is checked. */
 export interface Draft {
@@ -43,15 +44,15 @@ export function checkProducts(drafts: readonly Draft[], decimals: number): { pro
     if (perCustomer !== undefined) product.perCustomer = perCustomer as number
     const found = [
       fault,
-      mistakeIn(name, () => textMistake('name', name, product.name)),
-      title === undefined ? null : textMistake('title', title, typeof title === 'string' ? (product.title ?? '') : ''),
+      mistakeIn(name, () => textMistake(fieldNames.name, name, product.name)),
+      title === undefined ? null : textMistake(fieldNames.title, title, typeof title === 'string' ? (product.title ?? '') : ''),
       mistakeIn(price, () => priceMistake(price, decimals)),
-      mistakeIn(quantity, () => countMistake('quantity', quantity, 0)),
-      mistakeIn(perCustomer, () => countMistake('limit per customer', perCustomer, 1)),
+      mistakeIn(quantity, () => countMistake(fieldNames.quantity, quantity, 0)),
+      mistakeIn(perCustomer, () => countMistake(fieldNames.perCustomer, perCustomer, 1)),
     ]
     const earlier = places.get(product.name)
     if (earlier !== undefined && product.name !== '')
-      found.push(`${shown(product.name)} stands in ${earlier} already: remove one`)
+      found.push(say('{name} stands in {earlier} already: remove one', { name: shown(product.name), earlier }))
     else places.set(product.name, place)
     const wrong = found.filter(mistake => mistake !== null)
     for (const mistake of wrong) mistakes.push(`${place}: ${mistake}`)
@@ -64,28 +65,28 @@ function mistakeIn(value: unknown, mistake: () => string | null): string | null 
   return value instanceof Unreadable ? value.message : mistake()
 }
 
-function textMistake(field: 'name' | 'title', written: unknown, text: string): string | null {
-  if (written === undefined || written === '') return `the ${field} is missing`
-  if (text.includes('\ufffd')) return `the ${field} ${shown(text)} has lost a letter, where the \ufffd is`
+function textMistake(field: string, written: unknown, text: string): string | null {
+  if (written === undefined || written === '') return say('the {field} is missing', { field })
+  if (text.includes('\ufffd')) return say('the {field} {text} has lost a letter, where the � is', { field, text: shown(text) })
   if (wholeName.test(text)) return null
-  return `the ${field} must be 1..${nameLengthMax} characters without control characters, got ${shown(written)}`
+  const given = { field, max: nameLengthMax, got: shown(written) }
+  return say('the {field} must be 1..{max} characters without control characters, got {got}', given)
 }
 
-const counts = ['no', 'one', 'two', 'three']
+const decimalWords = [say('no decimals'), say('one decimal'), say('two decimals'), say('three decimals')]
 
 function priceMistake(price: unknown, decimals: number): string | null {
-  if (price === undefined) return 'the price is missing'
+  if (price === undefined) return say('the {field} is missing', { field: fieldNames.price })
   // A price must not have more decimals than the currency. If it has more, rounding changes it.
   const isPrice = typeof price === 'number' && price >= 0 && price <= priceMax && Number(price.toFixed(decimals)) === price
-  return isPrice
-    ? null
-    : `the price must be a number 0..${priceMax} with at most ${counts[decimals]} decimals, got ${shown(price)}`
+  const given = { max: priceMax, decimals: decimalWords[decimals], got: shown(price) }
+  return isPrice ? null : say('the price must be a number 0..{max} with at most {decimals}, got {got}', given)
 }
 
 function countMistake(field: string, count: unknown, min: number): string | null {
   const isCount = Number.isInteger(count) && (count as number) >= min && (count as number) <= quantityMax
   if (count === undefined || isCount) return null
-  return `the ${field} must be a whole number ${min}..${quantityMax}, got ${shown(count)}`
+  return say('the {field} must be a whole number {min}..{max}, got {got}', { field, min, max: quantityMax, got: shown(count) })
 }
 
 /** How many mistakes or products one message shows. */
@@ -96,7 +97,7 @@ const valueLengthMax = 60
 /** Returns a text with one line for each mistake. After `shownMax` mistakes, it only says how many more there are. */
 export function belowEachOther(mistakes: readonly string[]): string {
   const more = mistakes.length - shownMax
-  return [...mistakes.slice(0, shownMax), ...(more > 0 ? [`and ${more} more`] : [])].join('\n  ')
+  return [...mistakes.slice(0, shownMax), ...(more > 0 ? [say('and {more} more', { more })] : [])].join('\n  ')
 }
 
 /** Returns a value as shortened JSON for a message. Escapes control characters, because a terminal could obey them. */
@@ -119,7 +120,7 @@ function textOf(value: unknown): string {
 /** The first things of a list as one line of text, and how many more there are. */
 export function listed(things: readonly string[]): string {
   const more = things.length - shownMax
-  return things.slice(0, shownMax).join(', ') + (more > 0 ? ` and ${more} more` : '')
+  return things.slice(0, shownMax).join(', ') + (more > 0 ? ` ${say('and {more} more', { more })}` : '')
 }
 
 export type Remark = readonly [kind: string, thing: string]

@@ -1,6 +1,6 @@
 export { type Amount, type DecimalMark, readAmount } from './amount.ts'
 export type { ColumnMeaning, FileColumn, RememberedColumns, ToldColumns } from './columns.ts'
-export { columnMeanings, UnreadableProducts, withTold } from './columns.ts'
+export { columnMeanings, nameOfField, UnreadableProducts, withTold } from './columns.ts'
 export { asText, csvText } from './csv.ts'
 export { daysLeft, lookedBackDays } from './days-left.ts'
 export { type FileProduct, listed, shown } from './draft.ts'

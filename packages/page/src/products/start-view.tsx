@@ -5,6 +5,7 @@ import {
   type FileColumn,
   type FileProduct,
   type ImportPlan,
+  nameOfField,
   type OpenedFile,
   openProductFile,
   planImport,
@@ -279,9 +280,11 @@ function ColumnsTold({ columns, told }: { columns: readonly FileColumn[]; told: 
         <label key={heading}>
           {heading}
           <select value={meaning} onChange={event => tell(heading, event.currentTarget.value as ColumnMeaning)}>
-            {meaning === 'understood' && <option>understood</option>}
-            {Object.keys(columnMeanings).map(each => (
-              <option key={each}>{each}</option>
+            {meaning === 'understood' && <option value={meaning}>{say('understood')}</option>}
+            {Object.entries(columnMeanings).map(([each, field]) => (
+              <option key={each} value={each}>
+                {nameOfField(field)}
+              </option>
             ))}
           </select>
           <span>{example}</span>
