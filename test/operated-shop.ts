@@ -1,5 +1,5 @@
 import { execFile } from 'node:child_process'
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
+import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import type { Test } from 'tap'
@@ -8,7 +8,20 @@ import { root } from './deploy/run.ts'
 /** The built clone under test. `TESTED_CLONE` names another one, to see that a test fails on an older release. */
 export const testedClone = process.env.TESTED_CLONE ?? root
 
-export interface Outcome {
+/** Copies a built clone without its dependencies, so that a test can change and build it. */
+export function copyClone(from: string, to: string): void {
+  const isOurs = (path: string) => !/\/(?:\.git|\.bazaar|data|infra)$/.test(path) && path !== join(from, 'node_modules')
+  cpSync(from, to, { recursive: true, filter: isOurs, verbatimSymlinks: true, preserveTimestamps: true })
+  symlinkSync(join(from, 'node_modules'), join(to, 'node_modules'))
+  mkdirSync(join(to, '.bazaar'))
+  cpSync(join(from, 'pnpm-lock.yaml'), join(to, '.bazaar/installed'))
+  writeFileSync(join(to, '.bazaar/built'), '')
+}
+
+/** The words before a command that runs as the user `nobody`. */
+export const asNobody = ['setpriv', '--reuid=nobody', '--regid=nogroup', '--clear-groups'] as const
+
+interface Outcome {
   status: number
   stdout: string
   stderr: string
@@ -20,6 +33,8 @@ export class OperatedShop {
   data = join(this.folder, 'data')
   clone = testedClone
   variables: Record<string, string> = { BAZAAR_PORT: '0' }
+  /** The words before each command, such as `asNobody`. */
+  prefix: readonly string[] = []
   url = ''
 
   constructor(t: Test) {
@@ -34,7 +49,8 @@ export class OperatedShop {
   }
 
   run(...words: string[]): Promise<Outcome> {
-    return this.program(join(this.clone, 'bin/bazaar'), ...words)
+    const [program = '', ...rest] = [...this.prefix, join(this.clone, 'bin/bazaar'), ...words]
+    return this.program(program, ...rest)
   }
 
   program(path: string, ...words: string[]): Promise<Outcome> {
@@ -50,6 +66,21 @@ export class OperatedShop {
   async must(...words: string[]): Promise<string> {
     const { status, stdout, stderr } = await this.run(...words)
     if (status !== 0) throw new Error(`bazaar ${words.join(' ')} ended with ${status}: ${stdout}${stderr}`)
+    return stdout + stderr
+  }
+
+  /** Runs the first block of commands after `words` in a document, with the replacements made in its text. */
+  async follow(document: string, words: string, replacements: Record<string, string> = {}): Promise<string> {
+    const text = readFileSync(join(this.clone, document), 'utf8')
+    const after = text.includes(words) ? text.slice(text.indexOf(words)) : ''
+    let script = /^[^#]*?```sh\n(.*?)```/s.exec(after)?.[1]
+    if (script === undefined) throw new Error(`${document} has no commands after "${words}"`)
+    const all = { './bin/bazaar': join(this.clone, 'bin/bazaar'), ...replacements }
+    for (const [old, text] of Object.entries(all)) script = script.replaceAll(old, text)
+    const [program = '', ...rest] = [...this.prefix, 'sh', '-ec', script]
+    const { status, stdout, stderr } = await this.program(program, ...rest)
+    if (status !== 0) throw new Error(`the commands after "${words}" ended with ${status}: ${stdout}${stderr}`)
+    this.url = Array.from(stdout.matchAll(/^ready (\S+)$/gm)).at(-1)?.[1] ?? this.url
     return stdout + stderr
   }
 

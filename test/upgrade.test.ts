@@ -1,11 +1,12 @@
 import { execFileSync, spawn, spawnSync } from 'node:child_process'
 import { once } from 'node:events'
-import { appendFileSync, cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
+import { appendFileSync, mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import t, { type Test } from 'tap'
 import { buy, buyers } from './buyers.ts'
 import { root } from './deploy/run.ts'
+import { copyClone } from './operated-shop.ts'
 import { eventually } from './patience.ts'
 
 interface Outcome {
@@ -73,12 +74,7 @@ class Clone {
 
 t.test('new code waits until the upgrade, which no client notices', async t => {
   const clone = new Clone(t)
-  const isOurs = (path: string) => !/\/(?:\.git|\.bazaar|data|infra)$/.test(path) && path !== join(root, 'node_modules')
-  cpSync(root, clone.folder, { recursive: true, filter: isOurs, verbatimSymlinks: true, preserveTimestamps: true })
-  symlinkSync(join(root, 'node_modules'), join(clone.folder, 'node_modules'))
-  mkdirSync(join(clone.folder, '.bazaar'))
-  cpSync(join(root, 'pnpm-lock.yaml'), join(clone.folder, '.bazaar/installed'))
-  writeFileSync(join(clone.folder, '.bazaar/built'), '')
+  copyClone(root, clone.folder)
   const { numbers, stop } = buyers(await clone.up(), 10)
 
   const source = join(clone.folder, 'apps/order/src/main.ts')

@@ -25,16 +25,20 @@ export const documentDisk: DocumentDisk = {
     // Somebody may have put a link there, which would make the next line write into another file.
     await rm(path, { force: true })
     await writeFile(path, text, { mode, flush: true, flag: 'wx' })
-    if (process.getuid?.() !== 0) return
-    // Root gives the file to the owner of the folder, because the services run as this user.
-    const { uid, gid } = await stat(dirname(path))
-    await lchown(path, uid, gid)
+    await giveToOwnerOfFolder(path)
   },
   async rename(from, to) {
     await rename(from, to)
     await syncFolder(dirname(to))
   },
   remove: path => rm(path, { force: true }),
+}
+
+/** If root runs this, gives a new file to the owner of its folder, because the shop runs as this user. */
+export async function giveToOwnerOfFolder(path: string): Promise<void> {
+  if (process.getuid?.() !== 0) return
+  const { uid, gid } = await stat(dirname(path))
+  await lchown(path, uid, gid)
 }
 
 /** Replaces a small file, or makes it. Even after a power cut, the file has the old text or the new one, and nothing in between. */

@@ -1,16 +1,26 @@
-import { existsSync, rmSync, statSync, writeFileSync } from 'node:fs'
+import { existsSync, rmSync, statSync } from 'node:fs'
 import { open } from 'node:fs/promises'
 import { setPriority } from 'node:os'
 import { join } from 'node:path'
 import { confirmedIndex, OrderClient, statusesOf } from '@bazaar/client'
 import { ClusterError, namesOf, notedReplicasOf, replicaFolders, shellWord } from '@bazaar/cluster'
-import { documentDisk, expectFailure, lastCopyFile, sleep, socketPath, systemClock } from '@bazaar/contract'
+import {
+  documentDisk,
+  expectFailure,
+  giveToOwnerOfFolder,
+  lastCopyFile,
+  replaceFile,
+  sleep,
+  socketPath,
+  systemClock,
+} from '@bazaar/contract'
 import { defineCommand } from '../terminal/command.ts'
 import { whenInterrupted } from '../terminal/interruption.ts'
 import { dataOption, enterDataFolder, notWritten, outputOption } from '../terminal/option-values.ts'
 import { progress } from '../terminal/progress-bar.ts'
+import { accessOf, type CopiedAccess } from './access-copy.ts'
 import { BadLineError, CopiedLog, type CopySeal, sealLine } from './copied-log.ts'
-import { copyStore } from './store-copy.ts'
+import { fileBeside, storeLines } from './store-copy.ts'
 
 /** The priority of this process. The shop's processes have 0, and a process with a lower number gets the processor first. */
 const lowPriority = 10
@@ -30,25 +40,20 @@ export const backupCommand = defineCommand({
     setPriority(lowPriority)
     const replicas = new Map(names.map(name => [name, new OrderClient(socketPath(data, name))]))
     const isReplaced = file !== '-' && existsSync(file)
-    const copy = await openCopy(file)
-    const cancel = whenInterrupted(copy.discard)
     try {
-      const { orders } = await backUp(replicas, copy.write)
-      await copy.keep()
-      writeFileSync(join(data, lastCopyFile), '')
-      const store = isPlainFile(file) ? await copyStore(data, file) : null
-      progress.clear()
+      const { orders } = await writeWhole(file, async write => backUp(replicas, await accessOf(data), write))
+      await replaceFile(join(data, lastCopyFile), '')
       const place = file === '-' ? 'the copy' : shellWord(file)
       console.error(`${orders} orders are in ${place}${isReplaced ? ', in place of what was there' : ''}`)
-      if (store !== null) console.error(`the store is in ${shellWord(store)}: keep both files`)
-    } catch (error) {
-      progress.clear()
-      await copy.discard()
-      throw error
     } finally {
-      cancel()
       for (const replica of replicas.values()) await replica.close()
     }
+    if (!isPlainFile(file)) return
+    if (!existsSync(join(data, 'store'))) return rmSync(fileBeside(file), { force: true })
+    await writeWhole(fileBeside(file), async write => {
+      for await (const line of storeLines(data)) await write(line)
+    })
+    console.error(`the store is in ${shellWord(fileBeside(file))}: keep both files`)
   },
 })
 
@@ -63,13 +68,13 @@ const workMs = 5
 const restTimes = 4
 
 type Source = Pick<OrderClient, 'status' | 'log'>
-type Write = (bytes: Uint8Array) => Promise<void>
+type Write = (bytes: Uint8Array | string) => Promise<void>
 
 /**
  * Copies the log of a running shop, with every order that was confirmed before this call. The last line of the copy, its seal,
  * shows that the copy is complete. If a replica dies, another one sends the rest, because their logs are identical.
  */
-async function backUp(replicas: ReadonlyMap<string, Source>, write: Write): Promise<CopySeal> {
+async function backUp(replicas: ReadonlyMap<string, Source>, access: CopiedAccess, write: Write): Promise<CopySeal> {
   const lastIndex = await confirmedIndex(replicas, systemClock, AbortSignal.timeout(leaderWaitMs))
   if (lastIndex === null) throw new ClusterError('NO_LEADER', `no order replica led within ${leaderWaitMs} ms`)
   progress.stage('copying', lastIndex)
@@ -81,8 +86,8 @@ async function backUp(replicas: ReadonlyMap<string, Source>, write: Write): Prom
     if (copy.lastIndex > before) failures = 0
     else if (failures >= failuresMax) throw failure
   }
-  const seal = copy.seal()
-  await write(Buffer.from(sealLine(seal)))
+  const seal = { ...copy.seal(), access }
+  await write(sealLine(seal))
   return seal
 }
 
@@ -119,30 +124,28 @@ async function copyFrom(source: Source, copy: CopiedLog, write: Write): Promise<
   }
 }
 
-interface Output {
-  write: Write
-  /** Gives the complete copy the name that the person has chosen. Replaces an earlier copy with this name. */
-  keep(): Promise<void>
-  /** Removes the incomplete copy. An earlier copy stays as it was. */
-  discard(): Promise<void>
-}
-
-async function openCopy(file: string): Promise<Output> {
-  if (file === '-') return { write: writeToOutput, keep: async () => {}, discard: async () => {} }
-  const isPlain = isPlainFile(file)
-  const path = isPlain ? `${file}.partial` : file
-  const handle = await open(path, 'w', 0o600)
-  return {
-    write: bytes => handle.writeFile(bytes).catch(error => notWritten(file, error)),
-    async keep() {
-      if (isPlain) await handle.sync().catch(error => notWritten(file, error))
-      await handle.close()
-      if (isPlain) await documentDisk.rename(path, file)
-    },
-    async discard() {
-      await handle.close().catch(() => {})
-      if (isPlain) rmSync(path, { force: true })
-    },
+/** Lets `fill` write a file. An earlier file with this name is replaced only when the new one is complete. */
+async function writeWhole<Result>(file: string, fill: (write: Write) => Promise<Result>): Promise<Result> {
+  if (file === '-') return fill(writeToOutput).finally(() => progress.clear())
+  const partial = isPlainFile(file) ? `${file}.partial` : null
+  const handle = await open(partial ?? file, 'w', 0o600)
+  const cleanUp = async () => {
+    progress.clear()
+    await handle.close().catch(() => {})
+    if (partial !== null) rmSync(partial, { force: true })
+  }
+  const cancel = whenInterrupted(cleanUp)
+  try {
+    // Some file systems, such as that of a USB stick, know no owners.
+    if (partial !== null) await giveToOwnerOfFolder(partial).catch(() => {})
+    const result = await fill(bytes => handle.writeFile(bytes).catch(error => notWritten(file, error)))
+    if (partial === null) return result
+    await handle.sync().catch(error => notWritten(file, error))
+    await documentDisk.rename(partial, file)
+    return result
+  } finally {
+    cancel()
+    await cleanUp()
   }
 }
 
@@ -151,7 +154,7 @@ function isPlainFile(file: string): boolean {
   return file !== '-' && (statSync(file, { throwIfNoEntry: false })?.isFile() ?? true)
 }
 
-function writeToOutput(bytes: Uint8Array): Promise<void> {
+function writeToOutput(bytes: Uint8Array | string): Promise<void> {
   return new Promise((resolve, reject) => {
     process.stdout.write(bytes, error => (error ? reject(error) : resolve()))
   })

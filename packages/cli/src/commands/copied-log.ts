@@ -10,6 +10,7 @@ import {
   seal as sealEntry,
 } from '@bazaar/contract'
 import { CommandLineError } from '../terminal/index.ts'
+import type { CopiedAccess } from './access-copy.ts'
 
 /** The last line of a copy. If it is missing, the copy is not complete. */
 export interface CopySeal {
@@ -19,6 +20,7 @@ export interface CopySeal {
   readonly sha256: string
   /** When the copy was made, in ms since 1970. Old releases did not write this. */
   readonly madeAt?: number
+  readonly access?: CopiedAccess
 }
 
 const sealHead = '{"copy":'

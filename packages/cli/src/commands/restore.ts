@@ -1,17 +1,19 @@
-import { spawn } from 'node:child_process'
+import { execFileSync, spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { createReadStream, readdirSync } from 'node:fs'
+import { createReadStream, existsSync, readdirSync, statSync } from 'node:fs'
 import { copyFile, mkdir, open, rm } from 'node:fs/promises'
-import { join, resolve } from 'node:path'
+import { dirname, join, resolve } from 'node:path'
 import { text } from 'node:stream/consumers'
-import { bazaar, commandFor, namesOf, prepareDataFolder } from '@bazaar/cluster'
+import { commandFor, namesOf, prepareDataFolder } from '@bazaar/cluster'
 import { LineSplitter, logLineBytesMax, shopSettings } from '@bazaar/contract'
 import { root } from '../root.ts'
 import { CommandLineError, defineCommand, exitStatus, option, settingOptions, settingValues } from '../terminal/command.ts'
-import { checkReplicas, dataFolder, dataOption, enterDataFolder, integerOption, notWritten } from '../terminal/option-values.ts'
+import { dataFolder, dataOption, enterDataFolder, integerOption, notWritten } from '../terminal/option-values.ts'
+import { type CopiedAccess, restoreAccess } from './access-copy.ts'
 import { BadLineError, CopiedLog, type CopySeal, linesAfterCopy, readSeal } from './copied-log.ts'
 import { runRecovery } from './recover.ts'
-import { restoreStore } from './store-copy.ts'
+import { installedUnit } from './service.ts'
+import { fileBeside, restoreStore } from './store-copy.ts'
 
 const { replicas, database } = shopSettings
 const settings = {
@@ -38,24 +40,49 @@ export const restoreCommand = defineCommand({
     const nextOrder = nextNumber === undefined ? null : integerOption('next-number', nextNumber, 1, orderNumberMax)
     const copy = { file: resolve(args.file), nextOrder }
     const { replicas, database } = settingValues(settings, args)
-    if (database !== '') {
-      const restored = await restoreToDatabase(copy, database)
-      return report(restored, ' to the database', `${bazaar} up --data FOLDER --database URL, and a new folder`)
+    const data = dataFolder(args.data)
+    const before = statSync(data, { throwIfNoEntry: false })?.isDirectory() ? readdirSync(data) : null
+    const taken = before?.find(name => /^(order|catalog)-\d+$/.test(name))
+    if (taken !== undefined && database === '') {
+      throw new CommandLineError(`${data} has a shop already (${taken}): choose another folder`)
     }
-    checkReplicas(replicas, dataFolder(args.data))
-    const data = enterDataFolder(await prepareDataFolder(args.data))
-    const taken = readdirSync(data).find(name => /^(order|catalog)-\d+$/.test(name))
-    if (taken !== undefined) throw new CommandLineError(`${data} has a shop already (${taken}): choose another folder`)
-    const restored = await restoreToFolder(copy, data, namesOf('order', replicas))
-    if ((await runRecovery(data, replicas, { quiet: true })) !== 0) {
-      process.exitCode = exitStatus.failed
-      return
+    try {
+      const restored = database === '' ? await restoreToFolder(copy, data, replicas) : await restoreToDatabase(copy, database)
+      const { access } = restored
+      // With a database, the data folder is needed only for what is not in the log.
+      const needsFolder =
+        database === '' || access?.isClosed || access?.hasStore || access?.tokens || existsSync(fileBeside(copy.file))
+      const hasFolder = needsFolder && taken === undefined
+      if (hasFolder) await prepareDataFolder(data)
+      const notes = hasFolder ? [...(await restoreStore(copy.file, data)), ...(await restoreAccess(access, data))] : []
+      if (needsFolder && !hasFolder)
+        notes.push(`${data} has a shop: copy tokens.json, orders-setting and store/ of the old shop yourself`)
+      if (database === '' && (await runRecovery(data, replicas, { quiet: true })) !== 0) {
+        process.exitCode = exitStatus.failed
+        return
+      }
+      const start = hasFolder ? commandFor(data, 'up') : commandFor('NEW-FOLDER', needsFolder ? 'up --orders token' : 'up')
+      report(restored, database === '' ? '' : ' to the database', notes)
+      console.log(`start the shop with: ${start}${database === '' ? '' : ' --database URL'}`)
+    } finally {
+      handOver(data, before)
     }
-    const hasStore = await restoreStore(copy.file, data)
-    report(restored, '', commandFor(data, 'up'))
-    if (hasStore) console.log('the store opens again after its owner has typed the key of Stripe')
   },
 })
+
+/**
+ * If root has restored the copy, gives the new files to the user who runs the shop: the user of the service, or else the owner of
+ * the data folder or of the folder above it. `before` is what the data folder had before; null if it is new.
+ */
+function handOver(data: string, before: readonly string[] | null): void {
+  if (process.getuid?.() !== 0 || !statSync(data, { throwIfNoEntry: false })?.isDirectory()) return
+  const { uid, gid } = statSync(before === null ? dirname(data) : data)
+  const user = installedUnit(data)?.user
+  const made = readdirSync(data).flatMap(name => (before?.includes(name) ? [] : join(data, name)))
+  const owner = user === undefined ? `${uid}:${gid}` : `${user}:`
+  execFileSync('chown', [owner, data])
+  if (made.length > 0) execFileSync('chown', ['-Rh', owner, ...made])
+}
 
 interface Copy {
   readonly file: string
@@ -70,22 +97,24 @@ interface Restored {
   readonly nextOrder: number
   /** A text that says why the next order gets this number. Empty if the person has chosen the number. */
   readonly why: string
+  readonly access: CopiedAccess | undefined
 }
 
-function report({ orders, lastOrderAt, nextOrder, why }: Restored, place: string, start: string): void {
+function report({ orders, lastOrderAt, nextOrder, why }: Restored, place: string, notes: readonly string[]): void {
   const until = lastOrderAt === 0 ? '' : `, the last of ${new Date(lastOrderAt).toISOString()}`
   console.log(`restored ${orders} ${orders === 1 ? 'order' : 'orders'}${until}${place}`)
   console.log(`the next order gets number ${nextOrder}${why}`)
-  console.log(`start the shop with: ${start}`)
+  for (const note of notes) console.log(note)
 }
 
 /** Gives each replica the log from the copy. If the copy is damaged, throws a `CommandLineError` and changes nothing. */
-async function restoreToFolder(copy: Copy, data: string, replicas: readonly string[]): Promise<Restored> {
+async function restoreToFolder(copy: Copy, data: string, replicas: number): Promise<Restored> {
+  enterDataFolder(await prepareDataFolder(data))
   const path = join(data, 'restoring.jsonl')
   const into = await open(path, 'w', 0o600)
   try {
     const restored = await readCopy(copy, lines => into.writeFile(lines).catch(error => notWritten(path, error)))
-    for (const name of replicas) {
+    for (const name of namesOf('order', replicas)) {
       await mkdir(join(data, name), { recursive: true, mode: 0o700 })
       await copyFile(path, join(data, name, 'log.jsonl'))
       const log = await open(join(data, name, 'log.jsonl'), 'r+')
@@ -149,7 +178,7 @@ async function readCopy({ file, nextOrder: wanted }: Copy, write: (lines: Buffer
   const gap = ': customers may have lower ones, from orders after the copy; --next-number N chooses another number'
   const noGap = '; if customers have higher ones, from orders after the copy, restore it with --next-number N'
   const why = wanted !== null ? '' : lines.length > 0 ? gap : noGap
-  return { orders: log.orders, lastOrderAt: log.lastOrderAt, nextOrder, why }
+  return { orders: log.orders, lastOrderAt: log.lastOrderAt, nextOrder, why, access: seal.access }
 }
 
 /** Like `take`, but throws `BadLineError` if any of the lines is bad, and not only if the first one is. */

@@ -2,6 +2,7 @@ import { execFileSync, spawnSync } from 'node:child_process'
 import { existsSync, readFileSync, realpathSync, writeFileSync } from 'node:fs'
 import { userInfo } from 'node:os'
 import { delimiter, join } from 'node:path'
+import { commandFor, replicaFolders, shellWord } from '@bazaar/cluster'
 import { portMax } from '@bazaar/contract'
 import { root } from '../root.ts'
 import { CommandLineError, defineCommand, flag, option } from '../terminal/command.ts'
@@ -28,10 +29,13 @@ export const serviceCommand = defineCommand({
     if (args.action !== 'install') throw new CommandLineError(`service can only install, not ${args.action}`)
     const user = args.user ?? process.env.SUDO_USER ?? userInfo().username
     const port = integerOption('port', args.port, 1, portMax)
-    const text = unitText({ user, port, host: args.host, data: dataFolder(args.data) })
+    const data = dataFolder(args.data)
+    const text = unitText({ user, port, host: args.host, data })
     if (args.print) return void process.stdout.write(text)
     if (!existsSync('/run/systemd/system')) throw new CommandLineError('this machine does not run systemd')
-    execFileSync('install', ['--directory', '--mode=700', `--owner=${user}`, dataFolder(args.data)])
+    execFileSync('install', ['--directory', '--mode=700', `--owner=${user}`, data])
+    // Root or another user may have restored or run the shop before.
+    if (replicaFolders(data).length > 0) execFileSync('chown', ['-R', `${user}:`, `${data}/`])
     // Only root may read the settings, because they may contain the password of a database.
     if (!existsSync(settings)) writeFileSync(settings, '', { mode: 0o600 })
     writeFileSync(unit, text)
@@ -41,6 +45,34 @@ export const serviceCommand = defineCommand({
     console.log('the shop runs as bazaar.service; to see its messages, run: journalctl -u bazaar')
   },
 })
+
+/** The installed unit and its settings; null if there is none, or if it runs the shop of another folder. */
+export function installedUnit(data: string) {
+  const told = spawnSync('systemctl', ['show', '--property=FragmentPath', '--value', 'bazaar'], { encoding: 'utf8' })
+  const path = told.stdout?.trim() ?? ''
+  const text = existsSync(path) ? readFileSync(path, 'utf8') : ''
+  if (!text.includes(quoted(`BAZAAR_DATA=${data}`))) return null
+  const [, host = '', port, user = 'root'] = / BAZAAR_HOST=(\S+) BAZAAR_PORT=(\d+).*^User=(\S+)/ms.exec(text) ?? []
+  return { path, text, data, host, port: Number(port), user }
+}
+
+/** Gives the shop the unit of this release. Only says how, if root is needed or if the old unit has settings of the owner. */
+export function renewUnit(data: string): void {
+  const old = installedUnit(data)
+  if (old === null) return
+  const [had = [], wanted = []] = [old.text, unitText(old)].map(text => text.split('\n').filter(line => /^\w+=/.test(line)))
+  if (wanted.every(line => had.includes(line))) return
+  const lost = had.filter(line => !wanted.includes(line) && !/^ExecStart=.*" up$/.test(line))
+  if (process.getuid?.() === 0 && lost.length === 0) {
+    writeFileSync(old.path, unitText(old))
+    execFileSync('systemctl', ['daemon-reload'])
+    console.log(`renewed ${old.path}`)
+    return
+  }
+  const install = commandFor(data, `service install --user ${shellWord(old.user)} --host ${old.host} --port ${old.port}`)
+  console.error(`bazaar: ${old.path} is not the unit of this release; renew it with: sudo ${install}`)
+  if (lost.length > 0) console.error(`bazaar: that drops ${lost.join(', ')}; keep your settings with: sudo systemctl edit bazaar`)
+}
 
 /** The systemd service whose main process this is; null if systemd has not started the process. */
 export function unitOf(pid: number): string | null {

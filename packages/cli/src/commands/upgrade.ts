@@ -10,6 +10,7 @@ import { runProgram } from '../terminal/child-process.ts'
 import { CommandLineError, defineCommand, flag, option } from '../terminal/command.ts'
 import { dataOption, enterDataFolder } from '../terminal/option-values.ts'
 import { restartAll, stop } from './control.ts'
+import { renewUnit } from './service.ts'
 
 export const upgradeCommand = defineCommand({
   meta: {
@@ -35,7 +36,7 @@ export const upgradeCommand = defineCommand({
       process.exitCode = await startAnew(status, args.close)
       return
     }
-    takeNewCode()
+    takeNewCode(status.data)
     await restartAll(cluster).catch(error => {
       const advice = `the shop goes on, but some of it still runs the old code: run ${bazaar} upgrade again`
       throw new ClusterError('WRONG_STATE', `${(error as Error).message}; ${advice}`)
@@ -52,8 +53,9 @@ function refuseOlder(format: number, readable: number, version: string): void {
 }
 
 /** Replaces the code of the shop by the code that `bin/bazaar` has built in another folder. */
-function takeNewCode(): void {
+function takeNewCode(data: string): void {
   exchangeBundles(root)
+  renewUnit(data)
   const building = join(root, '.bazaar/building')
   if (existsSync(building)) renameSync(building, join(root, '.bazaar/built'))
 }
@@ -99,7 +101,7 @@ async function startAnew(status: SupervisorStatus, mayClose: boolean): Promise<n
   const env = Object.fromEntries(start('environ').map(line => /^([^=]*)=(.*)/s.exec(line)?.slice(1) ?? [line, '']))
   console.log(`closing the shop: ${price}`)
   const unit = await stop(status)
-  takeNewCode()
+  takeNewCode(data)
   if (unit !== null) return runProgram('systemctl', ['start', unit])
   const again = [...words.slice(words.indexOf('up')), '--detach']
   return runProgram(join(root, 'bin/bazaar'), again, { cwd: env.PWD ?? data, env })

@@ -1,0 +1,35 @@
+import { existsSync } from 'node:fs'
+import { join } from 'node:path'
+import { gunzipSync, gzipSync } from 'node:zlib'
+import { keptOrders } from '@bazaar/cluster'
+import { readTokens, replaceFile, tokenFile } from '@bazaar/contract'
+
+/** Who may use the shop. The last line of a copy has this, because older releases ignore what they do not know there. */
+export interface CopiedAccess {
+  /** True if only customers with a token may order. */
+  readonly isClosed: boolean
+  readonly hasStore: boolean
+  /** The file `tokens.json`, which has no secrets. It is compressed, because a thousand tokens would not fit into a line. */
+  readonly tokens?: string
+}
+
+export async function accessOf(data: string): Promise<CopiedAccess> {
+  const tokens = await readTokens(data)
+  return {
+    isClosed: (await keptOrders(data, null)) === 'token',
+    hasStore: existsSync(join(data, 'store/settings.json')),
+    tokens: tokens.length === 0 ? undefined : gzipSync(JSON.stringify({ tokens })).toString('base64'),
+  }
+}
+
+/** Closes the shop if the copy says so, and restores the tokens, unless the folder has its own. Returns what to tell the owner. */
+export async function restoreAccess(access: CopiedAccess | undefined, data: string): Promise<string[]> {
+  const isStoreLost = access?.hasStore === true && !existsSync(join(data, 'store'))
+  const orders = await keptOrders(data, access?.isClosed || isStoreLost ? 'token' : null)
+  const notes = isStoreLost ? ['the shop had a store, but its file is not beside the copy'] : []
+  if (orders === 'token') notes.push('orders need a token')
+  else if (access === undefined) notes.push('an older release made the copy: to keep strangers out, start with --orders token')
+  if (access?.tokens === undefined || existsSync(tokenFile(data))) return notes
+  await replaceFile(tokenFile(data), gunzipSync(Buffer.from(access.tokens, 'base64')))
+  return [...notes, 'tokens work as on the day of the copy, also those that were removed later; the owner gets a new one']
+}

@@ -1,0 +1,76 @@
+import { execFileSync, spawnSync } from 'node:child_process'
+import { appendFileSync, chmodSync, mkdirSync, readFileSync, statSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import t from 'tap'
+import { buy } from './buyers.ts'
+import { asNobody, copyClone, OperatedShop, testedClone } from './operated-shop.ts'
+
+const [setpriv, ...nobody] = asNobody
+if (spawnSync(setpriv, [...nobody, 'test', '-r', join(testedClone, 'bin/bazaar')]).status !== 0) {
+  t.plan(0, 'needs root, setpriv, and a clone that other users can read')
+  process.exit(0)
+}
+
+/** The user `nobody` owns a clone and runs a shop. A program in place of `systemctl` says that `unit` is the shop's unit. */
+const shop = new OperatedShop(t)
+const unit = join(shop.folder, 'bazaar.service')
+shop.clone = join(shop.folder, 'clone')
+copyClone(testedClone, shop.clone)
+mkdirSync(join(shop.folder, 'bin'))
+writeFileSync(join(shop.folder, 'bin/systemctl'), `#!/bin/sh\ncase $* in *FragmentPath*) echo ${unit} ;; esac\n`, { mode: 0o755 })
+Object.assign(shop.variables, { BAZAAR_REPLICAS: '1', HOME: shop.folder, PATH: `${shop.folder}/bin:${process.env.PATH}` })
+execFileSync('chown', ['-Rh', 'nobody:', shop.folder])
+// `bazaar test` gives each test file a temporary folder that only root can enter.
+if ((statSync(tmpdir()).mode & 0o001) === 0) chmodSync(tmpdir(), 0o711)
+shop.prefix = asNobody
+
+/** Runs a command as root, whose new files nobody else can read. */
+const asRoot = (...words: string[]) => shop.program('sh', '-c', 'umask 077; exec "$0" "$@"', `${shop.clone}/bin/bazaar`, ...words)
+const filesOfRoot = (...paths: string[]) =>
+  execFileSync('find', [...paths, '-user', 'root'], { cwd: shop.folder, encoding: 'utf8' })
+const change = () => appendFileSync(join(shop.clone, 'apps/catalog/src/main.ts'), '\n')
+
+t.test('after root has made a copy, the user can make the next one, and restore it', async t => {
+  await shop.up()
+  await buy(shop.url)
+  await shop.ask('PUT', '/store', { name: 'Night Trains' })
+  t.match(await asRoot('backup', 'shop.copy'), { status: 0 })
+  t.match(await shop.run('restore', 'shop.copy', '--data', 'by-user'), { status: 0 })
+  t.match(await shop.run('backup', 'shop.copy'), { status: 0, stderr: /the store is in/ })
+})
+
+t.test('the user can start a shop that root has restored', async t => {
+  await shop.must('down')
+  mkdirSync(join(shop.folder, 'of-root'))
+  shop.data = join(shop.folder, 'of-root/shop')
+  writeFileSync(unit, await shop.must('service', 'install', '--print', '--user', 'nobody', '--port', '8443'))
+  for (const data of [join(shop.folder, 'new'), shop.data])
+    t.match(await asRoot('restore', 'shop.copy', '--data', data), { status: 0 })
+  t.equal(filesOfRoot('new', shop.data), '')
+  await shop.up()
+  t.equal(await buy(shop.url), 1101)
+})
+
+t.test('an upgrade by root renews an old unit, and leaves no file of root in the clone', async t => {
+  const wanted = readFileSync(unit, 'utf8')
+  const old = wanted.replace('KillMode=mixed\n', '').replace(/ExecStart="[^"]+"/, 'ExecStart="/gone/node"')
+  writeFileSync(unit, old)
+  change()
+  t.match(await asRoot('upgrade'), { status: 0, stdout: /^renewed \S+bazaar.service$/m })
+  t.equal(readFileSync(unit, 'utf8'), wanted)
+  t.equal(filesOfRoot('clone'), '')
+
+  const edited = old.replace('MemoryMax=80%', 'MemoryMax=2G')
+  writeFileSync(unit, edited)
+  const advice = /sudo \S+ service install --user nobody --host 127.0.0.1 --port 8443 --data \S+\n.*drops MemoryMax=2G;/
+  t.match(await shop.run('upgrade'), { status: 0, stderr: advice })
+  t.equal(readFileSync(unit, 'utf8'), edited)
+  t.equal(await buy(shop.url), 1102)
+})
+
+t.test("in root's clone, the user is told who can build", async t => {
+  execFileSync('chown', ['root', shop.clone])
+  change()
+  t.match(await shop.run('upgrade'), { status: 1, stderr: /belongs to another user, so run this once with sudo: \S+ upgrade/ })
+})

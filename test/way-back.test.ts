@@ -1,0 +1,60 @@
+import { randomBytes, randomInt } from 'node:crypto'
+import { readFileSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { tokensMax } from '@bazaar/contract'
+import t from 'tap'
+import { buy, buyers } from './buyers.ts'
+import { OperatedShop } from './operated-shop.ts'
+import { eventually } from './patience.ts'
+
+const shop = new OperatedShop(t)
+shop.variables.BAZAAR_REPLICAS = '1'
+const tux = { name: 'Tux', quantity: 1 }
+const statusWith = async (token: string | null) => {
+  return (await shop.ask('POST', '/orders', tux, { authorization: token === null ? 'none' : `Bearer ${token}` })).status
+}
+
+t.test('a shop that is moved as the documents say has every order that a client was told', async t => {
+  await shop.up('--stock', '1000000')
+  const { numbers, stop } = buyers(shop.url, 4)
+  await eventually('clients buy', () => numbers.length > 50)
+  const moved = join(shop.folder, 'moved')
+  await shop.follow('docs/operate.md', '**To move a shop,**', { '/mnt/new/shop': moved }).finally(stop)
+  shop.data = moved
+  t.equal(await buy(shop.url), numbers.length + 1)
+  t.equal(Math.max(...numbers), numbers.length)
+})
+
+t.test('a shop that is made from a copy is still closed, and its tokens work', async t => {
+  await shop.must('down')
+  await shop.up('--orders', 'token')
+  const checkout = (await shop.must('token', 'add', 'checkout', '--may', 'orders')).trim()
+  await shop.must('backup', 'before.copy')
+  await shop.must('down')
+  t.notMatch(readFileSync(join(shop.folder, 'before.copy'), 'latin1'), shop.token, "the owner's token is not in the copy")
+  shop.data = join(shop.folder, 'burnt-and-restored')
+  t.match(await shop.must('restore', 'before.copy'), /orders need a token\ntokens work as on the day of the copy/)
+  await shop.up()
+  t.strictSame([await statusWith(null), await statusWith(checkout)], [401, 200])
+
+  await t.test('on the way back that the documents show, the tokens of today count', async t => {
+    const owner = shop.token
+    const renewed = (await shop.must('token', 'renew', 'checkout')).trim()
+    const here = { 'git checkout': ': git checkout', ' data/': ` ${shop.data}/` }
+    await shop.follow('docs/upgrade.md', 'You can then go back only with the copy', here)
+    t.strictSame(await Promise.all([null, checkout, renewed, owner].map(statusWith)), [401, 401, 200, 200])
+  })
+
+  await t.test('as many tokens as a shop can have fit into a copy', async t => {
+    const { tokens } = JSON.parse(readFileSync(join(shop.data, 'tokens.json'), 'utf8'))
+    const random = (bytes: number) => randomBytes(bytes).toString('hex')
+    while (tokens.length < tokensMax) {
+      const old = { digest: random(32), until: randomInt(2 ** 41) }
+      tokens.push({ name: random(16), may: ['orders', 'stock', 'read'], digest: random(32), since: randomInt(2 ** 41), old })
+    }
+    writeFileSync(join(shop.data, 'tokens.json'), JSON.stringify({ tokens }))
+    await shop.must('backup', 'full.copy')
+    await shop.must('restore', 'full.copy', '--data', 'full')
+    t.strictSame(JSON.parse(readFileSync(join(shop.folder, 'full/tokens.json'), 'utf8')), { tokens })
+  })
+})
