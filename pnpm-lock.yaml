@@ -99,6 +99,9 @@ importers:
 
   infra:
     dependencies:
+      '@aws-sdk/client-cloudformation':
+        specifier: 3.1169.0
+        version: 3.1169.0
       '@aws-sdk/client-ec2':
         specifier: 3.1169.0
         version: 3.1169.0
@@ -332,6 +335,10 @@ packages:
     bundledDependencies:
       - jsonschema
       - semver
+
+  '@aws-sdk/client-cloudformation@3.1169.0':
+    resolution: {integrity: sha512-LERMmBzWGUawjneMFafDhOsXpjgqDPhEEi3xFGgr67nvDucbcJx93sTqL/hhh2DFBlsCbqIKq4GxVi8UOes/Og==}
+    engines: {node: '>=20.0.0'}
 
   '@aws-sdk/client-ec2@3.1169.0':
     resolution: {integrity: sha512-VSDBP4gdjVvl8aF12BghHPCeCQP+QHEZ02/qm+1APW6eu1JnMqU2iUyKh4KuAMV0495kGJTARW3rN+4dVPlgUQ==}
@@ -2991,6 +2998,17 @@ snapshots:
   '@aws-cdk/asset-node-proxy-agent-v6@2.1.3': {}
 
   '@aws-cdk/cloud-assembly-schema@55.6.0': {}
+
+  '@aws-sdk/client-cloudformation@3.1169.0':
+    dependencies:
+      '@aws-sdk/core': 3.981.0
+      '@aws-sdk/credential-provider-node': 3.972.97
+      '@aws-sdk/types': 3.975.1
+      '@smithy/core': 3.41.0
+      '@smithy/fetch-http-handler': 5.8.1
+      '@smithy/node-http-handler': 4.14.2
+      '@smithy/types': 4.20.0
+      tslib: 2.9.1
 
   '@aws-sdk/client-ec2@3.1169.0':
     dependencies:

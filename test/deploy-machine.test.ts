@@ -1,14 +1,14 @@
-import { execFileSync, spawnSync } from 'node:child_process'
+import { execFileSync } from 'node:child_process'
 import { randomUUID } from 'node:crypto'
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import t, { type Test } from 'tap'
 import { makeBaseSystem } from './deploy/base-system.ts'
 import { cloudUrl, tokenRepository } from './deploy/cloud-address.ts'
-import { Machine, type Signal, signalUrl } from './deploy/machine.ts'
+import { Machine, machineFolder, type Signal, signalUrl, whyNoMachine } from './deploy/machine.ts'
 import { Repository } from './deploy/repository.ts'
-import { missing, root } from './deploy/run.ts'
+import { root } from './deploy/run.ts'
 import { synthesise, userDataOf, whyNoTemplate } from './deploy/template.ts'
 import { eventually } from './patience.ts'
 
@@ -32,12 +32,9 @@ interface Order {
   transaction_number?: number
 }
 
-/** On the disk of the checkout: a folder for temporary files may be too small, or not fit to be a layer of another. */
-const cache = join(root, 'node_modules/.cache')
-mkdirSync(cache, { recursive: true })
-const folder = mkdtempSync(join(cache, 'machine-'))
+const folder = machineFolder()
 t.teardown(() => rmSync(folder, { recursive: true, force: true }))
-const skip = whyNotHere()
+const skip = whyNoMachine() ?? whyNoTemplate()
 const base = skip ?? (await makeBaseSystem(folder).catch((error: Error) => `no system to start from: ${error.message}`))
 if (typeof base === 'string') {
   t.pass('a deployed machine', { skip: base.split('\n')[0] ?? '' })
@@ -57,12 +54,11 @@ if (typeof base === 'string') {
   const encrypted = base.hasCaddy ? await synthesise({ ...context, domain }, join(folder, 'cdk.out')) : template
   /** The user-data of a deployment of this commit: the template has the first one's, where the commit is all that differs. */
   const userData = (commit: string, from = template) => userDataOf(from, signalUrl + first).replaceAll(first, commit)
-  /** The same for a repository that only this key opens, with the cloud of this test instead of AWS. */
+  /** The same for a repository that only this key opens. */
   const withKey = (script: string, name: keyof typeof secrets, address: string) =>
     script
       .replace("REPOSITORY='file:///srv/bazaar'", `REPOSITORY='${address}'`)
       .replace("REPOSITORY_KEY=''", `REPOSITORY_KEY='${name}'`)
-      .replace(/metadata=\S+ parameter_store=\S+/, `metadata=${cloudUrl} parameter_store=${cloudUrl}`)
   /** Files of the machine that have this secret. */
   const filesWith = (secret: string) =>
     machine.inside('sh', '-c', `grep -rlF -- '${secret}' /var/log /run /etc /root /tmp /opt/bazaar /var/lib/cloud || true`)
@@ -251,27 +247,4 @@ if (typeof base === 'string') {
     if (machine.memory === null) t.pass('memory', { skip: 'needs control groups for memory' })
     else t.equal(machine.memory.kills(), 0, 'the kernel killed nothing for want of memory')
   })
-}
-
-function whyNotHere(): string | null {
-  if (process.getuid?.() !== 0) return 'needs root, for a container'
-  const programs = [
-    'mmdebstrap',
-    'systemd-nspawn',
-    'unshare',
-    'nsenter',
-    'losetup',
-    'ip',
-    'git',
-    'npm',
-    'npx',
-    'curl',
-    'ssh-keygen',
-  ]
-  const absent = missing(...programs)
-  if (absent.length > 0) return `needs ${absent.join(', ')}`
-  // A container on a build server may have neither, whoever runs it.
-  if (spawnSync('unshare', ['--mount', '--net', 'true']).status !== 0) return 'needs namespaces of its own'
-  if (spawnSync('losetup', ['--find']).status !== 0) return 'needs a loop device'
-  return whyNoTemplate()
 }

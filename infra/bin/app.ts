@@ -1,21 +1,37 @@
 import { existsSync } from 'node:fs'
+import type { Settings } from '../lib/settings.ts'
 
 // The CDK, AWS's tool for deployments, runs this program. Only this file reads the settings that the CDK passes on.
 try {
   if (!existsSync(new URL('../node_modules/aws-cdk-lib', import.meta.url))) {
     throw new Error('the tools for AWS are not installed: run ./bin/bazaar install --aws in the folder above')
   }
-  const { App } = await import('aws-cdk-lib')
+  const { Annotations, App } = await import('aws-cdk-lib')
   const { BazaarStack } = await import('../lib/bazaar-stack.ts')
   const { readCheckout } = await import('../lib/checkout.ts')
   const { settingsFrom } = await import('../lib/settings.ts')
   const app = new App()
   const { CDK_DEFAULT_ACCOUNT: account, CDK_DEFAULT_REGION: region } = process.env
-  const settings = settingsFrom(key => app.node.tryGetContext(key), { account, region, ...readCheckout() })
-  new BazaarStack(app, settings)
+  const given = settingsFrom(key => app.node.tryGetContext(key), { account, region, ...readCheckout() })
+  const found = await withLastDeployment(given).catch((error: Error) => error)
+  // An error of the stack stops `cdk deploy`, but not `cdk destroy`.
+  if (found instanceof Error) Annotations.of(new BazaarStack(app, given)).addError(found.message)
+  else new BazaarStack(app, found)
   // `cdk` sets CDK_OUTDIR, and shows the template itself. Without `cdk`, this line says where the template is.
   if (process.env.CDK_OUTDIR === undefined) console.log(`the template is in ${app.synth().directory}`)
 } catch (error) {
   console.error(`infra: ${(error as Error).message}`)
   process.exit(1)
+}
+
+async function withLastDeployment(settings: Settings): Promise<Settings> {
+  if (settings.environment === null) return settings
+  const { Cloud } = await import('../lib/deploy/cloud.ts')
+  const { continuationOf } = await import('../lib/deploy/continuation.ts')
+  const { account, region } = settings.environment
+  const cloud = Cloud.in(region)
+  if ((await cloud.account().catch(() => null)) === account) return continuationOf(settings, cloud)
+  // `cdk --profile` does not pass its credentials on to this program.
+  if (settings.database === null) return settings
+  throw new Error(`cannot look at the machines of the account ${account}: instead of --profile, set AWS_PROFILE`)
 }

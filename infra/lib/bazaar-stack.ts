@@ -1,12 +1,12 @@
 import { createHash } from 'node:crypto'
 import * as cdk from 'aws-cdk-lib'
 import { Construct } from 'constructs'
-import { DataVolume, Machine } from './machine.ts'
-import type { Settings } from './settings.ts'
+import { DataVolume, Machine, ofGeneration } from './machine.ts'
+import { noRepository, type Settings } from './settings.ts'
 import { userData } from './user-data.ts'
 
-/** How long a machine may take from its start until its shop is open. It usually takes less than half of this time. */
-const openingTimeoutSeconds = 1200
+/** How long a machine may take from its start until its shop is open. It takes ten minutes, and more with a long log. */
+const openingTimeoutSeconds = 3600
 
 /**
  * A shop on one machine, with the orders on a volume of their own. The deployment succeeds only if the machine reports that its
@@ -21,17 +21,20 @@ export class BazaarStack extends cdk.Stack {
       synthesizer: new cdk.LegacyStackSynthesizer(),
       env: settings.environment ?? undefined,
     })
-    if (settings.repository === '') {
-      const message = 'nothing to clone: this checkout has no public origin; say -c repository=https://… to deploy it'
-      cdk.Annotations.of(this).addWarningV2('bazaar:repository', message)
-    }
+    // Without an account, the template is only for reading, or for somebody who deploys it by hand and names the repository.
+    if (settings.repository === '' && settings.environment !== null) cdk.Annotations.of(this).addError(noRepository)
+    const asked = { description: 'The address that the machine clones', allowedPattern: "https?://[^\\s'@]+" }
+    const repository = settings.repository || new cdk.CfnParameter(this, 'Repository', asked).valueAsString
     // CloudFormation waits for the machine's report only if the resource for the wait is new. So the resource's name has a digest
     // of the machine's script: each change of the script makes a new resource.
-    const digest = createHash('sha256').update(userData(settings, '')).digest('hex').slice(0, 12)
+    const digest = createHash('sha256')
+      .update(userData(settings, ofGeneration('', settings)))
+      .digest('hex')
+      .slice(0, 12)
     const opening = new Construct(this, 'Opening')
     const signal = new cdk.CfnWaitConditionHandle(opening, `Handle${digest}`).ref
-    const machine = new Machine(this, 'Machine', { ...settings, userData: userData(settings, signal) })
-    const volume = new DataVolume(this, 'Data', machine.instance, settings.dataVolume)
+    const machine = new Machine(this, 'Machine', { ...settings, userData: userData({ ...settings, repository }, signal) })
+    const volume = new DataVolume(this, ofGeneration('Data', settings), machine.instance, settings.dataVolume)
     const wait = { handle: signal, timeout: String(openingTimeoutSeconds), count: 1 }
     const sale = new cdk.CfnWaitCondition(opening, `Sale${digest}`, wait)
     // The time limit for opening begins when the machine, its address and its volume exist, because the shop needs all three.
@@ -53,10 +56,16 @@ export class BazaarStack extends cdk.Stack {
     output('Url', 'The shop', url)
     output('PlainUrl', 'Tells without encryption whether it is open', plainUrl)
     output('Session', 'Opens a session on the machine', sessionCommand(settings, machine, this.region))
-    output('Benchmark', 'Measures its look-ups', `bazaar bench --url ${url} --p 0`)
+    output('Benchmark', 'Measures its look-ups, and buys nothing', `bazaar bench --url ${url} --p 0`)
     output('InstanceId', 'The machine', machine.instance.ref)
     output('DataVolumeId', 'The volume with the orders, which outlives the stack', volume.id)
     output('Commit', 'What runs', settings.commit)
+    // The next deployment reads these outputs (`continuationOf`).
+    const { database, variables, generation, dataVolume } = settings
+    if (database !== null) output('Database', 'The parameter with the address of the database that has the orders', database)
+    if (variables.BAZAAR_ORDERS !== undefined) output('Orders', 'Who may order', variables.BAZAAR_ORDERS)
+    if (generation > 1) output('Generation', 'How many machines the stack has had', String(generation))
+    if (dataVolume !== null) output('DataVolumeZone', 'Where the volume is, which the machine has taken over', dataVolume.zone)
   }
 }
 

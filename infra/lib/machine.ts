@@ -1,5 +1,6 @@
-import { CfnDeletionPolicy, CfnParameter, type CfnResource, Fn, Validations } from 'aws-cdk-lib'
+import { CfnDeletionPolicy, CfnParameter, type CfnResource, Fn, Stack, Validations } from 'aws-cdk-lib'
 import * as ec2 from 'aws-cdk-lib/aws-ec2'
+import * as iam from 'aws-cdk-lib/aws-iam'
 import { Construct } from 'constructs'
 import { canonical, dataDevice, type Settings, ubuntu } from './settings.ts'
 
@@ -11,11 +12,12 @@ const anywhere = '0.0.0.0/0'
 /** `userData` is the script that the machine runs at its start. A new script makes AWS restart the machine, not replace it. */
 type MachineProps = Settings & { userData: string }
 
+/** The name of a resource that a lost machine's successor needs anew. */
+export const ofGeneration = (name: string, { generation }: Settings): string => (generation === 1 ? name : name + generation)
+
 /**
- * A machine in the default VPC with a fixed address. Only the ports of the shop are open.
- *
- * The CDK's ready-made class `Instance` is not used, because it makes a role, which AWS's accounts for students (Learner Lab)
- * forbid.
+ * A machine in the default VPC with a fixed address. Only the ports of the shop are open. The CDK's ready-made class `Instance`
+ * always makes a role, which AWS's accounts for students (Learner Lab) forbid.
  */
 export class Machine extends Construct {
   readonly instance: ec2.CfnInstance
@@ -27,7 +29,7 @@ export class Machine extends Construct {
     if (type.architecture !== ec2.InstanceArchitecture.X86_64) {
       throw new Error(`instanceType must be x86, which Node is installed for, got ${props.instanceType}`)
     }
-    this.instance = new ec2.CfnInstance(this, 'Instance', {
+    this.instance = new ec2.CfnInstance(this, ofGeneration('Instance', props), {
       imageId: props.ami ?? this.#image(props.environment !== null),
       instanceType: props.instanceType,
       securityGroupIds: [this.#securityGroup(props).attrGroupId],
@@ -37,7 +39,7 @@ export class Machine extends Construct {
       // Only processes on the machine itself can read its credentials, and only with a session token.
       metadataOptions: { httpEndpoint: 'enabled', httpTokens: 'required', httpPutResponseHopLimit: 1 },
       blockDeviceMappings: [{ deviceName: '/dev/sda1', ebs: { ...disk, volumeSize: rootGiB, deleteOnTermination: true } }],
-      iamInstanceProfile: props.instanceProfile ?? undefined,
+      iamInstanceProfile: props.instanceProfile ?? this.#profile(props),
       keyName: props.ssh?.keyPair,
       availabilityZone: props.dataVolume?.zone,
     })
@@ -45,7 +47,27 @@ export class Machine extends Construct {
       { id: 'CloudFormation-Validate::W9010', reason: 'an image that changed by itself would be another machine' },
       { id: 'CloudFormation-Validate::W3010', reason: 'the zone is that of a volume that is there already' },
     )
-    this.address = new ec2.CfnEIP(this, 'Address', { domain: 'vpc', instanceId: this.instance.ref })
+    const target = { instanceId: this.instance.ref }
+    this.address = new ec2.CfnEIP(this, 'Address', { domain: 'vpc', ...(props.database === null && target) })
+    // The address itself names no machine, so that CloudFormation can roll back a failed successor without the lost machine.
+    if (props.database !== null)
+      new ec2.CfnEIPAssociation(this, ofGeneration('Association', props), {
+        ...target,
+        allocationId: this.address.attrAllocationId,
+      })
+  }
+
+  /** Makes a profile that may read the shop's parameters and nothing else. Undefined if the shop has no parameter. */
+  #profile({ database, adminToken }: MachineProps): string | undefined {
+    const arnOf = (name: string) => Stack.of(this).formatArn({ service: 'ssm', resource: `parameter/${name.replace(/^\//, '')}` })
+    const resources = [database, adminToken].filter(name => name !== null).map(arnOf)
+    if (resources.length === 0) return undefined
+    const read = new iam.PolicyDocument({ statements: [new iam.PolicyStatement({ actions: ['ssm:GetParameter'], resources })] })
+    const role = new iam.Role(this, 'Role', {
+      assumedBy: new iam.ServicePrincipal('ec2.amazonaws.com'),
+      inlinePolicies: { read },
+    })
+    return new iam.CfnInstanceProfile(this, 'Profile', { roles: [role.roleName] }).ref
   }
 
   #securityGroup({ port, domain, ssh }: MachineProps): ec2.CfnSecurityGroup {
@@ -86,24 +108,18 @@ export class DataVolume extends Construct {
   /** @param existing the volume of an earlier stack, or null for a new volume */
   constructor(scope: Construct, id: string, instance: ec2.CfnInstance, existing: Settings['dataVolume']) {
     super(scope, id)
-    this.id = existing?.id ?? this.#create(instance).ref
+    const blank = { ...disk, availabilityZone: instance.attrAvailabilityZone, size: sizeGiB }
+    this.id = existing?.id ?? retained(new ec2.CfnVolume(this, 'Volume', blank)).ref
     const both = { instanceId: instance.ref, volumeId: this.id }
-    this.attachment = new ec2.CfnVolumeAttachment(this, 'Attachment', { ...both, device: dataDevice })
     // CloudFormation must not detach the volume while the machine uses it, because that would never end. AWS detaches the volume
     // after the machine has shut down. If the first deployment fails, the machine unmounts the volume itself.
-    retain(this.attachment)
-  }
-
-  #create(instance: ec2.CfnInstance): ec2.CfnVolume {
-    const place = { availabilityZone: instance.attrAvailabilityZone, size: sizeGiB }
-    const volume = new ec2.CfnVolume(this, 'Volume', { ...place, ...disk })
-    retain(volume)
-    return volume
+    this.attachment = retained(new ec2.CfnVolumeAttachment(this, 'Attachment', { ...both, device: dataDevice }))
   }
 }
 
 /** Keeps the resource when the stack is deleted, but not when the first deployment fails, because there are no orders yet. */
-function retain(resource: CfnResource): void {
+function retained<Resource extends CfnResource>(resource: Resource): Resource {
   resource.cfnOptions.deletionPolicy = CfnDeletionPolicy.RETAIN_EXCEPT_ON_CREATE
   resource.cfnOptions.updateReplacePolicy = CfnDeletionPolicy.RETAIN
+  return resource
 }

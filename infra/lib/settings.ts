@@ -2,8 +2,6 @@ import { readSettings, shopSettings, variableName } from '@bazaar/contract'
 
 export type Settings = ReturnType<typeof settingsFrom>
 
-export type ReadContext = (key: string) => unknown
-
 /** The values for settings that nobody has chosen. They come from the AWS credentials and from this git checkout. */
 export interface Surroundings {
   account: string | undefined
@@ -20,11 +18,12 @@ export interface Surroundings {
 
 const httpPort = 80
 const port = { ...shopSettings.port, help: `public port (${httpPort})`, usual: httpPort }
-const { cache, replicas, restock, orders, rateLimit, currency, cors, stock } = shopSettings
+const { cache, replicas, restock, orders, rateLimit, currency, cors, stock, timeZone } = shopSettings
 /** Settings that the shop on the machine gets as options of `bazaar deploy units`. */
 const asOptions = { port, cache, replicas, restock }
 /** Settings that the shop gets as environment variables, because an older commit ignores a variable that it does not know. */
-const asVariables = { orders, rateLimit, currency, cors, stock }
+const asVariables = { orders, rateLimit, currency, cors, stock, timeZone }
+const ofShop = { ...asOptions, ...asVariables }
 
 /** The settings of a deployment, with their help texts. Each is an option of `bazaar deploy` and a key in the CDK's context. */
 export const contextKeys = {
@@ -37,7 +36,9 @@ export const contextKeys = {
   repositoryKey: 'SSM parameter with the key of a private repository',
   commit: 'commit to run (HEAD of this checkout)',
   registry: 'npm registry (the one npm uses here)',
-  ...helpOf({ ...asOptions, ...asVariables }),
+  database: 'SSM parameter with the address of a PostgreSQL database for the orders (the volume keeps them)',
+  adminToken: "SSM parameter with the owner's token, which then outlives the volume (the machine makes a token)",
+  ...(Object.fromEntries(Object.entries(ofShop).map(([key, { help }]) => [key, help])) as Record<keyof typeof ofShop, string>),
   instanceProfile: 'name or ARN of a profile for Session Manager (none)',
   keyPair: 'key pair for ssh, together with --ssh-from (none)',
   sshFrom: 'addresses that may use ssh, as a CIDR block (none)',
@@ -53,20 +54,23 @@ const publicUrl = /^((https?|file):\/\/[^\s'@]+)?$/
 const urlOrSsh = /^((https?:\/\/|ssh:\/\/([\w.-]+@)?|[\w.-]+@[\w.-]+:)[^\s'@]+)?$/
 
 /** Reads and checks all settings. Throws an error that names the wrong setting, the rule and the value. */
-export function settingsFrom(context: ReadContext, surroundings: Surroundings) {
-  const read = (key: ContextKey): string | null => {
-    const value = context(key) ?? null
-    return value === null || value === '' ? null : String(value)
+export function settingsFrom(context: (key: string) => unknown, surroundings: Surroundings) {
+  const read = (key: ContextKey): string | null => String(context(key) ?? '') || null
+  const matching = (key: ContextKey, fallback: string, pattern: RegExp, rule: string): string => {
+    const value = read(key) ?? fallback
+    if (!pattern.test(value)) throw new Error(`${key} must be ${rule}, got ${JSON.stringify(value)}`)
+    return value
   }
-  const matching = (key: ContextKey, fallback: string, pattern: RegExp, rule: string): string =>
-    check(key, read(key) ?? fallback, pattern, rule)
-  const optional = (key: ContextKey, pattern: RegExp, rule: string): string | null => {
-    const value = read(key)
-    return value === null ? null : check(key, value, pattern, rule)
+  const optional = (key: ContextKey, pattern: RegExp, rule: string): string | null =>
+    read(key) && matching(key, '', pattern, rule)
+  const parameter = (key: ContextKey): string | null => {
+    if (/^[\w./-]*$/.test(read(key) ?? '')) return read(key)
+    // The error leaves out the value, which may be the secret itself.
+    throw new Error(`${key} must be the name of a parameter in SSM Parameter Store, such as /bazaar/${key}, not its value`)
   }
   const region = read('region') ?? surroundings.region
   const shop = readSettings(
-    { ...asOptions, ...asVariables },
+    ofShop,
     name => read(name as ContextKey) ?? undefined,
     (name, why) => {
       throw new Error(`${name} ${why}`)
@@ -78,7 +82,11 @@ export function settingsFrom(context: ReadContext, surroundings: Surroundings) {
   if (domain !== null && port !== httpPort) {
     throw new Error(`port must be ${httpPort} with a domain, where certificates are asked for, got ${port}`)
   }
-  const instanceProfile = profileName(optional('instanceProfile', /^[\w+=,.@:/-]+$/, 'the name or ARN of a profile'))
+  // AWS's consoles show the ARN of a profile, but a machine needs the name at its end.
+  const instanceProfile =
+    optional('instanceProfile', /^[\w+=,.@:/-]+$/, 'the name or ARN of a profile')
+      ?.split('/')
+      .at(-1) ?? null
   const repositoryKey = optional('repositoryKey', /^[\w.:/-]+$/, 'the name of a parameter')
   if (repositoryKey !== null && instanceProfile === null) {
     throw new Error('repositoryKey needs instanceProfile too: without a profile the machine may not read the key')
@@ -100,6 +108,11 @@ export function settingsFrom(context: ReadContext, surroundings: Surroundings) {
         : matching('repository', surroundings.repositoryWithKey ?? '', urlOrSsh, 'a URL or an ssh address, without a password'),
     /** The name of the parameter in AWS Systems Manager with the repository's key or token. Null for a public repository. */
     repositoryKey,
+    /** The names of the parameters with the database's address and the owner's token. Null if there is none. */
+    database: parameter('database'),
+    adminToken: parameter('adminToken'),
+    /** 1 for the stack's first machine, 2 for the successor of a lost one, and so on. `continuationOf` finds this number. */
+    generation: 1,
     commit: matching('commit', surroundings.commit ?? '', /^[0-9a-f]{40}$/, 'a full commit id of 40 hex digits'),
     registry: matching('registry', surroundings.registry, /^https?:\/\/[^\s'@]+[^/\s'@]$/, 'a URL'),
     cache,
@@ -111,7 +124,7 @@ export function settingsFrom(context: ReadContext, surroundings: Surroundings) {
         const words = read(key)
         return words === null ? [] : [[variableName(key), words]]
       }),
-    ),
+    ) as Record<string, string>,
     /** The profile that gives the machine its rights in AWS, for example for sessions with Session Manager. Null for none. */
     instanceProfile,
     /** The key pair that may log in with ssh, and the addresses from which it may. Null if nobody may log in. */
@@ -121,21 +134,6 @@ export function settingsFrom(context: ReadContext, surroundings: Surroundings) {
       optional('zone', /^[a-z]{2}(-[a-z]+)+-\d[a-z]$/, 'a zone such as us-east-1a'),
     ),
   }
-}
-
-function check(key: ContextKey, value: string, pattern: RegExp, rule: string): string {
-  if (!pattern.test(value)) throw new Error(`${key} must be ${rule}, got ${JSON.stringify(value)}`)
-  return value
-}
-
-function helpOf<Name extends string>(settings: Record<Name, { help: string }>): Record<Name, string> {
-  const rows = Object.entries<{ help: string }>(settings).map(([name, { help }]) => [name, help])
-  return Object.fromEntries(rows) as Record<Name, string>
-}
-
-/** The name at the end of an ARN. AWS's consoles show the ARN of a profile, but a machine needs the name. */
-function profileName(nameOrArn: string | null): string | null {
-  return nameOrArn?.split('/').at(-1) ?? null
 }
 
 function ssh(keyPair: string | null, from: string | null): { keyPair: string; from: string } | null {
@@ -155,6 +153,9 @@ function dataVolume(id: string | null, zone: string | null): { id: string; zone:
   const given = id === null ? 'zone' : 'dataVolume'
   throw new Error(`a volume to take over needs both dataVolume and zone, got only ${given}`)
 }
+
+export const noRepository =
+  'this checkout has no public origin for the machine to clone: say --repository https://… (cdk: -c repository=…)'
 
 /** The AWS account that publishes Ubuntu's images. */
 export const canonical = '099720109477'

@@ -2,7 +2,7 @@
 # every start of the machine, so each step first checks whether its work is done. user-data.ts writes the settings above.
 set -euo pipefail
 : "${SIGNAL_URL:?}" "${REPOSITORY?}" "${COMMIT:?}" "${REGISTRY:?}" "${PORT:?}" "${DOMAIN?}"
-: "${CACHE:?}" "${REPLICAS:?}" "${RESTOCK?}" "${REPOSITORY_KEY?}"
+: "${CACHE:?}" "${REPLICAS:?}" "${RESTOCK?}" "${REPOSITORY_KEY?}" "${DATABASE?}" "${OWNERS_TOKEN?}"
 
 readonly data=/var/lib/bazaar label=bazaar-data
 readonly home=/opt/bazaar build=/opt/bazaar/builds/$COMMIT
@@ -12,15 +12,16 @@ readonly log=/var/log/bazaar-setup.log
 readonly hold=$data/keep-format
 # This file has the digest of the current deployment's signal address. Its time is the beginning of the deployment.
 readonly deployment=$home/deployment
-readonly steps=(swap known_volume resume code toolchain build volume services https opening tidy)
-# The machine asks the first address for its credentials, and the second one for the key of a private repository.
+readonly steps=(swap known_volume resume code toolchain build volume secrets services https opening tidy)
+# The machine asks the first address for its credentials, and the second one for secrets.
 readonly metadata=http://169.254.169.254 parameter_store=https://ssm.REGION.amazonaws.com
+readonly rds_certificates=https://truststore.pki.rds.amazonaws.com/global/global-bundle.pem
 # Limits, in seconds if their name does not say otherwise.
 readonly device_wait=300 download_limit=120 build_limit=600 opening_limit=180 attempts_max=4 builds_kept=2 reason_bytes=1500
 # How much of a disk must be blank before it is formatted. A damaged ext4 file system still has copies of its superblock there.
 readonly blank_bytes=$((256 * 1024 * 1024))
-# After this time, a success counts as too late. CloudFormation waits for 1,200 s, but begins up to a minute earlier.
-readonly signal_limit=1000
+# After this time, a success counts as too late. CloudFormation waits for 3,600 s, but begins up to a minute earlier.
+readonly signal_limit=3400
 export HOME=/root LC_ALL=C.UTF-8 DEBIAN_FRONTEND=noninteractive npm_config_registry=$REGISTRY npm_config_store_dir=/var/cache/bazaar/pnpm
 
 # 1 GiB of memory is enough for the shop, but not for a build at the same time. Containers may refuse swap.
@@ -156,7 +157,7 @@ code() {
 # removed after the download. No argument and no log contains the key.
 unlock() {
   local key
-  key=$(repository_key)
+  key=$(parameter "$REPOSITORY_KEY")
   if [[ $REPOSITORY == http* ]]; then
     # The parameter may have the form USER:TOKEN.
     [[ $key == *:* ]] || key=x-access-token:$key
@@ -168,8 +169,8 @@ unlock() {
   GIT_SSH_COMMAND+=' -o UserKnownHostsFile=/dev/null -o LogLevel=ERROR'
 }
 
-# Reads the key from SSM Parameter Store with the credentials of the machine. Ubuntu's image does not have the AWS command line.
-repository_key() {
+# parameter NAME: reads a secret from SSM Parameter Store. Ubuntu's image does not have the AWS command line.
+parameter() {
   patiently python3 -c '
 import hashlib, hmac, json, sys, time, urllib.error, urllib.request as web
 name, metadata, store = sys.argv[1:]
@@ -198,8 +199,8 @@ try:
     headers["authorization"] = f"AWS4-HMAC-SHA256 Credential={who}, SignedHeaders={signed}, Signature={key.hex()}"
     print(json.loads(ask(store + "/", headers, body))["Parameter"]["Value"])
 except urllib.error.HTTPError as error:
-    sys.exit(f"the key {name} of the repository: {error.url}: {error}: {error.read().decode()}")
-' "$REPOSITORY_KEY" "$metadata" "$parameter_store"
+    sys.exit(f"the parameter {name}: {error.url}: {error}: {error.read().decode()}")
+' "$1" "$metadata" "$parameter_store"
 }
 
 # locked NAME: prints the version and the SHA-512 digest of a package from the commit's lockfile.
@@ -263,6 +264,18 @@ bazaar() {
   "$node" "$build/packages/cli/dist/main.js" "$@"
 }
 
+# Reads the owner's token and the address of the database, if parameters have them. No argument and no log contains either.
+secrets() {
+  local token
+  if [[ -n $OWNERS_TOKEN ]]; then
+    token=$(parameter "$OWNERS_TOKEN")
+    printf '%s\n' "$token" | install -m 600 -o bazaar -g bazaar /dev/stdin "$data/admin-token.new"
+    mv -T "$data/admin-token.new" "$data/admin-token"
+  fi
+  [[ -z $DATABASE ]] || address=$(parameter "$DATABASE")
+  [[ ${address-} != *=/etc/ssl/rds.pem* ]] || patiently curl -fsS -o /etc/ssl/rds.pem "$rds_certificates"
+}
+
 # Writes a systemd unit for each process, and restarts the processes whose unit has changed.
 services() {
   local changed
@@ -272,8 +285,8 @@ services() {
     sync "$hold" "$data"
   fi
   # Further settings are variables, because an older commit would refuse unknown options. With a domain, requests come through
-  # Caddy, which tells the address of the client.
-  changed=$(BAZAAR_TRUST_PROXY=${DOMAIN:+127.0.0.1} bazaar deploy units \
+  # Caddy, which tells the address of the client. A commit that cannot keep the database's address secret refuses --secrets.
+  changed=$(BAZAAR_DATABASE=${address-} BAZAAR_TRUST_PROXY=${DOMAIN:+127.0.0.1} bazaar deploy units ${address:+--secrets /etc/bazaar-secrets} \
     --to /etc/systemd/system --data "$data" --user bazaar --port "$PORT" --cache "$CACHE" --replicas "$REPLICAS" ${RESTOCK:+--restock "$RESTOCK"})
   systemctl daemon-reload
   systemctl enable --quiet bazaar.target
@@ -332,6 +345,7 @@ END
   systemctl restart caddy || { last_words caddy && return 1; }
 }
 
+# Waits until the shop sells. `deploy check` adds the time that a long log needs.
 opening() {
   BAZAAR_DATA=$data bazaar deploy check --url "http://127.0.0.1:$PORT" --wait "${opening_limit}s" && return
   last_words 'bazaar-*'

@@ -23,6 +23,8 @@ export function userData(settings: Settings, signalUrl: string): string {
     CACHE: settings.cache,
     REPLICAS: settings.replicas,
     RESTOCK: settings.restock ?? '',
+    DATABASE: settings.database ?? '',
+    OWNERS_TOKEN: settings.adminToken ?? '',
     SIGNAL_URL: signalUrl,
   }
   const assign = (word: string, values: object): string[] =>

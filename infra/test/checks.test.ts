@@ -10,6 +10,7 @@ import t, { type Test } from 'tap'
 import { checksOfPlace } from '../lib/deploy/checks.ts'
 import { Cloud, type DeployedMachine } from '../lib/deploy/cloud.ts'
 import { checkCommit, checkLogFormat } from '../lib/deploy/commit.ts'
+import { continuationOf } from '../lib/deploy/continuation.ts'
 import { domainAdvice, usualType } from '../lib/deploy/deploy.ts'
 import { untilComplete } from '../lib/deploy/snapshots.ts'
 import type { Settings } from '../lib/settings.ts'
@@ -111,6 +112,38 @@ t.test('a commit that cannot read the log of the shop is refused', async t => {
   })
   t.equal(await check(next, silent, current), '2, which the commit reads')
   t.match(await check(old, silent, 'f'.repeat(40)), /^unknown, /)
+})
+
+t.test('a deployment goes on with the orders of the last one, or is refused', async t => {
+  const [own, restored] = ['vol-1', 'vol-2'].map(id => ({ id, zone: 'us-east-1a' }))
+  /** The settings of a deployment after one with these outputs, where only these machines and volumes are left. */
+  const next = (given: Partial<Settings>, outputs: object, ...left: string[]) => {
+    const cloud = {
+      outputs: async () => ({ InstanceId: 'i-1', DataVolumeId: 'vol-1', ...outputs }),
+      machine: async (_: string, id: string) => (left.includes(id) ? machine : null),
+      dataVolumes: async (_: string, ids: string[]) =>
+        [own, restored].filter(it => ids.includes(it?.id ?? '') && left.includes(it?.id ?? '')),
+    }
+    const usual = { stackName: 'Bazaar', database: null, dataVolume: null, generation: 1, variables: {} }
+    return continuationOf({ ...usual, ...given } as Settings, cloud as unknown as Cloud)
+  }
+  const [database, Database] = ['/shop', '/shop']
+  t.match(await next({}, {}, 'i-1', 'vol-1'), { generation: 1, dataVolume: null })
+  t.match(await next({}, {}, 'vol-1'), { generation: 2, dataVolume: own }, 'a volume that is left is taken over')
+  t.match(await next({}, { Generation: '2', DataVolumeZone: 'us-east-1a' }, 'i-1'), { generation: 2, dataVolume: own })
+  t.match(await next({ dataVolume: restored }, {}, 'vol-1', 'vol-2'), { generation: 2, dataVolume: restored })
+  await t.rejects(next({}, {}), { message: /^i-1 and vol-1 with the orders are gone: .*restore SNAPSHOT/ })
+
+  const closed = { Database, Orders: 'token', Generation: '2' }
+  t.match(await next({ database, dataVolume: own }, closed), {
+    generation: 3,
+    dataVolume: null,
+    variables: { BAZAAR_ORDERS: 'token' },
+  })
+  t.match(await next({ database, variables: { BAZAAR_ORDERS: 'open' } }, closed), { variables: { BAZAAR_ORDERS: 'open' } })
+  await t.rejects(next({ database }, {}, 'i-1'), { message: /^Bazaar has its orders on its volume: / })
+  for (const other of [null, '/other'])
+    await t.rejects(next({ database: other }, closed), { message: /in the database of \/shop: say --database \/shop / })
 })
 
 t.test('an account whose free tier lacks the usual type is offered one that is in it', async t => {

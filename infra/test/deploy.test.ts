@@ -3,6 +3,7 @@ import { cpSync, mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import * as ec2 from '@aws-sdk/client-ec2'
+import { PutParameterCommand, SSMClient } from '@aws-sdk/client-ssm'
 import t from 'tap'
 import { Repository } from '../../test/deploy/repository.ts'
 import { Aws, type Ended, freePort, hasMoto, image, region, root, run, startTied } from './aws.ts'
@@ -140,6 +141,11 @@ if (!hasMoto()) {
     t.match(await deploy('restore', snapshot), { status: 1, stderr: /has a volume: take it down with bazaar/ })
   })
 
+  await t.test('a shop with orders on its volume is not given a database', async t => {
+    const refusal = { status: 1, stderr: /has its orders on its volume: .* run bazaar backup and bazaar restore/ }
+    t.match(await deploy('--database', '/bazaar/database', '--commit', first), refusal)
+  })
+
   await t.test('destroy asks, and leaves nothing but the volume with the orders', async t => {
     t.match(await deploy('destroy'), { status: 1, stderr: /say --yes/ })
     const { status, stdout, stderr } = await deploy('destroy', '--yes')
@@ -199,6 +205,46 @@ if (!hasMoto()) {
     const refusal = { status: 1, stderr: /has a log in format 2, and commit \w+ reads no newer one than 1/ }
     t.match(await deploy('update', first), refusal, 'there is no way back')
   })
+
+  const soak = { skip: process.env.BAZAAR_SOAK !== '1' && 'needs --soak' }
+  await t.test(
+    'a machine and a volume that were deleted behind CloudFormation are replaced, at the same address',
+    soak,
+    async t => {
+      const ssm = new SSMClient({ region, endpoint: aws.url, credentials: client.config.credentials })
+      const Value = 'postgres://shop:sesame@db.example/shop'
+      await ssm.send(new PutParameterCommand({ Name: '/bazaar/database', Type: 'SecureString', Value }))
+      const shop = startShop()
+      t.teardown(() => stopShop(shop))
+      const stack = ['-c', 'stack=Fire', '-c', `commit=${second}`]
+      const outputsOf = ({ stderr }: Ended) =>
+        Object.fromEntries(Array.from(stderr.matchAll(/^Fire\.(\w+) = (.*)/gm), it => it.slice(1)))
+      const burn = async ({ InstanceId, DataVolumeId }: Record<string, string>) => {
+        await client.send(new ec2.TerminateInstancesCommand({ InstanceIds: [InstanceId ?? ''] }))
+        await client.send(new ec2.DeleteVolumeCommand({ VolumeId: DataVolumeId }))
+      }
+      const lost = outputsOf(await cdk(...deployNow, ...stack, '-c', 'database=/bazaar/database', '-c', 'orders=token'))
+      await burn(lost)
+      t.match(await cdk(...deployNow, ...stack), { status: 1, stderr: /Fire has its orders in the database of / })
+      const byCdk = outputsOf(await cdk(...deployNow, ...stack, '-c', 'database=/bazaar/database'))
+      t.match(byCdk, { Url: lost.Url, Generation: '2', Orders: 'token' })
+      await burn(byCdk)
+      const ended = await deploy('--stack', 'Fire', '--database', '/bazaar/database', '--commit', second)
+      t.equal(ok(ended), '')
+      t.match(ended.stdout, /orders: in db\.example; the volume is gone/)
+      t.notMatch(ended.stdout + ended.stderr + JSON.stringify(await aws.templateOf('Fire')), 'sesame')
+      const { InstanceId, DataVolumeId, Url } = outputsOf(ended)
+      t.equal(Url, lost.Url)
+      t.ok(
+        (await instances()).some(it => it.InstanceId === InstanceId),
+        'a new machine runs',
+      )
+      t.match(
+        (await volumes()).find(({ VolumeId }) => VolumeId === DataVolumeId),
+        { State: 'in-use' },
+      )
+    },
+  )
 
   /** How many volumes with orders there are, and the first one's id. */
   async function dataVolumes(): Promise<[number, string | undefined]> {

@@ -10,7 +10,7 @@ import t, { type Test } from 'tap'
 import { BazaarStack } from '../lib/bazaar-stack.ts'
 import { publicAddress } from '../lib/checkout.ts'
 import { readOptions } from '../lib/deploy/options.ts'
-import { type ContextKey, settingsFrom } from '../lib/settings.ts'
+import { type ContextKey, type Settings, settingsFrom } from '../lib/settings.ts'
 import { root } from './aws.ts'
 
 /** What CloudFormation takes inline, and what EC2 takes as user-data, in bytes. */
@@ -57,9 +57,9 @@ function stackOf(context: Context = {}): BazaarStack {
   return new BazaarStack(newApp(), settingsOf(context))
 }
 
-function templateOf(context: Context = {}): Template {
+function templateOf(context: Context = {}, found: Partial<Settings> = {}): Template {
   const app = newApp()
-  const { stackName } = new BazaarStack(app, settingsOf(context))
+  const { stackName } = new BazaarStack(app, { ...settingsOf(context), ...found })
   return app.synth().getStackByName(stackName).template as Template
 }
 
@@ -176,8 +176,37 @@ t.test('the user-data fits, runs on every boot, and has the settings in front', 
   )
   t.match(
     text,
-    /readonly PORT='8080'\nreadonly DOMAIN='shop.example'\nreadonly CACHE='0'\nreadonly REPLICAS='5'\nreadonly RESTOCK=''\nreadonly SIGNAL_URL='signal'\nexport BAZAAR_RATE_LIMIT='20'\n/,
+    /readonly PORT='8080'\nreadonly DOMAIN='shop.example'\nreadonly CACHE='0'\nreadonly REPLICAS='5'\nreadonly RESTOCK=''\nreadonly DATABASE=''\nreadonly OWNERS_TOKEN=''\nreadonly SIGNAL_URL='signal'\nexport BAZAAR_RATE_LIMIT='20'\n/,
   )
+})
+
+t.test('a machine with a database may read its two parameters and nothing else', async t => {
+  const context = { database: '/bazaar/database', adminToken: 'token', timeZone: 'Europe/Berlin' }
+  const template = templateOf(context)
+  const { Policies } = only(template, 'AWS::IAM::Role').Properties
+  const Statement = [{ Action: 'ssm:GetParameter', Resource: { length: 2 } }]
+  t.match(Policies, { length: 1, 0: { PolicyDocument: { Statement: { ...Statement, length: 1 } } } })
+  t.match(JSON.stringify(Policies), /":parameter\/bazaar\/database".*":parameter\/token"/)
+  t.same(only(template, 'AWS::EC2::Instance').Properties.IamInstanceProfile, { Ref: idOf(template, 'AWS::IAM::InstanceProfile') })
+  t.match(userDataOf(template), /DATABASE='\/bazaar\/database'\n.*\nexport BAZAAR_TIME_ZONE='Europe\/Berlin'\n/s)
+  t.equal(idOf(templateOf({ ...context, instanceProfile: 'LabInstanceProfile' }), 'AWS::IAM::Role'), '')
+})
+
+t.test('the successor of a lost machine changes no resource that refers to the lost one, and keeps the address', async t => {
+  const context = { database: '/bazaar/database' }
+  const [lost, next] = [templateOf(context).Resources, templateOf(context, { generation: 2 }).Resources]
+  const common = Object.keys(lost).filter(id => id in next)
+  for (const id of common) t.same(next[id], lost[id], id)
+  t.same(common.map(id => lost[id]?.Type.split('::')[2]).sort(), ['EIP', 'InstanceProfile', 'Role', 'SecurityGroup'])
+})
+
+t.test('without a repository, a deployment is refused, and a template for reading asks for one', async t => {
+  const template = templateOf({ repository: '' })
+  t.match(template.Parameters, { Repository: { Type: 'String', Default: undefined } })
+  t.match(JSON.stringify(only(template, 'AWS::EC2::Instance').Properties.UserData), `REPOSITORY='",{"Ref":"Repository"}`)
+  const environment = { account: '123456789012', region: 'us-east-1' }
+  const stack = new BazaarStack(newApp(), { ...settingsOf({ repository: '' }), environment })
+  t.equal(Annotations.fromStack(stack).findError('*', Match.stringLikeRegexp('-c repository=')).length, 1)
 })
 
 t.test('the outputs tell where it is, how to get in and how to measure it', async t => {
@@ -186,7 +215,7 @@ t.test('the outputs tell where it is, how to get in and how to measure it', asyn
   t.equal(value({}, 'Url'), JSON.stringify({ 'Fn::Join': ['', ['http://', { Ref: address }]] }))
   t.equal(value({ port: '8080' }, 'Url'), JSON.stringify({ 'Fn::Join': ['', ['http://', { Ref: address }, ':8080']] }))
   t.equal(value({ domain: 'shop.example' }, 'Url'), '"https://shop.example"')
-  t.match(value({}, 'Benchmark'), /bazaar bench --url/)
+  t.match(value({}, 'Benchmark'), /bazaar bench --url .* --p 0"/, 'look-ups alone, which buy nothing')
   t.match(value({}, 'Session'), /none was asked for/)
   t.match(value({ instanceProfile: 'arn:aws:iam::1:instance-profile/Lab' }, 'Session'), /aws ssm start-session/)
   t.match(value({ keyPair: 'vockey', sshFrom: '192.0.2.7/32' }, 'Session'), /ssh -i labsuser.pem ubuntu@/)
@@ -202,6 +231,9 @@ t.test('a setting that cannot be is refused by name, rule and value', async t =>
   refused({ restock: '10' }, 'restock must be off or a time like 500ms, 10s or 2m, at most 24h, got "10"')
   refused({ orders: 'closed' }, 'orders must be open or token, got "closed"')
   refused({ rateLimit: '-1' }, 'rateLimit must be off or an integer 1..1000000, got "-1"')
+  refused({ timeZone: 'Berlin' }, 'timeZone must be a time zone such as Europe/Berlin, America/New_York or UTC, got "Berlin"')
+  const isName = 'database must be the name of a parameter in SSM Parameter Store, such as /bazaar/database, not its value'
+  t.throws(() => settingsOf({ database: 'postgres://shop:secret@db/shop' }), { message: new RegExp(`^${isName}$`) })
   refused({ replicas: '4' }, 'replicas must be an odd integer 1..9, got "4"')
   refused({ commit: 'main' }, 'commit must be a full commit id of 40 hex digits, got "main"')
   const isPublic = 'repository must be a public URL without repositoryKey'
@@ -268,8 +300,13 @@ t.test('cdk-nag finds nothing but what is accepted, with its reason', async t =>
 })
 
 t.test('cdk synth works with no network and no credentials, and cfn-lint and shellcheck agree with it', async t => {
-  const env = { ...process.env, AWS_CONFIG_FILE: '/dev/null', AWS_SHARED_CREDENTIALS_FILE: '/dev/null' }
-  const synth = ['node_modules/.bin/cdk', 'synth', '--quiet', '--output', folder]
+  const env = {
+    ...process.env,
+    AWS_EC2_METADATA_DISABLED: 'true',
+    AWS_CONFIG_FILE: '/dev/null',
+    AWS_SHARED_CREDENTIALS_FILE: '/dev/null',
+  }
+  const synth = ['node_modules/.bin/cdk', 'synth', '--quiet', '--output', folder, '-c', `repository=${basis.repository}`]
   const offline = spawnSync('unshare', ['--net', 'true']).status === 0 ? ['unshare', '--net', '--'] : []
   const [program = '', ...words] = [...offline, ...synth]
   const { status, stderr } = spawnSync(program, words, { cwd: join(root, 'infra'), env, encoding: 'utf8' })

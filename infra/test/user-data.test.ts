@@ -75,7 +75,7 @@ t.test('a package with another digest than the commit names is not unpacked', as
   t.equal(readFileSync(join(home, '.thing/file'), 'utf8'), 'content')
 })
 
-t.test('the machine asks for the key of its repository as the SDK of AWS would', async t => {
+t.test('the machine asks for a parameter as the SDK of AWS would', async t => {
   const keys = { accessKeyId: 'AKIDEXAMPLE', secretAccessKey: 'secret/+', sessionToken: 'to/ken==' }
   const role = { AccessKeyId: keys.accessKeyId, SecretAccessKey: keys.secretAccessKey, Token: keys.sessionToken }
   const metadata: Record<string, string> = {
@@ -117,8 +117,8 @@ t.test('the machine asks for the key of its repository as the SDK of AWS would',
   await once(server.listen(0, '127.0.0.1'), 'listening')
   t.teardown(() => server.close())
   const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}`
-  const variables = `REPOSITORY_KEY=/bazaar/key metadata=${url} parameter_store=${url} download_limit=10 attempts_max=1`
-  const script = ['set -euo pipefail', variables, functionsOf('patiently', 'repository_key'), 'repository_key'].join('\n')
+  const variables = `metadata=${url} parameter_store=${url} download_limit=10 attempts_max=1`
+  const script = ['set -euo pipefail', variables, functionsOf('patiently', 'parameter'), 'parameter /bazaar/key'].join('\n')
   t.equal((await promisify(execFile)('bash', ['-c', script])).stdout, 'the key\n')
 })
 

@@ -1,5 +1,6 @@
-import { type ChildProcess, spawn } from 'node:child_process'
-import { mkdirSync, openSync, readFileSync, writeFileSync } from 'node:fs'
+import { type ChildProcess, spawn, spawnSync } from 'node:child_process'
+import { once } from 'node:events'
+import { mkdirSync, mkdtempSync, openSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { basename, join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { setTimeout as sleep } from 'node:timers/promises'
@@ -7,7 +8,7 @@ import type { BaseSystem } from './base-system.ts'
 import { cloudUrl } from './cloud-address.ts'
 import { DataDisk } from './data-disk.ts'
 import { MemoryLimit } from './memory-limit.ts'
-import { run } from './run.ts'
+import { missing, root, run } from './run.ts'
 
 /** A t2.micro has 1 GiB; this leaves some to its kernel and to what else runs on Ubuntu. There is no swap. */
 const memoryBytes = 850 * 1024 * 1024
@@ -57,11 +58,8 @@ export class Machine {
 
   /** Makes its disks and the cloud around it. */
   async create(): Promise<void> {
-    for (const name of ['changes', 'work', 'rootfs']) mkdirSync(this.#path(name))
-    // Links from a layer below would each be copied first.
-    await run('cp', ['--archive', '--link', `${this.#base.packages}/.`, this.#path('changes')])
+    await this.#makeDisks()
     this.memory = MemoryLimit.create(basename(this.#folder), memoryBytes)
-    this.#disk = await DataDisk.create(this.#path('data.img'))
     writeFileSync(this.#path('user-data'), '')
     writeFileSync(this.#path('parameters'), JSON.stringify(this.#parameters))
     const files = [this.#path('user-data'), this.#base.archives, this.#path('parameters'), this.#repository]
@@ -71,6 +69,27 @@ export class Machine {
     await new Promise<void>(resolve => {
       lines.on('line', line => (line === 'listening' ? resolve() : this.#signals.push(JSON.parse(line) as Signal)))
     })
+  }
+
+  async #makeDisks(): Promise<void> {
+    for (const name of ['changes', 'work', 'rootfs']) {
+      rmSync(this.#path(name), { recursive: true, force: true })
+      mkdirSync(this.#path(name))
+    }
+    // Links from a layer below would each be copied first.
+    await run('cp', ['--archive', '--link', `${this.#base.packages}/.`, this.#path('changes')])
+    this.#disk = await DataDisk.create(this.#path('data.img'))
+  }
+
+  /** Kills all processes of the machine at once, and deletes both its disks. The next `boot` is that of a new machine. */
+  async burn(): Promise<void> {
+    const exit = once(this.#container as ChildProcess, 'exit')
+    process.kill(this.#init(), 'SIGKILL')
+    await exit
+    this.#container = null
+    await this.disk.detach()
+    rmSync(this.#path('data.img'))
+    await this.#makeDisks()
   }
 
   /** Starts it with this user-data and waits for its word. Rejects with the end of the console when none comes. */
@@ -152,3 +171,33 @@ export class Machine {
 }
 
 export const signalUrl = `${cloudUrl}/signal/`
+
+/** Makes a folder on the disk of the checkout: the folder for temporary files may be too small, or unfit for an overlay. */
+export function machineFolder(): string {
+  const cache = join(root, 'node_modules/.cache')
+  mkdirSync(cache, { recursive: true })
+  return mkdtempSync(join(cache, 'machine-'))
+}
+
+export function whyNoMachine(): string | null {
+  if (process.getuid?.() !== 0) return 'needs root, for a container'
+  const programs = [
+    'mmdebstrap',
+    'systemd-nspawn',
+    'unshare',
+    'nsenter',
+    'losetup',
+    'ip',
+    'git',
+    'npm',
+    'npx',
+    'curl',
+    'ssh-keygen',
+  ]
+  const absent = missing(...programs)
+  if (absent.length > 0) return `needs ${absent.join(', ')}`
+  // A container on a build server may have neither, whoever runs it.
+  if (spawnSync('unshare', ['--mount', '--net', 'true']).status !== 0) return 'needs namespaces of its own'
+  if (spawnSync('losetup', ['--find']).status !== 0) return 'needs a loop device'
+  return null
+}

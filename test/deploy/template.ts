@@ -1,5 +1,6 @@
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { cloudUrl } from './cloud-address.ts'
 import { isExecutable, root, run } from './run.ts'
 
 const infra = join(root, 'infra')
@@ -27,13 +28,14 @@ function contextArguments(context: Record<string, string>): string[] {
   return Object.entries(context).flatMap(([key, value]) => ['--context', `${key}=${value}`])
 }
 
-/** The user-data as the machine gets it, the reference to the wait handle being replaced by an address. */
+/** The user-data as the machine gets it, the reference to the wait handle being replaced by an address, and AWS by `cloud.ts`. */
 export function userDataOf({ Resources }: Template, signalUrl: string): string {
   const { Properties } = Object.values(Resources).find(({ Type }) => Type === 'AWS::EC2::Instance') ?? {}
   if (Properties === undefined) throw new Error('the template has no instance')
   const { UserData } = Properties as { UserData: { 'Fn::Base64': { 'Fn::Join': [string, unknown[]] } } }
   const [separator, parts] = UserData['Fn::Base64']['Fn::Join']
-  return parts.map(part => (typeof part === 'string' ? part : signalUrl)).join(separator)
+  const text = parts.map(part => (typeof part === 'string' ? part : signalUrl)).join(separator)
+  return text.replace(/metadata=\S+ parameter_store=\S+/, `metadata=${cloudUrl} parameter_store=${cloudUrl}`)
 }
 
 function withoutCredentials(): NodeJS.ProcessEnv {

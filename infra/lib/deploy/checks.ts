@@ -1,7 +1,9 @@
 import * as ec2 from '@aws-sdk/client-ec2'
+import { nameOfServer, serversOf } from '@bazaar/contract'
 import { canonical, type Settings, ubuntu } from '../settings.ts'
 import type { Cloud, DeployedMachine } from './cloud.ts'
 import { checkCommit, checkLogFormat, type Repository } from './commit.ts'
+import { continuationOf } from './continuation.ts'
 import { DeployError } from './terminal.ts'
 
 export interface Subject {
@@ -22,6 +24,7 @@ export const checksOfWho: Record<string, Check> = {
 
 /** The checks that the machine can run this commit and AWS has what the machine needs. A check may rely on those before it. */
 export const checksOfPlace: Record<string, Check> = {
+  orders: checkOrders,
   'log format': async subject => {
     if (subject.machine === null) return 'there is no log yet'
     return checkLogFormat(await repositoryOf(subject), subject.settings.commit, subject.machine)
@@ -39,6 +42,21 @@ export async function runChecks(checks: Record<string, Check>, subject: Subject)
 
 async function repositoryOf({ cloud, settings: { repository, repositoryKey } }: Subject): Promise<Repository> {
   return { address: repository, key: repositoryKey === null ? null : await cloud.parameter(repositoryKey) }
+}
+
+/** Says where the orders will be, and what a lost volume takes with it. */
+async function checkOrders({ cloud, settings, machine }: Subject): Promise<string> {
+  const { database, adminToken, dataVolume, generation } = await continuationOf(settings, cloud)
+  if (adminToken !== null) await cloud.parameter(adminToken)
+  if (database === null) return `on ${dataVolume?.id ?? machine?.volume ?? 'a new volume'}`
+  const address = await cloud.parameter(database)
+  try {
+    const place = `in ${serversOf(address).map(nameOfServer).join(', ')}`
+    if (machine !== null || generation === 1 || dataVolume !== null) return place
+    return `${place}; the volume is gone: make its tokens again, and set up a store again if it had one`
+  } catch (error) {
+    throw new DeployError(`the parameter ${database} ${(error as Error).message}`)
+  }
 }
 
 async function checkVpc({ cloud }: Subject): Promise<string> {

@@ -1,3 +1,4 @@
+import { CloudFormationClient, DescribeStacksCommand } from '@aws-sdk/client-cloudformation'
 import * as ec2 from '@aws-sdk/client-ec2'
 import { GetParameterCommand, SSMClient } from '@aws-sdk/client-ssm'
 import { dataDevice } from '../settings.ts'
@@ -6,7 +7,7 @@ import { DeployError } from './terminal.ts'
 export type DeployedMachine = NonNullable<Awaited<ReturnType<Cloud['machine']>>>
 export type StoredVolume = Awaited<ReturnType<Cloud['dataVolumes']>>[number]
 
-const liveStates = ['pending', 'running', 'stopping', 'stopped']
+const isLive: ec2.Filter = { Name: 'instance-state-name', Values: ['pending', 'running', 'stopping', 'stopped'] }
 /** How long EC2 may take to start a machine or detach a volume. */
 const waitSeconds = 300
 
@@ -48,8 +49,25 @@ export class Cloud {
     }
   }
 
-  async machine(stack: string) {
-    const Filters = [ofStack(stack), { Name: 'instance-state-name', Values: liveStates }]
+  /** The id of the account, as the owner of any security group. */
+  async account(): Promise<string | undefined> {
+    const Filters = [{ Name: 'group-name', Values: ['default'] }]
+    return (await this.client.send(new ec2.DescribeSecurityGroupsCommand({ Filters }))).SecurityGroups?.[0]?.OwnerId
+  }
+
+  /** The outputs of the stack's last successful deployment; none if there is no such stack. */
+  async outputs(StackName: string): Promise<Record<string, string | undefined>> {
+    const client = new CloudFormationClient({ region: await this.region(), credentials: this.client.config.credentials })
+    const { Stacks } = await client.send(new DescribeStacksCommand({ StackName })).catch((error: Error) => {
+      if (!error.message.includes('does not exist')) throw error
+      return { Stacks: [] }
+    })
+    return Object.fromEntries(Stacks?.[0]?.Outputs?.map(({ OutputKey, OutputValue }) => [OutputKey, OutputValue]) ?? [])
+  }
+
+  /** The machine of a stack, or the machine with this id. Null if there is none, or it is deleted. */
+  async machine(stack: string, id?: string) {
+    const Filters = [id === undefined ? ofStack(stack) : { Name: 'instance-id', Values: [id] }, isLive]
     const { Reservations = [] } = await this.client.send(new ec2.DescribeInstancesCommand({ Filters }))
     const instance = Reservations.flatMap(({ Instances = [] }) => Instances)[0]
     if (instance === undefined) return null
@@ -70,8 +88,10 @@ export class Cloud {
     }
   }
 
-  async dataVolumes(stack: string) {
-    const { Volumes = [] } = await this.client.send(new ec2.DescribeVolumesCommand({ Filters: [ofStack(stack)] }))
+  /** The volumes of a stack, or those of these volumes that still exist. */
+  async dataVolumes(stack: string, ids?: string[]) {
+    const Filters = [ids === undefined ? ofStack(stack) : { Name: 'volume-id', Values: ids }]
+    const { Volumes = [] } = await this.client.send(new ec2.DescribeVolumesCommand({ Filters }))
     return Volumes.map(volume => ({
       id: volume.VolumeId ?? '',
       state: volume.State ?? 'unknown',

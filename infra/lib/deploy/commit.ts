@@ -3,6 +3,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
+import { noRepository } from '../settings.ts'
 import type { DeployedMachine } from './cloud.ts'
 import { clusterAt, plainUrlOf } from './shop.ts'
 import { DeployError } from './terminal.ts'
@@ -19,9 +20,7 @@ export interface Repository {
 }
 
 export async function checkCommit(repository: Repository, commit: string): Promise<string> {
-  if (repository.address === '') {
-    throw new DeployError('this checkout has no public origin: say --repository https://… (the machine clones it)')
-  }
+  if (repository.address === '') throw new DeployError(noRepository)
   await formatOfCommit(repository, commit)
   return `${commit.slice(0, 12)} is in ${repository.address}`
 }

@@ -2,7 +2,7 @@ import { lookup } from 'node:dns/promises'
 import * as ec2 from '@aws-sdk/client-ec2'
 import type { askPerson } from '@bazaar/cli/terminal'
 import type { Settings } from '../settings.ts'
-import { cdkDeploy, runBazaar } from './cdk.ts'
+import { cdk, runBazaar } from './cdk.ts'
 import { checksOfPlace, checksOfWho, runChecks } from './checks.ts'
 import type { Cloud, DeployedMachine } from './cloud.ts'
 import { type Deployment, forgetKeys, machineOf, newestImage, saveSettings } from './deployment.ts'
@@ -32,12 +32,13 @@ export async function deploy(given: Deployment, wanted: 'any' | 'existing', ask:
   // An existing machine keeps its image, because another image would replace the machine.
   const image = machine === null ? {} : { ami: machine.imageId }
   const context = { ...deployment.context, commit, repository, ...image }
-  const outputs = await cdkDeploy(await cloud.region(), context).catch(async error => {
+  const command = ['deploy', '--method', 'direct', '--require-approval', 'never', '--progress', 'events']
+  await cdk(await cloud.region(), context, command).catch(async error => {
     const volumes = await cloud.dataVolumes(settings.stackName)
     for (const volume of volumes) if (volume.state === 'available') console.log(kept(volume))
     throw error
   })
-  const { Url: url = '', PlainUrl: plainUrl = '', Session: session = '' } = outputs
+  const { Url: url = '', PlainUrl: plainUrl = '', Session: session = '' } = await cloud.outputs(settings.stackName)
   const status = await runBazaar('deploy', 'check', '--url', plainUrl, '--wait', openingLimit)
   console.log(`\nthe shop     ${url}\na session    ${session}\nlook-ups     bazaar deploy bench --p 0`)
   const noDomain = 'none: orders and the admin token can be read on their way; for HTTPS say --domain shop.example'

@@ -4,6 +4,7 @@ export type { Action, Control } from './control.ts'
 export { connectCluster } from './control-client.ts'
 export {
   adminTokenOf,
+  checkStorage,
   keptOrders,
   logFileOf,
   notedReplicasOf,

@@ -1,6 +1,7 @@
+import { statSync } from 'node:fs'
 import { join } from 'node:path'
 import { FrontendClient } from '@bazaar/client'
-import { adminTokenOf } from '@bazaar/cluster'
+import { adminTokenOf, logFileOf } from '@bazaar/cluster'
 import { until } from '@bazaar/contract'
 import { requireClone, root } from '../root.ts'
 import { type CommandDefinition, runCommand } from '../terminal/command.ts'
@@ -11,27 +12,33 @@ import { installPart } from './install.ts'
 const waitMaxMs = 3_600_000
 /** How long a request may take. The front-end itself tries for up to 10 s. */
 const timeoutMs = 15_000
+/** How fast a shop reads its log on the slowest machine, a t2.micro without CPU credits: half of what a tenth of a core does. */
+const logBytesPerMs = 1000
 
 export const checkCommand = defineCommand({
   meta: { name: 'deploy check', description: 'Waits until a shop is ready, and changes nothing.' },
   args: {
     url: { type: 'string', required: true, valueHint: 'URL', description: 'where the shop is' },
-    wait: option('TIME', 'how long it may take', '60s'),
+    wait: option('TIME', 'how long it may take; on the machine itself, a second more for each MB of the log', '60s'),
   },
   async run({ args }) {
     // The data folder comes as a variable. The machine may return to an older commit, which would refuse a new option.
-    const data = process.env.BAZAAR_DATA
-    const token = data === undefined ? null : await adminTokenOf(data)
-    process.exitCode = await check(args.url, durationOption('wait', args.wait, waitMaxMs), token)
+    process.exitCode = await check(args.url, durationOption('wait', args.wait, waitMaxMs), process.env.BAZAAR_DATA)
   },
 })
 
-/** Waits until the shop is ready. With a token, also sets a price to its present value, to see whether the shop can store it. */
-async function check(url: string, waitMs: number, token: string | null): Promise<number> {
+/** Waits until the shop is ready. With its data folder, also sets a price to its present value, to see that it is stored. */
+async function check(url: string, waitMs: number, data: string | undefined): Promise<number> {
+  const token = data === undefined ? null : await adminTokenOf(data)
+  const logBytes = () => (data === undefined ? 0 : (statSync(logFileOf(data, 'order-1'), { throwIfNoEntry: false })?.size ?? 0))
   const shop = new FrontendClient(url)
   try {
-    if ((await until(() => shop.ready(), waitMs)) === null)
-      throw new Error(`not ready after ${waitMs / 1000} s (GET ${url}/ready)`)
+    // The time is worked out again after each wait, because the log grows while a new machine fetches it from a database.
+    for (let givenMs = 0, neededMs = waitMs; (await until(() => shop.ready(), neededMs - givenMs)) === null; ) {
+      givenMs = neededMs
+      neededMs = Math.min(waitMs + Math.floor(logBytes() / logBytesPerMs), waitMaxMs)
+      if (neededMs <= givenMs) throw new Error(`not ready after ${givenMs / 1000} s (GET ${url}/ready)`)
+    }
     const products = await shop.products({ timeoutMs })
     // Takes a price with at most two decimals. Older releases accepted more, but the shop would now refuse such a price.
     const product = products.find(({ price }) => Number(price.toFixed(2)) === price)

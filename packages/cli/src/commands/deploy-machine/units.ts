@@ -1,6 +1,6 @@
 import { existsSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { adminTokenOf, defaultSettings, keptOrders, type ProcessSpec, serviceOf, topology } from '@bazaar/cluster'
+import { adminTokenOf, checkStorage, defaultSettings, keptOrders, type ProcessSpec, serviceOf, topology } from '@bazaar/cluster'
 import { replaceFile, shopSettings } from '@bazaar/contract'
 import { checkReplicas, defineCommand, option, settingOptions, settingValues } from '../../terminal/index.ts'
 
@@ -13,25 +13,28 @@ export const unitsCommand = defineCommand({
     to: option('FOLDER', 'where units go', '/etc/systemd/system'),
     data: option('FOLDER', 'absolute path of the data', '/var/lib/bazaar'),
     user: option('USER', 'who the processes run as', 'bazaar'),
+    secrets: option('FILE', 'where the address of the database goes; only root can read it', '/etc/bazaar-secrets'),
     ...settingOptions(settings),
   },
   async run({ args }) {
-    const { to, data, user } = args
+    const { to, data, user, secrets } = args
     const given = settingValues(settings, args)
     checkReplicas(given.replicas, data)
+    checkStorage(data, given.database !== '')
     // Makes the file with the owner's token, which the front-end reads.
     await adminTokenOf(data)
     const orders = await keptOrders(data, given.orders)
     const processes = topology({ ...defaultSettings, ...given, orders, host: '0.0.0.0', products: null }, data)
-    const files = unitFiles(processes, { data, user, node: process.execPath })
-    for (const file of files) if (await writeIfOther(to, file)) console.log(file.name)
+    const address = `BAZAAR_DATABASE="${given.database.replace(/["\\$`]/g, '\\$&')}"\n`
+    const isNewAddress = given.database !== '' && (await writeIfOther(secrets, address, 0o600))
+    for (const { name, text } of unitFiles(processes, { data, user, secrets, node: process.execPath }))
+      if ((await writeIfOther(join(to, name), text, 0o644)) || (isNewAddress && text.includes(secrets))) console.log(name)
   },
 })
 
-async function writeIfOther(to: string, { name, text }: UnitFile): Promise<boolean> {
-  const path = join(to, name)
+async function writeIfOther(path: string, text: string, mode: number): Promise<boolean> {
   if (existsSync(path) && readFileSync(path, 'utf8') === text) return false
-  await replaceFile(path, text, 0o644)
+  await replaceFile(path, text, mode)
   return true
 }
 
@@ -45,6 +48,8 @@ export interface UnitOptions {
   data: string
   user: string
   node: string
+  /** The file with the address of the database, if the shop has a database. */
+  secrets?: string
 }
 
 /** A process needs CAP_NET_BIND_SERVICE to listen on a port below this. */
@@ -75,7 +80,10 @@ WantedBy=multi-user.target
 }
 
 function serviceText({ name, entry, env }: ProcessSpec, options: UnitOptions): string {
-  const { data, user, node } = options
+  const { data, user, node, secrets } = options
+  const { BAZAAR_DATABASE: database, ...open } = env
+  const variables = Object.entries(open).map(([key, value]) => `Environment="${key}=${value}"`)
+  if (database) variables.push(`EnvironmentFile=${secrets}`)
   const memory = serviceOf(name) === 'frontend' ? frontendMemory : usualMemory
   return `[Unit]
 Description=Bazaar: ${name}
@@ -90,9 +98,7 @@ StartLimitIntervalSec=0
 [Service]
 Type=exec
 ExecStart=${node} ${entry}
-${Object.entries(env)
-  .map(([key, value]) => `Environment="${key}=${value}"`)
-  .join('\n')}
+${variables.join('\n')}
 User=${user}
 WorkingDirectory=${data}
 Restart=always
@@ -112,14 +118,15 @@ ReadWritePaths=${data}
 `
 }
 
-/** Only the front-end may use the network, except the address that tells the machine's credentials. Others use unix sockets. */
+/** The front-end and replicas with a database may use the network, except the address that tells the machine's credentials. */
 function networkOf(env: Record<string, string>): string {
   const port = env.BAZAAR_PORT
-  if (port === undefined) return 'PrivateNetwork=yes\nRestrictAddressFamilies=AF_UNIX\nCapabilityBoundingSet='
+  if (port === undefined && !env.BAZAAR_DATABASE)
+    return 'PrivateNetwork=yes\nRestrictAddressFamilies=AF_UNIX\nCapabilityBoundingSet='
   // AF_NETLINK is allowed because Node uses it to find the addresses of the machine.
   return `RestrictAddressFamilies=AF_UNIX AF_INET AF_INET6 AF_NETLINK
 IPAddressDeny=169.254.169.254
-${capabilitiesFor(Number(port))}`
+${capabilitiesFor(Number(port ?? firstUnprivilegedPort))}`
 }
 
 /** The systemd settings that let a process listen on this port without being root. */

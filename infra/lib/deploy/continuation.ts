@@ -1,0 +1,38 @@
+import type { Settings } from '../settings.ts'
+import type { Cloud } from './cloud.ts'
+import { DeployError } from './terminal.ts'
+
+/**
+ * Completes the settings with the outputs of the stack's last deployment. Throws a `DeployError` if the shop would then open
+ * without its orders.
+ *
+ * CloudFormation does not notice that a machine was deleted: it finds nothing to do, or fails to change the machine. So a lost
+ * machine gets a successor of the next generation, whose resources have new names. The address and the firewall stay.
+ */
+export async function continuationOf(given: Settings, cloud: Cloud): Promise<Settings> {
+  const outputs = await cloud.outputs(given.stackName)
+  const { InstanceId, DataVolumeId = '', DataVolumeZone, Database = null, Orders, Generation = 1 } = outputs
+  if (InstanceId === undefined) return given
+  if (Database !== given.database) {
+    const [place, option] = Database === null ? ['on its volume', "''"] : [`in the database of ${Database}`, Database]
+    throw new DeployError(
+      `${given.stackName} has its orders ${place}: say --database ${option} (cdk: -c database=${option}). To move the orders, run bazaar backup and bazaar restore, destroy the stack, and deploy it again`,
+    )
+  }
+  // A closed shop stays closed, even if the disk that knows this is lost.
+  const variables = { ...(Orders && { BAZAAR_ORDERS: Orders }), ...given.variables }
+  const settings = { ...given, variables, generation: Number(Generation) }
+  if ((await cloud.machine(given.stackName, InstanceId)) !== null) {
+    const taken = DataVolumeZone === undefined ? null : { id: DataVolumeId, zone: DataVolumeZone }
+    return settings.generation === 1 ? settings : { ...settings, dataVolume: taken }
+  }
+  const wanted = given.dataVolume?.id ?? DataVolumeId
+  const left = (await cloud.dataVolumes(given.stackName, [wanted, DataVolumeId])).filter(
+    ({ state }) => !/^delet|^error/.test(state),
+  )
+  const dataVolume = left.find(({ id }) => id === wanted) ?? left[0] ?? null
+  if (dataVolume !== null || Database !== null) return { ...settings, dataVolume, generation: settings.generation + 1 }
+  throw new DeployError(
+    `${InstanceId} and ${DataVolumeId} with the orders are gone: go on with bazaar deploy restore SNAPSHOT, or destroy the stack and deploy an empty shop`,
+  )
+}
