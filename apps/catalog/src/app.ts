@@ -52,6 +52,8 @@ function lookupRoutes(app: Service, catalog: Catalog): void {
 
   app.get('/changes', { exposeHeadRoute: false }, (_request, reply) => {
     if (feed.full) throw new BazaarError('OVERLOADED', `${feedReadersMax} front-ends follow the changes already`)
+    // The catalog's file may be ahead of a log that has lost entries. A front-end would then wait for an index that does not come.
+    if (!catalog.ready) throw new BazaarError('NO_QUORUM', 'the catalog is still catching up with the log')
     reply.hijack()
     const { raw } = reply
     raw.on('close', () => feed.leave(raw))
