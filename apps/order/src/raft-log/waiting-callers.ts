@@ -1,0 +1,53 @@
+/** How to answer a caller who waits. */
+export interface Caller<Answer> {
+  readonly resolve: (answer: Answer) => void
+  readonly reject: (error: Error) => void
+}
+
+/** The callers of `propose` and `barrier`. A caller gets its answer as soon as the log is applied far enough. */
+export class WaitingCallers {
+  /** The proposals whose entries are in the leader's log, oldest first, each with the index of its first and its last entry. */
+  readonly #proposals: { caller: Caller<number>; first: number; last: number }[] = []
+  /** The reads by their id. `index` is the entry that must be applied first; infinite until a majority has confirmed the leader. */
+  readonly #reads = new Map<number, { caller: Caller<void>; index: number }>()
+  #lastReadId = 0
+
+  addProposal(caller: Caller<number>, first: number, last: number): void {
+    this.#proposals.push({ caller, first, last })
+  }
+
+  /** Returns the id of the new read. */
+  addRead(caller: Caller<void>): number {
+    this.#reads.set(++this.#lastReadId, { caller, index: Number.POSITIVE_INFINITY })
+    return this.#lastReadId
+  }
+
+  confirmRead(id: number, index: number): void {
+    const read = this.#reads.get(id)
+    if (read !== undefined) read.index = index
+  }
+
+  /** Answers all callers that wait for entries up to this index. This is the moment at which an order is confirmed. */
+  answerUpTo(appliedIndex: number): void {
+    for (let [next] = this.#proposals; next !== undefined && next.last <= appliedIndex; [next] = this.#proposals) {
+      this.#proposals.shift()
+      next.caller.resolve(next.first)
+    }
+    for (const [id, { caller, index }] of this.#reads) {
+      if (index > appliedIndex) continue
+      this.#reads.delete(id)
+      caller.resolve()
+    }
+  }
+
+  refuseRead(id: number, error: Error): void {
+    this.#reads.get(id)?.caller.reject(error)
+    this.#reads.delete(id)
+  }
+
+  /** Refuses all callers, because this replica no longer leads. The next leader may still commit their entries. */
+  refuseAll(error: Error): void {
+    for (const { caller } of [...this.#proposals.splice(0), ...this.#reads.values()]) caller.reject(error)
+    this.#reads.clear()
+  }
+}
