@@ -12,7 +12,7 @@ await runMain(async () => {
   const catalog = await buildCatalogService({
     name,
     data,
-    replicas: new Map(replicas.map(each => [each, new OrderClient(socketPath(data, each))])),
+    replicas: new Map(replicas.map(each => [each, new OrderClient(socketPath(data, each), config.BAZAAR_ON_MACHINES === 1)])),
     clock: systemClock,
     products: await readProductList(config.BAZAAR_PRODUCTS),
     isOwners: config.BAZAAR_PRODUCTS !== undefined,

@@ -11,6 +11,7 @@ export interface ClusterParts {
   catalogs: ReadonlyMap<string, Pick<CatalogClient, 'status'>>
   cache: Cache
   frontend: () => FrontendStatus
+  cutOff: () => BazaarError | null
 }
 
 /** Whether a PostgreSQL database keeps the orders. Only then does the state of a replica have the member `confirmed`. */
@@ -70,6 +71,8 @@ export class ClusterOverview {
   /** Why the shop cannot sell at the moment; null if it can. */
   async obstacle(): Promise<BazaarError | null> {
     const status = await this.status()
+    const cutOff = this.#parts.cutOff()
+    if (cutOff !== null) return cutOff
     const up = status.replicas.filter(replica => replica.role !== 'down')
     if (status.leader === null && up.some(({ leader }) => leader === elsewhere)) return standbyError()
     const obstacle = this.#obstacleIn(status, areInDatabase(up))

@@ -4,6 +4,7 @@ import { RequestDurations, rssMiB, type Service } from '@bazaar/service'
 import { buildInternalApp, buildPublicApp } from './app.ts'
 import type { FrontendSettings } from './app-parts.ts'
 import { ClusterOverview } from './cluster-overview.ts'
+import { CutOffWatch } from './cut-off.ts'
 import { Events } from './events.ts'
 import { Cache, type CacheLimits, cacheLimits, listTimeoutMs } from './lookups/cache.ts'
 import { type CatalogLimits, Catalogs } from './lookups/catalogs.ts'
@@ -40,15 +41,19 @@ export interface Frontend {
 
 /** Makes a front-end from its parts. It connects to other processes when `run` is called, or at the first request. */
 export function buildFrontend(parts: FrontendParts): Frontend {
-  const { name, replicas, catalogs, clock, currency } = parts
+  const { name, replicas, catalogs, clock, currency, unlinked } = parts
   const leader = new KnownLeader(replicas, clock)
   const catalogReads = new Catalogs([...catalogs.values()], clock, parts.catalogLimits)
+  const cutOffWatch = new CutOffWatch()
+  const cutOff = () => cutOffWatch.error
+  leader.cutOff = cutOff
+  catalogReads.cutOff = cutOff
   const limits = { ...cacheLimits, ...parts.cacheLimits }
   const cache = new Cache(catalogReads, clock, limits)
   const onAnswer = cache.answered.bind(cache)
   const commands = new CommandSender({ replicas, leader, clock, onAnswer, limits: parts.orderLimits })
   const queries = new OrderQueries({ replicas, leader, clock, limits: parts.orderLimits })
-  const changedSince = (index: number) =>
+  const changedSince = async (index: number) =>
     catalogReads.read(catalog => catalog.changedSince(index, { timeoutMs: listTimeoutMs }), catalogReads.deadline())
   const positions = new Positions()
   const events = new Events({ clock, changedSince, positions })
@@ -60,7 +65,7 @@ export function buildFrontend(parts: FrontendParts): Frontend {
     const { entriesMax } = limits
     return { name, leader: leader.name, cache: { entriesMax, entries, hits, misses, hitRatio, feed }, rssMiB: rssMiB() }
   }
-  const cluster = new ClusterOverview({ replicas, catalogs, cache, frontend: status })
+  const cluster = new ClusterOverview({ replicas, catalogs, cache, frontend: status, cutOff })
   const requests = new RequestDurations()
   const underKey = underKeys(parts.newKey, parts.access)
   const warn = (message: string) => publicApp.log.warn(message)
@@ -68,7 +73,9 @@ export function buildFrontend(parts: FrontendParts): Frontend {
   const shared = { ...parts, services, cache, commands, queries, cluster, events, orderEvents, requests, underKey }
   const internalApp = buildInternalApp(shared, status)
   const own: MetricsSource = { metrics: async () => (await internalApp.inject('/metrics')).body }
-  const measured = new Map<string, MetricsSource>([...replicas, ...catalogs, [name, own]])
+  // Each machine tells only the metrics of its own processes, so that a sum over all machines counts nothing twice.
+  const ownReplicas = [...replicas].filter(([each]) => unlinked === undefined || each === name.replace('frontend', 'order'))
+  const measured = new Map<string, MetricsSource>([...ownReplicas, ...catalogs, [name, own]])
   // Requests for the metrics that come at the same time get the same answer.
   const metrics = new SharedCall(() => mergedMetrics(measured, cluster, name))
   const stopping = new AbortController()
@@ -79,6 +86,7 @@ export function buildFrontend(parts: FrontendParts): Frontend {
     internalApp,
     async run() {
       const { signal } = stopping
+      if (unlinked !== undefined) void cutOffWatch.run({ replicas, unlinked, clock }, signal)
       const index = await confirmedIndex(replicas, clock, signal)
       if (index === null) return
       await learnPositions(positions, replicas, index, clock, signal)
@@ -90,6 +98,7 @@ export function buildFrontend(parts: FrontendParts): Frontend {
         listeners: [cache, events],
         feedTimeoutMs: limits.feedTimeoutMs,
         signal,
+        isCutOff: () => cutOff() !== null,
       })
     },
     async stop() {

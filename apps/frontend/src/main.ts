@@ -1,4 +1,5 @@
 import { randomUUID } from 'node:crypto'
+import { existsSync } from 'node:fs'
 import { CatalogClient, networkUrls, OrderClient } from '@bazaar/client'
 import { priceDecimals, socketPath, systemClock } from '@bazaar/contract'
 import { runMain, startService } from '@bazaar/service'
@@ -24,10 +25,20 @@ await runMain(async () => {
       : await openStore(config.BAZAAR_DATA, { currency: config.currency, stripeUrl: config.BAZAAR_STRIPE_URL })
   const currency = store?.store.currency ?? config.currency
   access.sellsInStore = () => store?.store.exists === true
+  const isOnMachines = config.BAZAAR_ON_MACHINES === 1
+  const replicas = named('order', config.BAZAAR_REPLICAS, name => new OrderClient(socket(name), isOnMachines))
+  const ownReplica = config.BAZAAR_NAME.replace('frontend', 'order')
+  const ownCatalog = config.BAZAAR_NAME.replace('frontend', 'catalog')
   const frontend = buildFrontend({
     name: config.BAZAAR_NAME,
-    replicas: named('order', config.BAZAAR_REPLICAS, name => new OrderClient(socket(name))),
-    catalogs: named('catalog', config.catalogs, name => new CatalogClient(socket(name))),
+    replicas,
+    catalogs: isOnMachines
+      ? new Map([[ownCatalog, new CatalogClient(socket(ownCatalog))]])
+      : named('catalog', config.catalogs, name => new CatalogClient(socket(name))),
+    // The socket of another machine's replica exists only while there is a link to that machine.
+    unlinked: isOnMachines
+      ? () => [...replicas.keys()].filter(name => name !== ownReplica && !existsSync(socket(name)))
+      : undefined,
     clock: systemClock,
     newKey: randomUUID,
     access,

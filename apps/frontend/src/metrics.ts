@@ -32,7 +32,7 @@ export async function mergedMetrics(
   for (const { name, text = '' } of all) addTo(metrics, name, text)
   const up = all.map(({ name, text }) => ({ name, value: text === undefined ? 0 : 1 }))
   const lags = [...status.replicas, ...status.catalogs].flatMap(process =>
-    process.role === 'down' ? [] : [{ name: process.name, value: process.lag }],
+    process.role === 'down' || !processes.has(process.name) ? [] : [{ name: process.name, value: process.lag }],
   )
   const one = (value: boolean) => [{ name: own, value: value ? 1 : 0 }]
   return [

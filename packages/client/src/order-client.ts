@@ -1,7 +1,7 @@
 import type { Ballot, Command, CommandResult, Order, OrderAnswer, OrderLine, OrderQuestion, OrderStatus } from '@bazaar/contract'
-import { commandCalls, queryCalls } from '@bazaar/contract'
+import { commandCalls, queryCalls, roundTripMaxMs } from '@bazaar/contract'
 import { CallChannel } from './call-channel.ts'
-import { Requester } from './request.ts'
+import { Requester, requestTimeoutMs } from './request.ts'
 import type { RequestOptions } from './request-options.ts'
 
 /** The clients of the order replicas by name (`order-1` …), with only the methods `Calls`, as the simulator has no others. */
@@ -12,9 +12,11 @@ export class OrderClient {
   readonly #requester: Requester
   readonly #commands: CallChannel<readonly Command[], CommandResult[]>
   readonly #queries: CallChannel<OrderQuestion, unknown>
+  readonly #networkMs: number
 
-  /** @param socket the path of the replica's unix socket */
-  constructor(socket: string) {
+  /** `socket` is the path of the replica's unix socket. With `isOnMachines`, answers get the time to cross the network twice. */
+  constructor(socket: string, isOnMachines = false) {
+    this.#networkMs = isOnMachines ? 2 * roundTripMaxMs : 0
     this.#requester = new Requester(socket)
     this.#commands = new CallChannel(this.#requester, commandCalls)
     this.#queries = new CallChannel(this.#requester, queryCalls)
@@ -27,7 +29,7 @@ export class OrderClient {
    * @throws BazaarError `NOT_LEADER`, `OVERLOADED` or `INVALID` if the replica refuses the whole request
    */
   execute(commands: readonly Command[], options?: Pick<RequestOptions, 'timeoutMs'>): Promise<CommandResult[]> {
-    return this.#commands.call(commands, options?.timeoutMs)
+    return this.#commands.call(commands, this.#timeoutOf(options))
   }
 
   /** Finds an order by its number; null if there is none. Returns only the first product of the order. Throws as `ask` does. */
@@ -48,7 +50,7 @@ export class OrderClient {
     question: Question,
     options?: Pick<RequestOptions, 'timeoutMs'>,
   ): Promise<OrderAnswer<Question>> {
-    return this.#queries.call(question, options?.timeoutMs) as Promise<OrderAnswer<Question>>
+    return this.#queries.call(question, this.#timeoutOf(options)) as Promise<OrderAnswer<Question>>
   }
 
   /** `GET /log`: committed lines after this index, then new ones. Empty ones are heartbeats. Throws after `idleMs` of silence. */
@@ -62,7 +64,7 @@ export class OrderClient {
   }
 
   status(options?: RequestOptions): Promise<OrderStatus> {
-    return this.#requester.get('/status', options)
+    return this.#requester.get('/status', { ...options, timeoutMs: this.#timeoutOf(options) })
   }
 
   /** `GET /metrics`, in the text format of Prometheus. */
@@ -74,5 +76,9 @@ export class OrderClient {
     this.#commands.close()
     this.#queries.close()
     return this.#requester.close()
+  }
+
+  #timeoutOf(options?: Pick<RequestOptions, 'timeoutMs'>): number {
+    return (options?.timeoutMs ?? requestTimeoutMs) + this.#networkMs
   }
 }

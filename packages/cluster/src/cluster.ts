@@ -1,10 +1,13 @@
 import { replaceFile, socketPath, until } from '@bazaar/contract'
+import { checkFolder } from './agreement.ts'
 import { type LocalControl, localControl } from './control.ts'
 import { type ControlServer, openControl } from './control-server.ts'
 import { adminTokenOf, checkStorage, keptOrders, listFile, prepareDataFolder } from './data-folder.ts'
 import { ClusterError } from './errors.ts'
 import { watchLeader } from './leader-watch.ts'
+import { machinesOf } from './machines.ts'
 import type { ManagedProcess, Notice } from './managed-process.ts'
+import { joinMachines } from './other-machines.ts'
 import { frontendUrl, openPublicPort, type PublicPort } from './public-port.ts'
 import { commandFor } from './shell.ts'
 import { readyTimeoutMs, readyTimeoutOf, startPatience } from './start-patience.ts'
@@ -15,6 +18,8 @@ import { type ClusterSettings, defaultSettings, type ProcessSpec, serviceOf, top
 /** If a process dies this many times before the shop has opened, the start has failed. */
 const deathsBeforeReadyMax = 3
 export const probeTimeoutMs = 1000
+/** How long a machine whose processes all answer waits for the shop to open, before it says that it waits. */
+const machinesWaitMs = 3000
 
 /** Settings that you leave out have their default values. The default of `port` is 0, which stands for any free port. */
 export interface ClusterOptions extends Partial<ClusterSettings> {
@@ -33,8 +38,9 @@ export interface Cluster extends LocalControl {
   readonly adminToken: string
   /** Who may order. `open`: everybody. `token`: only customers with a token. */
   readonly orders: 'open' | 'token'
-  /** Why this shop does not sell: another machine with the same database sells. Null if this shop sells. */
+  /** Why this shop did not sell at its start: another machine with the same database sold, or it waited for its other machines. */
   readonly standby: string | null
+  readiness(): Promise<Readiness>
   pidOf(name: string): number | null
   /** Stops the shop, and resolves when every process has ended. Can be called several times. */
   stop(): Promise<void>
@@ -43,11 +49,10 @@ export interface Cluster extends LocalControl {
 }
 
 /**
- * Starts all processes of a shop. Resolves when the shop sells, or when it stands by because another machine with the same
- * database sells.
+ * Starts all processes of a shop. Resolves when the shop sells, or when `standby` says why it does not.
  *
- * Throws `ALREADY_RUNNING`, `PORT_IN_USE`, `DATA_NOT_WRITABLE`, `OTHER_STORAGE` or `TOKEN_UNUSABLE` before any process has
- * started. If the shop does not open, stops all processes and throws `NOT_READY` with their last messages.
+ * Throws `ALREADY_RUNNING`, `PORT_IN_USE`, `DATA_NOT_WRITABLE`, `OTHER_STORAGE`, `WRONG_MACHINES` or `TOKEN_UNUSABLE` before any
+ * process has started. If the shop does not open, stops all processes and throws `NOT_READY` with their last messages.
  */
 export async function startCluster(options: ClusterOptions): Promise<Cluster> {
   const data = await prepareDataFolder(options.data)
@@ -56,7 +61,7 @@ export async function startCluster(options: ClusterOptions): Promise<Cluster> {
     await controlServer.close()
     throw error
   })
-  const standby = await untilOpen(cluster, supervisor, options.signal).catch(async error => {
+  const standby = await untilOpen(cluster, supervisor, options).catch(async error => {
     await cluster.stop()
     throw error
   })
@@ -66,17 +71,27 @@ export async function startCluster(options: ClusterOptions): Promise<Cluster> {
 async function launch(data: string, options: ClusterOptions, controlServer: ControlServer) {
   const { onNotice = () => {}, onOutput } = options
   const wanted = { ...defaultSettings, port: 0, ...options }
+  const machines = machinesOf(wanted)
+  checkFolder(data, machines)
   checkStorage(data, wanted.database !== '')
   if (wanted.products !== null) await replaceFile(listFile(data), JSON.stringify(wanted.products))
   const publicPort = await openPublicPort(wanted.host, wanted.port)
   const url = frontendUrl(wanted.host, publicPort.port, wanted.tlsCert !== '')
-  const adminToken = wanted.adminToken === '' ? await adminTokenOf(data) : wanted.adminToken
+  const adminToken = wanted.adminToken || (await adminTokenOf(data, machines?.secretFor('owner').toString('base64url')))
   const orders = await keptOrders(data, wanted.orders)
-  const specs = topology({ ...wanted, orders, port: publicPort.port }, data)
+  const specs = topology({ ...wanted, orders, port: publicPort.port }, data, machines?.own.number)
   const isHealthy = (name: string) => isWell(socketPath(data, name), '/health', probeTimeoutMs)
   const processes = specs.map(spec => onPublicPort(spec, publicPort))
   const supervisor = new Supervisor(processes, { data, onNotice, onOutput, isHealthy })
-  const control = localControl(url, data, supervisor)
+  const joined =
+    machines &&
+    (await joinMachines({ data, machines, settings: { ...wanted, orders }, onNotice }, localControl(url, data, supervisor)).catch(
+      error => {
+        publicPort.close()
+        throw error
+      },
+    ))
+  const control = localControl(url, data, supervisor, joined?.others)
   controlServer.serve(control)
   supervisor.start()
   const states = () => supervisor.processes.map(({ pid, state }) => `${pid} ${state}`).join()
@@ -85,6 +100,7 @@ async function launch(data: string, options: ClusterOptions, controlServer: Cont
     stopWatching?.()
     publicPort.close()
     await supervisor.stop()
+    await joined?.leave()
     await controlServer.close()
   }
   let ended: Promise<void> | null = null
@@ -95,6 +111,7 @@ async function launch(data: string, options: ClusterOptions, controlServer: Cont
     adminToken,
     orders,
     standby: null,
+    readiness: () => readinessOf(url, probeTimeoutMs, adminToken),
     pidOf: name => supervisor.find(name).pid,
     stop() {
       ended ??= end()
@@ -111,17 +128,22 @@ function onPublicPort(spec: ProcessSpec, { descriptors }: PublicPort): ProcessSp
 }
 
 /** Returns null when the shop sells, or the reason when it stands by. Throws `NOT_READY` if neither happens in time. */
-async function untilOpen(cluster: Cluster, { processes }: Supervisor, signal?: AbortSignal): Promise<string | null> {
-  const { url, data, adminToken, status } = cluster
+async function untilOpen(cluster: Cluster, { processes }: Supervisor, options: ClusterOptions): Promise<string | null> {
+  const { data, status } = cluster
   const names = processes.map(({ name }) => name)
   const startedAtMs = performance.now()
+  let startingAtMs = startedAtMs
   const isOver = startPatience(readyTimeoutOf(data, names), readyTimeoutMs)
   let told: Readiness = { state: 'not ready', message: null }
   const isDecided = async () => {
-    signal?.throwIfAborted()
+    options.signal?.throwIfAborted()
     const dying = processes.find(process => process.deaths >= deathsBeforeReadyMax)
     if (dying !== undefined) throw new ClusterError('NOT_READY', `${dying.name} keeps dying: ${reasonOf(dying)}`)
-    if (processes.at(-1)?.state === 'up') told = await readinessOf(url, probeTimeoutMs, adminToken)
+    if (processes.at(-1)?.state === 'up') told = await cluster.readiness()
+    if (processes.some(({ state }) => state !== 'up')) startingAtMs = performance.now()
+    // A machine never gives up, because the other machines may start later, and will need its replica then.
+    const waits = options.machine && told.state === 'not ready' && performance.now() - startingAtMs > machinesWaitMs
+    if (waits) told = { state: 'standing by', message: told.message ?? 'the front-end does not answer' }
     return told.state !== 'not ready' || isOver(processes)
   }
   await until(isDecided, Number.POSITIVE_INFINITY)

@@ -22,11 +22,16 @@ export interface ControlServer {
 /**
  * Listens on the supervisor's socket (mode 0600) for `GET /status` and `POST /processes/NAME/ACTION`. With the action
  * `kill?hold`, the process is killed and not restarted. Throws `ALREADY_RUNNING` if another supervisor answers on the socket.
+ * `GET /turn` is answered once all earlier callers of this route have closed their connections.
  */
-export async function openControl(data: string): Promise<ControlServer> {
-  const path = socketPath(data, controlSocket)
+export async function openControl(data: string, socket = controlSocket): Promise<ControlServer> {
+  const path = socketPath(data, socket)
   let control: Control | null = null
-  const server = createServer((request, response) => void answer(control, request, response))
+  let turns: Promise<unknown> = Promise.resolve()
+  const server = createServer((request, response) => {
+    if (request.url !== '/turn') return void answer(control, request, response)
+    turns = Promise.allSettled([turns.then(() => response.flushHeaders()), once(response, 'close')])
+  })
   if (!(await claimSocket(server, path))) {
     const advice = 'stop it, or choose another folder with --data'
     throw new ClusterError('ALREADY_RUNNING', `a cluster runs on ${data} already; ${advice}`)

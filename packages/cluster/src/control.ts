@@ -3,7 +3,7 @@ import { leaderAmong } from '@bazaar/client'
 import { until } from '@bazaar/contract'
 import { ClusterError } from './errors.ts'
 import { killAfterMs, type ManagedProcess } from './managed-process.ts'
-import { processStatuses, type SupervisorStatus } from './status.ts'
+import { type ProcessStatus, processStatuses, type SupervisorStatus } from './status.ts'
 import type { Supervisor } from './supervisor.ts'
 
 /**
@@ -40,10 +40,33 @@ export interface LocalControl extends Control {
   leader(): Promise<string>
 }
 
-export function localControl(url: string, data: string, supervisor: Supervisor): LocalControl {
+/** Carries out one action of `Control`. Only `kill` uses `keepDown`. */
+export type Act = (action: Action, name: string, keepDown?: boolean) => Promise<string>
+
+export function controlBy(status: Control['status'], act: Act): Control {
+  return {
+    status,
+    kill: (name, options) => act('kill', name, options?.keepDown),
+    pause: name => act('pause', name),
+    resume: name => act('resume', name),
+    start: name => act('start', name),
+    restart: name => act('restart', name),
+  }
+}
+
+/** The other machines of a shop. `names` are the names of their processes. */
+export interface OtherMachines {
+  names: string[]
+  /** The state of all machines, with the given processes of this one. */
+  status(own: Promise<ProcessStatus[]>): Promise<Pick<SupervisorStatus, 'machine' | 'machines' | 'processes'>>
+  act: Act
+}
+
+export function localControl(url: string, data: string, supervisor: Supervisor, others?: OtherMachines): LocalControl {
   const status = async (): Promise<SupervisorStatus> => {
-    const processes = await processStatuses(data, supervisor.processes)
-    return { url, data, pid, leader: leaderAmong(processes)?.name ?? null, processes }
+    const own = processStatuses(data, supervisor.processes)
+    const all = (await others?.status(own)) ?? { processes: await own }
+    return { url, data, pid, leader: leaderAmong(all.processes)?.name ?? null, ...all }
   }
   const leader = async () => {
     const name = await until(async () => {
@@ -55,20 +78,17 @@ export function localControl(url: string, data: string, supervisor: Supervisor):
     if (name === null) throw new ClusterError('NO_LEADER', `no order replica led within ${leaderWaitMs} ms`)
     return name
   }
-  const act = async (name: string, action: (process: ManagedProcess) => void | Promise<void>) => {
-    const process = supervisor.find(name === 'leader' ? await leader() : name)
-    await action(process)
-    return process.name
+  const act: Act = async (action, given, keepDown = false) => {
+    const name = given === 'leader' ? await leader() : given
+    if (others?.names.includes(name)) return others.act(action, name, keepDown)
+    const process = supervisor.find(name, others?.names)
+    if (action === 'kill') await process.kill(keepDown)
+    else if (action === 'pause') process.pause()
+    else if (action === 'resume') resume(process, supervisor.processes)
+    else await untilUp(process, action)
+    return name
   }
-  return {
-    status,
-    leader,
-    kill: (name, { keepDown = false } = {}) => act(name, process => process.kill(keepDown)),
-    pause: name => act(name, process => process.pause()),
-    resume: name => act(name, process => resume(process, supervisor.processes)),
-    start: name => act(name, process => untilUp(process, () => process.start())),
-    restart: name => act(name, process => untilUp(process, () => process.restart())),
-  }
+  return { ...controlBy(status, act), leader }
 }
 
 /** Resumes a process. `leader` may now mean another replica than the one that was paused, so the error names the paused one. */
@@ -80,8 +100,8 @@ function resume(process: ManagedProcess, all: readonly ManagedProcess[]): void {
   process.resume()
 }
 
-async function untilUp(process: ManagedProcess, begin: () => void | Promise<void>): Promise<void> {
-  await begin()
+async function untilUp(process: ManagedProcess, action: 'start' | 'restart'): Promise<void> {
+  await process[action]()
   await until(() => process.state === 'up' || process.staysDown, startTimeoutMs)
   if (process.state === 'up') return
   if (process.staysDown) throw new ClusterError('WRONG_STATE', `${process.name} was stopped before it answered`)

@@ -15,6 +15,10 @@ import { jsonCrc, newToken, replaceFile, syncFolder } from '@bazaar/contract'
 import { ClusterError } from './errors.ts'
 
 export const controlSocket = 'supervisor'
+/** In a shop on several machines, the socket that controls only the processes of the machine with this number. */
+export const controlSocketOf = (machine: number): string => `${controlSocket}-${machine}`
+/** The path of the file that says which of a shop's machines the data folder belongs to. */
+export const machineFile = (data: string): string => join(data, 'machine.json')
 
 const replicaFolder = /^order-[1-9]$/
 
@@ -48,6 +52,7 @@ async function makeFolder(path: string): Promise<void> {
  * three of five replicas store each order. If only three were left, two would be a majority, and both might lack the order.
  */
 export function replicasOf(data: string): number | null {
+  if (existsSync(machineFile(data))) return notedReplicasOf(data)
   const folders = replicaFolders(data)
   const isNew = !folders.some(name => existsSync(join(data, name, 'state.json')))
   // Old releases did not store the number of replicas, so it comes from the name of the last folder, such as `order-5`.
@@ -95,16 +100,15 @@ function replicasIn(path: string): number | null {
   }
 }
 
-/** Reads the owner's token from the file `admin-token`, or makes a new token. Throws `TOKEN_UNUSABLE`. */
-export async function adminTokenOf(data: string): Promise<string> {
+/** Reads the owner's token from the file `admin-token`, or stores `first`, or a random token. Throws `TOKEN_UNUSABLE`. */
+export async function adminTokenOf(data: string, first?: string): Promise<string> {
   const path = join(data, 'admin-token')
   const known = existsSync(path) ? readableToken(path) : ''
-  return known === '' ? renewAdminToken(data) : known
+  return known === '' ? renewAdminToken(data, first) : known
 }
 
 /** Replaces the owner's token. After a second at most, a running shop accepts only the new token. */
-export async function renewAdminToken(data: string): Promise<string> {
-  const token = newToken()
+export async function renewAdminToken(data: string, token = newToken()): Promise<string> {
   await replaceFile(join(data, 'admin-token'), `${token}\n`)
   return token
 }

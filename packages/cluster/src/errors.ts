@@ -7,6 +7,8 @@ const clusterReasons = [
   'TOKEN_UNUSABLE',
   // The orders are in files, but the shop was started with a database; or the other way round.
   'OTHER_STORAGE',
+  // `--machines` does not fit the other settings, the data folder or this machine.
+  'WRONG_MACHINES',
   // The processes started, but the shop did not open in time. All processes were stopped again.
   'NOT_READY',
   'NOT_RUNNING',

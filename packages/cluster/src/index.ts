@@ -1,7 +1,7 @@
 export type { Cluster, ClusterOptions } from './cluster.ts'
 export { startCluster } from './cluster.ts'
 export type { Action, Control } from './control.ts'
-export { connectCluster } from './control-client.ts'
+export { connectCluster, inTurn } from './control-client.ts'
 export {
   adminTokenOf,
   checkStorage,

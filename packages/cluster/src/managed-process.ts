@@ -13,6 +13,8 @@ export type Notice =
   | { type: 'up'; name: string; pid: number }
   /** Another order replica has become the leader. */
   | { type: 'leader'; name: string; term: number }
+  /** The link to another machine has come or gone. `news` is the rest of a sentence about that machine. */
+  | { type: 'machine'; name: string; news: string }
 
 /** How long a process may take to stop before the supervisor kills it. A process that stops normally may need 5 s. */
 export const killAfterMs = 6000

@@ -24,6 +24,8 @@ export interface ProcessStatus {
   rssMiB: number | null
   /** Why a replica cannot store orders: its disk is full, or the database has a problem. */
   trouble: string | null
+  /** Only in a shop on several machines: the name of the machine that has the process. */
+  machine?: string
 }
 
 /** What `bazaar status --json` prints. */
@@ -35,6 +37,9 @@ export interface SupervisorStatus {
   /** The name of the leading replica; null if there is none. If two say that they lead, the one with the higher term counts. */
   leader: string | null
   processes: ProcessStatus[]
+  /** Only in a shop on several machines: the name of this machine, and for each machine why there is no link to it. */
+  machine?: string
+  machines?: { name: string; trouble: string | null }[]
 }
 
 /** The log format of a running shop: the newest one that a replica reports. Throws `NO_LEADER` if no replica answers. */

@@ -34,10 +34,11 @@ export class Supervisor {
     })
   }
 
-  find(name: string): ManagedProcess {
+  /** Throws `UNKNOWN_PROCESS`. The message also lists `elsewhere`, the names of the processes on other machines. */
+  find(name: string, elsewhere: readonly string[] = []): ManagedProcess {
     const found = this.processes.find(process => process.name === name)
     if (found !== undefined) return found
-    const names = ['leader', ...this.processes.map(process => process.name)].join(', ')
+    const names = ['leader', ...this.processes.map(process => process.name), ...elsewhere].join(', ')
     throw new ClusterError('UNKNOWN_PROCESS', `no process is called ${JSON.stringify(name)}: it is one of ${names}`)
   }
 

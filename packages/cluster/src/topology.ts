@@ -51,9 +51,9 @@ const nodeOptions = (service: ServiceName): string =>
 
 export type ServiceName = 'order' | 'catalog' | 'frontend'
 
-/** All processes of a shop: first the order replicas, last the front-end. */
-export function topology(settings: ClusterSettings, data: string): ProcessSpec[] {
-  const spec = (name: string, env: Record<string, string>): ProcessSpec => {
+/** The processes of a shop, or with `machine` of its machine with this number: first the replicas, last the front-end. */
+export function topology(settings: ClusterSettings, data: string, machine?: number): ProcessSpec[] {
+  const spec = (name: string): ProcessSpec => {
     const service = serviceOf(name)
     const common = {
       BAZAAR_NAME: name,
@@ -62,10 +62,11 @@ export function topology(settings: ClusterSettings, data: string): ProcessSpec[]
       NODE_OPTIONS: nodeOptions(service),
       // Makes all threads share one pool of memory. With a pool for each thread, a replica would take 10 MB more.
       MALLOC_ARENA_MAX: '1',
+      ...(machine !== undefined && { BAZAAR_ON_MACHINES: '1' }),
       ...(settings.timeZone !== '' && { TZ: settings.timeZone, BAZAAR_TIME_ZONE: settings.timeZone }),
     }
     const entry = fileURLToPath(new URL(`../../../apps/${service}/dist/bundle.js`, import.meta.url))
-    return { name, entry, env: { ...common, ...env } }
+    return { name, entry, env: { ...common, ...envOf[service] } }
   }
   const catalogEnv: Record<string, string> = { BAZAAR_STOCK: String(settings.stock) }
   if (settings.restock !== null) catalogEnv.BAZAAR_RESTOCK_MS = String(settings.restock)
@@ -77,11 +78,9 @@ export function topology(settings: ClusterSettings, data: string): ProcessSpec[]
     ADMIN_TOKEN: settings.adminToken,
   }
   if (settings.isTryout || settings.isOfClass) frontendEnv.BAZAAR_SUPERVISOR = controlSocket
-  return [
-    ...namesOf('order', settings.replicas).map(name => spec(name, { BAZAAR_DATABASE: settings.database })),
-    ...namesOf('catalog', settings.catalogs).map(name => spec(name, catalogEnv)),
-    spec('frontend-1', frontendEnv),
-  ]
+  const envOf = { order: { BAZAAR_DATABASE: settings.database }, catalog: catalogEnv, frontend: frontendEnv }
+  if (machine !== undefined) return namesOn(machine).map(spec)
+  return [...namesOf('order', settings.replicas), ...namesOf('catalog', settings.catalogs), 'frontend-1'].map(spec)
 }
 
 export function serviceOf(name: string): ServiceName {
@@ -93,4 +92,9 @@ export function serviceOf(name: string): ServiceName {
 /** The names of this many processes, such as `order-1` and `order-2`. */
 export function namesOf(service: ServiceName, count: number): string[] {
   return Array.from({ length: count }, (_, at) => `${service}-${at + 1}`)
+}
+
+/** The names of the processes on one of a shop's machines. */
+export function namesOn(machine: number): string[] {
+  return ['order', 'catalog', 'frontend'].map(service => `${service}-${machine}`)
 }

@@ -13,6 +13,8 @@ export const portMax = 65_535
 /** The largest rate limit that the owner can set: how many requests one IP address may send in a second. */
 export const rateLimitMax = 1_000_000
 export const restockMaxMs = 24 * 60 * 60 * 1000
+/** The longest time that a message between two machines of a shop may take there and back. A slower machine counts as lost. */
+export const roundTripMaxMs = 250
 const itemsMax = 100
 
 /** A setting of `bazaar up`. For example, the user gives `rateLimit` as `--rate-limit` or as `BAZAAR_RATE_LIMIT`. */
@@ -89,6 +91,14 @@ export const shopSettings = {
       return words
     },
   },
+  machines: list(
+    'NAME=HOST:PORT,…',
+    'run the shop on these machines, with one replica on each; give the same list to all of them',
+    'machines such as a=10.0.0.1:7000',
+    words => (machineIn(words) === null ? undefined : words),
+  ),
+  machine: setting('NAME', 'which of the machines this one is', '', 'a name', notEmpty),
+  clusterKey: file('the secret with which the machines know each other; make it with: openssl rand -hex 32'),
   products: setting(
     'FILE|none',
     'your products: a workbook (.xlsx) or CSV file from a spreadsheet or another shop, or a JSON file; none opens a shop without products',
@@ -123,6 +133,13 @@ export const shopSettings = {
     'where the processes write their messages: only to files, or also to standard output (files)',
     'files',
   ),
+}
+
+/** Reads one machine of `--machines`, such as `a=10.0.0.1:7000` or `a=[fd00::1]:7000`; null for any other text. */
+export function machineIn(words: string): { name: string; host: string; port: number } | null {
+  const [, name, ipv6, other = '', digits = ''] = /^([\w-]+)=(?:\[([\da-f:]+)\]|([\w.-]+)):(\d+)$/i.exec(words) ?? []
+  const port = integer(digits, 1, portMax)
+  return name === undefined || port === undefined ? null : { name, host: ipv6 ?? other, port }
 }
 
 export function optionName(name: string): string {

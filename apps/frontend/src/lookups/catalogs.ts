@@ -19,6 +19,8 @@ export class Catalogs {
   readonly #clock: Clock
   readonly #limits: CatalogLimits
   #preferred = 0
+  /** Returns an error while this machine cannot reach the other machines of its shop. Its catalog has an old stock then. */
+  cutOff = (): BazaarError | null => null
 
   constructor(catalogs: readonly CatalogReads[], clock: Clock, limits?: Partial<CatalogLimits>) {
     this.#catalogs = catalogs
@@ -26,7 +28,9 @@ export class Catalogs {
     this.#limits = { ...catalogLimits, ...limits }
   }
 
+  /** When a look-up that begins now is given up. Throws at once if this machine is cut off. */
   deadline(): number {
+    this.#refuseIfCutOff()
     return this.#clock.now() + this.#limits.lookupDeadlineMs
   }
 
@@ -39,6 +43,7 @@ export class Catalogs {
     // Each catalog is asked once before the first pause.
     const patience = { clock: this.#clock, deadline, quickAttempts: this.#catalogs.length }
     const answer = await askUntil(patience, () => {
+      this.#refuseIfCutOff()
       const asked = this.#preferred
       const catalog = this.#catalogs[asked] as CatalogReads
       return ask(catalog, { timeoutMs: this.#limits.attemptTimeoutMs }).catch(error => {
@@ -48,5 +53,10 @@ export class Catalogs {
     })
     if (answer !== undefined) return answer
     throw new BazaarError('NO_QUORUM', `no catalog answered within ${this.#limits.lookupDeadlineMs / 1000} s`)
+  }
+
+  #refuseIfCutOff(): void {
+    const error = this.cutOff()
+    if (error !== null) throw error
   }
 }

@@ -19,15 +19,18 @@ export interface FeedParts {
   listeners: readonly FeedListener[]
   feedTimeoutMs: number
   signal: AbortSignal
+  /** True while the catalog misses changes, because this machine is cut off. The listeners are then told that the feed is down. */
+  isCutOff?: () => boolean
 }
 
 /** Follows the changes that a catalog reports. When the connection breaks, it goes on with the next catalog. */
-export async function followChanges({ catalogs, clock, listeners, feedTimeoutMs, signal }: FeedParts): Promise<void> {
+export async function followChanges({ catalogs, clock, listeners, feedTimeoutMs, signal, isCutOff }: FeedParts): Promise<void> {
   for (let attempt = 0; !signal.aborted; attempt++) {
     let up = false
     try {
       const catalog = catalogs[attempt % catalogs.length] as ChangeSource
       for await (const changes of catalog.changes({ idleMs: feedTimeoutMs, signal })) {
+        if (isCutOff?.()) break
         for (const change of changes) {
           for (const listener of listeners) up ? listener.feed(change) : listener.feedUp(change)
           up = true

@@ -1,6 +1,6 @@
 import type { KnownLeader, Replicas } from '@bazaar/client'
 import { type Accepted, BazaarError, type Clock, type Command, type CommandResult, pauseAfter, sleep } from '@bazaar/contract'
-import { isTransient, retryPauses, standbyError } from '../retry.ts'
+import { isTransient, reasonNotToWait, retryPauses } from '../retry.ts'
 import { earlyMin, Gathering } from './gathering.ts'
 
 /** How many lines all orders in one request to the leader may have. The leader then writes about one MiB for them. */
@@ -123,8 +123,9 @@ export class CommandSender {
   async #attempt(batch: Waiting[], onResults = () => {}): Promise<Waiting[]> {
     const { replicas, leader, clock } = this.#parts
     const name = await leader.find(batch[0]?.deadline ?? 0)
-    if (name === null && leader.isElsewhere) {
-      for (const waiting of batch) this.#refuse(waiting, standbyError())
+    const refusal = name === null ? reasonNotToWait(leader) : null
+    if (refusal !== null) {
+      for (const waiting of batch) this.#refuse(waiting, refusal)
       return []
     }
     const live = batch.filter(waiting => waiting.deadline > clock.now() || this.#expire(waiting))

@@ -1,6 +1,6 @@
 import type { KnownLeader, Replicas } from '@bazaar/client'
 import { BazaarError, type Clock, type OrderAnswer, type OrderQuestion } from '@bazaar/contract'
-import { askUntil, standbyError } from '../retry.ts'
+import { askUntil, reasonNotToWait } from '../retry.ts'
 import { type OrderLimits, orderLimits } from './command-sender.ts'
 
 /** How many questions about orders may be under way. More are refused with OVERLOADED. */
@@ -48,7 +48,8 @@ export class OrderQueries {
     const deadline = clock.now() + orderDeadlineMs
     const answer = await askUntil({ clock, deadline, quickAttempts: 2 }, async () => {
       const name = await leader.find(deadline)
-      if (name === null && leader.isElsewhere) throw standbyError()
+      const refusal = name === null ? reasonNotToWait(leader) : null
+      if (refusal !== null) throw refusal
       const replica = name === null ? undefined : replicas.get(name)
       if (name === null || replica === undefined) return undefined
       return replica.ask(question, { timeoutMs }).catch(error => {

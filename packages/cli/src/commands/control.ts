@@ -5,6 +5,7 @@ import {
   type Control,
   commandFor,
   connectCluster,
+  inTurn,
   type ProcessStatus,
   type SupervisorStatus,
   serviceOf,
@@ -13,7 +14,7 @@ import { until } from '@bazaar/contract'
 import { dataOption, defineCommand, enterDataFolder, flag } from '../terminal/index.ts'
 import { unitOf } from './service.ts'
 
-const nameArgument = { type: 'positional', description: 'leader, order-1 …, catalog-1 … or frontend-1' } as const
+const nameArgument = { type: 'positional', description: 'leader, order-1 …, catalog-1 … or frontend-1 …' } as const
 
 export const killCommand = defineCommand({
   meta: {
@@ -95,11 +96,22 @@ export const restartCommand = defineCommand({
   },
 })
 
-/** Restarts all processes. The leader is the last replica, so that there is only one election, during which orders wait. */
-export async function restartAll(cluster: Control): Promise<void> {
-  const { processes, leader } = await cluster.status()
-  const order = ({ name }: ProcessStatus) => (serviceOf(name) !== 'order' ? 2 : name === leader ? 1 : 0)
-  for (const { name } of processes.toSorted((one, other) => order(one) - order(other))) await restart(cluster, name)
+/**
+ * Restarts all processes, or those of one machine. The leader is the last replica, so that there is only one election, during
+ * which orders wait. A shop on several machines must have all of them, because it would close without a second one.
+ */
+export async function restartAll(cluster: Control, machine?: string): Promise<void> {
+  const restartEach = async () => {
+    const { processes, leader } = await cluster.status()
+    const order = ({ name }: ProcessStatus) => (serviceOf(name) !== 'order' ? 2 : name === leader ? 1 : 0)
+    const chosen = processes.filter(process => machine === undefined || process.machine === machine)
+    for (const { name } of chosen.toSorted((one, other) => order(one) - order(other))) await restart(cluster, name)
+  }
+  const { data, machines } = await cluster.status()
+  if (machines === undefined) return restartEach()
+  const lost = machines.find(({ trouble }) => trouble !== null)
+  if (lost !== undefined) throw new ClusterError('WRONG_STATE', `nothing is restarted while machine ${lost.name} ${lost.trouble}`)
+  await inTurn(data, () => untilAllFollow(cluster).then(restartEach))
 }
 
 async function restart(cluster: Control, name: string): Promise<void> {

@@ -1,6 +1,6 @@
 import { CatalogClient, FrontendClient, networkUrls, Requester } from '@bazaar/client'
-import { type Cluster, type ClusterSettings, commandFor, type Notice, namesOf, shellWord } from '@bazaar/cluster'
-import { keepOldSecondsMax, type ListChanges, listedProductsMax, socketPath } from '@bazaar/contract'
+import { type Cluster, type ClusterSettings, commandFor, type Notice, serviceOf, shellWord } from '@bazaar/cluster'
+import { keepOldSecondsMax, type ListChanges, listedProductsMax, socketPath, until } from '@bazaar/contract'
 import { listed, shown } from '@bazaar/products'
 import { isDetached } from './detached.ts'
 import { unitOf } from './service.ts'
@@ -9,17 +9,37 @@ import { unitOf } from './service.ts'
 const deathsTold = 3
 const quietAfterMs = 60_000
 
-type Options = Pick<ClusterSettings, 'host' | 'isOfClass' | 'adminToken' | 'tlsCert'>
+const whenMachinesOpen =
+  'the shop opens when most machines run; a new shop, or a machine with an empty folder, needs all of them once\n' +
+  '  to bring an existing shop here, give each machine a copy of its data folder'
+
+type Options = Pick<ClusterSettings, 'host' | 'isOfClass' | 'adminToken' | 'tlsCert' | 'products' | 'machine'>
 
 /** Tells the person who has started the shop how to use and how to stop it. */
 export async function greet(cluster: Cluster, options: Options): Promise<void> {
   const { url, data, standby } = cluster
+  if (options.products?.length && standby === null)
+    for (const line of await listChangeLines(cluster)) console.log(`  products: ${line}`)
   if (options.isOfClass) await greetClass(cluster, options)
   else if (standby === null) await greetSeller(cluster, options)
-  else console.log(`standby ${url}\n  ${standby}`)
+  else if (options.machine === '') console.log(`standby ${url}\n  ${standby}`)
+  else console.log(`waiting ${url}\n  ${standby}\n  ${whenMachinesOpen}`)
   const unit = unitOf(process.pid)
   const stop = isDetached ? commandFor(data, 'down') : 'Ctrl-C'
   console.log(`  stop:  ${unit === null ? stop : `systemctl stop ${unit}`}`)
+}
+
+/** For a machine that waits for the others: says each new reason why the shop is closed, and greets again when it opens. */
+export async function greetOnceOpen(cluster: Cluster, options: Options, signal: AbortSignal): Promise<void> {
+  let known = cluster.standby
+  await until(async () => {
+    const { state, message } = await cluster.readiness()
+    if (message !== null && message !== known) console.log(`  waiting: ${message}`)
+    known = message ?? known
+    return state === 'ready' || signal.aborted
+  }, Number.POSITIVE_INFINITY)
+  // The shop goes on even if a machine fails just now, so that the greeting cannot be made.
+  if (!signal.aborted) await greet({ ...cluster, standby: null }, options).catch(error => console.log(error.message))
 }
 
 async function greetSeller(cluster: Cluster, options: Options): Promise<void> {
@@ -82,6 +102,7 @@ export function noticeLines(): (notice: Notice, nowMs: number) => string | null 
   }
   return (notice, nowMs) => {
     const { name } = notice
+    if (notice.type === 'machine') return `machine ${name} ${notice.news}`
     if (notice.type === 'leader') return `${name} leads (term ${notice.term})`
     if (notice.type === 'up') return deathsOf(name, nowMs) <= deathsTold ? `${name} is back (pid ${notice.pid})` : null
     const count = deathsOf(name, nowMs) + 1
@@ -95,8 +116,9 @@ export function noticeLines(): (notice: Notice, nowMs: number) => string | null 
 }
 
 /** What the product file (`--products`) has changed in the shop at this start. Returns a line for each kind of change. */
-export async function listChangeLines(data: string, catalogs: number): Promise<string[]> {
-  const answers = namesOf('catalog', catalogs).map(async name => {
+async function listChangeLines({ data, status }: Cluster): Promise<string[]> {
+  const catalogs = (await status()).processes.filter(({ name }) => serviceOf(name) === 'catalog')
+  const answers = catalogs.map(async ({ name }) => {
     const client = new CatalogClient(socketPath(data, name))
     return client.listChanges().finally(() => client.close())
   })

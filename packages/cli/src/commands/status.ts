@@ -11,18 +11,20 @@ export const statusCommand = defineCommand({
   },
 })
 
-export function statusText({ url, data, leader, processes }: SupervisorStatus): string {
+export function statusText({ url, data, leader, processes, machines = [] }: SupervisorStatus): string {
   const headings = ['<process', '<state', '<role', 'term', 'last', 'committed', 'applied', 'MiB', 'pid']
+  if (machines.length > 0) headings.unshift('<machine')
   const isStandby = leader === null && processes.some(process => process.leader === elsewhere)
   const nobody = isStandby ? 'stands by: another machine sells' : 'nobody leads'
   const lead = leader === null ? nobody : `${leader} leads`
   const troubles = processes.flatMap(({ name, trouble }) => (trouble ? `${name}: ${trouble}\n` : []))
+  for (const { name, trouble } of machines) if (trouble !== null) troubles.push(`machine ${name} ${trouble}\n`)
   return `${url}  ${lead}  ${data}\n${troubles.join('')}\n${textTable(headings, processes.map(cells))}`
 }
 
 function cells(status: ProcessStatus): string[] {
-  const { name, state, role, term, lastIndex, commitIndex, appliedIndex, rssMiB, pid } = status
+  const { name, state, role, term, lastIndex, commitIndex, appliedIndex, rssMiB, pid, machine } = status
   const known = (value: number | string | null) => (value === null ? '–' : String(value))
   const figures = [role, term, lastIndex, commitIndex, appliedIndex, rssMiB && Math.round(rssMiB), pid]
-  return [name, state, ...figures.map(known)]
+  return [...(machine === undefined ? [] : [machine]), name, state, ...figures.map(known)]
 }

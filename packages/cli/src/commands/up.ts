@@ -16,7 +16,7 @@ import {
 import { interruptions } from '../terminal/interruption.ts'
 import { checkReplicas, dataFolder, dataOption, enterDataFolder } from '../terminal/option-values.ts'
 import { startDetached } from './detached.ts'
-import { greet, isLoopback, listChangeLines, noticeLines } from './greeting.ts'
+import { greet, greetOnceOpen, isLoopback, noticeLines } from './greeting.ts'
 
 /** How many characters may wait for a slow terminal. While more are waiting, new messages are left out. */
 const unreadLengthMax = 65_536
@@ -54,7 +54,7 @@ export const upCommand = defineCommand({
     const told = columnsOption(args.column)
     const file = await productsOf(options.products, { told, remembered: await rememberedColumns(options.data), decimals })
     await rememberColumns(enterDataFolder(await prepareDataFolder(options.data)), told)
-    const isTryout = process.stdout.isTTY && isLoopback(options.host)
+    const isTryout = process.stdout.isTTY && isLoopback(options.host) && options.machine === ''
     await up({ ...options, isTryout, products: file?.products ?? null }, file?.remarks ?? [])
   },
 })
@@ -94,6 +94,7 @@ function isNear(one: string, other: string, mistakes: number): boolean {
 export function upOptions({ class: isOfClass, ...given }: ArgumentValues<typeof args>, adminToken: string) {
   const data = dataFolder(given.data ?? (isOfClass ? classData : dataOption.data.default))
   const settings = settingValues(shopSettings, { ...given, host: given.host ?? (isOfClass ? '0.0.0.0' : undefined) })
+  if (given.replicas === undefined && settings.machines.length > 2) settings.replicas = settings.machines.length
   checkReplicas(settings.replicas, data)
   checkKeyPair(settings)
   return { ...settings, data, isOfClass, adminToken }
@@ -135,25 +136,25 @@ async function up(options: ClusterSettings & { data: string }, remarks: readonly
   // While the shop starts, problems are not printed here, because they are part of the final error message.
   let isOpen = false
   const onNotice = (notice: Notice) => {
-    const line = isOpen && !signal.aborted ? lines(notice, performance.now()) : null
+    const line = (isOpen || notice.type === 'machine') && !signal.aborted ? lines(notice, performance.now()) : null
     if (line !== null && hasRoom()) console.log(`${new Date().toISOString()} ${line}`)
   }
   const print = (chunk: Buffer) => void (hasRoom() && process.stdout.write(chunk))
   const onOutput = options.logs === 'stdout' ? print : undefined
-  const { replicas, catalogs, data } = options
-  console.log(`starting ${replicas} × order, ${catalogs} × catalog and the front-end on ${data}`)
+  const { replicas, catalogs, machine, data } = options
+  const processes = machine === '' ? `${replicas} × order, ${catalogs} × catalog and the front-end` : `machine ${machine}`
+  console.log(`starting ${processes} on ${data}`)
   for (const remark of remarks) console.log(`  products: ${remark}`)
   try {
     const cluster = await startCluster({ ...options, onNotice, onOutput, signal })
     isOpen = true
-    const hasList = options.products?.length && cluster.standby === null
-    for (const change of hasList ? await listChangeLines(data, catalogs) : []) console.log(`  products: ${change}`)
     await greet(cluster, options).catch(async error => {
       await cluster.stop()
       throw error
     })
     // Tells systemd that the shop is open.
     if (process.env.NOTIFY_SOCKET !== undefined) spawnSync('systemd-notify', ['--ready'], { stdio: 'ignore' })
+    if (machine !== '' && cluster.standby !== null) void greetOnceOpen(cluster, options, signal)
     await interrupted
     console.log('stopping; once more to stop at once')
     stopAtOnce = () => cluster.forceStop()

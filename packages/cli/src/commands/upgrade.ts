@@ -37,11 +37,12 @@ export const upgradeCommand = defineCommand({
       return
     }
     takeNewCode(status.data)
-    await restartAll(cluster).catch(error => {
+    await restartAll(cluster, status.machine).catch(error => {
       const advice = `the shop goes on, but some of it still runs the old code: run ${bazaar} upgrade again`
       throw new ClusterError('WRONG_STATE', `${(error as Error).message}; ${advice}`)
     })
     console.log('upgraded; the next start of the shop renews the process that watches over the others')
+    if (status.machine !== undefined) console.log(`this was machine ${status.machine}: each machine needs an upgrade of its own`)
   },
 })
 
@@ -72,7 +73,10 @@ async function changeTo(version: string, status: SupervisorStatus): Promise<numb
     writeFileSync(hold, '')
     const commit = git('rev-parse', '--verify', `${version}^{commit}`).trim()
     const [formats, upgrade] = ['packages/client/src/log-entry.ts', 'packages/cli/src/commands/upgrade.ts']
-    const files = git('ls-tree', '-r', '--name-only', commit, formats, upgrade).split('\n')
+    const link = 'packages/cluster/src/machine-link.ts'
+    const files = git('ls-tree', '-r', '--name-only', commit, formats, upgrade, link).split('\n')
+    if (status.machine !== undefined && !files.includes(link))
+      throw new CommandLineError(`${version} cannot run on several machines`)
     const source = files.includes(formats) ? git('show', `${commit}:${formats}`) : ''
     const readable = Number(/^export const newestFormat = (\d+)$/m.exec(source)?.[1] ?? 1)
     refuseOlder(await logFormatOf(status), readable, version)
