@@ -1,11 +1,12 @@
-import { type CatalogClient, confirmedIndex, KnownLeader, type OrderClient, type Replicas, statusesOf } from '@bazaar/client'
-import { type Clock, type FrontendStatus, Positions, SharedCall, sleep } from '@bazaar/contract'
+import { type CatalogClient, confirmedIndex, KnownLeader, type OrderClient } from '@bazaar/client'
+import { type Clock, type FrontendStatus, SharedCall } from '@bazaar/contract'
 import { RequestDurations, rssMiB, type Service } from '@bazaar/service'
 import { buildInternalApp, buildPublicApp } from './app.ts'
 import type { FrontendSettings } from './app-parts.ts'
 import { ClusterOverview } from './cluster-overview.ts'
 import { CutOffWatch } from './cut-off.ts'
 import { Events } from './events.ts'
+import { KnownPositions } from './known-positions.ts'
 import { Cache, type CacheLimits, cacheLimits, listTimeoutMs } from './lookups/cache.ts'
 import { type CatalogLimits, Catalogs } from './lookups/catalogs.ts'
 import { followChanges } from './lookups/feed.ts'
@@ -15,9 +16,6 @@ import { underKeys } from './orders/key.ts'
 import { OrderEvents } from './orders/order-events.ts'
 import { OrderQueries } from './orders/queries.ts'
 import { type OpenStore, storeServices } from './store/services.ts'
-
-/** How long replicas may take to tell the positions of entries, and how long to wait before they are asked again. */
-const askMs = 250
 
 export interface FrontendParts extends FrontendSettings {
   /** The clients for the order replicas and the catalogs, by the names of these processes. There is at least one of each. */
@@ -34,7 +32,7 @@ export interface FrontendParts extends FrontendSettings {
 export interface Frontend {
   publicApp: Service
   internalApp: Service
-  /** Begins to answer look-ups, and follows the changes of a catalog until `stop`. Throws only if there is a bug. */
+  /** Begins to answer look-ups, and follows the changes of a catalog until `stop`. Throws if the process must start again. */
   run(): Promise<void>
   stop(): Promise<void>
 }
@@ -55,7 +53,7 @@ export function buildFrontend(parts: FrontendParts): Frontend {
   const queries = new OrderQueries({ replicas, leader, clock, limits: parts.orderLimits })
   const changedSince = async (index: number) =>
     catalogReads.read(catalog => catalog.changedSince(index, { timeoutMs: listTimeoutMs }), catalogReads.deadline())
-  const positions = new Positions()
+  const positions = new KnownPositions(replicas, clock)
   const events = new Events({ clock, changedSince, positions })
   const orderEvents = new OrderEvents({ replicas, leader, clock, currency, positions })
   const status = (): FrontendStatus => {
@@ -89,10 +87,10 @@ export function buildFrontend(parts: FrontendParts): Frontend {
       if (unlinked !== undefined) void cutOffWatch.run({ replicas, unlinked, clock }, signal)
       const index = await confirmedIndex(replicas, clock, signal)
       if (index === null) return
-      await learnPositions(positions, replicas, index, clock, signal)
+      await positions.learn(index, signal)
       cache.open(index)
       void services?.upkeep.run(signal)
-      await followChanges({
+      const following = followChanges({
         catalogs: [...catalogs.values()],
         clock,
         listeners: [cache, events],
@@ -100,31 +98,12 @@ export function buildFrontend(parts: FrontendParts): Frontend {
         signal,
         isCutOff: () => cutOff() !== null,
       })
+      await Promise.all([following, positions.watch(signal)])
     },
     async stop() {
       stopping.abort()
       services?.letters.close()
       await Promise.all([...replicas.values(), ...catalogs.values()].map(client => client.close()))
     },
-  }
-}
-
-/**
- * Asks a replica that is up to date for the positions of log entries, which readers of events get as ids. It is enough to ask
- * once, because the positions change only when a shop is restored from a copy, before it starts.
- */
-async function learnPositions(
-  positions: Positions,
-  replicas: Replicas<'status'>,
-  index: number,
-  clock: Clock,
-  signal: AbortSignal,
-): Promise<void> {
-  while (!signal.aborted) {
-    const told = await statusesOf(replicas, askMs, all => all.some(({ appliedIndex }) => appliedIndex >= index))
-    const current = [...told.values()].find(({ appliedIndex }) => appliedIndex >= index)
-    for (const { index, position } of current?.steps ?? []) positions.step(index, position)
-    if (current !== undefined) return
-    await sleep(clock, askMs, signal)
   }
 }

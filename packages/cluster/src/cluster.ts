@@ -137,7 +137,8 @@ async function untilOpen(cluster: Cluster, { processes }: Supervisor, options: C
   let told: Readiness = { state: 'not ready', message: null }
   const isDecided = async () => {
     options.signal?.throwIfAborted()
-    const dying = processes.find(process => process.deaths >= deathsBeforeReadyMax)
+    // Status 2 means a mistake in the settings, which no further start mends.
+    const dying = processes.find(({ deaths, howItDied }) => deaths >= deathsBeforeReadyMax || howItDied.endsWith('status 2'))
     if (dying !== undefined) throw new ClusterError('NOT_READY', `${dying.name} keeps dying: ${reasonOf(dying)}`)
     if (processes.at(-1)?.state === 'up') told = await cluster.readiness()
     if (processes.some(({ state }) => state !== 'up')) startingAtMs = performance.now()

@@ -39,10 +39,9 @@ export function openPostgresLog({ name, replicas, data, database, warn, fatal }:
       const session = await openSession()
       await fetchLog(session, { copy, fold, place, otherCopies })
       await views.renew(session)
-      session.end(new Error('done'))
-      void openSession()
-        .then(indexTimes)
-        .catch(({ message }: Error) => warn(`the index that sorts orders by time is not made yet: ${message}`))
+      // The second session opens while the first is open, so that a pooler shows before the shop sells.
+      const second = await openSession().finally(() => session.end(new Error('done')))
+      indexTimes(second).catch(({ message }: Error) => warn(`the index that sorts orders by time is not made yet: ${message}`))
     } catch (error) {
       if (error instanceof ConfigError) throw error
       if (isRefusal(error)) throw new ConfigError(refusalIn(error as Error))
