@@ -27,8 +27,12 @@ export interface EventSink {
   once(event: 'drain' | 'close', listener: () => void): unknown
 }
 
-export interface EventsParts extends MissedEventsParts {
+export interface EventsParts {
   readonly clock: Clock
+  /** All products that have changed after a log index, in their current state. */
+  readonly changedSince: (index: number) => Promise<Reading<Change[]>>
+  /** Turns the index of a log entry into its position, which readers get as the id of an event. */
+  readonly positions: Positions
 }
 
 /** Sends changes of products to all readers (server-sent events). With the id of an event, a reader can go on after it. */
@@ -59,10 +63,7 @@ export class Events implements FeedListener {
 
   /** Adds a reader. `after` is the last log index that it knows, or null. Throws if no catalog can tell what the reader has missed. */
   async subscribe(sink: EventSink, after: number | null = null): Promise<void> {
-    if (this.#isClosed) {
-      sink.destroy()
-      return
-    }
+    if (this.#isClosed) return sink.destroy()
     // Until the catalog answers, the reader gets no new events, because the answer will include them.
     this.#sinks.set(sink, Number.POSITIVE_INFINITY)
     sink.write('retry: 1000\n\n')
@@ -178,30 +179,19 @@ const nearEntriesMax = 2000
 /** How many characters are written to a reader at a time. */
 const textLengthMax = 64 * 1024
 
-interface MissedEventsParts {
-  /** All products that have changed after a log index, in their current state. */
-  readonly changedSince: (index: number) => Promise<Reading<Change[]>>
-  /** Turns the index of a log entry into its position, which readers get as the id of an event. */
-  readonly positions: Positions
-}
-
-interface Text {
-  readonly bytes: Buffer
-  readonly last: number
-}
-
+/** The events up to the log index `index`, in pieces. `last` is the index of the last event in a piece. */
 interface Missed {
   readonly index: number
-  readonly texts: readonly Text[]
+  readonly texts: { bytes: Buffer; last: number }[]
 }
 
 /** Sends readers what they have missed. After a restart, all readers come at the same time, so they share the same texts. */
 class MissedEvents {
-  readonly #parts: MissedEventsParts
+  readonly #parts: EventsParts
   #list: Missed | null = null
   readonly #asked = new Map<number, Promise<Missed>>()
 
-  constructor(parts: MissedEventsParts) {
+  constructor(parts: EventsParts) {
     this.#parts = parts
   }
 
@@ -222,7 +212,7 @@ class MissedEvents {
   async #read(after: number): Promise<Missed> {
     const { changedSince, positions } = this.#parts
     const { index, data } = await changedSince(after)
-    const texts: Text[] = []
+    const texts: Missed['texts'] = []
     let text = ''
     for (const [at, change] of data.entries()) {
       text += eventOf(change, positions.of(change.index))

@@ -5,6 +5,7 @@ import Type from 'typebox'
 import { syncDurations } from './log/disk.ts'
 import { feedsMax } from './log/log-feed.ts'
 import type { Replica } from './replica.ts'
+import { withTitles } from './shop/titles.ts'
 
 const Commands = Type.Array(Command, { minItems: 1, maxItems: commandsPerRequestMax })
 const checkCommands = checkOf(Commands, 'the list of commands')
@@ -16,13 +17,19 @@ const LogQuery = Type.Object({ after: Type.String({ pattern: '^(0|[1-9][0-9]{0,1
  * connections that are upgraded at `/commands` and `/queries`. `GET /log?after=N` streams the committed lines after index N.
  */
 export function orderApp(name: string, replica: Replica): Service {
-  const { sequencer, reader, feed } = replica
+  const { sequencer, reader, feed, ledger } = replica
   const app = buildService({ name })
+  const execute = async (asked: unknown, callerGone: AbortSignal) => {
+    const results = await sequencer.execute(checkCommands(asked), callerGone)
+    for (const result of results) {
+      if (result.error !== undefined) continue
+      result.order &&= withTitles(result.order, ledger)
+      result.record &&= withTitles(result.record, ledger)
+    }
+    return results
+  }
   const served = [
-    {
-      kind: commandCalls,
-      execute: async (asked: unknown, callerGone: AbortSignal) => sequencer.execute(checkCommands(asked), callerGone),
-    },
+    { kind: commandCalls, execute },
     { kind: queryCalls, execute: async (asked: unknown) => reader.read(checkQuestion(asked)) },
   ]
   const server = new CallServer(app.server, served, error => app.log.error(error))

@@ -177,9 +177,10 @@ export const Order = strictObject({
 })
 export type Order = Static<typeof Order>
 
-/** One product of an order. `price` is the price of one unit when it was ordered. `returned` counts the units that came back. */
+/** One product of an order, with today's `title` and the `price` of one unit when it was ordered. `returned` units came back. */
 export const OrderLine = strictObject({
   name: Name,
+  title: Type.Optional(Name),
   quantity: Quantity,
   price: Price,
   returned: Type.Integer({ minimum: 0 }),

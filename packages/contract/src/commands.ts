@@ -115,17 +115,20 @@ export type Accepted = {
 /** An order of one product that was never changed. `at` is when it was placed, in ms since 1970; missing if the log lacks it. */
 export interface PlainOrder extends Order {
   at?: number
+  title?: string
 }
 
 /**
  * A question about orders or products, which the leader answers from its log. It asks for one order (`number` or `key`), the
  * changes of an order (`historyOf`) or of a product (`changesOf`), the sales between two days, or a page of the list of orders.
- * The page goes upwards from the order number `after`, or downwards from `before`. `spanOf` reads the days.
+ * The page goes upwards from the order number `after`, or downwards from `before`. `spanOf` reads the days. Every
+ * replica answers `titlesOf`, with a title or null for each name.
  */
 export const OrderQuestion = Type.Union([
   strictObject({ number: OrderNumber, withKey: Type.Boolean() }),
   strictObject({ key: Key }),
   strictObject({ historyOf: OrderNumber }),
+  strictObject({ titlesOf: Type.Array(Type.String()) }),
   strictObject({
     changesOf: Name,
     count: Type.Integer({ minimum: 1, maximum: changesPerPageMax }),
@@ -175,14 +178,16 @@ export interface OrderMoment {
   change?: OrderChange
 }
 
-export type OrderAnswer<Question extends OrderQuestion> = Question extends { limit: number }
-  ? OrderPage
-  : Question extends { historyOf: number }
-    ? OrderMoment[]
-    : Question extends { changesOf: string }
-      ? ProductChanges | null
-      : Question extends { soldFrom: string }
-        ? SalesPart
-        : Question extends { key: string }
-          ? LoggedOrder | null
-          : PlainOrder | LoggedOrder | null
+/** The answer to each kind of question, by a member that only this kind has. */
+interface Answers {
+  number: PlainOrder | LoggedOrder | null
+  key: LoggedOrder | null
+  historyOf: OrderMoment[]
+  titlesOf: (string | null)[]
+  changesOf: ProductChanges | null
+  soldFrom: SalesPart
+  limit: OrderPage
+}
+export type OrderAnswer<Question extends OrderQuestion> = Question extends unknown
+  ? Answers[keyof Question & keyof Answers]
+  : never

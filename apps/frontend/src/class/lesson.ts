@@ -1,7 +1,9 @@
+import type { EventEmitter } from 'node:events'
 import { leaderAmong } from '@bazaar/client'
 import { BazaarError, type ClassFault, type ClassNotesFile, type ClassState, type OrderStatus } from '@bazaar/contract'
 import type { Visitor } from '../access.ts'
 import { areInDatabase, type ClusterOverview } from '../cluster-overview.ts'
+import { Tally } from '../guard/tally.ts'
 import type { SupervisorClient } from '../supervisor.ts'
 
 /** How often the lesson checks the processes after a replica was killed or paused. An election takes about as long. */
@@ -30,8 +32,7 @@ type Known = Pick<ClassState, 'leader' | 'isInDatabase' | 'replicas' | 'orders'>
 
 export class Lesson {
   readonly #parts: LessonParts
-  /** The customers whose phones are connected, and how many connections each has. */
-  readonly #present = new Map<number, number>()
+  readonly #readers = new Tally<Visitor | undefined>()
   readonly #lost = new Set<number>()
   /** The orders that phones have checked since the newest fault. Phones check whether the shop still has their orders. */
   readonly #asked = new Set<number>()
@@ -49,7 +50,6 @@ export class Lesson {
   #lastTurn = 0
   #turnAtMs = 0
   #told = ''
-  #readers = 0
 
   constructor(parts: LessonParts) {
     this.#parts = parts
@@ -62,22 +62,11 @@ export class Lesson {
     return this.#parts.notes.data.customers
   }
 
-  /** Call this when somebody begins to follow the events. Returns the function to call when this connection ends. */
-  enter(visitor: Visitor | undefined): () => void {
-    this.#readers++
+  /** Call this when somebody begins to follow the events. */
+  enter(visitor: Visitor | undefined, stream: EventEmitter): void {
     // Makes the next check send the state to the new reader, even if the state has not changed.
     this.#told = ''
-    const count = (by: number) => {
-      if (typeof visitor !== 'number') return
-      const connections = (this.#present.get(visitor) ?? 0) + by
-      if (connections > 0) this.#present.set(visitor, connections)
-      else this.#present.delete(visitor)
-    }
-    count(1)
-    return () => {
-      this.#readers--
-      count(-1)
-    }
+    this.#readers.add(visitor, stream)
   }
 
   /** Notes how long a phone has waited for an answer about orders. */
@@ -135,7 +124,7 @@ export class Lesson {
     let looks = 0
     const timer = setInterval(async () => {
       const isQuiet = this.#faults.every(({ isOver }) => isOver) && looks++ % quietLooks > 0
-      if (isLooking || isQuiet || this.#readers === 0) return
+      if (isLooking || isQuiet || this.#readers.all === 0) return
       isLooking = true
       // Errors are ignored here, because the supervisor does not answer while it is stopping.
       await this.#look().catch(() => {})
@@ -196,9 +185,11 @@ export class Lesson {
   #passTurn(): void {
     const challenge = this.#challenge
     if (challenge === null || this.#faults.some(({ isOver }) => !isOver)) return
-    const isHere = challenge.turn !== null && this.#present.has(challenge.turn)
+    const isHere = challenge.turn !== null && this.#readers.of(challenge.turn) > 0
     if (isHere && performance.now() - this.#turnAtMs < turnMs) return
-    const waiting = [...this.#present.keys()].sort((one, other) => one - other)
+    const waiting = [...this.#readers.counts.keys()]
+      .filter(visitor => typeof visitor === 'number')
+      .sort((one, other) => one - other)
     challenge.turn = waiting.find(customer => customer > this.#lastTurn) ?? waiting[0] ?? null
     this.#lastTurn = challenge.turn ?? 0
     this.#turnAtMs = performance.now()

@@ -4,6 +4,7 @@ import type { Service } from '@bazaar/service'
 import ipaddr from 'ipaddr.js'
 import { LRUCache } from 'lru-cache'
 import type { Access } from '../access.ts'
+import { Tally } from './tally.ts'
 
 /** How many clients the limit remembers, with about 100 bytes for each. */
 export const clientsMax = 65_536
@@ -46,20 +47,11 @@ export function limitRate(app: Service, perSecond: number, access: Access): void
 
 /** Lets one address have at most half of all connections. Trusted proxies may have more, because they speak for many clients. */
 export function limitConnections(server: Server, max: number, trustedProxies: readonly string[]): void {
-  const ofClients = new Map<string, number>()
-  let open = 0
+  const open = new Tally<string>()
   server.prependListener('connection', (socket: Socket) => {
     const client = clientAt(socket.remoteAddress)
-    const own = (ofClients.get(client) ?? 0) + 1
-    open++
-    ofClients.set(client, own)
-    socket.once('close', () => {
-      open--
-      const left = (ofClients.get(client) ?? 0) - 1
-      if (left > 0) ofClients.set(client, left)
-      else ofClients.delete(client)
-    })
-    if (open > max || (own > max / 2 && !isIn(socket.remoteAddress, trustedProxies))) socket.destroy()
+    open.add(client, socket)
+    if (open.all > max || (open.of(client) > max / 2 && !isIn(socket.remoteAddress, trustedProxies))) socket.destroy()
   })
 }
 

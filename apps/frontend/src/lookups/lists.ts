@@ -1,6 +1,7 @@
 import type { ServerResponse } from 'node:http'
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { BazaarError } from '@bazaar/contract'
+import { Tally } from '../guard/tally.ts'
 
 /** How many bytes the lists that clients are reading may take together. That is enough for eight lists of 100,000 products. */
 const allBytesMax = 48 * 1024 * 1024
@@ -12,22 +13,17 @@ const ofAddressMax = 8
 export class ListsUnderWay {
   /** For each list, the responses that are still sending it. The oldest list comes first. */
   readonly #readers = new Map<Buffer, Set<ServerResponse>>()
-  readonly #ofAddresses = new Map<string, number>()
+  readonly #ofAddresses = new Tally<string>()
   #bytes = 0
   #lastLength = 0
   #turn: Promise<void> = Promise.resolve()
 
   /** Call this before the list is made. Throws BazaarError OVERLOADED if the address reads too many lists. */
   begin(address: string, response: ServerResponse): void {
-    const own = this.#ofAddresses.get(address) ?? 0
+    const own = this.#ofAddresses.of(address)
     if (own >= ofAddressMax && this.#lastLength > longBytes)
       throw new BazaarError('OVERLOADED', `this address is reading ${own} lists already`)
-    this.#ofAddresses.set(address, own + 1)
-    response.once('close', () => {
-      const left = (this.#ofAddresses.get(address) ?? 0) - 1
-      if (left > 0) this.#ofAddresses.set(address, left)
-      else this.#ofAddresses.delete(address)
-    })
+    this.#ofAddresses.add(address, response)
   }
 
   /** Waits for this client's turn, because the system needs time for each long list. Then records who reads the list. */

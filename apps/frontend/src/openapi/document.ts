@@ -124,7 +124,7 @@ function parameter(name: string, place: 'query' | 'header', schema: TSchema): ob
 }
 
 function answersOf(
-  { answer, answerType = 'application/json', needs, takesAnyToken = false, errors = [] }: Operation,
+  { answer, answerAsJSON, answerType = 'application/json', needs, takesAnyToken = false, errors = [] }: Operation,
   hasBody: boolean,
 ): object {
   const reasons: PublicReason[] = [
@@ -135,8 +135,9 @@ function answersOf(
     ...errors,
   ]
   const byStatus = Map.groupBy(new Set(reasons), reason => statusOf[reason])
+  const asJSON = answerAsJSON && { 'application/json': { schema: withNames(answerAsJSON) } }
   return {
-    200: { description: 'Done.', content: { [answerType]: { schema: withNames(answer) } } },
+    200: { description: 'Done.', content: { [answerType]: { schema: withNames(answer) }, ...asJSON } },
     ...Object.fromEntries(Array.from(byStatus, ([status, reasons]) => [status, refusal(status, reasons)])),
   }
 }

@@ -7,7 +7,7 @@ const dateOfUpdate = dates()
 
 /** An order as clients see it. Only people with a token see its key, because people who know the key can repeat the order. */
 export function orderDetails(order: PlainOrder | LoggedOrder, forInsiders: boolean, currency: string): OrderDetails {
-  if (!('state' in order)) return plainDetails(order, currency)
+  if (!('state' in order)) return orderDetails(loggedOf(order), false, currency)
   const { number, state, until, created, updated, paid, key, lines, plain, reference, customer, data } = order
   const { extras, refunded = 0, packed } = order
   const [line] = plain === undefined ? [] : lines
@@ -34,27 +34,9 @@ export function orderDetails(order: PlainOrder | LoggedOrder, forInsiders: boole
   }
 }
 
-/** Returns an order of one product that has not changed since it was placed, as clients see it. */
-function plainDetails({ number, name, type, quantity, price, at = 0 }: PlainOrder, currency: string): OrderDetails {
-  const date = dateOfOrder(at)
-  const lines = [{ name, quantity, price, returned: 0 }]
-  return {
-    number,
-    name,
-    type,
-    quantity,
-    price,
-    state: 'placed',
-    lines,
-    createdAt: date,
-    expiresAt: null,
-    paidAt: date,
-    updatedAt: date,
-    total: totalOf({ lines }),
-    refund: 0,
-    refunded: 0,
-    currency: currency || null,
-  }
+function loggedOf({ number, name, title, type, quantity, price, at = 0 }: PlainOrder): LoggedOrder {
+  const lines = [{ name, title, quantity, price, returned: 0 }]
+  return { number, state: 'placed', until: 0, created: at, updated: at, paid: at, lines, plain: type, key: '', index: 0 }
 }
 
 /** Turns times into text. Many orders have the same time as the one before, so the last text is kept. */

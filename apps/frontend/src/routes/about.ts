@@ -22,6 +22,8 @@ export interface Operation extends OfThePage {
   readonly bodies?: Readonly<Record<string, unknown>>
   readonly answer: TSchema
   readonly answerType?: string
+  /** The answer to a request that accepts only JSON, if `answerType` is another type. */
+  readonly answerAsJSON?: TSchema
   /** Errors besides those that all requests can get. `UNAUTHORIZED` is for routes where only some requests need a token. */
   readonly errors?: readonly PublicReason[]
 }

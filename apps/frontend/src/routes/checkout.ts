@@ -58,7 +58,7 @@ type Numbered = { Params: { number: string } }
 
 /** How customers order and pay in the store, and how the owner gives money back. */
 export function checkoutRoutes(app: Service, { guard }: Pick<AppParts, 'guard'>, services: StoreServices): void {
-  const { store, checkout, payments, orders } = services
+  const { store, checkout, payments } = services
   app.post(
     '/checkout',
     about({
@@ -94,14 +94,13 @@ export function checkoutRoutes(app: Service, { guard }: Pick<AppParts, 'guard'>,
     }),
     async ({ params: { page } }) => {
       const { order, isSlow, isPaid } = await checkout.outcome(page)
-      const titled = order.lines.map(async line => ({ ...line, title: (await orders.product(line.name))?.title }))
-      const { number, extras = [], refunded = 0, created, data } = order
+      const { number, lines, extras = [], refunded = 0, created, data } = order
       return {
         data: {
           number,
           state: stateOf(order, isPaid),
           isSlow,
-          lines: await Promise.all(titled),
+          lines,
           extras,
           total: totalOf(order),
           refunded,

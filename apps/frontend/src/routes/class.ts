@@ -64,7 +64,7 @@ export function classRoutes(app: Service, parts: AppParts, supervisor: Superviso
   servePage(app, '/class', () => 'class')
   app.addHook('onRequest', (request, reply, done) => {
     if (request.method === 'GET' && request.routeOptions.url === '/events')
-      reply.raw.once('close', lesson.enter(access.callerOf(request).visitor))
+      lesson.enter(access.callerOf(request).visitor, reply.raw)
     done()
   })
 

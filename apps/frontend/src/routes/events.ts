@@ -1,15 +1,23 @@
+import { once } from 'node:events'
 import type { ServerResponse } from 'node:http'
-import { BazaarError, type Positions } from '@bazaar/contract'
+import type { OrderEvent } from '@bazaar/client'
+import { BazaarError, OrderDetails, ordersPerPageMax, type Positions } from '@bazaar/contract'
 import { refuseWhatFollows, type Service } from '@bazaar/service'
 import Type from 'typebox'
 import type { AppParts } from '../app-parts.ts'
 import type { ClusterOverview } from '../cluster-overview.ts'
 import { heartbeatMs, subscribersMax } from '../events.ts'
 import { clientAt } from '../guard/rate-limit.ts'
+import { Tally } from '../guard/tally.ts'
+import type { OrderEvents } from '../orders/order-events.ts'
 import { about } from './about.ts'
 
 /** How often the state of the processes is checked while somebody reads the events. */
 export const clusterPollMs = 500
+/** How many streams of orders may be open at once, and how many pages may be in the making. For each, a replica reads the log. */
+const orderReadersMax = 16
+const usualPage = 100
+const pageMaxMs = 10_000
 
 const streamHeaders = {
   'content-type': 'text/event-stream',
@@ -29,6 +37,7 @@ const Query = Type.Object({
         'The event id to start after, if you send no `Last-Event-ID`. With 0, you first get every product, or every change of every order.',
     }),
   ),
+  limit: Type.Optional(Type.Integer({ minimum: 1, maximum: ordersPerPageMax, title: `Page size (default ${usualPage}).` })),
 })
 
 const aboutEvents = about({
@@ -37,7 +46,7 @@ const aboutEvents = about({
   id: 'readEvents',
   summary: 'Follow changes as server-sent events',
   description:
-    'A `product` event has the new state of a product (`ProductEvent`). A `cluster` event has the state of the processes (`Cluster`). With `?orders`, you get an `order` event (`Order`) for each change of an order instead.',
+    'A `product` event has the new state of a product (`ProductEvent`). A `cluster` event has the state of the processes (`Cluster`). With `?orders`, you get an `order` event (`Order`) for each change of an order instead. With `?orders` and `Accept: application/json`, you get a page of these changes. Send its `next` as `after` next time. An empty page means that there is no news.',
   headers: {
     'Last-Event-ID': Type.Integer({
       ...index,
@@ -47,6 +56,10 @@ const aboutEvents = about({
   },
   answer: Type.String(),
   answerType: 'text/event-stream',
+  answerAsJSON: Type.Object({
+    data: Type.Array(Type.Object({ ...OrderDetails.properties, position: Type.Integer() })),
+    next: Type.Integer(),
+  }),
   errors: ['UNAUTHORIZED', 'FORBIDDEN', 'NO_QUORUM', 'OVERLOADED', 'STANDBY'],
 })
 
@@ -55,16 +68,18 @@ const aboutEvents = about({
  * send the id of this event as `Last-Event-ID` (HTML Living Standard, 9.2.4), and other clients may use `after`.
  */
 export function eventRoutes(app: Service, { events, orderEvents, cluster, access }: AppParts): void {
-  const places = new EventPlaces()
+  const { positions } = events
+  const places = new Tally<string | null>()
   /** The streams of readers with a token, each with a function that tells whether the token still works. */
   const ofTokens = new Map<ServerResponse, () => boolean>()
+  const readers = { stream: 0, page: 0 }
   let known = ''
   const poll = async () => {
     // A stream ends when its token stops working.
     for (const [sink, isGood] of ofTokens) if (!isGood()) sink.destroy()
     if (events.subscribers === 0) return
     const status = await cluster.status()
-    const digest = JSON.stringify([status.leader, status.term, status.replicas.map(role), status.catalogs.map(role)])
+    const digest = JSON.stringify(status, ['leader', 'term', 'replicas', 'catalogs', 'name', 'role'])
     if (digest !== known) events.publish('cluster', access.shown(status))
     known = digest
   }
@@ -75,14 +90,13 @@ export function eventRoutes(app: Service, { events, orderEvents, cluster, access
   })
 
   app.get('/events', aboutEvents, async (request, reply) => {
-    const { orders, after: begin } = request.query
+    const { orders, after: begin, limit = usualPage } = request.query
     const isAboutOrders = orders !== undefined
     if (isAboutOrders) access.need('orders', request, reply)
     // HEAD has no body, so it must not count as a reader.
     if (request.method === 'HEAD') return void reply.headers(streamHeaders).send()
     const sink = reply.raw
     const wanted = lastEventId(request.headers['last-event-id']) ?? begin ?? null
-    const { positions } = events
     const isLost = wanted !== null && !positions.has(wanted)
     const open = () => {
       reply.hijack()
@@ -98,27 +112,65 @@ export function eventRoutes(app: Service, { events, orderEvents, cluster, access
     }
     if (isAboutOrders) {
       if (isLost) throw new BazaarError('INVALID', lostEvents(wanted, positions))
-      const from = wanted === null ? await lastIndexOf(cluster) : positions.indexAt(wanted)
-      if (orderEvents.isFull) throw new BazaarError('OVERLOADED', 'too many readers of the orders are connected already')
+      const kind = wantsPage(request.headers.accept) ? 'page' : 'stream'
+      const last = wanted === null || kind === 'page' ? await lastIndexOf(cluster) : 0
+      const from = wanted === null ? last : positions.indexAt(wanted)
+      if (readers[kind] >= orderReadersMax)
+        throw new BazaarError('OVERLOADED', 'too many readers of the orders are connected already')
+      readers[kind]++
+      if (kind === 'page') return pageOf(orderEvents, { from, last, limit }, positions).finally(() => readers.page--)
       open()
       // The reader gets an id at once. So it can go on from here even if it is cut off before the first order.
       sink.write(`retry: 1000\nid: ${positions.of(from)}\n\n`)
-      return void orderEvents.stream(sink, from).catch(error => {
-        request.log.error({ err: error })
-        sink.destroy()
-      })
+      await streamOrders(orderEvents, from, sink).catch(error => request.log.error({ err: error }))
+      readers.stream--
+      return void sink.destroy()
     }
-    const address = access.callerOf(request).may.length > 0 ? null : clientAt(request.ip)
-    places.take(address)
-    sink.once('close', () => places.leave(address))
+    takePlace(places, access.callerOf(request).may.length > 0 ? null : clientAt(request.ip), sink)
     open()
     // After a restore from a copy, the shop may have lost changes that the reader knows, so the reader gets all products again.
     const after = wanted === null ? null : isLost ? 0 : positions.indexAt(wanted)
     events.subscribe(sink, after).catch(() => sink.destroy())
     // Makes the next check send the state of the processes to the new reader, even if the state has not changed.
     known = ''
-    sink.on('close', () => events.unsubscribe(sink))
+    return void sink.on('close', () => events.unsubscribe(sink))
   })
+}
+
+/** Whether a client prefers JSON to a stream. Some libraries name JSON beside "anything" in each request, also for a stream. */
+function wantsPage(accept = ''): boolean {
+  return /application\/json/i.test(accept) && !/(text\/event-stream|\*\/\*) *(,|$)/i.test(accept)
+}
+
+/** The first `limit` changes of orders after the log index `from`. Reads the log only until it has reached the index `last`. */
+async function pageOf(
+  orders: OrderEvents,
+  { from, last, limit }: Record<'from' | 'last' | 'limit', number>,
+  positions: Positions,
+) {
+  const data: OrderEvent[] = []
+  if (from >= last) return { data, next: positions.of(from) }
+  for await (const part of orders.after(from, AbortSignal.timeout(pageMaxMs))) {
+    for (const { event } of part.changes) if (data.push(event) === limit) return { data, next: event.position }
+    if (part.last >= last) return { data, next: positions.of(part.last) }
+  }
+  throw new BazaarError('NO_QUORUM', `no order replica sent its log within ${pageMaxMs / 1000} s`)
+}
+
+/** Sends the changes of orders after a log index until the reader leaves. Waits for a slow reader. */
+async function streamOrders(orders: OrderEvents, from: number, sink: ServerResponse): Promise<void> {
+  const closing = new AbortController()
+  sink.once('close', () => closing.abort())
+  if (sink.closed) return
+  let wroteAt = performance.now()
+  for await (const { changes } of orders.after(from, closing.signal)) {
+    if (changes.length === 0 && performance.now() - wroteAt < heartbeatMs) continue
+    wroteAt = performance.now()
+    const texts = changes.map(
+      ({ event: { position, ...order } }) => `id: ${position}\nevent: order\ndata: ${JSON.stringify(order)}\n\n`,
+    )
+    if (!sink.write(texts.join('') || ':\n\n')) await once(sink, 'drain', closing).catch(() => {})
+  }
 }
 
 /** The id of the last event that a browser has got; null if the browser sends none. */
@@ -134,12 +186,9 @@ function lostEvents(wanted: number, positions: Positions): string {
 }
 
 async function lastIndexOf(cluster: ClusterOverview): Promise<number> {
-  const { replicas } = await cluster.status()
-  return Math.max(0, ...replicas.map(replica => (replica.role === 'down' ? 0 : replica.commitIndex)))
-}
-
-function role({ name, role }: { name: string; role: string }): string {
-  return `${name} ${role}`
+  const indexes = (await cluster.status()).replicas.flatMap(replica => (replica.role === 'down' ? [] : replica.commitIndex))
+  if (indexes.length === 0) throw new BazaarError('NO_QUORUM', 'no order replica answers')
+  return Math.max(...indexes)
 }
 
 /** How many of all places are kept free for readers with a token. */
@@ -147,24 +196,11 @@ const placesForTokens = 64
 /** How many places the readers at one address may take: half of all, because others need some, too. */
 const placesOfAddressMax = subscribersMax / 2
 
-/** Shares out the places for readers of events, so that strangers cannot keep out the owner or each other. */
-class EventPlaces {
-  readonly #taken = new Map<string | null, number>()
-
-  take(address: string | null): void {
-    const all = [...this.#taken.values()].reduce((sum, count) => sum + count, 0)
-    const own = this.#taken.get(address) ?? 0
-    const strangers = all - (this.#taken.get(null) ?? 0)
-    if (all >= subscribersMax || (address !== null && strangers >= subscribersMax - placesForTokens))
-      throw new BazaarError('OVERLOADED', `${all} readers of events are connected already`)
-    if (address !== null && own >= placesOfAddressMax)
-      throw new BazaarError('OVERLOADED', `${own} readers of events from this address are connected already`)
-    this.#taken.set(address, own + 1)
-  }
-
-  leave(address: string | null): void {
-    const left = (this.#taken.get(address) ?? 0) - 1
-    if (left > 0) this.#taken.set(address, left)
-    else this.#taken.delete(address)
-  }
+/** Takes a place for a reader, so that strangers cannot keep out the owner or each other. Readers with a token have no `address`. */
+function takePlace(places: Tally<string | null>, address: string | null, sink: ServerResponse): void {
+  if (places.all >= subscribersMax || (address !== null && places.all - places.of(null) >= subscribersMax - placesForTokens))
+    throw new BazaarError('OVERLOADED', `${places.all} readers of events are connected already`)
+  if (address !== null && places.of(address) >= placesOfAddressMax)
+    throw new BazaarError('OVERLOADED', `${places.of(address)} readers of events from this address are connected already`)
+  places.add(address, sink)
 }

@@ -98,7 +98,8 @@ function productRoutesAt(
       const isPage = after !== undefined || limit !== undefined || isOffSale
       if (name !== undefined) {
         if (isPage) throw new BazaarError('INVALID', 'name must come without after, limit and offSale')
-        return { data: await ofNames(cache, [name].flat(), inside) }
+        const found = await Promise.all([name].flat().map(each => (inside ? cache.inside(each) : cache.product(each))))
+        return { data: found.filter(product => product !== null) }
       }
       if (isPage) return cache.page(after, limit ?? productsPerPage, inside, isOffSale)
       if (!inside) lists.begin(clientAt(request.ip), reply.raw)
@@ -187,15 +188,10 @@ function productRoutesAt(
 }
 
 async function fetched(cache: Cache, name: string, reply: FastifyReply): Promise<string> {
-  checkName(name)
-  const usual = productName(name)
+  const usual = productName(checkName(name))
   const known = usual === name ? undefined : cache.get(usual)
-  if (known !== undefined) {
-    reply.header('content-type', jsonType).header(cacheStatus, hit)
-    return known
-  }
-  reply.header(cacheStatus, miss)
-  const json = await cache.fetch(name)
+  reply.header(cacheStatus, known === undefined ? miss : hit)
+  const json = known ?? (await cache.fetch(name))
   if (json === null) throw new BazaarError('PRODUCT_NOT_FOUND', `${name}: no such product`)
   reply.header('content-type', jsonType)
   return json
@@ -212,18 +208,6 @@ async function insider(cache: Cache, name: string, reply: FastifyReply): Promise
   const data = await cache.inside(checkName(name))
   if (data === null) throw new BazaarError('PRODUCT_NOT_FOUND', `${name}: no such product`)
   return { data }
-}
-
-/** The products with these names, in the sequence of the names. Unknown names are left out. */
-async function ofNames(cache: Cache, names: readonly string[], inside: boolean): Promise<Product[]> {
-  const found = await Promise.all(
-    names.map(async name => {
-      if (inside) return cache.inside(name)
-      const json = cache.get(name) ?? (await cache.fetch(name))
-      return json === null ? null : (JSON.parse(json) as { data: Product }).data
-    }),
-  )
-  return found.filter(product => product !== null)
 }
 
 /** The change of the stock that a request asks for. Units that were sold during a count stay sold. */
@@ -273,9 +257,7 @@ export function productListRoutes(app: Service, { commands, underKey, priceDecim
         Promise.all(
           request.body.map(async (product, place) => {
             try {
-              const command = putCommand(checkProduct(product), keyInList(key, place), priceDecimals)
-              const accepted = await commands.submit(command)
-              return accepted.product ?? accepted.gone
+              return shown(await commands.submit(putCommand(checkProduct(product), keyInList(key, place), priceDecimals))).data
             } catch (error) {
               if (!(error instanceof BazaarError)) throw error
               const { name } = Object(product) as { name?: unknown }

@@ -1,10 +1,10 @@
 import { hash } from 'node:crypto'
-import { BazaarError, type Extra, type LineRequest, type LoggedOrder, totalOf } from '@bazaar/contract'
+import { BazaarError, type Extra, type LineRequest, type LoggedOrder, totalOf, wasPaid } from '@bazaar/contract'
 import { LRUCache } from 'lru-cache'
 import { toMinorUnits } from './amounts.ts'
 import type { Letters } from './letters.ts'
 import type { StoreOrders } from './orders.ts'
-import { askEveryMs, type Payments, type Unpaid, wasPaid } from './payments.ts'
+import { askEveryMs, type Payments, type Unpaid } from './payments.ts'
 import type { Store } from './store.ts'
 import { type PageRequest, type PaymentPage, StripeError } from './stripe.ts'
 
@@ -190,14 +190,14 @@ export class Checkout {
   async #pageOf(order: LoggedOrder, request: CheckoutRequest, countries: readonly string[]): Promise<PaymentPage> {
     const { stripe } = this.#parts.payments
     if (order.data?.page !== undefined) return stripe.page(order.data.page, true)
-    const wanted = await this.#requestFor(order, request, countries)
+    const wanted = this.#requestFor(order, request, countries)
     const page = await stripe.openPage(wanted, hash('sha256', `${wanted.metadata.shop} ${order.key}`))
     // The order gets the page's id before the customer gets the page. So if a crash loses the page, nobody ever pays there.
     await this.#parts.orders.change(order.number, { data: { page: page.id }, ifState: 'held' }, 'page')
     return page
   }
 
-  async #requestFor(order: LoggedOrder, { home, language }: CheckoutRequest, countries: readonly string[]): Promise<PageRequest> {
+  #requestFor(order: LoggedOrder, { home, language }: CheckoutRequest, countries: readonly string[]): PageRequest {
     const currency = this.#parts.store.currency
     const metadata = { order: String(order.number), shop: this.#parts.store.secrets?.marks[0] ?? '', language }
     const item = ({ title, price, quantity = 1 }: Extra & { quantity?: number }) => ({
@@ -208,9 +208,6 @@ export class Checkout {
         product_data: { name: title },
       },
     })
-    const titled = order.lines.map(async ({ name, price, quantity }) => {
-      return { title: (await this.#parts.orders.product(name))?.title ?? name, price, quantity }
-    })
     return {
       mode: 'payment',
       success_url: `${home}${home.includes('?') ? '&' : '?'}paid={CHECKOUT_SESSION_ID}`,
@@ -219,7 +216,10 @@ export class Checkout {
       metadata,
       payment_intent_data: { metadata },
       shipping_address_collection: countries.length > 0 ? { allowed_countries: countries } : undefined,
-      line_items: [...(await Promise.all(titled)), ...(order.extras ?? []).filter(({ price }) => price > 0)].map(item),
+      line_items: [
+        ...order.lines.map(line => ({ title: line.name, ...line })),
+        ...(order.extras ?? []).filter(({ price }) => price > 0),
+      ].map(item),
     }
   }
 }

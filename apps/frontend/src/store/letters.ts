@@ -52,7 +52,7 @@ export class Letters {
       const order = await this.#parts.orders.find(number)
       if (order === null || order.data?.mail !== undefined) return
       try {
-        const { words, bill, foot } = await this.#about(order, page)
+        const { words, bill, foot } = this.#about(order, page)
         await this.#send(page, words.confirmation(bill, foot), `confirmation-${page.id}`)
         break
       } catch (error) {
@@ -67,7 +67,7 @@ export class Letters {
   /** E-mails the receipt for a withdrawal. Returns false if that fails. Then the customer has only the receipt on the page. */
   async receipt(order: LoggedOrder, page: PaymentPage, withdrawal: { name: string; at: string }): Promise<boolean> {
     try {
-      const { words, bill, foot } = await this.#about(order, page)
+      const { words, bill, foot } = this.#about(order, page)
       await this.#send(page, words.receipt(bill, withdrawal, foot), `withdrawal-${page.id}`)
       return true
     } catch (error) {
@@ -77,19 +77,15 @@ export class Letters {
   }
 
   /** The texts and amounts for an e-mail about an order, in the customer's language. */
-  async #about(order: LoggedOrder, page: PaymentPage) {
+  #about(order: LoggedOrder, page: PaymentPage) {
     const { name, pages, hasVAT } = this.#parts.store.settings
     const { currency } = this.#parts.store
     const language = page.metadata?.language ?? 'en'
     const words = languages[language] ?? en
     const money = new Intl.NumberFormat(language, { style: 'currency', currency })
-    const titles = order.lines.map(
-      async line => (await this.#parts.orders.product(line.name).catch(() => null))?.title ?? line.name,
+    const lines = order.lines.map(
+      ({ name, title = name, quantity, price }) => `${quantity} × ${title}: ${money.format(quantity * price)}`,
     )
-    const lines = (await Promise.all(titles)).map((title, at) => {
-      const { quantity, price } = order.lines[at] as (typeof order.lines)[number]
-      return `${quantity} × ${title}: ${money.format(quantity * price)}`
-    })
     const extras = (order.extras ?? []).map(({ title, price }) => `${title}: ${money.format(price)}`)
     const total = money.format(fromMinorUnits(page.amount_total ?? 0, currency))
     const link = page.success_url?.replace('{CHECKOUT_SESSION_ID}', page.id) ?? ''

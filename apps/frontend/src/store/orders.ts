@@ -6,6 +6,7 @@ import {
   type LineRequest,
   type LoggedOrder,
   type OrderChange,
+  type OrderPage,
 } from '@bazaar/contract'
 import type { Cache } from '../lookups/cache.ts'
 import type { CommandSender } from '../orders/command-sender.ts'
@@ -42,7 +43,7 @@ export class StoreOrders {
 
   /** Makes an order that holds units for a customer. @throws BazaarError the shop's refusal, such as OUT_OF_STOCK */
   async hold({ key, lines, extras, holdSeconds: hold, instead }: Basket): Promise<LoggedOrder> {
-    const products = await Promise.all(lines.map(({ name }) => this.product(name)))
+    const products = await Promise.all(lines.map(({ name }) => this.#shop.cache.product(name)))
     // Customers of the store have no accounts. So a limit on the units for each customer becomes a limit for each order.
     const isLimited = products.some(product => product?.perCustomer !== undefined)
     const customer = isLimited ? `${keyStart}${key}`.slice(0, 255) : undefined
@@ -77,22 +78,10 @@ export class StoreOrders {
   async *inState(state: LoggedOrder['state'], sinceMs: number): AsyncGenerator<LoggedOrder> {
     const from = new Date(sinceMs).toISOString()
     for (let before: number | null = Number.MAX_SAFE_INTEGER; before !== null; ) {
-      const { orders, next }: { orders: readonly LoggedOrder[]; next: number | null } = await this.#shop.queries.ask({
-        state,
-        from,
-        before,
-        limit: ordersPerPage,
-      })
+      const { orders, next }: OrderPage = await this.#shop.queries.ask({ state, from, before, limit: ordersPerPage })
       yield* orders.filter(isOfStore)
       before = next
     }
-  }
-
-  /** A product as customers see it, or null where it is not on sale. */
-  async product(name: string): Promise<{ name: string; title?: string; perCustomer?: number } | null> {
-    const { cache } = this.#shop
-    const json = cache.get(name) ?? (await cache.fetch(name))
-    return json === null ? null : JSON.parse(json).data
   }
 }
 

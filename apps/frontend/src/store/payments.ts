@@ -1,4 +1,4 @@
-import { BazaarError, holdSecondsMax, type LoggedOrder, type OrderChange, versionOf } from '@bazaar/contract'
+import { BazaarError, holdSecondsMax, type LoggedOrder, type OrderChange, versionOf, wasPaid } from '@bazaar/contract'
 import { amountOf, fromMinorUnits, toMinorUnits } from './amounts.ts'
 import type { Letters } from './letters.ts'
 import type { StoreOrders } from './orders.ts'
@@ -251,9 +251,4 @@ export class Payments {
 /** Whether the shop refused a change because of the present state of the order or the stock. */
 function isRefusal(error: unknown): error is BazaarError {
   return error instanceof BazaarError && (error.code === 409 || error.code === 412)
-}
-
-/** Whether the order was ever paid, even if it was cancelled later. */
-export function wasPaid({ state, paid = 0 }: LoggedOrder): boolean {
-  return state === 'placed' || paid > 0
 }

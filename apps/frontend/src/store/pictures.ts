@@ -1,4 +1,5 @@
 import { hash } from 'node:crypto'
+import { existsSync } from 'node:fs'
 import { mkdir, readdir, readFile, rm, stat } from 'node:fs/promises'
 import { join } from 'node:path'
 import { BazaarError, productName, replaceFile } from '@bazaar/contract'
@@ -14,12 +15,8 @@ export interface Picture {
   readonly bytes: Buffer
 }
 
-/** The types of pictures that the shop takes. Each has a function that knows the type by the first bytes of a file. */
-const types: readonly [type: string, isIts: (bytes: Buffer) => boolean][] = [
-  ['image/jpeg', bytes => bytes.subarray(0, 3).equals(Buffer.from([0xff, 0xd8, 0xff]))],
-  ['image/png', bytes => bytes.subarray(0, 8).equals(Buffer.from('\x89PNG\r\n\x1a\n', 'latin1'))],
-  ['image/webp', bytes => bytes.toString('latin1', 0, 4) === 'RIFF' && bytes.toString('latin1', 8, 12) === 'WEBP'],
-]
+/** The types of pictures that the shop takes, each with the first bytes of its files in hexadecimal digits. */
+const types = { 'image/jpeg': /^ffd8ff/, 'image/png': /^89504e470d0a1a0a/, 'image/webp': /^52494646.{8}57454250/ }
 
 /** The pictures of products, each in a file of its own. */
 export class Pictures {
@@ -40,7 +37,7 @@ export class Pictures {
 
   static async open(store: string): Promise<Pictures> {
     const folder = join(store, 'pictures')
-    const files = (await readdir(folder).catch(unlessMissing)).filter(file => !file.endsWith('.new'))
+    const files = (existsSync(folder) ? await readdir(folder) : []).filter(file => !file.endsWith('.new'))
     const versions = files.map(async file => [file, await versionIn(join(folder, file))] as const)
     return new Pictures(folder, new Map(await Promise.all(versions)))
   }
@@ -99,7 +96,7 @@ export class Pictures {
 }
 
 function typeOf(bytes: Buffer): string | null {
-  return types.find(([, isIts]) => isIts(bytes))?.[0] ?? null
+  return Object.entries(types).find(([, start]) => start.test(bytes.toString('hex', 0, 12)))?.[0] ?? null
 }
 
 /** The name of the file with a product's picture. It is a hash, because a product's name may be too long or have a `/`. */
@@ -110,9 +107,4 @@ function fileOf(product: string): string {
 async function versionIn(path: string): Promise<string> {
   const { ino, mtimeMs } = await stat(path)
   return `${ino.toString(36)}-${Math.floor(mtimeMs).toString(36)}`
-}
-
-function unlessMissing(error: NodeJS.ErrnoException): string[] {
-  if (error.code === 'ENOENT') return []
-  throw error
 }

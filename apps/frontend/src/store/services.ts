@@ -13,20 +13,14 @@ export interface OpenStore {
 }
 
 /** All parts of the store that its routes use. */
-export interface StoreServices extends OpenStore {
-  readonly orders: StoreOrders
-  readonly letters: Letters
-  readonly payments: Payments
-  readonly checkout: Checkout
-  readonly upkeep: StoreUpkeep
-}
+export type StoreServices = ReturnType<typeof storeServices>
 
 export async function openStore(data: string, options: { currency: string; stripeUrl: string }): Promise<OpenStore> {
   const store = await Store.open(data, options)
   return { store, pictures: await Pictures.open(store.folder) }
 }
 
-export function storeServices(open: OpenStore, shop: ShopParts, warn: (message: string) => void): StoreServices {
+export function storeServices(open: OpenStore, shop: ShopParts, warn: (message: string) => void) {
   const { store } = open
   const orders = new StoreOrders(shop)
   const letters = new Letters({ store, orders, warn })

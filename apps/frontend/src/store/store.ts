@@ -21,53 +21,49 @@ interface Secrets {
 
 type StoreState = 'none' | 'closed' | 'soon' | 'open' | 'down'
 
-interface StoreParts {
-  readonly folder: string
-  readonly settings: Low<StoreSettings>
-  readonly secrets: Low<Secrets | null>
+interface StoreOptions {
   readonly stripeUrl: string
   /** The currency that the shop was started with, or ''. */
   readonly currency: string
-  /** The inode of the data folder. */
-  readonly inode: number
 }
 
 /** The store in a data folder: the owner's settings, the secrets, and the connection to Stripe. */
 export class Store {
-  readonly #parts: StoreParts
+  readonly folder: string
+  readonly #options: StoreOptions
+  readonly #settings: Low<StoreSettings>
+  readonly #secrets: Low<Secrets | null>
+  /** The inode of the data folder. */
+  #inode = 0
   stripe: Stripe | null = null
 
-  private constructor(parts: StoreParts) {
-    this.#parts = parts
+  private constructor(folder: string, options: StoreOptions) {
+    this.folder = folder
+    this.#options = options
+    this.#settings = new Low(new DurableJSONFile<StoreSettings>(join(folder, 'settings.json')), newSettings)
+    this.#secrets = new Low(new DurableJSONFile<Secrets | null>(join(folder, 'secrets.json')), null)
   }
 
-  static async open(data: string, { currency, stripeUrl }: { currency: string; stripeUrl: string }): Promise<Store> {
-    const folder = join(data, 'store')
-    const settings = new Low(await DurableJSONFile.open<StoreSettings>(join(folder, 'settings.json')), newSettings)
-    const secrets = new Low<Secrets | null>(await DurableJSONFile.open(join(folder, 'secrets.json')), null)
-    await Promise.all([settings.read(), secrets.read()])
-    settings.data = { ...newSettings, ...settings.data }
-    const { ino: inode } = await stat(data)
-    const store = new Store({ folder, settings, secrets, stripeUrl, currency, inode })
-    if (secrets.data !== null && secrets.data.folder !== inode) await store.#begin({ ...secrets.data, folder: inode, marks: [] })
+  static async open(data: string, options: StoreOptions): Promise<Store> {
+    const store = new Store(join(data, 'store'), options)
+    const [{ ino }] = await Promise.all([stat(data), store.#settings.read(), store.#secrets.read()])
+    store.#inode = ino
+    store.#settings.data = { ...newSettings, ...store.settings }
+    if (store.secrets !== null && store.secrets.folder !== ino) await store.#begin({ ...store.secrets, folder: ino, marks: [] })
     else store.#connect()
     return store
   }
 
-  get folder(): string {
-    return this.#parts.folder
-  }
-
   get settings(): Readonly<StoreSettings> {
-    return this.#parts.settings.data
+    return this.#settings.data
   }
 
   get currency(): string {
-    return this.#parts.currency || this.settings.currency
+    return this.#options.currency || this.settings.currency
   }
 
   get secrets(): Readonly<Secrets> | null {
-    return this.#parts.secrets.data
+    return this.#secrets.data
   }
 
   /** Whether this shop has ever had a store. If so, people without a token can order only there, and not while it is closed. */
@@ -113,7 +109,7 @@ export class Store {
       const { secrets } = this
       if (secrets === null) throw new BazaarError('INVALID', 'key is missing: the store first needs the key of Stripe')
       const marks = oldIsGone ? [...new Set([...secrets.marks, ...this.settings.marks])] : secrets.marks
-      await this.#keep({ ...secrets, marks, mail: mail === undefined ? secrets.mail : mail })
+      await this.#write(this.#secrets, { ...secrets, marks, mail: mail === undefined ? secrets.mail : mail })
     }
     await this.#save({ ...settings, currency })
   }
@@ -125,12 +121,12 @@ export class Store {
   }
 
   async #checked(key: string): Promise<Omit<Secrets, 'mail'>> {
-    const stripe = new Stripe(key, this.#parts.stripeUrl)
+    const stripe = new Stripe(key, this.#options.stripeUrl)
     try {
       await stripe.events([], Math.floor(Date.now() / 1000))
       const account = await stripe.account()
       const marks = this.secrets?.marks ?? []
-      return { key, since: new Date().toISOString(), account, marks, folder: this.#parts.inode }
+      return { key, since: new Date().toISOString(), account, marks, folder: this.#inode }
     } catch (error) {
       throw new BazaarError('INVALID', `key must be one that Stripe accepts: ${(error as Error).message}`)
     } finally {
@@ -142,23 +138,18 @@ export class Store {
   async #begin(secrets: Secrets): Promise<void> {
     const marks = secrets.marks.length > 0 ? secrets.marks : [randomBytes(9).toString('base64url')]
     await this.#save({ marks: [...new Set([...this.settings.marks, ...marks])] })
-    await this.#keep({ ...secrets, marks })
+    await this.#write(this.#secrets, { ...secrets, marks })
     const before = this.stripe
     this.#connect()
     await before?.close()
   }
 
   #connect(): void {
-    const { secrets } = this
-    this.stripe = secrets === null ? null : new Stripe(secrets.key, this.#parts.stripeUrl)
-  }
-
-  #keep(secrets: Secrets): Promise<void> {
-    return this.#write(this.#parts.secrets, secrets)
+    this.stripe = this.secrets && new Stripe(this.secrets.key, this.#options.stripeUrl)
   }
 
   #save(change: Partial<StoreSettings>): Promise<void> {
-    return this.#write(this.#parts.settings, { ...this.settings, ...change })
+    return this.#write(this.#settings, { ...this.settings, ...change })
   }
 
   /** Saves the data. If that fails, the old data stays in use. */

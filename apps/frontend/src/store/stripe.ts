@@ -53,7 +53,7 @@ export interface PaymentPage {
   readonly amount_total: number | null
   readonly currency: string | null
   readonly metadata: Readonly<Record<string, string>> | null
-  readonly customer_details?: Customer | null
+  readonly customer_details?: Texts<'email' | 'name' | 'phone'> | null
   readonly collected_information?: { readonly shipping_details: Recipient | null } | null
 }
 
@@ -72,23 +72,12 @@ export interface Charge {
   readonly metadata: Readonly<Record<string, string>>
 }
 
-interface Customer {
-  readonly email: string | null
-  readonly name: string | null
-  readonly phone: string | null
+type Texts<Name extends string> = Readonly<Record<Name, string | null>>
+type Recipient = Texts<'name'> & {
+  readonly address: Texts<'line1' | 'line2' | 'postal_code' | 'city' | 'state' | 'country'> | null
 }
 
-interface Recipient {
-  readonly name: string | null
-  readonly address: Address | null
-}
-
-type Address = Readonly<Record<'line1' | 'line2' | 'postal_code' | 'city' | 'state' | 'country', string | null>>
-
-interface Dispute {
-  readonly reason: string
-  readonly payment_intent: string | { readonly id: string } | null
-}
+type Dispute = Pick<Charge, 'payment_intent'> & { readonly reason: string }
 
 interface EventOf<Type extends string, Subject> {
   readonly id: string
@@ -183,7 +172,7 @@ export class Stripe {
       } catch (error) {
         // Each attempt has a new key. With an old key, Stripe repeats its failure for a day, or refuses a request that differs.
         const isOver = attempt === openAttemptsMax || !(error instanceof StripeError)
-        if (isOver || !(error.isDoubtful || isOtherRequest(error))) throw error
+        if (isOver || !(error.isDoubtful || /idempoten/i.test(error.message))) throw error
       }
     }
   }
@@ -288,18 +277,13 @@ export class Stripe {
 
   async #pace(): Promise<void> {
     this.#isPacing = true
-    for (;;) {
+    while (this.#urgent.length + this.#patient.length > 0) {
       const next = this.#urgent.shift() ?? this.#patient.shift()
-      if (next === undefined) break
-      next()
+      next?.()
       await sleep(1000 / requestsPerSecond)
     }
     this.#isPacing = false
   }
-}
-
-function isOtherRequest({ message }: StripeError): boolean {
-  return /idempoten/i.test(message)
 }
 
 /** Turns an object into the fields of a web form: `{ a: { b: [1] } }` becomes `a[b][0]=1`. */

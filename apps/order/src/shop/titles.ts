@@ -1,0 +1,11 @@
+import type { LoggedOrder, PlainOrder } from '@bazaar/contract'
+import type { Ledger } from './ledger.ts'
+
+/** The order with the titles that its products have now. The log stores only their names with an order. */
+export function withTitles<Order extends PlainOrder | LoggedOrder>(order: Order, ledger: Ledger): Order {
+  const titled = <Line extends { name: string }>(line: Line): Line => {
+    const title = ledger.product(line.name)?.title ?? null
+    return title === null ? line : { ...line, title }
+  }
+  return 'lines' in order ? { ...order, lines: order.lines.map(titled) } : titled(order as Order & PlainOrder)
+}
