@@ -2,7 +2,17 @@ import { hash } from 'node:crypto'
 import { watchFile } from 'node:fs'
 import { readFile, stat, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { BazaarError, changeFile, digestOf, lastUseFile, newToken, readLastUse, readTokens, tokenFile } from '@bazaar/contract'
+import {
+  BazaarError,
+  changeFile,
+  digestOf,
+  lastUseFile,
+  newToken,
+  readDocument,
+  readLastUse,
+  readTokens,
+  tokenFile,
+} from '@bazaar/contract'
 import type { Access, StoredSession } from './access.ts'
 
 /** How often the files of tokens and sessions are checked for changes, in ms. A removed token stops working within a second. */
@@ -30,13 +40,8 @@ export class Sessions {
     this.#path = join(data, 'sessions.json')
   }
 
-  async read(): Promise<SessionFile> {
-    try {
-      return JSON.parse(await readFile(this.#path, 'utf8'))
-    } catch (error) {
-      if ((error as NodeJS.ErrnoException).code === 'ENOENT') return { sessions: [], invitations: [] }
-      throw new Error(`${this.#path} cannot be read: ${(error as Error).message}`, { cause: error })
-    }
+  read(): Promise<SessionFile> {
+    return readDocument<SessionFile>(this.#path, { sessions: [], invitations: [] })
   }
 
   async invite(invitation: Omit<Invitation, 'digest'>): Promise<string> {

@@ -70,6 +70,19 @@ function failNamed(error: NodeJS.ErrnoException, path: string): never {
   throw Object.assign(new Error(`${error.message} ${path}`, { cause: error }), { code: error.code })
 }
 
+/** The content of a small JSON file, or `empty` if there is no such file. An error never quotes the file, which may have secrets. */
+export async function readDocument<Data>(path: string, empty: Data): Promise<Data> {
+  try {
+    return JSON.parse(await readFile(path, 'utf8'))
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code === 'ENOENT') return empty
+    const { message, syscall = 'read' } = error as NodeJS.ErrnoException
+    throw Object.assign(new Error(`${path} cannot be read: ${error instanceof SyntaxError ? 'it is not JSON' : message}`), {
+      syscall,
+    })
+  }
+}
+
 /** How long a process may take to change a file. A change takes milliseconds, so after this time the process must have died. */
 const changeMaxMs = 5000
 /** How long to wait between two checks whether another process has finished its change. */

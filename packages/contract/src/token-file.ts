@@ -1,8 +1,7 @@
 import { hash, randomBytes } from 'node:crypto'
-import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { callerName } from './caller.ts'
-import { changeFile } from './data-files.ts'
+import { changeFile, readDocument } from './data-files.ts'
 import { BazaarError } from './errors.ts'
 
 /** The rights that the owner can give to a token. Every token may also read everything that has no personal data. */
@@ -36,12 +35,8 @@ export function lastUseFile(data: string): string {
   return join(data, 'tokens-used.json')
 }
 
-export async function readLastUse(data: string): Promise<Record<string, string>> {
-  try {
-    return JSON.parse(await readFile(lastUseFile(data), 'utf8'))
-  } catch {
-    return {}
-  }
+export function readLastUse(data: string): Promise<Record<string, string>> {
+  return readDocument(lastUseFile(data), {}).catch(() => ({}))
 }
 
 /** The digest of a token. Tokens are long and random, so nobody can compute the token from it. */
@@ -50,12 +45,7 @@ export function digestOf(token: string): string {
 }
 
 export async function readTokens(data: string): Promise<StoredToken[]> {
-  try {
-    return JSON.parse(await readFile(tokenFile(data), 'utf8')).tokens
-  } catch (error) {
-    if ((error as NodeJS.ErrnoException).code === 'ENOENT') return []
-    throw new Error(`${tokenFile(data)} cannot be read: ${(error as Error).message}`, { cause: error })
-  }
+  return (await readDocument(tokenFile(data), { tokens: [] })).tokens
 }
 
 /** Makes a token, which nobody can read later. Throws BazaarError INVALID for a wrong or taken name, or too many tokens. */

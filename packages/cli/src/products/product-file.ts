@@ -1,7 +1,7 @@
-import { open, readFile } from 'node:fs/promises'
+import { open } from 'node:fs/promises'
 import { join } from 'node:path'
 import { ClusterError } from '@bazaar/cluster'
-import { replaceFile } from '@bazaar/contract'
+import { readDocument, replaceFile } from '@bazaar/contract'
 import {
   type ColumnMeaning,
   columnMeanings,
@@ -40,9 +40,7 @@ export function columnsOption(texts: readonly string[] = []): ToldColumns {
 
 /** What `--column` has said in earlier commands for this data folder. */
 export function rememberedColumns(data: string): Promise<RememberedColumns> {
-  return readFile(join(data, 'columns.json'), 'utf8')
-    .then(JSON.parse)
-    .catch(() => [])
+  return readDocument(join(data, 'columns.json'), []).catch(() => [])
 }
 
 export async function rememberColumns(data: string, told: ToldColumns): Promise<void> {
