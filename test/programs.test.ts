@@ -8,9 +8,10 @@ import { promisify } from 'node:util'
 import { startCluster } from '@bazaar/cluster'
 import t from 'tap'
 import { freePort } from './free-port.ts'
+import { LossyProxy } from './lossy-proxy.ts'
 import { eventually } from './patience.ts'
 
-/** Programs of others that connect to a shop: a client that was generated, and Prometheus. */
+/** Programs of others that connect to a shop: a client that was generated, the examples, and Prometheus. */
 const root = fileURLToPath(new URL('..', import.meta.url))
 const packages = join(root, 'tools/test/node_modules')
 const folder = mkdtempSync(join(tmpdir(), 'bazaar-programs-'))
@@ -61,6 +62,33 @@ t.test('a client generated from the document compiles under strict rules, and bu
   const { buy } = await import(join(client, 'buyer.ts'))
   t.same(await buy(cluster.url, cluster.adminToken), [98, 'placed', 'OUT_OF_STOCK'])
 })
+
+for (const [program, file] of [
+  ['python3', 'order.py'],
+  ['php', 'order.php'],
+] as const) {
+  const skip = spawnSync(program, ['--version']).error !== undefined && `there is no ${program}`
+  t.test(`the example ${file} orders once, although answers are lost`, { skip }, async t => {
+    const proxy = new LossyProxy(cluster.url)
+    const env = { PATH: process.env.PATH, BAZAAR_URL: (await proxy.listen()).slice(0, -1), BAZAAR_TOKEN: cluster.adminToken }
+    t.teardown(() => proxy.close())
+    const run = (more = {}) =>
+      promisify(execFile)(program, [join(root, 'examples/clients', file), file], { env: { ...env, ...more } })
+    proxy.drops = 'answers to changes'
+    const running = run()
+    await eventually('two lost answers', () => proxy.dropped >= 2)
+    proxy.drops = 'nothing'
+    const { stdout } = await running
+    t.match(stdout, /^\d+ placed 51\.98\n$/)
+    t.equal((await run()).stdout, stdout, 'a second run finds the same order')
+    const headers = { authorization: `Bearer ${cluster.adminToken}` }
+    t.match(await (await fetch(`${cluster.url}/orders?reference=${file}`, { headers })).json(), { data: { length: 1 } })
+    await t.rejects(
+      run({ BAZAAR_TOKEN: 'wrong' }).catch(({ stdout, stderr }) => Promise.reject(new Error(stdout + stderr))),
+      /refused: .*UNAUTHORIZED/,
+    )
+  })
+}
 
 const withoutPrometheus = spawnSync('prometheus', ['--version']).error !== undefined && 'there is no prometheus'
 t.test('Prometheus reads the metrics, and warns of a replica that is down', { skip: withoutPrometheus }, async t => {

@@ -90,6 +90,7 @@ export type StockEvent = Product & { index: number; isOffSale?: boolean; positio
 
 /** The changes of an order that `paid` can make together with the payment. */
 export type PaidWith = Pick<OrderChange, 'lines' | 'extras' | 'data'>
+type Outcome = 'placed' | 'refund'
 
 /** How many times `paid` tries to change the order, because somebody else may change it at the same time. */
 const paidAttemptsMax = 5
@@ -170,24 +171,37 @@ export class BazaarClient {
 
   /**
    * Call this for every message that a payment has succeeded, even if the message comes twice or late. Marks the order as paid,
-   * and returns whether the customer gets the goods (`placed`) or the money back (`refund`).
+   * and returns whether the customer gets the goods (`placed`) or the money back (`refund`). `withOrder` also returns the order.
    */
-  async paid(number: number, more: PaidWith = {}, options?: CallOptions): Promise<'placed' | 'refund'> {
+  paid(
+    number: number,
+    more: PaidWith,
+    options: CallOptions & { withOrder: true },
+  ): Promise<{ outcome: Outcome; order: OrderDetails }>
+  paid(number: number, more?: PaidWith, options?: CallOptions): Promise<Outcome>
+  async paid(
+    number: number,
+    more: PaidWith = {},
+    { withOrder, ...options }: CallOptions & { withOrder?: true } = {},
+  ): Promise<unknown> {
+    const answerFor = async (state: OrderState, order?: OrderDetails) => {
+      const outcome = state === 'placed' ? 'placed' : 'refund'
+      return withOrder ? { outcome, order: order ?? (await this.findOrder(number, options)) } : outcome
+    }
     for (let attempt = 1; ; attempt++) {
       try {
-        const { state } = await this.changeOrder(number, { state: 'placed', ...more }, options)
-        return state === 'placed' ? 'placed' : 'refund'
+        const order = await this.changeOrder(number, { state: 'placed', ...more }, options)
+        return answerFor(order.state, order)
       } catch (error) {
         if (!isRefusal(error)) throw error
         // The customer gets the money back, so the order must end as cancelled. If it stayed expired, the same message could come
         // again and still sell the goods once they are back in stock.
         const end = { state: 'cancelled', ifState: 'expired' } as const
         const state = await this.changeOrder(number, end, options, { key: randomUUID() }).then(
-          () => 'cancelled',
+          () => 'cancelled' as const,
           (other: unknown) => (isRefusal(other) ? other.details.state : Promise.reject(other)),
         )
-        if (state === 'placed') return 'placed'
-        if (state === 'cancelled') return 'refund'
+        if (state === 'placed' || state === 'cancelled') return answerFor(state)
         // The order is neither paid nor cancelled, because somebody has held it again. So it can be paid now.
         if (attempt === paidAttemptsMax) throw error
       }
