@@ -4,6 +4,8 @@ import { say } from './say.ts'
 export interface Sheet {
   /** All rows, including the empty ones, so that each row has the same number as in a spreadsheet. */
   rows: () => Iterable<string[]>
+  /** Only in a workbook: the text of a cell that has a price, rounded as the cell shows it. */
+  priceAt?: (row: number, column: number) => string
   /** The character between the cells of a CSV file; null in a workbook. */
   separator: string | null
 }

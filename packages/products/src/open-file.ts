@@ -98,7 +98,8 @@ async function workbookSheets(bytes: Uint8Array, decimals: number): Promise<Shee
     const sheets = await readWorkbook(parts.buffer as ArrayBuffer)
     return sheets.map(({ data }) => ({
       separator: null,
-      rows: () => data.map(row => row.map(value => textOf(value, decimals))),
+      rows: () => data.map(row => row.map(textOf)),
+      priceAt: (row, column) => textOf(rounded(data[row]?.[column], decimals)),
     }))
   } catch (error) {
     throw new Error(say('its workbook cannot be read: {why}: save it once more, or as CSV', { why: (error as Error).message }))
@@ -135,9 +136,13 @@ function filledRows(sheet: Uint8Array): Uint8Array {
   return new TextEncoder().encode(text)
 }
 
-function textOf(value: unknown, decimals: number): string {
+/** If a formula has calculated a price, a cell that shows 23.68 may contain 23.680999999999997, and one that shows 2.68 2.675. */
+function rounded(value: unknown, decimals: number): unknown {
+  return typeof value === 'number' ? Math.round(Number((value * 10 ** decimals).toPrecision(15))) / 10 ** decimals : value
+}
+
+function textOf(value: unknown): string {
   if (value instanceof Date) return value.toISOString().slice(0, 10)
   if (typeof value !== 'number') return String(value ?? '').trim()
-  // If a formula has calculated the price, a cell that shows 23.68 may contain 23.680999999999997.
-  return Math.abs(value) < 1e15 ? String(Number(value.toFixed(decimals))) : value.toExponential()
+  return Math.abs(value) < 1e15 ? String(Number(value.toPrecision(15))) : value.toExponential()
 }

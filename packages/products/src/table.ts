@@ -84,14 +84,16 @@ function checkTold(columns: readonly FileColumn[], told: ToldColumns): void {
 }
 
 function* rowsOf(
-  { rows, separator }: Sheet,
+  { rows, priceAt, separator }: Sheet,
   headings: { at: number; texts: readonly string[]; columns: Columns },
 ): Generator<ProductRow> {
   let index = -1
   for (const cells of rows()) {
     index++
     if (index === headings.at || cells.every(cell => cell === '')) continue
-    const all = (field: Field) => headings.columns[field].map(column => withoutHTMLSigns(fromText(cells[column] ?? '')))
+    const at = index
+    const cellOf = (field: Field, column: number) => (priceAt && /price$/i.test(field) ? priceAt(at, column) : cells[column])
+    const all = (field: Field) => headings.columns[field].map(column => withoutHTMLSigns(fromText(cellOf(field, column) ?? '')))
     const row = { row: index + 1, fault: null, all, text: (field: Field) => all(field)[0] ?? '' }
     if (index < headings.at) {
       if (isProduct(row)) yield { ...row, fault: say('it stands above the headings of row {row}', { row: headings.at + 1 }) }

@@ -59,3 +59,43 @@ t.test('an export for another shop comes back without a difference', async t => 
     t.strictSame(lines, isForOtherShop ? kept : [], reader)
   }
 })
+
+/** How many units a shop sells of a row that it has imported, by the rules in its documents about product files. */
+const importers = {
+  shopify(row: Record<string, string>): number {
+    if (row.Status?.toLowerCase() !== 'active' || row['Published on online store']?.toLowerCase() === 'false') return 0
+    const isLimited =
+      row['Inventory tracker'] === 'shopify' && row['Continue selling when out of stock']?.toLowerCase() !== 'continue'
+    return isLimited ? Number(row['Inventory quantity'] || 0) : Number.POSITIVE_INFINITY
+  },
+  woocommerce(row: Record<string, string>): number {
+    if (row.Published !== '1') return 0
+    // Only a number under Stock makes WooCommerce count the units.
+    if (!/^\d+$/.test(row.Stock ?? '')) return row['In stock?'] === '0' ? 0 : Number.POSITIVE_INFINITY
+    return ['1', 'notify'].includes(row['Backorders allowed?'] ?? '0') ? Number.POSITIVE_INFINITY : Number(row.Stock)
+  },
+}
+
+t.test('another shop sells what is free here, and nothing that is held or paid', async t => {
+  const products = [
+    { name: 'SOME', price: 1.125, quantity: 5, onShelf: 10 },
+    { name: 'ALL-PAID', price: 2, quantity: 0, onShelf: 3 },
+    { name: 'UNTOUCHED', price: 3, quantity: 1200 },
+  ]
+  for (const reader of ['shopify', 'woocommerce'] as const) {
+    const sold = rowsOf(productSheet(products, reader)).map(row => [
+      row.SKU,
+      importers[reader](row),
+      row.Price ?? row['Regular price'],
+    ])
+    t.strictSame(
+      sold,
+      [
+        ['SOME', 5, '1.125'],
+        ['ALL-PAID', 0, '2.00'],
+        ['UNTOUCHED', 1200, '3.00'],
+      ],
+      reader,
+    )
+  }
+})

@@ -211,6 +211,14 @@ t.test('the first sheet of a workbook that has products is read, and none fills 
   ])
   const barcode = `${one}${sale}`.replace('<c r="A4" t="s"><v>7</v></c>', '<c r="A4"><v>4006381333931</v></c>')
   t.match((await read(workbook(headings + cells(barcode)))).products, [{ name: '4006381333931' }])
+  for (const [held, price] of [
+    ['23.680999999999997', 23.68],
+    ['2.675', 2.68],
+    ['1.0049999999999999', 1.01],
+  ] as const) {
+    const calculated = `<c r="A4"><v>100.125</v></c><c r="C4"><v>${held}</v></c><c r="D4"><v>3</v></c>`
+    t.strictSame((await read(workbook(headings + cells(calculated)))).products, [{ name: '100.125', price, quantity: 3 }], held)
+  }
   const coloured = '<row r="1048576" s="1"><c r="A1048576" s="1"/><c r="XFD1048576" s="1"/></row>'
   t.equal((await read(workbook(headings + cells(one + sale) + coloured))).products.length, 1, 'a cell may have only a format')
   const long = '<row r="200001"><c r="A200001"><v>1</v></c></row>'

@@ -135,31 +135,23 @@ async function carryOut({ changes, counts, gone }: ImportPlan, shop: OwnShop): P
       if (error !== undefined) refused.push(`${shown(name)}: ${error.message}`)
     }
   }
-  const { client } = shop
-  const single = [
-    ...counts.map(
-      ({ name, ...count }) =>
-        () =>
-          client.addStock(name, count),
-    ),
-    ...gone.map(name => () => client.withdrawProduct(name)),
-  ].values()
+  const single = [...counts, ...gone].values()
   const worker = async () => {
     for (const change of single) {
-      await change().catch(error => {
+      try {
+        if (typeof change === 'string') await shop.client.withdrawProduct(change)
+        else await shop.client.addStock(change.name, { counted: change.counted, seen: change.seen })
+      } catch (error) {
         if (!(error instanceof BazaarError) || error.code >= 500) throw error
         refused.push(error.message)
-      })
+      }
     }
   }
   await Promise.all(Array.from({ length: togetherMax }, worker))
   return refused
 }
 
-interface Result {
-  name: string
-  error?: ErrorBody['error']
-}
+type Result = Partial<ErrorBody> & { name: string }
 
 async function put(batch: ImportPlan['changes'], { requester }: OwnShop): Promise<Result[]> {
   // All attempts have the same key. By this key, the shop notices a repeated request, and makes no change twice.
