@@ -1,9 +1,6 @@
 import { keyLengthMax } from './api.ts'
+import { callerNameLengthMax } from './limits.ts'
 
-/** How many characters the name of a token may have. Longer names would not fit into lists and histories. */
-const callerNameLengthMax = 32
-/** Matches the names that a token may have. Names that differ only in upper and lower case count as the same. */
-export const callerName = new RegExp(`^[A-Za-z0-9][A-Za-z0-9._-]{0,${callerNameLengthMax - 1}}$`)
 /** How many characters a key may have in the log, where the name of the client's token stands before the client's key. */
 export const storedKeyLengthMax = keyLengthMax + callerNameLengthMax + '@ #999 '.length
 

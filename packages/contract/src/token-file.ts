@@ -1,8 +1,8 @@
 import { hash, randomBytes } from 'node:crypto'
 import { join } from 'node:path'
-import { callerName } from './caller.ts'
 import { changeFile, readDocument } from './data-files.ts'
 import { BazaarError } from './errors.ts'
+import { callerName } from './limits.ts'
 
 /** The rights that the owner can give to a token. Every token may also read everything that has no personal data. */
 export const tokenRights = ['orders', 'stock', 'read'] as const

@@ -4,9 +4,9 @@ import { say } from './say.ts'
 import { token } from './storage.ts'
 
 /** How long a request is repeated before the user sees an error, in ms. Elections and restarts take less time. */
-const patienceMs = 12_000
+const usualPatienceMs = 12_000
 const firstPauseMs = 50
-const pauseMaxMs = 800
+const usualPauseMaxMs = 800
 /** How long one attempt waits for its answer, in ms. The shop answers within 10 s, even if it only reports a failure. */
 const answerMaxMs = 15_000
 
@@ -60,13 +60,12 @@ export async function refusalOf(ask: () => Promise<unknown>): Promise<ShopRefusa
   }
 }
 
-export const call = <T>(path: string): Promise<T> => untilAnswered(() => attempt<T>('GET', path))
+export const sleep = (ms: number): Promise<void> => new Promise(resolve => setTimeout(resolve, ms))
+
+export const call = <T>(path: string): Promise<T> => ask('GET', path)
 
 /** A part of a long list. `next` is the place where the next part begins; null after the last part. */
-export interface Part<Item, Place = number | string> {
-  data: Item[]
-  next: Place | null
-}
+export type Part<Item, Place = number | string> = { data: Item[]; next: Place | null }
 
 export async function callAll<T>(path: string, from: string | number = ''): Promise<T[]> {
   const all: T[] = []
@@ -79,25 +78,32 @@ export async function callAll<T>(path: string, from: string | number = ''): Prom
 }
 
 /** Reads something now and every `everyMs` while the page is in sight, until the returned function is called. */
-export function readEvery(everyMs: number, read: () => Promise<unknown>): () => void {
-  const readNow = () => void (document.hidden || read().catch(() => {}))
-  readNow()
-  const timer = setInterval(readNow, everyMs)
-  return () => clearInterval(timer)
-}
-
-/** Repeats a request until the shop answers, or `patienceMs` are over. Throws the shop's refusal. */
-export async function untilAnswered<T>(ask: () => Promise<T | ShopRefusal>): Promise<T> {
-  const deadline = performance.now() + patienceMs
-  for (let pause = firstPauseMs; ; pause = Math.min(pauseMaxMs, pause * 2)) {
-    const answer = await ask()
-    if (!(answer instanceof ShopRefusal)) return answer
-    if (!isWorthRepeating(answer) || performance.now() + pause > deadline) throw answer
-    await new Promise(resolve => setTimeout(resolve, pause))
+export function readEvery(everyMs: number, read: () => unknown): () => void {
+  let isOver = false
+  const repeat = async () => {
+    while (!isOver) await Promise.allSettled([document.hidden || read(), sleep(everyMs)])
+  }
+  void repeat()
+  return () => {
+    isOver = true
   }
 }
 
-export interface AttemptOptions {
+type AskOptions = AttemptOptions & { patienceMs?: number; pauseMaxMs?: number }
+
+/** Repeats a request until the shop answers, or `patienceMs` are over. Throws the shop's refusal. */
+export async function ask<T>(method: string, path: string, options: AskOptions = {}): Promise<T> {
+  const { patienceMs = usualPatienceMs, pauseMaxMs = usualPauseMaxMs } = options
+  const deadline = performance.now() + patienceMs
+  for (let pause = firstPauseMs; ; pause *= 2) {
+    const answer = await attempt<T>(method, path, options)
+    if (!(answer instanceof ShopRefusal)) return answer
+    if (!isWorthRepeating(answer) || performance.now() > deadline) throw answer
+    await sleep(Math.min(pause, pauseMaxMs))
+  }
+}
+
+interface AttemptOptions {
   body?: unknown
   /** The idempotency key of a change. Every repeat has the same key, so that the shop makes the change once. */
   key?: string
@@ -107,11 +113,8 @@ export interface AttemptOptions {
   as?: string | null
 }
 
-export async function attempt<T>(
-  method: string,
-  path: string,
-  { body, key, ifMatch, as = token.value }: AttemptOptions = {},
-): Promise<T | ShopRefusal> {
+export async function attempt<T>(method: string, path: string, options: AttemptOptions = {}): Promise<T | ShopRefusal> {
+  const { body, key, ifMatch, as = token.value } = options
   const headers = {
     ...authorization(as),
     ...(key !== undefined && { 'idempotency-key': key }),
@@ -129,9 +132,9 @@ export async function attempt<T>(
     const answer = await response.json()
     noteSign(true)
     if (response.ok) return answer as T
-    const { reason = 'UNREACHABLE', message, ...details } = (answer as Partial<ErrorBody>).error ?? {}
+    const { reason = 'UNREACHABLE', message, ...details } = (answer as { error?: Partial<ErrorBody['error']> }).error ?? {}
     if (response.status === 401 && as === token.value) {
-      endedAt.value = (details as { ended?: string }).ended ?? null
+      endedAt.value = details.ended ?? null
       refusals.value++
     }
     // The token is no longer valid. So this reads again without a token, and the user still sees what everybody may see.

@@ -10,15 +10,14 @@ import { OrdersView } from './orders/orders-view.tsx'
 import { PackView } from './orders/pack-view.tsx'
 import { closeNote, isUnknown, type Note, notes } from './outbox.ts'
 import { ProductsView } from './products/products-view.tsx'
-import { followDrops, StartView } from './products/start-view.tsx'
+import { StartView } from './products/start-view.tsx'
 import { linkTo, route, type View as ViewName, views } from './route.ts'
 import { say } from './say.ts'
 import { ShopView } from './shop/shop-view.tsx'
 import { SignIn, Welcome } from './sign-in.tsx'
 import { reasonsOf } from './ui/form.tsx'
 import { Languages } from './ui/language.tsx'
-import { Button, Top } from './ui/parts.tsx'
-import { followKeys } from './ui/work.tsx'
+import { Button, Go, Top } from './ui/parts.tsx'
 import { count } from './words.ts'
 
 /** How many ms pass between two counts of the orders to pack. Views that show orders update this number sooner. */
@@ -32,9 +31,6 @@ export function App() {
     document.title = `${packs > 0 ? `(${count(packs)}) ` : ''}${rooms[view][2]} · Bazaar`
   }, [view, packs])
   useEffect(() => (mayPack ? readEvery(countedEveryMs, readToPack) : undefined), [mayPack])
-  const mayImport = may('stock')
-  useEffect(() => (mayImport ? followDrops() : undefined), [mayImport])
-  useEffect(followKeys, [])
   const { short, stop } = shopState.value
   return (
     <>
@@ -48,9 +44,11 @@ export function App() {
             </a>
           ))}
         </nav>
-        <a class="health small quiet" href={linkTo('cluster')}>
-          {isSilent.value && !stop ? say('Waiting for the shop…') : short}
-        </a>
+        <Go
+          class="health small quiet"
+          to={linkTo('cluster')}
+          label={isSilent.value && !stop ? say('Waiting for the shop…') : short}
+        />
         {facts.value && <Me />}
       </header>
       {stop && (
@@ -77,13 +75,7 @@ const isShown = (view: ViewName): boolean => view !== 'start' && mayEnter(view) 
 
 function Me() {
   const { by = say('owner'), may } = facts.value ?? { may: [] }
-  if (may.length === 0) {
-    return (
-      <a class="small" href={linkTo('orders')}>
-        {say('Sign in')}
-      </a>
-    )
-  }
+  if (may.length === 0) return <Go class="small" to={linkTo('orders')} label={say('Sign in')} />
   return (
     <details class="me small quiet">
       <summary>{by}</summary>
@@ -108,6 +100,12 @@ const rooms = {
   cluster: [ClusterView, 'nothing', say('Cluster'), ''],
 } as const
 
+const howToEnter = {
+  owner: say('Sign in as the owner.'),
+  orders: say('Sign in with a token for orders.'),
+  stock: say('Sign in with a token for stock.'),
+}
+
 function mayEnter(view: ViewName): boolean {
   const [, right] = rooms[view]
   return right === 'nothing' || (right === 'owner' ? isOwner.value : may(right))
@@ -116,46 +114,38 @@ function mayEnter(view: ViewName): boolean {
 function View() {
   const { view } = route.value
   const [Room, right, , why] = rooms[view]
-  if (mayEnter(view)) return <Room />
-  const keys = {
-    owner: say('Sign in as the owner.'),
-    orders: say('Sign in with a token for orders.'),
-    stock: say('Sign in with a token for stock.'),
-    nothing: '',
-  }
+  if (right === 'nothing' || mayEnter(view)) return <Room />
   return (
     <>
       <Top head={why} />
-      <SignIn key={view} what={keys[right]} />
+      <SignIn key={view} what={howToEnter[right]} />
     </>
   )
 }
 
 /** How many changes are named if several wait for an answer of the shop */
 const namedMax = 5
+const justWait = say('You need not do anything. Nothing can be done twice.')
 
 /** Messages about the user's changes that the shop has not answered yet, or has answered late */
 function OutboxNotes() {
   const told = notes.value.filter(({ state }) => state !== 'sent')
   const waiting = told.filter(isUnknown)
   const known = told.filter(note => waiting.length < 2 || !isUnknown(note))
-  const names = waiting.slice(0, namedMax).map(({ change }) => change.what)
+  const names = waiting.map(({ change }, at) => (at < namedMax ? change.what : '…')).slice(0, namedMax + 1)
   return (
     <div class="outbox" role="status">
       {waiting.length > 1 && (
         <div class="refused unknown">
-          <p>
-            <b>{say('{count} changes wait for the shop.', { count: waiting.length })}</b>{' '}
-            <span class="quiet">
-              {names.join('; ')}
-              {waiting.length > namedMax && '; …'} {say('You need not do anything. Nothing can be done twice.')}
-            </span>
-          </p>
+          <Words
+            head={say('{count} changes wait for the shop.', { count: waiting.length })}
+            more={`${names.join('; ')} ${justWait}`}
+          />
         </div>
       )}
       {known.map(note => (
         <div key={note.change.key} class={`refused ${isUnknown(note) ? 'unknown' : note.state === 'done' ? 'done' : ''}`}>
-          <Words note={note} />
+          <Words {...wordsOf(note)} />
           {!isUnknown(note) && <Button class="bare" onClick={() => closeNote(note)} label={say('Close')} />}
         </div>
       ))}
@@ -163,7 +153,13 @@ function OutboxNotes() {
   )
 }
 
-function Words({ note: { state, change, order, refusal } }: { note: Note }) {
+const Words = ({ head, more }: ReturnType<typeof wordsOf>) => (
+  <p>
+    <b>{head}</b> <span class="quiet">{more}</span>
+  </p>
+)
+
+function wordsOf({ state, change, order, refusal }: Note): { head: string; more: string } {
   const { what, key } = change
   const search = change.path.startsWith('/orders')
     ? say('Before you do it again, search the orders for {key}.', { key })
@@ -172,7 +168,7 @@ function Words({ note: { state, change, order, refusal } }: { note: Note }) {
   const words: Record<Note['state'], readonly [string, string]> = {
     sent: ['', ''],
     slow: [say('Still waiting for the shop…'), ''],
-    doubt: [doubt, say('You need not do anything. Nothing can be done twice.')],
+    doubt: [doubt, justWait],
     silent: [doubt, `${say('The shop does not answer, and this page goes on asking.')} ${search}`],
     'signed out': [doubt, say('The shop has another token now. Sign in, and the page goes on asking.')],
     done: [say('Done, once: {what}.', { what }), order === undefined ? '' : say('Order {number} is safe.', { number: order })],
@@ -180,9 +176,5 @@ function Words({ note: { state, change, order, refusal } }: { note: Note }) {
     'too late': [say('It is too late to ask whether this was done: {what}.', { what }), search],
   }
   const [head, more] = words[state]
-  return (
-    <p>
-      <b>{head}</b> <span class="quiet">{more}</span>
-    </p>
-  )
+  return { head, more }
 }

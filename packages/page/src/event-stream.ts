@@ -1,5 +1,5 @@
 import { type EventSourceMessage, EventSourceParserStream } from 'eventsource-parser/stream'
-import { authorization, besidePage, noteSign } from './api.ts'
+import { authorization, besidePage, noteSign, sleep } from './api.ts'
 
 /** How long a stream may be silent before it counts as dead, in ms: the front-end sends something every 10 s. */
 const silenceMaxMs = 25_000
@@ -19,21 +19,17 @@ interface Follower {
  * `EventSource`, which cannot send a token.
  */
 export function followEvents(path: string, follower: Follower): () => void {
-  let running: AbortController | null = null
+  let running = new AbortController()
   const look = () => {
-    if (document.hidden) {
-      running?.abort()
-      running = null
-    } else if (running === null) {
-      running = new AbortController()
-      void follow(path, follower, running.signal)
-    }
+    running.abort()
+    running = new AbortController()
+    if (!document.hidden) void follow(path, follower, running.signal)
   }
   document.addEventListener('visibilitychange', look)
   look()
   return () => {
     document.removeEventListener('visibilitychange', look)
-    running?.abort()
+    running.abort()
   }
 }
 
@@ -41,50 +37,36 @@ async function follow(path: string, follower: Follower, stopped: AbortSignal): P
   for (let pause = firstPauseMs; !stopped.aborted; pause = Math.min(pauseMaxMs, pause * 2)) {
     const connection = new AbortController()
     const close = () => connection.abort()
-    stopped.addEventListener('abort', close)
+    stopped.onabort = close
+    let silence = setTimeout(close, silenceMaxMs)
+    const heard = () => {
+      noteSign(true)
+      clearTimeout(silence)
+      silence = setTimeout(close, silenceMaxMs)
+    }
     try {
-      await read(path, connection, follower, () => {
-        pause = firstPauseMs
-      })
+      const events = await connect(path, connection.signal, heard)
+      await follower.onOpen()
+      pause = firstPauseMs
+      for (let next = await events.read(); !next.done; next = await events.read()) {
+        heard()
+        follower.onEvent(next.value)
+      }
     } catch {
       // The error does not matter: the page connects again, and `onOpen` then reads the current state.
     }
-    stopped.removeEventListener('abort', close)
-    connection.abort()
-    if (stopped.aborted) return
-    follower.onClose?.()
-    await new Promise(resolve => setTimeout(resolve, pause))
+    clearTimeout(silence)
+    close()
+    if (!stopped.aborted) follower.onClose?.()
+    await sleep(pause)
   }
 }
 
-async function read(path: string, connection: AbortController, follower: Follower, onOpen: () => void): Promise<void> {
-  let silence: ReturnType<typeof setTimeout> | undefined
-  const wait = () => {
-    clearTimeout(silence)
-    silence = setTimeout(() => connection.abort(), silenceMaxMs)
-  }
-  const heard = () => {
-    noteSign(true)
-    wait()
-  }
-  wait()
-  try {
-    const ask = (headers: Record<string, string>) => fetch(besidePage(path), { headers, signal: connection.signal })
-    const first = await ask(authorization())
-    // If the token is no longer valid, the page follows the events as a stranger. The next other request tells the user.
-    const response = first.status === 401 ? await ask({}) : first
-    if (!response.ok || response.body === null) throw new Error(`answered ${response.status}`)
-    const events = response.body
-      .pipeThrough(new TextDecoderStream() as ReadableWritablePair<string, Uint8Array<ArrayBuffer>>)
-      .pipeThrough(new EventSourceParserStream({ onComment: heard }))
-      .getReader()
-    await follower.onOpen()
-    onOpen()
-    for (let next = await events.read(); !next.done; next = await events.read()) {
-      heard()
-      follower.onEvent(next.value)
-    }
-  } finally {
-    clearTimeout(silence)
-  }
+async function connect(path: string, signal: AbortSignal, onComment: () => void) {
+  const first = await fetch(besidePage(path), { headers: authorization(), signal })
+  // If the token is no longer valid, the page follows the events as a stranger. The next other request tells the user.
+  const { ok, status, body } = first.status === 401 ? await fetch(besidePage(path), { signal }) : first
+  if (!ok || body === null) throw new Error(`answered ${status}`)
+  const text = body.pipeThrough(new TextDecoderStream() as ReadableWritablePair<string, Uint8Array<ArrayBuffer>>)
+  return text.pipeThrough(new EventSourceParserStream({ onComment })).getReader()
 }

@@ -1,13 +1,12 @@
 import type { ClusterStatus } from '@bazaar/client'
-import type { Change, Product } from '@bazaar/contract'
+import type { Change, Product, TokenRight } from '@bazaar/contract'
 import { dayOf } from '@bazaar/contract/days'
 import { computed, effect, signal } from '@preact/signals'
-import { attempt, call, newKey, readEvery, refusalOf, refusals, untilAnswered } from './api.ts'
+import { ask, attempt, call, newKey, readEvery, refusalOf, refusals, ShopRefusal } from './api.ts'
+import { now, setClock } from './clock.ts'
 import { followEvents } from './event-stream.ts'
 import { say } from './say.ts'
 import { keepToken, keptSignal, ofTab, token, tokenKey } from './storage.ts'
-
-type Right = 'orders' | 'stock' | 'read'
 
 /** What the page has to know of the shop before it can show anything. */
 interface ShopFacts {
@@ -22,11 +21,9 @@ interface ShopFacts {
   by?: string
   /** The id of this browser's session, if it signed in with a link */
   session?: string
-  may: readonly Right[]
+  may: readonly TokenRight[]
   hasControl: boolean
-  /** Names of the sample products that a new shop begins with */
   samples: readonly string[]
-  /** The time on the shop's clock, in ms since 1970. This clock decides when the time to pay for an order is over. */
   now: number
 }
 
@@ -36,7 +33,6 @@ export const areProductsKnown = signal(false)
 const cluster = signal<ClusterStatus | null>(null)
 export const facts = signal<ShopFacts | null>(null)
 const isConnected = signal(false)
-export const now = signal(Date.now())
 
 /** The shop's time zone, which decides when a day begins. Until a replica has told it, this is the browser's time zone. */
 export const zone = computed(() => {
@@ -45,30 +41,26 @@ export const zone = computed(() => {
 })
 export const today = computed(() => dayOf(now.value, zone.value))
 
-/** Whether a product is one of the samples that a new shop begins with */
-export const isSample = ({ name, title }: Product): boolean => title === undefined && facts.value?.samples.includes(name) === true
+/** The products on sale that are samples, with which a new shop begins */
+export const samples = computed(() =>
+  [...products.value.values()].filter(({ name, title }) => title === undefined && facts.value?.samples.includes(name)),
+)
 /** True if all products are samples, so that the books of the shop are not real */
-export const hasOnlySamples = computed(() => areProductsKnown.value && [...products.value.values()].every(isSample))
+export const hasOnlySamples = computed(() => areProductsKnown.value && samples.value.length === products.value.size)
 
+/** The shop's address as this browser has it */
+export const ownUrl = new URL('.', location.href).href
 const isOwnHost = (url: string): boolean => /^https?:\/\/(localhost|127\.|\[::1\])/.test(url)
 /** The shop's address for other devices; null if only this computer reaches the shop */
-export const outerUrl = computed(() => {
-  const urls = [new URL('.', location.href).href, `${facts.value?.address}/`]
-  return urls.find(url => !isOwnHost(url)) ?? null
-})
+export const outerUrl = computed(() => [ownUrl, `${facts.value?.address}/`].find(url => !isOwnHost(url)) ?? null)
 
 export const isOwner = computed(() => facts.value?.isOwner === true)
-export const may = (right: Right): boolean => facts.value?.may.includes(right) === true
+export const may = (right: TokenRight): boolean => facts.value?.may.includes(right) === true
 /** True if this page's token is no longer valid. Open panels stay until the user signs in again or goes on as a stranger. */
 export const isSignedOut = signal(false)
 
 /** How often the page may update the stock that it shows, in ms. Ten open pages would otherwise take half of two processors. */
 const drawMs = 600
-
-let aheadMs = 0
-setInterval(() => {
-  now.value = Date.now() + aheadMs
-}, 1000)
 
 export function followShop(): void {
   // If another tab signs in or out, this tab does the same, unless it has a token of its own.
@@ -94,7 +86,7 @@ export function followShop(): void {
 
 async function readProducts(): Promise<void> {
   const { data } = await call<{ data: Product[] }>('/products')
-  products.value = new Map(data.map(product => [product.name, product]))
+  products.value = byName(data)
   areProductsKnown.value = true
 }
 
@@ -102,36 +94,41 @@ async function readCluster(): Promise<void> {
   cluster.value = (await call<{ data: ClusterStatus }>('/cluster')).data
 }
 
-/** The link that opened this page, until the user agrees to use it. Programs that check e-mails open links, too. */
-export const invitation = keptSignal<{ code: string; key: string } | null>('invitation', null)
+/** The code of a link that works once. Requests with the same `key` start only one session. */
+export type Invitation = { code: string; key: string }
 
-/** Signs in with a token from the address. A link works only once, so the page first asks the user whether to use it. */
-export function letIn({ kind, text }: { kind: 'code' | 'token'; text: string }): void {
+/** The link that opened this page, until the user agrees to use it. Programs that check e-mails open links, too. */
+export const invitation = keptSignal<Invitation | null>('invitation', null)
+
+/** Takes a token or an invitation from the address. Removes it there, so that nobody copies it by accident. */
+export function takeFromAddress(): void {
+  const [, kind, encoded] = /^#(code|token)=(.+)$/.exec(location.hash) ?? []
+  if (encoded === undefined) return
+  history.replaceState(null, '', location.pathname)
+  const text = decodeURIComponent(encoded)
   if (kind === 'code') invitation.value = { code: text, key: newKey() }
   else {
     keepToken(text)
-    if (facts.peek() !== null) void signIn(text).catch(() => {})
+    if (facts.peek() !== null) void signIn(text)
   }
 }
 
-/** Signs in with a link. Requests with the same `key` start only one session. @throws ShopRefusal if the link was used before */
-export async function enterWith({ code, key }: { code: string; key: string }): Promise<void> {
+export async function enterWith({ code, key }: Invitation): Promise<void> {
   const { userAgent } = navigator
   const device = /iPad|Tablet/.test(userAgent) ? 'a tablet' : /Mobi/.test(userAgent) ? 'a phone' : 'a computer'
   const sent = { key, body: { code, device }, as: null }
-  const refusal = await refusalOf(async () => {
-    const { data } = await untilAnswered(() => attempt<{ data: { token: string } }>('POST', '/sessions', sent))
-    keepToken(data.token, true)
-  })
+  const enter = () => ask<{ data: { token: string } }>('POST', '/sessions', sent)
+  const refusal = await refusalOf(async () => keepToken((await enter()).data.token, true))
   // If the link was refused because this browser has used it before, the browser is already signed in.
-  if (refusal && (refusal.reason === 'UNREACHABLE' || token.peek() === null)) throw refusal
+  if (refusal && (refusal.reason === 'UNREACHABLE' || token.peek() === null))
+    throw refusal.status === 401 ? new ShopRefusal('UNREACHABLE', say('This link was used already, or is too old.')) : refusal
   invitation.value = null
   await readFacts()
 }
 
 /** Signs in with a token; false if the shop does not know the token. */
 export async function signIn(given: string): Promise<boolean> {
-  const { data } = await untilAnswered(() => attempt<{ data: ShopFacts }>('GET', '/page/shop', { as: given }))
+  const { data } = await ask<{ data: ShopFacts }>('GET', '/page/shop', { as: given })
   if (data.may.length === 0) return false
   keepToken(given)
   take(data)
@@ -141,7 +138,7 @@ export async function signIn(given: string): Promise<boolean> {
 export async function signOut(): Promise<void> {
   if (facts.value?.session !== undefined) await attempt('DELETE', '/sessions/this')
   keepToken(null)
-  take((await call<{ data: ShopFacts }>('/page/shop')).data)
+  await readFacts()
 }
 
 export async function readFacts(): Promise<void> {
@@ -155,8 +152,7 @@ export async function readFacts(): Promise<void> {
 }
 
 function take(data: ShopFacts): void {
-  aheadMs = data.now - Date.now()
-  now.value = data.now
+  setClock(data.now)
   facts.value = data
   if (data.hasStore && location.pathname.endsWith('/')) history.replaceState(history.state, '', `shop${location.hash}`)
   isSignedOut.value = false
@@ -193,6 +189,9 @@ export function takeProducts(seen: readonly Partial<Change>[]): void {
   products.value = next
 }
 
+export const byName = <Named extends { name: string }>(list: readonly Named[]): Map<string, Named> =>
+  new Map(list.map(each => [each.name, each]))
+
 export const titleOf = (name: string): string => products.value.get(name)?.title ?? name
 
 /** How many units are on the shelf but sold or held for a customer. 0 for strangers, because the shop does not tell them. */
@@ -214,17 +213,11 @@ export const followShelves = (): (() => void) =>
     for (const name of names) stale.delete(name)
     const query = names.map(name => `name=${encodeURIComponent(name)}`).join('&')
     const { data } = await call<{ data: Product[] }>(`/products?${query}`)
-    const next = new Map(products.value)
-    for (const product of data) next.set(product.name, product)
-    products.value = next
+    products.value = byName([...products.value.values(), ...data])
   })
 
-/** The state of the shop in words for its owner */
-interface ShopState {
-  short: string
-  /** Why the shop cannot sell, and what to do; undefined while it sells */
-  stop?: { head: string; cure: string }
-}
+/** The state of the shop in words for its owner. If the shop cannot sell, `stop` says why, and what to do. */
+type ShopState = { short: string; stop?: { head: string; cure: string } }
 
 export const shopState = computed<ShopState>(() => {
   const seen = cluster.value
@@ -242,11 +235,8 @@ export const shopState = computed<ShopState>(() => {
     stop: { head: say('The shop cannot sell: {why}.', { why }), cure },
   })
   if (seen.leader === null && trouble !== undefined) return stopped(trouble, say('Selling goes on by itself after that.'))
-  if (full * 2 >= copies && full > 0)
-    return stopped(
-      say('the disk is full'),
-      say('Delete something that you do not need from the shop’s computer. Selling goes on by itself.'),
-    )
+  const makeRoom = say('Delete something that you do not need from the shop’s computer. Selling goes on by itself.')
+  if (full * 2 >= copies && full > 0) return stopped(say('the disk is full'), makeRoom)
   const off = say('{down} of {copies} copies are off', { down, copies })
   if (seen.leader === null && down * 2 >= copies) return stopped(off, say('Start them again. No order is lost.'))
   if (seen.leader === null) return { short: say('Orders wait for a moment') }

@@ -1,6 +1,6 @@
 import type { OrderDetails } from '@bazaar/contract'
 import { effect, signal } from '@preact/signals'
-import { attempt, isWorthRepeating, newKey, ShopRefusal } from './api.ts'
+import { attempt, isWorthRepeating, newKey, ShopRefusal, sleep } from './api.ts'
 import { facts } from './live.ts'
 import { say } from './say.ts'
 import { ofTab, storageKeyOf, token } from './storage.ts'
@@ -82,7 +82,7 @@ async function follow<T>(change: SentChange): Promise<T> {
   try {
     const answer = await outcomeOf<T>(change)
     const order = (answer as { data?: Partial<OrderDetails> } | null)?.data?.number
-    settle({ change, state: 'done', ...(order !== undefined && { order }) }, answer)
+    settle({ change, state: 'done', order }, answer)
     return answer
   } catch (error) {
     if (!(error instanceof ShopRefusal)) throw error
@@ -111,7 +111,7 @@ async function outcomeOf<T>(change: SentChange): Promise<T> {
     if (!change.isInDoubt && ageMs > patienceMs) throw answer
     if (isSignedOut && nameNow() === change.by) change.token = token.value
     if (change.isInDoubt) note({ change, state: isSignedOut ? 'signed out' : ageMs > silentMs ? 'silent' : 'doubt' })
-    await new Promise(resolve => setTimeout(resolve, pause))
+    await sleep(pause)
   }
 }
 
@@ -123,10 +123,9 @@ async function lookUp<T>({ path, key, token }: SentChange): Promise<T | ShopRefu
     ? ['/orders', { name: key, quantity: 1 }]
     : [`/products/${key}/stock`, { quantity: 1 }]
   const answer = await attempt<T>('POST', where, { body, key, as: token })
-  if (!(answer instanceof ShopRefusal) || answer.reason !== 'KEY_REUSED') {
-    const isNot = answer instanceof ShopRefusal && answer.reason === 'PRODUCT_NOT_FOUND'
-    return isNot ? new ShopRefusal('NOT_THERE', say('The shop never got the request.')) : answer
-  }
+  if (!(answer instanceof ShopRefusal)) return answer
+  if (answer.reason === 'PRODUCT_NOT_FOUND') return new ShopRefusal('NOT_THERE', say('The shop never got the request.'))
+  if (answer.reason !== 'KEY_REUSED') return answer
   const found = await attempt<{ data: unknown[] }>('GET', `/orders?key=${key}`, { as: token })
   return { data: found instanceof ShopRefusal ? {} : (found.data[0] ?? {}) } as T
 }

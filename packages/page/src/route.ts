@@ -1,6 +1,5 @@
 import { signal } from '@preact/signals'
-import { letIn } from './live.ts'
-import { takeFromAddress } from './storage.ts'
+import { takeFromAddress } from './live.ts'
 
 export const views = ['shop', 'pack', 'orders', 'day', 'products', 'online', 'access', 'cluster', 'start'] as const
 export type View = (typeof views)[number]
@@ -20,32 +19,26 @@ export const route = signal<Route>({ view: 'shop', at: null, step: null })
 /** The value of `at` that opens the panel for a new product. No product has this name, because names have no line breaks. */
 export const newItem = '\n'
 
-export const linkTo = (view: View, at: string | null = null, step: string | null = null): string =>
-  `#${[view, at, step]
-    .filter(part => part !== null)
-    .map(encodeURIComponent)
-    .join('/')}`
+export function linkTo(view: View, ...more: readonly (string | number)[]): string {
+  return `#${[view, ...more].map(encodeURIComponent).join('/')}`
+}
 
 /** Opens a row of the list. Further rows replace the first one in the browser's history, so that Back leads to the list. */
 export function open(at: string): void {
   const { view, at: before } = route.value
-  if (before === null) history.pushState(view, '', linkTo(view, at))
-  else history.replaceState(history.state, '', linkTo(view, at))
-  read()
+  if (before === null) go(linkTo(view, at), 'pushState', view)
+  else go(linkTo(view, at), 'replaceState', history.state)
 }
 
 /** Closes the open row. If the user came from the list, this works like “Back” in the browser. */
 export function close(): void {
   const { view } = route.value
   if (history.state === view) history.back()
-  else {
-    history.replaceState(null, '', linkTo(view))
-    read()
-  }
+  else go(linkTo(view), 'replaceState')
 }
 
-export function go(address: string): void {
-  history.pushState(null, '', address)
+export function go(address: string, how: 'pushState' | 'replaceState' = 'pushState', state: View | null = null): void {
+  history[how](state, '', address)
   read()
 }
 
@@ -55,8 +48,7 @@ export function followRoute(): void {
 }
 
 function read(): void {
-  const given = takeFromAddress()
-  if (given !== null) letIn(given)
+  takeFromAddress()
   const [name = '', at = null, step = null] = location.hash.slice(1).split('/').map(decoded)
   const view = views.find(view => view === name) ?? otherNames[name] ?? 'shop'
   route.value = { view, at: at || null, step: step || null }

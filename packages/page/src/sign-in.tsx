@@ -1,8 +1,8 @@
-import { endedAt, refusalOf, ShopRefusal } from './api.ts'
-import { enterWith, invitation, isSignedOut, signIn, signOut } from './live.ts'
+import { endedAt, ShopRefusal } from './api.ts'
+import { enterWith, type Invitation, invitation, isSignedOut, signIn, signOut } from './live.ts'
 import { say } from './say.ts'
-import { type Fields, Form, TextField } from './ui/form.tsx'
-import { Button } from './ui/parts.tsx'
+import { type Fields, Form } from './ui/form.tsx'
+import { Button, TextField } from './ui/parts.tsx'
 import { timeOf } from './words.ts'
 
 export function SignIn({ what }: { what: string }) {
@@ -29,17 +29,12 @@ export function SignIn({ what }: { what: string }) {
 }
 
 /** Asks before the page uses a link. It works only once, and programs that check e-mails open links, too. */
-export function Welcome({ link }: { link: { code: string; key: string } }) {
-  const enter = async () => {
-    const refusal = await refusalOf(() => enterWith(link))
-    if (refusal?.status === 401) throw new ShopRefusal('UNREACHABLE', say('This link was used already, or is too old.'))
-    if (refusal) throw refusal
-  }
+export function Welcome({ link }: { link: Invitation }) {
   const goOn = () => {
     invitation.value = null
   }
   return (
-    <Form class="card sign-in" onSend={enter}>
+    <Form class="card sign-in" onSend={() => enterWith(link)}>
       <h2>{say('Welcome to this shop.')}</h2>
       <p class="note">{say('This link signs you in once, on this device.')}</p>
       <div class="row">

@@ -37,7 +37,7 @@ export function keptSignal<Value>(what: string, first: Value, area = ofTab): Sig
   effect(() => area.setItem(key, JSON.stringify(isGroup ? [...(kept.value as Iterable<unknown>)] : kept.value)))
   // Takes over the value when another tab has changed it.
   addEventListener('storage', event => {
-    if (event.key === key) kept.value = read(event.newValue)
+    if (event.storageArea === area && event.key === key) kept.value = read(event.newValue)
   })
   return kept
 }
@@ -51,14 +51,6 @@ export function setIn<Key, Value>(map: Signal<ReadonlyMap<Key, Value>>, key: Key
 
 /** The token of this page. A typed token belongs to one tab. A session, which begins with a link, belongs to all tabs. */
 export const token = signal<string | null>(ofTab.getItem(tokenKey) ?? ofBrowser.getItem(tokenKey))
-
-/** Returns the token or the code of a link from the address. Removes it there, so that nobody copies it by accident. */
-export function takeFromAddress(): { kind: 'code' | 'token'; text: string } | null {
-  const [, kind, text] = /^#(code|token)=(.+)$/.exec(location.hash) ?? []
-  if (text === undefined) return null
-  history.replaceState(null, '', location.pathname)
-  return { kind: kind === 'code' ? 'code' : 'token', text: decodeURIComponent(text) }
-}
 
 export function keepToken(given: string | null, isSession = false): void {
   ofTab.removeItem(tokenKey)

@@ -1,5 +1,6 @@
 import { dayOf } from '@bazaar/contract/days'
 import { computed } from '@preact/signals'
+import { dayMs } from './clock.ts'
 import { count, moneyFormat } from './counts.ts'
 import { facts, today, zone } from './live.ts'
 import { dateLanguage, say } from './say.ts'
@@ -28,27 +29,24 @@ export const monthName = inWords({ month: 'long' })
 
 export const capital = (text: string): string => text.slice(0, 1).toUpperCase() + text.slice(1)
 
+const shopFormat = (): Intl.NumberFormat => moneyFormat(facts.value?.currency ?? '')
+const withMinus = (number: string): string => number.replace('-', '−')
+
 /** Writes a sum in the shop's currency, or as a plain number if the shop has none. */
-export const money = (sum: number): string =>
-  moneyFormat(facts.value?.currency ?? '')
-    .format(sum || 0)
-    .replace('-', '−')
+export const money = (sum: number): string => withMinus(shopFormat().format(sum || 0))
 
 /** Writes a sum without its currency, for columns and fields. */
-export const plain = (sum: number): string =>
-  moneyFormat(facts.value?.currency ?? '')
-    .formatToParts(sum)
-    .filter(({ type }) => type !== 'currency' && type !== 'literal')
-    .map(({ value }) => value)
-    .join('')
-    .replace('-', '−')
+export function plain(sum: number): string {
+  const parts = shopFormat().formatToParts(sum)
+  return withMinus(parts.map(({ type, value }) => (type === 'currency' || type === 'literal' ? '' : value)).join(''))
+}
 
-export const decimals = (): number => moneyFormat(facts.value?.currency ?? '').resolvedOptions().maximumFractionDigits ?? 2
+export const decimals = (): number => shopFormat().resolvedOptions().maximumFractionDigits ?? 2
 
 /** The character before the decimals in the language of the page. */
 export const decimalMark = moneyFormat('').format(0.5).at(1) as '.' | ','
 
-export const signed = (number: number): string => `${number > 0 ? '+' : ''}${count(number).replace('-', '−')}`
+export const signed = (number: number): string => `${number > 0 ? '+' : ''}${withMinus(count(number))}`
 
 /** Writes the time of day, with the date if that is not today. */
 export function timeOf(date: string | number | null): string {
@@ -57,7 +55,7 @@ export function timeOf(date: string | number | null): string {
   return (dayOf(at, zone.value) === today.value ? times : dates)(at)
 }
 
-export const clockOf = (date: string | null): string => (date === null ? '' : clocks(Date.parse(date)))
+export const clockOf = (date: string | number | null): string => (date === null ? '' : clocks(new Date(date).getTime()))
 
 /** The day of a moment in the shop's time zone, as `2026-12-21`; empty if the moment is unknown */
 export const dayOfShop = (date: string | null): string => (date === null ? '' : dayOf(Date.parse(date), zone.value))
@@ -71,7 +69,7 @@ export function shortDay(day: string): string {
 /** Writes a day as people say it: `Yesterday, 20 December`. */
 export function dayName(day: string): string {
   if (day === '') return say('Before days were noted')
-  const daysAgo = (Date.parse(today.value) - Date.parse(day)) / 86_400_000
+  const daysAgo = (Date.parse(today.value) - Date.parse(day)) / dayMs
   const near = [say('Today'), say('Yesterday')][daysAgo] ?? weekdays(day)
   return `${near}, ${(day.slice(0, 4) === today.value.slice(0, 4) ? days : daysOfYears)(day)}`
 }
@@ -82,8 +80,8 @@ export function duration(ms: number): string {
   return `${(ms / 1000).toFixed(ms < 10_000 ? 2 : 1)} s`
 }
 
-export function download(name: string, text: string, type = 'text/csv'): void {
-  const address = URL.createObjectURL(new Blob([text], { type }))
+export function download(name: string, csv: string): void {
+  const address = URL.createObjectURL(new Blob([csv], { type: 'text/csv' }))
   Object.assign(document.createElement('a'), { href: address, download: name }).click()
   URL.revokeObjectURL(address)
 }

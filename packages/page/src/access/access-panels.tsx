@@ -1,58 +1,73 @@
-import { generate } from 'lean-qr'
-import { toSvgPath } from 'lean-qr/extras/svg'
+import type { TokenRight } from '@bazaar/contract'
+import { callerName } from '@bazaar/contract/limits'
+import { signal } from '@preact/signals'
 import type { ComponentChildren } from 'preact'
-import { useMemo, useState } from 'preact/hooks'
-import { attempt, ShopRefusal } from '../api.ts'
-import { outerUrl } from '../live.ts'
+import { useState } from 'preact/hooks'
+import { attempt, call, ShopRefusal } from '../api.ts'
+import { outerUrl, ownUrl } from '../live.ts'
 import { close } from '../route.ts'
 import { say } from '../say.ts'
-import { Choice, type Fields, Form, TextField } from '../ui/form.tsx'
-import { Button } from '../ui/parts.tsx'
+import { Choice, type Fields, Form } from '../ui/form.tsx'
+import { Button, Notice, TextField } from '../ui/parts.tsx'
+import { QrCode } from '../ui/qr-code.tsx'
 import { Panel } from '../ui/work.tsx'
 
 export interface NamedToken {
   name: string
-  may: readonly ('orders' | 'stock' | 'read')[]
+  may: readonly TokenRight[]
   lastUsed: string | null
   /** True for a person, who signs in with a link. False for a program, which has a secret. */
   isPerson: boolean
 }
 
-export interface Changing {
-  onChange: () => Promise<void>
+/** A device that somebody is signed in on. `name` is null for the owner. */
+type Session = { id: string; name: string | null; since: string; device?: string; isWall?: boolean }
+type Sessions = { data: Session[]; invitations: { name: string | null }[] }
+
+export const access = signal<{ tokens: readonly NamedToken[]; sessions: Sessions } | null>(null)
+
+export async function readAccess(): Promise<void> {
+  const [{ data: tokens }, sessions] = await Promise.all([call<{ data: NamedToken[] }>('/tokens'), call<Sessions>('/sessions')])
+  access.value = { tokens, sessions }
+}
+
+/** Removes a token or a session. The refusal `gone` is no error: an earlier request may have done it, and its answer was lost. */
+export async function remove(path: string, gone: string): Promise<void> {
+  const answer = await attempt('DELETE', path)
+  if (answer instanceof ShopRefusal && answer.reason !== gone) throw answer
+  await readAccess()
 }
 
 /** How long the old secret of a program stays valid after a renewal, in seconds */
 const changeOverSeconds = 24 * 60 * 60
 
 /** What lets somebody in: for a person, a link that works once, and for a program, a secret */
-interface Key {
-  name: string | null
-  text: string
-  isLink: boolean
-}
+type Key = { name: string | null; text: string; isLink: boolean }
 
 /** Makes a link or a secret. The request is not repeated, because each request would make another link or secret. */
 async function make(path: string, body: unknown): Promise<Key> {
   const answer = await attempt<{ data: { name: string | null; code?: string; token?: string } }>('POST', path, { body })
   if (!(answer instanceof ShopRefusal)) {
-    const { name, code, token = '' } = answer.data
-    return code === undefined
-      ? { name, text: token, isLink: false }
-      : { name, text: `${outerUrl.value ?? new URL('.', location.href)}shop#code=${code}`, isLink: true }
+    const { name, code, token = `${outerUrl.value ?? ownUrl}shop#code=${code}` } = answer.data
+    void readAccess()
+    return { name, text: token, isLink: code !== undefined }
   }
   if (answer.status > 0 && answer.status < 500) throw answer
   const cure = say('we do not know whether it was made. If the name is in the list now, make a new one there')
   throw new ShopRefusal('UNREACHABLE', cure)
 }
 
-export function Newcomer({ isPerson, onChange }: Changing & { isPerson: boolean }) {
+export function Newcomer({ isPerson }: { isPerson: boolean }) {
   const [key, setKey] = useState<Key | null>(null)
   const letIn = async (field: Fields) => {
     const may = ['orders', 'stock'].filter(right => field(right) !== '')
-    const body = { name: field('name'), may: may.length === 0 ? ['read'] : may }
+    const name = field('name')
+    if (!callerName.test(name))
+      throw new ShopRefusal('INVALID', say('A name has only the letters a to z, digits, dots and dashes.'))
+    if (access.peek()?.tokens.some(token => token.name.toLowerCase() === name.toLowerCase()))
+      throw new ShopRefusal('INVALID', say('{name} is in the list already.', { name }))
+    const body = { name, may: may.length === 0 ? ['read'] : may }
     setKey(await make(isPerson ? '/invitations' : '/tokens', body))
-    await onChange()
   }
   if (key !== null) return <ShownOnce {...key} />
   return (
@@ -88,23 +103,18 @@ export function Copy({ text, children }: { text: string; children?: ComponentChi
 }
 
 export const OnlyHere = () => (
-  <p class="refused">
-    {say('Only this computer reaches the shop. Start it with <code>--host 0.0.0.0</code>, and others do, too.')}
-  </p>
+  <Notice more={say('Only this computer reaches the shop. Start it with <code>--host 0.0.0.0</code>, and others do, too.')} />
 )
 
 function ShownOnce({ name, text, isLink }: Key) {
   const who = name ?? say('yourself')
-  const qr = useMemo(() => generate(text), [text])
   return (
     <Panel title={isLink ? say('Invite {who}', { who }) : say('This is the secret of {who}.', { who })}>
       {isLink && outerUrl.value === null && <OnlyHere />}
       {isLink && outerUrl.value !== null && (
         <>
           <p>{say('Scan this with the other phone, or send the link.')}</p>
-          <svg class="qr" viewBox={`-1 -1 ${qr.size + 2} ${qr.size + 2}`} role="img" aria-label={say('QR code of the link')}>
-            <path d={toSvgPath(qr)} />
-          </svg>
+          <QrCode text={text} margin={1} label={say('QR code of the link')} />
         </>
       )}
       <Copy text={text}>
@@ -119,23 +129,17 @@ function ShownOnce({ name, text, isLink }: Key) {
   )
 }
 
-export function TokenPanel({ token: { name, lastUsed, isPerson }, onChange }: Changing & { token: NamedToken }) {
+export function TokenPanel({ token: { name, lastUsed, isPerson } }: { token: NamedToken }) {
   const [key, setKey] = useState<Key | null>(null)
   const [isRemoving, setRemoving] = useState(false)
   const path = `/tokens/${encodeURIComponent(name)}`
   const renew = async (field: Fields) => {
     const keepOldFor = field('keep') === '' ? 0 : changeOverSeconds
     setKey(await (isPerson ? make('/invitations', { name }) : make(`${path}/renew`, { keepOldFor })))
-    await onChange()
-  }
-  const remove = async () => {
-    const answer = await attempt('DELETE', path)
-    // An earlier request may have removed the token, although its answer was lost. So a missing token is no error.
-    if (answer instanceof ShopRefusal && answer.reason !== 'TOKEN_NOT_FOUND') throw answer
-    await onChange()
-    close()
   }
   if (key !== null) return <ShownOnce {...key} />
+  const refused = lastUsed === null ? '' : say('From now on, whatever it sends is refused.')
+  const outcome = `${refused} ${say('What it did stays in the history.')}`
   return (
     <Panel title={name}>
       <Form onSend={renew}>
@@ -146,16 +150,10 @@ export function TokenPanel({ token: { name, lastUsed, isPerson }, onChange }: Ch
         )}
         <Button type="submit" label={isPerson ? say('New link') : say('New secret')} />
       </Form>
-      <Form class="cut" onSend={remove}>
+      <Form class="cut" onSend={() => remove(path, 'TOKEN_NOT_FOUND').then(close)}>
         {isRemoving ? (
           <>
-            <p class="refused">
-              <b>{say('Remove {name}?', { name })}</b>{' '}
-              <span class="quiet">
-                {lastUsed !== null && say('From now on, whatever it sends is refused.')}{' '}
-                {say('What it did stays in the history.')}
-              </span>
-            </p>
+            <Notice head={say('Remove {name}?', { name })} more={<span class="quiet">{outcome}</span>} />
             <div class="row">
               <Button type="submit" class="main" label={say('Remove {name}', { name })} />
               <Button onClick={() => setRemoving(false)} label={say('Keep it')} />

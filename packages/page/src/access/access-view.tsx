@@ -1,54 +1,26 @@
-import { useEffect, useState } from 'preact/hooks'
-import { attempt, call, ShopRefusal } from '../api.ts'
-import { facts, now, today } from '../live.ts'
+import { useEffect } from 'preact/hooks'
+import { dayMs, now } from '../clock.ts'
+import { facts, today } from '../live.ts'
 import { linkTo, route } from '../route.ts'
 import { say } from '../say.ts'
 import { Button, Go, Top, WorkTable } from '../ui/parts.tsx'
 import { Opener, Work } from '../ui/work.tsx'
 import { clockOf, dayName, dayOfShop, shortDay } from '../words.ts'
-import { type Changing, type NamedToken, Newcomer, TokenPanel } from './access-panels.tsx'
-
-interface Session {
-  id: string
-  /** The name of the person who is signed in; null for the owner. */
-  name: string | null
-  since: string
-  device?: string
-  isWall?: boolean
-}
-
-interface Known {
-  tokens: readonly NamedToken[]
-  sessions: readonly Session[]
-  invited: ReadonlySet<string | null>
-}
-
-const nobody: Known = { tokens: [], sessions: [], invited: new Set() }
+import { access, type NamedToken, Newcomer, readAccess, remove, TokenPanel } from './access-panels.tsx'
 
 /** After how many days without use the page shows the last use of a program in bold */
 const unusedDays = 60
 
 /** The view that shows who may use the shop: people sign in with a link, and each program has a secret. */
 export function AccessView() {
-  const [known, setKnown] = useState<Known | null>(null)
-  const read = async () => {
-    const [{ data: tokens }, { data: sessions, invitations }] = await Promise.all([
-      call<{ data: NamedToken[] }>('/tokens'),
-      call<{ data: Session[]; invitations: { name: string | null }[] }>('/sessions'),
-    ])
-    setKnown({ tokens, sessions, invited: new Set(invitations.map(({ name }) => name)) })
-  }
-  useEffect(() => void read().catch(() => {}), [])
+  useEffect(() => void readAccess(), [])
   const { at } = route.value
-  const { tokens } = known ?? nobody
+  const tokens = access.value?.tokens ?? []
   const [people, programs] = [tokens.filter(({ isPerson }) => isPerson), tokens.filter(({ isPerson }) => !isPerson)]
   const open = tokens.find(({ name }) => name === at)
   const isNew = at === 'invite' || at === 'program'
-  const panel = isNew ? (
-    <Newcomer key={at} isPerson={at === 'invite'} onChange={read} />
-  ) : (
-    open && <TokenPanel key={at} token={open} onChange={read} />
-  )
+  const panel = isNew ? <Newcomer key={at} isPerson={at === 'invite'} /> : open && <TokenPanel key={at} token={open} />
+  const counted = `${say('{count} people', { count: people.length + 1 })}, ${say('{count} programs', { count: programs.length })}.`
   const rowOf = ({ name, may }: NamedToken, used: preact.ComponentChildren) => (
     <tr key={name} class={name === at ? 'open' : ''}>
       <td>
@@ -61,14 +33,10 @@ export function AccessView() {
   return (
     <>
       <Top
-        head={
-          known === null
-            ? say('Reading who may use the shop…')
-            : `${say('{count} people', { count: people.length + 1 })}, ${say('{count} programs', { count: programs.length })}.`
-        }
+        head={access.value === null ? say('Reading who may use the shop…') : counted}
         why={say('Every change in the shop says who made it.')}
       >
-        <Go isMain to={linkTo('access', 'invite')} label={say('Invite somebody')} />
+        <Go class="link main" to={linkTo('access', 'invite')} label={say('Invite somebody')} />
         <Go to={linkTo('access', 'program')} label={say('Connect a program')} />
       </Top>
       <Work
@@ -89,10 +57,10 @@ export function AccessView() {
               </td>
               <td>{say('Everything')}</td>
               <td class="used quiet">
-                {facts.value?.session === undefined && say('Here')} <Devices name={null} known={known} onChange={read} />
+                {facts.value?.session === undefined && say('Here')} <Devices name={null} />
               </td>
             </tr>
-            {people.map(token => rowOf(token, <Devices name={token.name} known={known} onChange={read} />))}
+            {people.map(token => rowOf(token, <Devices name={token.name} />))}
           </tbody>
         </WorkTable>
         {programs.length > 0 && (
@@ -113,7 +81,7 @@ function rightsOf(may: NamedToken['may']): string {
 
 function LastSeen({ day }: { day: string | null }) {
   if (day === null) return say('never')
-  const days = Math.round((Date.parse(today.value) - Date.parse(day)) / 86_400_000)
+  const days = Math.round((Date.parse(today.value) - Date.parse(day)) / dayMs)
   return days >= unusedDays ? <b>{say('{count} days ago', { count: days })}</b> : dayName(day)
 }
 
@@ -126,16 +94,11 @@ const devices: Readonly<Record<string, string>> = {
 }
 
 /** The devices that somebody is signed in on, each with a button to sign it out */
-function Devices({ name, known, onChange }: Changing & { name: string | null; known: Known | null }) {
-  const { sessions: all, invited } = known ?? nobody
+function Devices({ name }: { name: string | null }) {
+  const { data: all = [], invitations = [] } = access.value?.sessions ?? {}
   const sessions = all.filter(session => session.name === name && !session.isWall)
-  const end = async (id: string) => {
-    const answer = await attempt('DELETE', `/sessions/${id}`)
-    if (answer instanceof ShopRefusal && answer.reason !== 'INVALID') throw answer
-    await onChange()
-  }
-  const sinceOf = (since: string) => (now.value - Date.parse(since) < 86_400_000 ? clockOf(since) : shortDay(dayOfShop(since)))
-  if (sessions.length === 0) return invited.has(name) ? say('Invited, not here yet') : null
+  const sinceOf = (since: string) => (now.value - Date.parse(since) < dayMs ? clockOf(since) : shortDay(dayOfShop(since)))
+  if (sessions.length === 0) return invitations.some(link => link.name === name) ? say('Invited, not here yet') : null
   return (
     <ul>
       {sessions.map(({ id, device = '', since }) => (
@@ -143,7 +106,9 @@ function Devices({ name, known, onChange }: Changing & { name: string | null; kn
           {id === facts.value?.session
             ? say('Here')
             : say('{device}, since {time}', { device: devices[device] ?? device, time: sinceOf(since) })}
-          {id !== facts.value?.session && <Button class="bare" onClick={() => end(id)} label={say('Sign out')} />}
+          {id !== facts.value?.session && (
+            <Button class="bare" onClick={() => remove(`/sessions/${id}`, 'INVALID')} label={say('Sign out')} />
+          )}
         </li>
       ))}
     </ul>

@@ -3,14 +3,12 @@ import { signal } from '@preact/signals'
 import type { ComponentChildren } from 'preact'
 import { attempt, ShopRefusal } from '../api.ts'
 import { Button } from '../ui/parts.tsx'
-import { goods, letterOf } from './lesson.ts'
+import { letterOf, titleOf } from './lesson.ts'
 
 /** What the page that the teacher projects shows of the replicas: nothing, their orders, or a step of the last election. */
 export const looksAt = signal<'nothing' | 'orders' | number>('nothing')
 
-type ReplicasProps = Pick<ClassState, 'replicas' | 'leader'> & {
-  children: (replica: ClassReplica) => ComponentChildren
-}
+type ReplicasProps = Pick<ClassState, 'replicas' | 'leader'> & { children: (replica: ClassReplica) => ComponentChildren }
 
 export const ReplicaCards = ({ replicas, leader, children }: ReplicasProps) => (
   <ol class="replicas">
@@ -39,7 +37,7 @@ export function Inside({ state: { leader, replicas, recent } }: { state: ClassSt
               .filter(({ number }) => number <= orders)
               .map(({ number, name }) => (
                 <li key={number} class={number > safe ? 'written' : ''}>
-                  {number} · {goods.value.get(name)?.title ?? name}
+                  {number} · {titleOf(name)}
                 </li>
               ))}
           </ol>
@@ -58,12 +56,8 @@ export function see(what: typeof looksAt.value): void {
   looksAt.value = what
 }
 
-interface Step {
-  head: string
-  why: string
-  said: Readonly<Record<string, string>>
-  leader?: string
-}
+/** A step of an election. `said` is what each replica says, by its name. */
+type Step = { head: string; why: string; said: Readonly<Record<string, string>>; leader?: string }
 
 const steps = signal<readonly Step[]>([])
 

@@ -1,11 +1,12 @@
 import type { ClassState, Product } from '@bazaar/contract'
 import { signal } from '@preact/signals'
-import { attempt, isWorthRepeating, newKey, ShopRefusal, untilAnswered } from '../api.ts'
+import { ask, newKey, refusalOf } from '../api.ts'
 import { followEvents } from '../event-stream.ts'
 import { ofBrowser, setIn, token } from '../storage.ts'
 
 export const lesson = signal<ClassState | null>(null)
 export const goods = signal<ReadonlyMap<string, Product>>(new Map())
+export const titleOf = (name: string): string => goods.value.get(name)?.title ?? name
 export const isInSight = signal(false)
 
 /**
@@ -48,13 +49,7 @@ export function faultIn(state: ClassState | null): string | null {
 }
 
 /** An order that the shop has confirmed. `receipt` is the shop's signature, which proves that the order is real. */
-interface Purchase {
-  number: number
-  name: string
-  key: string
-  receipt: string
-  isLost?: boolean
-}
+type Purchase = { number: number; name: string; key: string; receipt: string; isLost?: boolean }
 
 /** What this phone remembers, even if the page is loaded again. */
 interface Memory {
@@ -91,10 +86,7 @@ addEventListener('storage', ({ key }) => {
 /** Gets the number of this customer. If the phone was in another class before, it forgets the orders of that class. */
 export async function join(): Promise<void> {
   token.value = memory.value.pass
-  const { customer, pass, isNew } = await patiently<Pick<Memory, 'customer' | 'pass'> & { isNew: boolean }>(
-    '/class/customers',
-    {},
-  )
+  const { customer, pass, isNew } = await patiently<Memory & { isNew: boolean }>('/class/customers', {})
   remember(known => ({ ...(isNew ? nobody : known), customer, pass }))
   token.value = pass
   const { pending } = memory.value
@@ -105,14 +97,13 @@ export async function buyOne(name: string, key = newKey()): Promise<void> {
   noSale.value = null
   remember(() => ({ pending: { name, key } }))
   const answered = ({ pending }: Memory) => ({ pending: pending?.key === key ? null : pending })
-  try {
+  const refusal = await refusalOf(async () => {
     const order = await patiently<Purchase>('/class/orders', { name }, key)
     remember(known => ({ ...answered(known), orders: [order, ...known.orders] }))
-  } catch (error) {
-    if (!(error instanceof ShopRefusal)) throw error
-    remember(answered)
-    noSale.value = { name, isSoldOut: error.reason === 'OUT_OF_STOCK' }
-  }
+  })
+  if (refusal === null) return
+  remember(answered)
+  noSale.value = { name, isSoldOut: refusal.reason === 'OUT_OF_STOCK' }
 }
 
 let isInDoubt = false
@@ -141,11 +132,5 @@ export async function askAgain(): Promise<void> {
 
 /** Repeats a request until the shop accepts or refuses it. Throws a ShopRefusal if the shop refuses it. */
 async function patiently<T>(path: string, body: unknown, key = newKey()): Promise<T> {
-  for (;;) {
-    try {
-      return (await untilAnswered(() => attempt<{ data: T }>('POST', path, { body, key }))).data
-    } catch (error) {
-      if (!(error instanceof ShopRefusal && isWorthRepeating(error))) throw error
-    }
-  }
+  return (await ask<{ data: T }>('POST', path, { body, key, patienceMs: Infinity })).data
 }

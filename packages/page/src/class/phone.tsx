@@ -1,22 +1,20 @@
-import { signal } from '@preact/signals'
 import { useEffect, useState } from 'preact/hooks'
 import { attempt } from '../api.ts'
 import { Button } from '../ui/parts.tsx'
-import { buyOne, faultIn, goods, isChecking, isInSight, lastCheck, lesson, letterOf, memory, noSale } from './lesson.ts'
+import { buyOne, faultIn, goods, isChecking, isInSight, lastCheck, lesson, letterOf, memory, noSale, titleOf } from './lesson.ts'
 
 /** After how many ms without an answer the phone says that nobody knows yet whether the order went through */
 const patienceMs = 700
 const listedMax = 4
 
 const times = new Intl.DateTimeFormat('en-GB', { timeStyle: 'medium' })
-/** True while the customer chooses another product */
-const isChoosing = signal(false)
-
-const titleOf = (name: string): string => goods.value.get(name)?.title ?? name
 
 /** The page on the phones of a class, which shows one thing at a time */
 export function Phone() {
   const { customer, orders, pending } = memory.value
+  // When the customer has bought something, the phone shows the order until he wants to choose another product.
+  const [isChoosing, setChoosing] = useState(false)
+  useEffect(() => setChoosing(false), [pending?.key])
   const lost = orders.find(({ isLost }) => isLost)
   const isTurn = customer > 0 && lesson.value?.challenge?.turn === customer
   return (
@@ -29,8 +27,8 @@ export function Phone() {
         <Turn />
       ) : noSale.value ? (
         <Refused {...noSale.value} />
-      ) : orders.length > 0 && !isChoosing.value ? (
-        <Safe />
+      ) : orders.length > 0 && !isChoosing ? (
+        <Safe onChoose={() => setChoosing(true)} />
       ) : (
         <>
           <h1>Buy something.</h1>
@@ -43,16 +41,12 @@ export function Phone() {
 }
 
 function Shelf({ without }: { without?: string }) {
-  const choose = (name: string) => {
-    isChoosing.value = false
-    void buyOne(name)
-  }
   return (
     <div class="shelf">
       {[...goods.value.values()]
         .filter(({ name }) => name !== without)
         .map(({ name, quantity }) => (
-          <Button key={name} disabled={quantity === 0} onClick={() => choose(name)}>
+          <Button key={name} disabled={quantity === 0} onClick={() => buyOne(name)}>
             {titleOf(name)} <span>{quantity} left</span>
           </Button>
         ))}
@@ -76,7 +70,7 @@ function Asking({ name }: { name: string }) {
   )
 }
 
-function Safe() {
+function Safe({ onChoose }: { onChoose: () => void }) {
   const { orders } = memory.value
   const [last] = orders
   if (last === undefined) return null
@@ -96,19 +90,14 @@ function Safe() {
         <>
           <h1 class="safe">Order {number} is safe.</h1>
           <p>
-            One {titleOf(name)}. <Proof number={number} />
+            One {titleOf(name)}. {proofOf(number)}
           </p>
         </>
       )}
       <Button class="main" disabled={left === 0} onClick={() => void buyOne(name)}>
         Buy another {titleOf(name)} <span>{left} left</span>
       </Button>
-      <Button
-        onClick={() => {
-          isChoosing.value = true
-        }}
-        label="Buy something else"
-      />
+      <Button onClick={onChoose} label="Buy something else" />
       <ul>
         {orders.slice(0, listedMax).map(order => (
           <li key={order.number}>
@@ -125,16 +114,11 @@ function Safe() {
   )
 }
 
-function Proof({ number }: { number: number }) {
-  if (!isInSight.value) return <>The shop is out of sight, and will be asked again.</>
+function proofOf(number: number): string {
+  if (!isInSight.value) return 'The shop is out of sight, and will be asked again.'
   const { newest = 0, atMs = 0, fault = null } = lastCheck.value ?? {}
-  if (fault === null || number > newest)
-    return <>{lesson.value?.isInDatabase ? 'The database has' : 'Two of three replicas have'} it on disk.</>
-  return (
-    <>
-      The shop was asked again at {times.format(atMs)}, after {fault}, and has it.
-    </>
-  )
+  if (fault !== null && number <= newest) return `The shop was asked again at ${times.format(atMs)}, after ${fault}, and has it.`
+  return `${lesson.value?.isInDatabase ? 'The database has' : 'Two of three replicas have'} it on disk.`
 }
 
 function Turn() {

@@ -1,12 +1,11 @@
 import type { ClassFault, ClassState } from '@bazaar/contract'
 import { signal } from '@preact/signals'
-import { generate } from 'lean-qr'
-import { toSvgPath } from 'lean-qr/extras/svg'
-import { useEffect, useMemo } from 'preact/hooks'
-import { attempt, newKey, ShopRefusal, untilAnswered } from '../api.ts'
+import { useEffect, useState } from 'preact/hooks'
+import { ask, attempt, newKey } from '../api.ts'
 import { amount, count } from '../counts.ts'
 import { ofBrowser, token } from '../storage.ts'
 import { Button } from '../ui/parts.tsx'
+import { QrCode } from '../ui/qr-code.tsx'
 import { Election, Inside, looksAt, ReplicaCards, readElection, see } from './inside.tsx'
 import { isInSight, lesson, letterOf } from './lesson.ts'
 
@@ -14,19 +13,18 @@ import { isInSight, lesson, letterOf } from './lesson.ts'
 const noticedMs = 50
 const killsTold = 2
 
-/** The id of the last killed or paused replica whose report the teacher has closed with “Go on” */
-const left = signal(0)
-
 /** The page that the teacher projects. Its text has to be readable from the last row of the classroom. */
 export function Wall() {
   const state = lesson.value
   const leader = state?.leader ?? null
+  /** The id of the last fault whose report the teacher has closed with “Go on” */
+  const [closed, close] = useState(0)
   useEffect(() => {
     if (leader !== null && lesson.value !== null) void readElection(lesson.value)
   }, [leader])
   if (state === null) return <main class="wall">{!isInSight.value && <h1>The shop is opening.</h1>}</main>
   const [fault] = state.faults
-  const told = state.challenge === null && fault !== undefined && fault.id !== left.value ? fault : null
+  const told = state.challenge === null && fault !== undefined && fault.id !== closed ? fault : null
   if (looksAt.value !== 'nothing') {
     return (
       <main class="wall">
@@ -42,7 +40,10 @@ export function Wall() {
         ))}
         <Lost state={state} fault={fault} isLong={told !== null || state.challenge !== null} />
       </h1>
-      <Join url={state.url} />
+      <figure class="join">
+        <QrCode text={state.url} label="QR code of the address below" />
+        <figcaption>{state.url.replace(/^http:\/\//, '')}</figcaption>
+      </figure>
       <ReplicaCards replicas={state.replicas} leader={leader}>
         {({ name, isUp, orders }) => {
           const how = state.faults.find(fault => fault.name === name && !fault.isOver)?.how ?? 'down'
@@ -50,7 +51,7 @@ export function Wall() {
         }}
       </ReplicaCards>
       {state.challenge === null ? <p class="news">{news(state, told)}</p> : <Kills faults={state.faults} />}
-      <Buttons state={state} told={told} />
+      <Buttons state={state} onGoOn={told && (() => close(told.id))} />
     </main>
   )
 }
@@ -70,18 +71,6 @@ function Lost({ state, fault, isLong }: { state: ClassState; fault: ClassFault |
   // After a fault, phones ask the shop for their orders again. Before that, nobody knows whether an order is lost.
   if (isLong && fault !== undefined && fault.checked === 0 && state.customers > 0) return <span>Any order lost?</span>
   return <span class="safe">{isLong ? '0 orders lost.' : '0 lost.'}</span>
-}
-
-function Join({ url }: { url: string }) {
-  const code = useMemo(() => generate(url), [url])
-  return (
-    <figure class="join">
-      <svg viewBox={`0 0 ${code.size} ${code.size}`} role="img" aria-label="QR code of the address below">
-        <path d={toSvgPath(code)} />
-      </svg>
-      <figcaption>{url.replace(/^http:\/\//, '')}</figcaption>
-    </figure>
-  )
 }
 
 function news({ last, lost, isInDatabase }: ClassState, fault: ClassFault | null): string {
@@ -105,7 +94,7 @@ const Kills = ({ faults }: { faults: readonly ClassFault[] }) => (
   </ol>
 )
 
-function Buttons({ state: { leader, challenge, isInDatabase }, told }: { state: ClassState; told: ClassFault | null }) {
+function Buttons({ state: { leader, challenge, isInDatabase }, onGoOn }: { state: ClassState; onGoOn: (() => void) | null }) {
   if (right.value !== 'kill') {
     return <p class="row">{right.value === 'used' && 'This wall only watches: its link was used already.'}</p>
   }
@@ -116,14 +105,7 @@ function Buttons({ state: { leader, challenge, isInDatabase }, told }: { state: 
         <Button onClick={() => challengeTo(false)} label="End the challenge" />
       ) : (
         <>
-          {told !== null && (
-            <Button
-              onClick={() => {
-                left.value = told.id
-              }}
-              label="Go on"
-            />
-          )}
+          {onGoOn && <Button onClick={onGoOn} label="Go on" />}
           <Button disabled={leader === null} onClick={() => void attempt('POST', '/class/kills', { body: { name: leader } })}>
             Kill {leader !== null && `${letterOf(leader)}, `}the leader
           </Button>
@@ -148,11 +130,9 @@ export async function enterWall(): Promise<void> {
   let pass = ofBrowser.getItem(storageKey)
   if (code !== undefined) {
     history.replaceState(null, '', location.pathname)
-    const asked = { body: { code }, key: newKey(), as: null }
-    const ask = () => attempt<{ data: { pass: string } }>('POST', '/class/wall', asked)
-    const answer = await untilAnswered(ask).catch(error => error)
+    const entered = ask<{ data: { pass: string } }>('POST', '/class/wall', { body: { code }, key: newKey(), as: null })
     // The link works only once. If this browser is the one that has used it, the pass is still stored here.
-    if (!(answer instanceof ShopRefusal)) pass = answer.data.pass
+    pass = (await entered.catch(() => null))?.data.pass ?? pass
   }
   if (pass === null) right.value = code === undefined ? 'none' : 'used'
   else {

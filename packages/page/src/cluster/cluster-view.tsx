@@ -2,7 +2,7 @@ import type { ClusterStatus } from '@bazaar/client'
 import { useEffect } from 'preact/hooks'
 import { facts, hasOnlySamples, isOwner } from '../live.ts'
 import { say } from '../say.ts'
-import { Button, Top } from '../ui/parts.tsx'
+import { Button, Notice, Top } from '../ui/parts.tsx'
 import { count, duration } from '../words.ts'
 import { lastFault, refused, type SeenFault } from './faults.ts'
 import { isLoading, startLoad, stopLoad } from './load.ts'
@@ -16,25 +16,14 @@ export function ClusterView() {
   if (seen === null) return <h1>{say('Looking at the processes…')}</h1>
   // The test load places many orders, which stay in the books for ever. So only a shop without real products allows it.
   const mayLoad = hasControl && hasOnlySamples.value
+  const load = isLoading.value
+    ? { onClick: stopLoad, label: say('Stop the load') }
+    : { onClick: startLoad, label: say('Start a load'), class: 'main' }
   const { head, safe, why } = storyOf(seen, mayLoad)
   return (
     <>
-      <Top
-        isNews
-        head={
-          <>
-            {head} {safe && <span class="safe">{safe}</span>}
-          </>
-        }
-        why={why}
-      >
-        {mayLoad && (
-          <Button
-            class={isLoading.value ? '' : 'main'}
-            onClick={isLoading.value ? stopLoad : startLoad}
-            label={isLoading.value ? say('Stop the load') : say('Start a load')}
-          />
-        )}
+      <Top isNews head={[head, ' ', safe && <span class="safe">{safe}</span>]} why={why}>
+        {mayLoad && <Button {...load} />}
       </Top>
       {isOwner.value && !hasControl && (
         <p class="note">
@@ -43,11 +32,7 @@ export function ClusterView() {
           )}
         </p>
       )}
-      {refused.value && (
-        <p class="refused" role="alert">
-          {refused.value}
-        </p>
-      )}
+      {refused.value && <Notice isAlert more={refused.value} />}
       <Processes seen={seen} />
       {hasOnlySamples.value && <Figures />}
     </>
@@ -76,11 +61,8 @@ function Figures() {
 /** How long the page reports the last fault, in ms. A fault is a process that was killed or paused here. */
 const toldMs = 30_000
 
-interface Story {
-  head: string
-  safe?: string
-  why: string
-}
+/** A headline, its end in green, and the sentence below it */
+type Story = { head: string; safe?: string; why: string }
 
 /** Says in words what happens in the shop, and why. Reports only what this page has seen, and predicts nothing. */
 function storyOf({ leader, replicas, catalogs }: ClusterStatus, mayLoad: boolean): Story {
@@ -123,12 +105,8 @@ function told(fault: SeenFault, leader: string): Story {
   const was = doneIn(fault)
   // Does not name the leader yet, because the page may have read the name before the fault.
   if (!isOver) return { head: was, why: say('It is watched how long clients wait until all of them are answered again.') }
-  const next =
-    leader === process
-      ? `${was} ${say('It leads again.')}`
-      : wasLeader
-        ? say('{leader} leads now.', { leader })
-        : `${was} ${say('{leader} leads.', { leader })}`
+  const leads = leader === process ? say('It leads again.') : say('{leader} leads.', { leader })
+  const next = wasLeader && leader !== process ? say('{leader} leads now.', { leader }) : `${was} ${leads}`
   if (noticed === null) return { head: next, why: `${was} ${say('With a load you see what clients notice.')}` }
   const { lost, longestWaitMs } = noticed
   const waited = `${was} ${say('Clients waited {time} at most.', { time: duration(longestWaitMs) })}`

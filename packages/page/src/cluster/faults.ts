@@ -1,5 +1,6 @@
 import { signal } from '@preact/signals'
-import { attempt, refusalOf, untilAnswered } from '../api.ts'
+import { ask, attempt, refusalOf, sleep } from '../api.ts'
+import { setIn } from '../storage.ts'
 import { areAnsweredSince, isLoading, readBack, seen } from './load.ts'
 import { isOpen, lookAtStates, sight, states } from './observer.ts'
 
@@ -45,21 +46,18 @@ export async function act(process: string, action: FaultAction): Promise<void> {
 }
 
 async function send(process: string, action: FaultAction): Promise<void> {
-  const ask = () => attempt('POST', `/page/processes/${process}/${action}`)
+  const path = `/page/processes/${process}/${action}`
   // This request is not repeated: a killed front-end cannot answer, and a repeat would kill it again after its restart.
-  if (process.startsWith('frontend')) return void (await ask())
-  await untilAnswered(ask)
-  const next = { kill: 'down', pause: 'paused', resume: 'up', start: 'up' }[action]
-  states.value = new Map(states.value).set(process, next)
+  if (process.startsWith('frontend')) return void (await attempt('POST', path))
+  await ask('POST', path)
+  setIn(states, process, { kill: 'down', pause: 'paused', resume: 'up', start: 'up' }[action])
 }
 
 /** Waits until all clients get answers again. Then checks that the shop still has every order that it confirmed. */
 async function follow(fault: SeenFault, doneMs: number): Promise<void> {
   const lostBefore = seen.lost
   const isBack = () => isOpen.value && (sight.value?.leader ?? null) !== null && areAnsweredSince(doneMs)
-  while (performance.now() - fault.atMs < watchedMs || !isBack()) {
-    await new Promise(resolve => setTimeout(resolve, watchEveryMs))
-  }
+  while (performance.now() - fault.atMs < watchedMs || !isBack()) await sleep(watchEveryMs)
   const { longestWaitMs } = seen
   const tell = (lost: number | null) => {
     const noticed = fault.noticed && { longestWaitMs, lost }
@@ -67,6 +65,6 @@ async function follow(fault: SeenFault, doneMs: number): Promise<void> {
   }
   tell(null)
   if (fault.noticed === null) return
-  while (await refusalOf(readBack)) await new Promise(resolve => setTimeout(resolve, watchedMs))
+  while (await refusalOf(readBack)) await sleep(watchedMs)
   tell(seen.lost - lostBefore)
 }

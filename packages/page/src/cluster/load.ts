@@ -1,6 +1,6 @@
 import type { OrderDetails } from '@bazaar/contract'
 import { signal } from '@preact/signals'
-import { attempt, callAll, isWorthRepeating, newKey, ShopRefusal } from '../api.ts'
+import { ask, callAll, newKey, refusalOf, sleep } from '../api.ts'
 import { products } from '../live.ts'
 
 /** How many clients of the test load buy at a time. A browser has six connections to a shop, and the page needs some. */
@@ -22,7 +22,7 @@ let answeredMs: number[] = []
 export const areAnsweredSince = (ms: number): boolean => answeredMs.every(each => each > ms)
 
 /** The idempotency keys of the confirmed orders that the page has not checked yet, by order number */
-let unread = new Map<number, string>()
+const unread = new Map<number, string>()
 let reading: Promise<void> = Promise.resolve()
 
 export function startLoad(): void {
@@ -43,28 +43,23 @@ async function shop(client: number): Promise<void> {
     const [most] = [...products.value.values()].sort((one, other) => other.quantity - one.quantity)
     const isSold = most !== undefined && (await order(client, most.name, 'buy'))
     if (isSold) await order(client, most.name, 'sell')
-    else await new Promise(resolve => setTimeout(resolve, pauseMs))
+    else await sleep(pauseMs)
     if (unread.size >= unreadMax) await readBack()
   }
   answeredMs[client] = Number.POSITIVE_INFINITY
 }
 
 async function order(client: number, name: string, type: 'buy' | 'sell'): Promise<boolean> {
-  const sent = { key: newKey(keyPrefix), body: { name, quantity: 1, type } }
+  const sent = { key: newKey(keyPrefix), body: { name, quantity: 1, type }, patienceMs: Infinity, pauseMaxMs: askAgainMs }
   const began = performance.now()
-  for (;;) {
-    const answer = await attempt<{ data: OrderDetails }>('POST', '/orders', sent)
-    seen.longestWaitMs = Math.max(seen.longestWaitMs, performance.now() - began)
-    if (answer instanceof ShopRefusal && isWorthRepeating(answer)) {
-      await new Promise(resolve => setTimeout(resolve, askAgainMs))
-      continue
-    }
-    answeredMs[client] = began
-    if (answer instanceof ShopRefusal) return false
-    unread.set(answer.data.number, sent.key)
+  const refusal = await refusalOf(async () => {
+    const { data } = await ask<{ data: OrderDetails }>('POST', '/orders', sent)
+    unread.set(data.number, sent.key)
     seen.acknowledged++
-    return true
-  }
+  })
+  seen.longestWaitMs = Math.max(seen.longestWaitMs, performance.now() - began)
+  answeredMs[client] = began
+  return refusal === null
 }
 
 /** Asks the shop for all confirmed orders that are not checked yet. An order that is missing, or has another key, is lost. */
@@ -75,18 +70,13 @@ export function readBack(): Promise<void> {
 }
 
 async function readUnread(): Promise<void> {
-  const sought = unread
-  unread = new Map()
-  if (sought.size === 0) return
-  const first = Math.min(...sought.keys()) - 1
-  try {
-    const found = await callAll<OrderDetails>('/orders?limit=1000', first)
-    const keys = new Map(found.map(({ number, key }) => [number, key]))
-    seen.readBack += sought.size
-    for (const [number, key] of sought) if (keys.get(number) !== key) seen.lost++
-  } catch (error) {
-    // Without an answer, the same orders are looked for the next time.
-    for (const [number, key] of sought) unread.set(number, key)
-    throw error
+  const sought = [...unread]
+  if (sought.length === 0) return
+  const found = await callAll<OrderDetails>('/orders?limit=1000', Math.min(...unread.keys()) - 1)
+  const keys = new Map(found.map(({ number, key }) => [number, key]))
+  for (const [number, key] of sought) {
+    unread.delete(number)
+    seen.readBack++
+    if (keys.get(number) !== key) seen.lost++
   }
 }

@@ -1,6 +1,6 @@
 import type { ClusterStatus } from '@bazaar/client'
 import { signal } from '@preact/signals'
-import { authorization, besidePage } from '../api.ts'
+import { authorization, besidePage, readEvery } from '../api.ts'
 import { facts } from '../live.ts'
 import { seen } from './load.ts'
 
@@ -18,19 +18,9 @@ export const figures = signal({ ...seen, perSecond: 0 })
 
 /** Keeps reading the state of the shop and its processes, until the returned function is called. */
 export function observe(): () => void {
-  let isOver = false
-  const repeat = async (everyMs: number, action: () => Promise<void> | void) => {
-    while (!isOver) {
-      const began = performance.now()
-      if (!document.hidden) await action()
-      await new Promise(resolve => setTimeout(resolve, Math.max(10, everyMs - (performance.now() - began))))
-    }
-  }
-  void repeat(lookMs, lookAtShop)
-  void repeat(sampleMs, sample)
-  void repeat(1000, lookAtStates)
+  const stops = [readEvery(lookMs, lookAtShop), readEvery(sampleMs, sample), readEvery(1000, lookAtStates)]
   return () => {
-    isOver = true
+    for (const stop of stops) stop()
   }
 }
 
@@ -48,10 +38,7 @@ async function lookAtShop(): Promise<void> {
 
 async function read<T>(path: string): Promise<T | null> {
   try {
-    const response = await fetch(besidePage(path), {
-      headers: authorization(),
-      signal: AbortSignal.timeout(answerTimeoutMs),
-    })
+    const response = await fetch(besidePage(path), { headers: authorization(), signal: AbortSignal.timeout(answerTimeoutMs) })
     return response.ok ? (await response.json()).data : null
   } catch {
     return null

@@ -53,12 +53,7 @@ const Row = ({ name, role, kind = '' }: { name: string; role: string; kind?: str
   </li>
 )
 
-const labels: Record<FaultAction, string> = {
-  kill: say('Kill'),
-  pause: say('Pause'),
-  resume: say('Resume'),
-  start: say('Start'),
-}
+const labels: Record<FaultAction, string> = { kill: say('Kill'), pause: say('Pause'), resume: say('Resume'), start: say('Start') }
 
 function Actions({ name }: { name: string }) {
   const state = states.value.get(name)
@@ -69,13 +64,9 @@ function Actions({ name }: { name: string }) {
   return (
     <span class="row">
       {actions.map(action => (
-        <Button
-          key={action}
-          class="bare"
-          aria-label={`${labels[action]} ${name}`}
-          onClick={() => act(name, action)}
-          label={labels[action]}
-        />
+        <Button key={action} class="bare" aria-label={`${labels[action]} ${name}`} onClick={() => act(name, action)}>
+          {labels[action]}
+        </Button>
       ))}
     </span>
   )

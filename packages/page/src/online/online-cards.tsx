@@ -2,10 +2,10 @@ import type { ComponentChildren } from 'preact'
 import { useState } from 'preact/hooks'
 import { Copy, OnlyHere } from '../access/access-panels.tsx'
 import { ShopRefusal } from '../api.ts'
-import { outerUrl, products, titleOf } from '../live.ts'
+import { outerUrl, ownUrl, products, titleOf } from '../live.ts'
 import { say } from '../say.ts'
-import { type Fields, Form, TextField } from '../ui/form.tsx'
-import { Button, type Contents } from '../ui/parts.tsx'
+import { type Fields, Form } from '../ui/form.tsx'
+import { Button, type Contents, TextField } from '../ui/parts.tsx'
 import { dayOfShop, shortDay } from '../words.ts'
 import { change, type OwnersStore, saveDrafts, typedNow } from './store.ts'
 
@@ -43,8 +43,7 @@ function Setting({ head, now, trouble, again, onSend, children }: SettingProps) 
 
 export function Money({ store }: Card) {
   const { stripe } = store
-  const day = shortDay(dayOfShop(stripe?.since ?? null))
-  const account = stripe?.account ?? 'Stripe'
+  const given = { account: stripe?.account ?? 'Stripe', day: shortDay(dayOfShop(stripe?.since ?? null)) }
   const send = async (field: Fields) => {
     const { name, delivery, currency } = typedNow(store)
     if (name === '') throw new ShopRefusal('INVALID', say('the store needs a name'))
@@ -53,20 +52,12 @@ export function Money({ store }: Card) {
     await saveDrafts()
     await change({ key: field('key') }, why => say('Stripe refuses this key: {why}', { why }))
   }
+  const now = say(
+    'Stripe takes the payments: account <b>{account}</b>. The key was typed here ({day}). Nobody can read it.',
+    given,
+  )
   return (
-    <Setting
-      head={say('Money')}
-      now={
-        stripe &&
-        say('Stripe takes the payments: account <b>{account}</b>. The key was typed here ({day}). Nobody can read it.', {
-          account,
-          day,
-        })
-      }
-      trouble={stripe?.trouble}
-      again={say('Type another key')}
-      onSend={send}
-    >
+    <Setting head={say('Money')} now={stripe && now} trouble={stripe?.trouble} again={say('Type another key')} onSend={send}>
       <p>
         {say('Stripe takes the payments for you. Make an account there, and copy the secret key from its <a>list of keys</a>.', {
           a: linkToKeys,
@@ -93,14 +84,9 @@ export function Mails({ store: { mail } }: Card) {
     const account = { from, host: field('host'), port, user: field('user') || from, password: field('password') }
     return change({ mail: account }, why => say('The mail server refuses this: {why}', { why }))
   }
+  const now = mail && say('Confirmations go out from <b>{from}</b>.', { from: mail.from })
   return (
-    <Setting
-      head={say('E-mails')}
-      now={mail && say('Confirmations go out from <b>{from}</b>.', { from: mail.from })}
-      trouble={mail?.trouble}
-      again={say('Change')}
-      onSend={send}
-    >
+    <Setting head={say('E-mails')} now={now} trouble={mail?.trouble} again={say('Change')} onSend={send}>
       {!mail && (
         <p>{say('Customers get no confirmation yet, and in Europe the law wants one. Name the account that sends it.')}</p>
       )}
@@ -143,7 +129,7 @@ export const OldShop = () => (
 )
 
 export function Website() {
-  const address = outerUrl.value ?? new URL('.', location.href).href
+  const address = outerUrl.value ?? ownUrl
   const [name, setName] = useState([...products.value.keys()][0] ?? '')
   return (
     <section class="card">

@@ -2,24 +2,12 @@ import { useEffect, useState } from 'preact/hooks'
 import { outerUrl } from '../live.ts'
 import { typedPrice } from '../products/edits.tsx'
 import { dateLanguage, say } from '../say.ts'
-import { Choice, Form, TextField } from '../ui/form.tsx'
-import { Button, Top } from '../ui/parts.tsx'
+import { Choice, Form } from '../ui/form.tsx'
+import { Button, Input, TextField, Top } from '../ui/parts.tsx'
 import { countriesIn, readCountries } from './countries.ts'
 import { Closing, Mails, Money, OldShop, Website } from './online-cards.tsx'
-import {
-  drafts,
-  filled,
-  followStore,
-  isFilled,
-  labels,
-  type OwnersStore,
-  type Page,
-  saveDrafts,
-  store,
-  type,
-  typedNow,
-  type Way,
-} from './store.ts'
+import type { OwnersStore, Page, Way } from './store.ts'
+import { drafts, filled, followStore, isFilled, labels, saveDrafts, store, type, typedNow } from './store.ts'
 
 export function OnlineView() {
   useEffect(followStore, [])
@@ -66,20 +54,12 @@ function Fields({ there }: { there: OwnersStore }) {
   const [isSaved, setSaved] = useState(false)
   const typed = typedNow(there)
   const isChanged = Object.keys(drafts.value).length > 0
-  const save = async () => {
-    await saveDrafts()
-    setSaved(true)
-  }
+  const save = () => saveDrafts().then(() => setSaved(true))
   const undo = () => {
     drafts.value = {}
   }
   const field = (name: 'name' | 'text' | 'payMinutes' | 'currency', maxLength: number) => (
-    <TextField
-      label={labels[name]}
-      value={typed[name]}
-      onInput={event => type(name, event.currentTarget.value)}
-      maxLength={maxLength}
-    />
+    <TextField label={labels[name]} value={typed[name]} onText={text => type(name, text)} maxLength={maxLength} />
   )
   return (
     <Form onSend={save}>
@@ -98,12 +78,7 @@ function Fields({ there }: { there: OwnersStore }) {
         ))}
       </fieldset>
       <div class="told">
-        <TextField
-          label={labels.opens}
-          type="datetime-local"
-          value={typed.opens}
-          onInput={event => type('opens', event.currentTarget.value)}
-        />
+        <TextField label={labels.opens} type="datetime-local" value={typed.opens} onText={text => type('opens', text)} />
         {field('payMinutes', 2)}
         {there.currency === '' && field('currency', 3)}
       </div>
@@ -127,12 +102,7 @@ const noWay: Way = { title: '', countries: '', text: '', price: '' }
 /** The fields for one way of delivery. Below them, the page says which countries it has understood, or what is wrong. */
 function Delivery({ way, onType }: { way: Way; onType: (way: Way) => void }) {
   const field = (name: keyof Way, label: string, placeholder: string) => (
-    <TextField
-      label={label}
-      placeholder={placeholder}
-      value={way[name]}
-      onInput={event => onType({ ...way, [name]: event.currentTarget.value })}
-    />
+    <TextField label={label} placeholder={placeholder} value={way[name]} onText={text => onType({ ...way, [name]: text })} />
   )
   return (
     <div class="way">
@@ -149,7 +119,7 @@ function wordsFor({ countries, price }: Way): string {
   const { codes, unknown } = readCountries(countries)
   if (unknown !== undefined) return `${say('“{unknown}” is no country that Stripe knows', { unknown })}.`
   const cost = typedPrice(price)
-  if (price !== '' && 'problem' in cost) return cost.problem
+  if (price !== '' && typeof cost === 'string') return cost
   if (codes.length === 0) return say('Customers pick it up: they give no address.')
   const names = countriesIn(codes)
   return names === countries ? '' : say('Customers give an address in: {names}.', { names })
@@ -160,12 +130,12 @@ const usualPages = [say('Imprint'), say('Terms'), say('Privacy'), say('Right to 
 
 const Text = ({ page, usual = '', onType }: { page: Page; usual?: string; onType: (page: Page) => void }) => (
   <div class="page">
-    <input
+    <Input
       aria-label={say('Name of the page')}
       placeholder={usual}
       maxLength={100}
       value={page.title}
-      onInput={({ currentTarget: { value: title } }) => onType({ ...page, title })}
+      onText={title => onType({ ...page, title })}
     />
     <textarea
       aria-label={say('Text of {page}', { page: page.title || usual })}

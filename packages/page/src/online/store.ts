@@ -1,5 +1,5 @@
 import { signal } from '@preact/signals'
-import { attempt, call, readEvery, ShopRefusal, untilAnswered } from '../api.ts'
+import { ask, call, readEvery, ShopRefusal } from '../api.ts'
 import { readFacts } from '../live.ts'
 import { taken, typedPrice, typedUnits } from '../products/edits.tsx'
 import { say } from '../say.ts'
@@ -7,10 +7,7 @@ import { keptSignal } from '../storage.ts'
 import { plain } from '../words.ts'
 import { countriesIn, readCountries } from './countries.ts'
 
-export interface Page {
-  title: string
-  text: string
-}
+export type Page = { title: string; text: string }
 
 /** The settings and the state of the online store, as the shop sends them to its owner */
 export interface OwnersStore {
@@ -29,10 +26,8 @@ export interface OwnersStore {
   isCopy: boolean
 }
 
-export interface Way extends Page {
-  countries: string
-  price: string
-}
+/** A way of delivery as it is in the fields of the form */
+export type Way = Page & { countries: string; price: string }
 
 /** The settings of the store as they are in the fields of the form */
 interface Typed extends Pick<OwnersStore, 'name' | 'text' | 'pages' | 'hasVAT' | 'currency'> {
@@ -105,12 +100,7 @@ const meaning: { [Name in Field]?: (typed: Typed[Name]) => unknown } = {
       const { codes, unknown } = readCountries(countries)
       if (unknown !== undefined) throw refusal(say('“{unknown}” is no country that Stripe knows', { unknown }))
       if (title.trim() === '') throw refusal(say('each way of delivery needs a name'))
-      return {
-        title: title.trim(),
-        text: text.trim() || undefined,
-        countries: codes,
-        price: taken(typedPrice(price || '0')),
-      }
+      return { title: title.trim(), text: text.trim() || undefined, countries: codes, price: taken(typedPrice(price || '0')) }
     }),
   pages: pages => pages.filter(isFilled),
   opens: opens => (opens === '' ? null : new Date(opens).toISOString()),
@@ -152,7 +142,7 @@ export async function saveDrafts(): Promise<void> {
  */
 export async function change(body: object, refused?: (why: string) => string): Promise<void> {
   try {
-    store.value = (await untilAnswered(() => attempt<{ data: OwnersStore }>('PUT', '/store', { body }))).data
+    store.value = (await ask<{ data: OwnersStore }>('PUT', '/store', { body })).data
   } catch (error) {
     if (!(error instanceof ShopRefusal && error.reason === 'INVALID' && refused)) throw error
     throw refusal(refused(error.message.replace(/^.*?: (Stripe says: )?/, '')))

@@ -1,60 +1,38 @@
-import type { ExtrasOfDays, Payment, ProductSales } from '@bazaar/contract'
+import type { Sales } from '@bazaar/client'
+import { moneyOf } from '@bazaar/contract/money'
 import { signal } from '@preact/signals'
 import { useEffect } from 'preact/hooks'
-import { call, together } from '../api.ts'
+import { call, readEvery, together } from '../api.ts'
 import { today } from '../live.ts'
+import { setIn } from '../storage.ts'
 import { orders } from './orders.ts'
 
-export interface Books extends ExtrasOfDays {
-  data: ProductSales[]
-  charged: number
-  refunded: number
-  /** Each payment, and each refund as a negative amount. Missing if the request did not ask for them. */
-  payments?: Payment[]
-}
+/** The sales of some days. `isFinal` is true if the last day was over, so that the page need not read them again. */
+export type Books = Sales & { isFinal: boolean }
 
 /** The first and the last day that some books are about, each written as `2026-12-21` */
 export type Span = readonly [from: string, to: string]
 
-/** How often the page reads the books while orders change, in ms. Each time, the shop has to add up its log. */
-const askedEveryMs = 2000
-const longestMs = 60_000
+/** How often the page reads the books, in ms: while orders change, and otherwise. Each time, the shop has to add up its log. */
+const pauses = { busy: 2000, quiet: 60_000 }
 
 const known = signal<ReadonlyMap<string, Books>>(new Map())
-/** Keys in `known` of books whose last day is over. These books never change, so the page does not read them again. */
-const closed = new Set<string>()
+const pathOf = ([from, to]: Span, more: string): string => `/sales?from=${from}&to=${to}${more}`
 
-export const leftIn = ({ charged, refunded }: Books): number => Math.round((charged - refunded) * 1000) / 1000
-export const booksOf = (span: Span, more = ''): Books | null => known.value.get(span.join(' ') + more) ?? null
+export const leftIn = ({ charged, refunded }: Books): number => moneyOf([charged, -refunded])
+export const booksOf = (span: Span, more = ''): Books | null => known.value.get(pathOf(span, more)) ?? null
 
 export function useBooks(spans: readonly Span[], more: '' | '&payments' = ''): void {
+  const read = async (span: Span) => {
+    const [path, isFinal] = [pathOf(span, more), span[1] < today.peek()]
+    if (!booksOf(span, more)?.isFinal) setIn(known, path, { ...(await call<Sales>(path)), isFinal })
+  }
   useEffect(() => {
-    const read = async (span: Span) => {
-      const isOver = span[1] < today.peek()
-      const books = await call<Books>(`/sales?from=${span[0]}&to=${span[1]}${more}`)
-      known.value = new Map(known.peek()).set(span.join(' ') + more, books)
-      if (isOver) closed.add(span.join(' ') + more)
-    }
-    const readOpen = () => {
-      const open = spans.filter(span => !closed.has(span.join(' ') + more))
-      void together(open, read).catch(() => {})
-    }
-    readOpen()
-    let askedMs = performance.now()
-    let isStale = false
-    const stop = orders.subscribe(() => {
-      isStale = true
+    let last = { orders: orders.peek(), atMs: -Infinity }
+    return readEvery(pauses.busy / 4, async () => {
+      if (performance.now() - last.atMs < (orders.peek() === last.orders ? pauses.quiet : pauses.busy)) return
+      last = { orders: orders.peek(), atMs: performance.now() }
+      await together(spans, read)
     })
-    const timer = setInterval(() => {
-      const ageMs = performance.now() - askedMs
-      if (document.hidden || !((isStale && ageMs > askedEveryMs) || ageMs > longestMs)) return
-      askedMs = performance.now()
-      isStale = false
-      readOpen()
-    }, askedEveryMs / 4)
-    return () => {
-      stop()
-      clearInterval(timer)
-    }
   }, [spans.join(' ')])
 }

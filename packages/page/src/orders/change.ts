@@ -1,45 +1,32 @@
-import type { OrderDetails } from '@bazaar/contract'
-import { attempt, refusalOf, ShopRefusal, untilAnswered } from '../api.ts'
-import { now } from '../live.ts'
+import type { OrderChange, OrderDetails } from '@bazaar/contract'
+import { ask, ShopRefusal } from '../api.ts'
+import { now } from '../clock.ts'
 import { send } from '../outbox.ts'
 import { say } from '../say.ts'
 import { stateOf, stateWords } from './order.ts'
 import { readOrder, takeIn } from './orders.ts'
 
 /** Changes an order, unless somebody else has changed it since the user saw it: then the shop refuses with `CHANGED`. */
-export async function changeSeen(order: OrderDetails, participle: string, body: object): Promise<void> {
-  takeIn([await sendChange(order, participle, body)])
+export const changeSeen = async (order: OrderDetails, change: OrderChange): Promise<void> =>
+  takeIn([await sendChange(order, change)])
+
+export async function sendChange({ number, version }: OrderDetails, change: OrderChange): Promise<OrderDetails> {
+  return (await send<{ data: OrderDetails }>(wordsFor(change, number), 'PATCH', `/orders/${number}`, change, version)).data
 }
 
-export async function sendChange(order: OrderDetails, participle: string, body: object): Promise<OrderDetails> {
-  const { number, version } = order
-  const what = say('Order {number} {done}', { number, done: participle })
-  const { data } = await send<{ data: OrderDetails }>(what, 'PATCH', `/orders/${number}`, body, version)
-  return data
+function wordsFor({ state, packed, lines, refunded }: OrderChange, number: number): string {
+  if (state) return state === 'placed' ? say('Order {number} paid', { number }) : say('Order {number} cancelled', { number })
+  if (packed) return say('Order {number} packed', { number })
+  if (packed === false) return say('Order {number} put on the packing list', { number })
+  if (lines) return say('Order {number} partly taken back', { number })
+  return refunded ? say('Order {number} noted as refunded', { number }) : say('Order {number} changed', { number })
 }
-
-/** Why a change of an order failed: a refusal by the shop or, in `since`, what somebody else has done to the order. */
-export type Obstacle = Readonly<{ refusal: ShopRefusal | null; since: string | null }>
-export const noObstacle: Obstacle = { refusal: null, since: null }
-
-export const tryToChange = (order: OrderDetails, participle: string, body: object): Promise<Obstacle> =>
-  tried(order, () => changeSeen(order, participle, body))
 
 /** Pays money back through Stripe. `total` includes all earlier refunds. With `cancel`, the order is also cancelled. */
-export const tryToPayBack = (order: OrderDetails, total: number, cancel: boolean): Promise<Obstacle> =>
-  tried(order, async () => {
-    const { number, version } = order
-    if ((await readOrder(number)).version !== version) throw new ShopRefusal('CHANGED', '')
-    const path = `/orders/${number}/refund`
-    // This request needs no idempotency key: it says the total to pay back, so a repeat pays nothing twice.
-    const ask = () => attempt<{ data: OrderDetails }>('POST', path, { body: { total, cancel } })
-    takeIn([(await untilAnswered(ask)).data])
-  })
-
-async function tried(order: OrderDetails, action: () => Promise<unknown>): Promise<Obstacle> {
-  const refusal = await refusalOf(action)
-  if (refusal?.reason !== 'CHANGED') return { refusal, since: null }
-  return { refusal: null, since: whatHappened(order, await readOrder(order.number)) }
+export async function payBack({ number, version }: OrderDetails, body: { total: number; cancel: boolean }): Promise<void> {
+  if ((await readOrder(number)).version !== version) throw new ShopRefusal('CHANGED', '')
+  // This request needs no idempotency key: it says the total to pay back, so a repeat pays nothing twice.
+  takeIn([(await ask<{ data: OrderDetails }>('POST', `/orders/${number}/refund`, { body })).data])
 }
 
 /** The verb for the new state of an order in the sentence “Order 7 was paid just now.” */
@@ -51,7 +38,8 @@ const made = {
   late: say('given up'),
 }
 
-function whatHappened(before: OrderDetails, after: OrderDetails): string {
+/** Says what somebody else has done to an order since the user saw it. */
+export function whatHappened(before: OrderDetails, after: OrderDetails): string {
   const [was, is] = [stateOf(before), stateOf(after)]
   const { number } = after
   const ago = agoOf(after)

@@ -1,10 +1,11 @@
 import type { OrderDetails } from '@bazaar/contract'
 import { useEffect, useState } from 'preact/hooks'
-import { call, together } from '../api.ts'
+import { call, refusalOf, together } from '../api.ts'
 import { countriesIn } from '../online/countries.ts'
 import { say } from '../say.ts'
+import { Notice } from '../ui/parts.tsx'
 import { dayName, dayOfShop, money } from '../words.ts'
-import { isOfStore, stateOf } from './order.ts'
+import { isOfStore } from './order.ts'
 
 /** What Stripe knows about a customer of the online store. `address` is null if the customer picks up the goods. */
 interface Customer {
@@ -32,12 +33,9 @@ export function useCustomers(orders: readonly OrderDetails[]) {
     const read = async () => {
       for (let at = 0; at < unread.length && isOpen; at += drawnTogether) {
         const found = new Map<number, Customer>()
-        await together(unread.slice(at, at + drawnTogether), number =>
-          call<{ data: Customer }>(`/orders/${number}/address`).then(
-            ({ data }) => found.set(number, data),
-            () => {},
-          ),
-        )
+        const readOne = async (number: number) =>
+          found.set(number, (await call<{ data: Customer }>(`/orders/${number}/address`)).data)
+        await together(unread.slice(at, at + drawnTogether), number => refusalOf(() => readOne(number)))
         if (isOpen) setCustomers(known => new Map([...known, ...found]))
       }
       if (isOpen) setReading(false)
@@ -74,6 +72,10 @@ export function Addressed({ customer }: { customer: Customer | undefined }) {
 export function CustomerOf({ order }: { order: OrderDetails }) {
   const { customers, missing } = useCustomers([order])
   const customer = customers.get(order.number)
+  const { withdrawn, dispute, took, mail = 'sent' } = order.data ?? {}
+  const afterWithdrawal = order.packed
+    ? say('Pay everything back within 14 days, as soon as the goods are here.')
+    : say('Do not send it. Cancel the order and pay everything back.')
   return (
     <>
       {missing > 0 && <p class="note">{say('Asking Stripe for the address…')}</p>}
@@ -84,38 +86,30 @@ export function CustomerOf({ order }: { order: OrderDetails }) {
           <p class="note">{say('From Stripe. The shop does not keep it, so that it can be deleted.')}</p>
         </>
       )}
-      {eventsOf(order).map(([what, cure]) => (
-        <p key={what} class="refused">
-          <b>{what}</b> {cure}
-        </p>
-      ))}
+      {withdrawn !== undefined && order.state !== 'cancelled' && (
+        <Notice
+          head={say('The customer has withdrawn from the contract: {day}.', { day: dayName(dayOfShop(withdrawn)) })}
+          more={afterWithdrawal}
+        />
+      )}
+      {dispute !== undefined && (
+        <Notice
+          head={say('The customer’s bank takes the money back: {reason}.', { reason: dispute })}
+          more={say('Answer at Stripe, and send nothing until that is settled.')}
+        />
+      )}
+      {took !== undefined && (
+        <Notice
+          head={say('Stripe took {took}, and the order costs {total}.', { took, total: money(order.total) })}
+          more={say('Compare the payment at Stripe, and give back what is too much.')}
+        />
+      )}
+      {mail !== 'sent' && (
+        <Notice
+          head={say('The customer has no confirmation: {why}.', { why: mail })}
+          more={say('Write to him yourself, and look at the account for e-mails in Online.')}
+        />
+      )}
     </>
   )
-}
-
-function eventsOf(order: OrderDetails): readonly (readonly [what: string, cure: string])[] {
-  const { withdrawn, dispute, took, mail = 'sent' } = order.data ?? {}
-  const [isPacked, isOver] = [stateOf(order) === 'packed', stateOf(order) === 'cancelled']
-  const events = [
-    withdrawn !== undefined &&
-      !isOver && [
-        say('The customer has withdrawn from the contract: {day}.', { day: dayName(dayOfShop(withdrawn)) }),
-        isPacked
-          ? say('Pay everything back within 14 days, as soon as the goods are here.')
-          : say('Do not send it. Cancel the order and pay everything back.'),
-      ],
-    dispute !== undefined && [
-      say('The customer’s bank takes the money back: {reason}.', { reason: dispute }),
-      say('Answer at Stripe, and send nothing until that is settled.'),
-    ],
-    took !== undefined && [
-      say('Stripe took {took}, and the order costs {total}.', { took, total: money(order.total) }),
-      say('Compare the payment at Stripe, and give back what is too much.'),
-    ],
-    mail !== 'sent' && [
-      say('The customer has no confirmation: {why}.', { why: mail }),
-      say('Write to him yourself, and look at the account for e-mails in Online.'),
-    ],
-  ]
-  return events.filter(Array.isArray) as [string, string][]
 }

@@ -1,21 +1,22 @@
 import type { Payment } from '@bazaar/contract'
 import { paymentSheet } from '@bazaar/products'
-import { useEffect, useState } from 'preact/hooks'
-import { now, today, zone } from '../live.ts'
+import { useEffect } from 'preact/hooks'
+import { dayMs, now } from '../clock.ts'
+import { today, zone } from '../live.ts'
 import { go, linkTo, route } from '../route.ts'
 import { say } from '../say.ts'
-import { Button, Lines, More, pageLength, Top } from '../ui/parts.tsx'
+import { Button, Lines, Top, useFirst } from '../ui/parts.tsx'
 import { clockOf, count, dayName, dayOfShop, decimalMark, download, money, monthName, plain } from '../words.ts'
 import { type Books, booksOf, leftIn, type Span, useBooks } from './books.ts'
-import { owedOf } from './order.ts'
+import { counterWays, owedOf } from './order.ts'
 import { followOrders, owed, readOwed } from './orders.ts'
 
 /** The hours that are always shown. Others are shown if something was sold in them. */
 const usualHours = { from: 6, to: 22 }
 
-const dayAfter = (day: string, days = 1): string => new Date(Date.parse(day) + days * 86_400_000).toISOString().slice(0, 10)
+const dayAfter = (day: string, days = 1): string => new Date(Date.parse(day) + days * dayMs).toISOString().slice(0, 10)
 
-const sumOf = (payments: readonly Payment[], isMeant: (payment: Payment) => boolean): number =>
+const sumOf = (payments: readonly Payment[], isMeant: (payment: Payment) => boolean = () => true): number =>
   payments.reduce((sum, payment) => (isMeant(payment) ? sum + payment.amount : sum), 0)
 
 export function DayView() {
@@ -38,7 +39,10 @@ export function DayView() {
       : day === yesterday
         ? say('{money} yesterday.', { money: sum })
         : say('{money} on {day}.', { money: sum, day: dayName(day) })
+  const payments = books?.payments ?? []
   const file = `${month ?? day}.csv`
+  const save = () => download(file, paymentSheet(payments, zone.value, decimalMark))
+  const perDay = books && say('{money} a day.', { money: money(leftIn(books) / Number(last.slice(8))) })
   const links = [
     ['today', say('Today'), month === null && day === today.value],
     ['yesterday', say('Yesterday'), month === null && day === yesterday],
@@ -48,10 +52,7 @@ export function DayView() {
     <>
       <Top
         head={books === null ? say('Reading the books…') : head}
-        why={
-          books &&
-          (month ? say('{money} a day.', { money: money(leftIn(books) / Number(last.slice(8))) }) : compared(books, earlier, day))
-        }
+        why={books && (month ? perDay : compared(books, earlier, day))}
       />
       <div class="row days">
         {links.map(([to, label, isThis]) => (
@@ -70,7 +71,7 @@ export function DayView() {
       {books && (
         <div class="split">
           <div>
-            <Bars payments={books.payments ?? []} before={month === null ? (earlier?.payments ?? []) : undefined} />
+            <Bars payments={payments} before={month === null ? (earlier?.payments ?? []) : undefined} />
             <Parts books={books} />
           </div>
           <aside>
@@ -82,20 +83,16 @@ export function DayView() {
                 ]}
                 foot={[[say('Left'), money(leftIn(books))]]}
               />
-              <Ways payments={books.payments ?? []} />
+              <Ways payments={payments} />
               <div class="cut">
                 <h2>{say('For the bookkeeper')}</h2>
                 <p class="note">
                   {say('{count} lines, one for each payment and refund: time, order, reference, products, extras, amount.', {
-                    count: books.payments?.length ?? 0,
+                    count: payments.length,
                   })}{' '}
                   {last === today.value && say('Today is not over yet.')}
                 </p>
-                <Button
-                  class="main"
-                  onClick={() => download(file, paymentSheet(books.payments ?? [], zone.value, decimalMark))}
-                  label={say('Save {file}', { file })}
-                />
+                <Button class="main" onClick={save} label={say('Save {file}', { file })} />
               </div>
             </section>
             <Owed />
@@ -110,7 +107,7 @@ export function DayView() {
 function compared(books: Books, before: Books | null, day: string): string {
   if (before === null) return ''
   const isToday = day === today.value
-  const clock = clockOf(new Date(now.value).toISOString())
+  const clock = clockOf(now.value)
   const then = isToday ? sumOf(before.payments ?? [], ({ at }) => clockOf(at) <= clock) : leftIn(before)
   const more = leftIn(books) - then
   const when = isToday ? say('yesterday at this time') : say('on the day before')
@@ -122,30 +119,27 @@ function compared(books: Books, before: Books | null, day: string): string {
 /** The income by way of payment, so that somebody can check the cash in the till */
 function Ways({ payments }: { payments: readonly Payment[] }) {
   const wayOf = ({ payment = '' }: Payment) =>
-    ({ cash: say('In cash'), card: say('By card') })[payment] ??
-    (payment.startsWith('pi_') ? say('In the store') : say('In another way'))
+    counterWays[payment] ?? (payment.startsWith('pi_') ? say('In the store') : say('In another way'))
   const ways = Map.groupBy(payments, wayOf)
   if (ways.size < 2) return null
-  return <Lines class="cut" rows={Array.from(ways, ([way, those]) => [way, money(sumOf(those, () => true))])} />
+  return <Lines class="cut" rows={Array.from(ways, ([way, those]) => [way, money(sumOf(those))])} />
 }
 
 /** Orders of any day whose customers should get money back */
 function Owed() {
-  const [shown, setShown] = useState(pageLength)
   const orders = owed.value.toReversed()
+  const [shown, more] = useFirst(orders)
   if (orders.length === 0) return null
   return (
     <section class="card">
       <h2>{say('Give back {sum}.', { sum: money(orders.reduce((sum, order) => sum + owedOf(order), 0)) })}</h2>
       <Lines
-        rows={orders
-          .slice(0, shown)
-          .map(order => [
-            <a href={linkTo('orders', String(order.number))}>{say('Order {number}', { number: order.number })}</a>,
-            money(owedOf(order)),
-          ])}
+        rows={shown.map(order => [
+          <a href={linkTo('orders', order.number)}>{say('Order {number}', { number: order.number })}</a>,
+          money(owedOf(order)),
+        ])}
       />
-      <More of={orders.length} shown={shown} onMore={setShown} />
+      {more}
     </section>
   )
 }
@@ -162,9 +156,10 @@ function Bars({ payments, before }: { payments: readonly Payment[]; before: read
   }).filter(({ place, now, earlier }) => isMonth || now + earlier > 0 || (place >= usualHours.from && place <= usualHours.to))
   const most = Math.max(1, ...bars.flatMap(({ now, earlier }) => [now, earlier]))
   const nameOf = (place: number) => (isMonth ? String(place) : `${place}:00`)
+  const title = isMonth ? say('Charged by day') : say('Charged by hour')
   return (
     <>
-      <ol class="bars" aria-label={isMonth ? say('Charged by day') : say('Charged by hour')}>
+      <ol class="bars" aria-label={title}>
         {bars.map(({ place, now, earlier }) => (
           <li key={place} title={`${nameOf(place)}: ${money(now)}`}>
             {!isMonth && <s style={{ height: `${(earlier / most) * 100}%` }} />}
@@ -178,12 +173,7 @@ function Bars({ payments, before }: { payments: readonly Payment[]; before: read
         ))}
       </ol>
       <p class="note">
-        <i class="swatch" /> {isMonth ? say('Charged by day') : say('Charged by hour')}{' '}
-        {!isMonth && (
-          <>
-            <i class="swatch before" /> {say('The day before')}
-          </>
-        )}
+        <span class="swatch">{title}</span> {!isMonth && <span class="swatch before">{say('The day before')}</span>}
       </p>
     </>
   )
@@ -191,7 +181,7 @@ function Bars({ payments, before }: { payments: readonly Payment[]; before: read
 
 function Parts({ books: { data, extras, otherExtras } }: { books: Books }) {
   const sold = data.filter(({ total }) => total > 0).sort((one, other) => other.total - one.total)
-  const others = otherExtras === 0 ? [] : [{ title: say('All others'), total: otherExtras }]
+  const all = otherExtras === 0 ? extras : [...extras, { title: say('All others'), total: otherExtras }]
   const together = (list: readonly { total: number }[]) => money(list.reduce((sum, { total }) => sum + total, 0))
   return (
     <div class="two">
@@ -205,10 +195,7 @@ function Parts({ books: { data, extras, otherExtras } }: { books: Books }) {
       {extras.length > 0 && (
         <section>
           <h2>{say('Discounts and shipping')}</h2>
-          <Lines
-            rows={[...extras, ...others].map(({ title, total }) => [title, plain(total)])}
-            foot={[[say('Together'), together([...extras, ...others])]]}
-          />
+          <Lines rows={all.map(({ title, total }) => [title, plain(total)])} foot={[[say('Together'), together(all)]]} />
         </section>
       )}
     </div>

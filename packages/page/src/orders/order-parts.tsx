@@ -1,13 +1,15 @@
 import type { OrderChange, OrderDetails, OrderMoment } from '@bazaar/contract'
+import { sumOf } from '@bazaar/contract/money'
 import { useState } from 'preact/hooks'
 import { call } from '../api.ts'
-import { now, titleOf } from '../live.ts'
+import { now } from '../clock.ts'
+import { titleOf } from '../live.ts'
 import { say } from '../say.ts'
 import { Choice, Form } from '../ui/form.tsx'
 import { Button, Lines } from '../ui/parts.tsx'
-import { useRead } from '../ui/read.ts'
+import { useRead } from '../ui/requests.ts'
 import { count, money, timeOf } from '../words.ts'
-import { isOfStore, owedOf, stateOf, stateWords } from './order.ts'
+import { isOfStore, owedOf, packerIn, stateOf, stateWords } from './order.ts'
 
 const newsMs = 60_000
 const openedMs = Date.now()
@@ -15,20 +17,22 @@ const openedMs = Date.now()
 export function StatePill({ order }: { order: OrderDetails }) {
   const { expiresAt, createdAt, updatedAt } = order
   const state = stateOf(order)
-  const minutes = Math.max(0, Math.ceil((Date.parse(expiresAt ?? '') - now.value) / 60_000))
+  const left = state === 'unpaid' && expiresAt !== null ? `, ${timeUntil(expiresAt)}` : ''
   const updatedMs = Date.parse(updatedAt ?? '')
   const isNews = updatedAt !== createdAt && updatedMs > openedMs && now.value - updatedMs < newsMs
   return (
     <>
-      <span class={`pill ${state}`}>
-        {stateWords[state]}
-        {state === 'unpaid' &&
-          expiresAt !== null &&
-          `, ${minutes < 120 ? say('{minutes} min left', { minutes }) : say('{count} hours left', { count: Math.round(minutes / 60) })}`}
-      </span>
+      <span class={`pill ${state}`}>{stateWords[state] + left}</span>
       {isNews && <small class="now">{say('just now')}</small>}
     </>
   )
+}
+
+function timeUntil(end: string): string {
+  const minutes = Math.max(0, Math.ceil((Date.parse(end) - now.value) / 60_000))
+  const hours = Math.round(minutes / 60)
+  if (hours >= 48) return say('{days} days left', { days: Math.round(hours / 24) })
+  return minutes < 120 ? say('{minutes} min left', { minutes }) : say('{count} hours left', { count: hours })
 }
 
 export function History({ order }: { order: OrderDetails }) {
@@ -73,6 +77,9 @@ function wordsFor({ state, hold, change }: OrderMoment, { type, data: carried }:
   if (extras !== undefined) return say('Discounts or shipping changed')
   if (data?.page) return say('Went to pay at Stripe')
   if (data?.withdrawn) return say('Withdrawn from the contract by the customer')
+  if (data?.missing !== undefined) return data.missing ? say('A product is missing') : say('It is there again')
+  if (data?.packer !== undefined)
+    return data.packer ? say('Packer: {name}', { name: packerIn(data) ?? '' }) : say('Left to other packers')
   const notes = Object.entries(data ?? {}).map(([name, text]) => text ?? name)
   return notes.length === 0 ? say('Changed') : say('Noted: {notes}', { notes: notes.join(', ') })
 }
@@ -84,31 +91,27 @@ function span(seconds: number): string {
 
 export const moneyIsElsewhere = say('The shop does not move this money: do it where the customer paid.')
 
-interface ReturnFormProps {
+type ReturnFormProps = {
   order: OrderDetails
   isBusy: boolean
-  onSave: (change: OrderChange) => void
+  onSave: (change: OrderChange) => Promise<unknown>
   onBack: () => void
 }
 
 export function ReturnForm({ order, isBusy, onSave, onBack }: ReturnFormProps) {
-  const { lines } = order
   const [back, setBack] = useState<ReadonlyMap<string, number>>(new Map())
   const [restock, setRestock] = useState(true)
-  const returned = lines.filter(({ name }) => (back.get(name) ?? 0) > 0)
-  const price = returned.reduce((sum, { name, price }) => sum + Math.round(price * 1000) * (back.get(name) ?? 0), 0) / 1000
-  const submit = async () => {
-    // The request says how many units have come back in all, so that a repeat takes nothing back twice.
-    onSave({
-      lines: returned.map(({ name, returned }) => ({ name, returned: returned + (back.get(name) ?? 0) })),
-      restock,
-    })
-  }
+  const unitsOf = ({ name }: { name: string }) => back.get(name) ?? 0
+  const price = sumOf(order.lines, unitsOf)
+  // The request says how many units have come back in all, so that a repeat takes nothing back twice.
+  const lines = order.lines
+    .filter(line => unitsOf(line) > 0)
+    .map(line => ({ name: line.name, returned: line.returned + unitsOf(line) }))
   return (
-    <Form class="cut" onSend={submit}>
+    <Form class="cut" onSend={() => onSave({ lines, restock })}>
       <h2>{say('What came back?')}</h2>
       <Lines
-        rows={lines.map(({ name, quantity, returned }) => [
+        rows={order.lines.map(({ name, quantity, returned }) => [
           titleOf(name),
           <>
             <input
@@ -129,7 +132,7 @@ export function ReturnForm({ order, isBusy, onSave, onBack }: ReturnFormProps) {
         {say('Refund {sum}.', { sum: money(owedOf(order, price)) })} {!isOfStore(order) && moneyIsElsewhere}
       </p>
       <div class="row">
-        <Button type="submit" class="main" disabled={isBusy || returned.length === 0} label={say('Take it back')} />
+        <Button type="submit" class="main" disabled={isBusy || lines.length === 0} label={say('Take it back')} />
         <Button onClick={onBack} label={say('Keep it')} />
       </div>
     </Form>

@@ -2,6 +2,7 @@ import type { OrderDetails } from '@bazaar/contract'
 import { dayOf, isDayOrMoment } from '@bazaar/contract/days'
 import { refundDueOf } from '@bazaar/contract/money'
 import { folded, numberIn } from '@bazaar/contract/product-name'
+import { dayMs } from '../clock.ts'
 import { products, today, zone } from '../live.ts'
 import { finder, textOf } from '../products/find.tsx'
 import { language, say } from '../say.ts'
@@ -29,6 +30,13 @@ export function owedOf(order: OrderDetails, more = 0): number {
   return order.state === 'placed' || order.paidAt || order.type === 'buy' ? refundDueOf(order, more) : 0
 }
 
+/** The ways to pay at the counter, by the text that an order has in `data.payment` */
+export const counterWays: Readonly<Record<string, string>> = { cash: say('In cash'), card: say('By card') }
+
+/** The name of the packer. `data.packer` is like `anna 7f3a 14:05`: name, browser and time of the last sign. */
+export const packerIn = (data: { packer?: string | null } = {}): string | undefined =>
+  data.packer?.replace(/ \w{4} \d\d:\d\d$/, '').replace(/^owner$/, say('owner'))
+
 export const extrasOf = ({ extras = [] }: OrderDetails): string => extras.map(({ title }) => title).join(', ')
 
 /** Whether an order was paid in the store: only then can the shop itself pay money back. */
@@ -48,7 +56,6 @@ export const unitsOf = (order: OrderDetails): number => keptOf(order).reduce((su
 
 /** A search for words finds the orders of at most this many products. */
 const productsMax = 6
-const dayMs = 24 * 60 * 60 * 1000
 /** The names of the month or weekday of a date in small letters, in English and in the language of the page */
 const namesOf = (date: number, ...forms: Intl.DateTimeFormatOptions[]): readonly string[] =>
   ['en', 'en-GB', language].flatMap(language =>

@@ -11,16 +11,24 @@ import { booksOf, leftIn, type Span, useBooks } from './books.ts'
 import { type OrderWord, stateOf, stateWords } from './order.ts'
 import { OrderPanel } from './order-panel.tsx'
 import { StatePill } from './order-parts.tsx'
-import { find, followOrders, found, isLooking, newer, next, orders, query, showOlder, toPack, unpaid } from './orders.ts'
+import { find, followOrders, found, isLooking, newer, next, orders, query, show, toPack, unpaid } from './orders.ts'
 
 const filters = ['all', ...Object.keys(stateWords)] as (OrderWord | 'all')[]
+const columns = [
+  [say('No.'), 60],
+  [say('Time'), 72],
+  [say('Reference'), 112],
+  [say('What')],
+  [say('State'), 196],
+  [say('Total'), 96, 'num'],
+] as const
 const linesNamed = 3
 
 export function OrdersView() {
   useEffect(followOrders, [])
   const rows = (found.value ?? []).flatMap(number => orders.value.get(number) ?? [])
-  const days = [...new Set([today.value, ...rows.map(dayIn)])].filter(day => day !== '')
-  useBooks(days.map((day): Span => [day, day]))
+  const days = Map.groupBy(rows, ({ createdAt }) => dayOfShop(createdAt))
+  useBooks([...new Set([today.value, ...days.keys()])].filter(day => day !== '').map((day): Span => [day, day]))
   const books = booksOf([today.value, today.value])
   const waiting = { unpaid: count(unpaid.value.length), packs: count(toPack.value.length) }
   const open = /^[1-9]\d{0,15}$/.test(route.value.at ?? '') ? Number(route.value.at) : null
@@ -46,9 +54,9 @@ export function OrdersView() {
         <Search
           label={say('Search orders')}
           placeholder={say('#217, K-1012, mug, yesterday…')}
-          value={query.peek().text}
-          onSearch={text => void find({ text: text.trim() }, true).catch(() => {})}
-          onEnter={text => void openTheOnlyOne(text.trim()).catch(() => {})}
+          defaultValue={query.peek().text}
+          onText={text => find({ text: text.trim() }, true)}
+          onKeyDown={({ key }) => key === 'Enter' && openTheOnlyOne()}
         >
           <fieldset class="row" aria-label={say('State')}>
             {filters.map(state => (
@@ -65,34 +73,22 @@ export function OrdersView() {
         {newer.value.size > 0 && (
           <Button class="newer" onClick={() => find({})} label={say('{count} new orders', { count: newer.value.size })} />
         )}
-        <WorkTable
-          class="by-day"
-          columns={[
-            [say('No.'), 60],
-            [say('Time'), 60],
-            [say('Reference'), 112],
-            [say('What')],
-            [say('State'), 170],
-            [say('Total'), 96, 'num'],
-          ]}
-        >
-          {[...Map.groupBy(rows, dayIn)].map(([day, those]) => (
-            <Day key={day} day={day} orders={those} open={open} />
+        <WorkTable class="by-day" columns={columns}>
+          {[...days].map(([day, those]) => (
+            <Day key={day} day={day} orders={those} />
           ))}
         </WorkTable>
         <p class="note found" role="status">
           {found.value?.length === 0 && (isLooking.value ? say('Looking…') : nothing())}
         </p>
-        {next.value !== null && <Button onClick={showOlder} label={say('Show older orders')} />}
+        {next.value !== null && <Button onClick={() => show(next.peek() ?? 0)} label={say('Show older orders')} />}
       </Work>
     </>
   )
 }
 
-const dayIn = ({ createdAt }: OrderDetails): string => dayOfShop(createdAt)
-
 /** The orders of one day. Shows the income of the day, too, unless a search hides some of its orders. */
-function Day({ day, orders, open }: { day: string; orders: readonly OrderDetails[]; open: number | null }) {
+function Day({ day, orders }: { day: string; orders: readonly OrderDetails[] }) {
   const books = booksOf([day, day])
   const isWhole = query.value.text === '' && query.value.state === 'all' && day !== ''
   return (
@@ -104,7 +100,7 @@ function Day({ day, orders, open }: { day: string; orders: readonly OrderDetails
         <td class="num">{isWhole && books && money(leftIn(books))}</td>
       </tr>
       {orders.map(order => (
-        <Row key={order.number} order={order} isOpen={order.number === open} />
+        <Row key={order.number} order={order} />
       ))}
     </tbody>
   )
@@ -112,23 +108,22 @@ function Day({ day, orders, open }: { day: string; orders: readonly OrderDetails
 
 function nothing(): string {
   const { text, state } = query.value
-  if (text === '')
-    return state === 'all'
-      ? say('Nobody has ordered yet.')
-      : say('No order is in the state “{state}”.', { state: stateWords[state] })
-  return state === 'all'
-    ? say('No order has all of this: {text}.', { text })
-    : say('No order in the state “{state}” has all of this: {text}.', { state: stateWords[state], text })
+  if (state === 'all') return text === '' ? say('Nobody has ordered yet.') : say('No order has all of this: {text}.', { text })
+  const given = { state: stateWords[state], text }
+  return text === ''
+    ? say('No order is in the state “{state}”.', given)
+    : say('No order in the state “{state}” has all of this: {text}.', given)
 }
 
-function Row({ order, isOpen }: { order: OrderDetails; isOpen: boolean }) {
+function Row({ order }: { order: OrderDetails }) {
   const { number, createdAt, customer, reference, lines, type, total } = order
   const at = String(number)
   const state = stateOf(order)
   const more = lines.length - linesNamed
   const named = lines.slice(0, linesNamed).map(({ quantity, name }) => `${count(quantity)} ${titleOf(name)}`)
+  const what = named.join('; ') + (more > 0 ? ` ${say('and {more} more', { more })}` : '')
   return (
-    <tr class={isOpen ? 'open' : ''} onClick={event => openRow(event, at)}>
+    <tr class={at === route.value.at ? 'open' : ''} onClick={event => openRow(event, at)}>
       <td class="number">
         <Opener at={at}>{number}</Opener>
       </td>
@@ -136,11 +131,7 @@ function Row({ order, isOpen }: { order: OrderDetails; isOpen: boolean }) {
       <td class="customer">
         {reference ?? customer ?? <span class="quiet">{isOfLoad(order) ? say('demonstration') : ''}</span>}
       </td>
-      <td class="what">
-        {type === 'sell' && say('Back:')}
-        {named.join('; ')}
-        {more > 0 && say(' and {more} more', { more })}
-      </td>
+      <td class="what">{type === 'sell' ? `${say('Back:')} ${what}` : what}</td>
       <td class="state">
         <StatePill order={order} />
       </td>
@@ -151,8 +142,8 @@ function Row({ order, isOpen }: { order: OrderDetails; isOpen: boolean }) {
   )
 }
 
-async function openTheOnlyOne(text: string): Promise<void> {
-  await find({ text })
+async function openTheOnlyOne(): Promise<void> {
+  await find({})
   const [first, other] = found.value ?? []
   if (first !== undefined && other === undefined) enter(String(first))
 }

@@ -1,6 +1,6 @@
 import type { OrderDetails } from '@bazaar/contract'
 import { computed, signal } from '@preact/signals'
-import { call, callAll, type Part, refusalOf, together } from '../api.ts'
+import { call, callAll, type Part, refusalOf, sleep, together } from '../api.ts'
 import { followEvents } from '../event-stream.ts'
 import { type OrderWord, owedOf, placeOf, questionOf, stateOf, unitsOf } from './order.ts'
 
@@ -32,10 +32,7 @@ export const unpaid = those(isUnpaid)
 /** The orders whose customers should still get money back */
 export const owed = those(isOwed)
 
-export interface Query {
-  text: string
-  state: OrderWord | 'all'
-}
+type Query = { text: string; state: OrderWord | 'all' }
 export const query = signal<Query>({ text: '', state: 'all' })
 /** Numbers of the orders in the list, the newest first; null before the first answer. New orders wait in `newer`. */
 export const found = signal<readonly number[] | null>(null)
@@ -54,9 +51,7 @@ export function followOrders(read = readAll): () => void {
   void read()
   const stop = followEvents('/events?orders', {
     onOpen: read,
-    onEvent({ event, data }) {
-      if (event === 'order') changed.push(JSON.parse(data))
-    },
+    onEvent: ({ event, data }) => event === 'order' && changed.push(JSON.parse(data)),
   })
   return () => {
     clearInterval(timer)
@@ -66,14 +61,12 @@ export function followOrders(read = readAll): () => void {
 
 async function readAll(): Promise<void> {
   const length = Math.min(togetherMax, Math.max(pageLength, found.value?.length ?? 0))
-  await Promise.all([show(query.value, length), readToPack(), readUnpaid()])
+  await Promise.all([show(end, length), readToPack(), readUnpaid()])
 }
 
-export const readToPack = (): Promise<void> =>
-  callAll<OrderDetails>(`/orders?packed=false&limit=${togetherMax}`).then(told => refresh(toPack.peek(), told))
-
-export const readOwed = (): Promise<void> =>
-  callAll<OrderDetails>(`/orders?owed=true&limit=${togetherMax}`).then(told => refresh(owed.peek(), told))
+const readWith = (filter: string): Promise<OrderDetails[]> => callAll(`/orders?${filter}&limit=${togetherMax}`)
+export const readToPack = (): Promise<void> => readWith('packed=false').then(told => refresh(toPack.peek(), told))
+export const readOwed = (): Promise<void> => readWith('owed=true').then(told => refresh(owed.peek(), told))
 
 /** Reads only the newest unpaid orders. The others may be left out, because their time to pay is soon over. */
 const readUnpaid = (): Promise<void> =>
@@ -122,53 +115,35 @@ function fitting({ text, state }: Query): (order: OrderDetails) => boolean {
   return order => (state === 'all' || stateOf(order) === state) && fits(order)
 }
 
-/** The number of the last search, so that late answers to older searches are dropped */
-let questions = 0
-
 /** Searches the orders of this page at once, and those of the shop when the user stops typing. */
-export async function find(wanted: Partial<Query>, isTyping = false): Promise<void> {
-  const question = ++questions
-  query.value = { ...query.peek(), ...wanted }
+export async function find(change: Partial<Query>, isTyping = false): Promise<void> {
+  const wanted = { ...query.peek(), ...change }
+  query.value = wanted
   isLooking.value = true
-  found.value = numbersOf([...orders.peek().values()].filter(fitting(query.value))).slice(0, pageLength)
-  if (isTyping) await new Promise(resolve => setTimeout(resolve, pauseMs))
-  if (question === questions) await show(query.value, pageLength)
+  found.value = numbersOf([...orders.peek().values()].filter(fitting(wanted))).slice(0, pageLength)
+  if (isTyping) await sleep(pauseMs)
+  if (wanted === query.peek()) await show()
 }
 
-async function show(wanted: Query, length: number): Promise<void> {
-  const question = questions
-  const page = await readOn(wanted, end, length)
-  if (question !== questions) return
+/** Reads the list anew or, with `before`, adds older orders. Drops the answer if the user has begun another search meanwhile. */
+export async function show(before = end, length = pageLength): Promise<void> {
+  const wanted = query.peek()
+  let page = await readPage(wanted, before, length)
+  while (page.data.length === 0 && page.next !== null && wanted === query.peek())
+    page = await readPage(wanted, page.next, togetherMax)
+  if (wanted !== query.peek()) return
   isLooking.value = false
   takeIn(page.data)
-  found.value = numbersOf(page.data)
+  const kept = before === end ? [] : (found.peek() ?? [])
+  found.value = [...new Set([...kept, ...numbersOf(page.data)])]
   next.value = page.next
-  newer.value = new Set()
-}
-
-export async function showOlder(): Promise<void> {
-  if (next.value === null) return
-  const question = questions
-  const page = await readOn(query.value, next.value, pageLength)
-  if (question !== questions) return
-  takeIn(page.data)
-  found.value = [...(found.value ?? []), ...numbersOf(page.data)]
-  next.value = page.next
+  if (before === end) newer.value = new Set()
 }
 
 const numbersOf = (list: readonly OrderDetails[]): readonly number[] =>
   list.map(({ number }) => number).sort((one, other) => other - one)
 
 type Page = Part<OrderDetails, number>
-
-/** Reads part after part of the list until one has a fitting order, the list ends, or the user begins another search. */
-async function readOn(wanted: Query, before: number, length: number): Promise<Page> {
-  const question = questions
-  let page = await readPage(wanted, before, length)
-  while (page.data.length === 0 && page.next !== null && question === questions)
-    page = await readPage(wanted, page.next, togetherMax)
-  return page
-}
 
 /** Reads a part of the results of all queries. It goes back only as far as each query has read, so that no order is missing. */
 async function readPage({ text, state }: Query, before: number, length: number): Promise<Page> {
@@ -188,8 +163,7 @@ async function readPage({ text, state }: Query, before: number, length: number):
   }
   const pages = await Promise.all([one(), ...searches.map(read)])
   const next = Math.max(0, ...pages.map(page => page.next ?? 0))
-  const all = new Map(pages.flatMap(({ data }) => data).map(order => [order.number, order]))
-  const fits = ({ number: its }: OrderDetails) => its >= next || its === number
-  const isMeant = (order: OrderDetails) => state === 'all' || stateOf(order) === state
-  return { data: [...all.values()].filter(order => fits(order) && isMeant(order)), next: next === 0 ? null : next }
+  const isMeant = (order: OrderDetails) =>
+    (order.number >= next || order.number === number) && (state === 'all' || stateOf(order) === state)
+  return { data: pages.flatMap(({ data }) => data).filter(isMeant), next: next === 0 ? null : next }
 }

@@ -1,37 +1,20 @@
 import type { OrderDetails } from '@bazaar/contract'
 import { useSignalEffect } from '@preact/signals'
 import { useEffect, useState } from 'preact/hooks'
-import { refusalOf } from '../api.ts'
 import { titleOf } from '../live.ts'
 import { linkTo } from '../route.ts'
 import { say } from '../say.ts'
-import { RefusalNote, useAction } from '../ui/form.tsx'
-import { Button, Done } from '../ui/parts.tsx'
+import { RefusalNote } from '../ui/form.tsx'
+import { Button, Done, Go, Notice } from '../ui/parts.tsx'
+import { useAction } from '../ui/requests.ts'
 import { useScanner } from '../ui/scanner.ts'
 import { count } from '../words.ts'
 import { endOf } from './change.ts'
 import { extrasOf, keptOf, stateOf, stopOf } from './order.ts'
 import { orders, readOrder, toPack } from './orders.ts'
-import {
-  before,
-  begun,
-  changed,
-  done,
-  findAgain,
-  free,
-  giveSign,
-  lacks,
-  leave,
-  mark,
-  miss,
-  missing,
-  packed,
-  packerOf,
-  putOff,
-  takeNext,
-  ticked,
-  toNextOrder,
-} from './packing.ts'
+import * as packing from './packing.ts'
+
+const { before, begun, changed, done, free, missing, packed } = packing
 
 /** Up to this many units of a product have a checkbox each. If there are more, one checkbox stands for all. */
 const ticksMax = 12
@@ -46,33 +29,30 @@ const ticksOf = (order: OrderDetails) =>
     ticks: Array.from({ length: units > scannedMax ? 1 : units }, (_, at) => `${order.number}/${at} ${name}`),
   }))
 
+/** If the packer leaves the view without having ticked anything, other packers may take the order. */
+function leaveUntouched(): void {
+  const order = orders.peek().get(begun.peek() ?? 0)
+  if (order && ticksOf(order).every(({ ticks }) => !ticks.some(tick => done.peek().has(tick)))) void packing.leave(order)
+}
+
 export function PackOne() {
   const order = begun.value === null ? undefined : orders.value.get(begun.value)
   const last = packed.value.at(-1)
   useSignalEffect(() => {
-    if (begun.value === null && free.value.length > 0) void takeNext()
+    if (begun.value === null && free.value.length > 0) void packing.takeNext()
     // After a reload, the page has to read the order again if it was packed or cancelled meanwhile.
     else if (begun.value !== null && !orders.value.has(begun.value)) void readOrder(begun.value)
   })
-  // If the packer leaves this view without having ticked anything, other packers may take the order.
-  useEffect(
-    () => () => {
-      const order = orders.peek().get(begun.peek() ?? 0)
-      if (order && ticksOf(order).every(({ ticks }) => !ticks.some(tick => done.peek().has(tick)))) void leave(order)
-    },
-    [],
-  )
+  useEffect(() => leaveUntouched, [])
   const undo = async () => {
-    await mark(packed.value, false)
+    await packing.mark(packed.value, false)
     begun.value = last ?? null
   }
   return (
     <div class="one">
       <div class="row between quiet">
         <span>{say('{count} orders to pack', { count: toPack.value.length })}</span>
-        <a class="close" href={linkTo('pack', 'all')}>
-          {say('All')}
-        </a>
+        <Go class="close" to={linkTo('pack', 'all')} label={say('All')} />
       </div>
       <Unmarked />
       {last !== undefined && <Done onUndo={undo}>{say('Order {number} is packed.', { number: last })}</Done>}
@@ -88,12 +68,10 @@ export function PackOne() {
 }
 
 export const Missing = () =>
-  [...missing.value].map(name => (
-    <p key={name} class="refused">
-      <b>{say('{product} is missing.', { product: titleOf(name) })}</b>
-      <Button class="bare" onClick={() => refusalOf(() => findAgain(name))} label={say('It is there again')} />
-    </p>
-  ))
+  [...missing.value].map(name => {
+    const found = <Button class="bare" onClick={() => packing.findAgain(name)} label={say('It is there again')} />
+    return <Notice key={name} head={say('{product} is missing.', { product: titleOf(name) })} more={found} />
+  })
 
 /** Warnings for the packer: do not send the order, leave out a returned product, or a product is missing on the shelf */
 export function LeftOut({ order }: { order: OrderDetails }) {
@@ -101,7 +79,7 @@ export function LeftOut({ order }: { order: OrderDetails }) {
   const warnings = [
     stopOf(order),
     ...back.map(({ name, returned }) => say('Leave out {units} {product}.', { units: count(returned), product: titleOf(name) })),
-    ...lacks(order).map(name => say('{product} is missing.', { product: titleOf(name) })),
+    ...packing.lacks(order).map(name => say('{product} is missing.', { product: titleOf(name) })),
   ]
   return warnings.filter(Boolean).map(warning => (
     <span key={warning} class="tell">
@@ -111,14 +89,9 @@ export function LeftOut({ order }: { order: OrderDetails }) {
 }
 
 export function Unmarked() {
-  const [...numbers] = changed.value
-  if (numbers.length === 0) return null
-  return (
-    <p class="refused" role="alert">
-      <b>{say('{count} orders were not marked: {numbers}.', { count: numbers.length, numbers: numbers.join(', ') })}</b>{' '}
-      {say('Look at them again.')}
-    </p>
-  )
+  const given = { count: changed.value.length, numbers: changed.value.join(', ') }
+  const head = say('{count} orders were not marked: {numbers}.', given)
+  return given.count > 0 && <Notice isAlert head={head} more={say('Look at them again.')} />
 }
 
 function Packing({ order }: { order: OrderDetails }) {
@@ -127,12 +100,12 @@ function Packing({ order }: { order: OrderDetails }) {
   const [wrong, setWrong] = useState('')
   const lines = ticksOf(order)
   const left = lines.flatMap(({ ticks }) => ticks).filter(tick => !done.value.has(tick)).length
-  const other = packerOf(order)
+  const other = packing.packerOf(order)
   const isOver = stateOf(order) !== 'paid' || other !== undefined
   const tick = (ticks: readonly string[], isOn: boolean) => {
     setWrong('')
-    done.value = ticks.reduce((all, tick) => ticked(all, tick, isOn), done.value)
-    void run(() => giveSign(order))
+    done.value = ticks.reduce((all, tick) => packing.ticked(all, tick, isOn), done.value)
+    void run(() => packing.giveSign(order))
   }
   useScanner((name, code) => {
     const line = lines.find(line => line.name === name)
@@ -146,6 +119,10 @@ function Packing({ order }: { order: OrderDetails }) {
         : say('Enough of {product}: put this one back.', { product }),
     )
   })
+  const finish = async () => {
+    await packing.mark([number], true)
+    if (changed.peek().length === 0) packing.toNextOrder()
+  }
   const head = (
     <>
       <h1>{say('Order {number}', { number })}</h1>
@@ -161,7 +138,7 @@ function Packing({ order }: { order: OrderDetails }) {
           {other === undefined ? endOf(order) : say('{name} has gone on with this order.', { name: other })}
         </p>
         <div class="row next">
-          <Button class="main" onClick={toNextOrder} label={say('Next order')} />
+          <Button class="main" onClick={packing.toNextOrder} label={say('Next order')} />
         </div>
       </>
     )
@@ -174,7 +151,7 @@ function Packing({ order }: { order: OrderDetails }) {
       )}
       {data.note && <p class="tell large">{data.note}</p>}
       <LeftOut order={order} />
-      {refusal && <RefusalNote refusal={refusal} />}
+      <RefusalNote refusal={refusal} />
       {wrong && (
         <p class="tell large" role="alert">
           {wrong}
@@ -192,7 +169,7 @@ function Packing({ order }: { order: OrderDetails }) {
                 class="bare"
                 disabled={isBusy}
                 aria-label={say('{product} is missing', { product: titleOf(name) })}
-                onClick={() => run(() => miss(order, name))}
+                onClick={() => run(() => packing.miss(order, name))}
                 label={say('Missing')}
               />
             </p>
@@ -212,17 +189,8 @@ function Packing({ order }: { order: OrderDetails }) {
         ))}
       </ul>
       <div class="row next">
-        <Button disabled={isBusy} onClick={() => run(() => putOff(order))} label={say('Later')} />
-        <Button
-          class="main"
-          disabled={left > 0 || isBusy}
-          onClick={() =>
-            run(async () => {
-              await mark([number], true)
-              if (changed.peek().length === 0) toNextOrder()
-            })
-          }
-        >
+        <Button disabled={isBusy} onClick={() => run(() => packing.putOff(order))} label={say('Later')} />
+        <Button class="main" disabled={left > 0 || isBusy} onClick={() => run(finish)}>
           {left > 0 ? say('{count} units to tick', { count: left }) : say('Packed, next order')}
         </Button>
       </div>

@@ -1,13 +1,13 @@
 import type { OrderDetails } from '@bazaar/contract'
 import { useEffect, useMemo, useRef, useState } from 'preact/hooks'
 import { together } from '../api.ts'
-import { products, titleOf } from '../live.ts'
+import { byName, products, titleOf } from '../live.ts'
 import { Titled, useFound } from '../products/find.tsx'
 import { linkTo, route } from '../route.ts'
 import { say } from '../say.ts'
 import { keptSignal, ofBrowser } from '../storage.ts'
-import { useAction } from '../ui/form.tsx'
 import { Button, Done, Go, Lines, Search, Top } from '../ui/parts.tsx'
+import { useAction } from '../ui/requests.ts'
 import { clockOf, count, dayName, dayOfShop, shortDay } from '../words.ts'
 import { endOf } from './change.ts'
 import { Addressed, useCustomers } from './customer.tsx'
@@ -74,7 +74,7 @@ function Many({ list }: { list: readonly OrderDetails[] }) {
     ((order.number <= last && fits(order)) || chosen.value.has(order.number)) &&
     !(markedHere.has(order.number) && stateOf(order) === 'packed')
   const numbers = these.map(({ number }) => number)
-  const sheets = these.reduce((sum, order) => sum + sheetsOf(order).length, 0)
+  const sheets = these.flatMap(sheetsOf).length
   return (
     <>
       <Top
@@ -90,21 +90,12 @@ function Many({ list }: { list: readonly OrderDetails[] }) {
       <Unmarked />
       <Missing />
       <Withdrawn />
-      <Search
-        label={say('Search orders to pack')}
-        placeholder={say('Number, reference, product')}
-        value=""
-        onSearch={text => setSought(text.trim())}
-      />
+      <Search label={say('Search orders to pack')} placeholder={say('Number, reference, product')} onText={setSought} />
       <div class="row choose">
         <label>
-          <input
-            type="checkbox"
-            class="tick"
+          <Tick
             checked={these.length > 0 && these.length >= oldest.length}
-            onChange={({ currentTarget: { checked } }) => {
-              chosen.value = new Set(checked ? oldest.map(({ number }) => number) : [])
-            }}
+            choose={isOn => new Set(isOn ? oldest.map(({ number }) => number) : [])}
           />
           {these.length > 0
             ? say('{chosen} of {all} chosen', { chosen: count(these.length), all: count(all.length) })
@@ -123,7 +114,7 @@ function Many({ list }: { list: readonly OrderDetails[] }) {
       </div>
       <ol class="parcels">
         {list.filter(isShown).map(order => (
-          <Parcel key={order.number} order={order} isTicked={chosen.value.has(order.number)} />
+          <Parcel key={order.number} order={order} />
         ))}
       </ol>
     </>
@@ -133,45 +124,41 @@ function Many({ list }: { list: readonly OrderDetails[] }) {
 /** Tells the packer which printed sheets are no longer right, because their orders have changed */
 function Withdrawn() {
   const numbers = [...printed.value.keys()]
-  useEffect(() => {
-    const unread = numbers.filter(number => !orders.peek().has(number))
-    void together(unread, readOrder).catch(() => {})
-  }, [])
+  const unread = numbers.filter(number => !orders.peek().has(number))
+  useEffect(() => void together(unread, readOrder), [])
   const isRight = (order: OrderDetails) =>
     stateOf(order) === 'packed' || (stateOf(order) === 'paid' && printed.value.get(order.number) === contentOf(order))
   const known = numbers.flatMap(number => orders.value.get(number) ?? [])
   const those = known.filter(order => !isRight(order)).map(({ number }) => number)
   if (those.length === 0) return null
+  const given = { count: those.length, numbers: those.join(', ') }
   const forget = () => {
     printed.value = new Map([...printed.value].filter(([number]) => !those.includes(number)))
   }
   return (
     <p class="tell" role="status">
-      {say('Take out {count} printed sheets, they are no longer right: {numbers}.', {
-        count: those.length,
-        numbers: those.join(', '),
-      })}{' '}
+      {say('Take out {count} printed sheets, they are no longer right: {numbers}.', given)}{' '}
       <Button onClick={forget} label={say('They are out')} />
     </p>
   )
 }
 
-function Parcel({ order, isTicked }: { order: OrderDetails; isTicked: boolean }) {
+/** A checkbox that changes which orders are chosen. `choose` returns the numbers of these orders. */
+function Tick({ choose, ...box }: { checked: boolean; disabled?: boolean; choose: (isOn: boolean) => ReadonlySet<number> }) {
+  const change = (isOn: boolean) => {
+    chosen.value = choose(isOn)
+  }
+  return <input type="checkbox" class="tick" {...box} onChange={event => change(event.currentTarget.checked)} />
+}
+
+function Parcel({ order }: { order: OrderDetails }) {
   const { number, createdAt, reference, data = {} } = order
   const isOff = stateOf(order) !== 'paid'
   const by = packerOf(order)
   return (
     <li class={isOff ? 'off' : ''}>
       <label>
-        <input
-          type="checkbox"
-          class="tick"
-          disabled={isOff}
-          checked={isTicked && !isOff}
-          onChange={({ currentTarget: { checked } }) => {
-            chosen.value = ticked(chosen.value, number, checked)
-          }}
-        />
+        <Tick disabled={isOff} checked={chosen.value.has(number) && !isOff} choose={isOn => ticked(chosen.value, number, isOn)} />
         <b>{number}</b>{' '}
         <small>
           {shortDay(dayOfShop(createdAt))} {clockOf(createdAt)}
@@ -199,11 +186,7 @@ function Parcel({ order, isTicked }: { order: OrderDetails; isTicked: boolean })
           ))}
         </ul>
       </div>
-      {!isOff && (
-        <a class="close" href={linkTo('orders', String(number))}>
-          {say('Open')}
-        </a>
-      )}
+      {!isOff && <Go class="close" to={linkTo('orders', number)} label={say('Open')} />}
     </li>
   )
 }
@@ -213,15 +196,20 @@ const linesMax = 10
 /** Up to this many units of a product have a box each on paper, to tick by hand. If there are more, one box stands for all. */
 const boxesMax = 12
 
-function sheetsOf(order: OrderDetails): readonly ReturnType<typeof keptOf>[] {
+/** The packing sheets of an order, each with its products and with its place among the sheets of the order */
+function sheetsOf(order: OrderDetails) {
   const kept = keptOf(order)
-  return Array.from({ length: Math.max(1, Math.ceil(kept.length / linesMax)) }, (_, at) =>
-    kept.slice(at * linesMax, (at + 1) * linesMax),
-  )
+  const all = Math.max(1, Math.ceil(kept.length / linesMax))
+  return Array.from({ length: all }, (_, at) => ({
+    order,
+    at: at + 1,
+    all,
+    lines: kept.slice(at * linesMax, (at + 1) * linesMax),
+  }))
 }
 
 function Sheets({ orders, back }: { orders: readonly OrderDetails[]; back: string }) {
-  const sheets = orders.reduce((sum, order) => sum + sheetsOf(order).length, 0)
+  const sheets = orders.flatMap(sheetsOf)
   const { customers, missing, isReading } = useCustomers(orders)
   const start = () => {
     const here = orders.filter(order => stateOf(order) === 'paid')
@@ -231,53 +219,51 @@ function Sheets({ orders, back }: { orders: readonly OrderDetails[]; back: strin
   return (
     <>
       <Top
-        head={say('{count} sheets', { count: sheets })}
+        head={say('{count} sheets', { count: sheets.length })}
         why={missing > 0 ? say('Missing addresses: {missing}', { missing }) : say('The oldest order comes first.')}
       >
         <Button class="main" disabled={isReading} onClick={start} label={say('Print')} />
         <Go to={back} label={say('Back')} />
       </Top>
       <div class="sheets">
-        {orders.flatMap(order =>
-          sheetsOf(order).map((lines, at, all) => (
-            <article key={`${order.number} ${at}`} class="sheet">
-              <header class="row between">
-                <h2>{say('Order {number}', { number: order.number })}</h2>
-                <span>{say('Sheet {at} of {all}', { at: at + 1, all: all.length })}</span>
-              </header>
-              <b class="large">{order.reference}</b>
-              <small>
-                {dayName(dayOfShop(order.createdAt))}, {clockOf(order.createdAt)}
-              </small>
-              <b>{extrasOf(order)}</b>
-              <Addressed customer={customers.get(order.number)} />
-              {stopOf(order) !== '' && <p class="must large">{stopOf(order)}</p>}
-              {stateOf(order) === 'unpaid' && <p class="must large">{say('Not paid yet. Do not send it.')}</p>}
-              {order.data?.note && <p class="must large">{order.data.note}</p>}
-              <table>
-                <tbody>
-                  {lines.map(({ name, units }) => (
-                    <tr key={name}>
-                      <td class="boxes">
-                        {Array.from({ length: units > boxesMax ? 1 : units }, (_, at) => (
-                          <i key={at} />
-                        ))}
-                      </td>
-                      <td>
-                        <b>{count(units)}</b>
-                      </td>
-                      <td>
-                        <b>{titleOf(name)}</b>
-                        {titleOf(name) !== name && <small>{name}</small>}
-                      </td>
-                    </tr>
-                  ))}
-                </tbody>
-              </table>
-              <footer class="small">{say('{count} units in this order', { count: unitsOf(order) })}</footer>
-            </article>
-          )),
-        )}
+        {sheets.map(({ order, at, all, lines }) => (
+          <article key={`${order.number} ${at}`} class="sheet">
+            <header class="row between">
+              <h2>{say('Order {number}', { number: order.number })}</h2>
+              <span>{say('Sheet {at} of {all}', { at, all })}</span>
+            </header>
+            <b class="large">{order.reference}</b>
+            <small>
+              {dayName(dayOfShop(order.createdAt))}, {clockOf(order.createdAt)}
+            </small>
+            <b>{extrasOf(order)}</b>
+            <Addressed customer={customers.get(order.number)} />
+            {stopOf(order) !== '' && <p class="must large">{stopOf(order)}</p>}
+            {stateOf(order) === 'unpaid' && <p class="must large">{say('Not paid yet. Do not send it.')}</p>}
+            {order.data?.note && <p class="must large">{order.data.note}</p>}
+            <table>
+              <tbody>
+                {lines.map(({ name, units }) => (
+                  <tr key={name}>
+                    <td class="boxes">
+                      {Array.from({ length: units > boxesMax ? 1 : units }, (_, at) => (
+                        <i key={at} />
+                      ))}
+                    </td>
+                    <td>
+                      <b>{count(units)}</b>
+                    </td>
+                    <td>
+                      <b>{titleOf(name)}</b>
+                      {titleOf(name) !== name && <small>{name}</small>}
+                    </td>
+                  </tr>
+                ))}
+              </tbody>
+            </table>
+            <footer class="small">{say('{count} units in this order', { count: unitsOf(order) })}</footer>
+          </article>
+        ))}
       </div>
     </>
   )
@@ -285,11 +271,9 @@ function Sheets({ orders, back }: { orders: readonly OrderDetails[]; back: strin
 
 /** The products of all these orders together, for one walk along the shelves */
 function Shelves({ orders: those }: { orders: readonly OrderDetails[] }) {
-  const needs = Map.groupBy(
-    those.flatMap(order => keptOf(order).map(line => ({ ...line, number: order.number }))),
-    ({ name }) => name,
-  )
-  const names = useFound(new Map([...needs.keys()].map(name => [name, products.value.get(name) ?? { name }])), '')
+  const wanted = those.flatMap(order => keptOf(order).map(line => ({ ...line, number: order.number })))
+  const needs = Map.groupBy(wanted, ({ name }) => name)
+  const sorted = useFound(byName([...needs.keys()].map(name => products.value.get(name) ?? { name })), '')
   return (
     <>
       <Top
@@ -302,10 +286,10 @@ function Shelves({ orders: those }: { orders: readonly OrderDetails[] }) {
       <Lines
         class="differences"
         head={[say('Product'), say('Units'), say('Orders')]}
-        rows={names.map(name => {
-          const lines = needs.get(name) ?? []
+        rows={sorted.map(product => {
+          const lines = needs.get(product.name) ?? []
           return [
-            <Titled product={products.value.get(name) ?? { name }} />,
+            <Titled product={product} />,
             <b>{count(lines.reduce((sum, { units }) => sum + units, 0))}</b>,
             <span class="wrap">{lines.map(({ number, units }) => `${number} (${count(units)})`).join(', ')}</span>,
           ]

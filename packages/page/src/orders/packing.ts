@@ -1,11 +1,12 @@
 import type { OrderDetails } from '@bazaar/contract'
 import { computed, signal } from '@preact/signals'
-import { newKey, refusalOf, ShopRefusal, together } from '../api.ts'
-import { facts, now } from '../live.ts'
+import { newKey, refusalOf, together } from '../api.ts'
+import { now } from '../clock.ts'
+import { facts } from '../live.ts'
 import { keptSignal, ofBrowser } from '../storage.ts'
 import { clockOf } from '../words.ts'
 import { changeSeen, sendChange } from './change.ts'
-import { keptOf } from './order.ts'
+import { keptOf, packerIn } from './order.ts'
 import { orders, readOrder, takeIn, toPack } from './orders.ts'
 
 /** After this many ms without a sign that somebody still packs an order, other packers may take it. */
@@ -32,14 +33,10 @@ export async function mark(numbers: readonly number[], isPacked: boolean): Promi
   await together(numbers, async number => {
     const order = orders.peek().get(number)
     if (order === undefined) return
-    try {
-      done.push(await sendChange(order, isPacked ? 'packed' : 'put back on the list', { packed: isPacked }))
-      markedHere.add(number)
-    } catch (error) {
-      if (!(error instanceof ShopRefusal)) throw error
-      others.push(number)
-      await readOrder(number).catch(() => {})
-    }
+    const refusal = await refusalOf(async () => done.push(await sendChange(order, { packed: isPacked })))
+    if (refusal === null) return markedHere.add(number)
+    others.push(number)
+    return refusalOf(() => readOrder(number))
   })
   takeIn(done)
   const marked = done.map(({ number }) => number)
@@ -60,20 +57,19 @@ export const before = signal<string | undefined>(undefined)
 /** A name for this browser, because two phones may be signed in with the same token */
 const browser = keptSignal('browser', newKey().slice(-4), ofBrowser)
 const ownName = (): string => `${facts.value?.by ?? 'owner'} ${browser.value}`
-/** True if this browser packs the order. `packer` is like `anna 7f3a 14:05`: name, browser and time of the last sign. */
+/** True if this browser packs the order */
 const isOurs = ({ data }: OrderDetails): boolean => data?.packer?.startsWith(`${ownName()} `) === true
-const nameOf = ({ data }: OrderDetails): string | undefined => data?.packer?.replace(/ \w{4} \d\d:\d\d$/, '')
 const ageOf = ({ updatedAt }: OrderDetails): number => now.value - Date.parse(updatedAt ?? '')
 
 /** Another packer who packs this order; undefined if there is none */
 export const packerOf = (order: OrderDetails): string | undefined =>
-  isOurs(order) || ageOf(order) > silentMs ? undefined : nameOf(order)
+  isOurs(order) || ageOf(order) > silentMs ? undefined : packerIn(order.data)
 
 /** Marks the order as being packed here, or returns false if another packer was faster. */
 async function claim(order: OrderDetails): Promise<boolean> {
   if (isOurs(order) && ageOf(order) < signedEveryMs) return true
-  const packer = `${ownName()} ${clockOf(new Date(now.value).toISOString())}`
-  const refusal = await refusalOf(() => changeSeen(order, 'begun', { data: { packer } }))
+  const packer = `${ownName()} ${clockOf(now.value)}`
+  const refusal = await refusalOf(() => changeSeen(order, { data: { packer } }))
   if (refusal === null) return true
   if (refusal.reason !== 'CHANGED' && refusal.reason !== 'WRONG_STATE') throw refusal
   await readOrder(order.number)
@@ -102,7 +98,7 @@ export async function takeNext(): Promise<void> {
   isTaking = true
   try {
     for (let [order] = free.peek(); order !== undefined && begun.peek() === null; [order] = free.peek()) {
-      const [name, isNew] = [nameOf(order), !isOurs(order)]
+      const [name, isNew] = [packerIn(order.data), !isOurs(order)]
       if (!(await claim(order))) continue
       before.value = isNew ? name : undefined
       begun.value = order.number
@@ -127,7 +123,7 @@ export function toNextOrder(): void {
 /** Stops packing an order, so that other packers can take it. */
 export async function leave(order: OrderDetails): Promise<void> {
   toNextOrder()
-  if (isOurs(order)) await changeSeen(order, 'left to others', { data: { packer: null } })
+  if (isOurs(order)) await changeSeen(order, { data: { packer: null } })
 }
 
 export function putOff(order: OrderDetails): Promise<void> {
@@ -138,16 +134,14 @@ export function putOff(order: OrderDetails): Promise<void> {
 /** Tells all packers that this product is not on the shelf. */
 export async function miss(order: OrderDetails, name: string): Promise<void> {
   const names = [...new Set([...missingIn(order), name])]
-  await changeSeen(order, 'put off', { data: { packer: null, missing: names.join('\n') } })
+  await changeSeen(order, { data: { packer: null, missing: names.join('\n') } })
   toNextOrder()
 }
 
 export async function findAgain(name: string): Promise<void> {
-  await together(
-    toPack.peek().filter(order => missingIn(order).includes(name)),
-    async order => {
-      const left = missingIn(order).filter(other => other !== name)
-      await changeSeen(order, 'found', { data: { missing: left.join('\n') || null } })
-    },
-  )
+  const lacking = toPack.peek().filter(order => missingIn(order).includes(name))
+  await together(lacking, order => {
+    const left = missingIn(order).filter(other => other !== name)
+    return changeSeen(order, { data: { missing: left.join('\n') || null } })
+  })
 }

@@ -1,17 +1,19 @@
 import type { Product, ProductChange } from '@bazaar/contract'
 import { useEffect, useState } from 'preact/hooks'
-import { call, refusalOf, together } from '../api.ts'
-import { followShelves, now, products, titleOf } from '../live.ts'
+import { call, type Part, refusalOf, together } from '../api.ts'
+import { now } from '../clock.ts'
+import { followShelves, products, titleOf } from '../live.ts'
 import { isAsking, whenKnown } from '../outbox.ts'
 import { go, linkTo } from '../route.ts'
 import { say } from '../say.ts'
 import { keptSignal, ofBrowser, setIn } from '../storage.ts'
 import { reasonsOf } from '../ui/form.tsx'
-import { Button, Go, Lines, More, pageLength, Search, Top, WorkTable } from '../ui/parts.tsx'
+import { Button, Go, Input, Lines, Notice, Search, Top, useFirst, WorkTable } from '../ui/parts.tsx'
+import { useAction } from '../ui/requests.ts'
 import { useScanner } from '../ui/scanner.ts'
 import { count, plain, signed } from '../words.ts'
 import { goOn, pathOf, saveCount, typedUnits } from './edits.tsx'
-import { Titled, useFound } from './find.tsx'
+import { searchWords, Titled, useFound } from './find.tsx'
 
 interface Count {
   text: string
@@ -33,7 +35,7 @@ whenKnown.push(({ path, body }, answer) => {
 /** How many more units were counted than expected; below 0 if units are missing, and null if the text is no whole number */
 function differenceOf({ text, seen }: Count): number | null {
   const typed = typedUnits(text)
-  return 'value' in typed && typed.value >= 0 ? typed.value - seen : null
+  return typeof typed === 'number' && typed >= 0 ? typed - seen : null
 }
 
 const note = (name: string, next: Count | null): void => setIn(counted, name, next)
@@ -42,8 +44,7 @@ const note = (name: string, next: Count | null): void => setIn(counted, name, ne
 async function countedSince(name: string, since: string): Promise<number> {
   let sum = 0
   for (let before = ''; ; ) {
-    const path = `${pathOf(name)}/history${before}`
-    const { data, next } = await call<{ data: ProductChange[]; next: string | null }>(path)
+    const { data, next } = await call<Part<ProductChange>>(`${pathOf(name)}/history${before}`)
     const later = data.filter(({ at }) => (at ?? '') > since)
     for (const { what, change } of later) if (what === 'counted') sum += change
     if (next === null || later.length < data.length) return sum
@@ -55,9 +56,7 @@ async function countedSince(name: string, since: string): Promise<number> {
 export function CountView() {
   useEffect(followShelves, [])
   const [sought, setSought] = useState('')
-  const [shown, setShown] = useState(pageLength)
-  const all = products.value
-  const found = useFound(all, sought)
+  const [shown, more] = useFirst(useFound(products.value, sought))
   const [wanted, setWanted] = useState<string | null>(null)
   useScanner((name, code) => {
     setSought(name ?? code)
@@ -73,25 +72,22 @@ export function CountView() {
         head={say('Count what lies on the shelf.')}
         why={say('Everything that lies there counts, also what is sold and not yet packed. The shop goes on selling.')}
       >
-        <Go isMain to={linkTo('products', 'differences')} label={say('Finish, {count} counted', { count: counted.value.size })} />
+        <Go
+          class="link main"
+          to={linkTo('products', 'differences')}
+          label={say('Finish, {count} counted', { count: counted.value.size })}
+        />
         <Go to={linkTo('products')} label={say('Later')} />
       </Top>
-      <Search
-        key={wanted}
-        label={say('Search products')}
-        placeholder={say('Search title or SKU')}
-        value={sought}
-        onSearch={setSought}
-      />
+      <Search key={wanted} {...searchWords} defaultValue={sought} onText={setSought} />
       <WorkTable class="typed counting" columns={[[say('Product')], [say('Counted'), 112, 'num'], ['', 280]]}>
         <tbody>
-          {found.slice(0, shown).map(name => {
-            const product = all.get(name)
-            return product && <Row key={name} product={product} />
-          })}
+          {shown.map(product => (
+            <Row key={product.name} product={product} />
+          ))}
         </tbody>
       </WorkTable>
-      <More of={found.length} shown={shown} onMore={setShown} />
+      {more}
     </>
   )
 }
@@ -123,15 +119,14 @@ function Row({ product }: { product: Product }) {
         <Titled product={product} />
       </td>
       <td class="num field">
-        <input
-          autocomplete="off"
+        <Input
           inputMode="numeric"
           aria-label={say('Count of {product}', { product: product.title ?? name })}
           data-field="counted"
           data-key={name}
           value={known?.text ?? ''}
-          onInput={event => type(event.currentTarget.value)}
-          onBlur={() => void leave().catch(() => {})}
+          onText={type}
+          onBlur={leave}
           onKeyDown={event => event.key === 'Enter' && goOn(event.currentTarget)}
         />
       </td>
@@ -145,36 +140,31 @@ function Row({ product }: { product: Product }) {
 function Told({ counted }: { counted: Count }) {
   const difference = differenceOf(counted)
   const typed = typedUnits(counted.text)
-  if (difference === null) return <b>{'problem' in typed ? typed.problem : say('Type a whole number.')}</b>
+  if (difference === null) return <b>{typeof typed === 'string' ? typed : say('Type a whole number.')}</b>
   const expected = say('{units} expected', { units: count(counted.seen) })
   const units = count(Math.abs(difference))
   if (difference === 0) return <span class="safe">{expected}</span>
-  return (
-    <>
-      <b>{difference < 0 ? say('{units} missing', { units }) : say('{units} too many', { units })}</b>, {expected}
-    </>
-  )
+  return [<b>{difference < 0 ? say('{units} missing', { units }) : say('{units} too many', { units })}</b>, `, ${expected}`]
 }
 
 export function DifferencesView() {
   const [problems, setProblems] = useState<readonly string[]>([])
-  const [isBusy, setBusy] = useState(false)
-  const readable = [...counted.value].filter(([, each]) => differenceOf(each) !== null)
-  const wrong = readable.filter(([, each]) => differenceOf(each) !== 0)
+  const { run, isBusy } = useAction()
+  const readable = [...counted.value].flatMap(([name, each]) => {
+    const difference = differenceOf(each)
+    return difference === null ? [] : { ...each, name, difference }
+  })
+  const wrong = readable.filter(({ difference }) => difference !== 0)
   const save = async () => {
-    setBusy(true)
     const refused: string[] = []
-    await together(wrong, async ([name, each]) => {
-      const counted = each.seen + (differenceOf(each) ?? 0)
-      const refusal = await refusalOf(async () => {
-        await saveCount(name, { counted, seen: each.seen + (await countedSince(name, each.since)) })
-      })
+    await together(readable, async ({ name, seen, since, difference }) => {
+      if (difference === 0) return note(name, null)
+      const send = async () => saveCount({ name, counted: seen + difference, seen: seen + (await countedSince(name, since)) })
+      const refusal = await refusalOf(send)
       if (refusal?.reason === 'PRODUCT_NOT_FOUND') note(name, null)
       if (refusal !== null) refused.push(`${titleOf(name)}: ${reasonsOf(refusal).join(' ')}`)
     })
-    for (const [name, each] of readable) if (differenceOf(each) === 0) note(name, null)
     setProblems(refused)
-    setBusy(false)
     if (refused.length === 0) go(linkTo('products'))
   }
   return (
@@ -186,30 +176,22 @@ export function DifferencesView() {
         <Button
           class="main"
           disabled={isBusy || isAsking('/products') || readable.length === 0}
-          onClick={save}
+          onClick={() => run(save)}
           label={say('Save {count} counts', { count: readable.length })}
         />
         <Go to={linkTo('products', 'count')} label={say('Go on counting')} />
       </Top>
       {problems.map(problem => (
-        <p key={problem} class="refused" role="alert">
-          <b>{say('Not saved.')}</b> {problem}
-        </p>
+        <Notice key={problem} isAlert head={say('Not saved.')} more={problem} />
       ))}
       {wrong.length > 0 && (
         <Lines
           class="differences"
           head={[say('Product'), say('Expected'), say('Counted'), say('Difference'), say('At its price')]}
-          rows={wrong.map(([name, each]) => {
+          rows={wrong.map(({ name, seen, difference }) => {
             const product = products.value.get(name) ?? { name, price: 0 }
-            const difference = differenceOf(each) ?? 0
-            return [
-              <Titled product={product} />,
-              count(each.seen),
-              count(each.seen + difference),
-              <b>{signed(difference)}</b>,
-              plain(difference * product.price),
-            ]
+            const worth = plain(difference * product.price)
+            return [<Titled product={product} />, count(seen), count(seen + difference), <b>{signed(difference)}</b>, worth]
           })}
         />
       )}

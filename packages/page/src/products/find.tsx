@@ -2,6 +2,7 @@ import type { Product } from '@bazaar/contract'
 import { folded } from '@bazaar/contract/product-name'
 import { useMemo } from 'preact/hooks'
 import { products } from '../live.ts'
+import { say } from '../say.ts'
 import { Opener } from '../ui/work.tsx'
 
 type Named = Pick<Product, 'name' | 'title'>
@@ -46,25 +47,21 @@ function inOrder(products: Iterable<Named>): string[] {
   return keyed.sort((one, other) => titles.compare(one.what, other.what) || one.size - other.size).map(({ name }) => name)
 }
 
-/** The names of the products that a search finds. They are sorted again only when a product comes or goes. */
-export function useFound(all: ReadonlyMap<string, Named>, sought: string): readonly string[] {
-  const titles = Array.from(all.values(), textOf).join('\n')
-  const sorted = useMemo(() => inOrder(all.values()), [titles])
-  return useMemo(() => {
-    const isSought = finder(sought)
-    return sorted.filter(name => isSought(textOf(all.get(name) ?? { name })))
-  }, [sorted, sought])
+/** The products that a search finds. They are sorted again only when a product comes or goes. */
+export function useFound<Item extends Named>(all: ReadonlyMap<string, Item>, sought: string): readonly Item[] {
+  const sorted = useMemo(() => inOrder(all.values()), [Array.from(all.values(), textOf).join('\n')])
+  const isSought = finder(sought)
+  const names = useMemo(() => sorted.filter(name => isSought(textOf(all.get(name) ?? { name }))), [sorted, sought])
+  return names.flatMap(name => all.get(name) ?? [])
 }
+
+export const searchWords = { label: say('Search products'), placeholder: say('Search title or SKU') }
 
 /** The title of a product in a row. The size is in bold, because people look for it. */
 export function Titled({ product, isLink }: { product: Named; isLink?: boolean }) {
   const { name } = product
   const [what, size] = sizeOf(product)
-  const words = (
-    <>
-      {what} {size !== '' && <b>{size}</b>}
-    </>
-  )
+  const words = [what, ' ', size !== '' && <b>{size}</b>]
   return (
     <>
       {isLink ? <Opener at={name}>{words}</Opener> : words} {product.title !== undefined && <small>{name}</small>}

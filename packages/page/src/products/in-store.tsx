@@ -1,40 +1,35 @@
 import type { Product } from '@bazaar/contract'
 import { useEffect, useState } from 'preact/hooks'
-import { attempt, besidePage, call, refusalOf, ShopRefusal, untilAnswered } from '../api.ts'
+import { ask, besidePage, call, ShopRefusal } from '../api.ts'
 import { say } from '../say.ts'
+import type { Piece } from '../store/goods.ts'
 import { Form, RefusalNote } from '../ui/form.tsx'
 import { Button } from '../ui/parts.tsx'
+import { useAction } from '../ui/requests.ts'
 import { pathOf } from './edits.tsx'
 
 /** The longest side of a picture in the store, in pixels. */
 const sideMax = 1200
 
-interface Shown {
-  name: string
-  text?: string
-  /** The path of the picture, relative to the page */
-  picture?: string | undefined
-}
+type Shown = Pick<Piece, 'name' | 'text' | 'picture'>
 
 /** What customers see of a product besides its title and price. */
 export function InStore({ product: { name, title = name } }: { product: Product }) {
   const [shown, setShown] = useState<Shown | null>(null)
-  const [refusal, setRefusal] = useState<ShopRefusal | null>(null)
+  const { run, refusal } = useAction()
   useEffect(() => {
     // The browser may keep the answer for a second, and the owner may just have changed it.
-    call<{ data: Shown[] }>(`/store/products?at=${Date.now()}`).then(
-      ({ data }) => setShown(data.find(each => each.name === name) ?? { name }),
-      () => {},
-    )
+    const list = call<{ data: Shown[] }>(`/store/products?at=${Date.now()}`)
+    void list.then(({ data }) => setShown(data.find(each => each.name === name) ?? { name }))
   }, [])
   if (shown === null) return null
   const put = async (what: 'text' | 'picture', body: unknown, next: Partial<Shown>) => {
-    await untilAnswered(() => attempt(body === undefined ? 'DELETE' : 'PUT', `${pathOf(name)}/${what}`, { body }))
+    await ask(body === undefined ? 'DELETE' : 'PUT', `${pathOf(name)}/${what}`, { body })
     setShown({ ...shown, ...next })
   }
   const show = async (file?: File) => {
     const picture = file && `${pathOf(name)}/picture?v=${Date.now()}`.slice(1)
-    setRefusal(await refusalOf(async () => put('picture', file && (await smaller(file)), { picture })))
+    await run(async () => put('picture', file && (await smaller(file)), { picture }))
   }
   return (
     <section class="cut">
@@ -55,7 +50,7 @@ export function InStore({ product: { name, title = name } }: { product: Product 
           onChange={event => show(event.currentTarget.files?.[0])}
         />
       </label>
-      {refusal && <RefusalNote refusal={refusal} />}
+      <RefusalNote refusal={refusal} />
       {shown.picture && <Button onClick={() => show()} label={say('Take the picture away')} />}
       <Form about={`text ${name}`} onSend={field => put('text', { text: field('text') }, { text: field('text') })}>
         <label>

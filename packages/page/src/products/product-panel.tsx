@@ -1,15 +1,15 @@
 import type { Product, ProductChange } from '@bazaar/contract'
 import { useEffect, useState } from 'preact/hooks'
-import { call, type Part, ShopRefusal } from '../api.ts'
+import { call, type Part, ShopRefusal, together } from '../api.ts'
 import { heldOf, products } from '../live.ts'
 import { send } from '../outbox.ts'
 import { close, linkTo } from '../route.ts'
 import { say } from '../say.ts'
-import { type Fields, Form, TextField } from '../ui/form.tsx'
-import { Button, Lines } from '../ui/parts.tsx'
+import { type Fields, Form } from '../ui/form.tsx'
+import { Button, Lines, TextField } from '../ui/parts.tsx'
 import { enter, Panel } from '../ui/work.tsx'
 import { count, money, signed, timeOf } from '../words.ts'
-import { countsOf, Edit, panelOf, pathOf, SaidOf, saveCount, taken, typedPrice, typedUnits } from './edits.tsx'
+import { countsOf, Edit, pathOf, SaidOf, saveCount, taken, typedPrice, typedUnits } from './edits.tsx'
 import { InStore } from './in-store.tsx'
 
 export function ProductPanel({ product }: { product: Product }) {
@@ -32,11 +32,11 @@ export function ProductPanel({ product }: { product: Product }) {
         {say('{free} to sell, {held} ordered and still here.', units)}
       </small>
       <div class="fields">
-        <Edit product={product} field="title" label={say('Title')} class="all" />
-        <Edit product={product} field="perCustomer" label={say('Limit per customer')} />
+        <Edit product={product} field="title" />
+        <Edit product={product} field="perCustomer" />
       </div>
       <p>
-        <SaidOf name={panelOf(name)} />
+        <SaidOf name={name} fields={['title', 'perCustomer']} />
       </p>
       <Form class="fields cut" about={`stock ${name}`} onSend={change} isKept={false}>
         <TextField label={say('Units that came or went')} name="units" inputMode="text" placeholder={say('40 or −3')} required />
@@ -63,12 +63,12 @@ export function NewProduct() {
     }
     const counts = await countsOf([{ name, quantity: wanted.quantity }])
     await send(say('{product} put on sale', { product: title }), 'PUT', pathOf(name), wanted)
-    for (const { name, ...count } of counts) await saveCount(name, count)
+    await together(counts, saveCount)
     enter(name)
   }
   return (
     <Panel title={say('New product')}>
-      <Form class="fields" onSend={create}>
+      <Form class="fields" about="new product" onSend={create}>
         <TextField label={say('Title')} class="all" name="title" required maxLength={255} />
         <TextField label={say('SKU, if it has one')} class="all" name="name" maxLength={255} />
         <Price />
@@ -81,28 +81,18 @@ export function NewProduct() {
 
 function Price() {
   const [typed, setTyped] = useState('')
-  const read = typed.trim() === '' ? null : typedPrice(typed)
-  return (
-    <TextField
-      label={
-        <>
-          {say('Price')} {read !== null && <span role="status">{'words' in read ? read.words : read.problem}</span>}
-        </>
-      }
-      name="price"
-      inputMode="decimal"
-      placeholder={money(12.5)}
-      onInput={event => setTyped(event.currentTarget.value)}
-      required
-    />
-  )
+  const price = typedPrice(typed)
+  const label = [
+    say('Price'),
+    ' ',
+    typed.trim() !== '' && <span role="status">{typeof price === 'number' ? money(price) : price}</span>,
+  ]
+  return <TextField label={label} name="price" inputMode="decimal" placeholder={money(12.5)} onText={setTyped} required />
 }
 
 function ProductHistory({ path, quantity }: { path: string; quantity: number }) {
   const [page, setPage] = useState<Part<ProductChange> | null>(null)
-  useEffect(() => {
-    call<Part<ProductChange>>(path).then(setPage, () => {})
-  }, [path, quantity])
+  useEffect(() => void call<Part<ProductChange>>(path).then(setPage), [path, quantity])
   const readOlder = async () => {
     const older = await call<Part<ProductChange>>(`${path}?before=${page?.next}`)
     setPage({ data: [...(page?.data ?? []), ...older.data], next: older.next })
@@ -113,10 +103,10 @@ function ProductHistory({ path, quantity }: { path: string; quantity: number }) 
       <h2>{say('Why there are {units}', { units: count(quantity) })}</h2>
       <Lines
         class="why"
-        head={[say('Time'), say('What'), say('Who'), say('Change'), say('To sell')]}
+        head={[say('Time'), say('What'), say('Who'), say('Units'), say('To sell')]}
         rows={page.data.map(moment => [
           timeOf(moment.at),
-          <What moment={moment} />,
+          wordsFor(moment),
           moment.by,
           moment.change === 0 ? '' : signed(moment.change),
           count(moment.quantity),
@@ -140,15 +130,9 @@ const happened: Readonly<Record<ProductChange['what'], string>> = {
   'on sale': say('Put on sale'),
 }
 
-function What({ moment: { what, reason, order, price } }: { moment: ProductChange }) {
+function wordsFor({ what, reason, order, price }: ProductChange) {
   const words = happened[what]
-  if (order !== undefined) {
-    return (
-      <>
-        {words}, <a href={linkTo('orders', String(order))}>{say('order {order}', { order })}</a>
-      </>
-    )
-  }
-  if (reason !== undefined) return <>“{reason}”</>
-  return <>{price === undefined ? words : `${words}: ${money(price)}`}</>
+  if (order !== undefined) return [`${words}, `, <a href={linkTo('orders', order)}>{say('order {order}', { order })}</a>]
+  if (reason !== undefined) return `“${reason}”`
+  return price === undefined ? words : `${words}: ${money(price)}`
 }

@@ -2,18 +2,19 @@ import type { Product } from '@bazaar/contract'
 import { dayOf } from '@bazaar/contract/days'
 import { daysLeft, lookedBackDays, productSheet } from '@bazaar/products'
 import { useEffect, useState } from 'preact/hooks'
-import { call, callAll, refusalOf } from '../api.ts'
-import { followShelves, now, products, zone } from '../live.ts'
+import { call } from '../api.ts'
+import { dayMs, now } from '../clock.ts'
+import { byName, followShelves, products, zone } from '../live.ts'
 import { send } from '../outbox.ts'
 import { linkTo, newItem, route } from '../route.ts'
 import { say } from '../say.ts'
-import { Button, Go, More, pageLength, Search, Top, WorkTable } from '../ui/parts.tsx'
-import { useRead } from '../ui/read.ts'
+import { Button, Go, Search, Top, useFirst, WorkTable } from '../ui/parts.tsx'
+import { useRead } from '../ui/requests.ts'
 import { enter, Work } from '../ui/work.tsx'
 import { count, decimalMark, download, plain } from '../words.ts'
 import { CountView, DifferencesView } from './count-view.tsx'
-import { Edit, forgetSaid, pathOf, SaidOf } from './edits.tsx'
-import { Titled, useFound } from './find.tsx'
+import { Edit, forgetSaid, pathOf, readOffSale, SaidOf } from './edits.tsx'
+import { searchWords, Titled, useFound } from './find.tsx'
 import { NewProduct, ProductPanel } from './product-panel.tsx'
 
 /** The page says when a product sells out only if that is within this many days. */
@@ -32,26 +33,23 @@ function ProductList({ at }: { at: string | null }) {
   const sold = useRead(readSold, []) ?? new Map()
   const [sought, setSought] = useState('')
   const [isOffSale, setOffSale] = useState(false)
-  const [shown, setShown] = useState(pageLength)
   const onSale = products.value
-  const readOffSale = () => callAll<Product>('/products?offSale&limit=1000')
-  const offSale = new Map(useRead(readOffSale, [onSale.size, isOffSale])?.map(product => [product.name, product]))
+  const offSale = byName(useRead(readOffSale, [onSale.size, isOffSale]) ?? [])
   const all = isOffSale ? offSale : onSale
   const found = useFound(all, sought)
+  const [shown, more] = useFirst(found, sought)
   const open = at === null ? undefined : onSale.get(at)
   const days = (product: Product) => daysLeft(product, sold.get(product.name))
-  const save = () => {
-    const listed = found.flatMap(name => all.get(name) ?? [])
-    download('products.csv', productSheet(listed, 'spreadsheet', decimalMark))
-  }
+  const save = () => download('products.csv', productSheet(found, 'spreadsheet', decimalMark))
   const low = [...onSale.values()].filter(product => days(product) <= toldDays && product.quantity > 0).length
+  const given = { count: onSale.size, low: count(low) }
   return (
     <>
       <Top
         head={
           low === 0
-            ? say('{count} products, none nearly sold out.', { count: onSale.size })
-            : say('{count} products, {low} nearly sold out.', { count: onSale.size, low: count(low) })
+            ? say('{count} products, none nearly sold out.', given)
+            : say('{count} products, {low} nearly sold out.', given)
         }
         why={say('Type a price or a number in its row. It is saved when you leave the field.')}
       >
@@ -63,15 +61,7 @@ function ProductList({ at }: { at: string | null }) {
         <Button onClick={() => enter(newItem)} label={say('New product')} />
       </Top>
       <Work label={say('Product')} panel={at === newItem ? <NewProduct /> : open && <ProductPanel key={at} product={open} />}>
-        <Search
-          label={say('Search products')}
-          placeholder={say('Search title or SKU')}
-          value={sought}
-          onSearch={text => {
-            setSought(text)
-            setShown(pageLength)
-          }}
-        >
+        <Search {...searchWords} onText={setSought}>
           {(offSale.size > 0 || isOffSale) && (
             <Button class="bare" aria-pressed={isOffSale} onClick={() => setOffSale(!isOffSale)}>
               {say('Off sale {count}', { count: offSale.size })}
@@ -89,17 +79,16 @@ function ProductList({ at }: { at: string | null }) {
           ]}
         >
           <tbody>
-            {found.slice(0, shown).map(name => {
-              const product = all.get(name)
-              return product && <Row key={name} product={product} days={days(product)} />
-            })}
+            {shown.map(product => (
+              <Row key={product.name} product={product} days={days(product)} />
+            ))}
           </tbody>
         </WorkTable>
         <p class="note" role="status">
           {found.length === 0 &&
             (sought === '' ? say('There is none.') : say('No product has all of this: {sought}', { sought }))}
         </p>
-        <More of={found.length} shown={shown} onMore={setShown} />
+        {more}
       </Work>
     </>
   )
@@ -108,14 +97,8 @@ function ProductList({ at }: { at: string | null }) {
 function Row({ product, days }: { product: Product; days: number }) {
   const { name, title = name, price, quantity, onShelf = quantity } = product
   const isOffSale = !products.value.has(name)
-  const lasts =
-    quantity === 0
-      ? say('Sold out')
-      : days <= toldDays
-        ? say('Sells out in about {count} days', { count: Math.max(1, days) })
-        : ''
-  const putBack = () =>
-    refusalOf(() => send(say('{product} put back on sale', { product: title }), 'PUT', pathOf(name), { price }))
+  const soon = days <= toldDays ? say('Sells out in about {count} days', { count: Math.max(1, days) }) : ''
+  const putBack = () => send(say('{product} put back on sale', { product: title }), 'PUT', pathOf(name), { price })
   return (
     <tr class={!isOffSale && name === route.value.at ? 'open' : ''}>
       <td>
@@ -136,7 +119,9 @@ function Row({ product, days }: { product: Product; days: number }) {
             label={say('Put back on sale')}
           />
         ) : (
-          <SaidOf name={name}>{lasts}</SaidOf>
+          <SaidOf name={name} fields={['price', 'onShelf']}>
+            {quantity === 0 ? say('Sold out') : soon}
+          </SaidOf>
         )}
       </td>
     </tr>
@@ -144,7 +129,7 @@ function Row({ product, days }: { product: Product; days: number }) {
 }
 
 async function readSold(): Promise<ReadonlyMap<string, number>> {
-  const from = dayOf(now.peek() - lookedBackDays * 86_400_000, zone.peek())
+  const from = dayOf(now.peek() - lookedBackDays * dayMs, zone.peek())
   const path = `/sales?from=${from}&to=${dayOf(now.peek(), zone.peek())}`
   const { data } = await call<{ data: { name: string; sold: number }[] }>(path)
   return new Map(data.map(({ name, sold }) => [name, sold]))

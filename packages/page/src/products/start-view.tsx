@@ -1,31 +1,25 @@
-import { priceDecimals } from '@bazaar/contract/money'
+import type { ColumnMeaning, FileColumn, ImportPlan, OpenedFile, RememberedColumns, ToldColumns } from '@bazaar/products'
 import {
-  type ColumnMeaning,
   columnMeanings,
-  type FileColumn,
-  type FileProduct,
-  type ImportPlan,
   nameOfField,
-  type OpenedFile,
   openProductFile,
   planImport,
-  type RememberedColumns,
   readProducts,
-  type ToldColumns,
-  UnreadableProducts,
+  type UnreadableProducts,
   withTold,
 } from '@bazaar/products'
 import { signal } from '@preact/signals'
 import { useMemo, useState } from 'preact/hooks'
-import { refusalOf, ShopRefusal, together } from '../api.ts'
-import { facts, hasOnlySamples, isSample, products, today } from '../live.ts'
+import { ShopRefusal, together } from '../api.ts'
+import { hasOnlySamples, may, products, samples, today } from '../live.ts'
 import { send } from '../outbox.ts'
 import { go, linkTo, route } from '../route.ts'
 import { say } from '../say.ts'
 import { keptSignal, ofBrowser } from '../storage.ts'
-import { Choice, type Fields, Form, RefusalNote, useAction } from '../ui/form.tsx'
-import { Button, Go, Lines, Top } from '../ui/parts.tsx'
-import { count, plain, signed } from '../words.ts'
+import { Choice, type Fields, Form, RefusalNote } from '../ui/form.tsx'
+import { Button, Go, Lines, Notice, Top } from '../ui/parts.tsx'
+import { useAction } from '../ui/requests.ts'
+import { count, decimals, plain, signed } from '../words.ts'
 import { countsOf, pathOf, saveCount, taken, typedPrice, typedUnits } from './edits.tsx'
 import { Titled } from './find.tsx'
 
@@ -36,74 +30,49 @@ const rowsShown = 10
 type Change = ImportPlan['changes'][number]
 
 /** A product file, with the meanings that the user has chosen for its columns */
-interface Brought {
-  fileName: string
-  /** Null if the file cannot be opened; then `problem` says why. */
-  opened: OpenedFile | null
-  problem: string
-  told: ToldColumns
-}
+type Brought = { fileName: string; opened: OpenedFile | Error; told: ToldColumns }
 const brought = signal<Brought | null>(null)
 const remembered = keptSignal<RememberedColumns>('columns', [], ofBrowser)
 
 async function bring(files: FileList | null | undefined): Promise<void> {
   const file = files?.[0]
   if (file === undefined) return
-  const known = { fileName: file.name, problem: '', told: new Map() }
-  try {
-    const bytes = new Uint8Array(await file.arrayBuffer())
-    brought.value = { ...known, opened: await openProductFile(bytes, file.name, decimals()) }
-  } catch (error) {
-    brought.value = { ...known, opened: null, problem: (error as Error).message }
-  }
+  const open = async () => openProductFile(new Uint8Array(await file.arrayBuffer()), file.name, decimals())
+  brought.value = { fileName: file.name, opened: await open().catch(error => error), told: new Map() }
   go(linkTo('start', 'file'))
 }
 
-const decimals = (): number => priceDecimals(facts.peek()?.currency ?? '') ?? 2
-
-function read({ opened, problem, told }: Brought) {
-  const nothing = { listed: null, columns: [], unreadable: 0, isPriceList: false, isForOtherShop: false }
-  if (opened === null) return { ...nothing, remarks: problem.split(/\n\s*/) }
+/** The products in a file. If the file has mistakes, these are in `remarks`, and `unreadable` rows are left out. */
+function read({ opened, told }: Brought) {
   try {
+    if (opened instanceof Error) throw opened
     const options = { told, remembered: remembered.peek(), today: today.peek(), decimals: decimals() }
-    const { products: listed, ...rest } = readProducts(opened, options)
-    return { listed, unreadable: 0, ...rest }
+    return { ...readProducts(opened, options), unreadable: 0 }
   } catch (error) {
-    const remarks = (error as Error).message.split(/\n\s*/)
-    if (!(error instanceof UnreadableProducts)) return { ...nothing, remarks }
-    const { columns, others, rows } = error
-    return { ...nothing, columns, remarks, ...(others.length > 0 && { listed: others, unreadable: rows }) }
+    const { message, columns = [], others = [], rows = 0 } = error as Error & Partial<UnreadableProducts>
+    const [remarks, unreadable] = [message.split(/\n\s*/), others.length > 0 ? rows : 0]
+    return { products: others, columns, remarks, unreadable, isPriceList: false, isForOtherShop: false }
   }
 }
 
-/** Opens files that are dropped on any view, until the returned function is called. */
-export function followDrops(): () => void {
-  const over = (event: DragEvent) => {
-    event.preventDefault()
-    document.body.classList.toggle('over', event.type === 'dragover')
-    if (event.type === 'drop') void bring(event.dataTransfer?.files)
-  }
-  const following = new AbortController()
-  for (const kind of ['dragover', 'dragleave', 'drop'] as const) addEventListener(kind, over, following)
-  return () => following.abort()
+/** Opens a file that is dropped on any view. */
+export function handleDrop(event: DragEvent): void {
+  if (!may('stock')) return
+  event.preventDefault()
+  document.body.classList.toggle('over', event.type === 'dragover')
+  if (event.type === 'drop') void bring(event.dataTransfer?.files)
 }
 
 /** The view that brings products into the shop, from a file or typed */
 export function StartView() {
   const { at } = route.value
-  const samples = [...products.value.values()].filter(isSample)
   if (at === 'open') {
-    const { size } = products.value
+    const all = { count: products.value.size }
+    const why =
+      samples.value.length === 0 ? say('{count} products, and the samples are gone.', all) : say('{count} products.', all)
     return (
-      <Top
-        head={say('The shop is open.')}
-        why={
-          samples.length === 0
-            ? say('{count} products, and the samples are gone.', { count: size })
-            : say('{count} products.', { count: size })
-        }
-      >
-        <Go isMain to={linkTo('shop')} label={say('Sell something')} />
+      <Top head={say('The shop is open.')} why={why}>
+        <Go class="link main" to={linkTo('shop')} label={say('Sell something')} />
         <Go to={linkTo('access', 'invite')} label={say('Invite somebody')} />
       </Top>
     )
@@ -133,10 +102,10 @@ export function StartView() {
         </label>
         <TypeThree />
       </div>
-      {samples.length > 0 && (
+      {samples.value.length > 0 && (
         <p class="note">
-          {say('The shop has {count} samples to try it with.', { count: samples.length })}{' '}
-          <Button class="bare" onClick={() => refusalOf(() => removeSamples())} label={say('Remove them')} />
+          {say('The shop has {count} samples to try it with.', { count: samples.value.length })}{' '}
+          <Button class="bare" onClick={() => removeSamples()} label={say('Remove them')} />
         </p>
       )}
     </>
@@ -144,8 +113,8 @@ export function StartView() {
 }
 
 async function removeSamples(kept: ReadonlySet<string> = new Set()): Promise<void> {
-  const samples = [...products.peek().values()].filter(product => isSample(product) && !kept.has(product.name))
-  await together(samples, ({ name }) => send(say('{product} taken off sale', { product: name }), 'DELETE', pathOf(name)))
+  const gone = samples.peek().filter(({ name }) => !kept.has(name))
+  await together(gone, ({ name }) => send(say('{product} taken off sale', { product: name }), 'DELETE', pathOf(name)))
 }
 
 const fieldsOf = (row: number) => [
@@ -166,7 +135,7 @@ function TypeThree() {
     if (problem !== undefined) throw new ShopRefusal('INVALID', problem)
   }
   return (
-    <Form class="card" onSend={open}>
+    <Form class="card" about="three products" onSend={open}>
       <h2>{say('Or type three')}</h2>
       <div class="three">
         <small>{say('Title')}</small>
@@ -184,95 +153,84 @@ function TypeThree() {
 /** Puts products on sale, and removes the samples if that is wanted. Returns what the shop refused. */
 async function openWith(source: string, changes: readonly Change[], isWithoutSamples: boolean): Promise<string[]> {
   // A new product with the name of a removed sample does not take over the stock of the sample.
-  const ofSamples = [...products.peek().values()].filter(product => isWithoutSamples && isSample(product))
-  const none = new Set(ofSamples.map(({ name }) => name))
+  const none = new Set(isWithoutSamples ? samples.peek().map(({ name }) => name) : [])
   const counts = await countsOf(changes.map(each => (none.has(each.name) ? { quantity: 0, ...each } : each)))
   const problems = await carryOut(source, changes)
   if (problems.length > 0) return problems
-  await together(counts, ({ name, ...count }) => saveCount(name, count))
+  await together(counts, saveCount)
   if (isWithoutSamples) await removeSamples(new Set(changes.map(({ name }) => name)))
   go(linkTo('start', 'open'))
   return []
 }
 
 function FileView({ file }: { file: Brought }) {
-  const { fileName } = file
-  const { listed, columns, unreadable, remarks, isPriceList, isForOtherShop } = useMemo(() => read(file), [file])
+  const { fileName, told } = file
+  const { products: listed, columns, unreadable, remarks, isPriceList, isForOtherShop } = useMemo(() => read(file), [file])
   const [problems, setProblems] = useState<readonly string[]>([])
   const { run, isBusy, refusal } = useAction()
   const [isCounted, setCounted] = useState(false)
   const isNewShop = hasOnlySamples.value
   const [isWithoutSamples, setWithoutSamples] = useState(isNewShop)
-  const all = products.value
-  const samples = [...all.values()].filter(isSample)
-  const shop = isNewShop && isWithoutSamples ? [] : [...all.values()]
-  const { changes, counts } =
-    listed === null ? { changes: [], counts: [] } : planImport(listed, shop, { counted: !isForOtherShop, isPriceList })
+  const shop = isNewShop && isWithoutSamples ? [] : [...products.value.values()]
+  const { changes, counts } = planImport(listed, shop, { counted: !isForOtherShop, isPriceList })
+  const saved = changes.length + (isCounted ? counts.length : 0)
   const start = () =>
     run(async () => {
-      remembered.value = withTold(remembered.value, file.told)
-      if (isCounted) await together(counts, ({ name, ...count }) => saveCount(name, count))
-      setProblems(await openWith(fileName, changes, isWithoutSamples && samples.length > 0))
+      remembered.value = withTold(remembered.value, told)
+      if (isCounted) await together(counts, saveCount)
+      setProblems(await openWith(fileName, changes, isWithoutSamples))
     })
-  const head =
-    listed === null
-      ? say('This file cannot be read yet.')
-      : changes.length + counts.length === 0
-        ? say('There is nothing to change.')
-        : isNewShop
-          ? say('{count} products in this file.', { count: changes.length })
-          : headOf(changes, all)
-  const canStart = changes.length > 0 || (isCounted && counts.length > 0)
+  const head = () => {
+    if (listed.length === 0) return say('This file cannot be read yet.')
+    if (changes.length + counts.length === 0) return say('There is nothing to change.')
+    if (isNewShop) return say('{count} products in this file.', { count: changes.length })
+    const known = changes.filter(({ name }) => products.value.has(name))
+    const priced = known.filter(({ price }) => price !== undefined).length
+    return `${say('{count} new products', { count: changes.length - known.length })}, ${say('{count} new prices.', { count: priced })}`
+  }
   return (
     <>
       <Top
-        head={`${head} ${unreadable > 0 ? say('{count} rows cannot be read.', { count: unreadable }) : ''}`}
+        head={`${head()} ${unreadable > 0 ? say('{count} rows cannot be read.', { count: unreadable }) : ''}`}
         why={say('Nothing has changed yet. This is what <b>{file}</b> would do.', { file: fileName })}
       >
-        {canStart && (
+        {saved > 0 && (
           <Button class="main" disabled={isBusy} onClick={start}>
-            {isNewShop
-              ? say('Open the shop')
-              : say('Save {count} changes', { count: changes.length + (isCounted ? counts.length : 0) })}
+            {isNewShop ? say('Open the shop') : say('Save {count} changes', { count: saved })}
           </Button>
         )}
         <Go to={linkTo('start')} label={say('Another file')} />
       </Top>
-      {refusal && <RefusalNote refusal={refusal} />}
+      <RefusalNote refusal={refusal} />
       {unreadable > 0 && (
         <p>{say('These rows are left out. Correct them in the file, and drop it here again. Nothing is then done twice.')}</p>
       )}
       {[...problems, ...remarks].map(problem => (
-        <p key={problem} class="refused">
-          {problem}
-        </p>
+        <Notice key={problem} more={problem} />
       ))}
-      <ColumnsTold columns={columns} told={file.told} />
+      <ColumnsTold columns={columns} file={file} />
       {changes.length > 0 && <Changes changes={changes} />}
       {counts.length > 0 && (
         <Choice
           checked={isCounted}
           onChange={() => setCounted(!isCounted)}
-          label={say('Take the stock from the file, too: {count} products have another number there', {
-            count: counts.length,
-          })}
+          label={say('Take the stock from the file, too: {count} products have another number there', { count: counts.length })}
         />
       )}
-      {samples.length > 0 && (
+      {samples.value.length > 0 && (
         <Choice
           checked={isWithoutSamples}
           onChange={() => setWithoutSamples(!isWithoutSamples)}
-          label={say('Remove the {count} samples', { count: samples.length })}
+          label={say('Remove the {count} samples', { count: samples.value.length })}
         />
       )}
     </>
   )
 }
 
-function ColumnsTold({ columns, told }: { columns: readonly FileColumn[]; told: ToldColumns }) {
-  if (columns.length === 0) return null
+function ColumnsTold({ columns, file }: { columns: readonly FileColumn[]; file: Brought }) {
   const tell = (heading: string, meaning: ColumnMeaning) => {
-    if (brought.value !== null) brought.value = { ...brought.value, told: new Map(told).set(heading, meaning) }
+    brought.value = { ...file, told: new Map(file.told).set(heading, meaning) }
   }
   return (
     <div class="told">
@@ -292,12 +250,6 @@ function ColumnsTold({ columns, told }: { columns: readonly FileColumn[]; told: 
       ))}
     </div>
   )
-}
-
-function headOf(changes: readonly Change[], all: ReadonlyMap<string, unknown>): string {
-  const fresh = changes.filter(({ name }) => !all.has(name)).length
-  const priced = changes.filter(({ name, price }) => all.has(name) && price !== undefined).length
-  return `${say('{count} new products', { count: fresh })}, ${say('{count} new prices.', { count: priced })}`
 }
 
 /** What the file would change: the largest change of a price first, and new products last */
@@ -340,8 +292,7 @@ async function carryOut(source: string, changes: readonly Change[]): Promise<str
     const part = changes.slice(from, from + togetherMax)
     const rows = { first: count(from + 1), last: count(from + part.length), source }
     const what = say('Rows {first} to {last} of {source}', rows)
-    type Answer = { data: (FileProduct & { error?: { message: string } })[] }
-    const { data } = await send<Answer>(what, 'PUT', '/products', part)
+    const { data } = await send<{ data: { name: string; error?: Error }[] }>(what, 'PUT', '/products', part)
     for (const { name, error } of data) if (error !== undefined) problems.push(`${name}: ${error.message}.`)
   }
   return problems

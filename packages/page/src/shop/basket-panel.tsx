@@ -1,29 +1,17 @@
 import type { OrderDetails } from '@bazaar/contract'
+import { sumOf } from '@bazaar/contract/money'
 import { useState } from 'preact/hooks'
-import { may, now, products, titleOf } from '../live.ts'
+import { now } from '../clock.ts'
+import { may, products, titleOf } from '../live.ts'
 import { Ordered } from '../orders/order-panel.tsx'
 import { typedPrice } from '../products/edits.tsx'
 import { say } from '../say.ts'
-import { Form, RefusalNote, TextField } from '../ui/form.tsx'
-import { Button, Lines } from '../ui/parts.tsx'
+import { type Fields, Form, RefusalNote } from '../ui/form.tsx'
+import { Button, Lines, Stepper, TextField } from '../ui/parts.tsx'
 import { count, money, plain, timeLeft } from '../words.ts'
-import {
-  basket,
-  buy,
-  forget,
-  hold,
-  holdAgain,
-  holdSeconds,
-  holds,
-  isBusy,
-  keepFor,
-  pay,
-  put,
-  refusal,
-  release,
-  sell,
-  takeWhatIsThere,
-} from './basket.ts'
+import * as counter from './basket.ts'
+
+const { basket, holds, holdSeconds, isBusy, refusal } = counter
 
 export const BasketPanel = () => (
   <>
@@ -39,6 +27,7 @@ export const BasketPanel = () => (
 function Hold({ order }: { order: OrderDetails }) {
   const left = Date.parse(order.expiresAt ?? '') - now.value
   const { number } = order
+  const payWords = say('Pay {total}', { total: money(order.total) })
   const isOver = order.state === 'expired' || left <= 0
   return (
     <section class="card" aria-label={say('Order {number}', { number })}>
@@ -53,18 +42,13 @@ function Hold({ order }: { order: OrderDetails }) {
       <div class="row">
         {isOver ? (
           <>
-            <Button class="main" onClick={() => holdAgain(order)} label={say('Hold again')} />
-            <Button onClick={() => forget(order)} label={say('Done')} />
+            <Button class="main" onClick={() => counter.holdAgain(order)} label={say('Hold again')} />
+            <Button onClick={() => counter.forget(order)} label={say('Done')} />
           </>
         ) : (
           <>
-            <Button
-              class="main"
-              disabled={isBusy.value}
-              onClick={() => pay(order)}
-              label={say('Pay {total}', { total: money(order.total) })}
-            />
-            <Button disabled={isBusy.value} onClick={() => release(order)} label={say('Release')} />
+            <Button class="main" disabled={isBusy.value} onClick={() => counter.pay(order)} label={payWords} />
+            <Button disabled={isBusy.value} onClick={() => counter.release(order)} label={say('Release')} />
           </>
         )}
       </div>
@@ -73,13 +57,15 @@ function Hold({ order }: { order: OrderDetails }) {
 }
 
 function Basket() {
-  const lines = Array.from(basket.value, ([name, quantity]) => ({ name, quantity, product: products.value.get(name) }))
-  const total = lines.reduce((sum, { quantity, product }) => sum + (product?.price ?? 0) * quantity, 0)
-  const no = refusal.value
+  const lines = Array.from(basket.value, ([name, units]) => {
+    const { price = 0, quantity: left = 0 } = products.value.get(name) ?? {}
+    return { name, units, left, price }
+  })
+  const total = sumOf(lines, ({ units }) => units)
   return (
     <section id="basket" class="plain">
       <h2>{say('Basket')}</h2>
-      {lines.length === 0 && !no && (
+      {lines.length === 0 && !refusal.value && (
         <p class="note">
           {say('Nothing yet. Add a product to begin.')}{' '}
           {!may('orders') && say('Without the shop’s token an order has one product.')}
@@ -87,32 +73,15 @@ function Basket() {
       )}
       {lines.length > 0 && (
         <Lines
-          rows={lines.map(({ name, quantity, product }) => [
-            <>
-              {titleOf(name)}
-              {(product?.quantity ?? 0) < quantity && (
-                <small> {say('only {left} left', { left: count(product?.quantity ?? 0) })}</small>
-              )}
-            </>,
-            <span class="step">
-              <Button
-                aria-label={say('One {product} less', { product: titleOf(name) })}
-                onClick={() => put(name, quantity - 1)}
-                label="−"
-              />
-              <span>{count(quantity)}</span>
-              <Button
-                aria-label={say('One {product} more', { product: titleOf(name) })}
-                onClick={() => put(name, quantity + 1)}
-                label="+"
-              />
-            </span>,
-            plain((product?.price ?? 0) * quantity),
+          rows={lines.map(({ name, units, left, price }) => [
+            [titleOf(name), left < units && <small> {say('only {left} left', { left: count(left) })}</small>],
+            <Stepper class="step" product={titleOf(name)} units={units} onSet={units => counter.put(name, units)} />,
+            plain(price * units),
           ])}
           foot={[[say('Total'), '', money(total)]]}
         />
       )}
-      {no && <RefusalNote refusal={no} />}
+      <RefusalNote refusal={refusal.value} />
       {lines.length > 0 && <Next total={total} />}
     </section>
   )
@@ -126,26 +95,24 @@ function Next({ total }: { total: number }) {
   const short = refusal.value?.details.short ?? []
   const [first] = short
   if (first !== undefined) {
-    const only = short.length === 1
-    const words = only
-      ? first.stock > 0
-        ? say('Take {left} instead', { left: count(first.stock) })
-        : say('Go on without {product}', { product: titleOf(first.name) })
-      : say('Take what is there')
-    return <Button class="main" onClick={takeWhatIsThere} label={words} />
+    const { name, stock } = first
+    const one =
+      stock > 0 ? say('Take {left} instead', { left: count(stock) }) : say('Go on without {product}', { product: titleOf(name) })
+    return <Button class="main" onClick={counter.takeWhatIsThere} label={short.length === 1 ? one : say('Take what is there')} />
   }
-  if (!may('orders')) return <Button class="main" disabled={isBusy.value} onClick={buy} label={say('Buy')} />
+  const keep = (field: Fields) => counter.keepFor(field('reference'), field('note'), Number(field('days')))
+  if (!may('orders')) return <Button class="main" disabled={isBusy.value} onClick={counter.buy} label={say('Buy')} />
   return (
     <>
       <Till total={total} />
-      <Button disabled={isBusy.value} onClick={hold} label={say('Hold for {count} minutes', { count: holdSeconds / 60 })} />
+      <Button
+        disabled={isBusy.value}
+        onClick={counter.hold}
+        label={say('Hold for {count} minutes', { count: holdSeconds / 60 })}
+      />
       <details class="later">
         <summary>{say('Pay later')}</summary>
-        <Form
-          about="telephone"
-          isKept={false}
-          onSend={field => keepFor(field('reference'), field('note'), Number(field('days')))}
-        >
+        <Form about="telephone" isKept={false} onSend={keep}>
           <TextField label={say('Name or number, which stays noted for good')} name="reference" maxLength={255} />
           <TextField label={say('Note to the packer')} name="note" maxLength={255} />
           <label>
@@ -168,34 +135,26 @@ function Next({ total }: { total: number }) {
 /** Payment at the counter. If the user types how much money the customer gave, the page says how much to give back. */
 function Till({ total }: { total: number }) {
   const [typed, setTyped] = useState('')
-  const given = typed.trim() === '' ? null : typedPrice(typed)
-  const change = given !== null && 'value' in given ? given.value - total : 0
+  const given = typed.trim() === '' ? total : typedPrice(typed)
+  const change = typeof given === 'number' ? given - total : Number.NaN
+  const words =
+    change < 0 ? say('{money} are missing', { money: money(-change) }) : say('Give back {change}.', { change: money(change) })
   return (
     <>
-      <TextField
-        label={say('Money given')}
-        inputMode="decimal"
-        data-field="given"
-        value={typed}
-        onInput={event => setTyped(event.currentTarget.value)}
-      />
-      {given !== null && (
+      <TextField label={say('Money given')} inputMode="decimal" data-field="given" value={typed} onText={setTyped} />
+      {typed.trim() !== '' && (
         <p class="large" role="status">
-          {'problem' in given
-            ? given.problem
-            : change < 0
-              ? say('{money} are missing', { money: money(-change) })
-              : say('Give back {change}.', { change: money(change) })}
+          {typeof given === 'number' ? words : given}
         </p>
       )}
       <div class="row pay">
         <Button
           class="main"
-          disabled={isBusy.value || change < 0 || (given !== null && 'problem' in given)}
-          onClick={() => sell('cash', change)}
+          disabled={isBusy.value || !(change >= 0)}
+          onClick={() => counter.sell('cash', change)}
           label={say('Paid in cash')}
         />
-        <Button class="main" disabled={isBusy.value} onClick={() => sell('card')} label={say('Paid by card')} />
+        <Button class="main" disabled={isBusy.value} onClick={() => counter.sell('card')} label={say('Paid by card')} />
       </div>
     </>
   )

@@ -1,24 +1,25 @@
 import type { BasketRequest, OrderDetails, OrderRequest } from '@bazaar/contract'
 import { computed, signal } from '@preact/signals'
-import { refusalOf, type ShopRefusal } from '../api.ts'
+import { refusalOf, type ShopRefusal, together } from '../api.ts'
 import { may, products, titleOf } from '../live.ts'
 import { changeSeen } from '../orders/change.ts'
 import { unitsOf } from '../orders/order.ts'
-import { readOrder } from '../orders/orders.ts'
-import { isAsking, type SentChange, send, whenKnown } from '../outbox.ts'
+import { orders, readOrder, takeIn } from '../orders/orders.ts'
+import { isAsking, send, whenKnown } from '../outbox.ts'
 import { say } from '../say.ts'
-import { keptSignal, ofTab, storageKeyOf } from '../storage.ts'
+import { keptSignal } from '../storage.ts'
 import { count, duration, money, timeOf } from '../words.ts'
 
 export const holdSeconds = 900
 /** The units in the basket of this tab, by product */
 export const basket = keptSignal<ReadonlyMap<string, number>>('basket', new Map())
-const holdsKey = storageKeyOf('holds')
+/** The numbers of the orders that were held in this tab, the newest first */
+const heldHere = keptSignal<readonly number[]>('holds', [])
 const holdsKept = 20
 
 export const refusal = signal<ShopRefusal | null>(null)
 /** Unpaid orders from this tab, the newest first. If the time to pay is over, an order stays until the user closes it. */
-export const holds = signal<readonly OrderDetails[]>([])
+export const holds = computed(() => heldHere.value.filter(isUnsettled).flatMap(number => orders.value.get(number) ?? []))
 export const news = signal<{ head: string; why: string } | null>(null)
 /** True while the outcome of an order is not known yet */
 export const isBusy = computed(() => isAsking('/orders'))
@@ -45,10 +46,12 @@ export function takeWhatIsThere(): void {
 }
 
 /** Orders everything in the basket at the prices on the page. If a product is short or has a new price, orders nothing. */
-async function order(more: Partial<BasketRequest>): Promise<OrderDetails> {
-  const lines = linesNow()
-  const what = say('{products} ordered', { products: wordsOf(lines) })
-  return (await send<{ data: OrderDetails }>(what, 'POST', '/orders', { ...more, lines })).data
+async function order(more?: Partial<BasketRequest>): Promise<OrderDetails> {
+  const lines = Array.from(basket.value, ([name, quantity]) => ({ name, quantity, price: products.value.get(name)?.price }))
+  // Without `more`, this is the plain order of one product that needs no token.
+  const body = more === undefined ? lines[0] : { ...more, lines }
+  return (await send<{ data: OrderDetails }>(say('{products} ordered', { products: wordsOf(lines) }), 'POST', '/orders', body))
+    .data
 }
 
 export const hold = (): Promise<void> => acting(() => order({ hold: holdSeconds }))
@@ -65,91 +68,68 @@ export const sell = (payment: 'cash' | 'card', change = 0): Promise<void> =>
 export async function keepFor(reference: string, note: string, days: number): Promise<void> {
   const more = { ...(reference !== '' && { reference }), ...(note !== '' && { data: { note } }) }
   const { number, expiresAt } = await order({ hold: days * 86_400, packed: false, ...more })
-  const until = timeOf(expiresAt)
-  news.value = {
-    head: say('Order {number} is kept until {until}.', { number, until }),
-    why: say('You find it among the unpaid orders. Mark it as paid there, and it waits to be packed.'),
-  }
+  const why = say('You find it among the unpaid orders. Mark it as paid there, and it waits to be packed.')
+  news.value = { head: say('Order {number} is kept until {until}.', { number, until: timeOf(expiresAt) }), why }
 }
 
-export function buy(): Promise<void> {
-  const lines = linesNow().slice(0, 1)
-  return acting(async () => {
-    const began = performance.now()
-    const what = say('{products} ordered', { products: wordsOf(lines) })
-    const { data } = await send<{ data: OrderDetails }>(what, 'POST', '/orders', lines[0])
-    const { number, total } = data
-    const given = { products: wordsOf(lines), total: money(total), number }
-    tell(say('{products}, {total}: order {number}.', given), performance.now() - began)
+export const buy = (): Promise<void> =>
+  acting(async beganMs => {
+    const { number, total, lines } = await order()
+    tell(say('{products}, {total}: order {number}.', { products: wordsOf(lines), total: money(total), number }), beganMs)
   })
-}
 
 export const pay = (order: OrderDetails): Promise<void> =>
-  acting(async () => {
-    const began = performance.now()
-    await changeSeen(order, say('paid'), { state: 'placed' })
-    tell(say('Order {number} is paid.', { number: order.number }), performance.now() - began)
+  acting(async beganMs => {
+    await changeSeen(order, { state: 'placed' })
+    tell(say('Order {number} is paid.', { number: order.number }), beganMs)
   })
 
 export const release = (order: OrderDetails): Promise<void> =>
   acting(async () => {
-    await changeSeen(order, say('released'), { state: 'cancelled' })
+    await changeSeen(order, { state: 'cancelled' })
     const why = say('{count} units went back into stock.', { count: unitsOf(order) })
     news.value = { head: say('Order {number} is released.', { number: order.number }), why }
   })
 
-export const holdAgain = (order: OrderDetails): Promise<void> =>
-  acting(() => changeSeen(order, say('held'), { hold: holdSeconds }))
+export const holdAgain = (order: OrderDetails): Promise<void> => acting(() => changeSeen(order, { hold: holdSeconds }))
 
 export function forget({ number }: OrderDetails): void {
-  keep(holds.value.filter(each => each.number !== number))
+  heldHere.value = heldHere.value.filter(other => other !== number)
 }
 
 /** Reads the held orders of this tab again: somebody else may have paid or released them, or their time is up. */
-export async function readHolds(): Promise<void> {
-  const numbers: number[] = JSON.parse(ofTab.getItem(holdsKey) ?? '[]')
-  const orders = await Promise.all(numbers.map(readOrder))
-  const since = holds.value.filter(({ number }) => !numbers.includes(number))
-  keep([...since, ...orders.filter(isStillHeld)])
-}
+export const readHolds = (): Promise<void> => together(heldHere.peek().filter(isUnsettled), readOrder)
 
-const isStillHeld = ({ state }: OrderDetails): boolean => state === 'held' || state === 'expired'
+const isUnsettled = (number: number): boolean => ['held', 'expired'].includes(orders.value.get(number)?.state ?? 'held')
 
-function keep(orders: readonly OrderDetails[]): void {
-  holds.value = orders.slice(0, holdsKept)
-  ofTab.setItem(holdsKey, JSON.stringify(holds.value.map(({ number }) => number)))
-}
-
-whenKnown.push(({ method, path, body }: SentChange, answer) => {
+whenKnown.push(({ method, path, body }, answer) => {
   const order = (answer as { data?: OrderDetails } | null)?.data
   if (order === undefined || !path.startsWith('/orders')) return
   if (method === 'POST') {
-    const lines = 'lines' in (body as object) ? (body as BasketRequest).lines : [body as OrderRequest]
+    const { lines = [body as OrderRequest], hold } = body as Partial<BasketRequest>
     // Removes only the ordered units. Units that were added to the basket during the request stay.
     refill(lines.map(({ name, quantity }) => [name, inBasket(name) - quantity]))
+    // An order that is kept for days does not go into `holds`: the user finds it among the unpaid orders.
+    if (hold === holdSeconds && order.number)
+      heldHere.value = [order.number, ...heldHere.value.filter(isUnsettled)].slice(0, holdsKept)
   }
-  const others = holds.value.filter(({ number }) => number !== order.number)
-  const isOurs = method === 'POST' || others.length < holds.value.length
-  // An order that is kept for days does not go into `holds`: the user finds it among the unpaid orders.
-  if (isOurs) keep(isStillHeld(order) && order.packed === undefined ? [order, ...others] : others)
+  if (heldHere.value.includes(order.number)) takeIn([order])
 })
-
-const linesNow = () =>
-  Array.from(basket.value, ([name, quantity]) => ({ name, quantity, price: products.value.get(name)?.price }))
 
 const wordsOf = (lines: readonly { name: string; quantity: number }[]): string =>
   lines.map(({ name, quantity }) => `${count(quantity)} ${titleOf(name)}`).join(', ')
 
-function tell(head: string, ms: number): void {
-  news.value = { head, why: say('Two of three disks have it, so it counts. This took {time}.', { time: duration(ms) }) }
+function tell(head: string, beganMs: number): void {
+  const time = duration(performance.now() - beganMs)
+  news.value = { head, why: say('Two of three disks have it, so it counts. This took {time}.', { time }) }
 }
 
 /** Runs one action at a time, and shows the shop's refusal. */
-async function acting(action: () => Promise<unknown>): Promise<void> {
+async function acting(action: (beganMs: number) => Promise<unknown>): Promise<void> {
   if (isBusy.value) return
   refusal.value = null
   news.value = null
-  refusal.value = await refusalOf(action)
+  refusal.value = await refusalOf(() => action(performance.now()))
   // `CHANGED` means that somebody else has paid or released the order.
   if (refusal.value?.reason === 'CHANGED') await readHolds()
 }

@@ -5,7 +5,7 @@ import { useFound } from '../products/find.tsx'
 import { linkTo } from '../route.ts'
 import { say } from '../say.ts'
 import { SignIn } from '../sign-in.tsx'
-import { Button, Go, More, pageLength, Search, Top } from '../ui/parts.tsx'
+import { Button, Go, Search, Top, useFirst } from '../ui/parts.tsx'
 import { useScanner } from '../ui/scanner.ts'
 import { count, money } from '../words.ts'
 import { basket, inBasket, news, put, readHolds } from './basket.ts'
@@ -18,18 +18,13 @@ const searchFrom = 20
 
 export function ShopView() {
   const [sought, setSought] = useState('')
-  const [shown, setShown] = useState(pageLength)
-  useEffect(() => {
-    if (may('orders')) void readHolds().catch(() => {})
-  }, [may('orders')])
-
-  const scan = (name: string | undefined, code: string) => {
+  useEffect(() => void (may('orders') && readHolds()), [may('orders')])
+  useScanner((name, code) => {
     if (name !== undefined) return put(name, inBasket(name) + 1)
     news.value = { head: say('No product has the code {code}.', { code }), why: '' }
-  }
-  useScanner(scan)
+  })
   const all = [...products.value.values()]
-  const found = useFound(products.value, sought)
+  const [shown, more] = useFirst(useFound(products.value, sought))
   const mayBuy = may('orders') || facts.value?.ordersNeedToken === false
   const units = [...basket.value.values()].reduce((sum, quantity) => sum + quantity, 0)
   const state = isLive.value
@@ -42,21 +37,14 @@ export function ShopView() {
       </Top>
       <div class="split">
         <div>
-          {all.length >= searchFrom && <Search label={say('Find a product')} value={sought} onSearch={setSought} />}
+          {all.length >= searchFrom && <Search label={say('Find a product')} onText={setSought} />}
           <ul class="goods">
-            {found.slice(0, shown).map(name => {
-              const product = products.value.get(name)
-              return product && <Row key={name} product={product} mayBuy={mayBuy} />
-            })}
+            {shown.map(product => (
+              <Row key={product.name} product={product} mayBuy={mayBuy} />
+            ))}
           </ul>
-          <More of={found.length} shown={shown} onMore={setShown} />
-          {units > 0 && (
-            <Button
-              class="bar main"
-              onClick={() => document.querySelector('#basket')?.scrollIntoView()}
-              label={say('Basket, {count} units', { count: units })}
-            />
-          )}
+          {more}
+          {units > 0 && <Button class="bar main" onClick={showBasket} label={say('Basket, {count} units', { count: units })} />}
         </div>
         <aside aria-label={say('Basket')}>
           {mayBuy ? <BasketPanel /> : <SignIn what={say('Orders need the shop’s token.')} />}
@@ -65,6 +53,8 @@ export function ShopView() {
     </>
   )
 }
+
+const showBasket = (): void => document.querySelector('#basket')?.scrollIntoView()
 
 function Row({ product, mayBuy }: { product: Product; mayBuy: boolean }) {
   const { name, title = name, price, quantity } = product
@@ -91,8 +81,6 @@ function headline(all: readonly Product[]): string {
   const out = all.filter(({ quantity }) => quantity === 0).length
   if (!areProductsKnown.value) return say('Nobody can say yet what is on sale.')
   if (all.length === 0) return say('Nothing is on sale yet.')
-  const { length } = all
-  return out === 0
-    ? say('{count} products, all in stock.', { count: length })
-    : say('{count} products, {out} out of stock.', { count: length, out: count(out) })
+  const given = { count: all.length, out: count(out) }
+  return out === 0 ? say('{count} products, all in stock.', given) : say('{count} products, {out} out of stock.', given)
 }

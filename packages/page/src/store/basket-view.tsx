@@ -1,5 +1,5 @@
 import { say } from '../say.ts'
-import { Button } from '../ui/parts.tsx'
+import { Button, Go } from '../ui/parts.tsx'
 import { available, basketLines, basketSum, deliver, order, orderStep, shortLines, trouble, want, way } from './basket.ts'
 import { cards, inMoney, nameOf, type Piece, storeFacts } from './goods.ts'
 import { BoughtPiece, Steps, SumLine } from './parts.tsx'
@@ -14,6 +14,8 @@ export function BasketView() {
     void order()
   }
   const goOn = () => want(Object.fromEntries(short.map(({ piece, quantity }) => [piece.name, quantity])))
+  const sum = inMoney(basketSum.value)
+  const words = { none: say('Order and pay {sum}', { sum }), asking: say('One moment…'), waiting: say('It is your turn soon…') }
   return (
     <form onSubmit={send}>
       <h1>{say('Your basket')}</h1>
@@ -33,14 +35,16 @@ export function BasketView() {
         {trouble.value && <p class="tell">{trouble.value}</p>}
       </div>
       <ul class="pieces">
-        {lines.map(({ piece, quantity }) => {
-          const sum = quantity > 0 ? inMoney(quantity * piece.price) : say('Sold out')
-          return (
-            <BoughtPiece key={piece.name} path={piece.picture} title={nameOf(piece)} sum={sum}>
-              {quantity > 0 ? <Steps piece={piece} /> : <Instead of={piece} />}
-            </BoughtPiece>
-          )
-        })}
+        {lines.map(({ piece, quantity }) => (
+          <BoughtPiece
+            key={piece.name}
+            path={piece.picture}
+            title={nameOf(piece)}
+            sum={quantity > 0 ? inMoney(quantity * piece.price) : say('Sold out')}
+          >
+            {quantity > 0 ? <Steps piece={piece} /> : <Instead of={piece} />}
+          </BoughtPiece>
+        ))}
       </ul>
       <fieldset class="ways" aria-label={say('Delivery')}>
         {delivery.map(each => (
@@ -62,25 +66,12 @@ export function BasketView() {
         )}
       </p>
       <div class="bar">
-        <a class="link" href="#all">
-          {say('Back')}
-        </a>
+        <Go to="#all" label={say('Back')} />
         {short.length > 0 ? (
           // Has its own `key`: if this button turned into the one below during a click, the browser would send the form.
-          <Button
-            key="go on"
-            class="main"
-            onClick={goOn}
-            label={say('Go on with the rest, {sum}', { sum: inMoney(basketSum.value) })}
-          />
+          <Button key="go on" class="main" onClick={goOn} label={say('Go on with the rest, {sum}', { sum })} />
         ) : (
-          <Button key="order" class="main" type="submit" disabled={orderStep.value !== 'none'}>
-            {orderStep.value === 'none'
-              ? say('Order and pay {sum}', { sum: inMoney(basketSum.value) })
-              : orderStep.value === 'asking'
-                ? say('One moment…')
-                : say('It is your turn soon…')}
-          </Button>
+          <Button key="order" class="main" type="submit" disabled={orderStep.value !== 'none'} label={words[orderStep.value]} />
         )}
       </div>
     </form>

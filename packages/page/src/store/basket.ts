@@ -1,7 +1,7 @@
 import { computed, signal } from '@preact/signals'
-import { attempt, isWorthRepeating, newKey, ShopRefusal } from '../api.ts'
+import { attempt, isWorthRepeating, newKey, ShopRefusal, sleep } from '../api.ts'
 import { say } from '../say.ts'
-import { ofBrowser, storageKeyOf } from '../storage.ts'
+import { keptSignal, ofBrowser, storageKeyOf } from '../storage.ts'
 import { type Delivery, type Piece, pieces, readPieces, readStore, storeFacts } from './goods.ts'
 
 /** How long the page keeps asking for a payment page, in ms. With thousands of customers, the last ones wait for a minute. */
@@ -24,22 +24,14 @@ interface Wish {
   readonly sent?: { readonly key: string; readonly body: object; readonly at: number }
 }
 
-const wishKey = storageKeyOf('store')
-const readWish = (): Wish => JSON.parse(ofBrowser.getItem(wishKey) ?? '{"units":{}}')
-export const wish = signal(readWish())
-addEventListener('storage', ({ key }) => {
-  if (key === wishKey) wish.value = readWish()
-})
+export const wish = keptSignal<Wish>('store', { units: {} }, ofBrowser)
 
-function keep(next: Wish): void {
-  wish.value = next
-  ofBrowser.setItem(wishKey, JSON.stringify(next))
+function note(change: Partial<Wish>): void {
+  wish.value = { ...wish.value, ...change }
 }
 
-export const empty = (): void => keep({ units: {} })
-
 /** Forgets a payment page that is closed, and the units that the shop kept for it. */
-export const forgetPage = (): void => keep({ ...wish.value, page: undefined, kept: undefined, sent: undefined })
+export const forgetPage = (): void => note({ page: undefined, kept: undefined, sent: undefined })
 
 /** A message that the customer has to read before he can go on */
 export const trouble = signal('')
@@ -51,11 +43,11 @@ export const available = ({ name, quantity }: Piece): number => quantity + (wish
 
 export function want(changes: Units): void {
   const units = Object.entries({ ...wish.value.units, ...changes }).filter(([, quantity]) => quantity > 0)
-  keep({ ...wish.value, units: Object.fromEntries(units), sent: undefined })
+  note({ units: Object.fromEntries(units), sent: undefined })
   trouble.value = ''
 }
 
-export const deliver = ({ title }: Delivery): void => keep({ ...wish.value, delivery: title, sent: undefined })
+export const deliver = ({ title }: Delivery): void => note({ delivery: title, sent: undefined })
 
 export const basketLines = computed(() =>
   Object.entries(wish.value.units).flatMap(([name, wanted]) => {
@@ -92,7 +84,7 @@ export async function order(): Promise<void> {
   try {
     const total = basketSum.value
     const opened = await openPage()
-    keep({ ...wish.value, page: opened.page, kept: wish.value.units, sent: undefined })
+    note({ page: opened.page, kept: wish.value.units, sent: undefined })
     if (Math.abs(opened.total - total) < 0.005) return location.assign(opened.url)
     await Promise.all([readStore(), readPieces()])
     trouble.value = priceChanged
@@ -107,12 +99,12 @@ export async function order(): Promise<void> {
 
 async function openPage() {
   // Reads the stored basket, because another tab may have sent the same order a moment ago.
-  const { page: instead, sent: last } = readWish()
+  const { page: instead, sent: last } = JSON.parse(ofBrowser.getItem(storageKeyOf('store')) ?? '{}') as Partial<Wish>
   const lines = basketLines.value.map(({ piece: { name, price }, quantity }) => ({ name, quantity, price }))
   const body = { lines, delivery: way.value?.title, home: storeAddress(), instead }
   const isSame = last !== undefined && Date.now() - last.at < sentMaxMs
   const sent = isSame ? last : { key: newKey('store'), body, at: Date.now() }
-  keep({ ...wish.value, sent })
+  note({ sent })
   const deadline = performance.now() + orderPatienceMs
   type Opened = { data: { page: string; url: string; total: number } }
   for (;;) {
@@ -120,7 +112,7 @@ async function openPage() {
     if (!(answer instanceof ShopRefusal)) return answer.data
     const isOver = isNo(answer) || answer.reason === 'TOO_MANY_REQUESTS' || performance.now() > deadline
     if (isOver) throw answer
-    await new Promise(resolve => setTimeout(resolve, 500 + 1000 * Math.random()))
+    await sleep(500 + 1000 * Math.random())
   }
 }
 
@@ -152,7 +144,7 @@ async function refused(refusal: ShopRefusal): Promise<void> {
     change(name, { quantity: stock - kept[name] })
   }
   pieces.value = news
-  keep({ ...wish.value, kept, sent: isNo(refusal) ? undefined : wish.value.sent })
+  note({ kept, sent: isNo(refusal) ? undefined : wish.value.sent })
   const isKnown = reasons[reason] !== undefined
   trouble.value = reasons[reason] ?? say('Something has changed in the shop. Please look at your basket again.')
   if (!isKnown || reason === 'STORE_CLOSED') await Promise.all([readStore(), readPieces()])

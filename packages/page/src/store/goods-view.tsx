@@ -1,14 +1,14 @@
 import { useState } from 'preact/hooks'
+import { dayMs, now } from '../clock.ts'
 import { timeLeft } from '../counts.ts'
 import { dateLanguage, say } from '../say.ts'
-import { Button } from '../ui/parts.tsx'
+import { Button, Go } from '../ui/parts.tsx'
 import { available, basketLines, goodsSum, want, wish } from './basket.ts'
-import { type Card, cards, clock, inMoney, type Piece, storeFacts, storeState } from './goods.ts'
+import { type Card, cards, inMoney, type Piece, storeFacts, storeState } from './goods.ts'
 import { Photo, Steps } from './parts.tsx'
 
 /** With this many units or more, the page does not say how many are left. */
 const manyUnits = 10
-const dayMs = 86_400_000
 
 export function GoodsView() {
   const { name = '', text = '', hasVAT = true } = storeFacts.value ?? {}
@@ -35,9 +35,7 @@ export function GoodsView() {
         <aside class="bar" aria-label={say('Your basket')}>
           <span>{say('{count} pieces', { count })}</span>
           <b class="large">{inMoney(goodsSum.value)}</b>
-          <a class="link main" href="#basket">
-            {say('Check out')}
-          </a>
+          <Go class="link main" to="#basket" label={say('Check out')} />
         </aside>
       )}
     </>
@@ -45,10 +43,10 @@ export function GoodsView() {
 }
 
 function Opening({ at }: { at: Date }) {
-  const left = at.getTime() - clock.value
+  const left = at.getTime() - now.value
   const time = at.toLocaleTimeString(dateLanguage, { timeStyle: 'short' })
   const date = at.toLocaleDateString(dateLanguage, { weekday: 'long', day: 'numeric', month: 'long' })
-  const isToday = at.toDateString() === new Date(clock.value).toDateString()
+  const isToday = at.toDateString() === new Date(now.value).toDateString()
   return (
     <>
       <p class="clock" role="timer">

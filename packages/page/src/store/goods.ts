@@ -1,6 +1,7 @@
 import type { Product } from '@bazaar/contract'
 import { computed, signal } from '@preact/signals'
-import { attempt, refusalOf, untilAnswered } from '../api.ts'
+import { ask, refusalOf } from '../api.ts'
+import { now, setClock } from '../clock.ts'
 import { moneyFormat } from '../counts.ts'
 import type { OwnersStore } from '../online/store.ts'
 import { language } from '../say.ts'
@@ -21,26 +22,22 @@ export interface Piece extends Product {
 
 export const storeFacts = signal<StoreFacts | null>(null)
 export const pieces = signal<ReadonlyMap<string, Piece>>(new Map())
-/** The shop's clock, in ms. */
-export const clock = signal(Date.now())
-let aheadMs = 0
 
 /** The state of the store. Each page opens it by the clock, so that thousands of pages need not ask at the same moment. */
 export const storeState = computed(() => {
   const { state, opens } = storeFacts.value ?? { state: 'none', opens: null }
-  return state === 'soon' && clock.value >= Date.parse(opens ?? '') ? 'open' : state
+  return state === 'soon' && now.value >= Date.parse(opens ?? '') ? 'open' : state
 })
 
 export const inMoney = (sum: number): string => moneyFormat(storeFacts.value?.currency ?? '').format(sum)
 export const nameOf = ({ name, title = name }: Piece): string => title
 
 /** Asks without a token, so that the owner's browser also gets what customers see. */
-export const askShop = <T>(path: string): Promise<T> => untilAnswered(() => attempt<T>('GET', path, { as: null }))
+export const askShop = <T>(path: string): Promise<T> => ask('GET', path, { as: null })
 
 export async function readStore(): Promise<void> {
   const { data } = await askShop<{ data: StoreFacts }>('/store')
-  aheadMs = data.now - Date.now()
-  clock.value = data.now
+  setClock(data.now)
   storeFacts.value = data
 }
 
@@ -52,9 +49,6 @@ export async function readPieces(): Promise<void> {
 
 /** Keeps the page up to date for as long as it is open. */
 export async function followGoods(): Promise<void> {
-  setInterval(() => {
-    clock.value = Date.now() + aheadMs
-  }, 1000)
   let wake = () => {}
   document.addEventListener('visibilitychange', () => document.hidden || wake())
   for (;;) {
@@ -70,10 +64,7 @@ export async function followGoods(): Promise<void> {
 }
 
 /** Products whose titles differ only after the last " - " or ", ": `Tour shirt, red, M` and `Tour shirt, red, L`. */
-export interface Card {
-  title: string
-  sizes: { size: string; piece: Piece }[]
-}
+export type Card = { title: string; sizes: { size: string; piece: Piece }[] }
 
 export const cards = computed((): Card[] => {
   const groups = new Map<string, Card['sizes']>()

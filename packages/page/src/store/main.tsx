@@ -4,6 +4,7 @@ import { isSilent } from '../api.ts'
 import { language, languages, say } from '../say.ts'
 import { keepFocus } from '../ui/focus.ts'
 import { guardClicks } from '../ui/hand.ts'
+import { Go } from '../ui/parts.tsx'
 import { BasketView } from './basket-view.tsx'
 import { followGoods, storeFacts } from './goods.ts'
 import { GoodsView } from './goods-view.tsx'
@@ -40,9 +41,7 @@ function Store() {
       <main class={view === null ? 'wide' : ''}>{view ?? <GoodsView />}</main>
       <nav class="small quiet" aria-label={say('More about this shop')}>
         {pages.map(({ title }) => (
-          <a key={title} href={`#page/${encodeURIComponent(title)}`}>
-            {title}
-          </a>
+          <Go key={title} class="" to={`#page/${encodeURIComponent(title)}`} label={title} />
         ))}
         <a href="#withdraw">{say('Withdraw from contract here')}</a>
         {languages.filter(each => each !== language).map(linkTo)}

@@ -1,8 +1,9 @@
 import type { Extra, OrderDetails } from '@bazaar/contract'
 import { signal } from '@preact/signals'
-import { ShopRefusal } from '../api.ts'
+import { refusalOf, sleep } from '../api.ts'
 import { dateLanguage, say } from '../say.ts'
-import { empty, forgetPage, storeAddress, wish } from './basket.ts'
+import { Go } from '../ui/parts.tsx'
+import { forgetPage, storeAddress, wish } from './basket.ts'
 import { askShop, inMoney, type Piece, pieces } from './goods.ts'
 import { BoughtPiece, SumLine } from './parts.tsx'
 
@@ -27,22 +28,18 @@ const isLate = signal(false)
 const readOrder = async (page: string): Promise<Bought> => (await askShop<{ data: Bought }>(`/checkout/${page}`)).data
 
 export async function followOrder(page: string): Promise<void> {
-  for (;;) {
-    if (!document.hidden)
-      try {
-        const order = await readOrder(page)
-        const isOver = order.isSlow || order.state !== 'unpaid'
-        if (isOver && page === wish.value.page) {
-          isLate.value = order.state === 'refunded'
-          empty()
-        }
-        bought.value = order
-      } catch (error) {
-        isUnknown.value = error instanceof ShopRefusal && error.reason === 'ORDER_NOT_FOUND'
-        if (isUnknown.value) return
-      }
+  const read = async () => {
+    const order = await readOrder(page)
+    if ((order.isSlow || order.state !== 'unpaid') && page === wish.value.page) {
+      isLate.value = order.state === 'refunded'
+      wish.value = { units: {} }
+    }
+    bought.value = order
+  }
+  while (!isUnknown.value) {
+    isUnknown.value = !document.hidden && (await refusalOf(read))?.reason === 'ORDER_NOT_FOUND'
     const isWaiting = bought.value === null || (bought.value.state === 'unpaid' && !bought.value.isSlow)
-    await new Promise(resolve => setTimeout(resolve, isWaiting ? pauses.unpaid : pauses.later))
+    await sleep(isWaiting ? pauses.unpaid : pauses.later)
   }
 }
 
@@ -80,9 +77,7 @@ export function OrderView() {
       ))}
       <SumLine what={state === 'unpaid' || state === 'ended' ? say('Total') : say('Paid')} sum={total} isTotal />
       {refunded > 0 && <SumLine what={say('Given back')} sum={refunded} />}
-      <a class="link" href="#all">
-        {state === 'refunded' || state === 'ended' ? say('Look what is left') : say('Back to the shop')}
-      </a>
+      <Go to="#all" label={state === 'refunded' || state === 'ended' ? say('Look what is left') : say('Back to the shop')} />
     </section>
   )
 }

@@ -1,5 +1,5 @@
 import { say } from '../say.ts'
-import { Button, type Contents } from '../ui/parts.tsx'
+import { type Contents, Stepper } from '../ui/parts.tsx'
 import { available, want, wish } from './basket.ts'
 import { inMoney, nameOf, type Piece } from './goods.ts'
 
@@ -30,16 +30,7 @@ export const SumLine = ({ what, sum, isTotal = false }: { what: string; sum: num
 )
 
 export function Steps({ piece }: { piece: Piece }) {
-  const { name, perCustomer = Number.POSITIVE_INFINITY } = piece
-  const title = nameOf(piece)
-  const units = wish.value.units[name] ?? 0
-  const isMost = units >= Math.min(available(piece), perCustomer)
-  const [less, more] = [say('One {title} less', { title }), say('One {title} more', { title })]
-  return (
-    <span class="steps">
-      <Button aria-label={less} onClick={() => want({ [name]: units - 1 })} label="−" />
-      <b>{units}</b>
-      <Button aria-label={more} disabled={isMost} onClick={() => want({ [name]: units + 1 })} label="+" />
-    </span>
-  )
+  const { name, perCustomer = Infinity } = piece
+  const [units, max] = [wish.value.units[name] ?? 0, Math.min(available(piece), perCustomer)]
+  return <Stepper class="steps" product={nameOf(piece)} units={units} max={max} onSet={units => want({ [name]: units })} />
 }

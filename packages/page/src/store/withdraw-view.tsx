@@ -1,13 +1,17 @@
 import { signal } from '@preact/signals'
-import { attempt, refusalOf, untilAnswered } from '../api.ts'
+import { ask } from '../api.ts'
 import { say } from '../say.ts'
-import { Button } from '../ui/parts.tsx'
+import { Button, TextField } from '../ui/parts.tsx'
+import { useAction } from '../ui/requests.ts'
 import { bought, dateOf } from './order-view.tsx'
 
 type Receipt = Record<'at' | 'name', string> & { number: number; isMailed: boolean }
 
 const receipt = signal<Receipt | null>(null)
-const trouble = signal('')
+const reasons: Readonly<Record<string, string>> = {
+  ORDER_NOT_FOUND: say('No order has this number and this e-mail address.'),
+  WRONG_STATE: say('This order was not paid, so there is no contract.'),
+}
 
 /**
  * The form to withdraw from a contract. EU law wants two steps (Directive (EU) 2023/2673, which adds Article 11a to Directive
@@ -15,6 +19,7 @@ const trouble = signal('')
  * statement, its date and its time.
  */
 export function WithdrawView({ page }: { page: string | null }) {
+  const { run, refusal } = useAction()
   if (receipt.value !== null) {
     const { number, name, at, isMailed } = receipt.value
     return (
@@ -36,42 +41,30 @@ export function WithdrawView({ page }: { page: string | null }) {
     const fields = new FormData(event.currentTarget as HTMLFormElement)
     const name = String(fields.get('name')).trim()
     const order = page === null ? { number: Number(fields.get('number')), email: String(fields.get('email')).trim() } : { page }
-    trouble.value = ''
-    const refusal = await refusalOf(async () => {
-      const sent = { body: { ...order, name }, as: null }
-      const { data } = await untilAnswered(() => attempt<{ data: Omit<Receipt, 'name'> }>('POST', '/withdrawals', sent))
-      receipt.value = { ...data, name }
-    })
-    if (refusal === null) return
-    const reasons: Readonly<Record<string, string>> = {
-      ORDER_NOT_FOUND: say('No order has this number and this e-mail address.'),
-      WRONG_STATE: say('This order was not paid, so there is no contract.'),
-    }
-    trouble.value = reasons[refusal.reason] ?? say('The shop does not answer. Please try again.')
+    const { data } = await ask<{ data: Omit<Receipt, 'name'> }>('POST', '/withdrawals', { body: { ...order, name }, as: null })
+    receipt.value = { ...data, name }
   }
   return (
-    <form onSubmit={send}>
+    <form onSubmit={event => run(() => send(event))}>
       <h1>{say('Withdraw from contract')}</h1>
       <p class="why">
         {bought.value && say('Order {number}.', { number: bought.value.number })} {say('You need not give a reason.')}
       </p>
-      <label>
-        {say('Your name')}
-        <input name="name" autocomplete="name" maxLength={200} required />
-      </label>
+      <TextField label={say('Your name')} name="name" autocomplete="name" maxLength={200} required />
       {page === null && (
         <>
-          <label>
-            {say('Number of the order')}
-            <input name="number" inputMode="numeric" pattern="[1-9]\d{0,14}" required />
-          </label>
-          <label>
-            {say('E-mail address that you gave when you paid')}
-            <input name="email" type="email" autocomplete="email" maxLength={320} required />
-          </label>
+          <TextField label={say('Number of the order')} name="number" inputMode="numeric" pattern="[1-9]\d{0,14}" required />
+          <TextField
+            label={say('E-mail address that you gave when you paid')}
+            name="email"
+            type="email"
+            autocomplete="email"
+            maxLength={320}
+            required
+          />
         </>
       )}
-      <p role="alert">{trouble.value}</p>
+      <p role="alert">{refusal && (reasons[refusal.reason] ?? say('The shop does not answer. Please try again.'))}</p>
       <Button class="main" type="submit" label={say('Confirm withdrawal')} />
     </form>
   )

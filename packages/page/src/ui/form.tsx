@@ -1,10 +1,11 @@
 import type { ComponentChildren, ComponentProps } from 'preact'
-import { useEffect, useRef, useState } from 'preact/hooks'
-import { refusalOf, type ShopRefusal } from '../api.ts'
+import { useEffect, useRef } from 'preact/hooks'
+import type { ShopRefusal } from '../api.ts'
 import { titleOf } from '../live.ts'
 import { say } from '../say.ts'
 import { ofTab, storageKeyOf } from '../storage.ts'
 import { capital, count, money } from '../words.ts'
+import { useAction } from './requests.ts'
 
 interface FormProps {
   class?: string
@@ -20,36 +21,13 @@ interface FormProps {
 /** Returns the text of the field with this name, without blanks around it. */
 export type Fields = (name: string) => string
 
-type FieldProps = ComponentProps<'input'> & { label: ComponentChildren }
-
-export const TextField = ({ label, class: place, ...input }: FieldProps) => (
-  <label class={place}>
-    {label}
-    <input autocomplete="off" {...input} />
-  </label>
-)
-
-type ChoiceProps = Pick<FieldProps, 'label' | 'name' | 'checked' | 'defaultChecked' | 'onChange'>
+type ChoiceProps = Pick<ComponentProps<'input'>, 'name' | 'checked' | 'defaultChecked' | 'onChange'> & { label: string }
 
 export const Choice = ({ label, ...input }: ChoiceProps) => (
   <label class="choice">
     <input {...input} type="checkbox" /> {label}
   </label>
 )
-
-/** Runs actions for a component. `isBusy` is true while an action runs, and `refusal` is why the shop refused the last one. */
-export function useAction() {
-  const [refusal, setRefusal] = useState<ShopRefusal | null>(null)
-  const [isBusy, setBusy] = useState(false)
-  const run = async (action: () => Promise<unknown>): Promise<boolean> => {
-    setRefusal(null)
-    setBusy(true)
-    const refusal = await refusalOf(action).finally(() => setBusy(false))
-    setRefusal(refusal)
-    return refusal === null
-  }
-  return { run, isBusy, refusal }
-}
 
 /** A form that cannot be sent again before the last request is answered */
 export function Form({ onSend, isKept = true, about, children, ...rest }: FormProps) {
@@ -64,6 +42,7 @@ export function Form({ onSend, isKept = true, about, children, ...rest }: FormPr
     }
   }, [key])
   const { run, isBusy, refusal } = useAction()
+  const keep = () => key && ofTab.setItem(key, JSON.stringify([...new FormData(place.current ?? undefined)]))
   const submit = async (event: SubmitEvent) => {
     event.preventDefault()
     if (isBusy) return
@@ -74,31 +53,24 @@ export function Form({ onSend, isKept = true, about, children, ...rest }: FormPr
     if (isDone && key) ofTab.removeItem(key)
   }
   return (
-    <form
-      {...rest}
-      ref={place}
-      onInput={event => key && ofTab.setItem(key, JSON.stringify([...new FormData(event.currentTarget)]))}
-      onSubmit={submit}
-      aria-busy={isBusy}
-    >
+    <form {...rest} ref={place} onInput={keep} onSubmit={submit} aria-busy={isBusy}>
       {children}
-      {refusal && <RefusalNote refusal={refusal} />}
+      <RefusalNote refusal={refusal} />
     </form>
   )
 }
 
-export function RefusalNote({ refusal }: { refusal: ShopRefusal }) {
-  const { short = [], prices = [] } = refusal.details
+export function RefusalNote({ refusal }: { refusal: ShopRefusal | null }) {
+  if (refusal === null) return null
+  const { short, prices } = refusal.details
+  const unchanged = refusal.reason === 'CHANGED' ? say('You have changed nothing yet.') : say('Nothing has changed.')
+  const outcome = short || prices ? say('Nothing was taken from stock.') : unchanged
   return (
     <div class="refused" role="alert">
       {reasonsOf(refusal).map(reason => (
         <b key={reason}>{reason}</b>
       ))}
-      {refusal.reason !== 'UNREACHABLE' && (
-        <span class="quiet">
-          {short.length + prices.length > 0 ? say('Nothing was taken from stock.') : say('Nothing has changed.')}
-        </span>
-      )}
+      {refusal.reason !== 'UNREACHABLE' && <span class="quiet">{outcome}</span>}
     </div>
   )
 }
@@ -108,6 +80,7 @@ const words: Readonly<Record<string, string>> = {
   UNAUTHORIZED: say('You are signed out.'),
   FORBIDDEN: say('You may not do this. Ask the owner.'),
   PRODUCT_NOT_FOUND: say('This product is not on sale any more.'),
+  TOKEN_NOT_FOUND: say('This name has been removed.'),
   ORDER_NOT_FOUND: say('There is no such order.'),
   WRONG_STATE: say('The order has another state by now. Look at it again.'),
   CHANGED: say('Somebody has changed this since you opened it. Look at it again.'),

@@ -1,4 +1,5 @@
 import type { ComponentChildren, ComponentProps } from 'preact'
+import { useEffect, useState } from 'preact/hooks'
 import { count } from '../counts.ts'
 import { say } from '../say.ts'
 
@@ -11,10 +12,23 @@ export const Button = ({ label, children, ...props }: ButtonProps) => (
   </button>
 )
 
-export const Go = ({ to, label, isMain = false }: { to: string; label: string; isMain?: boolean }) => (
-  <a class={isMain ? 'link main' : 'link'} href={to}>
+export const Go = ({ to, label, class: kind = 'link' }: { to: string; label: string; class?: string }) => (
+  <a class={kind} href={to}>
     {label}
   </a>
+)
+
+export type InputProps = ComponentProps<'input'> & { onText?: (text: string) => void }
+
+export const Input = ({ onText, ...input }: InputProps) => (
+  <input autocomplete="off" onInput={event => onText?.(event.currentTarget.value)} {...input} />
+)
+
+export const TextField = ({ label, class: place, ...input }: InputProps & Contents<'label'>) => (
+  <label class={place}>
+    {label}
+    <Input {...input} />
+  </label>
 )
 
 /** Optional props with these names, each for something that the component shows */
@@ -32,16 +46,23 @@ export const Top = ({ head, why, isNews = false, children }: TopProps) => (
   </div>
 )
 
-/** How many rows a list shows at first, and how many `Show more` adds */
-export const pageLength = 100
+/** Something that the user has to act on. Screen readers read an alert aloud as soon as it appears. */
+export const Notice = ({ head, more, isAlert }: Contents<'head' | 'more'> & { isAlert?: boolean }) => (
+  <p class="refused" role={isAlert ? 'alert' : undefined}>
+    {head && <b>{head}</b>} {more}
+  </p>
+)
 
-export const More = ({ of, shown, onMore }: { of: number; shown: number; onMore: (shown: number) => void }) =>
-  of <= shown ? null : (
-    <Button
-      onClick={() => onMore(shown + pageLength)}
-      label={say('Show {more} more of {all}', { more: pageLength, all: count(of) })}
-    />
-  )
+/** How many rows a list shows at first, and how many `Show more` adds */
+const pageLength = 100
+
+/** Returns the first rows of a long list, and a button that shows more. Another `search` begins with few rows again. */
+export function useFirst<Row>(rows: readonly Row[], search = ''): [shown: readonly Row[], more: ComponentChildren] {
+  const [shown, setShown] = useState(pageLength)
+  useEffect(() => setShown(pageLength), [search])
+  const label = say('Show {more} more of {all}', { more: pageLength, all: count(rows.length) })
+  return [rows.slice(0, shown), rows.length > shown && <Button onClick={() => setShown(shown + pageLength)} label={label} />]
+}
 
 /** Tells what the user has just done, with a button that undoes it. */
 export const Done = ({ onUndo, children }: { onUndo: () => unknown; children: ComponentChildren }) => (
@@ -50,38 +71,34 @@ export const Done = ({ onUndo, children }: { onUndo: () => unknown; children: Co
   </p>
 )
 
-interface SearchProps extends Contents<'children'> {
-  label: string
-  placeholder?: string
-  value: string
-  onSearch: (text: string) => void
-  onEnter?: (text: string) => void
-}
+type SearchProps = Pick<InputProps, 'placeholder' | 'defaultValue' | 'onText' | 'onKeyDown' | 'children'> & { label: string }
 
 /** The row above a list, with a search field. `children` are further tools beside the field. */
-export const Search = ({ label, placeholder = label, value, onSearch, onEnter, children }: SearchProps) => (
+export const Search = ({ label, children, ...input }: SearchProps) => (
   <div class="row tools">
-    <input
-      type="search"
-      aria-label={label}
-      placeholder={placeholder}
-      autocomplete="off"
-      defaultValue={value}
-      onInput={event => onSearch(event.currentTarget.value)}
-      onKeyDown={event => event.key === 'Enter' && onEnter?.(event.currentTarget.value)}
-    />
+    <Input type="search" aria-label={label} placeholder={label} {...input} />
     {children}
   </div>
 )
 
-type Cells = readonly ComponentChildren[]
+type StepperProps = { class: string; product: string; units: number; max?: number; onSet: (units: number) => void }
 
-interface LinesProps {
-  class?: string
-  head?: Cells
-  rows: readonly Cells[]
-  foot?: readonly Cells[]
-}
+/** The units of a product in a basket, between buttons for one less and one more */
+export const Stepper = ({ class: kind, product, units, max = Infinity, onSet }: StepperProps) => (
+  <span class={kind}>
+    <Button aria-label={say('One {product} less', { product })} onClick={() => onSet(units - 1)} label="−" />
+    <b>{count(units)}</b>
+    <Button
+      aria-label={say('One {product} more', { product })}
+      disabled={units >= max}
+      onClick={() => onSet(units + 1)}
+      label="+"
+    />
+  </span>
+)
+
+type Cells = readonly ComponentChildren[]
+type LinesProps = { class?: string; head?: Cells; rows: readonly Cells[]; foot?: readonly Cells[] }
 
 /** A table with a name in the first column of each row, and numbers in the others */
 export const Lines = ({ class: kind = '', head, rows, foot = [] }: LinesProps) => (
@@ -115,17 +132,10 @@ const rowOf = ([what, ...cells]: Cells, at: number) => (
 
 /** The heading of a column, its width in pixels, and `num` if it has numbers */
 type Column = readonly [name: string, width?: number, kind?: 'num']
+type WorkTableProps = Contents<'children'> & { class: string; columns: readonly Column[] }
 
 /** The large table of a view, such as the list of orders. Below 700 px, the style sheet arranges each row as a small grid. */
-export const WorkTable = ({
-  class: kind,
-  columns,
-  children,
-}: {
-  class: string
-  columns: readonly Column[]
-  children: ComponentChildren
-}) => (
+export const WorkTable = ({ class: kind, columns, children }: WorkTableProps) => (
   <table class={`orders ${kind}`}>
     <thead>
       <tr>

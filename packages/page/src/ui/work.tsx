@@ -82,12 +82,7 @@ export function enter(at: string): void {
 const places = ':is(tbody a[data-at], .goods .act button, .parcels .tick)'
 
 /** Handles the keys of all views: `/` goes to the search, arrows move through the list, Escape closes the panel. */
-export function followKeys(): () => void {
-  addEventListener('keydown', pressed)
-  return () => removeEventListener('keydown', pressed)
-}
-
-function pressed(event: KeyboardEvent): void {
+export function handleKey(event: KeyboardEvent): void {
   const { key } = event
   const target = event.target as HTMLElement
   const isTyping = target.matches('input:not([type=checkbox]), textarea, select')

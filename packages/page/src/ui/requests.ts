@@ -1,0 +1,29 @@
+import { useEffect, useState } from 'preact/hooks'
+import { refusalOf, type ShopRefusal } from '../api.ts'
+
+/** Returns the last answer of `read`; null before the first one. Calls `read` again when a value in `changes` is new. */
+export function useRead<Answer>(read: () => Promise<Answer>, changes: readonly unknown[]): Answer | null {
+  const [answer, setAnswer] = useState<Answer | null>(null)
+  useEffect(() => {
+    let isLatest = true
+    void read().then(answer => isLatest && setAnswer(() => answer))
+    return () => {
+      isLatest = false
+    }
+  }, changes)
+  return answer
+}
+
+/** Runs actions for a component. `isBusy` is true while an action runs, and `refusal` is why the shop refused the last one. */
+export function useAction() {
+  const [refusal, setRefusal] = useState<ShopRefusal | null>(null)
+  const [isBusy, setBusy] = useState(false)
+  const run = async (action: () => Promise<unknown>): Promise<boolean> => {
+    setRefusal(null)
+    setBusy(true)
+    const refusal = await refusalOf(action).finally(() => setBusy(false))
+    setRefusal(refusal)
+    return refusal === null
+  }
+  return { run, isBusy, refusal }
+}
