@@ -1,21 +1,29 @@
-import { copyFileSync, globSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { globSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import t from 'tap'
-import { ownSuite } from './deploy/base-system.ts'
 import { missing, root, run } from './deploy/run.ts'
 import { freePort } from './free-port.ts'
 import { pack } from './pack.ts'
 import { eventually } from './patience.ts'
 
-/** The image of `Containerfile` as docker would run it: no root, nothing to write on but its volume, 512 MB. */
-const lacking = missing('podman', 'runc', 'mmdebstrap', 'npm')
-const skip = process.getuid?.() !== 0 ? 'needs root' : lacking.length > 0 && `needs ${lacking.join(', ')}`
+// The image of `Containerfile` as docker would run it: no root, nothing to write on but its volume, 512 MB.
+
+/** A release gives the saved image `bazaar` that it is about to publish. The test is then never skipped. */
+const imageFile = process.env.IMAGE_FILE
+const lacking = missing('podman', 'runc', 'dpkg-query', 'npm')
+const whyNot = process.getuid?.() !== 0 ? 'needs root' : lacking.length > 0 && `needs ${lacking.join(', ')}`
+const skip = imageFile === undefined && whyNot
 const folder = mkdtempSync(join(tmpdir(), 'bazaar-container-'))
 t.teardown(() => rmSync(folder, { recursive: true }))
 
-/** No image can be fetched here, so that of Node is made of Debian's packages. */
-const base = 'FROM scratch\nADD system.tar /\nCOPY node /usr/local/bin/node\n'
+/** Archives Node and the programs that every Debian has, with their libraries. This stands in for the image of Node. */
+const archiveSystem = `
+  essential=$(dpkg-query -Wf '\${Essential} \${binary:Package}\\n' | sed -n 's/^yes //p')
+  programs=$(dpkg -L $essential | sed -nE 's,^(/usr)?/bin/,/bin/,p' | xargs ls -d 2>/dev/null)
+  libraries=$(ldd $programs "$1" 2>/dev/null | sed -nE 's,^\\s.*(\\s|^)(/\\S+) \\(0x.*,\\2,p; s,^\\s(/\\S+) \\(0x.*,\\1,p' | sort -u)
+  mkdir -p system/usr/local/bin system/etc && cp "$1" system/usr/local/bin/node
+  cp --parents --dereference $programs /usr/bin/env $libraries system && tar -cf system.tar -C system .`
 
 t.test('a shop in a container', { skip }, async t => {
   const limits = ['--ulimit', 'nofile=8192:8192']
@@ -30,25 +38,7 @@ t.test('a shop in a container', { skip }, async t => {
       .map(line => line.split(' ')[1] ?? '')
     for (const place of mounts.filter(place => place.startsWith(folder)).reverse()) await run('umount', ['--lazy', place])
   })
-  const system = join(folder, 'system.tar')
-  const [tarball] = await Promise.all([
-    pack(folder),
-    run('mmdebstrap', ['--quiet', '--variant=essential', '--include=libstdc++6', ownSuite(), system]),
-  ])
-  copyFileSync(process.execPath, join(folder, 'node'))
-  writeFileSync(join(folder, 'Base'), base)
-  await podman('build', '--quiet', '--tag', 'node', '--file', join(folder, 'Base'), folder)
-
-  // The first stage of the file packs the sources, which `pack` has done.
-  const context = join(folder, 'context')
-  mkdirSync(join(context, 'package'), { recursive: true })
-  await run('tar', ['-xzf', tarball, '-C', join(context, 'package'), '--strip-components=1'])
-  const text = readFileSync(join(root, 'Containerfile'), 'utf8')
-  const last = text.slice(text.lastIndexOf('FROM ')).replace('COPY --from=build /package', 'COPY package')
-  writeFileSync(join(context, 'Containerfile'), `ARG NODE\n${last}`)
-  // Only this format has the check of its health.
-  const build = ['build', '--quiet', '--format', 'docker', ...limits, '--build-arg', 'NODE=localhost/node', '--tag', 'bazaar']
-  await podman(...build, '--file', join(context, 'Containerfile'), context)
+  await (imageFile === undefined ? build(podman, limits) : podman('load', '--input', imageFile))
 
   const port = await freePort()
   const shop = `http://127.0.0.1:${port}`
@@ -73,6 +63,34 @@ t.test('a shop in a container', { skip }, async t => {
   await eventually('ready again', isReady)
   t.match(await (await fetch(`${shop}/orders/1`)).json(), { data: { name: 'Tux' } }, 'every order is there')
 })
+
+async function build(podman: (...words: string[]) => Promise<string>, limits: readonly string[]): Promise<void> {
+  const [tarball] = await Promise.all([pack(folder), run('sh', ['-ec', archiveSystem, 'sh', process.execPath], { cwd: folder })])
+  await podman('import', '--quiet', '--change', 'ENV PATH=/usr/local/bin:/usr/bin:/bin', join(folder, 'system.tar'), 'node')
+
+  // The first stage of the file packs the sources, which `pack` has done.
+  const context = join(folder, 'context')
+  mkdirSync(join(context, 'package'), { recursive: true })
+  await run('tar', ['-xzf', tarball, '-C', join(context, 'package'), '--strip-components=1'])
+  const text = readFileSync(join(root, 'Containerfile'), 'utf8')
+  const last = text.slice(text.lastIndexOf('FROM ')).replace('COPY --from=build /package', 'COPY package')
+  writeFileSync(join(context, 'Containerfile'), `ARG NODE\n${last}`)
+  // Only this format has the check of its health.
+  const words = [
+    'build',
+    '--quiet',
+    '--layers=false',
+    '--pull=never',
+    '--format',
+    'docker',
+    ...limits,
+    '--build-arg',
+    'NODE=localhost/node',
+    '--tag',
+    'bazaar',
+  ]
+  await podman(...words, '--file', join(context, 'Containerfile'), context)
+}
 
 /** Empty where the process has ended. */
 function read(path: string): string {

@@ -26,6 +26,8 @@ const packageBytesMax = 3_000_000
 /** Of the client without the shop, for a storefront on another machine. */
 const clientBytesMax = 300_000
 const nobody = 65534
+/** A release gives the file that it is about to publish. The test is then never skipped. */
+const packageFile = process.env.PACKAGE_FILE
 
 const isRoot = process.getuid?.() === 0
 const folder = mkdtempSync(join(tmpdir(), 'bazaar package '))
@@ -45,11 +47,12 @@ function asUser(node: string): ExecFileOptions {
   return { cwd: project, env, ...(isRoot && { uid: nobody, gid: nobody }) }
 }
 
-t.test('the package', { skip: hasNpm ? false : 'the machine has no npm' }, async t => {
+t.test('the package', { skip: hasNpm || packageFile !== undefined ? false : 'the machine has no npm' }, async t => {
   mkdirSync(project)
   mkdirSync(newNode)
   copyFileSync(process.execPath, join(newNode, 'node'))
-  const tarball = await pack(folder)
+  const tarball = join(folder, 'package.tgz')
+  copyFileSync(packageFile ?? (await pack(folder)), tarball)
   t.ok(statSync(tarball).size < packageBytesMax, `${statSync(tarball).size} bytes are few`)
 
   writeFileSync(join(project, 'package.json'), '{ "type": "module", "scripts": { "which": "node --version" } }')
@@ -145,7 +148,8 @@ async function sells(t: Test, user: ExecFileOptions, version: string, example: s
   await eventually('ready, or an end', () => /^ready .*\n/m.test(said) || up.exitCode !== null)
   const url = /^ready (.*)\n/m.exec(said)?.[1] ?? ''
 
-  const bazaar = (...words: string[]) => run('npx', ['--no', '--', 'bazaar', ...words, '--data', data], user)
+  // The program that npx has just found, without half a second of npm for each call.
+  const bazaar = (...words: string[]) => run(join(project, 'node_modules/.bin/bazaar'), [...words, '--data', data], user)
   const status = async () => JSON.parse(await bazaar('status', '--json'))
   const pids = async (): Promise<number[]> => (await status()).processes.map(({ pid }: { pid: number }) => pid)
   const before = await pids()
@@ -156,9 +160,13 @@ async function sells(t: Test, user: ExecFileOptions, version: string, example: s
   writeFileSync(join(project, 'crowd.js'), crowd)
   t.equal((await run('node', ['crowd.js', url], user)).trim(), '3200', 'every customer has an order')
   t.strictSame(await pids(), before, 'no process died')
-  const { stop } = buyers(url, 5)
+  const { numbers, stop } = buyers(url, 5)
   await bazaar('restart')
-  t.strictSame(await stop(), [], 'no client notices a restart')
+  await bazaar('kill', 'leader')
+  const last = numbers.length
+  await eventually('orders go on', () => numbers.length > last + 5)
+  t.strictSame(await stop(), [], 'no client notices a restart, or a leader that is killed')
+  t.equal(new Set(numbers).size, numbers.length, 'no number is given twice')
 
   const exit = once(up, 'exit')
   const after = await pids()

@@ -1,0 +1,75 @@
+# A tag such as v1.2.3 publishes the npm package as a file of a GitHub release, and the image as ghcr.io/OWNER/REPOSITORY:1.2.3.
+name: release
+on:
+  push:
+    tags: ["v*"]
+permissions:
+  contents: read
+defaults:
+  run:
+    shell: bash
+jobs:
+  ci:
+    uses: ./.github/workflows/ci.yml
+
+  build:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 30
+    steps:
+      - uses: actions/checkout@v4
+        with:
+          persist-credentials: false
+      - uses: actions/setup-node@v4
+        with:
+          node-version: 20 # the oldest that users may have; the package is also tried on Node 24
+      - name: Refuse a tag that differs from the version
+        run: |
+          version=$(node -p 'require("./package.json").version')
+          if [ "$GITHUB_REF_NAME" != "v$version" ]; then
+            echo "::error::the tag is $GITHUB_REF_NAME, but package.json has the version $version"
+            exit 1
+          fi
+      - name: Install podman
+        run: sudo apt-get update -q && sudo apt-get install -qy podman runc
+      - name: Build the package
+        run: mkdir "$RUNNER_TEMP/release" && npm pack --pack-destination "$RUNNER_TEMP/release"
+      - name: Build the image
+        # Only docker's format has the health check.
+        run: |
+          sudo podman build --format docker --file Containerfile --tag bazaar \
+            --label "org.opencontainers.image.version=${GITHUB_REF_NAME#v}" \
+            --label "org.opencontainers.image.source=$GITHUB_SERVER_URL/$GITHUB_REPOSITORY" .
+          sudo podman save bazaar | gzip --fast >"$RUNNER_TEMP/release/image.tar.gz"
+      - name: Install the package, order, and kill
+        run: sudo env "PATH=$PATH" "PACKAGE_FILE=$(echo "$RUNNER_TEMP"/release/*.tgz)" ./bin/bazaar test test/package.test.ts
+      - name: Run the image, order, and kill
+        run: sudo env "PATH=$PATH" "IMAGE_FILE=$RUNNER_TEMP/release/image.tar.gz" ./bin/bazaar test test/container.test.ts
+      - uses: actions/upload-artifact@v4
+        with:
+          name: release
+          path: ${{ runner.temp }}/release
+
+  # Only this job may write, and it runs no code of the project or its dependencies.
+  publish:
+    needs: [ci, build]
+    runs-on: ubuntu-24.04
+    timeout-minutes: 15
+    permissions:
+      contents: write
+      packages: write
+    env:
+      GH_TOKEN: ${{ github.token }}
+      GH_REPO: ${{ github.repository }}
+    steps:
+      - uses: actions/download-artifact@v4
+        with:
+          name: release
+      - name: Publish the image
+        run: |
+          image=ghcr.io/${GITHUB_REPOSITORY,,}:${GITHUB_REF_NAME#v}
+          docker load --input image.tar.gz
+          docker tag localhost/bazaar "$image"
+          docker login ghcr.io --username "$GITHUB_ACTOR" --password-stdin <<<"$GH_TOKEN"
+          docker push "$image"
+      - name: Publish the package
+        run: gh release create "$GITHUB_REF_NAME" ./*.tgz --verify-tag --generate-notes
