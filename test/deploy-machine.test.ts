@@ -61,7 +61,11 @@ if (typeof base === 'string') {
       .replace("REPOSITORY_KEY=''", `REPOSITORY_KEY='${name}'`)
   /** Files of the machine that have this secret. */
   const filesWith = (secret: string) =>
-    machine.inside('sh', '-c', `grep -rlF -- '${secret}' /var/log /run /etc /root /tmp /opt/bazaar /var/lib/cloud || true`)
+    machine.inside(
+      'sh',
+      '-c',
+      `grep -rlF --exclude-dir=.pnpm -- '${secret}' /var/log /run /etc /root /tmp /opt/bazaar /var/lib/cloud || true`,
+    )
   /** Where clients find the shop now, and what curl needs to know for it. */
   let shop = plainShop
   let trust: string[] = []
@@ -203,6 +207,8 @@ if (typeof base === 'string') {
   }
 
   await step('a commit that starts and does not sell leaves a log that the one before can read', async t => {
+    // Two whole builds have been tried by now.
+    await repository.addCompiled()
     const oops = "if (process.argv.includes('check')) throw new Error('it does not sell')\n"
     const broken = userData(await repository.append('packages/cli/src/main.ts', oops), encrypted)
     const install = 'install -D -m 600 /dev/stdin /root/.ssh/authorized_keys'

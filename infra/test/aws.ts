@@ -9,6 +9,7 @@ import { fileURLToPath } from 'node:url'
 export const root = fileURLToPath(new URL('../..', import.meta.url))
 export const region = 'us-east-1'
 export const image = 'ami-0123456789abcdef0'
+const registry = spawnSync('npm', ['config', 'get', 'registry'], { encoding: 'utf8' }).stdout.trim()
 const startTimeoutMs = 30_000
 
 /** The images that the imitation of AWS has: one Ubuntu as Canonical describes it. */
@@ -67,6 +68,8 @@ export class Aws {
       HOME: process.env.HOME,
       TMPDIR: process.env.TMPDIR,
       NODE_COMPILE_CACHE: process.env.NODE_COMPILE_CACHE,
+      // Each command would ask npm for it.
+      npm_config_registry: registry,
       // It takes three quarters of what a synthesis does, and template.test.ts has it done.
       CDK_VALIDATION: 'false',
       AWS_ENDPOINT_URL: this.url,

@@ -48,8 +48,10 @@ export async function makeBaseSystem(folder: string): Promise<BaseSystem> {
 async function installSystem(rootfs: string): Promise<void> {
   // Nobody needs it after a power cut, so nothing waits for the disk.
   const options = ['--variant=apt', `--include=${included.join(',')}`, '--dpkgopt=force-unsafe-io']
+  // Nobody reads manuals there.
+  const unread = ['doc', 'man', 'locale', 'info', 'zoneinfo/right'].map(name => `--dpkgopt=path-exclude=/usr/share/${name}/*`)
   const caddy = ['--skip=cleanup/apt', `--customize-hook=${downloadCaddy}`]
-  await step('mmdebstrap', [...options, ...caddy, ownSuite(), rootfs])
+  await step('mmdebstrap', [...options, ...unread, ...caddy, ownSuite(), rootfs])
   await step('systemd-nspawn', ['--quiet', '--register=no', '--keep-unit', '--directory', rootfs, 'true'])
   writeFileSync(join(rootfs, 'etc/cloud/cloud.cfg.d/99-test.cfg'), configuration)
 }

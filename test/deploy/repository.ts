@@ -1,4 +1,4 @@
-import { readFileSync, writeFileSync } from 'node:fs'
+import { cpSync, globSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { root, run } from './run.ts'
 
@@ -23,6 +23,14 @@ export class Repository {
   /** The commit it is at, in full. */
   async head(): Promise<string> {
     return (await this.#git('rev-parse', 'HEAD')).trim()
+  }
+
+  /** Adds what the compiler has made in this checkout to the next commit. A machine then compiles only what has changed. */
+  async addCompiled(): Promise<void> {
+    const compiled = globSync('{apps,packages,examples}/*/dist', { cwd: root })
+    const filter = (path: string) => !/\/dist\/(public$|bundle\.js|rapidoc)/.test(path)
+    for (const path of compiled) cpSync(join(root, path), join(this.folder, path), { recursive: true, filter })
+    await this.#git('add', '--force', ...compiled)
   }
 
   /** Commits the file with this at its end and returns the new commit. */

@@ -15,17 +15,12 @@ export interface Template {
   Resources: Record<string, { Type: string; Properties?: Record<string, unknown>; DeletionPolicy?: string }>
 }
 
-/** `cdk synth` with this context, without credentials, into this folder. */
+/** Runs the CDK's app as `cdk synth` does: with this context, without credentials, into this folder. */
 export async function synthesise(context: Record<string, string>, folder: string): Promise<Template> {
-  await run(cdk, ['synth', '--quiet', '--output', folder, ...contextArguments(context)], {
-    cwd: infra,
-    env: withoutCredentials(),
-  })
+  // infra/test/template.test.ts has the template validated.
+  const env = { PATH: process.env.PATH, CDK_OUTDIR: folder, CDK_CONTEXT_JSON: JSON.stringify(context), CDK_VALIDATION: 'false' }
+  await run(process.execPath, ['bin/app.ts'], { cwd: infra, env: { ...env, NODE_COMPILE_CACHE: process.env.NODE_COMPILE_CACHE } })
   return JSON.parse(readFileSync(join(folder, 'Bazaar.template.json'), 'utf8')) as Template
-}
-
-function contextArguments(context: Record<string, string>): string[] {
-  return Object.entries(context).flatMap(([key, value]) => ['--context', `${key}=${value}`])
 }
 
 /** The user-data as the machine gets it, the reference to the wait handle being replaced by an address, and AWS by `cloud.ts`. */
@@ -36,16 +31,4 @@ export function userDataOf({ Resources }: Template, signalUrl: string): string {
   const [separator, parts] = UserData['Fn::Base64']['Fn::Join']
   const text = parts.map(part => (typeof part === 'string' ? part : signalUrl)).join(separator)
   return text.replace(/metadata=\S+ parameter_store=\S+/, `metadata=${cloudUrl} parameter_store=${cloudUrl}`)
-}
-
-function withoutCredentials(): NodeJS.ProcessEnv {
-  const kept = Object.entries(process.env).filter(([name]) => !name.startsWith('AWS_'))
-  const nowhere = {
-    AWS_CONFIG_FILE: '/dev/null',
-    AWS_SHARED_CREDENTIALS_FILE: '/dev/null',
-    AWS_EC2_METADATA_DISABLED: 'true',
-    // infra/test/template.test.ts has it done.
-    CDK_VALIDATION: 'false',
-  }
-  return { ...Object.fromEntries(kept), ...nowhere }
 }
