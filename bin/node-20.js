@@ -1,10 +1,4 @@
 /** Defines functions that Node 20 lacks. Every bundle runs this file first. A newer Node keeps its own functions. */
-ArrayBuffer.prototype.transfer ??= function (byteLength = this.byteLength) {
-  const bytes = new Uint8Array(byteLength)
-  bytes.set(new Uint8Array(this, 0, Math.min(byteLength, this.byteLength)))
-  return bytes.buffer
-}
-
 Map.groupBy ??= (items, keyOf) => {
   const groups = new Map()
   let index = 0
@@ -15,8 +9,6 @@ Map.groupBy ??= (items, keyOf) => {
   }
   return groups
 }
-
-Object.groupBy ??= (items, keyOf) => Object.fromEntries(Map.groupBy(items, keyOf))
 
 Promise.withResolvers ??= function () {
   let resolve

@@ -1,6 +1,6 @@
 /**
- * Makes the store, the owner's page, and the one of a class: each is one HTML file for each language, with its styles and its script inside,
- * compressed here so that nobody has to do it for each visitor, and the policy that lets a browser run this script and no other.
+ * Builds the store, the owner's page and the page of a class. Each is one compressed HTML file for each language, with its styles
+ * and its script inside, and a policy that lets a browser run only this script.
  */
 import { hash } from 'node:crypto'
 import { readFileSync, writeFileSync } from 'node:fs'
@@ -11,7 +11,7 @@ import { languages, translatorTo } from './translate.js'
 
 const source = join(import.meta.dirname, '../packages/page/src')
 
-/** Writes them into this folder, and gives what they were made of, as esbuild tells it. */
+/** Writes the pages into this folder. Returns esbuild's lists of the files that they were made of. */
 export async function buildPages(folder) {
   // Customers and students have phones that are older than an owner's browser.
   const older = ['chrome103', 'firefox102', 'safari16']
@@ -52,30 +52,20 @@ async function buildPage(path, sources, target, language, { plugin, sentence }) 
     .replace(/(?<=<noscript>).*(?=<)/, sentence)
     .replace('<!-- style -->', () => `<style>${style}</style>`)
     .replace('<!-- script -->', () => `<script type="module">${script}</script>`)
-  write(path, html, {
-    etag: `"${hash('sha256', html, 'base64url').slice(0, 22)}"`,
-    policy: [
-      "default-src 'none'",
-      `script-src ${sourceOf(script)}`,
-      `style-src ${sourceOf(style)}`,
-      "connect-src 'self'",
-      "img-src 'self' data:",
-      "base-uri 'none'",
-      "form-action 'none'",
-      "frame-ancestors 'none'",
-      "require-trusted-types-for 'script'",
-    ].join('; '),
-  })
-  return metafile
-}
-
-function write(path, html, about) {
+  const policy = [
+    "default-src 'none'",
+    `script-src 'sha256-${hash('sha256', script, 'base64')}'`,
+    `style-src 'sha256-${hash('sha256', style, 'base64')}'`,
+    "connect-src 'self'",
+    "img-src 'self' data:",
+    "base-uri 'none'",
+    "form-action 'none'",
+    "frame-ancestors 'none'",
+    "require-trusted-types-for 'script'",
+  ].join('; ')
   writeFileSync(`${path}.html`, html)
   writeFileSync(`${path}.html.br`, brotliCompressSync(html))
   writeFileSync(`${path}.html.gz`, gzipSync(html, { level: 9 }))
-  writeFileSync(`${path}.json`, JSON.stringify(about))
-}
-
-function sourceOf(text) {
-  return `'sha256-${hash('sha256', text, 'base64')}'`
+  writeFileSync(`${path}.json`, JSON.stringify({ etag: `"${hash('sha256', html, 'base64url').slice(0, 22)}"`, policy }))
+  return metafile
 }

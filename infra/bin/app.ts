@@ -29,7 +29,7 @@ async function withLastDeployment(settings: Settings): Promise<Settings> {
   const { Cloud } = await import('../lib/deploy/cloud.ts')
   const { continuationOf } = await import('../lib/deploy/continuation.ts')
   const { account, region } = settings.environment
-  const cloud = Cloud.in(region)
+  const cloud = await Cloud.in(region)
   if ((await cloud.account().catch(() => null)) === account) return continuationOf(settings, cloud)
   // `cdk --profile` does not pass its credentials on to this program.
   if (settings.database === null) return settings

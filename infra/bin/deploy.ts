@@ -1,6 +1,6 @@
 import { askPerson, CommandLineError, exitStatus } from '@bazaar/cli/terminal'
+import { DeployError } from '../lib/deploy/error.ts'
 import { type DeployOptions, helpText, readOptions } from '../lib/deploy/options.ts'
-import { DeployError } from '../lib/deploy/terminal.ts'
 
 try {
   const options = readOptions(process.argv.slice(2))
@@ -20,7 +20,7 @@ async function run(options: DeployOptions): Promise<number> {
   const { destroy } = await import('../lib/deploy/destroy.ts')
   const { backup, restore } = await import('../lib/deploy/snapshots.ts')
   const { bench, logs, status } = await import('../lib/deploy/status.ts')
-  const deployment = deploymentOf(options)
+  const deployment = await deploymentOf(options)
   const ask: typeof askPerson = options.yes ? async () => null : askPerson
   const commands = {
     deploy: () => deploy(deployment, 'any', ask),

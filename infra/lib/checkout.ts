@@ -1,17 +1,17 @@
 import { execFileSync } from 'node:child_process'
-import type { Surroundings } from './settings.ts'
 
-type Checkout = Pick<Surroundings, 'repository' | 'repositoryWithKey' | 'commit' | 'registry'>
+export type GitCheckout = ReturnType<typeof readCheckout>
 
 /** Reads the commit and the repository's address from git, and the address of the package registry from npm. */
-export function readCheckout(): Checkout {
+export function readCheckout() {
   const origin = answerOf('git', 'remote', 'get-url', 'origin')
   const repository = origin === null ? null : publicAddress(origin)
   return {
+    /** The https address, for a repository that everybody can read. Null if the checkout has no public `origin`. */
     repository,
     repositoryWithKey: origin !== null && /^(ssh:|[^/]+@)/.test(origin) ? origin : repository,
     commit: commitOf('HEAD'),
-    registry: (answerOf('npm', 'config', 'get', 'registry') ?? '').replace(/\/$/, ''),
+    registry: (process.env.npm_config_registry ?? answerOf('npm', 'config', 'get', 'registry') ?? '').replace(/\/$/, ''),
   }
 }
 

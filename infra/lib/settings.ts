@@ -1,20 +1,10 @@
 import { readSettings, shopSettings, variableName } from '@bazaar/contract'
+import type { GitCheckout } from './checkout.ts'
 
 export type Settings = ReturnType<typeof settingsFrom>
 
 /** The values for settings that nobody has chosen. They come from the AWS credentials and from this git checkout. */
-export interface Surroundings {
-  account: string | undefined
-  region: string | undefined
-  /** The https address of the repository, for a repository that everybody can read. Null if the checkout has no `origin`. */
-  repository: string | null
-  /** The address of the repository, for a repository that can be read only with a key. */
-  repositoryWithKey: string | null
-  /** The full id of the commit; null outside a checkout. */
-  commit: string | null
-  /** The npm registry, without a slash at the end. The machine also downloads Node and pnpm there. */
-  registry: string
-}
+type Surroundings = GitCheckout & Record<'account' | 'region', string | undefined>
 
 const httpPort = 80
 const port = { ...shopSettings.port, help: `public port (${httpPort})`, usual: httpPort }
@@ -56,10 +46,12 @@ const urlOrSsh = /^((https?:\/\/|ssh:\/\/([\w.-]+@)?|[\w.-]+@[\w.-]+:)[^\s'@]+)?
 /** Reads and checks all settings. Throws an error that names the wrong setting, the rule and the value. */
 export function settingsFrom(context: (key: string) => unknown, surroundings: Surroundings) {
   const read = (key: ContextKey): string | null => String(context(key) ?? '') || null
+  const refuse = (name: string, why: string): never => {
+    throw new Error(`${name} ${why}`)
+  }
   const matching = (key: ContextKey, fallback: string, pattern: RegExp, rule: string): string => {
     const value = read(key) ?? fallback
-    if (!pattern.test(value)) throw new Error(`${key} must be ${rule}, got ${JSON.stringify(value)}`)
-    return value
+    return pattern.test(value) ? value : refuse(key, `must be ${rule}, got ${JSON.stringify(value)}`)
   }
   const optional = (key: ContextKey, pattern: RegExp, rule: string): string | null =>
     read(key) && matching(key, '', pattern, rule)
@@ -69,28 +61,32 @@ export function settingsFrom(context: (key: string) => unknown, surroundings: Su
     throw new Error(`${key} must be the name of a parameter in SSM Parameter Store, such as /bazaar/${key}, not its value`)
   }
   const region = read('region') ?? surroundings.region
-  const shop = readSettings(
-    ofShop,
-    name => read(name as ContextKey) ?? undefined,
-    (name, why) => {
-      throw new Error(`${name} ${why}`)
-    },
-  )
-  const { port, cache, replicas } = shop
+  const { port, cache, replicas } = readSettings(ofShop, name => read(name as ContextKey) ?? undefined, refuse)
   if (port === 0) throw new Error('port must not be 0: the machine opens the port that is named')
   const domain = optional('domain', /^([a-z0-9]([a-z0-9-]*[a-z0-9])?\.)+[a-z][a-z0-9-]*[a-z0-9]$/, 'a name such as shop.example')
-  if (domain !== null && port !== httpPort) {
-    throw new Error(`port must be ${httpPort} with a domain, where certificates are asked for, got ${port}`)
-  }
+  if (domain !== null && port !== httpPort)
+    refuse('port', `must be ${httpPort} with a domain, where certificates are asked for, got ${port}`)
   // AWS's consoles show the ARN of a profile, but a machine needs the name at its end.
   const instanceProfile =
     optional('instanceProfile', /^[\w+=,.@:/-]+$/, 'the name or ARN of a profile')
       ?.split('/')
       .at(-1) ?? null
   const repositoryKey = optional('repositoryKey', /^[\w.:/-]+$/, 'the name of a parameter')
-  if (repositoryKey !== null && instanceProfile === null) {
-    throw new Error('repositoryKey needs instanceProfile too: without a profile the machine may not read the key')
+  if (repositoryKey !== null && instanceProfile === null)
+    refuse('repositoryKey', 'needs instanceProfile too: without a profile the machine may not read the key')
+  const both = (thing: string, one: ContextKey, other: ContextKey): void => {
+    const given = [one, other].filter(key => read(key) !== null)
+    if (given.length === 1) throw new Error(`${thing} needs both ${one} and ${other}, got only ${given}`)
   }
+  both('ssh', 'keyPair', 'sshFrom')
+  both('a volume to take over', 'dataVolume', 'zone')
+  const keyPair = read('keyPair')
+  const from = optional('sshFrom', /^(\d{1,3}\.){3}\d{1,3}\/\d{1,2}$/, 'a block such as 192.0.2.7/32')
+  const prefix = Number(from?.split('/')[1])
+  if (prefix < sshPrefixMin || prefix > 32) throw new Error(`sshFrom must be /${sshPrefixMin} to /32, got ${from}`)
+  const id = optional('dataVolume', /^vol-[0-9a-f]{8,17}$/, 'a volume id')
+  const zone = optional('zone', /^[a-z]{2}(-[a-z]+)+-\d[a-z]$/, 'a zone such as us-east-1a')
+  const chosen = (Object.keys(asVariables) as ContextKey[]).filter(key => read(key) !== null)
   return {
     stackName: matching('stack', 'Bazaar', /^[A-Za-z][A-Za-z0-9-]{0,127}$/, 'letters, digits and hyphens'),
     /** The account and region. Null without credentials. The template can then be read, but not deployed. */
@@ -119,39 +115,14 @@ export function settingsFrom(context: (key: string) => unknown, surroundings: Su
     replicas,
     restock: read('restock'),
     /** The other settings of the shop that somebody has chosen, as environment variables such as BAZAAR_CURRENCY. */
-    variables: Object.fromEntries(
-      (Object.keys(asVariables) as ContextKey[]).flatMap(key => {
-        const words = read(key)
-        return words === null ? [] : [[variableName(key), words]]
-      }),
-    ) as Record<string, string>,
+    variables: Object.fromEntries(chosen.map(key => [variableName(key), String(read(key))])),
     /** The profile that gives the machine its rights in AWS, for example for sessions with Session Manager. Null for none. */
     instanceProfile,
     /** The key pair that may log in with ssh, and the addresses from which it may. Null if nobody may log in. */
-    ssh: ssh(read('keyPair'), optional('sshFrom', /^(\d{1,3}\.){3}\d{1,3}\/\d{1,2}$/, 'a block such as 192.0.2.7/32')),
-    dataVolume: dataVolume(
-      optional('dataVolume', /^vol-[0-9a-f]{8,17}$/, 'a volume id'),
-      optional('zone', /^[a-z]{2}(-[a-z]+)+-\d[a-z]$/, 'a zone such as us-east-1a'),
-    ),
+    ssh: keyPair === null || from === null ? null : { keyPair, from },
+    /** The volume of an earlier machine, and its availability zone. Null for a new volume. */
+    dataVolume: id === null || zone === null ? null : { id, zone },
   }
-}
-
-function ssh(keyPair: string | null, from: string | null): { keyPair: string; from: string } | null {
-  if (keyPair === null && from === null) return null
-  if (keyPair === null || from === null) {
-    throw new Error(`ssh needs both keyPair and sshFrom, got only ${keyPair === null ? 'sshFrom' : 'keyPair'}`)
-  }
-  const prefix = Number(from.split('/')[1])
-  if (prefix < sshPrefixMin || prefix > 32) throw new Error(`sshFrom must be /${sshPrefixMin} to /32, got ${from}`)
-  return { keyPair, from }
-}
-
-/** The volume of an earlier deployment, and its availability zone. Null for a new volume. */
-function dataVolume(id: string | null, zone: string | null): { id: string; zone: string } | null {
-  if (id === null && zone === null) return null
-  if (id !== null && zone !== null) return { id, zone }
-  const given = id === null ? 'zone' : 'dataVolume'
-  throw new Error(`a volume to take over needs both dataVolume and zone, got only ${given}`)
 }
 
 export const noRepository =

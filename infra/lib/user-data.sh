@@ -1,8 +1,6 @@
 # Installs and starts the shop on a machine in AWS, and reports the result to CloudFormation. cloud-init runs this script at
 # every start of the machine, so each step first checks whether its work is done. user-data.ts writes the settings above.
 set -euo pipefail
-: "${SIGNAL_URL:?}" "${REPOSITORY?}" "${COMMIT:?}" "${REGISTRY:?}" "${PORT:?}" "${DOMAIN?}"
-: "${CACHE:?}" "${REPLICAS:?}" "${RESTOCK?}" "${REPOSITORY_KEY?}" "${DATABASE?}" "${OWNERS_TOKEN?}"
 
 readonly data=/var/lib/bazaar label=bazaar-data
 readonly home=/opt/bazaar build=/opt/bazaar/builds/$COMMIT
@@ -172,34 +170,19 @@ unlock() {
 # parameter NAME: reads a secret from SSM Parameter Store. Ubuntu's image does not have the AWS command line.
 parameter() {
   patiently python3 -c '
-import hashlib, hmac, json, sys, time, urllib.error, urllib.request as web
+import json, subprocess, sys, urllib.request as web
 name, metadata, store = sys.argv[1:]
-
-def ask(url, headers, data=None, method=None):
-    with web.urlopen(web.Request(url, data, headers, method=method), timeout=10) as answer:
-        return answer.read().decode()
-
-try:
-    session = ask(metadata + "/latest/api/token", {"X-aws-ec2-metadata-token-ttl-seconds": "60"}, method="PUT")
-    about = lambda path: ask(metadata + "/latest/meta-data/" + path, {"X-aws-ec2-metadata-token": session})
-    region, roles = about("placement/region"), "iam/security-credentials/"
-    role = json.loads(about(roles + about(roles)))
-    store = store.replace("REGION", region)
-    body = json.dumps({"Name": name, "WithDecryption": True}).encode()
-    now = time.strftime("%Y%m%dT%H%M%SZ", time.gmtime())
-    headers = {"content-type": "application/x-amz-json-1.1", "host": store.split("/")[2], "x-amz-date": now}
-    headers |= {"x-amz-security-token": role["Token"], "x-amz-target": "AmazonSSM.GetParameter"}
-    signed, scope = ";".join(headers), now[:8] + "/" + region + "/ssm/aws4_request"
-    lines = ["POST", "/", "", *map(":".join, headers.items()), "", signed, hashlib.sha256(body).hexdigest()]
-    request = hashlib.sha256("\n".join(lines).encode()).hexdigest()
-    key = ("AWS4" + role["SecretAccessKey"]).encode()
-    for part in [*scope.split("/"), "\n".join(["AWS4-HMAC-SHA256", now, scope, request])]:
-        key = hmac.digest(key, part.encode(), "sha256")
-    who = role["AccessKeyId"] + "/" + scope
-    headers["authorization"] = f"AWS4-HMAC-SHA256 Credential={who}, SignedHeaders={signed}, Signature={key.hex()}"
-    print(json.loads(ask(store + "/", headers, body))["Parameter"]["Value"])
-except urllib.error.HTTPError as error:
-    sys.exit(f"the parameter {name}: {error.url}: {error}: {error.read().decode()}")
+ask = lambda path, headers, method: web.urlopen(web.Request(metadata + path, None, headers, method=method), timeout=10).read().decode()
+session = ask("/latest/api/token", {"X-aws-ec2-metadata-token-ttl-seconds": "60"}, "PUT")
+about = lambda path: ask("/latest/meta-data/" + path, {"X-aws-ec2-metadata-token": session}, "GET")
+region, roles = about("placement/region"), "iam/security-credentials/"
+role = json.loads(about(roles + about(roles)))
+secrets = "user = {AccessKeyId}:{SecretAccessKey}\nheader = x-amz-security-token:{Token}".format(**role)
+headers = ["-H", "content-type:application/x-amz-json-1.1", "-H", "x-amz-target:AmazonSSM.GetParameter"]
+body = json.dumps({"Name": name, "WithDecryption": True})
+curl = ["curl", "-sSK-", "--aws-sigv4", f"aws:amz:{region}:ssm", *headers, "-d", body, store.replace("REGION", region) + "/"]
+answer = json.loads(subprocess.check_output(curl, input=secrets.encode()))
+print(answer["Parameter"]["Value"] if "Parameter" in answer else sys.exit(f"the parameter {name} cannot be read: {answer}"))
 ' "$1" "$metadata" "$parameter_store"
 }
 

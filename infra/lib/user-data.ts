@@ -28,22 +28,13 @@ export function userData(settings: Settings, signalUrl: string): string {
     SIGNAL_URL: signalUrl,
   }
   const assign = (word: string, values: object): string[] =>
-    Object.entries(values).map(([name, value]) => `${word} ${name}=${quote(String(value))}`)
+    Object.entries(values).map(([name, value]) => `${word} ${name}='${String(value).replaceAll("'", `'\\''`)}'`)
   const assignments = [...assign('readonly', variables), ...assign('export', settings.variables)]
   // The script's comments are left out, because EC2 accepts at most 16 KB.
   const script = readFileSync(new URL('user-data.sh', import.meta.url), 'utf8').replaceAll(/^ *# (?!shellcheck).*\n/gm, '')
   const message = new MultipartUserData()
-  message.addPart(part('text/cloud-config', everyBoot))
-  message.addPart(part('text/x-shellscript', ['#!/bin/bash', ...assignments, script].join('\n')))
+  const parts = { 'cloud-config': everyBoot, 'x-shellscript': ['#!/bin/bash', ...assignments, script].join('\n') }
+  for (const [type, body] of Object.entries(parts))
+    message.addPart(MultipartBody.fromRawBody({ contentType: `text/${type}; charset="utf-8"`, body }))
   return message.render()
-}
-
-function part(contentType: string, body: string): MultipartBody {
-  return MultipartBody.fromRawBody({ contentType: `${contentType}; charset="utf-8"`, body })
-}
-
-/** Quotes a value for the shell. `settingsFrom` has refused values with a quote, so this error would be a bug. */
-function quote(value: string): string {
-  if (value.includes("'")) throw new Error(`a setting must not have a quote, got ${value}`)
-  return `'${value}'`
 }

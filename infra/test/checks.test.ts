@@ -49,12 +49,15 @@ function cloudWith(answers: Record<string, object>): { cloud: Cloud; requests: o
     requests.push(command.input)
     return answers[command.constructor.name.replace('Command', '')]
   }
-  return { cloud: new Cloud({ send } as unknown as ec2.EC2Client), requests }
+  return {
+    cloud: Object.assign(new Cloud({ send } as unknown as ec2.EC2Client, 'us-east-1'), { outputs: async () => ({}) }),
+    requests,
+  }
 }
 
 const machine: DeployedMachine = {
   ...{ id: 'i-1', state: 'running', type: 't2.micro', imageId: 'ami-1', zone: 'us-east-1a', launchTime: null },
-  ...{ address: '127.0.0.1', commit: '', port: 0, domain: null, volume: null },
+  ...{ plainUrl: null, url: null, commit: '', volume: null },
 }
 
 t.test('a repository that only its owner can read is not taken for a public one', async t => {
@@ -94,7 +97,7 @@ t.test('a repository that only its owner can read is not taken for a public one'
 t.test('a commit that cannot read the log of the shop is refused', async t => {
   const [old, current, next] = [commitReading(null), commitReading(2), commitReading(3)]
   const check = (commit: string, port: number, running = old) =>
-    checkLogFormat({ address: url, key: null }, commit, { ...machine, port, commit: running })
+    checkLogFormat({ address: url, key: null }, commit, { ...machine, plainUrl: `http://127.0.0.1:${port}`, commit: running })
   const shop = (...replicas: object[]) =>
     listen(t, (_request, response) => response.end(JSON.stringify({ data: { replicas, catalogs: [] } })))
 
@@ -204,7 +207,7 @@ t.test('a snapshot is waited for until it is complete, for a limited time', asyn
       const [State, Progress] = (states.length > 1 ? states.shift() : states[0]) ?? []
       return { Snapshots: [{ State, Progress, StateMessage: 'the key is gone' }] }
     }
-    return untilComplete(new Cloud({ send } as unknown as ec2.EC2Client), 'snap-1', 1, limitMs)
+    return untilComplete(new Cloud({ send } as unknown as ec2.EC2Client, 'us-east-1'), 'snap-1', 1, limitMs)
   }
   await wait(60_000, ['pending', '0%'], ['pending', '0%'], ['pending', '45%'], ['completed', '100%'])
   t.same(said, ['  0% copied', '  45% copied'])
@@ -226,7 +229,9 @@ t.test('the region is found under either of its names', async t => {
   const nowhere = { ...rest, AWS_CONFIG_FILE: '/dev/null', AWS_SHARED_CREDENTIALS_FILE: '/dev/null' }
   const regionWith = (names: NodeJS.ProcessEnv, chosen?: string) => {
     const { restore } = t.intercept(process, 'env', { value: { ...nowhere, ...names } })
-    return Cloud.in(chosen).region().finally(restore)
+    return Cloud.in(chosen)
+      .then(({ region }) => region)
+      .finally(restore)
   }
   t.equal(await regionWith({ AWS_DEFAULT_REGION: 'eu-west-1' }), 'eu-west-1')
   t.equal(await regionWith({ AWS_DEFAULT_REGION: 'eu-west-1', AWS_REGION: 'eu-west-2' }), 'eu-west-2')

@@ -57,7 +57,17 @@ function stackOf(context: Context = {}): BazaarStack {
   return new BazaarStack(newApp(), settingsOf(context))
 }
 
+/** The templates made so far, by their settings. Making and validating one takes a third of a second. */
+const templates = new Map<string, Template>()
+
 function templateOf(context: Context = {}, found: Partial<Settings> = {}): Template {
+  const key = JSON.stringify([context, found])
+  const template = templates.get(key) ?? synthesise(context, found)
+  templates.set(key, template)
+  return template
+}
+
+function synthesise(context: Context, found: Partial<Settings>): Template {
   const app = newApp()
   const { stackName } = new BazaarStack(app, { ...settingsOf(context), ...found })
   return app.synth().getStackByName(stackName).template as Template

@@ -1,7 +1,7 @@
 import { delimiter, join } from 'node:path'
 import { root, runProgram } from '@bazaar/cli/terminal'
 import type { Deployment } from './deployment.ts'
-import { DeployError } from './terminal.ts'
+import { DeployError } from './error.ts'
 
 export function runBazaar(...words: string[]): Promise<number> {
   return runProgram(process.execPath, [join(root, 'packages/cli/dist/main.js'), ...words])
@@ -9,8 +9,7 @@ export function runBazaar(...words: string[]): Promise<number> {
 
 export async function cdk(region: string, context: Deployment['context'], command: readonly string[]): Promise<void> {
   const infra = join(root, 'infra')
-  const path = [join(root, 'node_modules/.bin'), process.env.PATH].join(delimiter)
-  const env = { ...process.env, PATH: path, AWS_REGION: region }
+  const env = { ...process.env, PATH: [join(root, 'node_modules/.bin'), process.env.PATH].join(delimiter), AWS_REGION: region }
   const settings = Object.entries(context).flatMap(([key, value]) => ['--context', `${key}=${value}`])
   const words = [...command, ...settings, '--no-notices']
   const status = await runProgram(join(infra, 'node_modules/.bin/cdk'), words, { cwd: infra, env })

@@ -4,7 +4,7 @@ import { canonical, type Settings, ubuntu } from '../settings.ts'
 import type { Cloud, DeployedMachine } from './cloud.ts'
 import { checkCommit, checkLogFormat, type Repository } from './commit.ts'
 import { continuationOf } from './continuation.ts'
-import { DeployError } from './terminal.ts'
+import { DeployError } from './error.ts'
 
 export interface Subject {
   cloud: Cloud
@@ -62,9 +62,8 @@ async function checkOrders({ cloud, settings, machine }: Subject): Promise<strin
 async function checkVpc({ cloud }: Subject): Promise<string> {
   const Filters = [{ Name: 'is-default', Values: ['true'] }]
   const { Vpcs = [] } = await cloud.client.send(new ec2.DescribeVpcsCommand({ Filters }))
-  const region = await cloud.region()
-  if (Vpcs[0] !== undefined) return `${Vpcs[0].VpcId} in ${region}`
-  throw new DeployError(`${region} has no default VPC: make it with aws ec2 create-default-vpc --region ${region}`)
+  if (Vpcs[0] !== undefined) return `${Vpcs[0].VpcId} in ${cloud.region}`
+  throw new DeployError(`${cloud.region} has no default VPC: make it with aws ec2 create-default-vpc --region ${cloud.region}`)
 }
 
 async function checkInstanceType({ cloud, settings: { instanceType } }: Subject): Promise<string> {
@@ -72,17 +71,14 @@ async function checkInstanceType({ cloud, settings: { instanceType } }: Subject)
   const request = { LocationType: 'availability-zone', Filters } as const
   const { InstanceTypeOfferings = [] } = await cloud.client.send(new ec2.DescribeInstanceTypeOfferingsCommand(request))
   if (InstanceTypeOfferings.length > 0) return `${instanceType} in ${InstanceTypeOfferings.length} zones`
-  const region = await cloud.region()
-  throw new DeployError(`${region} does not offer ${instanceType}: try --instance-type t3.micro, or another --region`)
+  throw new DeployError(`${cloud.region} does not offer ${instanceType}: try --instance-type t3.micro, or another --region`)
 }
 
 /** Checks that the account can have one more IP address. EC2 does not tell how many machines the account may have. */
-async function checkQuota({ cloud, machine }: Subject): Promise<string> {
-  if (machine !== null) return 'nothing more is needed'
-  const [{ AccountAttributes = [] }, { Addresses = [] }] = await Promise.all([
-    cloud.client.send(new ec2.DescribeAccountAttributesCommand({})),
-    cloud.client.send(new ec2.DescribeAddressesCommand({})),
-  ])
+async function checkQuota({ cloud, settings, machine }: Subject): Promise<string> {
+  if (machine !== null || (await cloud.outputs(settings.stackName)).Url !== undefined) return 'the stack has its address'
+  const { AccountAttributes = [] } = await cloud.client.send(new ec2.DescribeAccountAttributesCommand({}))
+  const { Addresses = [] } = await cloud.client.send(new ec2.DescribeAddressesCommand({}))
   const attribute = AccountAttributes.find(({ AttributeName }) => AttributeName === 'vpc-max-elastic-ips')
   const limit = Number(attribute?.AttributeValues?.[0]?.AttributeValue ?? Number.POSITIVE_INFINITY)
   if (Addresses.length < limit) return `${Addresses.length} Elastic IPs so far`
@@ -97,7 +93,7 @@ async function checkKeyPair({ cloud, settings: { ssh } }: Subject): Promise<stri
   const names = KeyPairs.map(({ KeyName }) => KeyName ?? '')
   if (names.includes(ssh.keyPair)) return `${ssh.keyPair}, from ${ssh.from}`
   const known = names.length === 0 ? 'it has none' : `it has ${names.join(', ')}`
-  throw new DeployError(`${await cloud.region()} has no key pair ${ssh.keyPair}: ${known}`)
+  throw new DeployError(`${cloud.region} has no key pair ${ssh.keyPair}: ${known}`)
 }
 
 /** Asks EC2 whether it would start this machine, but does not start it (`DryRun`). */
@@ -129,7 +125,7 @@ async function newestImage(cloud: Cloud): Promise<string> {
   const { Images = [] } = await cloud.client.send(new ec2.DescribeImagesCommand(request))
   const [newest] = Images.sort((one, other) => (other.CreationDate ?? '').localeCompare(one.CreationDate ?? ''))
   if (newest?.ImageId !== undefined) return newest.ImageId
-  throw new DeployError(`${await cloud.region()} has no image ${ubuntu}: say which with --ami`)
+  throw new DeployError(`${cloud.region} has no image ${ubuntu}: say which with --ami`)
 }
 
 /** How many minutes the credentials must still be valid. If they end during a deployment, only half of the stack is made. */
@@ -140,7 +136,6 @@ const howToGetCredentials =
   'elsewhere: aws configure, or aws sso login'
 
 async function checkCredentials(cloud: Cloud): Promise<string> {
-  const region = await cloud.region()
   const { expiration, sessionToken } = await cloud.client.config.credentials().catch(error => {
     throw new DeployError(`no credentials (${(error as Error).message}): ${howToGetCredentials}`)
   })
@@ -151,11 +146,11 @@ async function checkCredentials(cloud: Cloud): Promise<string> {
   // A small request, only to find out whether AWS accepts the credentials.
   await cloud.client.send(new ec2.DescribeAccountAttributesCommand({})).catch(error => {
     const { name, message, $metadata } = error as ec2.EC2ServiceException
-    if ($metadata?.httpStatusCode === undefined) throw new DeployError(`EC2 in ${region} does not answer: ${message}`)
+    if ($metadata?.httpStatusCode === undefined) throw new DeployError(`EC2 in ${cloud.region} does not answer: ${message}`)
     throw new DeployError(`AWS refuses the credentials (${name}: ${message}): ${howToGetCredentials}`)
   })
-  if (minutes !== null) return `valid in ${region} for ${Math.floor(minutes / 60)} h ${minutes % 60} min`
+  if (minutes !== null) return `valid in ${cloud.region} for ${Math.floor(minutes / 60)} h ${minutes % 60} min`
   return sessionToken === undefined
-    ? `valid in ${region} until they are withdrawn`
-    : `valid in ${region} now; they are temporary and do not say until when (a Learner Lab session lasts four hours)`
+    ? `valid in ${cloud.region} until they are withdrawn`
+    : `valid in ${cloud.region} now; they are temporary and do not say until when (a Learner Lab session lasts four hours)`
 }

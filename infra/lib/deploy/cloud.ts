@@ -2,7 +2,7 @@ import { CloudFormationClient, DescribeStacksCommand } from '@aws-sdk/client-clo
 import * as ec2 from '@aws-sdk/client-ec2'
 import { GetParameterCommand, SSMClient } from '@aws-sdk/client-ssm'
 import { dataDevice } from '../settings.ts'
-import { DeployError } from './terminal.ts'
+import { DeployError } from './error.ts'
 
 export type DeployedMachine = NonNullable<Awaited<ReturnType<Cloud['machine']>>>
 export type StoredVolume = Awaited<ReturnType<Cloud['dataVolumes']>>[number]
@@ -17,36 +17,28 @@ const ofStack = (stack: string): ec2.Filter => ({ Name: 'tag:bazaar:stack', Valu
 
 export class Cloud {
   readonly client: ec2.EC2Client
+  readonly region: string
 
-  constructor(client: ec2.EC2Client) {
+  constructor(client: ec2.EC2Client, region: string) {
     this.client = client
+    this.region = region
   }
 
   /** @param region if undefined, the region comes from the environment or from the profile of the AWS command line */
-  static in(region: string | undefined): Cloud {
+  static async in(region: string | undefined): Promise<Cloud> {
     // The SDK itself does not read AWS_DEFAULT_REGION, but other AWS tools do.
-    const chosen = region || process.env.AWS_REGION || process.env.AWS_DEFAULT_REGION
-    return new Cloud(new ec2.EC2Client(chosen ? { region: chosen } : {}))
-  }
-
-  async region(): Promise<string> {
-    try {
-      return await this.client.config.region()
-    } catch {
-      throw new DeployError('no region: say --region us-east-1, or set AWS_REGION')
-    }
+    const client = new ec2.EC2Client({ region: region || process.env.AWS_REGION || process.env.AWS_DEFAULT_REGION || undefined })
+    const found = await client.config.region().catch(() => null)
+    if (found === null) throw new DeployError('no region: say --region us-east-1, or set AWS_REGION')
+    return new Cloud(client, found)
   }
 
   async parameter(Name: string): Promise<string> {
-    const region = await this.region()
-    try {
-      const client = new SSMClient({ region, credentials: this.client.config.credentials })
-      const { Parameter } = await client.send(new GetParameterCommand({ Name, WithDecryption: true }))
-      return Parameter?.Value ?? ''
-    } catch (error) {
-      const { name, message } = error as Error
-      throw new DeployError(`the parameter ${Name} in ${region} cannot be read: ${name}: ${message}`)
-    }
+    const client = new SSMClient({ region: this.region, credentials: this.client.config.credentials })
+    const { Parameter } = await client.send(new GetParameterCommand({ Name, WithDecryption: true })).catch((error: Error) => {
+      throw new DeployError(`the parameter ${Name} in ${this.region} cannot be read: ${error}`)
+    })
+    return Parameter?.Value ?? ''
   }
 
   /** The id of the account, as the owner of any security group. */
@@ -57,7 +49,7 @@ export class Cloud {
 
   /** The outputs of the stack's last successful deployment; none if there is no such stack. */
   async outputs(StackName: string): Promise<Record<string, string | undefined>> {
-    const client = new CloudFormationClient({ region: await this.region(), credentials: this.client.config.credentials })
+    const client = new CloudFormationClient({ region: this.region, credentials: this.client.config.credentials })
     const { Stacks } = await client.send(new DescribeStacksCommand({ StackName })).catch((error: Error) => {
       if (!error.message.includes('does not exist')) throw error
       return { Stacks: [] }
@@ -72,6 +64,8 @@ export class Cloud {
     const instance = Reservations.flatMap(({ Instances = [] }) => Instances)[0]
     if (instance === undefined) return null
     const tag = (key: string) => instance.Tags?.find(({ Key }) => Key === key)?.Value ?? ''
+    const [address, port, domain] = [await this.#address(instance), tag('bazaar:port'), tag('bazaar:domain')]
+    const plainUrl = address && `http://${address}${port === '80' ? '' : `:${port}`}`
     return {
       id: instance.InstanceId ?? '',
       state: instance.State?.Name ?? 'unknown',
@@ -79,10 +73,10 @@ export class Cloud {
       imageId: instance.ImageId ?? '',
       zone: instance.Placement?.AvailabilityZone ?? '',
       launchTime: instance.LaunchTime ?? null,
-      address: await this.#address(instance),
+      /** The shop's URL with the machine's IP address, which works even before the domain leads there. Null without an address. */
+      plainUrl,
+      url: domain === '' ? plainUrl : `https://${domain}`,
       commit: tag('bazaar:commit'),
-      port: Number(tag('bazaar:port')),
-      domain: tag('bazaar:domain') || null,
       /** The id of the volume with the orders. */
       volume: instance.BlockDeviceMappings?.find(({ DeviceName }) => DeviceName === dataDevice)?.Ebs?.VolumeId ?? null,
     }

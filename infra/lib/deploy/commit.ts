@@ -5,8 +5,8 @@ import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { noRepository } from '../settings.ts'
 import type { DeployedMachine } from './cloud.ts'
-import { clusterAt, plainUrlOf } from './shop.ts'
-import { DeployError } from './terminal.ts'
+import { DeployError } from './error.ts'
+import { clusterAt } from './shop.ts'
 
 const fetchTimeoutMs = 120_000
 
@@ -80,7 +80,9 @@ function withoutKeys(home: string): NodeJS.ProcessEnv {
 
 /** Checks that the commit can read the shop's log. If the shop does not answer, assumes the newest format that the shop knows. */
 export async function checkLogFormat(repository: Repository, commit: string, machine: DeployedMachine) {
-  const found = await formatOfShop(machine)
+  const { replicas } = await clusterAt(machine.plainUrl)
+  const formats = replicas.filter(({ role }) => role !== 'down').map(({ format = firstFormat }) => format)
+  const found = formats.length === 0 ? null : Math.max(...formats)
   const format = found ?? (await formatOfCommit(repository, machine.commit).catch(() => null))
   if (format === null) return 'unknown, as the shop does not answer and its commit is nowhere to be found'
   const readable = format === firstFormat ? firstFormat : await formatOfCommit(repository, commit)
@@ -89,11 +91,4 @@ export async function checkLogFormat(repository: Repository, commit: string, mac
   throw new DeployError(
     `the shop ${has} format ${format}, and commit ${commit} reads no newer one than ${readable}: choose a newer commit`,
   )
-}
-
-async function formatOfShop(machine: DeployedMachine): Promise<number | null> {
-  const url = plainUrlOf(machine)
-  const { replicas = [] } = (url === null ? null : await clusterAt(url)) ?? {}
-  const formats = replicas.filter(({ role }) => role !== 'down').map(({ format = firstFormat }) => format)
-  return formats.length === 0 ? null : Math.max(...formats)
 }

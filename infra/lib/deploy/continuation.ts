@@ -1,6 +1,6 @@
 import type { Settings } from '../settings.ts'
 import type { Cloud } from './cloud.ts'
-import { DeployError } from './terminal.ts'
+import { DeployError } from './error.ts'
 
 /**
  * Completes the settings with the outputs of the stack's last deployment. Throws a `DeployError` if the shop would then open
@@ -24,12 +24,11 @@ export async function continuationOf(given: Settings, cloud: Cloud): Promise<Set
   const settings = { ...given, variables, generation: Number(Generation) }
   if ((await cloud.machine(given.stackName, InstanceId)) !== null) {
     const taken = DataVolumeZone === undefined ? null : { id: DataVolumeId, zone: DataVolumeZone }
-    return settings.generation === 1 ? settings : { ...settings, dataVolume: taken }
+    return { ...settings, dataVolume: settings.generation === 1 ? (given.dataVolume ?? taken) : taken }
   }
   const wanted = given.dataVolume?.id ?? DataVolumeId
-  const left = (await cloud.dataVolumes(given.stackName, [wanted, DataVolumeId])).filter(
-    ({ state }) => !/^delet|^error/.test(state),
-  )
+  const found = await cloud.dataVolumes(given.stackName, [wanted, DataVolumeId])
+  const left = found.filter(({ state }) => !/^(deleting|deleted|error)$/.test(state))
   const dataVolume = left.find(({ id }) => id === wanted) ?? left[0] ?? null
   if (dataVolume !== null || Database !== null) return { ...settings, dataVolume, generation: settings.generation + 1 }
   throw new DeployError(

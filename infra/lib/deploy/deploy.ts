@@ -5,7 +5,7 @@ import type { Settings } from '../settings.ts'
 import { cdk, runBazaar } from './cdk.ts'
 import { checksOfPlace, checksOfWho, runChecks } from './checks.ts'
 import type { Cloud, DeployedMachine } from './cloud.ts'
-import { type Deployment, forgetKeys, machineOf, newestImage, saveSettings } from './deployment.ts'
+import { type Deployment, machineOf, newestImage, saveSettings } from './deployment.ts'
 import { kept } from './destroy.ts'
 
 /** How long the shop may take to open after CloudFormation has finished, as in `opening_limit` of user-data.sh. */
@@ -25,15 +25,14 @@ export async function deploy(given: Deployment, wanted: 'any' | 'existing', ask:
     console.log(`${machine.id} is stopped; starting it`)
     await cloud.start(machine.id)
   }
-  saveSettings(deployment.context)
-  if (machine === null) forgetKeys(newestImage)
+  saveSettings(deployment.context, ...(machine === null ? [newestImage] : []))
   console.log('deploying; the machine is done when its shop is open, which takes it five to ten minutes the first time')
   const { commit, repository } = settings
   // An existing machine keeps its image, because another image would replace the machine.
   const image = machine === null ? {} : { ami: machine.imageId }
   const context = { ...deployment.context, commit, repository, ...image }
   const command = ['deploy', '--method', 'direct', '--require-approval', 'never', '--progress', 'events']
-  await cdk(await cloud.region(), context, command).catch(async error => {
+  await cdk(cloud.region, context, command).catch(async error => {
     const volumes = await cloud.dataVolumes(settings.stackName)
     for (const volume of volumes) if (volume.state === 'available') console.log(kept(volume))
     throw error

@@ -4,8 +4,8 @@ import { CommandLineError } from '@bazaar/cli/terminal'
 import { commitOf, readCheckout } from '../checkout.ts'
 import { type ContextKey, contextKeys, type Settings, settingsFrom } from '../settings.ts'
 import { Cloud, type DeployedMachine } from './cloud.ts'
+import { DeployError } from './error.ts'
 import type { DeployOptions } from './options.ts'
-import { DeployError } from './terminal.ts'
 
 export interface Deployment {
   cloud: Cloud
@@ -17,11 +17,12 @@ export interface Deployment {
 /** Used as the commit id outside a git checkout. Only a deployment needs a real id, and reports that it has none. */
 const noCommit = '0'.repeat(40)
 
-export function deploymentOf({ context: given, command, words: [word] }: DeployOptions): Deployment {
+export async function deploymentOf({ context: given, command, words: [word] }: DeployOptions): Promise<Deployment> {
   const name = command === 'update' ? (word ?? given.commit) : given.commit
   const commit = name === undefined ? {} : { commit: commitOf(name) ?? name }
-  const context = { ...savedSettings(), ...given, ...commit }
-  return { cloud: Cloud.in(context.region), settings: checked(context), context }
+  const saved = Object.entries(readAll()).filter(([key]) => Object.hasOwn(contextKeys, key))
+  const context: Deployment['context'] = { ...Object.fromEntries(saved), ...given, ...commit }
+  return { settings: checked(context), cloud: await Cloud.in(context.region), context }
 }
 
 function checked(context: Deployment['context']): Settings {
@@ -36,7 +37,7 @@ function checked(context: Deployment['context']): Settings {
 
 export async function machineOf({ cloud, settings }: Deployment): Promise<DeployedMachine> {
   const machine = await cloud.machine(settings.stackName)
-  if (machine === null) throw new DeployError(nothingThere(settings, await cloud.region()))
+  if (machine === null) throw new DeployError(nothingThere(settings, cloud.region))
   return machine
 }
 
@@ -47,29 +48,15 @@ export function nothingThere({ stackName }: Settings, region: string): string {
 /** The file in which the CDK saves answers from AWS. Our settings are there too, so that `cdk deploy` and `cdk diff` use them. */
 const file = fileURLToPath(new URL('../../cdk.context.json', import.meta.url))
 
-function savedSettings(): Deployment['context'] {
-  return Object.fromEntries(Object.entries(readAll()).filter(([key]) => Object.hasOwn(contextKeys, key)))
-}
-
-/** Saves the settings for later commands, except the commit, which each deployment chooses again. */
-export function saveSettings({ commit: _, ...kept }: Deployment['context']): void {
-  if (Object.keys(kept).length > 0) write({ ...readAll(), ...kept })
-}
-
 /** Matches the saved settings that name an existing volume. They are removed when the volume is deleted. */
 export const takenVolume = /^(dataVolume|zone)$/
 /** Matches the key of the image that the CDK has saved. A new machine needs a newer image, because Ubuntu withdraws old ones. */
 export const newestImage = /^ami:/
 
-/** Removes the saved settings whose names match `keys`. */
-export function forgetKeys(keys: RegExp): void {
-  const all = readAll()
-  const kept = Object.entries(all).filter(([key]) => !keys.test(key))
-  if (kept.length < Object.keys(all).length) write(Object.fromEntries(kept))
-}
-
-function write(all: Record<string, unknown>): void {
-  writeFileSync(file, `${JSON.stringify(all, null, 2)}\n`)
+/** Saves settings for later commands, except the commit, which each deployment chooses again. Removes the `forgotten` keys. */
+export function saveSettings({ commit: _, ...kept }: Deployment['context'], ...forgotten: RegExp[]): void {
+  const all = Object.entries({ ...readAll(), ...kept }).filter(([key]) => !forgotten.some(keys => keys.test(key)))
+  writeFileSync(file, `${JSON.stringify(Object.fromEntries(all), null, 2)}\n`)
 }
 
 function readAll(): Record<string, unknown> {

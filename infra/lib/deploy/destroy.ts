@@ -1,17 +1,16 @@
 import { askPerson } from '@bazaar/cli/terminal'
 import { cdk } from './cdk.ts'
 import type { StoredVolume } from './cloud.ts'
-import { type Deployment, forgetKeys, newestImage, takenVolume } from './deployment.ts'
+import { type Deployment, newestImage, saveSettings, takenVolume } from './deployment.ts'
+import { DeployError } from './error.ts'
 import type { DeployOptions } from './options.ts'
-import { DeployError } from './terminal.ts'
 
 export async function destroy(deployment: Deployment, { yes, withData }: DeployOptions): Promise<number> {
   const { cloud, settings, context } = deployment
   const { stackName } = settings
   const [machine, volumes] = await Promise.all([cloud.machine(stackName), cloud.dataVolumes(stackName)])
-  const region = await cloud.region()
   const ends = machine === null ? 'no machine' : `${machine.id} and its address`
-  console.log(`${stackName} in ${region}: ${ends} will be deleted`)
+  console.log(`${stackName} in ${cloud.region}: ${ends} will be deleted`)
   for (const { id, sizeGiB, zone } of volumes) {
     console.log(`${id} (${sizeGiB} GiB in ${zone}) with its orders will be ${withData ? 'deleted' : 'kept'}`)
   }
@@ -21,13 +20,13 @@ export async function destroy(deployment: Deployment, { yes, withData }: DeployO
     console.log('nothing was deleted')
     return 1
   }
-  await cdk(region, { ...context, commit: settings.commit }, ['destroy', '--force'])
-  forgetKeys(newestImage)
+  await cdk(cloud.region, { ...context, commit: settings.commit }, ['destroy', '--force'])
+  saveSettings({}, newestImage)
   for (const volume of volumes) {
     if (withData) await cloud.deleteVolume(volume.id)
     console.log(withData ? `${volume.id} is deleted` : kept(volume))
   }
-  if (withData) forgetKeys(takenVolume)
+  if (withData) saveSettings({}, takenVolume)
   return 0
 }
 

@@ -3,7 +3,7 @@ import { type askPerson, CommandLineError } from '@bazaar/cli/terminal'
 import type { Cloud } from './cloud.ts'
 import { deploy } from './deploy.ts'
 import { type Deployment, machineOf } from './deployment.ts'
-import { DeployError } from './terminal.ts'
+import { DeployError } from './error.ts'
 
 /** How long a snapshot may take. The first snapshot of a volume copies everything, and later ones only what has changed. */
 const completionMaxMs = 3_600_000

@@ -1,29 +1,24 @@
 import { runBazaar } from './cdk.ts'
 import { type Deployment, machineOf, nothingThere } from './deployment.ts'
-import { answerOf, clusterAt, type Process, plainUrlOf, urlOf } from './shop.ts'
-import { DeployError } from './terminal.ts'
+import { DeployError } from './error.ts'
+import { answerOf, clusterAt, type Process } from './shop.ts'
 
 export async function status({ cloud, settings }: Deployment): Promise<number> {
   const { stackName } = settings
   const [machine, volumes] = await Promise.all([cloud.machine(stackName), cloud.dataVolumes(stackName)])
   for (const { id, state, sizeGiB, zone } of volumes) console.log(`volume   ${id} ${state}, ${sizeGiB} GiB in ${zone}`)
   if (machine === null) {
-    console.log(nothingThere(settings, await cloud.region()))
+    console.log(nothingThere(settings, cloud.region))
     return 1
   }
   const { id, state, type, zone, imageId, launchTime, commit } = machine
   const since = launchTime?.toISOString() ?? 'unknown'
   console.log(`machine  ${id} ${state}, ${type} in ${zone}, ${imageId}, since ${since}`)
   console.log(`commit   ${commit}`)
-  const url = plainUrlOf(machine)
-  if (url === null) {
-    console.log('shop     has no address')
-    return 1
-  }
-  const ready = await answerOf(`${url}/ready`)
+  const ready = await answerOf(machine.plainUrl, '/ready')
   const readiness = ready?.ok === true ? 'is ready' : `is not ready (${ready?.status ?? 'no answer'})`
-  console.log(`shop     ${urlOf(machine)} ${readiness}`)
-  const { replicas = [], catalogs = [] } = (await clusterAt(url)) ?? {}
+  console.log(`shop     ${machine.url === null ? 'has no address' : `${machine.url} ${readiness}`}`)
+  const { replicas, catalogs } = await clusterAt(machine.plainUrl)
   for (const process of [...replicas, ...catalogs]) console.log(`         ${line(process)}`)
   return ready?.ok === true ? 0 : 1
 }
@@ -50,8 +45,7 @@ export async function logs(deployment: Deployment, lines: number): Promise<numbe
 
 /** Measures the shop on the machine with `bazaar bench`. `words` are its options. */
 export async function bench(deployment: Deployment, words: readonly string[]): Promise<number> {
-  const machine = await machineOf(deployment)
-  const url = urlOf(machine)
-  if (url === null) throw new DeployError(`${machine.id} has no address`)
+  const { id, url } = await machineOf(deployment)
+  if (url === null) throw new DeployError(`${id} has no address`)
   return runBazaar('bench', '--url', url, ...words)
 }

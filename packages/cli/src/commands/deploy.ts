@@ -4,8 +4,7 @@ import { FrontendClient } from '@bazaar/client'
 import { adminTokenOf, logFileOf } from '@bazaar/cluster'
 import { until } from '@bazaar/contract'
 import { requireClone, root } from '../root.ts'
-import { type CommandDefinition, runCommand } from '../terminal/command.ts'
-import { defineCommand, durationOption, exitStatus, option, runProgram } from '../terminal/index.ts'
+import { defineCommand, durationOption, exitStatus, option, runCommand, runProgram } from '../terminal/index.ts'
 import { unitsCommand } from './deploy-machine/units.ts'
 import { installPart } from './install.ts'
 
@@ -21,49 +20,40 @@ export const checkCommand = defineCommand({
     url: { type: 'string', required: true, valueHint: 'URL', description: 'where the shop is' },
     wait: option('TIME', 'how long it may take; on the machine itself, a second more for each MB of the log', '60s'),
   },
-  async run({ args }) {
+  async run({ args: { url, wait } }) {
+    const waitMs = durationOption('wait', wait, waitMaxMs)
     // The data folder comes as a variable. The machine may return to an older commit, which would refuse a new option.
-    process.exitCode = await check(args.url, durationOption('wait', args.wait, waitMaxMs), process.env.BAZAAR_DATA)
+    const data = process.env.BAZAAR_DATA
+    const token = data === undefined ? null : await adminTokenOf(data)
+    const logBytes = () => (data === undefined ? 0 : (statSync(logFileOf(data, 'order-1'), { throwIfNoEntry: false })?.size ?? 0))
+    const shop = new FrontendClient(url)
+    try {
+      // The time is worked out again after each wait, because the log grows while a new machine fetches it from a database.
+      for (let givenMs = 0, neededMs = waitMs; (await until(() => shop.ready(), neededMs - givenMs)) === null; ) {
+        givenMs = neededMs
+        neededMs = Math.min(waitMs + Math.floor(logBytes() / logBytesPerMs), waitMaxMs)
+        if (neededMs <= givenMs) throw new Error(`not ready after ${givenMs / 1000} s (GET ${url}/ready)`)
+      }
+      const products = await shop.products({ timeoutMs })
+      // Sets a price to its present value, to see whether the shop can store it. Older releases accepted more than two decimals.
+      const product = products.find(({ price }) => Number(price.toFixed(2)) === price)
+      const isWritten = token !== null && product !== undefined
+      if (isWritten) await shop.putProduct(product.name, product.price, token, { timeoutMs })
+      console.log(`ready, with ${products.length} products${isWritten ? ', and takes changes' : ''}`)
+    } catch (error) {
+      console.error(`bazaar: ${url}: ${(error as Error).message}`)
+      process.exitCode = exitStatus.failed
+    } finally {
+      await shop.close()
+    }
   },
 })
 
-/** Waits until the shop is ready. With its data folder, also sets a price to its present value, to see that it is stored. */
-async function check(url: string, waitMs: number, data: string | undefined): Promise<number> {
-  const token = data === undefined ? null : await adminTokenOf(data)
-  const logBytes = () => (data === undefined ? 0 : (statSync(logFileOf(data, 'order-1'), { throwIfNoEntry: false })?.size ?? 0))
-  const shop = new FrontendClient(url)
-  try {
-    // The time is worked out again after each wait, because the log grows while a new machine fetches it from a database.
-    for (let givenMs = 0, neededMs = waitMs; (await until(() => shop.ready(), neededMs - givenMs)) === null; ) {
-      givenMs = neededMs
-      neededMs = Math.min(waitMs + Math.floor(logBytes() / logBytesPerMs), waitMaxMs)
-      if (neededMs <= givenMs) throw new Error(`not ready after ${givenMs / 1000} s (GET ${url}/ready)`)
-    }
-    const products = await shop.products({ timeoutMs })
-    // Takes a price with at most two decimals. Older releases accepted more, but the shop would now refuse such a price.
-    const product = products.find(({ price }) => Number(price.toFixed(2)) === price)
-    const isWritten = token !== null && product !== undefined
-    if (isWritten) await shop.putProduct(product.name, product.price, token, { timeoutMs })
-    console.log(`ready, with ${products.length} products${isWritten ? ', and takes changes' : ''}`)
-    return exitStatus.ok
-  } catch (error) {
-    console.error(`bazaar: ${url}: ${(error as Error).message}`)
-    return exitStatus.failed
-  } finally {
-    await shop.close()
-  }
-}
-
-/** The commands that a deployed machine runs itself. They do not need the tools for AWS. */
-const onTheMachine: Record<string, CommandDefinition> = { units: unitsCommand, check: checkCommand }
-
-/** Runs `units` and `check` in this process, and all other commands in `infra/bin/deploy.ts`. Returns the exit status. */
+/** Runs a command of `bazaar deploy`. A machine in AWS runs `units` and `check` itself, without the tools for AWS. */
 export async function runDeploy(words: readonly string[]): Promise<number> {
-  const [name = '', ...rest] = words
-  const own = Object.hasOwn(onTheMachine, name) ? onTheMachine[name] : undefined
-  if (own !== undefined) return runCommand(own, rest)
-  const isHelp = words.includes('--help') || words.includes('-h')
+  if (words[0] === 'units') return runCommand(unitsCommand, words.slice(1))
+  if (words[0] === 'check') return runCommand(checkCommand, words.slice(1))
   requireClone('deploy')
-  if (!isHelp) installPart('infra')
+  if (!words.includes('--help') && !words.includes('-h')) installPart('infra')
   return runProgram(process.execPath, [join(root, 'infra/bin/deploy.ts'), ...words])
 }

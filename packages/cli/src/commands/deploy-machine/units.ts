@@ -38,12 +38,6 @@ async function writeIfOther(path: string, text: string, mode: number): Promise<b
   return true
 }
 
-/** A systemd unit. Everybody may read its file, so it must not contain a secret. */
-export interface UnitFile {
-  name: string
-  text: string
-}
-
 export interface UnitOptions {
   data: string
   user: string
@@ -64,11 +58,9 @@ const usualMemory = { high: '18%', max: '23%' }
 const frontendMemory = { high: '28%', max: '33%' }
 const target = 'bazaar.target'
 
-export function unitFiles(processes: readonly ProcessSpec[], options: UnitOptions): UnitFile[] {
-  const units = processes.map(process => ({
-    name: `bazaar-${process.name}.service`,
-    text: serviceText(process, options),
-  }))
+/** The systemd units of a shop. Everybody may read their files, so they must not contain a secret. */
+export function unitFiles(processes: readonly ProcessSpec[], options: UnitOptions): { name: string; text: string }[] {
+  const units = processes.map(process => ({ name: `bazaar-${process.name}.service`, text: serviceText(process, options) }))
   const text = `[Unit]
 Description=Bazaar: all its processes
 Wants=${units.map(({ name }) => name).join(' ')}
