@@ -21,8 +21,8 @@ export interface FrontendSettings {
   supervisorSocket: string | null
   /** Returns the address that the phones of a class open; null if the shop is not for a class. */
   phonesUrl: (() => string) | null
-  /** Only in a shop on several machines: returns the names of the replicas to whose machines there is no link. */
-  unlinked?: (() => string[]) | undefined
+  /** Only in a shop on several machines: the number of this one. Its replica, catalog and front-end have this number. */
+  machine?: number | undefined
   guard: Partial<GuardSettings>
 }
 

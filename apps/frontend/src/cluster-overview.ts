@@ -1,4 +1,4 @@
-import { type CatalogClient, type ClusterStatus, leaderAmong, type Replicas, statusesOf } from '@bazaar/client'
+import { type CatalogClient, type ClusterStatus, type KnownLeader, leaderAmong, type Replicas, statusesOf } from '@bazaar/client'
 import { type Ballot, BazaarError, elsewhere, type FrontendStatus, type OrderStatus, ownZone } from '@bazaar/contract'
 import type { Cache } from './lookups/cache.ts'
 import { standbyError } from './retry.ts'
@@ -11,7 +11,7 @@ export interface ClusterParts {
   catalogs: ReadonlyMap<string, Pick<CatalogClient, 'status'>>
   cache: Cache
   frontend: () => FrontendStatus
-  cutOff: () => BazaarError | null
+  leader: KnownLeader
 }
 
 /** Whether a PostgreSQL database keeps the orders. Only then does the state of a replica have the member `confirmed`. */
@@ -71,8 +71,7 @@ export class ClusterOverview {
   /** Why the shop cannot sell at the moment; null if it can. */
   async obstacle(): Promise<BazaarError | null> {
     const status = await this.status()
-    const cutOff = this.#parts.cutOff()
-    if (cutOff !== null) return cutOff
+    if (this.#parts.leader.cutOff !== null) return this.#parts.leader.cutOff
     const up = status.replicas.filter(replica => replica.role !== 'down')
     if (status.leader === null && up.some(({ leader }) => leader === elsewhere)) return standbyError()
     const obstacle = this.#obstacleIn(status, areInDatabase(up))

@@ -4,7 +4,7 @@ import { RequestDurations, rssMiB, type Service } from '@bazaar/service'
 import { buildInternalApp, buildPublicApp } from './app.ts'
 import type { FrontendSettings } from './app-parts.ts'
 import { ClusterOverview } from './cluster-overview.ts'
-import { CutOffWatch } from './cut-off.ts'
+import { watchForCutOff } from './cut-off.ts'
 import { Events } from './events.ts'
 import { KnownPositions } from './known-positions.ts'
 import { Cache, type CacheLimits, cacheLimits, listTimeoutMs } from './lookups/cache.ts'
@@ -39,13 +39,10 @@ export interface Frontend {
 
 /** Makes a front-end from its parts. It connects to other processes when `run` is called, or at the first request. */
 export function buildFrontend(parts: FrontendParts): Frontend {
-  const { name, replicas, catalogs, clock, currency, unlinked } = parts
+  const { name, replicas, catalogs, clock, currency, machine } = parts
   const leader = new KnownLeader(replicas, clock)
   const catalogReads = new Catalogs([...catalogs.values()], clock, parts.catalogLimits)
-  const cutOffWatch = new CutOffWatch()
-  const cutOff = () => cutOffWatch.error
-  leader.cutOff = cutOff
-  catalogReads.cutOff = cutOff
+  catalogReads.cutOff = () => leader.cutOff
   const limits = { ...cacheLimits, ...parts.cacheLimits }
   const cache = new Cache(catalogReads, clock, limits)
   const onAnswer = cache.answered.bind(cache)
@@ -63,7 +60,7 @@ export function buildFrontend(parts: FrontendParts): Frontend {
     const { entriesMax } = limits
     return { name, leader: leader.name, cache: { entriesMax, entries, hits, misses, hitRatio, feed }, rssMiB: rssMiB() }
   }
-  const cluster = new ClusterOverview({ replicas, catalogs, cache, frontend: status, cutOff })
+  const cluster = new ClusterOverview({ replicas, catalogs, cache, frontend: status, leader })
   const requests = new RequestDurations()
   const underKey = underKeys(parts.newKey, parts.access)
   const warn = (message: string) => publicApp.log.warn(message)
@@ -72,7 +69,7 @@ export function buildFrontend(parts: FrontendParts): Frontend {
   const internalApp = buildInternalApp(shared, status)
   const own: MetricsSource = { metrics: async () => (await internalApp.inject('/metrics')).body }
   // Each machine tells only the metrics of its own processes, so that a sum over all machines counts nothing twice.
-  const ownReplicas = [...replicas].filter(([each]) => unlinked === undefined || each === name.replace('frontend', 'order'))
+  const ownReplicas = [...replicas].filter(([each]) => machine === undefined || each === `order-${machine}`)
   const measured = new Map<string, MetricsSource>([...ownReplicas, ...catalogs, [name, own]])
   // Requests for the metrics that come at the same time get the same answer.
   const metrics = new SharedCall(() => mergedMetrics(measured, cluster, name))
@@ -84,7 +81,7 @@ export function buildFrontend(parts: FrontendParts): Frontend {
     internalApp,
     async run() {
       const { signal } = stopping
-      if (unlinked !== undefined) void cutOffWatch.run({ replicas, unlinked, clock }, signal)
+      if (machine !== undefined) void watchForCutOff(parts, leader, signal)
       const index = await confirmedIndex(replicas, clock, signal)
       if (index === null) return
       await positions.learn(index, signal)
@@ -96,7 +93,7 @@ export function buildFrontend(parts: FrontendParts): Frontend {
         listeners: [cache, events],
         feedTimeoutMs: limits.feedTimeoutMs,
         signal,
-        isCutOff: () => cutOff() !== null,
+        isCutOff: () => leader.cutOff !== null,
       })
       await Promise.all([following, positions.watch(signal)])
     },

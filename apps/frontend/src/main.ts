@@ -1,5 +1,4 @@
 import { randomUUID } from 'node:crypto'
-import { existsSync } from 'node:fs'
 import { CatalogClient, networkUrls, OrderClient } from '@bazaar/client'
 import { priceDecimals, socketPath, systemClock } from '@bazaar/contract'
 import { runMain, startService } from '@bazaar/service'
@@ -25,20 +24,12 @@ await runMain(async () => {
       : await openStore(config.BAZAAR_DATA, { currency: config.currency, stripeUrl: config.BAZAAR_STRIPE_URL })
   const currency = store?.store.currency ?? config.currency
   access.sellsInStore = () => store?.store.exists === true
-  const isOnMachines = config.BAZAAR_ON_MACHINES === 1
-  const replicas = named('order', config.BAZAAR_REPLICAS, name => new OrderClient(socket(name), isOnMachines))
-  const ownReplica = config.BAZAAR_NAME.replace('frontend', 'order')
-  const ownCatalog = config.BAZAAR_NAME.replace('frontend', 'catalog')
+  const machine = config.BAZAAR_ON_MACHINES === 1 ? Number(config.BAZAAR_NAME.split('-')[1]) : undefined
   const frontend = buildFrontend({
     name: config.BAZAAR_NAME,
-    replicas,
-    catalogs: isOnMachines
-      ? new Map([[ownCatalog, new CatalogClient(socket(ownCatalog))]])
-      : named('catalog', config.catalogs, name => new CatalogClient(socket(name))),
-    // The socket of another machine's replica exists only while there is a link to that machine.
-    unlinked: isOnMachines
-      ? () => [...replicas.keys()].filter(name => name !== ownReplica && !existsSync(socket(name)))
-      : undefined,
+    machine,
+    replicas: named('order', 1, config.BAZAAR_REPLICAS, name => new OrderClient(socket(name), machine !== undefined)),
+    catalogs: named('catalog', machine ?? 1, config.catalogs, name => new CatalogClient(socket(name))),
     clock: systemClock,
     newKey: randomUUID,
     access,
@@ -65,7 +56,7 @@ await runMain(async () => {
 })
 
 /** Makes a client for each process of a kind: `order-1`, `order-2` … */
-function named<T>(kind: string, count: number, connect: (name: string) => T): Map<string, T> {
-  const names = Array.from({ length: count }, (_, at) => `${kind}-${at + 1}`)
+function named<T>(kind: string, first: number, count: number, connect: (name: string) => T): Map<string, T> {
+  const names = Array.from({ length: count }, (_, at) => `${kind}-${first + at}`)
   return new Map(names.map(name => [name, connect(name)]))
 }

@@ -5,12 +5,7 @@ import { type Backoff, BazaarError, type Clock, ConnectionError, pauseAfter, sle
 export const retryPauses: Backoff = { firstMs: 5, maxMs: 100 }
 
 /** Refuses a request on a machine that cannot reach the rest of its shop. The front-end does not repeat the request. */
-export class CutOffError extends BazaarError {
-  constructor(lost: readonly string[]) {
-    const advice = 'ask another machine, and repeat an order with the same Idempotency-Key'
-    super('NO_QUORUM', `this machine is cut off from ${lost.join(' and ')}: ${advice}`)
-  }
-}
+export class CutOffError extends BazaarError {}
 
 /** Whether the same request may succeed later or at another process. After OVERLOADED, the client has to decide. */
 export function isTransient(error: unknown): boolean {
@@ -25,7 +20,7 @@ export function standbyError(): BazaarError {
 
 /** Why it is useless to wait for a leader: another machine sells, or this machine is cut off. Null if a leader may still come. */
 export function reasonNotToWait(leader: KnownLeader): BazaarError | null {
-  return leader.isElsewhere ? standbyError() : leader.cutOff()
+  return leader.isElsewhere ? standbyError() : leader.cutOff
 }
 
 /** Asks until there is an answer; undefined if the time is up. The first `quickAttempts` calls have no pause between them. */

@@ -24,8 +24,8 @@ export class KnownLeader {
   isElsewhere = false
   /** What is wrong with the shop's PostgreSQL database, as a replica has reported; null if nothing is. */
   trouble: string | null = null
-  /** Returns an error while this machine cannot reach the other machines of its shop. Nobody waits for a leader then. */
-  cutOff = (): BazaarError | null => null
+  /** An error while this machine cannot reach the other machines of its shop. Nobody waits for a leader then. */
+  cutOff: BazaarError | null = null
   #term = 0
   #lostAt: number
   #search: Promise<void> | null = null
@@ -38,14 +38,14 @@ export class KnownLeader {
 
   /** The leader's name. Waits for a leader until the clock shows `deadline`. Null if none is found or another machine leads. */
   async find(deadline: number): Promise<string | null> {
-    while (this.name === null && this.#clock.now() < deadline && this.cutOff() === null) {
+    while (this.name === null && this.#clock.now() < deadline && this.cutOff === null) {
       this.#search ??= this.#searchOnce().finally(() => {
         this.#search = null
       })
       await this.#search
       if (this.isElsewhere) break
     }
-    return this.cutOff() === null ? this.name : null
+    return this.cutOff === null ? this.name : null
   }
 
   /** Call this when a request to the leader has failed. If the error names another leader, the next request goes there. */

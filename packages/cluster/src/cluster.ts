@@ -1,13 +1,14 @@
 import { replaceFile, socketPath, until } from '@bazaar/contract'
-import { checkFolder } from './agreement.ts'
+import { agreementOf, checkFolder } from './agreement.ts'
 import { type LocalControl, localControl } from './control.ts'
-import { type ControlServer, openControl } from './control-server.ts'
-import { adminTokenOf, checkStorage, keptOrders, listFile, prepareDataFolder } from './data-folder.ts'
+import { openControl } from './control-server.ts'
+import { adminTokenOf, checkStorage, controlSocketOf, keptOrders, listFile, prepareDataFolder } from './data-folder.ts'
 import { ClusterError } from './errors.ts'
 import { watchLeader } from './leader-watch.ts'
+import { MachineLinks } from './machine-link.ts'
 import { machinesOf } from './machines.ts'
+import { processesOfAll } from './machines-control.ts'
 import type { ManagedProcess, Notice } from './managed-process.ts'
-import { joinMachines } from './other-machines.ts'
 import { frontendUrl, openPublicPort, type PublicPort } from './public-port.ts'
 import { commandFor } from './shell.ts'
 import { readyTimeoutMs, readyTimeoutOf, startPatience } from './start-patience.ts'
@@ -56,70 +57,57 @@ export interface Cluster extends LocalControl {
  */
 export async function startCluster(options: ClusterOptions): Promise<Cluster> {
   const data = await prepareDataFolder(options.data)
-  const controlServer = await openControl(data)
-  const { cluster, supervisor } = await launch(data, options, controlServer).catch(async error => {
-    await controlServer.close()
+  const closers: (() => unknown)[] = []
+  const closeAll = async (): Promise<void> => {
+    for (const close of closers.toReversed()) await close()
+  }
+  let closed: Promise<void> | null = null
+  const stop = (): Promise<void> => (closed ??= closeAll())
+  try {
+    return { ...(await launch(data, options, closers)), stop }
+  } catch (error) {
+    await stop()
     throw error
-  })
-  const standby = await untilOpen(cluster, supervisor, options).catch(async error => {
-    await cluster.stop()
-    throw error
-  })
-  return { ...cluster, standby }
+  }
 }
 
-async function launch(data: string, options: ClusterOptions, controlServer: ControlServer) {
+/** For everything that it opens, adds a function to `closers`. The caller calls them from the last to the first. */
+async function launch(data: string, options: ClusterOptions, closers: (() => unknown)[]): Promise<Omit<Cluster, 'stop'>> {
   const { onNotice = () => {}, onOutput } = options
   const wanted = { ...defaultSettings, port: 0, ...options }
+  const controlServer = await openControl(data)
+  closers.push(controlServer.close)
   const machines = machinesOf(wanted)
   checkFolder(data, machines)
   checkStorage(data, wanted.database !== '')
   if (wanted.products !== null) await replaceFile(listFile(data), JSON.stringify(wanted.products))
   const publicPort = await openPublicPort(wanted.host, wanted.port)
+  closers.push(publicPort.close)
   const url = frontendUrl(wanted.host, publicPort.port, wanted.tlsCert !== '')
   const adminToken = wanted.adminToken || (await adminTokenOf(data, machines?.secretFor('owner').toString('base64url')))
-  const orders = await keptOrders(data, wanted.orders)
-  const specs = topology({ ...wanted, orders, port: publicPort.port }, data, machines?.own.number)
+  const settings = { ...wanted, orders: await keptOrders(data, wanted.orders), port: publicPort.port }
   const isHealthy = (name: string) => isWell(socketPath(data, name), '/health', probeTimeoutMs)
-  const processes = specs.map(spec => onPublicPort(spec, publicPort))
-  const supervisor = new Supervisor(processes, { data, onNotice, onOutput, isHealthy })
-  const joined =
-    machines &&
-    (await joinMachines({ data, machines, settings: { ...wanted, orders }, onNotice }, localControl(url, data, supervisor)).catch(
-      error => {
-        publicPort.close()
-        throw error
-      },
-    ))
-  const control = localControl(url, data, supervisor, joined?.others)
+  const specs = topology(settings, data, machines?.own.number).map(spec => onPublicPort(spec, publicPort))
+  const supervisor = new Supervisor(specs, { data, onNotice, onOutput, isHealthy })
+  let control = localControl(url, data, supervisor)
+  if (machines !== null) {
+    const links = new MachineLinks({ data, machines, agreement: agreementOf(data, machines, settings), onNotice })
+    const ownServer = await openControl(data, controlSocketOf(machines.own.number))
+    closers.push(ownServer.close, () => links.close())
+    ownServer.serve(control)
+    await links.open()
+    control = localControl(url, data, supervisor, processesOfAll(data, machines, links.troubles))
+  }
   controlServer.serve(control)
+  // The port closes first, so that no new client waits for a front-end that will not come back.
+  closers.push(() => supervisor.stop(), publicPort.close)
   supervisor.start()
-  const states = () => supervisor.processes.map(({ pid, state }) => `${pid} ${state}`).join()
-  const stopWatching = options.onNotice && watchLeader({ status: control.status, states, onNotice })
-  const end = async () => {
-    stopWatching?.()
-    publicPort.close()
-    await supervisor.stop()
-    await joined?.leave()
-    await controlServer.close()
-  }
-  let ended: Promise<void> | null = null
-  const cluster: Cluster = {
-    ...control,
-    url,
-    data,
-    adminToken,
-    orders,
-    standby: null,
-    readiness: () => readinessOf(url, probeTimeoutMs, adminToken),
-    pidOf: name => supervisor.find(name).pid,
-    stop() {
-      ended ??= end()
-      return ended
-    },
-    forceStop: () => supervisor.forceStop(),
-  }
-  return { cluster, supervisor }
+  if (options.onNotice) void watchLeader(supervisor, control, onNotice)
+  const readiness = () => readinessOf(url, probeTimeoutMs, adminToken)
+  const standby = await untilOpen({ ...control, data, readiness }, supervisor, options)
+  const pidOf = (name: string) => supervisor.find(name).pid
+  const forceStop = () => supervisor.forceStop()
+  return { ...control, url, data, adminToken, orders: settings.orders, standby, readiness, pidOf, forceStop }
 }
 
 function onPublicPort(spec: ProcessSpec, { descriptors }: PublicPort): ProcessSpec {
@@ -128,8 +116,11 @@ function onPublicPort(spec: ProcessSpec, { descriptors }: PublicPort): ProcessSp
 }
 
 /** Returns null when the shop sells, or the reason when it stands by. Throws `NOT_READY` if neither happens in time. */
-async function untilOpen(cluster: Cluster, { processes }: Supervisor, options: ClusterOptions): Promise<string | null> {
-  const { data, status } = cluster
+async function untilOpen(
+  { data, status, readiness }: Pick<Cluster, 'data' | 'status' | 'readiness'>,
+  { processes }: Supervisor,
+  options: ClusterOptions,
+): Promise<string | null> {
   const names = processes.map(({ name }) => name)
   const startedAtMs = performance.now()
   let startingAtMs = startedAtMs
@@ -140,7 +131,7 @@ async function untilOpen(cluster: Cluster, { processes }: Supervisor, options: C
     // Status 2 means a mistake in the settings, which no further start mends.
     const dying = processes.find(({ deaths, howItDied }) => deaths >= deathsBeforeReadyMax || howItDied.endsWith('status 2'))
     if (dying !== undefined) throw new ClusterError('NOT_READY', `${dying.name} keeps dying: ${reasonOf(dying)}`)
-    if (processes.at(-1)?.state === 'up') told = await cluster.readiness()
+    if (processes.at(-1)?.state === 'up') told = await readiness()
     if (processes.some(({ state }) => state !== 'up')) startingAtMs = performance.now()
     // A machine never gives up, because the other machines may start later, and will need its replica then.
     const waits = options.machine && told.state === 'not ready' && performance.now() - startingAtMs > machinesWaitMs
@@ -150,9 +141,7 @@ async function untilOpen(cluster: Cluster, { processes }: Supervisor, options: C
   await until(isDecided, Number.POSITIVE_INFINITY)
   if (told.state !== 'not ready') return told.message
   const advice = adviceFor(await status())
-  const states = processes.map(({ name, state, lastWords }) => {
-    return `${name} ${state}${lastWords === '' ? '' : ` (${lastWords})`}`
-  })
+  const states = processes.map(({ name, state, lastWords }) => `${name} ${state}${lastWords === '' ? '' : ` (${lastWords})`}`)
   const reasons = [told.message, states.join(', '), advice].filter(text => text !== null)
   const seconds = Math.round((performance.now() - startedAtMs) / 1000)
   throw new ClusterError('NOT_READY', `not ready after ${seconds} s: ${reasons.join('; ')}`)

@@ -3,7 +3,7 @@ import { leaderAmong } from '@bazaar/client'
 import { until } from '@bazaar/contract'
 import { ClusterError } from './errors.ts'
 import { killAfterMs, type ManagedProcess } from './managed-process.ts'
-import { type ProcessStatus, processStatuses, type SupervisorStatus } from './status.ts'
+import { type SupervisorStatus, statusOfProcess } from './status.ts'
 import type { Supervisor } from './supervisor.ts'
 
 /**
@@ -54,19 +54,21 @@ export function controlBy(status: Control['status'], act: Act): Control {
   }
 }
 
-/** The other machines of a shop. `names` are the names of their processes. */
-export interface OtherMachines {
-  names: string[]
-  /** The state of all machines, with the given processes of this one. */
-  status(own: Promise<ProcessStatus[]>): Promise<Pick<SupervisorStatus, 'machine' | 'machines' | 'processes'>>
+/** The processes of this machine, or of all machines of a shop. `act` takes the name of a process, and not `leader`. */
+export interface Processes {
+  status(): Promise<Pick<SupervisorStatus, 'processes' | 'machine' | 'machines'>>
   act: Act
 }
 
-export function localControl(url: string, data: string, supervisor: Supervisor, others?: OtherMachines): LocalControl {
+export function localControl(
+  url: string,
+  data: string,
+  supervisor: Supervisor,
+  all = processesOf(data, supervisor),
+): LocalControl {
   const status = async (): Promise<SupervisorStatus> => {
-    const own = processStatuses(data, supervisor.processes)
-    const all = (await others?.status(own)) ?? { processes: await own }
-    return { url, data, pid, leader: leaderAmong(all.processes)?.name ?? null, ...all }
+    const told = await all.status()
+    return { url, data, pid, leader: leaderAmong(told.processes)?.name ?? null, ...told }
   }
   const leader = async () => {
     const name = await until(async () => {
@@ -78,17 +80,22 @@ export function localControl(url: string, data: string, supervisor: Supervisor, 
     if (name === null) throw new ClusterError('NO_LEADER', `no order replica led within ${leaderWaitMs} ms`)
     return name
   }
-  const act: Act = async (action, given, keepDown = false) => {
-    const name = given === 'leader' ? await leader() : given
-    if (others?.names.includes(name)) return others.act(action, name, keepDown)
-    const process = supervisor.find(name, others?.names)
-    if (action === 'kill') await process.kill(keepDown)
-    else if (action === 'pause') process.pause()
-    else if (action === 'resume') resume(process, supervisor.processes)
-    else await untilUp(process, action)
-    return name
-  }
+  const act: Act = async (action, name, keepDown) => all.act(action, name === 'leader' ? await leader() : name, keepDown)
   return { ...controlBy(status, act), leader }
+}
+
+function processesOf(data: string, supervisor: Supervisor): Processes {
+  return {
+    status: async () => ({ processes: await Promise.all(supervisor.processes.map(each => statusOfProcess(data, each))) }),
+    async act(action, name, keepDown = false) {
+      const process = supervisor.find(name)
+      if (action === 'kill') await process.kill(keepDown)
+      else if (action === 'pause') process.pause()
+      else if (action === 'resume') resume(process, supervisor.processes)
+      else await untilUp(process, action)
+      return name
+    },
+  }
 }
 
 /** Resumes a process. `leader` may now mean another replica than the one that was paused, so the error names the paused one. */

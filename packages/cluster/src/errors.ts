@@ -1,32 +1,26 @@
-const clusterReasons = [
+export type ClusterReason =
   // Another supervisor uses the data folder.
-  'ALREADY_RUNNING',
-  'PORT_IN_USE',
-  'DATA_NOT_WRITABLE',
-  'PRODUCTS_UNREADABLE',
-  'TOKEN_UNUSABLE',
+  | 'ALREADY_RUNNING'
+  | 'PORT_IN_USE'
+  | 'DATA_NOT_WRITABLE'
+  | 'PRODUCTS_UNREADABLE'
+  | 'TOKEN_UNUSABLE'
   // The orders are in files, but the shop was started with a database; or the other way round.
-  'OTHER_STORAGE',
+  | 'OTHER_STORAGE'
   // `--machines` does not fit the other settings, the data folder or this machine.
-  'WRONG_MACHINES',
+  | 'WRONG_MACHINES'
   // The processes started, but the shop did not open in time. All processes were stopped again.
-  'NOT_READY',
-  'NOT_RUNNING',
+  | 'NOT_READY'
+  | 'NOT_RUNNING'
   // The running supervisor comes from a release that does not know this command.
-  'OLDER_RELEASE',
-  'UNKNOWN_PROCESS',
+  | 'OLDER_RELEASE'
+  | 'UNKNOWN_PROCESS'
   // The command does not fit the state of the process. For example, only a paused process can be resumed.
-  'WRONG_STATE',
-  'NO_LEADER',
-] as const
-export type ClusterReason = (typeof clusterReasons)[number]
+  | 'WRONG_STATE'
+  | 'NO_LEADER'
 
-/** Why the supervisor refuses a request. `ROUTE_NOT_FOUND`: it is too old to know the request. `INTERNAL`: it has a bug. */
-export type ControlReason = ClusterReason | 'ROUTE_NOT_FOUND' | 'INTERNAL'
-
-export interface ControlErrorBody {
-  error: { code: number; reason: ControlReason; message: string }
-}
+/** The supervisor's refusal of a request. `ROUTE_NOT_FOUND`: it is too old to know the request. `INTERNAL`: it has a bug. */
+export type ControlError = { code: number; reason: ClusterReason | 'ROUTE_NOT_FOUND' | 'INTERNAL'; message: string }
 
 /** A shop could not be started, or did not carry out a command. The message is for the person at the terminal. */
 export class ClusterError extends Error {
@@ -37,11 +31,13 @@ export class ClusterError extends Error {
     super(message)
     this.reason = reason
   }
+}
 
-  /** Reads the supervisor's answer to a request. Returns null if it does not contain a `ClusterReason`. */
-  static from(body: unknown): ClusterError | null {
-    const error = (body as Partial<ControlErrorBody> | null)?.error
-    const reason = clusterReasons.find(reason => reason === error?.reason)
-    return error === undefined || reason === undefined ? null : new ClusterError(reason, error.message)
-  }
+export function refuseStart(why: string): never {
+  throw new ClusterError('WRONG_MACHINES', why)
+}
+
+export function unknownProcess(name: string, names: readonly string[]): never {
+  const known = ['leader', ...names].join(', ')
+  throw new ClusterError('UNKNOWN_PROCESS', `no process is called ${JSON.stringify(name)}: it is one of ${known}`)
 }

@@ -1,6 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises'
+import type { Control } from './control.ts'
 import type { Notice } from './managed-process.ts'
-import type { SupervisorStatus } from './status.ts'
+import type { Supervisor } from './supervisor.ts'
 
 /** How long to wait between two checks whether another replica leads. Only people read this news, so half a second is enough. */
 const watchIntervalMs = 500
@@ -9,37 +10,22 @@ const attentiveIntervals = 20
 /** While all processes keep their state, only every tenth check asks who leads, because each question wakes up idle processes. */
 const quietIntervals = 10
 
-export interface WatchParts {
-  status: () => Promise<SupervisorStatus>
-  /** The states of all processes as one text. The supervisor knows the states without asking the processes. */
-  states: () => string
-  onNotice: (notice: Notice) => void
-}
-
-/** Reports the first leader, and later each new leader. Returns a function that ends the watch. */
-export function watchLeader(parts: WatchParts): () => void {
-  const ended = new AbortController()
-  void watch(parts, ended.signal)
-  return () => ended.abort()
-}
-
-async function watch({ status, states, onNotice }: WatchParts, signal: AbortSignal): Promise<void> {
+/** Reports the first leader, and later each new leader, until the shop closes. */
+export async function watchLeader(supervisor: Supervisor, { status }: Control, onNotice: (notice: Notice) => void) {
   let known: string | null = null
   let seen = ''
   let attentive = 0
-  for (let interval = 0; !signal.aborted; interval++) {
-    const now = states()
+  for (let interval = 0; !supervisor.closing; interval++) {
+    const now = supervisor.processes.map(({ pid, state }) => `${pid} ${state}`).join()
     if (now !== seen) attentive = attentiveIntervals
     seen = now
     if (attentive-- > 0 || interval % quietIntervals === 0) {
       const { leader, processes } = await status()
-      if (signal.aborted) return
-      if (leader !== null && leader !== known) {
+      if (leader !== null && leader !== known && !supervisor.closing) {
         known = leader
-        const term = processes.find(process => process.name === leader)?.term ?? 0
-        onNotice({ type: 'leader', name: leader, term })
+        onNotice({ type: 'leader', name: leader, term: processes.find(({ name }) => name === leader)?.term ?? 0 })
       }
     }
-    await sleep(watchIntervalMs, undefined, { signal, ref: false }).catch(() => {})
+    await sleep(watchIntervalMs, undefined, { ref: false })
   }
 }

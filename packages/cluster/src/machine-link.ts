@@ -1,19 +1,12 @@
 import { once } from 'node:events'
-import {
-  type ClientHttp2Session,
-  connect as connectHttp2,
-  createSecureServer,
-  type Http2Session,
-  type Http2Stream,
-  type IncomingHttpHeaders,
-  type ServerHttp2Stream,
-} from 'node:http2'
+import http2, { type ClientHttp2Session, type Http2Session, type Http2Stream, type ServerHttp2Stream } from 'node:http2'
 import { connect, createServer, type Server, type Socket } from 'node:net'
 import { connect as connectTls } from 'node:tls'
 import { claimSocket, clearSocket, roundTripMaxMs, sleep, socketPath, systemClock } from '@bazaar/contract'
-import type { Agreement, Greeting } from './agreement.ts'
+import type { agreementOf, Greeting } from './agreement.ts'
 import { controlSocketOf } from './data-folder.ts'
-import { type ListedMachine, type Machines, refuseMachines } from './machines.ts'
+import { refuseStart } from './errors.ts'
+import type { ListedMachine, Machines } from './machines.ts'
 import type { Notice } from './managed-process.ts'
 
 /** TLS in which both sides prove that they have the key. Keys that are shared in advance work only with ciphers of SHA-256. */
@@ -33,10 +26,10 @@ const connectionsMax = 128
 const socketsOf = ({ number }: ListedMachine): string[] => [`order-${number}`, `order-${number}.peer`, controlSocketOf(number)]
 const ignore = (): void => {}
 
-export interface LinkParts {
+interface LinkParts {
   data: string
   machines: Machines
-  agreement: Agreement
+  agreement: ReturnType<typeof agreementOf>
   onNotice(notice: Notice): void
 }
 
@@ -45,76 +38,65 @@ export interface LinkParts {
  * data folder, and each connection to them travels as a stream of HTTP/2. Each machine calls each other machine once.
  */
 export class MachineLinks {
+  /** For each machine to which there is no link, why not, as the rest of a sentence about that machine. */
+  readonly troubles = new Map<string, string>()
   readonly #parts: LinkParts
-  readonly #psk: Buffer
   readonly #closed = new AbortController()
   /** The run of each machine to which there is a link. */
   readonly #runs = new Map<string, string>()
   /** The connection with which each other machine has called this one, once they have agreed. */
   readonly #callers = new Map<string, Http2Session>()
-  readonly #troubles = new Map<string, string>()
-  /** The troubles that were reported since a link last came up. */
+  /** The news that was reported since a link last came up. */
   readonly #told = new Set<string>()
 
   constructor(parts: LinkParts) {
     this.#parts = parts
-    this.#psk = parts.machines.secretFor('link')
   }
 
   /** Opens this machine's port, and calls the others until `close`. Throws `WRONG_MACHINES` if the port cannot be opened. */
   async open(): Promise<void> {
     const { data, machines, agreement } = this.#parts
+    const others = machines.all.filter(machine => machine !== machines.own)
     await this.#listen()
     await agreement.claimFolder()
-    for (const name of machines.others.flatMap(socketsOf)) await clearSocket(socketPath(data, name))
-    for (const machine of machines.others) void this.#keepCalling(machine)
+    for (const name of others.flatMap(socketsOf)) await clearSocket(socketPath(data, name))
+    for (const machine of others) void this.#keepCalling(machine)
   }
 
   close(): void {
     this.#closed.abort()
   }
 
-  /** Why there is no link to the machine, as the rest of a sentence about it; null if there is a link. */
-  troubleOf = ({ name }: ListedMachine): string | null =>
-    this.#runs.has(name) ? null : (this.#troubles.get(name) ?? 'has not answered yet')
-
   async #listen(): Promise<void> {
-    const { name, host, port } = this.#parts.machines.own
-    const settings = { maxConcurrentStreams: 4 * connectionsMax }
-    const server = createSecureServer({
-      ...tls,
-      settings,
-      noDelay: true,
-      handshakeTimeout: silenceMaxMs,
-      pskCallback: () => this.#psk,
-    })
+    const { own, secretFor } = this.#parts.machines
+    const { name, host, port } = own
+    const limits = { handshakeTimeout: silenceMaxMs, settings: { maxConcurrentStreams: 4 * connectionsMax } }
+    const server = http2.createSecureServer({ ...tls, ...limits, noDelay: true, pskCallback: () => secretFor('link') })
     const strangers = new Map<string, Socket>()
     const addressOf = (socket: Socket) => `${socket.remoteAddress} ${socket.remotePort}`
     server.on('connection', (socket: Socket) => {
-      strangers.set(addressOf(socket), socket)
-      const [oldest = ''] = strangers.keys()
+      const [oldest = ''] = strangers.set(addressOf(socket), socket.unref()).keys()
       if (strangers.size <= strangersMax) return
       strangers.get(oldest)?.destroy()
       strangers.delete(oldest)
     })
     server.prependListener('secureConnection', socket => strangers.delete(addressOf(socket)))
     server.on('session', session => {
-      session.setTimeout(silenceMaxMs, () => session.destroy())
-      session.on(
-        'stream',
-        (stream, headers) => void this.#answer(session, stream.on('error', ignore), headers).catch(() => session.destroy()),
-      )
+      const hangUp = () => session.destroy()
+      const silence = setTimeout(hangUp, silenceMaxMs).unref()
+      session.on('ping', () => silence.refresh())
+      session.on('stream', (stream, headers) => void this.#answer(session, stream.on('error', ignore), headers).catch(hangUp))
     })
     await once(server.listen({ host, port, signal: this.#closed.signal }), 'listening').catch(({ code, message }) => {
       const why = code === 'EADDRNOTAVAIL' ? 'this machine does not have that address; is --machine its own name?' : message
-      refuseMachines(`cannot listen as machine ${name} on ${host}:${port}: ${why}`)
+      refuseStart(`cannot listen as machine ${name} on ${host}:${port}: ${why}`)
     })
     // If a connection cannot be accepted, for example because too many files are open, the other machine calls again.
     server.on('error', ignore)
   }
 
   /** Answers the greeting of a caller, or connects a caller that has agreed to a socket of this machine. */
-  async #answer(session: Http2Session, stream: ServerHttp2Stream, headers: IncomingHttpHeaders): Promise<void> {
+  async #answer(session: Http2Session, stream: ServerHttp2Stream, headers: http2.IncomingHttpHeaders): Promise<void> {
     const { data, machines, agreement } = this.#parts
     const socket = socketsOf(machines.own).find(name => headers[':path'] === `/${name}`)
     if (socket !== undefined && [...this.#callers.values()].includes(session)) {
@@ -136,24 +118,19 @@ export class MachineLinks {
   async #keepCalling(machine: ListedMachine): Promise<void> {
     const { name, host, port } = machine
     const { signal } = this.#closed
+    const pskCallback = () => ({ psk: this.#parts.machines.secretFor('link'), identity: 'bazaar' })
+    // No certificate is trusted, so only the key can prove who answers.
+    const trust = { pskCallback, ca: [], checkServerIdentity: () => undefined }
+    this.troubles.set(name, 'has not answered yet')
     while (!signal.aborted) {
-      const socket = connectTls({
-        ...tls,
-        host,
-        port,
-        ALPNProtocols: ['h2'],
-        pskCallback: () => ({ psk: this.#psk, identity: 'bazaar' }),
-        // No certificate is trusted, so only the key can prove who answers.
-        ca: [],
-        checkServerIdentity: () => undefined,
-      }).setNoDelay(true)
-      const session = connectHttp2('https://bazaar', { createConnection: () => socket }).on('error', ignore)
+      const socket = connectTls({ ...tls, ...trust, host, port, ALPNProtocols: ['h2'] }).setNoDelay(true)
+      const session = http2.connect('https://bazaar', { createConnection: () => socket }).on('error', ignore)
       const trouble = await this.#call(machine, session).catch(({ code, cause }) =>
         /^ERR_SSL_.*ALERT/.test(cause?.code ?? code) ? 'has another --cluster-key' : `does not answer at ${host}:${port}`,
       )
       session.destroy()
       socket.destroy()
-      this.#troubles.set(name, trouble)
+      this.troubles.set(name, trouble)
       this.#tell(name, trouble)
       await sleep(systemClock, redialMs, signal)
     }
@@ -175,12 +152,9 @@ export class MachineLinks {
     if (headers[':status'] !== 200) return 'has a link to another machine with the name of this one'
     const servers: Server[] = []
     try {
-      for (const name of socketsOf(machine)) {
-        const server = proxyFor(name, session)
-        if (!(await claimSocket(server, socketPath(data, name)))) return `has a process that runs here too: ${name}`
-        servers.push(server)
-      }
+      for (const name of socketsOf(machine)) servers.push(await proxyFor(data, name, session))
       this.#runs.set(machine.name, other.run)
+      this.troubles.delete(machine.name)
       this.#told.clear()
       this.#tell(machine.name, 'is linked')
       await untilSilent(session, this.#closed.signal)
@@ -200,13 +174,14 @@ export class MachineLinks {
   }
 }
 
-/** Makes a server that passes each connection on to the socket with this name on the other machine. */
-function proxyFor(name: string, session: ClientHttp2Session): Server {
+/** Listens on the socket with this name, and passes each connection on to the other machine's socket of the same name. */
+async function proxyFor(data: string, name: string, session: ClientHttp2Session): Promise<Server> {
   const server = createServer(socket => {
     if (session.closed || session.destroyed) socket.destroy()
     else join(socket, session.request({ ':method': 'POST', ':path': `/${name}` }))
   })
   server.maxConnections = connectionsMax
+  if (!(await claimSocket(server, socketPath(data, name)))) throw new Error(`another process listens as ${name}`)
   return server
 }
 
@@ -215,7 +190,7 @@ function join(socket: Socket, stream: Http2Stream): void {
   socket.on('error', ignore).pipe(stream, { end: false })
   stream.on('error', ignore).pipe(socket, { end: false })
   socket.on('close', () => stream.unpipe(socket).resume().end())
-  stream.on('end', () => socket.destroySoon()).on('close', () => socket.destroySoon())
+  stream.on('end', () => socket.destroySoon()).on('close', () => stream.readableEnded || socket.destroy())
 }
 
 /** Resolves when the connection has closed, or has not answered `unansweredMax` pings in time. TCP would wait for minutes. */

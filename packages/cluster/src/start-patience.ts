@@ -43,12 +43,17 @@ export function startPatience(timeoutMs: number, idleMs: number, processorMsOf =
 
 /** The processor time that a process has used, in ms. 0 on systems without /proc. */
 function processorTimeOf(pid: number): number {
+  const [user = 0, system = 0] = statOf(pid).slice(12, 14).map(Number)
+  // The kernel counts processor time in steps of 10 ms.
+  return (user + system) * 10
+}
+
+/** The fields of `/proc/PID/stat` from the end of the program's name on; none if there is no such file. */
+export function statOf(pid: number | null): string[] {
   try {
     const stat = readFileSync(`/proc/${pid}/stat`, 'latin1')
-    const [user = 0, system = 0] = stat.slice(stat.lastIndexOf(')')).split(' ').slice(12, 14).map(Number)
-    // The kernel counts processor time in steps of 10 ms.
-    return (user + system) * 10
+    return stat.slice(stat.lastIndexOf(')')).split(' ')
   } catch {
-    return 0
+    return []
   }
 }

@@ -1,5 +1,5 @@
 import { type Answer, Requester } from '@bazaar/client'
-import { BazaarError, ConnectionError, type OrderStatus, socketPath } from '@bazaar/contract'
+import { BazaarError, type OrderStatus, socketPath } from '@bazaar/contract'
 import { ClusterError } from './errors.ts'
 import type { ProcessState } from './managed-process.ts'
 import { serviceOf } from './topology.ts'
@@ -52,14 +52,12 @@ export async function logFormatOf({ data, processes }: SupervisorStatus): Promis
   return Math.max(...formats)
 }
 
-type Known = { name: string; pid: number | null; state: ProcessState }
-
-/** Asks all running processes for their status at the same time. Never rejects. */
-export async function processStatuses(data: string, processes: readonly Known[]): Promise<ProcessStatus[]> {
-  return Promise.all(processes.map(process => statusOfProcess(data, process)))
-}
-
-async function statusOfProcess(data: string, { name, pid, state }: Known): Promise<ProcessStatus> {
+/** Asks a running process for its status. Never rejects. */
+export async function statusOfProcess(
+  data: string,
+  known: Pick<ProcessStatus, 'name' | 'pid' | 'state'>,
+): Promise<ProcessStatus> {
+  const { name, pid, state } = known
   const told = state === 'up' ? await askStatus(data, name) : null
   const { role = null, term = null, lastIndex = null, commitIndex = null, appliedIndex = null, rssMiB = null } = told ?? {}
   // Front-ends also report who leads, but this field is only for replicas, which follow a leader.
@@ -105,10 +103,4 @@ export async function readinessOf(url: string, timeoutMs: number, token: string)
   if (answer?.status === 200) return { state: 'ready', message: null }
   const error = BazaarError.from(answer?.body)
   return { state: error?.reason === 'STANDBY' ? 'standing by' : 'not ready', message: error?.message ?? null }
-}
-
-/** True if a request failed because no process listens on the socket, and not because the process is slow. */
-export function nobodyListens(error: unknown): boolean {
-  const cause = error instanceof ConnectionError ? (error.cause as NodeJS.ErrnoException) : null
-  return ['ENOENT', 'ENOTDIR', 'ECONNREFUSED'].includes(cause?.code ?? '')
 }

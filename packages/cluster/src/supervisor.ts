@@ -1,7 +1,7 @@
 import { spawnSync } from 'node:child_process'
 import { mkdirSync } from 'node:fs'
 import { join } from 'node:path'
-import { ClusterError } from './errors.ts'
+import { unknownProcess } from './errors.ts'
 import { ManagedProcess, type Notice } from './managed-process.ts'
 import { ProcessOutput } from './process-output.ts'
 import { type ProcessSpec, serviceOf } from './topology.ts'
@@ -34,12 +34,9 @@ export class Supervisor {
     })
   }
 
-  /** Throws `UNKNOWN_PROCESS`. The message also lists `elsewhere`, the names of the processes on other machines. */
-  find(name: string, elsewhere: readonly string[] = []): ManagedProcess {
-    const found = this.processes.find(process => process.name === name)
-    if (found !== undefined) return found
-    const names = ['leader', ...this.processes.map(process => process.name), ...elsewhere].join(', ')
-    throw new ClusterError('UNKNOWN_PROCESS', `no process is called ${JSON.stringify(name)}: it is one of ${names}`)
+  find(name: string): ManagedProcess {
+    const names = this.processes.map(process => process.name)
+    return this.processes[names.indexOf(name)] ?? unknownProcess(name, names)
   }
 
   start(): void {

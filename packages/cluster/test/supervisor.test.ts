@@ -30,7 +30,7 @@ import { adminTokenOf } from '../src/data-folder.ts'
 import { healthyAfterMs, type Notice, restartDelayMs } from '../src/managed-process.ts'
 import { logBytesMax, ProcessOutput } from '../src/process-output.ts'
 import { readyTimeoutOf } from '../src/start-patience.ts'
-import { ask, isWell, processStatuses } from '../src/status.ts'
+import { ask, isWell } from '../src/status.ts'
 import { Supervisor } from '../src/supervisor.ts'
 import { defaultSettings, type ProcessSpec, topology } from '../src/topology.ts'
 
@@ -170,7 +170,7 @@ t.test('a paused process does not answer, and goes on when it is resumed', async
   order.pause()
   t.throws(() => order.pause(), { reason: 'WRONG_STATE', message: /paused/ })
   t.notOk(await isWell(socketPath(data, 'order-2'), '/health', 200))
-  const paused = await processStatuses(data, supervisor.processes)
+  const paused = (await localControl('http://127.0.0.1', data, supervisor).status()).processes
   t.match(paused, [
     { name: 'order-1', state: 'up', role: 'follower' },
     { state: 'paused', role: null, rssMiB: null },
@@ -183,7 +183,7 @@ t.test('a paused process does not answer, and goes on when it is resumed', async
   t.throws(() => order.resume(), { message: /is not paused/ })
   await t.rejects(resume('order-1'), { message: /order-1 is not paused$/ })
   await eventually(t, 'it answers', () => isWell(socketPath(data, 'order-2'), '/health', 200))
-  const resumed = await processStatuses(data, supervisor.processes)
+  const resumed = (await localControl('http://127.0.0.1', data, supervisor).status()).processes
   t.equal(leaderAmong(resumed)?.name, 'order-2')
   const newer = { ...resumed[0], name: 'order-3', role: 'leader', term: 5 } as (typeof resumed)[number]
   t.equal(leaderAmong([...resumed, newer])?.name, 'order-3', 'the other does not know yet')
@@ -487,8 +487,8 @@ t.test('the control socket', async t => {
   const unforeseen = await client.start('order-1').catch((error: Error) => error)
   t.match(unforeseen, { name: 'Error', message: /answered 500 to POST \/processes\/order-1\/start and said: boom$/ })
   const path = socketPath(data, 'supervisor')
-  const malformed = await ask(path, '/processes/%/kill', { method: 'POST', timeoutMs: 1000 })
-  t.match(malformed, { status: 404, body: { error: { code: 404, reason: 'UNKNOWN_PROCESS', message: /called "%"$/ } } })
+  const malformed = await ask(path, '/processes/%/resume', { method: 'POST', timeoutMs: 1000 })
+  t.match(malformed, { status: 404, body: { error: { code: 404, reason: 'UNKNOWN_PROCESS', message: /called "%":/ } } })
 
   for (const [method, route] of [
     ['GET', '/processes/order-1/kill'],

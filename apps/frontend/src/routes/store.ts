@@ -23,7 +23,7 @@ const notServed = new Set('AS CC CU CX FM HM IR KP MH MP NF PW SD SY UM VI'.spli
 type Named = { Params: { name: string } }
 
 /** The routes with which customers see the store, and the owner changes it. */
-export function storeRoutes(app: Service, { cache, access, priceDecimals, unlinked }: AppParts, services: StoreServices): void {
+export function storeRoutes(app: Service, { cache, access, priceDecimals, machine }: AppParts, services: StoreServices): void {
   const { store, pictures, letters, payments } = services
   const shown = (isOwner: boolean) => {
     const { texts: _, marks: __, isOpen, ...settings } = store.settings
@@ -71,7 +71,7 @@ export function storeRoutes(app: Service, { cache, access, priceDecimals, unlink
     },
     async ({ body }) => {
       // The other machines would not know of the store, and would let everybody order without paying.
-      if (body.key !== undefined && unlinked !== undefined)
+      if (body.key !== undefined && machine !== undefined)
         throw new BazaarError('INVALID', 'key cannot be used: a shop that runs with --machines has no store')
       for (const { price, countries } of body.delivery ?? []) {
         checkPrice(price, priceDecimals, 'delivery.price')

@@ -29,15 +29,9 @@ export async function greet(cluster: Cluster, options: Options): Promise<void> {
   console.log(`  stop:  ${unit === null ? stop : `systemctl stop ${unit}`}`)
 }
 
-/** For a machine that waits for the others: says each new reason why the shop is closed, and greets again when it opens. */
+/** Greets again when the shop opens, after this machine has waited for the others. */
 export async function greetOnceOpen(cluster: Cluster, options: Options, signal: AbortSignal): Promise<void> {
-  let known = cluster.standby
-  await until(async () => {
-    const { state, message } = await cluster.readiness()
-    if (message !== null && message !== known) console.log(`  waiting: ${message}`)
-    known = message ?? known
-    return state === 'ready' || signal.aborted
-  }, Number.POSITIVE_INFINITY)
+  await until(async () => signal.aborted || (await cluster.readiness()).state === 'ready', Number.POSITIVE_INFINITY)
   // The shop goes on even if a machine fails just now, so that the greeting cannot be made.
   if (!signal.aborted) await greet({ ...cluster, standby: null }, options).catch(error => console.log(error.message))
 }
