@@ -17,6 +17,7 @@ groups:
         expr: >-
           sum without (process) (bazaar_process_up{process=~"order-.+"})
           unless sum without (process) (bazaar_leading) > 0 unless sum without (process) (bazaar_standby) == 1
+          unless sum without (process) (bazaar_ready) == 1
         for: 30s
         labels: { severity: critical }
         annotations: { summary: "No order replica leads, and {{ $value }} of them answer: orders wait, and then get a 503." }
