@@ -1,0 +1,291 @@
+import { cpSync, readFileSync, rmSync } from 'node:fs'
+import { join } from 'node:path'
+import { setTimeout as sleep } from 'node:timers/promises'
+import { Requester } from '@bazaar/client'
+import { connectCluster, type SupervisorStatus } from '@bazaar/cluster'
+import type { LogEntry } from '@bazaar/contract'
+import { checkCalls } from '@bazaar/lab'
+import t, { type Test } from 'tap'
+import { eventually } from '../patience.ts'
+import { Customers } from './customers.ts'
+import { drop, folder, type Machine, machines, mend, throughProxies } from './network.ts'
+
+const isSoak = process.env.BAZAAR_SOAK === '1'
+const soakOnly = { skip: !isSoak && 'takes long: BAZAAR_SOAK=1' }
+const [a, b, c] = machines
+const without = (machine: Machine): Machine[] => machines.filter(each => each !== machine)
+const tokenOf = ({ data }: Machine): string => readFileSync(join(data, 'admin-token'), 'utf8').trim()
+const asOwner = () => ({ authorization: `Bearer ${tokenOf(a)}` })
+const tux = { name: 'Tux', quantity: 1 }
+const statusAt = ({ data }: Machine) => connectCluster(data).status()
+let customers: Customers
+
+t.teardown(() => {
+  for (const machine of machines) machine.kill()
+})
+t.on('bailout', () => {
+  for (const { name, output } of machines) console.error(`machine ${name} said:\n${output}`)
+})
+const story = (name: string, tell: (t: Test) => Promise<void>, options = {}) => t.test(name, { bail: true, ...options }, tell)
+
+/** Waits until all machines are linked and ready, and all replicas have a vote. Returns the machine that leads. */
+function whole(): Promise<Machine> {
+  const isWhole = ({ processes }: SupervisorStatus) => processes.every(({ state, role }) => state === 'up' && role !== 'learner')
+  return eventually('the shop is whole', async () => {
+    await sleep(100)
+    for (const machine of machines) if (!(await machine.isReady()) || !isWhole(await statusAt(machine))) return null
+    const { leader } = await statusAt(a)
+    return machines.find(({ number }) => leader === `order-${number}`) ?? null
+  })
+}
+
+/** Kills leaders until this machine leads. The others are held down in turn, because the highest number wins elections. */
+async function letLead(machine: Machine): Promise<void> {
+  for (let leader = await whole(); leader !== machine; leader = await whole()) {
+    const third = without(machine).find(each => each !== leader) as Machine
+    // A replica that lacks the latest entries cannot win.
+    const behind = `order-${third.number}`
+    const cluster = connectCluster(machine.data)
+    await cluster.kill(behind, { keepDown: true })
+    await customers.areServedAt([machine])
+    await cluster.kill(`order-${leader.number}`, { keepDown: true })
+    await cluster.start(behind)
+    await customers.areServedAt([machine])
+    await cluster.start(`order-${leader.number}`)
+  }
+}
+
+story('machines start in any order, and a difference between them is told on both sides', async t => {
+  c.start()
+  a.start('--currency', 'EUR')
+  await a.says(/machine c has --currency \(none\), but this machine has EUR/)
+  await c.says(/machine a has --currency EUR, but this machine has \(none\)/)
+  await c.says(/^waiting http.*\n {2}this machine is cut off from order-1 and order-2/m)
+  t.match((await c.run('status')).text, /^machine a has --currency EUR.*\nmachine b does not answer at 10.8.2.2:7000$/m)
+  a.kill()
+  for (const machine of [a, b]) machine.start()
+  for (const machine of machines) await machine.says(/^ready http/m)
+  t.strictSame(machines.map(tokenOf), Array(3).fill(tokenOf(a)), 'the owner has one token')
+  const store = await b.ask('PUT', '/store', { key: 'sk_test_123456789', currency: 'EUR' }, asOwner())
+  t.match(store, { status: 400, text: /--machines has no store/ })
+  customers = new Customers(tokenOf(a))
+  await customers.areServedAt(machines)
+})
+
+story('the metrics of all machines together have each process once', async t => {
+  const texts = machines.map(async ({ url }) => {
+    const requester = new Requester(url, 1)
+    return requester.text('/metrics', { headers: asOwner() }).finally(() => requester.close())
+  })
+  const processes = (await Promise.all(texts)).map(text => [...new Set(text.match(/(?<=process=")[^"]+/g))].sort())
+  t.strictSame(
+    processes,
+    [1, 2, 3].map(number => [`catalog-${number}`, `frontend-${number}`, `order-${number}`]),
+  )
+})
+
+story('status and kill reach every machine', async t => {
+  const leader = await whole()
+  const [other] = without(leader) as [Machine]
+  const [status, killed, unknown] = [await other.run('status'), await other.run('kill', 'leader'), await a.run('kill', 'order-4')]
+  t.match(status.text, new RegExp(`^${leader.name} +order-${leader.number} +up +leader`, 'm'))
+  t.equal(status.text.match(/^[abc] +\w+-\d +up /gm)?.length, 9)
+  t.strictSame(killed, { status: 0, text: `order-${leader.number} killed\n` })
+  t.match(unknown, { status: 2, text: /one of leader, .*frontend-3/ })
+})
+
+interface Fault {
+  begin(machine: Machine): void
+  end(machine: Machine): void
+  /** What customers at the machine get meanwhile. */
+  customersGet: 'no answer' | 'a refusal' | 'their orders'
+}
+
+const cut = (begin: Fault['begin']): Fault => ({ begin, end: mend, customersGet: 'a refusal' })
+const slow = (delayMs: number, customersGet: Fault['customersGet']): Fault => ({
+  begin: machine => Object.assign(machine, { delayMs }),
+  end: machine => Object.assign(machine, { delayMs: 0 }),
+  customersGet,
+})
+const faults = {
+  killed: { begin: machine => machine.kill(), end: machine => machine.start(), customersGet: 'no answer' },
+  frozen: { begin: machine => machine.signal('STOP'), end: machine => machine.signal('CONT'), customersGet: 'no answer' },
+  'cut off': cut(machine => {
+    drop(machine, null)
+    drop(null, machine)
+  }),
+  mute: cut(machine => drop(machine, null)),
+  deaf: cut(machine => drop(null, machine)),
+  'slow by 20 ms each way': slow(20, 'their orders'),
+  'slow by 80 ms each way': slow(80, 'their orders'),
+  'slow by 200 ms each way': slow(200, 'a refusal'),
+} satisfies Record<string, Fault>
+type FaultName = keyof typeof faults
+
+async function isRefusedAtOnce(t: Test, machine: Machine): Promise<void> {
+  const refusal = { status: 503, text: /this machine is cut off/ }
+  await eventually('/ready says it', async () => refusal.text.test((await machine.ask('GET', '/ready')).text))
+  // `ask` gives up long before the 10 s for which a front-end waits for a leader.
+  t.match(await machine.ask('POST', '/orders', { name: 'nothing', quantity: 1 }), refusal, 'an order is refused')
+  t.match(await machine.ask('GET', '/orders/1'), refusal, 'and a question about an order')
+  await eventually('the old stock is not shown', async () => (await machine.ask('GET', '/products/Tux')).status === 503)
+}
+
+/** Causes a fault and ends it. Prints the longest time for which customers at one of the other machines got no order. */
+async function suffer(t: Test, name: FaultName, machine: Machine): Promise<void> {
+  const { begin, end, customersGet } = faults[name]
+  const role = (await whole()) === machine ? 'leader' : 'follower'
+  await customers.areServedAt(machines)
+  await machine.ask('GET', '/products/Tux')
+  const beganAt = performance.now()
+  begin(machine)
+  if (customersGet === 'a refusal') await isRefusedAtOnce(t, machine)
+  const refusedMs = customersGet === 'a refusal' ? `, refuses after ${Math.round(performance.now() - beganAt)} ms` : ''
+  // The fault lasts until every time-out has passed, and the machine has something to catch up with.
+  if (isSoak) await sleep(3000)
+  await customers.areServedAt(customersGet === 'their orders' ? machines : without(machine))
+  const duringMs = customers.longestPause(without(machine), beganAt)
+  const endedAt = performance.now()
+  end(machine)
+  await whole()
+  await customers.areServedAt(machines)
+  const afterMs = customers.longestPause(without(machine), endedAt)
+  t.pass(`${machine.name} (${role}) ${name}: longest pause ${duringMs} ms, at its return ${afterMs} ms${refusedMs}`)
+}
+
+/** In a soak, each machine suffers each fault as leader and as follower. Otherwise the leader suffers the `usual` faults. */
+async function sufferAll(t: Test, usual: FaultName[], more: FaultName[]): Promise<void> {
+  if (!isSoak) for (const name of usual) await suffer(t, name, await whole())
+  for (const name of isSoak ? [...usual, ...more] : []) {
+    for (const machine of machines) {
+      await letLead(machine)
+      await suffer(t, name, machines[machine.number % machines.length] as Machine)
+      await letLead(machine)
+      await suffer(t, name, machine)
+    }
+  }
+}
+
+story('the shop sells while a machine is killed or cut off', t => sufferAll(t, ['killed', 'cut off', 'deaf'], ['mute', 'frozen']))
+
+story(
+  'a machine that reaches a follower but not the leader sends its customers away',
+  async t => {
+    const leader = await whole()
+    const [lonely, between] = without(leader) as [Machine, Machine]
+    drop(lonely, leader)
+    await isRefusedAtOnce(t, lonely)
+    await customers.areServedAt([leader, between])
+    mend()
+  },
+  soakOnly,
+)
+
+story('a machine is replaced by one with an empty folder, but not by one with the folder of another', async t => {
+  await whole()
+  b.kill()
+  await eventually('a misses b', async () => (await statusAt(a)).machines?.[1]?.trouble ?? null)
+  t.match(await a.run('restart'), { status: 1, text: /nothing is restarted while machine b / })
+  rmSync(b.data, { recursive: true })
+  cpSync(join(a.data, 'machine.json'), join(b.data, 'machine.json'))
+  b.start()
+  await b.says(/belongs to machine 1 of 3/)
+  rmSync(b.data, { recursive: true })
+  const since = performance.now()
+  b.start()
+  await whole()
+  await customers.areServedAt(machines)
+  t.pass(`b has caught up; longest pause ${customers.longestPause([a, c], since)} ms`)
+})
+
+story('upgrades that begin at once take one machine after the other', async t => {
+  const pidsOf = ({ processes }: SupervisorStatus) => processes.map(({ pid }) => pid)
+  const before = pidsOf(await statusAt(c))
+  let isOver = false
+  const upgrades = Promise.all([a.run('upgrade'), b.run('upgrade')]).finally(() => {
+    isOver = true
+  })
+  const since = performance.now()
+  let downMax = 0
+  for (; !isOver; await sleep(50)) {
+    const down = (await statusAt(c)).processes.filter(({ state }) => state === 'starting')
+    downMax = Math.max(downMax, new Set(down.map(({ machine }) => machine)).size)
+  }
+  t.match(await upgrades, [
+    { status: 0, text: /^order-1 restarted\ncatalog-1 restarted\nfrontend-1 restarted\nupgraded/ },
+    { status: 0, text: /^order-2 restarted\ncatalog-2 restarted\nfrontend-2 restarted\nupgraded/ },
+  ])
+  t.equal(downMax, 1)
+  const isNew = pidsOf(await statusAt(c)).map((pid, at) => pid !== before[at])
+  t.strictSame(isNew, [...Array(6).fill(true), ...Array(3).fill(false)])
+  t.pass(`longest pause at c ${customers.longestPause([c], since)} ms`)
+})
+
+story(
+  'restart takes all machines, and two machines open a shop that has run before',
+  async t => {
+    t.equal((await b.run('restart')).text.match(/ restarted$/gm)?.length, 9)
+    for (const machine of machines) t.equal((await machine.run('down')).status, 0)
+    for (const machine of [b, a]) machine.start()
+    await customers.areServedAt([a, b])
+    c.start()
+    await whole()
+  },
+  soakOnly,
+)
+
+story('the shop sells while a machine is slow', async t => {
+  const said = machines.map(({ output }) => output.length)
+  throughProxies()
+  const isLinkedAgain = ({ output }: Machine, at: number) => (output.slice(said[at]).match(/is linked/g) ?? []).length >= 2
+  await eventually('the links go through the proxies', () => machines.every(isLinkedAgain))
+  await sufferAll(t, ['slow by 80 ms each way'], ['slow by 20 ms each way', 'slow by 200 ms each way'])
+})
+
+story(
+  'each confirmed order is there once, the stock is exact, the logs are identical, and the history is linearizable',
+  async t => {
+    await customers.leave()
+    const text = await eventually('the logs are identical', () => {
+      const [first = '', ...others] = machines.map(({ logPath }) => readFileSync(logPath, 'latin1'))
+      return others.every(other => other === first) && first
+    })
+    const log: LogEntry[] = text
+      .trimEnd()
+      .split('\n')
+      .map(line => JSON.parse(line))
+    const orders = log.flatMap(entry => (entry.type === 'order' ? [entry] : []))
+    t.strictSame(new Map(orders.map(({ key, number }) => [key, number])), customers.confirmed)
+    t.equal(orders.length, customers.confirmed.size, `${orders.length} orders`)
+    t.strictSame(checkCalls(log, customers.calls), { ok: true })
+    const sold = [...customers.confirmed.keys()].reduce((sum, key) => sum + 1 + (Number(key.split('-')[1]) % 3), 0)
+    for (const machine of machines) {
+      const isExact = async () => (await machine.ask('GET', '/products/Tux')).text.includes(`"quantity":${1_000_000 - sold}`)
+      t.ok(await eventually(`${machine.name} shows the stock`, isExact))
+    }
+  },
+)
+
+story(
+  'a copy opens on three machines, but its folder does not open on one machine any more',
+  async t => {
+    const [copy, restored] = [join(folder, 'shop.copy'), join(folder, 'restored')]
+    t.match(await b.run('backup', copy), { status: 0, text: `${customers.confirmed.size} orders` })
+    for (const machine of machines) await machine.run('down')
+    t.match(await a.run('up'), { status: 1, text: /belongs to machine 1 of 3/ })
+    t.match(await a.run('restore', copy, '--data', restored), { status: 0 })
+    for (const machine of [a, b]) rmSync(machine.data, { recursive: true })
+    for (const machine of [a, b]) cpSync(restored, machine.data, { recursive: true })
+    for (const machine of machines) machine.start()
+    await c.says(/machine a has the orders of another shop/)
+    await a.says(/machine c has the orders of another shop/)
+    await a.says(/^ready /m)
+    c.kill()
+    rmSync(c.data, { recursive: true })
+    c.start()
+    await whole()
+    t.match(await c.ask('GET', `/orders/${customers.confirmed.size}`, undefined, asOwner()), { status: 200 })
+    t.match(await c.ask('POST', '/orders', tux), { status: 200 })
+  },
+  soakOnly,
+)
