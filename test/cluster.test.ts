@@ -89,11 +89,12 @@ t.test('only the leader tells of orders, since they change, and others name it',
   for (const name of ['order-1', 'order-2', 'order-3']) {
     const replica = new OrderClient(socketPath(cluster.data, name))
     t.teardown(() => replica.close())
+    const orderAt = (number: number) => replica.ask({ number, withKey: false }) as Promise<Order | null>
     if (name === leader) {
-      t.ok(isSame(order, await replica.order(order.number)), name)
-      t.equal(await replica.order(order.number + 1), null)
-    } else await t.rejects(replica.order(order.number), { name: 'BazaarError', reason: 'NOT_LEADER', leader })
-    for (const number of [0, 1.5, 2 ** 53]) await t.rejects(replica.order(number), { name: 'BazaarError', reason: 'INVALID' })
+      t.ok(isSame(order, await orderAt(order.number)), name)
+      t.equal(await orderAt(order.number + 1), null)
+    } else await t.rejects(orderAt(order.number), { name: 'BazaarError', reason: 'NOT_LEADER', leader })
+    for (const number of [0, 1.5, 2 ** 53]) await t.rejects(orderAt(number), { name: 'BazaarError', reason: 'INVALID' })
   }
 })
 

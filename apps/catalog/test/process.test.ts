@@ -57,10 +57,11 @@ t.test('a new log is seeded once, by however many catalogs, and every catalog sh
   const { cluster, start } = await setUp(t)
   const catalogs = [start({ BAZAAR_STOCK: '7' }), start({ BAZAAR_STOCK: '7' }, 'catalog-2')] as const
   for (const catalog of catalogs) await eventually('ready', catalog.isReady)
-  const lists = await Promise.all(catalogs.map(({ client }) => client.products(cluster.lines.length)))
+  const lists = await Promise.all(catalogs.map(({ client }) => client.productsText(cluster.lines.length)))
   t.strictSame(lists[0], lists[1])
-  t.equal(lists[0]?.data.length, 12)
-  t.strictSame(lists[0]?.data[0], { name: 'Tux', price: 25.99, quantity: 7 })
+  const products = JSON.parse(lists[0]?.data ?? '')
+  t.equal(products.length, 12)
+  t.strictSame(products[0], { name: 'Tux', price: 25.99, quantity: 7 })
   t.equal(cluster.lines.filter(line => line.includes('"seeded"')).length, 1)
   t.equal(cluster.lines.length, 14)
   for (const catalog of catalogs) {
@@ -150,7 +151,7 @@ t.test('a snapshot that is damaged or of another log is not believed', async t =
   const first = start()
   await eventually('ready', first.isReady)
   for (let count = 0; count < 30; count += 1) cluster.buy('Fox')
-  await first.client.products(cluster.lines.length)
+  await first.client.productsText(cluster.lines.length)
   first.kill('SIGTERM')
   await first.ended
   t.equal(JSON.parse(readFileSync(path, 'utf8')).appliedIndex, 44)

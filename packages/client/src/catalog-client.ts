@@ -16,15 +16,10 @@ export class CatalogClient {
   }
 
   /**
-   * `GET /products`: all products, after the catalog has applied the log up to `index`.
+   * `GET /products`: all products as JSON text, after the catalog has applied the log up to `index`.
    *
    * @throws BazaarError `NO_QUORUM` if the catalog takes too long to apply the log up to `index`
    */
-  products(index: number, options?: RequestOptions): Promise<Reading<Product[]>> {
-    return this.#requester.get(`/products?index=${index}`, options)
-  }
-
-  /** Like `products`, but returns the list as JSON text. */
   async productsText(index: number, options?: RequestOptions, inside = false): Promise<Reading<string>> {
     const text = await this.#requester.text(`/products?index=${index}${inside ? '&inside=true' : ''}`, options)
     const [head = '', read = ''] = /^\{"index":(\d+),"data":/.exec(text) ?? []

@@ -1,4 +1,4 @@
-import type { Ballot, Command, CommandResult, Order, OrderAnswer, OrderLine, OrderQuestion, OrderStatus } from '@bazaar/contract'
+import type { Ballot, Command, CommandResult, OrderAnswer, OrderQuestion, OrderStatus } from '@bazaar/contract'
 import { commandCalls, queryCalls, roundTripMaxMs } from '@bazaar/contract'
 import { CallChannel } from './call-channel.ts'
 import { Requester, requestTimeoutMs } from './request.ts'
@@ -30,15 +30,6 @@ export class OrderClient {
    */
   execute(commands: readonly Command[], options?: Pick<RequestOptions, 'timeoutMs'>): Promise<CommandResult[]> {
     return this.#commands.call(commands, this.#timeoutOf(options))
-  }
-
-  /** Finds an order by its number; null if there is none. Returns only the first product of the order. Throws as `ask` does. */
-  async order(number: number, options?: Pick<RequestOptions, 'timeoutMs'>): Promise<Order | null> {
-    const order = await this.ask({ number, withKey: false }, options)
-    if (order === null || !('state' in order)) return order
-    const { lines, plain = 'buy' } = order
-    const { name, quantity, price } = lines[0] as OrderLine
-    return { number, name, type: plain, quantity, price }
   }
 
   /**

@@ -184,7 +184,7 @@ async function drain(chunks: AsyncIterable<unknown>): Promise<void> {
 
 tap.test('a catalog client asks for an index and tells at which index the answer was read', async t => {
   const list = await answering(t, 200, { index: 4, data: [product] })
-  t.same(await closing(t, new CatalogClient(list.socket)).products(2), { index: 4, data: [product] })
+  t.same(await closing(t, new CatalogClient(list.socket)).productsText(2), { index: 4, data: JSON.stringify([product]) })
   t.equal(list.seen[0]?.url, '/products?index=2')
 })
 

@@ -117,15 +117,18 @@ tap.test('calls of two kinds have a connection each', async t => {
   ]
   new CallServer(server, served, t.error)
   const client = clientOf(t, socket)
-  t.strictSame(await Promise.all([client.order(7), client.execute([named('x')]), client.order(8)]), [
-    order,
-    [resultOf(named('x'))],
-    null,
-  ])
+  t.strictSame(
+    await Promise.all([
+      client.ask({ number: 7, withKey: false }),
+      client.execute([named('x')]),
+      client.ask({ number: 8, withKey: false }),
+    ]),
+    [order, [resultOf(named('x'))], null],
+  )
   t.equal(connections.length, 2)
   t.match(await conversation(socket, upgrade.replace('/commands', '/queries')), /^HTTP\/1.1 400 /)
   await client.close()
-  await t.rejects(client.order(7), { name: 'ConnectionError', message: /closed/ })
+  await t.rejects(client.ask({ number: 7, withKey: false }), { name: 'ConnectionError', message: /closed/ })
 })
 
 tap.test('what the replica refuses is an error of the call, and a bug tells nothing of its cause', async t => {
