@@ -151,6 +151,9 @@ importers:
       '@bazaar/contract':
         specifier: '*'
         version: link:../contract
+      ipaddr.js:
+        specifier: 2.5.0
+        version: 2.5.0
       undici:
         specifier: 7.30.2
         version: 7.30.2
@@ -307,6 +310,9 @@ importers:
       playwright-core:
         specifier: 1.66.1
         version: 1.66.1
+      standardwebhooks:
+        specifier: 1.4.2
+        version: 1.4.2
       stripe:
         specifier: 23.4.0
         version: 23.4.0(@types/node@24.19.2)
@@ -2739,6 +2745,9 @@ packages:
   stack-utils@2.0.6:
     resolution: {integrity: sha512-XlkWvfIm6RmsWtNJx+uqtKLS8eqFbxUg0ZzLXqY0caEy9l7hruX8IpiDnjsLavoBgqCCR71TqWO8MaXYheJ3RQ==}
     engines: {node: '>=10'}
+
+  standardwebhooks@1.4.2:
+    resolution: {integrity: sha512-o+vfJtMhDfyEYh9d8qdPcr4OWN7uhru7CARM+sGaGtvc4c8+Sc/tCCFIsixuZK+lGFexM1TRXY4rAKUe7QUHbA==}
 
   steno@4.0.2:
     resolution: {integrity: sha512-yhPIQXjrlt1xv7dyPQg2P17URmXbuM5pdGkpiMB3RenprfiBlvK415Lctfe0eshk90oA7/tNq7WEiMK8RSP39A==}
@@ -5393,6 +5402,8 @@ snapshots:
   stack-utils@2.0.6:
     dependencies:
       escape-string-regexp: 2.0.0
+
+  standardwebhooks@1.4.2: {}
 
   steno@4.0.2: {}
 

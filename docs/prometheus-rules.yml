@@ -80,3 +80,8 @@ groups:
         for: 5m
         labels: { severity: warning }
         annotations: { summary: "{{ $value | humanize }} requests a second fail." }
+      - alert: BazaarHookStuck
+        expr: bazaar_hooks_stuck > 0 and on (instance) sum by (instance) (bazaar_leading) > 0
+        for: 1h
+        labels: { severity: warning }
+        annotations: { summary: "A receiver takes no changes of orders: bazaar hooks says why." }

@@ -230,3 +230,15 @@ tests:
         alertname: BazaarFailing
         exp_alerts:
           [{ exp_labels: { severity: warning, instance: a }, exp_annotations: { summary: "1 requests a second fail." } }]
+  - name: a hook is stuck on the machine that leads
+    interval: 1m
+    input_series:
+      - { series: 'bazaar_hooks_stuck{instance="a",process="frontend-1"}', values: "1x90" }
+      - { series: 'bazaar_leading{instance="a",process="order-1"}', values: "1x90" }
+      - { series: 'bazaar_hooks_stuck{instance="b",process="frontend-1"}', values: "1x90" }
+    alert_rule_test:
+      - eval_time: 70m
+        alertname: BazaarHookStuck
+        exp_alerts:
+          - exp_labels: { severity: warning, instance: a, process: frontend-1 }
+            exp_annotations: { summary: "A receiver takes no changes of orders: bazaar hooks says why." }

@@ -3,6 +3,7 @@ import type { RequestDurations } from '@bazaar/service'
 import type { Access } from './access.ts'
 import type { ClusterOverview } from './cluster-overview.ts'
 import type { Events } from './events.ts'
+import type { HookSender } from './hooks/sender.ts'
 import type { Cache } from './lookups/cache.ts'
 import type { CommandSender } from './orders/command-sender.ts'
 import type { UnderKey } from './orders/key.ts'
@@ -41,6 +42,7 @@ export interface AppParts extends FrontendSettings {
   cluster: ClusterOverview
   events: Events
   orderEvents: OrderEvents
+  hooks: HookSender
   metrics: SharedCall<string>
   requests: RequestDurations
   underKey: UnderKey

@@ -66,7 +66,7 @@ export function buildPublicApp(parts: AppParts): Service {
 
 /** Makes the app on the internal socket. It tells other processes on this machine the state and the metrics of this front-end. */
 export function buildInternalApp(
-  { name, cache, commands, events, requests, guard }: Omit<AppParts, 'metrics'>,
+  { name, cache, commands, events, hooks, requests, guard }: Omit<AppParts, 'metrics'>,
   status: () => FrontendStatus,
 ): Service {
   const app = buildService({ name })
@@ -81,6 +81,7 @@ export function buildInternalApp(
   gauge('bazaar_cache_feed_up', '1 while a catalog pushes its changes.', () => (cache.isFed ? 1 : 0))
   gauge('bazaar_orders_pending', 'Orders not yet answered.', () => commands.pending)
   gauge('bazaar_event_subscribers', 'Readers of the events.', () => events.subscribers)
+  gauge('bazaar_hooks_stuck', 'Hooks whose receiver does not take a change.', () => hooks.stuck)
   histogram('http_server_request_duration_seconds', 'How long requests took.', () => requests.values)
   return app
 }

@@ -6,6 +6,7 @@ import type { FrontendSettings } from './app-parts.ts'
 import { ClusterOverview } from './cluster-overview.ts'
 import { watchForCutOff } from './cut-off.ts'
 import { Events } from './events.ts'
+import { HookSender, leadingOf } from './hooks/sender.ts'
 import { KnownPositions } from './known-positions.ts'
 import { Cache, type CacheLimits, cacheLimits, listTimeoutMs } from './lookups/cache.ts'
 import { type CatalogLimits, Catalogs } from './lookups/catalogs.ts'
@@ -65,11 +66,19 @@ export function buildFrontend(parts: FrontendParts): Frontend {
   const underKey = underKeys(parts.newKey, parts.access)
   const warn = (message: string) => publicApp.log.warn(message)
   const services = parts.store ? storeServices(parts.store, { commands, queries, cache }, warn) : null
-  const shared = { ...parts, services, cache, commands, queries, cluster, events, orderEvents, requests, underKey }
+  const ownReplicas = new Map([...replicas].filter(([each]) => machine === undefined || each === `order-${machine}`))
+  const hooks = new HookSender({
+    data: parts.data,
+    orderEvents,
+    positions,
+    clock,
+    leading: leadingOf(replicas, ownReplicas, clock),
+    warn,
+  })
+  const shared = { ...parts, services, hooks, cache, commands, queries, cluster, events, orderEvents, requests, underKey }
   const internalApp = buildInternalApp(shared, status)
   const own: MetricsSource = { metrics: async () => (await internalApp.inject('/metrics')).body }
   // Each machine tells only the metrics of its own processes, so that a sum over all machines counts nothing twice.
-  const ownReplicas = [...replicas].filter(([each]) => machine === undefined || each === `order-${machine}`)
   const measured = new Map<string, MetricsSource>([...ownReplicas, ...catalogs, [name, own]])
   // Requests for the metrics that come at the same time get the same answer.
   const metrics = new SharedCall(() => mergedMetrics(measured, cluster, name))
@@ -86,6 +95,7 @@ export function buildFrontend(parts: FrontendParts): Frontend {
       if (index === null) return
       await positions.learn(index, signal)
       cache.open(index)
+      hooks.start(signal)
       void services?.upkeep.run(signal)
       const following = followChanges({
         catalogs: [...catalogs.values()],

@@ -23,6 +23,7 @@ const commands: Record<string, Load> = {
   history: async () => (await import('./commands/history.ts')).historyCommand,
   sales: async () => (await import('./commands/sales.ts')).salesCommand,
   token: async () => (await import('./commands/token.ts')).tokenCommand,
+  hooks: async () => (await import('./commands/hooks.ts')).hooksCommand,
   kill: async () => (await import('./commands/control.ts')).killCommand,
   pause: async () => (await import('./commands/control.ts')).pauseCommand,
   resume: async () => (await import('./commands/control.ts')).resumeCommand,

@@ -1,0 +1,48 @@
+import { createHmac } from 'node:crypto'
+import { request as plainRequest } from 'node:http'
+import { request as secureRequest } from 'node:https'
+import type { OrderEvent } from '@bazaar/client'
+import { addressesOf, type Hook } from '@bazaar/client/hook-file'
+import type { Clock } from '@bazaar/contract'
+
+/** How long a receiver may take to answer. */
+const answerMaxMs = 15_000
+
+export const timeOfChange = ({ updatedAt }: OrderEvent): number => (updatedAt === null ? 0 : Date.parse(updatedAt))
+
+/** Posts a change, signed by the rules of standardwebhooks.com, and returns the status of the answer. Follows no redirect. */
+export async function postChange(hook: Hook, data: OrderEvent, clock: Clock, signal: AbortSignal): Promise<number> {
+  // The name is looked up for each message, because it may lead to another address than when the owner added the hook.
+  const { all, inside } = await addressesOf(hook.url)
+  if (inside !== undefined && !hook.mayBeInside) throw new Error(`${inside} is in this machine's own network`)
+  // The id includes the time, because after a restore another change may have this position.
+  const id = `msg_${data.position}_${timeOfChange(data).toString(36)}`
+  const seconds = Math.floor(Date.now() / 1000)
+  const body = JSON.stringify({ type: 'order.changed', timestamp: data.updatedAt, data })
+  const key = Buffer.from(hook.secret.slice('whsec_'.length), 'base64')
+  const headers = {
+    'content-type': 'application/json',
+    'user-agent': 'Bazaar',
+    'webhook-id': id,
+    'webhook-timestamp': seconds,
+    'webhook-signature': `v1,${createHmac('sha256', key).update(`${id}.${seconds}.${body}`).digest('base64')}`,
+  }
+  const send = hook.url.startsWith('https:') ? secureRequest : plainRequest
+  return new Promise((resolve, reject) => {
+    const request = send(hook.url, { method: 'POST', headers, signal, lookup: (_host, _options, found) => found(null, all) })
+    const timer = clock.setTimer(() => request.destroy(new Error(`no answer within ${answerMaxMs / 1000} s`)), answerMaxMs)
+    let outcome: number | Error | undefined
+    request.on('response', answer => {
+      outcome = answer.resume().statusCode
+    })
+    request.on('error', error => {
+      outcome ??= error
+    })
+    request.on('close', () => {
+      clock.clearTimer(timer)
+      if (typeof outcome === 'number') resolve(outcome)
+      else reject(outcome ?? new Error('no answer'))
+    })
+    request.end(body)
+  })
+}

@@ -1,0 +1,140 @@
+import { unwatchFile, watchFile } from 'node:fs'
+import { askForLeader, type OrderEvent, type Replicas } from '@bazaar/client'
+import { changeHooks, type Hook, hookFile, readHooks } from '@bazaar/client/hook-file'
+import { type Clock, type LogEntry, type Positions, pauseAfter, SharedCall, sleep } from '@bazaar/contract'
+import type { OrderEvents } from '../orders/order-events.ts'
+import { postChange, timeOfChange } from './post.ts'
+
+/** How often the file of hooks is checked for changes, and whether this machine still leads, in ms. */
+const lookMs = 500
+const pauses = { firstMs: 1000, maxMs: 30 * 60_000 }
+/** How long a change is repeated before its hook stops. */
+const repeatMaxMs = 3 * 24 * 60 * 60_000
+/** The status with which a receiver says that it wants no more messages. */
+const gone = 410
+
+interface HookSenderParts {
+  data: string
+  orderEvents: OrderEvents
+  positions: Positions
+  clock: Clock
+  /** Waits until a replica of this machine leads. Returns the index of its last entry, or null if the signal aborts. */
+  leading: (signal: AbortSignal) => Promise<number | null>
+  warn: (message: string) => void
+}
+
+/** Posts each change of an order to each hook, in sequence and at least once. No hook waits for another one. */
+export class HookSender {
+  readonly #parts: HookSenderParts
+  /** The hooks by their `edition`. Their places may be newer here than in the file. */
+  readonly #running = new Map<string, { hook: Hook; end: AbortController }>()
+  readonly #saving: SharedCall<void>
+  #ledAt = Number.NEGATIVE_INFINITY
+
+  constructor(parts: HookSenderParts) {
+    this.#parts = parts
+    this.#saving = new SharedCall(() =>
+      changeHooks(parts.data, hooks => {
+        for (const hook of hooks) Object.assign(hook, this.#running.get(hook.edition)?.hook)
+      }).catch(error => parts.warn(`the places of the hooks cannot be saved: ${error.message}`)),
+    )
+  }
+
+  get stuck(): number {
+    return [...this.#running.values()].filter(({ hook }) => hook.stuck !== undefined).length
+  }
+
+  /** Sends to the hooks in the file, whatever commands do to the file, until the signal aborts. */
+  start(signal: AbortSignal): void {
+    const { data, warn } = this.#parts
+    const reading = new SharedCall(async () => this.#take(await readHooks(data), signal))
+    const look = () => reading.result().catch(error => warn(`the shop keeps its old hooks: ${error.message}`))
+    watchFile(hookFile(data), { interval: lookMs, persistent: false }, look)
+    signal.addEventListener('abort', () => unwatchFile(hookFile(data), look))
+    void look()
+  }
+
+  #take(hooks: readonly Hook[], signal: AbortSignal): void {
+    for (const [edition, { end }] of this.#running) {
+      if (hooks.some(hook => hook.edition === edition)) continue
+      end.abort()
+      this.#running.delete(edition)
+    }
+    for (const hook of hooks) {
+      if (this.#running.has(hook.edition)) continue
+      const end = new AbortController()
+      this.#running.set(hook.edition, { hook, end })
+      this.#follow(hook, AbortSignal.any([signal, end.signal])).catch(error => this.#parts.warn(`a hook: ${error.stack}`))
+    }
+  }
+
+  async #follow(hook: Hook, signal: AbortSignal): Promise<void> {
+    if (hook.stuck?.isStopped) return
+    const { index, sinceMs } = await this.#placeOf(hook, signal)
+    for await (const { changes } of this.#parts.orderEvents.after(index, signal)) {
+      for (const { entry, event } of changes) {
+        if (isClaim(entry) || timeOfChange(event) < sinceMs) continue
+        if (!(await this.#deliver(hook, event, signal))) return
+      }
+    }
+  }
+
+  /**
+   * Where a hook goes on. After a restore from a copy, the log may lack the last change that the receiver has taken. Positions
+   * then usually tell where the copy ended. If they do not, the hook gets every change since the time of its last change.
+   */
+  async #placeOf({ url, after, afterAt }: Hook, signal: AbortSignal): Promise<{ index: number; sinceMs: number }> {
+    const { orderEvents, positions, leading, warn } = this.#parts
+    const index = positions.indexAt(after)
+    if (afterAt === undefined) return { index, sinceMs: 0 }
+    if (positions.has(after) && index <= ((await leading(signal)) ?? 0)) {
+      for await (const { changes, last } of orderEvents.after(index - 1, signal)) {
+        if (changes[0]?.entry.index === index && timeOfChange(changes[0].event) === afterAt) return { index, sinceMs: 0 }
+        if (last >= index) break
+      }
+    }
+    if (!signal.aborted) warn(`the hook to ${new URL(url).host} has got changes that were lost in a restore: compare the orders`)
+    return positions.has(after) ? { index: 0, sinceMs: afterAt } : { index, sinceMs: 0 }
+  }
+
+  /** Repeats a change until the receiver takes it. Returns false if the hook stops. */
+  async #deliver(hook: Hook, event: OrderEvent, signal: AbortSignal): Promise<boolean> {
+    const { clock, leading, warn } = this.#parts
+    for (;;) {
+      if (clock.now() - this.#ledAt > lookMs && (await leading(signal)) !== null) this.#ledAt = clock.now()
+      const answer = await postChange(hook, event, clock, signal).catch((error: NodeJS.ErrnoException) => error)
+      if (signal.aborted) return false
+      if (typeof answer === 'number' && answer >= 200 && answer < 300) {
+        Object.assign(hook, { after: event.position, afterAt: timeOfChange(event), stuck: undefined })
+        await this.#saving.result()
+        return true
+      }
+      const reason = typeof answer === 'number' ? `answered ${answer}` : answer.message || String(answer.code)
+      const { since = Date.now(), attempts = 0 } = hook.stuck ?? {}
+      const isStopped = answer === gone || Date.now() - since >= repeatMaxMs
+      hook.stuck = { position: event.position, order: event.number, since, attempts: attempts + 1, reason, isStopped }
+      // The message names only the host, because the rest of the URL may be a secret.
+      warn(`the hook to ${new URL(hook.url).host} ${isStopped ? 'has stopped' : 'is stuck'}: ${reason}; see bazaar hooks`)
+      await this.#saving.result()
+      if (isStopped) return false
+      await sleep(clock, pauseAfter(attempts + 1, pauses), signal)
+    }
+  }
+}
+
+/** Makes the `leading` of a sender. `own` has the replicas on this machine. */
+export function leadingOf(replicas: Replicas<'status'>, own: Replicas<'status'>, clock: Clock): HookSenderParts['leading'] {
+  return async signal => {
+    for (; !signal.aborted; await sleep(clock, lookMs, signal)) {
+      const { leader } = await askForLeader(replicas, lookMs)
+      if (leader !== null && own.has(leader.name)) return leader.lastIndex
+    }
+    return null
+  }
+}
+
+/** Whether an entry only says who packs an order, which is no news for other programs. */
+function isClaim(entry: LogEntry): boolean {
+  const { data = {}, ...others } = (entry.type === 'order' && entry.change) || {}
+  return Object.keys(others).length === 0 && Object.keys(data).join() === 'packer'
+}

@@ -1,0 +1,75 @@
+import { randomBytes, randomUUID } from 'node:crypto'
+import { addressesOf, changeHooks, type Hook, readHooks } from '@bazaar/client/hook-file'
+import { CommandLineError, defineCommand, flag, option } from '../terminal/command.ts'
+import { choiceOption, dataOption, enterDataFolder, integerOption } from '../terminal/option-values.ts'
+import { withShop } from './with-shop.ts'
+
+/** How many hooks a shop may have. For each one, a replica reads the log. */
+const hooksMax = 16
+
+export const hooksCommand = defineCommand({
+  meta: {
+    name: 'hooks',
+    description:
+      'Shows the addresses to which the shop posts each change of an order, and what\n' +
+      'is stuck. add prints the secret of the signatures, or takes it from HOOK_SECRET.\n' +
+      'resume tries again at once, also after a hook has stopped.',
+  },
+  args: {
+    action: { type: 'positional', optional: true, description: 'list, add, resume or remove' },
+    url: { type: 'positional', optional: true, description: 'the address of the receiver' },
+    after: option('POSITION', 'with add or resume: send the changes after this position; 0 means all'),
+    yes: flag("with add: allow http://, and an address in this machine's own network"),
+    ...dataOption,
+  },
+  async run({ args }) {
+    const action = choiceOption('action', args.action ?? 'list', ['list', 'add', 'resume', 'remove'])
+    const data = enterDataFolder(args.data)
+    if (action === 'list') return console.log((await readHooks(data)).map(stateOf).join('\n') || 'no hooks')
+    const { href: url = '', protocol = '' } = URL.parse(args.url ?? '') ?? {}
+    if (!/^https?:$/.test(protocol)) throw new CommandLineError(`URL must begin with https://, got ${args.url ?? 'none'}`)
+    const after = args.after === undefined ? null : integerOption('after', args.after, 0, Number.MAX_SAFE_INTEGER)
+    if (action === 'add') return add(data, url, after, args.yes)
+    const said = await changeHooks(data, hooks => {
+      const hook = hooks.find(each => isAt(each, url))
+      if (hook === undefined) throw new CommandLineError(`there is no hook to ${shownUrl(url)}: bazaar hooks lists them`)
+      if (action === 'remove') hooks.splice(hooks.indexOf(hook), 1)
+      else Object.assign(hook, { edition: randomUUID(), stuck: undefined }, after !== null && { after, afterAt: undefined })
+      return `${action === 'remove' ? 'removed' : 'goes on'} after position ${hook.after}`
+    })
+    console.log(said)
+  },
+})
+
+async function add(data: string, url: string, after: number | null, mayBeInside: boolean): Promise<void> {
+  const secret = process.env.HOOK_SECRET || `whsec_${randomBytes(32).toString('base64')}`
+  if (!/^whsec_[\w+/]{32,86}={0,2}$/.test(secret))
+    throw new CommandLineError('HOOK_SECRET must be whsec_ and 24..64 bytes in base64')
+  if (!mayBeInside) {
+    const found = await addressesOf(url).catch(error => console.error(`bazaar: the host is not known now: ${error.message}`))
+    if (found?.inside) throw new CommandLineError(`${found.inside} is in this machine's own network: add --yes if you mean it`)
+    if (url.startsWith('http:')) throw new CommandLineError('others can read what goes to http://: use https://, or add --yes')
+  }
+  await withShop(data, async ({ requester }) => {
+    const { next } = await requester.get<{ next: number }>('/events?orders', { headers: { accept: 'application/json' } })
+    await changeHooks(data, hooks => {
+      if (hooks.some(hook => isAt(hook, url))) throw new CommandLineError(`there is a hook to ${shownUrl(url)} already`)
+      if (hooks.length >= hooksMax) throw new CommandLineError(`a shop may have at most ${hooksMax} hooks`)
+      hooks.push({ url, secret, edition: randomUUID(), mayBeInside, after: after ?? next })
+    })
+  })
+  console.log(secret)
+  if (process.stdout.isTTY) console.error('The receiver checks the signatures with this secret.')
+}
+
+/** The URL without a user and a password. */
+const shownUrl = (url: string): string => url.replace(/\/\/[^/]*@/, '//')
+const isAt = (hook: Hook, url: string): boolean => shownUrl(hook.url) === shownUrl(url)
+
+function stateOf({ url, after, stuck }: Hook): string {
+  if (stuck === undefined) return `${shownUrl(url)}: sent up to position ${after}`
+  const { position, order, since, attempts, reason, isStopped } = stuck
+  const place = `at position ${position} (order ${order}) since ${new Date(since).toISOString()}`
+  const cure = isStopped ? '\n  The changes are kept. bazaar hooks resume URL sends them.' : ''
+  return `${shownUrl(url)}: ${isStopped ? 'stopped' : 'stuck'} ${place}; attempt ${attempts}: ${reason}${cure}`
+}
