@@ -2,12 +2,9 @@ import type { Member, RoleHandler, Transitions } from './member.ts'
 import type { MemberId, Message } from './types.ts'
 import { quorumSize } from './voting.ts'
 
-/**
- * How many ticks a candidate waits before it repeats its pre-vote after the leader's connection has closed. It repeats the
- * pre-vote so soon because the other members may notice a moment later that the connection has closed.
- */
+/** Ticks between pre-vote retries after the leader disconnects. Short, because the others may notice just a moment later. */
 export const hintRetryTicks = 2
-/** How many times a candidate repeats its pre-vote after `hintRetryTicks`, before it waits for the usual election timeout. */
+/** How many quick pre-vote retries a candidate makes before it falls back to the normal election timeout. */
 export const hintRetriesMax = 5
 
 /**
@@ -34,7 +31,7 @@ export class Candidate implements RoleHandler {
     return this.#member.timer.remaining
   }
 
-  /** Asks the other members if they would vote for this one (a pre-vote). If there are none, it leads when `start` returns. */
+  /** Starts a pre-vote: asks the others whether they would vote for this member. A single member becomes leader at once. */
   start(): void {
     this.#preVote = true
     if (this.#retriesLeft > 0) {

@@ -1,6 +1,6 @@
 import type { MemberId, Options } from './types.ts'
 
-/** How many others should rather become the leader, as their ids are higher. `ignored`: a member known to be gone, or null. */
+/** This member's rank in the order of preferred leaders: how many members have a higher id, not counting `ignored`. */
 export function rankOf(options: Options, ignored: MemberId | null): number {
   return options.members.filter(member => member > options.id && member !== ignored).length
 }

@@ -35,9 +35,8 @@ export class Follower extends LedRole implements RoleHandler {
   }
 
   /**
-   * Prepares an election when the leader is gone or the cluster is new. Of the members that are left, the one with the highest id
-   * starts the election at once. Each other member waits `preferenceTicks` longer than the member before it. `gone` is the old
-   * leader, or null if there was none.
+   * Schedules an early election, because the leader `gone` has disconnected or the cluster is new (`gone` is null).
+   * The remaining member with the highest id starts at once. Each lower id waits `preferenceTicks` longer.
    */
   expectElection(gone: MemberId | null): void {
     const rank = rankOf(this.member.options, gone)

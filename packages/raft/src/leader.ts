@@ -5,17 +5,17 @@ import { majorityValue, quorumSize } from './voting.ts'
 
 const noEntries: readonly Entry[] = Object.freeze([])
 
-/** Sends followers its log and commits entries, so they are never lost (Raft paper, sections 5.3, 5.4; figure 2, "Leaders"). */
+/** The leader role: replicates the log to the followers and commits entries (Raft paper, sections 5.3 and 5.4). */
 export class Leader implements RoleHandler {
-  /** A leader is sure that there is a leader: without a majority, it steps down (check-quorum; Raft thesis, section 6.2). */
+  /** Whether a live leader is known. Always true here: a leader that loses its majority steps down (Raft thesis, section 6.2). */
   readonly settled = true
   readonly #member: Member
   readonly #transitions: Transitions
   readonly #followers: readonly Progress[]
   readonly #reads: Reads
   /**
-   * The number of the current round of requests. Each request to a follower has this number, and the answer repeats it. A new
-   * round begins for reads, after a refusal, and when a follower has a new connection.
+   * A counter that each request carries and each response echoes, so that the leader can recognize stale responses.
+   * It goes up to confirm reads, after a follower rejects entries, and when a follower reconnects.
    */
   #round = 1
   #ticks = 0
@@ -36,7 +36,7 @@ export class Leader implements RoleHandler {
     return this.#member.id
   }
 
-  /** After how many ticks the leader must send a heartbeat or step down: 1 if a follower must get entries soon. */
+  /** Ticks until the leader next has work: sending entries, sending a heartbeat, or stepping down. */
   get ticksToDue(): number {
     if (this.#followers.some(follower => this.#countWaiting(follower) > 0 && this.#isUrgent(follower))) return 1
     return Math.min(this.#ticksToHeartbeat, this.#member.options.electionTicks - this.#ticksUnheard)
@@ -109,7 +109,7 @@ export class Leader implements RoleHandler {
     this.#send(follower, 0)
   }
 
-  /** Sends entries to all followers when the connection to one has closed: that one may have been needed for a majority. */
+  /** When a follower disconnects, sends pending entries to all followers at once: a majority may now need the others. */
   closed(): void {
     for (const follower of this.#followers) this.#replicate(follower)
   }
@@ -133,7 +133,7 @@ export class Leader implements RoleHandler {
     this.#replicateSoon(follower)
   }
 
-  /** When a follower's log differs, goes back to where both can be equal, and sends the entries after it (Raft paper, 5.3). */
+  /** Handles a rejected append: backs up to the last entry at which both logs may match, and resends (Raft paper, 5.3). */
   #refused(follower: Progress, { conflictIndex, conflictTerm }: AppendResponse): void {
     this.#round += 1
     follower.setBack(this.#member.log.lastIndexWithin(conflictTerm, conflictIndex), this.#round)
@@ -155,11 +155,9 @@ export class Leader implements RoleHandler {
   }
 
   /**
-   * Whether the leader needs this follower for a majority. The leader chooses the followers that have the most entries and, among
-   * followers with equally many, those with the highest ids. Only the chosen followers get each entry at once. The other
-   * followers get entries with the next heartbeat, which saves a tenth of the processor time for an order (the "thrifty" mode of
-   * Egalitarian Paxos, SOSP '13). If a chosen follower stops answering, its log falls behind, and another follower takes its
-   * place.
+   * Whether this follower is among the most up-to-date followers that, with the leader, form a majority. Higher ids win ties.
+   * Only these followers get each entry at once. The others get entries with the next heartbeat, which saves a tenth of the CPU
+   * time per order (the "thrifty" mode of Egalitarian Paxos, SOSP '13). A follower that stalls falls behind and is replaced.
    */
   #isNear({ matchIndex, member }: Progress): boolean {
     const ahead = this.#followers.filter(
@@ -178,7 +176,7 @@ export class Leader implements RoleHandler {
     return Math.min(this.#countWaiting(follower), this.#member.options.entriesPerAppendMax, follower.allowance)
   }
 
-  /** Sends each follower a request without entries. One that has missed entries refuses it, and then gets them again. */
+  /** Sends each follower an empty append request. A follower that has missed entries rejects it, and gets them resent. */
   #heartbeat(): void {
     const { options, log } = this.#member
     const isIdle = log.lastIndex === this.#heartbeatIndex
@@ -198,8 +196,8 @@ export class Leader implements RoleHandler {
   }
 
   /**
-   * Commits the entries that a majority has on disk. But while the newest of these entries is from an earlier term, the leader
-   * must wait, because another leader could still replace them (Raft paper, section 5.4.2, figure 8).
+   * Commits the entries that a majority has on disk, but only if the newest of them is from the current term.
+   * Until then, another leader could still overwrite them (Raft paper, section 5.4.2, figure 8).
    */
   #commit(): void {
     const { durableIndex, commitIndex, log, term } = this.#member
@@ -229,16 +227,15 @@ export class Leader implements RoleHandler {
 
 interface Round {
   readonly round: number
-  /** The last entry committed when the round began. Once it is carried out, the reads of this round may be answered. */
+  /** The commit index when this heartbeat round started. The round's reads may be answered once that entry is applied. */
   readonly index: number
   /** The ids of the reads that this round confirms. */
   readonly ids: readonly number[]
 }
 
 /**
- * Requests that only read data. They wait until a majority confirms that this member still leads (ReadIndex; Raft thesis, section
- * 6.4). Only one round of heartbeats is under way at a time. All reads that arrive during a round share the next one, so many
- * reads need no more messages than a few reads.
+ * Read requests that wait until a majority confirms that this member still leads (ReadIndex; Raft thesis, section 6.4).
+ * One round of heartbeats runs at a time, and all reads that arrive meanwhile share the next round.
  */
 export class Reads {
   readonly #member: Member
@@ -257,7 +254,7 @@ export class Reads {
     this.#waiting.push(id)
   }
 
-  /** Starts a round for waiting reads. Returns false if none waits, a round is under way, or this term has no committed entry. */
+  /** Assigns the waiting reads to a new heartbeat round. Returns false if no round is needed or none may start yet. */
   startRound(round: number): boolean {
     const { commitIndex, log, term } = this.#member
     if (this.#current !== null || this.#waiting.length === 0 || log.termAt(commitIndex) !== term) return false
@@ -266,7 +263,7 @@ export class Reads {
     return true
   }
 
-  /** Confirms the current round's reads if a majority has answered it. `echoed` is the newest round that a majority answered. */
+  /** Releases the reads of the current heartbeat round if a majority has answered it. `echoed` is the newest such round. */
   confirm(echoed: number): boolean {
     if (this.#current === null || echoed < this.#current.round) return false
     for (const id of this.#current.ids) this.#member.confirmRead(id, this.#current.index)

@@ -2,7 +2,7 @@ import type { Member, RoleHandler } from './member.ts'
 import { LedRole, type Replication } from './replication.ts'
 import type { MemberId, Message } from './types.ts'
 
-/** The two ways in which a learner, a member that must not vote yet, becomes a member that votes. */
+/** Callbacks for the two ways in which a learner (a non-voting member) becomes a voting member. */
 export interface Promotion {
   /** Called when the learner has copied the leader's log. It goes on following this leader. */
   caughtUp(replication: Replication): void
@@ -37,10 +37,7 @@ export class Learner extends LedRole implements RoleHandler {
     return this.#ticksToCensus
   }
 
-  /**
-   * Notes the sender's term from a message. Returns true if this member knows its own term now. Only then may it handle the
-   * message.
-   */
+  /** Records the sender's term, to help recover this member's lost term. Returns false while that term is still unknown. */
   recollect(message: Message): boolean {
     this.#census.note(message)
     if (this.member.knowsTerm) return true
@@ -90,10 +87,7 @@ export class Learner extends LedRole implements RoleHandler {
     if (member === this.replication.leader) this.replication.forgetLeader()
   }
 
-  /**
-   * Whether the cluster is new, so that all members may vote at once. This is also true for the only member of a cluster if it
-   * has a log, because there is no other member from which it could copy entries.
-   */
+  /** Whether this member may vote without first copying a log: the cluster is new, or this is its only member. */
   get #mayFound(): boolean {
     const { others, log, term } = this.member
     if (log.lastIndex > 0) return others.length === 0
@@ -107,10 +101,7 @@ export class Learner extends LedRole implements RoleHandler {
     if (term > (knowsTerm ? noted : 0)) this.member.enterTerm(term)
   }
 
-  /**
-   * Asks another member for its term and for the last index of its log. The question is a pre-vote request, because every answer
-   * to such a request has both numbers.
-   */
+  /** Asks another member for its term and last log index. Uses a pre-vote request, because the response has both numbers. */
   #ask(to: MemberId): void {
     const { id: from, term, knowsTerm, log } = this.member
     if (knowsTerm && log.lastIndex > 0) return
@@ -118,10 +109,7 @@ export class Learner extends LedRole implements RoleHandler {
     this.member.send({ type: 'preVoteRequest', from, to, term: term + 1, lastIndex, lastTerm })
   }
 
-  /**
-   * Lets this member vote from now on. It may have forgotten a vote that it gave in the current term. So in this term, it votes
-   * only for the current leader.
-   */
+  /** Lets this member vote again. Its vote in the current term may be forgotten, so `vote` is recorded to rule out a new vote. */
   #startVoting(vote: MemberId): void {
     this.member.startVoting()
     if (this.member.term > 0 && this.member.vote === null) this.member.voteFor(vote)
@@ -154,10 +142,10 @@ export class Census {
 
   note(message: Message): void {
     const { from, type } = message
-    // In a pre-vote, the request and an answer that grants it have the term after the sender's own (Raft thesis, section 9.6).
+    // Pre-vote requests and granted pre-votes carry the sender's term plus 1 (Raft thesis, section 9.6).
     const ahead = type === 'preVoteRequest' || (type === 'preVoteResponse' && message.granted)
     this.#terms.set(from, Math.max(this.#terms.get(from) ?? 0, ahead ? message.term - 1 : message.term))
-    // An append response does not say how long the sender's log is. An append request comes from a leader, whose log is never empty.
+    // Tracks which members have an empty log. An append response does not show that; an append request implies entries.
     if (type === 'appendResponse') return
     if (type !== 'appendRequest' && message.lastIndex === 0) this.#empty.add(from)
     else this.#empty.delete(from)

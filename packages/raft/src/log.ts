@@ -1,17 +1,15 @@
 import { assert, type Entry, type TermRun } from './types.ts'
 
 /**
- * What the Raft core knows about the log: the last index, and the term of each entry. It stores only the index at which each term
- * begins. So it grows with the number of elections, and not with the number of orders. The entries themselves stay with the
- * driver, which is the code that reads and writes files for the core. The first entry has index 1; index 0 means "before the log"
- * and has term 0.
+ * The log's metadata: the last index, and the index at which each term starts. The entries themselves are stored outside this
+ * package. The first entry has index 1; index 0 means "before the log" and has term 0.
  */
 export class Log {
   /** 0 when the log is empty. */
   lastIndex: number
   readonly #runs: TermRun[]
 
-  /** `runs` says at which index each term begins. Throws if the terms do not rise, or do not fit a log of `lastIndex` entries. */
+  /** `runs` lists the first index of each term. Throws if the terms do not increase, or do not fit `lastIndex`. */
   constructor(lastIndex: number, runs: readonly TermRun[]) {
     this.lastIndex = lastIndex
     this.#runs = runs.map(({ from, term }) => ({ from, term }))

@@ -6,19 +6,19 @@ const nothing: readonly never[] = Object.freeze([])
 
 /** Changes a member's role to candidate, leader or follower (Raft paper, figure 4). */
 export interface Transitions {
-  /** Makes the member a candidate, with quicker pre-votes if `hinted`: the leader's connection closed or the cluster is new. */
+  /** Makes the member a candidate. `hinted` means that there is probably no leader, so pre-votes are retried faster. */
   campaign(hinted: boolean): void
   lead(): void
   /** Makes a leader or candidate a follower in the same term. */
   follow(): void
 }
 
-/** How a member behaves in its role. `Raft` passes on only messages of the member's term, and answers to its pre-votes. */
+/** The behavior of one role, such as leader. It gets only messages of the current term, and responses to its pre-votes. */
 export interface RoleHandler {
   readonly leader: MemberId | null
-  /** Whether the member is sure that there is a leader. If so, it votes for nobody else (Raft thesis, sections 4.2.3 and 6.2). */
+  /** True while the member knows of a live leader. It then refuses to vote for others (Raft thesis, sections 4.2.3 and 6.2). */
   readonly settled: boolean
-  /** After how many ticks the role has something to do, if nothing else happens before. */
+  /** Ticks until this role next has work to do, unless an event comes first. */
   readonly ticksToDue: number
   tick(): void
   receive(message: Message): void
@@ -27,7 +27,7 @@ export interface RoleHandler {
   closed?(member: MemberId): void
 }
 
-/** A member's state, shared by all roles (Raft paper, figure 2, "State"), and what must be written and sent after this step. */
+/** The state that all roles share (Raft paper, figure 2), and the writes and messages that the current event has caused. */
 export class Member {
   readonly options: Options
   readonly id: MemberId
@@ -64,7 +64,7 @@ export class Member {
     // The stored commit index may be after the end of this log, because a majority can commit entries without this member.
     this.commitIndex = Math.min(options.commitIndex, lastIndex)
     this.durableIndex = lastIndex
-    // A member that lost its term may still have its log. It then becomes a learner, and asks the others for the term.
+    // True if the member has lost its stored term. Only then may its log have entries of a newer term than `hardState.term`.
     const forgetful = !hardState.voting && !this.knowsTerm
     const { lastTerm } = this.log
     assert(forgetful || lastTerm <= hardState.term, `no entry is newer than the term ${hardState.term}`, lastTerm)
@@ -75,7 +75,7 @@ export class Member {
     return Math.max(this.commitIndex, this.#heardCommitIndex)
   }
 
-  /** False if the member has lost its term and the other members have not told it theirs yet. */
+  /** False if the member has lost its stored term and has not yet relearned the term from the other members. */
   get knowsTerm(): boolean {
     return this.term > 0 && this.vote !== unknownVote
   }
@@ -108,7 +108,7 @@ export class Member {
     this.#append = entries
   }
 
-  /** Removes the entries from this index on: the leader has others (Raft paper, section 5.3). Never removes committed ones. */
+  /** Removes the uncommitted entries from this index on, because they conflict with the leader's log (Raft paper, 5.3). */
   truncate(from: number): void {
     assert(from > this.commitIndex, `no entry up to the commit index ${this.commitIndex} is truncated`, from)
     this.log.truncate(from)

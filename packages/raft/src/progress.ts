@@ -10,11 +10,11 @@ export class Progress {
   readonly #options: Options
   matchIndex = 0
   nextIndex: number
-  /** The number of the leader's tick at which the follower's last answer came. */
+  /** The leader's tick count when this follower last responded. */
   heardAt = 0
-  /** The newest round that the follower has answered. */
+  /** The highest `round`, the leader's request counter, that this follower has echoed in a response. */
   round = 0
-  /** The first round whose answers count. Earlier ones began before the last `setBack`; the follower's log may have changed. */
+  /** Responses with a lower `round` (the leader's request counter) are stale: the follower's log may have changed since. */
   #roundMin = 1
   /** How many entries the leader may still send to this follower in the current tick. */
   allowance: number
@@ -39,7 +39,7 @@ export class Progress {
     return this.#probing ? !this.#probeSent : this.#inFlight.length < this.#options.appendsInFlightMax
   }
 
-  /** Whether an answer to this round still says what is in the follower's log. Answers to earlier rounds may be out of date. */
+  /** False if a response with this `round`, the leader's request counter, is too old to describe the follower's log. */
   isCurrent(round: number): boolean {
     return round >= this.#roundMin
   }
@@ -60,7 +60,7 @@ export class Progress {
     while (this.#inFlight.length > 0 && (this.#inFlight[0] ?? 0) <= this.matchIndex) this.#inFlight.shift()
   }
 
-  /** Probes again for the last entry that both logs share, at `index` or earlier. Only answers to `round` or later count. */
+  /** Restarts the search for the last entry that both logs share, at `index`. Responses from before `round` become stale. */
   setBack(index: number, round: number): void {
     this.#probing = true
     this.#probeSent = false

@@ -17,9 +17,8 @@ import {
 import { answerPreVote, answerVote } from './voting.ts'
 
 /**
- * One member of a Raft cluster. It does no input or output itself. The driver, which is the code around it, calls `step` with one
- * event after the other, and carries out the effects in the order of `Effects`. The members of a cluster never change. After an
- * error, the object must not be used any more.
+ * One member of a Raft cluster with fixed membership, as a state machine without I/O. The caller passes each event to `step`, and
+ * performs the returned `Effects` in order. After an exception, the object must not be used again.
  */
 export class Raft {
   readonly #member: Member
@@ -41,7 +40,7 @@ export class Raft {
     return this.#role.leader
   }
 
-  /** After how many ticks (at least 1) this member has work. Until then, the caller may collect ticks and report them later. */
+  /** Ticks until this member next has work, at least 1. The caller may sleep until then and deliver the ticks in a batch. */
   get ticksToDue(): number {
     return Math.max(1, this.#role.ticksToDue)
   }
@@ -59,22 +58,17 @@ export class Raft {
     return this.#member.log.isCoveredBy(lastIndex, lastTerm)
   }
 
-  /**
-   * The index of the last committed entry, which a majority has on disk. This member may not have the entry on its own disk yet.
-   */
+  /** The index of the last committed entry. A majority has the entry on disk, but this member's own write may be pending. */
   get commitIndex(): number {
     return this.#member.commitIndex
   }
 
-  /**
-   * The index of the last entry that this member knows to be committed. If its own log is shorter, the other members have
-   * committed these entries without it. So nobody waits for this member to store them.
-   */
+  /** The highest commit index that this member has heard of. It is beyond the end of its own log while it is catching up. */
   get knownCommitIndex(): number {
     return this.#member.knownCommitIndex
   }
 
-  /** Handles an event. Unless this member leads, `propose` throws an error, and `read` is refused in `Effects.readsRefused`. */
+  /** Handles one event and returns the effects to perform. On a non-leader, a `propose` event throws and a `read` is refused. */
   step(event: Event): Effects {
     switch (event.type) {
       case 'tick':
@@ -110,7 +104,7 @@ export class Raft {
     assert(message.to === id && others.includes(message.from), `a message goes from a member to ${id}`, message)
     const learner = this.#role instanceof Learner ? this.#role : null
     if (learner === null || learner.recollect(message)) this.#checkTerm(message)
-    // A member that does not know its term only tells others how long its log is. They ask for this with a pre-vote request.
+    // A member that has lost its term refuses pre-votes, but still responds, because the others need its log length.
     else if (message.type === 'preVoteRequest') answerPreVote(this.#member, message, true)
     learner?.graduate()
   }
@@ -124,7 +118,7 @@ export class Raft {
     }
     // A member that hears from a leader ignores candidates, even those of a newer term (Raft thesis, section 4.2.3).
     if (type === 'voteRequest' && this.#role.settled && term >= this.#member.term) return
-    // An answer that grants a pre-vote carries the next term, but nobody has entered that term yet.
+    // Whether the sender is really in the message's term. A granted pre-vote carries a future term that nobody is in yet.
     const entered = type !== 'preVoteResponse' || !message.granted
     if (entered && term > this.#member.term) this.#enterTerm(term)
     if (type === 'voteRequest') {

@@ -8,9 +8,9 @@ export class Replication {
   #ticksSinceLeader = 0
   /** The last index up to which this member's log is known to be equal to the leader's log. */
   #matched = 0
-  /** The last index that this member has confirmed to the leader. */
+  /** The last index that this member has acknowledged to the leader. */
   #told = 0
-  /** The newest round in the leader's requests. Answers repeat it, so that the leader knows to which round they belong. */
+  /** The highest `round`, the leader's request counter, seen so far. Responses echo it so that the leader can spot stale ones. */
   #round = 0
   /** The highest commit index in requests accepted from the leader. This member may still lack some committed entries. */
   #leaderCommit = 0
@@ -28,7 +28,7 @@ export class Replication {
   get caughtUp(): boolean {
     const { durableIndex, log, term } = this.#member
     const covered = Math.min(this.#matched, durableIndex) >= this.#leaderCommit
-    // A leader is sure what is committed only once an entry of its own term is committed (Raft thesis, section 6.4).
+    // The leader's commit index is reliable only once it points to an entry of the current term (Raft thesis, section 6.4).
     return covered && log.termAt(this.#leaderCommit) === term
   }
 
@@ -76,7 +76,7 @@ export class Replication {
     this.#matched = prevIndex + count
   }
 
-  /** Refuses entries that do not follow on this log, and says up to which index the logs can be equal (Raft paper, 5.3). */
+  /** Rejects entries that do not connect to this log, and tells the leader the last index that may match (Raft paper, 5.3). */
   #refuse(request: AppendRequest): void {
     const { log, commitIndex } = this.#member
     const { prevIndex, prevTerm } = request
@@ -92,7 +92,7 @@ export class Replication {
     this.#member.send({ type: 'appendResponse', from, to, term, ...acceptance })
   }
 
-  /** The last index that this member can confirm. Up to this index, its log is equal to the leader's log and on disk. */
+  /** The last index that this member can acknowledge: up to there, its log matches the leader's and is on disk. */
   #ackable(): number {
     return Math.min(this.#matched, this.#member.durableIndex)
   }
@@ -116,7 +116,7 @@ export abstract class LedRole {
     return this.replication.settled
   }
 
-  /** Forgets the leader. The election timer runs on: only a leader's request or a vote restarts it (Raft paper, figure 2). */
+  /** Forgets the old term's leader. Deliberately does not restart the election timer (Raft paper, figure 2). */
   enterTerm(): void {
     this.replication = new Replication(this.member)
   }
@@ -127,9 +127,8 @@ export abstract class LedRole {
 }
 
 /**
- * Refuses a request of the leader. The two logs can be equal up to `conflictIndex` at most. If the request is of an older term,
- * `round` must be 0, because its sender may become the leader again in a newer term. It would then take this refusal for the
- * answer to a new round with the same number.
+ * Rejects an append request. `conflictIndex` is the last index at which the two logs may match. For a request of an older term,
+ * pass 0 as `round`: if the sender becomes leader again, it could mistake this rejection for the response to a new request.
  */
 export function refuseAppend(member: Member, request: AppendRequest, conflictIndex: number, round: number): void {
   const { id: from, term, log } = member

@@ -36,11 +36,11 @@ export interface DiskFile {
   append(bytes: Uint8Array): void
   /** Overwrites bytes in the page cache. If the disk is full, throws `ENOSPC`, and some new bytes may be in the file. */
   write(offset: number, bytes: Uint8Array): void
-  /** Reads `length` bytes, or fewer at the file's end; valid until the next `read`. Not async: mostly from the page cache. */
+  /** Reads up to `length` bytes, synchronously. The returned buffer is reused by the next `read`. */
   read(offset: number, length: number): Buffer
-  /** Puts all earlier writes on disk (fdatasync). Null if they are there. If it throws or rejects, the process must crash. */
+  /** Runs fdatasync. Returns null if it finished synchronously, else a promise. If it fails, the process must crash. */
   sync(): Promise<void> | null
-  /** Does what `sync` does, but always in a thread, so that nothing else has to wait. */
+  /** Runs fdatasync in a background thread, so that the event loop is not blocked. */
   syncInThread(): Promise<void>
   /** Cuts the file to this size. The cut is durable after the next `sync`. */
   truncate(size: number): void
@@ -49,16 +49,15 @@ export interface DiskFile {
   close(): void
 }
 
-/** If a sync took this long or longer, a thread does the next sync, so that the process need not wait for a slow disk. */
+/** After an fsync this slow, the next fsync runs in a background thread, so that a slow disk does not block the event loop. */
 const syncInPlaceMaxMs = 4
-/** More bytes than this are always synced in a thread, so that a replica that catches up can take in further entries meanwhile. */
+/** An fsync of more bytes than this runs in a background thread, so that a replica can keep receiving entries meanwhile. */
 const syncInPlaceMaxBytes = 1 << 15
 /** How long the syncs of this process took, in seconds. */
 export const syncDurations = new Histogram([0.0001, 0.0002, 0.0005, 0.001, 0.002, 0.005, 0.01, 0.05, 0.1, 0.5, 1])
-/** How many bytes `rewrite` reads and writes at a time. */
 const rewriteChunkBytes = 1 << 18
 
-/** Opens a file as `Disk.open` does. `Kind` is the class of the file. */
+/** Opens or creates a file, and syncs its folder so that the file's name survives a power cut. */
 export async function openFile(path: string, Kind = RealFile): Promise<DiskFile> {
   const descriptor = openSync(path, constants.O_RDWR | constants.O_CREAT, 0o600)
   await syncFolder(dirname(path))
@@ -81,7 +80,7 @@ class RealFile implements DiskFile {
 
   #syncMs = 0
   #bytesToSync = 0
-  /** The buffer that every `read` fills and returns. A new buffer for each would cost too much when a restart reads gigabytes. */
+  /** The buffer that every `read` reuses. Allocating a buffer per read would be too slow when a restart reads gigabytes. */
   #scratch = Buffer.alloc(0)
 
   constructor(descriptor: number) {
@@ -161,7 +160,7 @@ class RealFile implements DiskFile {
   }
 }
 
-/** A file that may be lost in a power cut, because `sync` does not wait until the file's bytes are on disk. */
+/** A file that skips fsync, so a power cut may lose its data. */
 export class UnsyncedFile extends RealFile {
   override sync(): null {
     return null
@@ -172,15 +171,15 @@ export class UnsyncedFile extends RealFile {
   override rewrite(): void {}
 }
 
-/** A point in the log: how many bytes come before it, and the index of the last entry among them. */
+/** A position in the log file: a byte offset, and the index of the last entry before that offset. */
 export interface LogPoint {
   readonly bytes: number
   readonly index: number
 }
 
 /**
- * Syncs the log file, and knows how much of the file is on disk. Only one sync runs at a time, because Linux reports a failed write
- * to only one of two syncs. All who ask for a sync while another runs share the next sync.
+ * Syncs the log file and tracks how much of it is on disk. Only one fsync runs at a time, because Linux reports a failed write to
+ * only one of two concurrent fsyncs. Callers that arrive during an fsync share the next fsync.
  */
 export class LogSync {
   readonly #file: DiskFile
@@ -191,7 +190,7 @@ export class LogSync {
   #underWay: Promise<void> | null = null
   #next: Promise<void> | null = null
 
-  /** `written` tells how far the log is written to the file, whether on disk or only in the page cache. */
+  /** `written` returns the end of the data written to the file so far, synced or not. */
   constructor(file: DiskFile, written: () => LogPoint) {
     this.#file = file
     this.#written = written
@@ -215,12 +214,12 @@ export class LogSync {
     return this.#next
   }
 
-  /** Syncs everything that is written by now. Returns null if that is done already, as on a quick disk; otherwise a promise. */
+  /** Syncs everything written so far. Returns null if the sync finished synchronously, else a promise. */
   soon(): Promise<void> | null {
     return this.#underWay === null ? this.#start(() => this.#file.sync()) : this.inThread()
   }
 
-  /** Must be called when the log was cut at this point, so that the dropped bytes no longer count as synced. */
+  /** Call this after truncating the log at `point`, so that the dropped bytes no longer count as synced. */
   cut(point: LogPoint): void {
     this.#synced = earlier(this.#synced, point)
     this.#goal = earlier(this.#goal, point)

@@ -8,15 +8,15 @@ import { RecentBytes } from './recent-bytes.ts'
 import { bytesTogetherMax, linesTogetherMax } from './replicated-log.ts'
 import type { Ring } from './ring.ts'
 
-/** At least this many of the last lines stay in memory, so that followers and feeds are served without reading the file. */
+/** How many of the newest lines are cached at least, so that they can be sent to other processes without reading the file. */
 export const recentLinesMin = 1024
 /** How many bytes recovery reads at a time: enough for the longest line. */
 const recoveryChunkBytes = 2 * logLineBytesMax
 const stretchEntries = 1 << 16
-/** Writes of more bytes than this bypass the ring (a copy of the log's last bytes). A replica that catches up would fill it. */
+/** Larger writes skip the write-ahead file `log.ring`, because a replica that is catching up would quickly fill that file. */
 export const ringWriteBytesMax = 1 << 15
 
-/** Says that the log is damaged in a part that was synced before, so that no crash explains the damage. */
+/** Thrown if a part of the log that was already synced is corrupt, which a crash cannot explain. */
 export class RotError extends Error {
   override readonly name = 'RotError'
 }
@@ -24,7 +24,7 @@ export class RotError extends Error {
 /** How much of the log is kept in memory. */
 export interface RecentSizes {
   readonly linesMin: number
-  /** How much memory is reserved for the last lines at first. */
+  /** The initial size of the buffer that caches the newest lines. */
   readonly roomBytes: number
 }
 
@@ -33,16 +33,15 @@ const usualSizes: RecentSizes = { linesMin: recentLinesMin, roomBytes: 1 << 18 }
 const noBytes = new Uint8Array()
 
 /**
- * The file `log.jsonl`, with one entry in each line and the same bytes on every replica. `append` adds entries in memory, and
- * `flush` makes them durable. If there is a ring, a file with a copy of the log's last bytes, `flush` syncs only the ring. After
- * a power cut, the next start copies from the ring whatever the log has lost.
+ * The file `log.jsonl`: one entry per line, with the same bytes on every replica. `append` adds entries in memory, and `flush`
+ * makes them durable. For speed, `flush` usually syncs only the ring, a small write-ahead file, if there is one.
  */
 export class LogFile {
   readonly #file: DiskFile
   readonly #ring: Ring | null
-  /** Where each entry begins, in bytes from the start of its stretch of 65,536 entries, so that 4 bytes of memory are enough. */
+  /** Each entry's byte offset, relative to the start of its block of 65,536 entries, so that the offset fits into 4 bytes. */
   readonly #offsets = new NumberColumn()
-  /** Where each stretch of 65,536 entries begins in the file, in bytes. */
+  /** The file offset of each block of 65,536 entries. */
   readonly #stretchOffsets: number[] = []
   readonly #termRuns: TermRun[] = []
   /** The last lines of the log, including all lines that are not in the file yet. */
@@ -52,7 +51,7 @@ export class LogFile {
   #writtenIndex = 0
   #bytes = 0
   readonly #sync: LogSync
-  /** Up to this offset, each byte of the log is on disk in the log itself or in the ring, the copy of the log's last bytes. */
+  /** Up to this offset the log is durable, either in the log file or in the write-ahead file `log.ring`. */
   #ringedBytes = 0
 
   /** If the file is not empty, call `recover` before anything else. */
@@ -77,25 +76,23 @@ export class LogFile {
     return this.#termRuns.at(-1)?.term ?? 0
   }
 
-  /** How many bytes of the file are known to be on disk. The ring, a copy of the log's last bytes, may have further bytes. */
+  /** How many bytes of the log file are synced. Later bytes may be durable too, but only in the write-ahead file `log.ring`. */
   get syncedBytes(): number {
     return this.#sync.synced.bytes
   }
 
-  /** The index of the last entry within `syncedBytes`. */
+  /** The index of the last entry that is synced in the log file itself. */
   get syncedIndex(): number {
     return this.#sync.synced.index
   }
 
   /**
-   * Reads the whole file and calls `onLine` with a cursor at each good line. `syncedBytes` says how much of the log was synced.
-   * The ring is a file with a copy of the log's last bytes.
-   * - A bad line after that length is left from a crash. The file is cut there, and lines that the ring still has are put back.
-   * - A bad line before that length is damage ("Protocol-Aware Recovery", FAST '18), unless the ring has all lines from there on.
-   *   A file that is shorter than `syncedBytes` is damaged, too.
-   * - If `syncedBytes` is null (forgotten), or outdated because the log has a newer term than `term`, any bad line that the ring
-   *   cannot replace counts as damage.
-   * @throws RotError with the place of the damage
+   * Reads the log after a restart, and calls `onLine` for each valid line. Lost lines are restored from the ring, the write-ahead
+   * file. If a bad line cannot be restored, `syncedBytes`, the length that was synced before the restart, decides:
+   * - After that length, the bad line is a torn write from a crash, and the file is truncated there.
+   * - Before that length, the log is corrupt ("Protocol-Aware Recovery", FAST '18). So is a file shorter than that length.
+   * - If `syncedBytes` is null, or stale because the log has a newer term than `term`, the log counts as corrupt.
+   * @throws RotError with the offset of the corruption
    */
   async recover(syncedBytes: number | null, onLine: (line: LineCursor) => void, term = Number.POSITIVE_INFINITY): Promise<void> {
     // A line that is cut off at the end of one chunk is read again at the start of the next chunk.
@@ -110,23 +107,22 @@ export class LogFile {
     }
     const isForgotten = syncedBytes === null || this.lastTerm > term
     if (isForgotten && !ringHasAll) throw new RotError(`${bad}, and how much was synced is forgotten`)
-    // The ring's lines overwrite the bad bytes. If the file were cut first, a crash could leave it shorter than `syncedBytes`.
+    // Overwrites the bad bytes with the restored lines. Truncating first could, after a crash, leave the file too short.
     const over = lost.subarray(0, this.#file.size - goodBytes)
     if (over.length > 0) this.#file.write(goodBytes, over)
     if (!ringHasAll) this.#file.truncate(goodBytes + lost.length)
     if (lost.length > over.length) this.#file.append(lost.subarray(over.length))
     this.#writtenIndex = this.lastIndex
     this.#recent = new RecentBytes(this.#bytes, this.#recentSizes.roomBytes)
-    // From here on the whole file counts as durable, so all of it must be on disk. If an fsync failed before the restart, the page
-    // cache may have bytes that never reached the disk, though Linux believes they did. Only writing them again helps ("Can
-    // Applications Recover from fsync Failures?", ATC '20).
+    // Writes the unsynced end of the file again. After a failed fsync, Linux treats cached bytes as written though they never
+    // reached the disk, so another fsync alone would skip them ("Can Applications Recover from fsync Failures?", ATC '20).
     this.#file.rewrite(syncedBytes ?? 0)
     await this.#sync.inThread().catch(failSync)
-    // The ring may still have old lines, which the next recovery could take for a continuation of the log.
+    // Clears the write-ahead file, because the next recovery could mistake its old lines for a continuation of the log.
     await this.#ring?.clear()
   }
 
-  /** Adds the good lines at the start of `bytes` to the index of the log. Returns the length of these lines. */
+  /** Registers the valid lines at the start of `bytes` as log entries. Returns their total length in bytes. */
   #recoverLines(bytes: Buffer, onLine: (line: LineCursor) => void): number {
     const line = new LineCursor(bytes)
     let good = 0
@@ -172,10 +168,9 @@ export class LogFile {
   }
 
   /**
-   * Writes and syncs all entries that were appended before the call. Returns the index up to which the log is durable, or a promise
-   * of that index if the disk is slow. If `truncate` was called meanwhile, entries that replaced the dropped ones may not be durable.
-   * Only one flush may run at a time. Throws with code `ENOSPC` if the disk is full: nothing is lost, and the caller may flush again
-   * later. After any other error the process must crash.
+   * Writes and syncs the appended entries. Returns the last durable index, or a promise of it if the disk is slow.
+   * Only one flush may run at a time. If `truncate` is called during the flush, the returned index may be too high.
+   * @throws `ENOSPC` if the disk is full: nothing is lost, and the caller may retry. On any other error the process must crash.
    */
   flush(): number | Promise<number> {
     let inRing = false
@@ -198,7 +193,7 @@ export class LogFile {
     }
   }
 
-  /** Copies `lines`, the last lines of the file, to the ring. Returns false if the log itself must be synced instead. */
+  /** Copies the lines just written to the write-ahead file. Returns false if it cannot: then the log file must be synced. */
   #putInRing(lines: Buffer): boolean {
     const { size } = this.#file
     const start = size - lines.length
@@ -215,13 +210,13 @@ export class LogFile {
     return true
   }
 
-  /** Whether a `checkpoint` is due, because lines that are not synced in the log itself take more than half of the ring. */
+  /** True when the write-ahead file `log.ring` is more than half full, so that `checkpoint` should free its space. */
   get checkpointDue(): boolean {
     const { size } = this.#file
     return this.#ring !== null && !this.#sync.isUnderWay && size - this.syncedBytes > this.#ring.bytes / 2
   }
 
-  /** Puts all lines flushed so far on disk in the log, which makes room in the ring. After a failure, the process must crash. */
+  /** Syncs the log file, which frees the space in the write-ahead file `log.ring`. If this fails, the process must crash. */
   async checkpoint(): Promise<void> {
     if (this.syncedBytes < this.#file.size) await this.#sync.inThread().catch(failSync)
   }
@@ -240,7 +235,7 @@ export class LogFile {
     this.#ringedBytes = Math.min(this.#ringedBytes, this.#bytes)
     this.#file.truncate(this.#bytes)
     await this.#sync.inThread().catch(failSync)
-    // The dropped lines must also leave the ring. Otherwise a start after a power cut could put them back into the log.
+    // Erases the dropped lines from the write-ahead file too. Otherwise recovery could put them back into the log.
     await this.#ring?.erase(this.#bytes, size)
   }
 
@@ -250,7 +245,7 @@ export class LogFile {
     return (this.#stretchOffsets[Math.floor((index - 1) / stretchEntries)] as number) + this.#offsets.at(index - 1)
   }
 
-  /** The index, at most `to`, up to which the entries from `from` on are read, written or sent together. */
+  /** The last index of a batch that starts at entry `from`: `to`, or less if the batch would be too large. */
   reach(from: number, to: number): number {
     let last = Math.min(to, from + linesTogetherMax - 1)
     const end = this.offsetOf(from) + bytesTogetherMax
@@ -258,7 +253,6 @@ export class LogFile {
     return last
   }
 
-  /** The term of the entry with this index, which must be in the log. */
   termOf(index: number): number {
     return this.#termRuns.findLast(({ from }) => from <= index)?.term ?? 0
   }
@@ -286,12 +280,12 @@ export class LogFile {
   }
 }
 
-/** Reports a failed sync. Then the process must crash, because nobody knows what is on disk ("fsyncgate"), full or not. */
+/** Throws for a failed fsync. The process must crash even if the disk was just full: nobody knows what is on disk now. */
 function failSync(error: Error): never {
   throw new Error(`fdatasync of the log failed: ${error.message}`, { cause: error })
 }
 
-/** Makes the log entry for a fact, a text that says what has changed. Null makes the empty entry that begins a leader's term. */
+/** Builds a log entry. `fact` is its payload, or null for the empty entry with which a leader starts its term. */
 export function entryOf(index: number, term: number, fact: string | null): Entry {
   const bytes = Buffer.from(seal(index, term, fact), 'latin1')
   return { index, term, bytes, start: 0, end: bytes.length }

@@ -8,7 +8,7 @@ export class RecentBytes {
   /** The log offset at which the next byte will be appended. */
   #end: number
 
-  /** The first byte to be appended has this `offset` in the log. The buffer has `length` bytes at first and grows if need be. */
+  /** `offset` is the log offset of the first byte to be appended. `length` is the initial size of the buffer. */
   constructor(offset: number, length: number) {
     this.#bytes = Buffer.allocUnsafeSlow(length)
     this.#base = offset
@@ -16,7 +16,6 @@ export class RecentBytes {
     this.#end = offset
   }
 
-  /** The log offset of the first byte that can be read here. */
   get start(): number {
     return this.#start
   }
@@ -27,7 +26,7 @@ export class RecentBytes {
     this.#end += end - start
   }
 
-  /** Moves the needed bytes to the start of the buffer, which grows if they would fill more than half. So moves are rare. */
+  /** Compacts the buffer to make room for `length` more bytes. Grows the buffer if it would still be more than half full. */
   #makeRoom(length: number): void {
     const wanted = this.read(this.#start, this.#end)
     const needed = 2 * (wanted.length + length)

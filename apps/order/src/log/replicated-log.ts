@@ -15,7 +15,7 @@ export interface Leadership {
   readonly term: number
 }
 
-/** What a replica's status says about its log. An index is the number of an entry. */
+/** The part of a replica's status that describes its log. */
 export interface LogStatus {
   readonly role: OrderStatus['role']
   readonly lastIndex: number
@@ -26,15 +26,15 @@ export interface LogStatus {
 
 /** Builds the state of the shop from the committed lines of the log. */
 export interface Fold {
-  /** How far the log has got with the lines that were taken so far. */
+  /** The last order number, last event position and log format, as of the lines applied so far. */
   readonly end: LogEnd
-  /** Takes the next committed line. Each line comes once, in order. */
+  /** Applies the next committed line. Each line is passed once, in order. */
   apply(line: LineCursor): void
-  /** Forgets all lines, because the stored log turned out to be damaged. The lines then come again from the first. */
+  /** Clears the state, because the stored log turned out to be corrupt. The lines are then applied again from the start. */
   reset(): void
 }
 
-/** Throws a ConfigError if the entry begins a format of the log that only a newer release can read. */
+/** Throws a ConfigError if the entry switches the log to a format that only a newer release can read. */
 export function refuseNewer(entry: LogEntry): void {
   const why = tooNew(entry)
   if (why !== null) throw new ConfigError(why)
@@ -44,19 +44,18 @@ export function refuseNewer(entry: LogEntry): void {
 export interface LogPlace {
   /** The replica's name: `order-` and its `id`, such as `order-1`. */
   readonly name: string
-  /** The replica's number, from 1 to `replicas`. */
   readonly id: number
   readonly replicas: number
   /** The data folder, an absolute path. */
   readonly data: string
-  /** The database's address, `postgres://user:password@host/name`, possibly with several hosts; '' if files keep the log. */
+  /** The PostgreSQL URL, possibly with several hosts; '' if the log is stored in files. */
   readonly database: string
   readonly warn: (message: string) => void
-  /** Must end the process, because after this error nobody knows what is stored. */
+  /** Called after an error that leaves the stored data in an unknown state. Must exit the process. */
   readonly fatal: (error: Error) => void
 }
 
-/** Opens a log. Resolves once `fold`, the state of the shop, has taken all stored lines that are known to be committed. */
+/** Opens a log, and replays the stored lines that are known to be committed into `fold`, which builds the shop's state. */
 export type OpenLog = (fold: Fold) => Promise<ReplicatedLog>
 
 /**
@@ -67,7 +66,7 @@ export type OpenLog = (fold: Fold) => Promise<ReplicatedLog>
  * with its place in the log and a checksum. Every replica gets the same lines in the same order.
  */
 export interface ReplicatedLog {
-  /** Whether the replicas share a database that keeps the entries. If not, each replica keeps its own copy of the log. */
+  /** True if the replicas share the log in a database; false if each replica stores the log in its own files. */
   readonly isInDatabase: boolean
   readonly leadership: Leadership
   /** False while this replica cannot store more entries, for example because its disk is full. */
@@ -75,7 +74,7 @@ export interface ReplicatedLog {
   /** The index of the last entry that was passed to `onCommitted`. */
   readonly appliedIndex: number
   readonly status: LogStatus
-  /** How this replica answered when others asked for its vote. Absent if a database keeps the entries, as nobody votes then. */
+  /** This replica's recent responses to Raft vote requests. Absent if the log is in a database, where nobody votes. */
   readonly ballots?: { readonly list: readonly Ballot[] }
   /** The newest log format that all replicas are known to read. */
   readonly formatsRead: number
@@ -87,31 +86,28 @@ export interface ReplicatedLog {
   stop(): Promise<void>
 
   /**
-   * Appends the facts to the log, in this order and without other facts between them. Resolves with the index of the first fact once
-   * all are committed and applied on this replica. Rejects with `NOT_LEADER` if this replica does not lead or stops leading
-   * meanwhile. The facts may still be committed later.
+   * Appends `facts` to the log as consecutive entries. Resolves with the first entry's index once all are committed and applied.
+   * Rejects with `NOT_LEADER` if this replica does not lead or steps down meanwhile. The entries may still be committed later.
    */
   propose(facts: readonly string[]): Promise<number>
 
   /**
-   * Proves that this replica leads and knows every committed entry. Resolves once a majority of the replicas, or the database, has
-   * confirmed the leader after this call, and all entries that were committed before the call are applied on this replica
-   * (ReadIndex in section 6.4 of Ongaro's thesis on Raft). Rejects with `NOT_LEADER` if another replica leads.
+   * Resolves once this replica is confirmed as the leader and has applied every entry committed before the call, so that a read
+   * is not stale (ReadIndex; Raft thesis, section 6.4). Rejects with `NOT_LEADER` if another replica leads.
    */
   barrier(): Promise<void>
 
   /**
-   * Called with the next committed lines. Each line comes once, in order. The cursor stands before the first of the lines, and its
-   * bytes are valid until the function returns. Set this function before `start`. It must not throw.
+   * Called with newly committed lines, each line once and in order. Set this callback before `start`; it must not throw.
+   * The cursor starts before the first line, and its bytes are valid only during the call.
    */
   onCommitted: (lines: LineCursor) => void
 
-  /** Called when `leadership` changed. */
   onLeadership: (leadership: Leadership) => void
 
-  /** The index, at most `to`, up to which one call of `lines` can return the entries from `from` on. */
+  /** The last index of a batch that starts at entry `from`: `to`, or less if that is too much for one call of `lines`. */
   reach(from: number, to: number): number
 
-  /** The lines of the applied entries `from` to `to`, valid until the next call. Ask `reach` first how many it can return. */
+  /** The lines of the applied entries `from` to `to`. Limit `to` with `reach` first. The next call may reuse the buffer. */
   lines(from: number, to: number): Buffer
 }

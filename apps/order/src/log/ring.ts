@@ -1,17 +1,16 @@
 import { isDiskFull } from '@bazaar/service'
 import type { Disk, DiskFile } from './disk.ts'
 
-/** The length of the file `log.ring` in bytes: enough for the orders of a fraction of a second at full load. */
+/** The size of the write-ahead file `log.ring`: enough for a fraction of a second of orders at full load. */
 export const ringBytes = 1 << 20
-/** A ring is made only if the disk has room for this many rings, because orders need the space more. */
+/** The ring file is created only if the free disk space is this many times its size, because orders need the space more. */
 const roomMin = 64
-/** How many bytes are written at a time while a new ring is filled with empty lines. */
+/** The chunk size for filling a new ring file with newlines. */
 const blankBytes = 1 << 16
 
 /**
- * The file `log.ring`: a second copy of the last bytes of the log. The file has a fixed length and is overwritten again and again:
- * byte n of the log stands at n modulo that length. An order is durable once the ring is synced, and the log itself is synced later.
- * This is quicker, because disks sync a file faster if the file does not grow.
+ * The write-ahead file `log.ring`, a ring buffer of fixed size: byte n of the log is stored at n modulo that size.
+ * An order is durable once this file is synced; the log file is synced later. That is faster, because this file never grows.
  */
 export class Ring {
   #bytes: number
@@ -22,12 +21,12 @@ export class Ring {
     this.#bytes = bytes
   }
 
-  /** The length of the ring in bytes; 0 if a full disk has ended the use of the ring. The next start then makes a new ring. */
+  /** The size of the ring file; 0 if a full disk has disabled the file until the next restart. */
   get bytes(): number {
     return this.#bytes
   }
 
-  /** Opens the ring, or makes a new ring. Null if the disk has too little room for a ring. */
+  /** Opens or creates the ring file. Returns null if the disk has too little free space to create it. */
   static async open(disk: Disk, path: string, bytes = ringBytes): Promise<Ring | null> {
     const file = await disk.open(path)
     if (file.size === bytes) return new Ring(file, bytes)
@@ -46,7 +45,7 @@ export class Ring {
     return null
   }
 
-  /** Copies lines that begin at this log offset into the ring; all together must fit into it. `sync` makes them durable. */
+  /** Writes log lines at their log `offset`, wrapping around at the end of the file. `lines` must not be longer than the file. */
   write(offset: number, lines: Uint8Array): void {
     const at = offset % this.bytes
     const room = this.bytes - at
@@ -54,12 +53,12 @@ export class Ring {
     if (lines.length > room) this.#file.write(0, lines.subarray(room))
   }
 
-  /** Makes the written lines durable. Returns null if they are on disk already, otherwise a promise. */
+  /** Makes the written lines durable. Returns null if the sync finished synchronously, else a promise. */
   sync(): Promise<void> | null {
     return this.#file.sync()
   }
 
-  /** The whole ring, from the place of this log offset on. Old lines may follow the new lines: check each line's index and checksum. */
+  /** Reads the whole ring buffer from this log offset on. It may end in stale lines: check each line's index and checksum. */
   read(offset: number): Buffer {
     const at = this.bytes === 0 ? 0 : offset % this.bytes
     const older = Buffer.from(this.#file.read(at, this.bytes - at))
@@ -67,8 +66,8 @@ export class Ring {
   }
 
   /**
-   * Overwrites the lines between two log offsets with empty lines, durably, because the log has dropped these lines. On some file
-   * systems, even overwriting needs free space. If the disk is too full for that, the ring is not used any more.
+   * Durably overwrites the lines between two log offsets with newlines. On some file systems even overwriting needs free space:
+   * if the disk is too full, the ring file is emptied and disabled instead.
    */
   async erase(from: number, to: number): Promise<void> {
     const length = Math.min(to - from, this.bytes)
@@ -83,7 +82,6 @@ export class Ring {
     await this.sync()
   }
 
-  /** Overwrites the whole ring with empty lines, durably. */
   clear(): Promise<void> {
     return this.erase(0, this.bytes)
   }
@@ -93,7 +91,7 @@ export class Ring {
   }
 }
 
-/** Empty lines, which recovery never takes for entries of the log. */
+/** Filler of newlines, which recovery never mistakes for log entries. */
 function blank(bytes: number): Uint8Array {
   return Buffer.alloc(bytes, '\n')
 }

@@ -6,21 +6,21 @@ import type { Fold } from '../log/replicated-log.ts'
 import type { Session } from './session.ts'
 import { copyText, statements } from './statements.ts'
 
-/** How many lines a member's copy of the log must lack for a fetch at the start. Fewer lines are read later, with new ones. */
+/** At startup, a replica downloads the log in bulk if it is more than this many lines behind. Otherwise polling catches up. */
 export const linesFetchedMin = 20_000
-/** How many bytes are read at once from another member's copy of the log: enough for the longest line. */
+/** How many bytes are read at once from another replica's copy of the log: enough for the longest line. */
 const bytesTogether = 1 << 18
-/** How long a member waits before it looks again whether another member's copy of the log has grown, in ms. */
+/** How often a replica checks whether another replica's local copy of the log has grown. */
 const waitMs = 10
 
-/** Opens a member's copy of the log, for a start five times as fast. What a power cut damages is read from the database again. */
+/** Opens the local file that caches the database's log, and replays it. That is five times as fast as reading the database. */
 export async function openLocalCopy(path: string, fold: Fold): Promise<LogFile> {
   const copy = new LogFile(await openFile(path, UnsyncedFile))
   await copy.recover(0, line => fold.apply(line))
   return copy
 }
 
-/** Whether the database has the copy's entry at this index. A standby server that took over may lack it, and so may a restored dump. */
+/** Whether the database has the same entry at `index` as the local copy. A failover or a restored backup can lose entries. */
 export async function hasEntry(session: Session, copy: LogFile, index: number): Promise<boolean> {
   if (index === 0) return true
   const { rows } = await session.query(statements.lineAt, [index])
@@ -30,13 +30,13 @@ export async function hasEntry(session: Session, copy: LogFile, index: number): 
 interface FetchOptions {
   readonly copy: LogFile
   readonly fold: Fold
-  /** Names this shop on this machine. Of all members with the same place, only one reads from the database. */
+  /** Identifies this machine and data folder. Only one of the replicas that share them downloads the log from the database. */
   readonly place: string
-  /** The paths of the copies of the log that other members on this machine have, or will have. */
+  /** The paths of the copies of the log that other replicas on this machine have, or will have. */
   readonly otherCopies: readonly string[]
 }
 
-/** Fetches the lines that a copy lacks. One member on a machine reads the database, the others its copy, eight times as fast. */
+/** Downloads the lines missing from the local copy. One replica per machine queries the database; the others read its file. */
 export async function fetchLog(session: Session, { copy, fold, place, otherCopies }: FetchOptions): Promise<void> {
   if (!(await hasEntry(session, copy, copy.lastIndex))) return
   const last = Number((await session.query(statements.look)).rows[0]?.[4])
@@ -49,7 +49,7 @@ export async function fetchLog(session: Session, { copy, fold, place, otherCopie
   while (last - copy.lastIndex > linesFetchedMin) {
     const near = isReader ? null : linesIn(otherCopies, copy.offsetOf(copy.lastIndex + 1), scratch)
     if (near !== null) take(near)
-    // Each row begins with a quote, and ends with a quote and a line feed. The lines are between the quotes.
+    // Each row is a block of log lines in quotes, followed by a newline. `subarray` strips the quotes and that newline.
     else if (isReader) await session.copy(copyText(copy.lastIndex, last), row => take(row.subarray(1, -2)))
     else {
       isReader = (await session.query(statements.lockReader, [place])).rows[0]?.[0] === true
@@ -58,7 +58,7 @@ export async function fetchLog(session: Session, { copy, fold, place, otherCopie
   }
 }
 
-/** Whole lines of the log that begin at `offset`, from the first copy that has such lines; null if no copy has any. */
+/** Reads whole log lines at `offset` from the first of the files `copies` that has any; null if none has. */
 function linesIn(copies: readonly string[], offset: number, bytes: Buffer): Buffer | null {
   for (const path of copies) {
     const length = readAt(path, bytes, offset)

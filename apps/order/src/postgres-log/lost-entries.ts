@@ -6,26 +6,26 @@ import type { Fold } from '../log/replicated-log.ts'
 import { hasEntry } from './local-copy.ts'
 import type { Session } from './session.ts'
 
-/** The file in a member's folder that says how far the log had got before the database lost entries. */
+/** The file that records the last order number and event position from before the database lost entries. */
 const noteName = 'lost.json'
 
 /**
- * A database loses entries if somebody restores an older dump, or if a standby takes over without them. Customers still have the
- * numbers of those orders, and only the members' copies of the log know these numbers.
+ * Handles entries that the database lost in a failover or through a restored backup. Customers still have those order numbers,
+ * so the numbers must not be reused. Only the replicas' local copies of the log still contain them.
  */
 export class LostEntries {
   readonly #folder: string
   readonly #allFolders: readonly string[]
   readonly #fold: Fold
 
-  /** `allFolders` are the folders of all members on this machine, because any of them may have had the longest copy. */
+  /** `allFolders` are the folders of all replicas on this machine, because each may have recorded different lost entries. */
   constructor(folder: string, allFolders: readonly string[], fold: Fold) {
     this.#folder = folder
     this.#allFolders = allFolders
     this.#fold = fold
   }
 
-  /** Moves the entries that the database lacks from the copy into a file for the owner, and returns a sentence that says so. */
+  /** Moves the entries that the database has lost from the local copy of the log to a `lost-*.jsonl` file. Returns a warning. */
   async setAside(session: Session, copy: LogFile): Promise<string> {
     const { lastIndex } = copy
     let [kept, lost] = [0, lastIndex]
@@ -43,17 +43,17 @@ export class LostEntries {
     return `the database no longer has the entries ${lost} to ${lastIndex}, which are now in ${path}; their order numbers are not used again`
   }
 
-  /** The facts that a leader must write before it takes orders. There are none if the log has got beyond all lost entries. */
+  /** The entries that a new leader must append so that lost order numbers are not reused. Empty if there is nothing to skip. */
   async factsDue(): Promise<string[]> {
     const { end } = this.#fold
     const { lastOrder, position } = await this.#furthest(end)
     if (lastOrder === end.lastOrder && position === end.position) return []
-    // A copy may lack the newest entries, so more numbers are skipped than the copies had.
+    // Skips extra order numbers as a safety margin, because the local copies may have missed the newest lost orders.
     const nextOrder = lastOrder === end.lastOrder ? lastOrder + 1 : numberAfterLoss(lastOrder)
     return factsAfterLoss({ ...end, position }, nextOrder).map(encodeFact)
   }
 
-  /** The highest order number and the highest position of an event, of this log's end and of all members' notes. */
+  /** The highest order number and event position ever used, according to the current log and each replica's `lost.json`. */
   async #furthest({ lastOrder, position }: LogEnd): Promise<Omit<LogEnd, 'format'>> {
     for (const folder of this.#allFolders) {
       const note = await readFile(join(folder, noteName), 'utf8')

@@ -12,14 +12,14 @@ import { applicationName } from './statements.ts'
 import { isRefusal, refusalIn } from './troubles.ts'
 import { indexTimes, makeTables, Views } from './views.ts'
 
-/** Names the shop's machine and folder, as other shops may use the same server. The boot's ID tells cloned machines apart. */
+/** An ID for this machine and data folder. It includes the boot ID, because cloned machines may have the same host name. */
 function placeOf(data: string): string {
   const boot = '/proc/sys/kernel/random/boot_id'
   const started = existsSync(boot) ? ` (${readFileSync(boot, 'latin1').slice(0, 8)})` : ''
   return `${hostname()}:${data}${started}`
 }
 
-/** Opens the log that members on any number of machines share in a database. */
+/** Opens the log that replicas on any number of machines share in a database. */
 export function openPostgresLog({ name, replicas, data, database, warn, fatal }: LogPlace): OpenLog {
   return async fold => {
     const folder = join(data, name)
@@ -39,13 +39,13 @@ export function openPostgresLog({ name, replicas, data, database, warn, fatal }:
       const session = await openSession()
       await fetchLog(session, { copy, fold, place, otherCopies })
       await views.renew(session)
-      // The second session opens while the first is open, so that a pooler shows before the shop sells.
+      // Opens a second session while the first is still open, to detect a pooler such as PgBouncer already at startup.
       const second = await openSession().finally(() => session.end(new Error('done')))
       indexTimes(second).catch(({ message }: Error) => warn(`the index that sorts orders by time is not made yet: ${message}`))
     } catch (error) {
       if (error instanceof ConfigError) throw error
       if (isRefusal(error)) throw new ConfigError(refusalIn(error as Error))
-      // The member starts all the same, and `SessionKeeper` tries again until the database answers.
+      // The replica starts all the same, and `SessionKeeper` tries again until the database answers.
       warn(`the database cannot be used now: ${(error as Error).message}`)
     }
     const folders = members.map(member => join(data, member))

@@ -11,45 +11,44 @@ import { statements } from './statements.ts'
 import { isFull, isKeyTaken, standbyMissing, troubleIn } from './troubles.ts'
 import type { Views } from './views.ts'
 
-/** How often a member, one of the replicas that share the database, asks for new lines and for the leader, in ms. */
+/** How often a replica polls the database for new log lines and for the current leader. */
 export const pollMs = 25
-/** How long there must be no new line before a member asks only every `restPollMs`. */
+/** After this long without a new log line, polling slows down to `restPollMs`. */
 const restAfterMs = 2000
 const restPollMs = 250
-/** How often a leader writes to the database at least, so that the other members know that it still leads. */
+/** The leader's heartbeat interval: it writes to the database at least this often, to show that it is alive. */
 export const beatMs = 300
-/** How long a leader's write may take. Then the leader steps down, because another member may soon take over. */
+/** The timeout for a leader's write. When it expires, the leader steps down, because another replica may soon take over. */
 export const writeTimeoutMs = 1500
-/** How long a leader may write nothing before another member takes over. */
+/** How long a leader may write nothing before another replica takes over. */
 export const leaseMs = 2000
-/** How often a leader checks whether a full disk of the database has room again. */
+/** How often the leader checks whether the database's full disk has free space again. */
 const fullRetryMs = 500
-/** How often a leader asks which formats of the log the other members can read, and whether they know of lost entries. */
+/** How often the leader checks which log formats the other replicas can read, and whether they have found lost entries. */
 const askIntervalMs = 500
-/** How many lines are read from the database at once. */
 const linesReadTogether = 8192
 
 export interface PostgresLogOptions {
-  /** The member's name, such as `order-1`. Members on other machines may have the same names. */
+  /** The replica's name, such as `order-1`. Replicas on other machines may have the same names. */
   readonly name: string
-  /** The shop's machine and folder. If a leader is gone, a member with the same place takes over without delay. */
+  /** Identifies this machine and data folder. If the leader dies, a replica with the same `place` takes over without delay. */
   readonly place: string
   readonly openSession: () => Promise<Session>
-  /** The member's own copy of the log. All its lines are applied already. */
+  /** The local file that caches the database's log. All its lines are applied already. */
   readonly copy: LogFile
   readonly fold: Fold
   readonly lost: LostEntries
   readonly views: Views
   readonly warn: (message: string) => void
-  /** Ends the process, which then starts again. */
+  /** Exits the process, which is then restarted. */
   readonly fatal: (error: Error) => void
 }
 
 const nobody: Leadership = { leading: false, leader: null, term: 0 }
 
 /**
- * The log in a PostgreSQL database. One member leads: only the leader appends lines, and its writes fail as soon as another member has
- * begun a later term. The other members read the new lines, and one of them takes over if the leader is gone.
+ * The log in a PostgreSQL database. Only the leader appends lines, and its writes fail as soon as another replica has
+ * begun a later term. The other replicas read the new lines, and one of them takes over if the leader is gone.
  *
  * After a failed write, nobody knows whether the lines were committed. So the leader steps down, and reads the log in a new session.
  */
@@ -58,10 +57,10 @@ export class PostgresLog implements ReplicatedLog {
   readonly #options: PostgresLogOptions
   readonly #keeper: SessionKeeper
   #ended: Promise<void> = Promise.resolve()
-  /** The newest timeline of the database that this member has seen. PostgreSQL begins a new one when a standby takes over. */
+  /** The highest PostgreSQL timeline that this replica has seen. The number goes up with each failover to a standby. */
   #timeline = 0
   leadership = nobody
-  /** The newest log format that all connected members can read. A machine that is off must be upgraded before it starts again. */
+  /** The newest log format that all connected replicas can read. Replicas that are offline are not considered. */
   formatsRead = 0
   #askedAtMs = Number.NEGATIVE_INFINITY
   /** False while this machine's disk is full. */
@@ -69,14 +68,14 @@ export class PostgresLog implements ReplicatedLog {
   appliedIndex: number
   /** The index of the last proposed entry, which may not be committed yet. */
   #lastIndex: number
-  /** The write that the next callers of `barrier` share; null if the next caller must begin a new write. */
+  /** The heartbeat write, not sent yet, that concurrent `barrier` calls share; null if there is none. */
   #barrier: Promise<void> | null = null
-  /** When this member sent its last successful write as the leader. */
+  /** When this replica sent its last successful write as the leader. */
   #confirmedAtMs = Number.NEGATIVE_INFINITY
-  /** The last sign that the leader is there, and when it was first seen. Without a new sign, another member takes over. */
+  /** The leader's last observed activity, and when it was first seen. If it stays unchanged too long, this replica takes over. */
   #seen = { mark: '', atMs: 0 }
   #newLinesAtMs = 0
-  /** The database's message that its disk is full, and when the disk was last tried; null while the disk has room. */
+  /** Set while the database's disk is full: the message to show, and the time of the last failed write. */
   #full: { readonly trouble: string; readonly atMs: number } | null = null
   onCommitted: (lines: LineCursor) => void = () => {}
   onLeadership: (leadership: Leadership) => void = () => {}
@@ -110,7 +109,7 @@ export class PostgresLog implements ReplicatedLog {
   }
 
   get status(): LogStatus {
-    // After a pause of this process, another member may lead. So this one counts as the leader again only after its next write.
+    // Reports the role `leader` only after a recent successful write: during a pause, another replica may have taken over.
     const isLeading = this.leadership.leading && clock.now() - this.#confirmedAtMs < leaseMs
     const role = isLeading ? 'leader' : 'follower'
     const trouble = this.#full?.trouble ?? this.#keeper.trouble ?? undefined
@@ -131,7 +130,7 @@ export class PostgresLog implements ReplicatedLog {
     return first
   }
 
-  /** Proves with a write that this member still leads. Calls made in the same moment share one write. */
+  /** Confirms with a heartbeat write that this replica is still the leader. Concurrent calls share one write. */
   async barrier(): Promise<void> {
     const session = this.#leadingSession()
     const { term } = this.leadership
@@ -151,7 +150,7 @@ export class PostgresLog implements ReplicatedLog {
     try {
       return this.#options.copy.read(from, to)
     } catch (error) {
-      // The copy is damaged. The next start finds the damage, and reads the lines from there on from the database.
+      // The local copy of the log is corrupt, so the process exits. On restart it reloads the bad lines from the database.
       this.#options.fatal(error as Error)
       throw error
     }
@@ -173,7 +172,7 @@ export class PostgresLog implements ReplicatedLog {
     return this.#notLeader()
   }
 
-  /** Sends a leader's write. A failed write may be committed all the same, so the leader steps down, unless the disk was full. */
+  /** Runs a write as the leader. On any error but a full disk the leader steps down, because the write's outcome is unknown. */
   async #write(session: Session, send: () => Promise<number>): Promise<number> {
     const sentAtMs = clock.now()
     try {
@@ -196,7 +195,7 @@ export class PostgresLog implements ReplicatedLog {
     return (await this.#store(() => session.query(statements.append, values, writeTimeoutMs))).count
   }
 
-  /** Calls `send`, which stores something in the database, and notes whether the database's disk had room. */
+  /** Runs the write `send`, and records whether it failed because the database's disk is full. */
   async #store<Result>(send: () => Promise<Result>): Promise<Result> {
     try {
       const result = await send()
@@ -208,7 +207,7 @@ export class PostgresLog implements ReplicatedLog {
     }
   }
 
-  /** Checks now and then whether a full disk of the database has room again. */
+  /** While the database's disk is full, tries a test write now and then to see whether there is free space again. */
   async #lookForRoom(session: Session): Promise<void> {
     if (this.#full === null || clock.now() - this.#full.atMs < fullRetryMs) return
     await this.#store(() => session.query(statements.room, [], writeTimeoutMs)).catch(error => {
@@ -228,7 +227,7 @@ export class PostgresLog implements ReplicatedLog {
     this.onLeadership(leadership)
   }
 
-  /** If the database has lost entries of the copy, or the copy is from another database, sets them aside and starts the member again. */
+  /** Checks that the database has every entry of the local copy. If not, moves the lost entries to a file and restarts. */
   async #compare(session: Session): Promise<void> {
     const { copy, lost, warn, fatal } = this.#options
     const isOlder = session.timeline < this.#timeline
@@ -264,7 +263,7 @@ export class PostgresLog implements ReplicatedLog {
     if (clock.now() - this.#askedAtMs < askIntervalMs) return
     this.formatsRead = Number((await session.query(statements.formats)).rows[0]?.[0])
     this.#askedAtMs = clock.now()
-    // Only a new leader skips order numbers. So this leader steps down if a member that started later has found lost entries.
+    // Steps down if another replica has found lost entries, because only a new leader can skip the lost order numbers.
     if ((await this.#options.lost.factsDue()).length > 0) session.end(new Error('another member knows of lost entries'))
   }
 
@@ -277,12 +276,12 @@ export class PostgresLog implements ReplicatedLog {
     const now = clock.now()
     const mark = `${term} ${beats} ${last}`
     if (mark !== this.#seen.mark) this.#seen = { mark, atMs: now }
-    // A member on another machine waits longer to take over, because customers would then have to use its machine.
+    // If the leader is gone, only a replica on its machine takes over at once, so that customers need not switch machines.
     const mayReplace = isGone === true && (leaderPlace === place || leaderPlace === '')
     if (mayReplace || now - this.#seen.atMs > leaseMs) return this.#stand(session, term)
-    // This member does not lead, and only the leader can see whether the database's disk has room.
+    // Clears the "disk full" state: a follower appends nothing, so it would never notice that there is free space again.
     this.#full = null
-    // If the leader is gone, or only its name came with a copy of the database, no machine takes orders now.
+    // The leader to report: its name if it is on this machine; otherwise `elsewhere`, or null if its session is gone.
     const leader = leaderPlace === place ? `${name}` : isGone === true ? null : elsewhere
     this.#lead({ leading: false, leader, term })
   }
@@ -309,7 +308,7 @@ export class PostgresLog implements ReplicatedLog {
       await session.query(statements.unlock, [term])
       return
     }
-    // Once the term has its first entry, the writes of an earlier leader fail, because they would begin at an index that is taken.
+    // Retries until the new term's first entry is stored. That entry takes the next index, so the old leader's writes fail.
     for (;;) {
       const found = (await session.query(statements.look)).rows[0]
       if (Number(found?.[0]) !== term) return
@@ -319,7 +318,7 @@ export class PostgresLog implements ReplicatedLog {
       const sentAtMs = clock.now()
       const count = await this.#append(session, term, entries).catch(async error => {
         if (isFull(error)) {
-          // The disk is full for every member. This write keeps the others from taking over in vain.
+          // Sends a heartbeat so that no other replica takes over: the database's disk would be just as full for a new leader.
           await session.query(statements.beat, [term], writeTimeoutMs)
           await sleep(clock, fullRetryMs, this.#keeper.stopping)
         } else if (!isKeyTaken(error)) throw error
@@ -335,14 +334,14 @@ export class PostgresLog implements ReplicatedLog {
     }
   }
 
-  /** Ends the session and throws if nobody can become the leader, because the database waits for a standby to confirm a write. */
+  /** Ends the session and throws if a write is stuck waiting for a standby server, because then no replica can become leader. */
   async #checkStandby(session: Session): Promise<void> {
     if ((await session.query(statements.waitsForStandby)).rows[0]?.[0] !== true) return
     session.end(standbyMissing)
     throw standbyMissing
   }
 
-  /** Saves the new lines of the member's copy of the log, and passes them to `onCommitted`. */
+  /** Writes the new lines to the local copy of the log, and passes them to `onCommitted`. */
   #apply(): void {
     const { copy } = this.#options
     this.#saveCopy()
@@ -356,7 +355,7 @@ export class PostgresLog implements ReplicatedLog {
     }
   }
 
-  /** Writes the copy to disk. While the disk is full, the new lines stay in memory, and this member takes no orders. */
+  /** Writes new lines to the local log file. While the disk is full, they stay in memory, and this replica takes no orders. */
   #saveCopy(): void {
     try {
       void this.#options.copy.flush()

@@ -26,7 +26,7 @@ CREATE TABLE IF NOT EXISTS bazaar_stock (
   name text PRIMARY KEY, price numeric, quantity bigint, on_sale boolean, title text, per_customer bigint
 );`
 
-/** Escapes that PostgreSQL cannot read in JSON: the character 0 and half an emoji. Texts from older releases may have them. */
+/** Matches the JSON escapes that PostgreSQL rejects: NUL and unpaired surrogates. Older releases may have stored them. */
 const unreadable = String.raw`\\u0000|\\ud[89ab]..(?!\\ud[c-f])|(?<!\\ud[89ab]..)\\ud[c-f]..`
 /** SQL that turns a line of the log into JSON. Unreadable characters become `�`. */
 const jsonOf = (line: string): string =>
@@ -35,26 +35,26 @@ const json = jsonOf('line')
 
 /** SQL for a time that is stored in ms since 1970. A 0 becomes NULL. */
 const time = (ms: string): string => `to_timestamp(nullif(${ms}, 0) / 1000.0)`
-/** SQL that reads a JSON member without parsing the JSON. No text looks like a member, because quotes in texts are escaped. */
+/** SQL that extracts a JSON field by text search, without parsing. No string value can match, because its quotes are escaped. */
 const member = (name: string): string => `nullif(split_part(split_part(line, '"${name}":', 2), ',', 1), '')`
 const word = (name: string): string => `(trim('"' FROM ${member(name)}) COLLATE "default")`
-/** SQL for an order's time of creation. The shop's own data may have a member `created`, too, but that is a text in quotes, not a number. */
+/** SQL for an order's creation time in ms. Matching the leading 1 skips any `created` in custom data, which is a string. */
 const created = `('1' || nullif(split_part(split_part(line, '"created":1', 2), ',', 1), ''))`
-/** SQL for the view's column `created_at`. The index `bazaar_log_created` has the same expression, so that new orders are found at once. */
+/** SQL for the column `created_at`. The index `bazaar_log_created` must use the same expression to speed up queries. */
 const createdAt = time(`(CASE ${word('type')} WHEN 'order' THEN ${created} ELSE ${member('at')} END)::bigint`)
 
-/** SQL that removes the name of a client's token from a stored key: `@checkout cart-7` becomes `cart-7`. */
+/** SQL that strips the client's name from a stored idempotency key: `@checkout cart-7` becomes `cart-7`. */
 const bareKey = (key: string): string => `regexp_replace(${key}, '^@[^ ]+ ', '')`
-/** SQL for the name of the token in a stored key: `checkout` in `@checkout cart-7`. */
+/** SQL for the client's name in a stored idempotency key: `checkout` in `@checkout cart-7`. */
 const callerIn = (key: string): string => `substring(${key} FROM '^@([^ ]+) ')`
 
-/** SQL for the last entry of each order. With `=` instead of `>=`, PostgreSQL would read all orders to find the newest three. */
+/** SQL for the last log entry of each order. `>=` acts as `=` here, but keeps PostgreSQL from scanning all orders. */
 const latest = `bazaar_log AS latest
 WHERE number IS NOT NULL AND index >= (SELECT max(index) FROM bazaar_log AS later WHERE later.number = latest.number)`
 
 /**
- * SQL for the products that change with the entries after index `after`, up to index `last`, each as it is after these entries.
- * `known` is the product's row in `bazaar_stock`. For a new product, its first entry says how many units it begins with.
+ * SQL for the new state of each product that the log entries `after + 1` to `last` change.
+ * The caller must join the product's previous row from `bazaar_stock` as `known`.
  */
 const counted = (after: string, last: string): string => `
 SELECT name, coalesce(new.price, known.price) AS price,
@@ -86,14 +86,14 @@ FROM (
   GROUP BY name
 ) AS new`
 
-/** Adds the changes in the entries after `$1`, up to `$2`, to `bazaar_stock`. Does nothing if another member has done so. */
+/** SQL that applies the log entries `$1 + 1` to `$2` to `bazaar_stock`. Does nothing if another replica got there first. */
 export const countText = `WITH counting AS (UPDATE bazaar_counted SET index = $2 WHERE index = $1 RETURNING index)
 INSERT INTO bazaar_stock ${counted('$1::bigint', '$2::bigint')} LEFT JOIN bazaar_stock AS known USING (name)
 WHERE EXISTS (SELECT FROM counting)
 ON CONFLICT (name) DO UPDATE SET (price, quantity, on_sale, title, per_customer) =
   (excluded.price, excluded.quantity, excluded.on_sale, excluded.title, excluded.per_customer)`
 
-/** All changes of products, as in `GET /products/:name/history`. Units leave the stock when held; their sale changes it by 0. */
+/** SQL for the history of all products. Stock drops when units are reserved, so their later sale shows a change of 0. */
 const stockHistory = `
 SELECT name, ${time('at')} AS at, what, change, quantity, price, number, reason, ${callerIn('key')} AS by, index
 FROM (
@@ -132,7 +132,7 @@ const total = `coalesce(
 
 const orderKey = `coalesce(${json} ->> 'orderKey', ${json} ->> 'key')`
 
-/** The views for other programs. Their names and columns must stay, because programs of the shop's owner use them. */
+/** The SQL views that the shop owner's own programs query. Their names and columns are a public interface: keep them stable. */
 const views = {
   orders: `
 SELECT number, coalesce(${word('state')}, 'placed') AS state,
@@ -160,19 +160,19 @@ WHERE item.quantity IS DISTINCT FROM 0`,
   stock_history: stockHistory,
 } as const
 
-/** The version of the views; a new version may only add columns at the end. It is stored in the comment of a view's first column. */
+/** The version of the views, stored as the SQL comment on each view's first column. A new version may only append columns. */
 const version = 3
-/** The comment of each view. It must never change, because older releases replace a view that has another comment. */
+/** The SQL comment that marks a view as Bazaar's. Never change it: older releases replace a view that has another comment. */
 const ownComment = 'Bazaar 1'
 
-/** SQL that tells whether a view is missing or from an older release. It is false for somebody else's view or table of this name. */
+/** SQL that is true if a view is missing or from an older release. It is false for a user's own view or table of that name. */
 const isOld = (view: string): string => `(to_regclass(${view}) IS NULL
   OR obj_description(to_regclass(${view}), 'pg_class') LIKE 'Bazaar %'
     AND coalesce(substring(col_description(to_regclass(${view}), 1) FROM '[0-9]+')::int, 1) < ${version})`
 
 export const viewNames = Object.keys(views) as (keyof typeof views)[]
 
-/** How long replacing a view may wait until nobody reads the view. New readers have to wait meanwhile. */
+/** How long replacing a view waits for the view's lock. It is short, because new queries of the view are blocked meanwhile. */
 const viewLockTimeout = '20ms'
 
 /** SQL that makes or replaces a view if it is missing or from an older release. It fails if somebody is reading the view. */
@@ -186,10 +186,10 @@ export const renewText = (name: keyof typeof views): string => `DO $$ BEGIN
   END IF;
 END $$`
 
-/** SQL that tells whether a table is missing. Only then may `schema` run, because it may wait for hours while VACUUM cleans a table. */
+/** SQL that is true if a table or index is missing. Checked before creating them, because VACUUM can block that for hours. */
 export const isIncompleteText = "SELECT to_regclass('bazaar_stock') IS NULL OR to_regclass('bazaar_log_number') IS NULL"
 
-/** SQL that makes the missing tables. A lock lets only one member do it at a time. */
+/** SQL that makes the missing tables. A lock lets only one replica do it at a time. */
 export const schema = `
 SELECT pg_advisory_xact_lock(hashtext('bazaar schema'));
 ${tables}
@@ -197,7 +197,7 @@ CREATE INDEX IF NOT EXISTS bazaar_log_number ON bazaar_log (number, index) WHERE
 
 /** SQL that tells whether the index on `created_at` is missing or was never finished. */
 export const isUnsortedText = `SELECT coalesce((SELECT NOT indisvalid FROM pg_index WHERE indexrelid = to_regclass('bazaar_log_created')), true)`
-/** The statements that make the index on `created_at` while the shop goes on selling. Each must run by itself. */
+/** The statements that build the index on `created_at` without blocking writes. They cannot run inside a transaction. */
 export const sortText = [
   'SET lock_timeout = 0',
   'DROP INDEX CONCURRENTLY IF EXISTS bazaar_log_created',

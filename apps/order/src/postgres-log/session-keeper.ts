@@ -20,7 +20,6 @@ interface SessionKeeperOptions {
 export class SessionKeeper {
   readonly #options: SessionKeeperOptions
   readonly #stopped = new AbortController()
-  /** The open session, or null. */
   session: Session | null = null
   /** Why the database cannot be used now; null if it can. */
   trouble: string | null = null
@@ -31,7 +30,6 @@ export class SessionKeeper {
     this.#options = options
   }
 
-  /** A signal that aborts when `stop` is called. */
   get stopping(): AbortSignal {
     return this.#stopped.signal
   }
@@ -78,7 +76,7 @@ export class SessionKeeper {
     }
   }
 
-  /** Warns of an error, unless the last warning was the same. Otherwise an hour without the database would fill the output. */
+  /** Logs an error as a warning, unless it repeats the last warning, so that a long outage does not flood the output. */
   #complain(error: Error): void {
     const { message } = error
     this.trouble = troubleIn(error)

@@ -3,7 +3,6 @@ import pg from 'pg'
 import { type Statement, statements } from './statements.ts'
 import { type DatabaseError, pooler, readOnly, standby } from './troubles.ts'
 
-/** How long a server may take to accept a connection. */
 const connectTimeoutMs = 1000
 /** How long a server may take to answer, unless the caller gives another limit. */
 const answerTimeoutMs = 10_000
@@ -13,30 +12,29 @@ const lockTimeoutMs = 1000
 /**
  * The settings of every session:
  * - A commit waits for the standby.
- * - The session gets a mark. If a new session finds this mark, a pooler shares the server's sessions among its clients.
- * - The server sends warnings, which end the session, but no notices. `Session` could not tell warnings from notices, because a
- *   server may write these words in another language than English.
- * - The server ends a session 5 s after its client is cut off, so that the session's locks hold nobody up.
- * - The time limits that the database's provider has set are off, because making an index may take an hour. Each statement has a
- *   limit of its own. The limits are looked up in `pg_settings`, because older versions of PostgreSQL lack some of them.
+ * - `bazaar.mark` detects connection poolers: a new session that already has this setting is shared with other clients.
+ * - Notices are off. A warning ends the session, and a server in another language makes notices hard to tell from warnings.
+ * - TCP keepalives end a disconnected client's session after 5 s, which releases its locks.
+ * - The provider's timeouts are off, because building an index may take an hour. Each query sets its own timeout instead.
+ *   The names are looked up in `pg_settings`, because older versions of PostgreSQL lack some of them.
  */
 const settings = `SET synchronous_commit = on; SET bazaar.mark = 'set'; SET lock_timeout = ${lockTimeoutMs}; SET client_min_messages = warning;
 SET tcp_keepalives_idle = 2; SET tcp_keepalives_interval = 1; SET tcp_keepalives_count = 3;
 SELECT set_config(name, '0', false) FROM pg_settings
 WHERE name IN ('statement_timeout', 'transaction_timeout', 'idle_session_timeout', 'idle_in_transaction_session_timeout')`
 
-/** Warnings from this PostgreSQL source file are ignored. They come with every write, months before transaction IDs run out. */
+/** The PostgreSQL source file whose warnings are ignored: it warns on every write, months before transaction IDs run out. */
 const harmlessSource = 'varsup.c'
 
 type Row = readonly (string | boolean | null)[]
 
 /**
- * A connection to the database server that takes writes. Any error ends the session, and so does a warning, because PostgreSQL
- * only warns when it stores rows without waiting for the standby. Such rows are lost if the standby takes over.
+ * A connection to the primary database server. An unexpected error closes it. So does a warning, because PostgreSQL merely
+ * warns when it commits rows without waiting for the standby, and a failover would lose those rows.
  */
 export class Session {
   readonly #client: pg.Client
-  /** The highest timeline of all servers that answered. PostgreSQL begins a new timeline whenever a standby takes over. */
+  /** The highest PostgreSQL timeline among the servers that answered. The number goes up with each failover to a standby. */
   timeline: number
   /** For each query that waits or runs, the function that rejects its promise. */
   readonly #rejections = new Set<(reason: Error) => void>()
@@ -58,9 +56,8 @@ export class Session {
   }
 
   /**
-   * Connects to the server that takes writes. Several servers do if an old one has come back after a standby replaced it, or
-   * if somebody has started a copy. Then the server with the newest log counts.
-   *
+   * Connects to the primary among the servers in `url`. If several servers accept writes, as when an old primary comes back after
+   * a failover, picks the server with the newest log.
    * @throws Error that says for each server why it cannot be used
    */
   static async open(url: string, applicationName: string): Promise<Session> {
@@ -70,7 +67,7 @@ export class Session {
     if (open.length > 0) return open.length > 1 ? newestOf(open) : (open[0] as Session)
     const reasons = sessions.map(session => (session as PromiseRejectedResult).reason as DatabaseError)
     const text = reasons.map(({ message, code }, at) => `${nameOfServer(servers[at] as string)}: ${message || code}`)
-    // The error gets a code only if all servers failed with the same code. Standbys do not count, because a standby is no fault.
+    // The combined error gets a code only if all servers, apart from standbys, failed with the same code.
     const codes = new Set(reasons.flatMap(({ code }) => (code === standby.code ? [] : code)))
     throw Object.assign(new Error(text.join('; ')), { code: codes.size === 1 ? [...codes][0] : undefined })
   }
@@ -133,9 +130,8 @@ export class Session {
   }
 
   /**
-   * Runs `COPY … TO STDOUT` and calls `onRow` with the bytes of each row, which may be used only until `onRow` returns. The
-   * session ends if `onRow` throws. To notice a dead server, for which TCP needs hours, it also ends if nothing comes for
-   * `silenceMs`.
+   * Runs `COPY … TO STDOUT` and calls `onRow` with each row's bytes, which are valid only during the call.
+   * The session ends if `onRow` throws, or if the server sends nothing for `silenceMs`: TCP needs hours to notice a dead server.
    */
   async copy(text: string, onRow: (bytes: Buffer) => void, silenceMs = answerTimeoutMs): Promise<void> {
     const silence = setTimeout(() => this.end(new Error(`the server sent nothing for ${silenceMs} ms`)), silenceMs)
@@ -177,7 +173,7 @@ export class Session {
         if (this.#failure !== null) return
         try {
           const result = await query()
-          // A warning from the database ends the session (see `#failure`), so a result that came with it does not count.
+          // Drops the result if the session has ended meanwhile, for example because the database sent a warning with it.
           if (this.#failure === null) resolve(result)
         } catch (error) {
           if (mayFail?.test((error as DatabaseError).code ?? '') !== true) this.end(error as Error)
@@ -189,10 +185,7 @@ export class Session {
   }
 }
 
-/**
- * Returns the session whose log ends with the highest term, and ends the other sessions. If the terms are the same, the longer log
- * counts, and then the server that took over last.
- */
+/** Returns the session to the server with the newest log, by term, then length, then timeline. Closes the other sessions. */
 async function newestOf(sessions: readonly Session[]): Promise<Session> {
   let newest: Session | undefined
   try {
@@ -215,12 +208,12 @@ async function newestOf(sessions: readonly Session[]): Promise<Session> {
 
 /** A query for `COPY`. node-postgres calls its `handleCopyData` with the bytes of each row. */
 class CopyQuery extends pg.Query {
-  /** How long the whole copy may take, in ms: as long as possible, because `Session.copy` limits the server's silence instead. */
+  /** The largest possible timeout, because a `COPY` may run for long. `Session.copy` has an idle timeout instead. */
   readonly query_timeout = 2 ** 31 - 1
   declare handleCopyData: (message: { chunk: Buffer }) => void
 }
 
-/** The database's timeline number. 0 for services that are only compatible with PostgreSQL, because they have no timelines. */
+/** The server's timeline number, which goes up with each failover. 0 for PostgreSQL-compatible services without timelines. */
 async function timelineOf(client: pg.Client): Promise<number> {
   const text = 'SELECT substr(pg_walfile_name(pg_current_wal_lsn()), 1, 8)'
   const { rows } = await client.query({ text, rowMode: 'array' }).catch(() => ({ rows: [] as string[][] }))

@@ -1,14 +1,14 @@
 import { newestFormat } from '@bazaar/client/log-entry'
 import { countText, renewText, viewNames } from './schema.ts'
 
-/** SQL for the first of the two numbers of an advisory lock. Each shop has its own number, because shops may share a database. */
+/** SQL for the first key of this shop's advisory locks. It is the OID of one of its tables, as shops may share a database. */
 const lockClass = `('bazaar_leader'::regclass::oid::bigint % 2147483647)::int`
-/** SQL for both numbers of the advisory lock that the leader of a term holds. The second number is the term, cut to 31 bits. */
+/** SQL for the two keys of the advisory lock that the leader holds: one for the shop, and one for the term. */
 const lockOf = (term: string): string => `${lockClass}, (${term} % 2147483647)::int`
 
 const readsFormat = ' reads format '
 const memberName = (member: string): string => `bazaar ${member}`
-/** The name that PostgreSQL shows for a member's sessions. The leader reads there which log format the member can read. */
+/** The `application_name` of a replica's sessions. It tells the leader the newest log format that the replica can read. */
 export const applicationName = (member: string): string => `${memberName(member)}${readsFormat}${newestFormat}`
 
 /** A statement that the server prepares once for each connection. */
@@ -19,7 +19,7 @@ export interface Statement {
   readonly mayFail?: RegExp
 }
 
-/** The quote character around each row of a copy. No line of the log contains this character. */
+/** The CSV quote character for `COPY`: a control character that no log line contains. */
 const quote = "E'\\x02'"
 
 /** SQL that copies the log lines after index `after`, up to index `last`. A row has up to 500 lines, each with its line feed. */
@@ -28,16 +28,16 @@ export const copyText = (after: number, last: number): string => `COPY (
   FROM generate_series(${after}, ${last - 1}, 500) AS first
 ) TO STDOUT (FORMAT csv, DELIMITER E'\\x01', QUOTE ${quote}, ESCAPE ${quote}, FORCE_QUOTE *)`
 
-/** SQL that inserts lines into the log, the first with index `$1`. `lines` is the parameter that has all lines in one text. */
+/** SQL that inserts log lines, starting at index `$1`. `lines` names the SQL parameter with the lines, joined by newlines. */
 const insert = (lines: string): string => `INSERT INTO bazaar_log (index, line)
 SELECT $1::bigint + place - 1, line FROM unnest(string_to_array(${lines}::text, E'\\n')) WITH ORDINALITY AS batch (line, place)`
 
-/** Matches every error code of PostgreSQL. Statements that only the views need use this, so that no failure disturbs orders. */
+/** Matches every SQLSTATE error code. Used as `mayFail` for maintenance statements, whose failure must not end the session. */
 const anyState = /^(?!E)[0-9A-Z]{5}$/
 
 /**
- * Makes a trigger that refuses the lead to every member that cannot read this format. Releases before 7007e95 usually stop at the
- * entry that begins the format, but they skip this entry if they fetch it with many others.
+ * Creates a trigger that keeps a replica from becoming leader if it cannot read this log format.
+ * It is needed for releases before 7007e95, which can miss the switch to a new format when they download the log in bulk.
  */
 export const refuseOlderThan = (format: number): Statement => ({
   name: `refuse ${format}`,
@@ -69,13 +69,13 @@ WHERE (SELECT coalesce(max(index), 0) FROM bazaar_log) = $1::bigint - 1
   /** Appends the lines `$2`, the first with index `$1`, to a log that has no leader yet. */
   fill: { name: 'fill', text: insert('$2') },
 
-  /** Shows all members that the leader is alive. This must write, because only a commit proves that no standby has taken over. */
+  /** The leader's heartbeat. It is a write, because only a commit proves that the database has not failed over to a standby. */
   beat: {
     name: 'beat',
     text: 'UPDATE bazaar_leader SET beat = beat + 1 WHERE id = 1 AND term = $1',
   },
 
-  /** Reads who leads, the last index, and whether the lock of the term is free. If so, the leader's session is gone. */
+  /** Reads the current leader, the last log index, and whether the leader's session is gone (its lock is free). */
   look: {
     name: 'look',
     text: `SELECT term, name, place, beat, (SELECT coalesce(max(index), 0) FROM bazaar_log),
@@ -83,7 +83,7 @@ WHERE (SELECT coalesce(max(index), 0) FROM bazaar_log) = $1::bigint - 1
 FROM bazaar_leader WHERE id = 1`,
   },
 
-  /** Reads the next lines after index `$1`, each with its line feed. Ends after `$2` lines, or once they have `$3` bytes. */
+  /** Reads the log lines after index `$1` as one string, limited to `$2` lines and about `$3` bytes. */
   read: {
     name: 'read',
     text: `SELECT string_agg(line || E'\\n', '' ORDER BY index) FROM (
@@ -92,17 +92,17 @@ FROM bazaar_leader WHERE id = 1`,
 ) AS next WHERE before < $3`,
   },
 
-  /** Tries to get the lock for place `$1`, a folder on a machine. Its holder reads the log for all members there. */
+  /** Tries to take the advisory lock named `$1`, so that only one replica does a job, such as downloading the log. */
   lockReader: { name: 'reader', text: `SELECT pg_try_advisory_lock(${lockClass}, hashtext($1))` },
 
-  /** The newest log format that all connected members can read. Members whose session name tells no format can read format 2. */
+  /** Reads the newest log format that all connected replicas support, from their `application_name`. The default is format 2. */
   formats: {
     name: 'formats',
     text: `SELECT min(coalesce(substring(application_name FROM '${readsFormat}([0-9]+)$')::int, 2)) FROM pg_stat_activity
 WHERE datname = current_database() AND application_name LIKE '${memberName('order-')}%'`,
   },
 
-  /** Fails if the disk is full. It stores a line and takes it back. The line is long, because a short line may still fit. */
+  /** Tests for a full disk by inserting a row and rolling back. The row is long, because a short row might still fit. */
   room: {
     name: 'room',
     text: `DO $$ BEGIN
@@ -131,14 +131,14 @@ FROM pg_locks JOIN pg_stat_activity USING (pid)
 WHERE relation = to_regclass($1::text) AND granted AND pid <> pg_backend_pid()`,
   },
 
-  /** Reads the term and the index of the last entry. Fails without harm if the database has no log yet. */
+  /** Reads the term and index of the last log entry. If the table does not exist yet, the error leaves the session open. */
   last: {
     name: 'last',
     text: `SELECT substring(line FROM '"term":([0-9]+)'), index FROM bazaar_log ORDER BY index DESC LIMIT 1`,
     mayFail: /^42P01$/,
   },
 
-  /** Tells whether a member's write has been waiting for more than a second until a standby confirms it. */
+  /** Checks whether a replica's write has been waiting for a standby's confirmation for more than a second. */
   waitsForStandby: {
     name: 'standby',
     text: `SELECT count(*) > 0 FROM pg_stat_activity WHERE datname = current_database()
@@ -151,7 +151,7 @@ AND application_name LIKE '${memberName('order-')}%' AND wait_event = 'SyncRep' 
 
   unlock: { name: 'unlock', text: `SELECT pg_advisory_unlock(${lockOf('$1::bigint')})` },
 
-  /** Ends the session of the leader of term `$1`. If the leader was cut off, its session would keep its locks for a long time. */
+  /** Terminates the session of the old leader of term `$1`. After a network failure, that session could still hold its locks. */
   evict: {
     name: 'evict',
     text: `SELECT pg_terminate_backend(pid) FROM pg_locks JOIN pg_stat_activity USING (pid)
@@ -159,7 +159,7 @@ WHERE usename = current_user AND locktype = 'advisory' AND granted AND mode = 'E
   AND datname = current_database()`,
   },
 
-  /** Makes member `$3` at place `$4` the leader of term `$2`. Changes nothing if `$1` is no longer the current term. */
+  /** Makes replica `$3` on machine `$4` the leader of term `$2`. Changes nothing if `$1` is no longer the current term. */
   takeLead: {
     name: 'take',
     text: 'UPDATE bazaar_leader SET term = $2, name = $3, place = $4, beat = 0 WHERE id = 1 AND term = $1',

@@ -22,16 +22,15 @@ export const pooler = errorOf(
 /** Whether the error says that a row was refused because another row has the same primary key. */
 export const isKeyTaken = (error: unknown): boolean => codeOf(error) === '23505'
 
-/** Whether the error says that nothing was stored because the database's disk is full. */
 export const isFull = (error: unknown): boolean => codeOf(error) === '53100'
 
-/** Whether the error shows a pooler: a new session has the mark or a prepared statement of another session, or lacks its own. */
+/** Whether the error reveals a connection pooler such as PgBouncer, which mixes up the state of different sessions. */
 const isPooler = (error: unknown): boolean => /^(POOLER|42P05|26000)$/.test(codeOf(error))
 
-/** Whether the server refuses the shop's user, has no such database, or is a pooler. Trying again would not help. */
+/** Whether retrying is useless: the login or a permission is refused, the database is missing, or the server is a pooler. */
 export const isRefusal = (error: unknown): boolean => /^(28...|3D000|42501)$/.test(codeOf(error)) || isPooler(error)
 
-/** Tells the shop's owner why the shop cannot use the server (see `isRefusal`), and what to do about it. */
+/** The message for the shop's owner when the database refuses the shop for good, such as for a wrong password. */
 export function refusalIn(error: Error): string {
   if (isPooler(error)) return pooler.message
   if (codeOf(error) !== '42501') return `the database lets nobody in: ${error.message}`

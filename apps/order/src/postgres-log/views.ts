@@ -3,9 +3,9 @@ import { isIncompleteText, isUnsortedText, schema, sortText, viewNames } from '.
 import type { Session } from './session.ts'
 import { refuseOlderThan, statements } from './statements.ts'
 
-/** How many new log entries the table `bazaar_stock` may lack. The view `stock` reads them whenever somebody queries the view. */
+/** How many log entries the table `bazaar_stock` may lag behind. The view `stock` has to add these up on every query. */
 const uncountedMax = 200
-/** How many entries `bazaar_stock` may lack before the leader itself adds them. Usually another member adds them earlier. */
+/** How many log entries `bazaar_stock` may lag behind before the leader updates it. Usually a follower does so earlier. */
 const uncountedByLeaderMax = 4000
 /** How many log entries one statement adds to `bazaar_stock`. */
 const countedTogether = 1000
@@ -14,13 +14,13 @@ const viewRetryMs = 5000
 /** How long the database may take to make an index. An hour is enough for hundreds of millions of orders. */
 const indexTimeoutMs = 60 * 60 * 1000
 
-/** Makes the tables if any is missing. If none is, takes no lock, because VACUUM, for example, may hold the lock for hours. */
+/** Creates any missing tables. Checks first, because creating takes a lock that VACUUM may hold for hours. */
 export async function makeTables(session: Session): Promise<void> {
   const { rows } = await session.query({ name: 'schema', text: isIncompleteText })
   if (rows[0]?.[0] !== false) await session.run(schema)
 }
 
-/** Makes the index that sorts orders by time, unless another member does, then ends the session. Meanwhile the shop can sell. */
+/** Builds the index on the orders' creation time if it is missing and no other replica is building it. Closes the session. */
 export async function indexTimes(session: Session): Promise<void> {
   const { rows } = await session.query(statements.lockReader, ['index'])
   if (rows[0]?.[0] === true) {
@@ -30,15 +30,15 @@ export async function indexTimes(session: Session): Promise<void> {
   session.end(new Error('done'))
 }
 
-/** Keeps the database's views, which other programs read, up to date. Every member does this, and orders never wait for it. */
+/** Keeps the SQL views, which other programs query, up to date. Every replica does this. */
 export class Views {
   readonly #warn: (message: string) => void
-  /** The names of the views that are still to be renewed, because an older release may have made them. */
+  /** The views that are not yet known to exist in their current version. */
   #old = new Set(viewNames)
   #triedAtMs = Number.NEGATIVE_INFINITY
-  /** The index of the last log entry that is included in `bazaar_stock`, as far as this member knows. */
+  /** The index of the last log entry that is included in `bazaar_stock`, as far as this replica knows. */
   #countedIndex = 0
-  /** The newest log format whose older releases the database refuses, as far as this member knows. */
+  /** The log format for which this replica last tried to make the database lock out older releases. */
   #guardedFormat = 2
   /** The last warning, kept so that the same warning is not printed twice in a row. */
   #complaint = ''
@@ -47,7 +47,7 @@ export class Views {
     this.#warn = warn
   }
 
-  /** Makes missing views and replaces the views of older releases. A later call replaces the views that somebody is reading. */
+  /** Creates missing views and replaces outdated views. A view that is in use is skipped, and a later call retries it. */
   async renew(session: Session): Promise<void> {
     if (this.#old.size === 0 || systemClock.now() - this.#triedAtMs < viewRetryMs) return
     this.#triedAtMs = systemClock.now()
@@ -63,7 +63,7 @@ export class Views {
     }
   }
 
-  /** Makes the database refuse releases that cannot read this format. If that fails, the next leader tries again. */
+  /** Keeps releases that cannot read this log format from becoming leader. If that fails, the next leader tries again. */
   async refuseOlder(session: Session, format: number): Promise<void> {
     if (format <= this.#guardedFormat) return
     this.#guardedFormat = format
@@ -72,7 +72,7 @@ export class Views {
     })
   }
 
-  /** Adds the next log entries to `bazaar_stock` if it lacks too many. Resolves with whether it lacked too many. */
+  /** Applies a batch of log entries to the table `bazaar_stock` if the table lags too far behind. Returns true if it did lag. */
   async addUp(session: Session, lastIndex: number, isLeading: boolean): Promise<boolean> {
     const most = isLeading ? uncountedByLeaderMax : uncountedMax
     if (lastIndex - this.#countedIndex <= most) return false

@@ -4,7 +4,7 @@ import type { MemberId, Message, Raft } from '@bazaar/raft'
 /** How many of the last answers to vote requests are kept in memory. */
 const ballotsMax = 20
 
-/** Remembers how this replica answered when others asked for its vote, for people who want to follow an election. */
+/** Records this replica's responses to vote requests, so that people can watch how an election went. */
 export class Ballots {
   readonly #nameOf: (id: MemberId) => string
   #list: readonly Ballot[] = []

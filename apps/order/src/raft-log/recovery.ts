@@ -13,9 +13,9 @@ export interface RecoveryOptions {
   readonly disk: Disk
   readonly logPath: string
   readonly ringPath: string
-  /** The length in bytes of the ring, a file with a second copy of the last log lines. Missing for the usual length. */
+  /** Overrides the default size of the write-ahead file `log.ring`. */
   readonly ringBytes?: number
-  /** How much of the log is kept in memory. Missing for the usual amount. */
+  /** Overrides how much of the log is cached in memory. */
   readonly recentSizes?: RecentSizes
   /** Reads and writes `state.json`. A write may resolve only once it is durable. */
   readonly stateAdapter: Adapter<StoredState | null>
@@ -23,18 +23,15 @@ export interface RecoveryOptions {
   readonly replicas: number
   /** Builds the state of the shop from the log lines that are known to be committed. */
   readonly fold: Pick<Fold, 'apply' | 'reset'>
-  /** Returns the time that becomes part of a damaged log's new name when the log is set aside. */
+  /** Returns the timestamp for the name under which a corrupt log is kept: `log.jsonl.corrupt-<timestamp>`. */
   readonly timestamp: () => string
   readonly warn: (message: string) => void
 }
 
 /**
- * Opens the log and the state of a replica, even after a crash. If the state or synced entries of the log are missing or damaged,
- * the replica may have forgotten what it promised to others. Then it does not vote until it has caught up.
- *
- * Unfinished lines that a crash left at the end of the log were never acknowledged, and are cut off. Only with the state can they
- * be told from real damage. So if the state is missing, too, any bad line counts as damage.
- *
+ * Opens a replica's log and state file, also after a crash. An unfinished line at the log's end was never acknowledged, and is
+ * cut off. If a file is missing or corrupt, the replica may have forgotten votes or entries, so it stops voting until it has
+ * caught up. Without the state file, any bad line counts as corruption.
  * @throws Error if the data belong to a shop with another number of replicas
  */
 export async function recover(options: RecoveryOptions): Promise<{ logFile: LogFile; stateFile: StateFile }> {
@@ -48,21 +45,21 @@ export async function recover(options: RecoveryOptions): Promise<{ logFile: LogF
   }
   const { voting, term, vote } = stateFile.state
   const ring = await Ring.open(disk, options.ringPath, options.ringBytes)
-  // If the log file is missing, the ring still has the last lines of the lost log. They must not get into the new log.
+  // If the log file is gone, clears its write-ahead file too, so that lines of the lost log do not get into the new log.
   if (!logExists) await ring?.clear()
   const { commitIndex, syncedBytes } = stateFile.state
   const file = await disk.open(logPath)
   let logFile = new LogFile(file, ring, options.recentSizes)
-  // False if the state was lost and no other replica has told the term yet. Then `syncedBytes` in the state means nothing.
+  // False if the state file was lost and the term is not yet relearned from other replicas. Then `syncedBytes` is unreliable.
   const knowsTerm = term > 0 && vote !== unknownVote
-  // A new term is written to the state file before the log. If the log's term is newer, the files do not match.
+  // Whether the state file is outdated. A new term is always saved there first, so the log cannot have a newer term.
   const isOld = () => knowsTerm && logFile.lastTerm > term
   let index = 0
   let isSetAside = false
   try {
     const onLine = (line: LineCursor) => {
       if (++index <= commitIndex) options.fold.apply(line)
-      // The next lines of a newer format may look damaged, so the format counts even if its entry is not known to be committed.
+      // Checks uncommitted entries for a switch to a newer log format too, whose lines could be mistaken for corruption.
       else if (line.text.includes('"type":"format"')) refuseNewer(decode(line.text))
     }
     await logFile.recover(knowsTerm ? syncedBytes : null, onLine, term)
@@ -95,8 +92,8 @@ export async function recover(options: RecoveryOptions): Promise<{ logFile: LogF
 }
 
 /**
- * The state of a replica whose log was lost. If the replica has also forgotten its term, the state gets a term that has certainly
- * begun, because term 0 would mean a new replica, which may found a new cluster.
+ * The state to save for a replica whose log was lost. The term is at least 1, because term 0 would mark a new replica, which may
+ * start a new cluster. `termBegun` is a term that is known to have started.
  */
 function lost({ term }: State, termBegun = 0): Partial<State> {
   const nothing = { voting: false, syncedBytes: 0, commitIndex: 0 }
@@ -127,8 +124,8 @@ export interface State extends HardState {
 }
 
 /**
- * The state with its checksums, as `state.json` has it. Older releases do not write the number of replicas. This number has a
- * checksum of its own, so that old and new releases can read each other's files.
+ * The content of `state.json`, with checksums. `replicas` is optional and has a separate checksum, so that older releases, which
+ * do not know this field, can share the file format.
  */
 export type StoredState = State & { readonly crc: string; readonly replicas?: number; readonly replicasCrc?: string }
 
@@ -162,7 +159,7 @@ export class StateFile {
     }
     const found = low.data !== null && low.data.crc === checksum(low.data)
     const noted = low.data?.replicas ?? replicas
-    // Another number of replicas is refused, because its majority might lack orders that the old majority has acknowledged.
+    // Refuses to change the number of replicas: a majority of the new set might lack orders that were already confirmed.
     if (noted !== replicas && low.data?.replicasCrc === jsonCrc(noted)) {
       throw new Error(`the data belong to a shop with ${noted} replicas, and cannot be used with ${replicas}`)
     }
@@ -179,7 +176,7 @@ export class StateFile {
     return this.#written === this.#state
   }
 
-  /** Resolves once the whole state is on disk. `ENOSPC`: the disk is full. After any other error, the process must crash. */
+  /** Saves a change and resolves once it is durable. On any error but `ENOSPC` (disk full), the process must crash. */
   async save(change: Partial<State>): Promise<void> {
     const state = { ...this.#state, ...change }
     const replicas = this.#replicas

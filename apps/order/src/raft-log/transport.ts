@@ -5,7 +5,7 @@ import { bytesTogetherMax } from '../log/replicated-log.ts'
 
 /** Carries messages between replicas, in order on each connection. A lost message does no harm, because Raft sends it again. */
 export interface Transport {
-  /** Sends a message, or drops it if there is no connection. `lines`, its entries' log lines, may be reused after the call. */
+  /** Sends a message with its entries' log `lines`, or drops it if not connected. The caller may reuse `lines` afterwards. */
   send(message: Message, lines: Uint8Array): void
   /** Called with each message from another replica. Set this function before `start`. */
   onMessage: (message: Message) => void
@@ -20,9 +20,9 @@ export interface Transport {
   release(): Promise<void>
 }
 
-/** How long to wait before connecting again, in ms. If one of three replicas is down, the leader needs the other one at once. */
+/** The delay before reconnecting. It is short, because the leader may need this connection for a majority. */
 const reconnectMs = 20
-/** The most bytes that may wait for one replica. More messages are dropped, so that a paused replica cannot fill the memory. */
+/** The most unsent bytes buffered per replica. Further messages are dropped, so that a paused replica cannot fill the memory. */
 const unsentBytesMax = 8 << 20
 /** The most incoming connections. Each other replica needs only one, but dead processes may have left connections open. */
 const connectionsMax = 64
@@ -36,9 +36,8 @@ export interface UnixTransportOptions {
 }
 
 /**
- * Connects the replicas of one machine by unix sockets, with one connection in each direction between any two replicas. The
- * socket on which a replica listens also protects the replica's folder: a second process for this folder cannot listen, and does
- * not start.
+ * Connects the replicas of one machine over unix sockets, with one connection per direction between any two replicas.
+ * The listening socket also locks the replica's folder: a second process cannot listen there, and does not start.
  */
 export class UnixTransport implements Transport {
   readonly #options: UnixTransportOptions
@@ -58,15 +57,13 @@ export class UnixTransport implements Transport {
   }
 
   /**
-   * Begins to listen, but reads no message before `start`. Call this before touching any file in the replica's folder, because
-   * another process may be using the folder.
-   *
+   * Locks the replica's folder by listening on its socket. Call this before touching any file there. No message is read yet.
    * @throws Error if another process already runs this replica
    */
   async claim(): Promise<void> {
     const path = this.#options.socketOf(this.#options.id)
     if (!(await claimSocket(this.#server, path))) throw new Error(`${path}: another process listens there`)
-    // If a connection cannot be accepted, for example because too many files are open, the other replica connects again.
+    // Ignores failures to accept a connection, such as too many open files: the other replica will reconnect.
     this.#server.on('error', () => {})
   }
 
@@ -131,16 +128,16 @@ export class UnixTransport implements Transport {
     if (this.#started) socket.resume()
   }
 
-  /** Refuses messages for other replicas. A process of an earlier, larger cluster in this folder may still run and send them. */
+  /** Throws on a wrong sender or recipient. A leftover process of an earlier, larger cluster may still be sending messages. */
   #checkAddress({ from, to }: Message): void {
     const { id, members } = this.#options
     if (to !== id || from === id || !members.includes(from)) throw new Error(`member ${id} got a message from ${from} to ${to}`)
   }
 }
 
-/** Messages between replicas: one JSON line, then the log lines of the entries, whose length is `bytes` in the JSON line. */
+/** The wire format: a JSON header line, then the entries' log lines. The header's `bytes` is the length of those lines. */
 
-/** The longest JSON line that a message may have, in bytes. Real messages have less than 300. */
+/** The size limit for a message's JSON header line. Real headers have fewer than 300 bytes. */
 const headBytesMax = 1024
 
 const ofEveryMessage = ['from', 'to', 'term', 'bytes']

@@ -1,14 +1,14 @@
-/** How to answer a caller who waits. */
+/** The functions that settle a waiting caller's promise. */
 export interface Caller<Answer> {
   readonly resolve: (answer: Answer) => void
   readonly reject: (error: Error) => void
 }
 
-/** The callers of `propose` and `barrier`. A caller gets its answer as soon as the log is applied far enough. */
+/** The pending calls of `propose` and `barrier`. Each call resolves once the log entries that it waits for are applied. */
 export class WaitingCallers {
   /** The proposals whose entries are in the leader's log, oldest first, each with the index of its first and its last entry. */
   readonly #proposals: { caller: Caller<number>; first: number; last: number }[] = []
-  /** The reads by their id. `index` is the entry that must be applied first; infinite until a majority has confirmed the leader. */
+  /** Pending reads by id. Each waits until entry `index` is applied; `index` is Infinity until the leader is confirmed. */
   readonly #reads = new Map<number, { caller: Caller<void>; index: number }>()
   #lastReadId = 0
 
