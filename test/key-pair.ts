@@ -5,9 +5,9 @@ import { join } from 'node:path'
 export const withoutOpenSSL = spawnSync('openssl', ['version']).status === 0 ? false : 'there is no openssl'
 
 /** A certificate for `name` that vouches for itself, in `<name>.pem`, and its key in `<name>.key`. */
-export function makeKeyPair(folder: string, name: string): { cert: string; key: string } {
+export function makeKeyPair(folder: string, name: string, days = 30): { cert: string; key: string } {
   const [cert, key] = [join(folder, `${name}.pem`), join(folder, `${name}.key`)]
   const kind = ['-newkey', 'ec', '-pkeyopt', 'ec_paramgen_curve:P-256', '-nodes', '-subj', `/CN=${name}`]
-  execFileSync('openssl', ['req', '-x509', ...kind, '-keyout', key, '-out', cert], { stdio: 'ignore' })
+  execFileSync('openssl', ['req', '-x509', ...kind, '-days', String(days), '-keyout', key, '-out', cert], { stdio: 'ignore' })
   return { cert, key }
 }

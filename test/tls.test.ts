@@ -1,5 +1,6 @@
+import { X509Certificate } from 'node:crypto'
 import { once } from 'node:events'
-import { mkdtempSync, rmSync } from 'node:fs'
+import { copyFileSync, mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import type { IncomingMessage } from 'node:http'
 import { get } from 'node:https'
 import { tmpdir } from 'node:os'
@@ -9,6 +10,7 @@ import { startCluster } from '@bazaar/cluster'
 import t from 'tap'
 import { HttpConnection } from '../packages/lab/src/workload/http-connection.ts'
 import { makeKeyPair, withoutOpenSSL } from './key-pair.ts'
+import { OperatedShop } from './operated-shop.ts'
 import { eventually } from './patience.ts'
 
 t.test('with TLS a shop opens, sells, and refuses nobody while its front-end dies', { skip: withoutOpenSSL }, async t => {
@@ -48,4 +50,33 @@ t.test('with TLS a shop opens, sells, and refuses nobody while its front-end die
     )
   })
   t.equal(benchmarked, 200)
+})
+
+t.test('half a renewal is told in log, metric and status, and no restart closes the shop', { skip: withoutOpenSSL }, async t => {
+  const shop = new OperatedShop(t)
+  const [live, next] = [makeKeyPair(shop.folder, 'old.example', 2), makeKeyPair(shop.folder, 'new.example', 90)]
+  const [oldEnd, newEnd] = [live, next].map(({ cert }) => Date.parse(new X509Certificate(readFileSync(cert)).validTo) / 1000)
+  await shop.up('--replicas', '1', '--tls-cert', live.cert, '--tls-key', live.key)
+  const client = new FrontendClient(shop.url)
+  t.teardown(() => client.close())
+  const told = async () => {
+    const options = { headers: { authorization: `Bearer ${shop.token}` }, rejectUnauthorized: false, agent: false }
+    const [answer] = (await once(get(`${shop.url}/metrics`, options), 'response')) as [IncomingMessage]
+    const metrics = (await answer.toArray()).join('')
+    const value = (name: string) => Number(new RegExp(`^bazaar_certificate_${name}\\S* (\\S+)$`, 'm').exec(metrics)?.[1])
+    return { end: value('end'), unusable: value('unusable') }
+  }
+
+  copyFileSync(next.cert, live.cert)
+  await eventually('a warning', () => shop.log('frontend-1').includes('is not the key of'))
+  t.strictSame(await told(), { end: oldEnd, unusable: 1 })
+  t.match(shop.log('frontend-1'), /cannot start again; it still serves the old certificate for CN=old.example, which ends/)
+  t.match(await shop.must('status'), /^frontend-1: \S+ is not the key of /m)
+  t.match(await shop.run('restart', 'frontend-1'), { status: 1, stderr: /frontend-1 was not restarted: \S+ is not the key/ })
+  t.match(await client.order({ name: 'Tux', quantity: 1 }), { number: 1 })
+
+  copyFileSync(next.key, live.key)
+  await eventually('the new one', () => shop.log('frontend-1').includes('now serves the certificate for CN=new.example'))
+  t.strictSame(await told(), { end: newEnd, unusable: 0 })
+  t.match(await shop.run('restart', 'frontend-1'), { status: 0 })
 })

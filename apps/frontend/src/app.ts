@@ -1,6 +1,7 @@
 import type { FrontendStatus } from '@bazaar/contract'
 import { buildService, healthRoute, metricsRoute, type Service } from '@bazaar/service'
 import type { AppParts } from './app-parts.ts'
+import type { Certificate } from './guard/certificate.ts'
 import { limitConnections, limitRate } from './guard/rate-limit.ts'
 import { readAllAsJSON, readQueries } from './guard/strict-input.ts'
 import { admitOrigins, keepFromCaches, ownHosts } from './guard/web-rules.ts'
@@ -66,15 +67,16 @@ export function buildPublicApp(parts: AppParts): Service {
 
 /** Makes the app on the internal socket. It tells other processes on this machine the state and the metrics of this front-end. */
 export function buildInternalApp(
-  { name, cache, commands, events, hooks, requests, guard }: Omit<AppParts, 'metrics'>,
+  { name, cache, commands, events, hooks, requests }: Omit<AppParts, 'metrics'>,
   status: () => FrontendStatus,
+  certificate: Certificate | null,
 ): Service {
   const app = buildService({ name })
   healthRoute(app)
-  app.get('/status', async () => status())
+  app.get('/status', async () => ({ ...status(), trouble: certificate?.trouble }))
   const metrics = metricsRoute(app)
   const { gauge, counter, histogram } = metrics
-  careMetrics(metrics, guard.keyPair ?? null)
+  careMetrics(metrics, certificate)
   counter('bazaar_cache_hits_total', 'Look-ups answered from the cache.', () => cache.hits)
   counter('bazaar_cache_misses_total', 'Look-ups that were not.', () => cache.misses)
   gauge('bazaar_cache_entries', 'Products in the cache.', () => cache.entries)

@@ -6,6 +6,7 @@ import type { FrontendSettings } from './app-parts.ts'
 import { ClusterOverview } from './cluster-overview.ts'
 import { watchForCutOff } from './cut-off.ts'
 import { Events } from './events.ts'
+import { followKeyPair } from './guard/certificate.ts'
 import { HookSender, leadingOf } from './hooks/sender.ts'
 import { KnownPositions } from './known-positions.ts'
 import { Cache, type CacheLimits, cacheLimits, listTimeoutMs } from './lookups/cache.ts'
@@ -76,7 +77,6 @@ export function buildFrontend(parts: FrontendParts): Frontend {
     warn,
   })
   const shared = { ...parts, services, hooks, cache, commands, queries, cluster, events, orderEvents, requests, underKey }
-  const internalApp = buildInternalApp(shared, status)
   const own: MetricsSource = { metrics: async () => (await internalApp.inject('/metrics')).body }
   // Each machine tells only the metrics of its own processes, so that a sum over all machines counts nothing twice.
   const measured = new Map<string, MetricsSource>([...ownReplicas, ...catalogs, [name, own]])
@@ -84,6 +84,8 @@ export function buildFrontend(parts: FrontendParts): Frontend {
   const metrics = new SharedCall(() => mergedMetrics(measured, cluster, name))
   const stopping = new AbortController()
   const publicApp = buildPublicApp({ ...shared, metrics })
+  const certificate = parts.guard.keyPair ? followKeyPair(publicApp, parts.guard.keyPair) : null
+  const internalApp = buildInternalApp(shared, status, certificate)
 
   return {
     publicApp,

@@ -1,8 +1,8 @@
-import { X509Certificate } from 'node:crypto'
-import { readFileSync, statSync } from 'node:fs'
-import { expectFailure, type KeyPairFiles, lastCopyFile } from '@bazaar/contract'
+import { statSync } from 'node:fs'
+import { expectFailure, lastCopyFile } from '@bazaar/contract'
 import type { Metrics } from '@bazaar/service'
 import type { ClusterOverview } from './cluster-overview.ts'
+import type { Certificate } from './guard/certificate.ts'
 
 /** How long a process may take to tell its metrics. After that it counts as down. Prometheus itself waits for 10 s. */
 const metricsTimeoutMs = 1000
@@ -66,21 +66,14 @@ function gauge(metric: string, help: string, values: readonly { name: string; va
 }
 
 /** Metrics about the TLS certificate and the last backup. Each is missing if the shop has no certificate or no backup. */
-export function careMetrics({ gauge }: Pick<Metrics, 'gauge'>, keyPair: KeyPairFiles | null): void {
-  const certificate = () => new X509Certificate(readFileSync(keyPair?.cert ?? ''))
-  const begin = (): number => Date.parse(certificate().validFrom)
-  const end = (): number => Date.parse(certificate().validTo)
-  const lastCopy = (): number => statSync(lastCopyFile).mtimeMs
-  gauge('bazaar_certificate_begin_timestamp_seconds', 'Since when the certificate holds.', () => momentOf(begin))
-  gauge('bazaar_certificate_end_timestamp_seconds', 'When the certificate ends.', () => momentOf(end))
-  gauge('bazaar_last_backup_timestamp_seconds', 'When bazaar backup made its last copy.', () => momentOf(lastCopy))
-}
-
-/** The value of a metric that is a time, in seconds since 1970. The metric has no value if the file with the time is missing. */
-function momentOf(read: () => number): { labels: Record<string, never>; value: number }[] {
-  try {
-    return [{ labels: {}, value: read() / 1000 }]
-  } catch {
-    return []
-  }
+export function careMetrics({ gauge }: Pick<Metrics, 'gauge'>, certificate: Certificate | null): void {
+  gauge('bazaar_last_backup_timestamp_seconds', 'When bazaar backup made its last copy.', () => {
+    const lastCopy = statSync(lastCopyFile, { throwIfNoEntry: false })
+    return lastCopy === undefined ? [] : lastCopy.mtimeMs / 1000
+  })
+  if (certificate === null) return
+  const seconds = (time: 'validFrom' | 'validTo') => () => Date.parse(certificate.served[time]) / 1000
+  gauge('bazaar_certificate_begin_timestamp_seconds', 'Since when the served certificate holds.', seconds('validFrom'))
+  gauge('bazaar_certificate_end_timestamp_seconds', 'When the served certificate ends.', seconds('validTo'))
+  gauge('bazaar_certificate_unusable', '1 while certificate and key do not fit.', () => Number(certificate.trouble !== null))
 }

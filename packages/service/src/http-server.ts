@@ -1,5 +1,4 @@
 import { randomUUID } from 'node:crypto'
-import { unwatchFile, watchFile } from 'node:fs'
 import {
   createServer,
   type IncomingHttpHeaders,
@@ -8,11 +7,9 @@ import {
   type Server,
   type ServerOptions,
 } from 'node:http'
-import type { Server as SecureServer } from 'node:https'
 import type { Socket } from 'node:net'
 import type { Duplex } from 'node:stream'
 import { BazaarError, type KeyPairFiles, readKeyPair } from '@bazaar/contract'
-import type { FastifyInstance } from 'fastify'
 import { LimitedResponse, type UnansweredRequests } from './client-limits.ts'
 import type { GracefulStop } from './graceful-stop.ts'
 import type { Turns } from './turns.ts'
@@ -141,12 +138,6 @@ export function requestIdOf(headers: IncomingHttpHeaders = {}): string {
   return typeof given === 'string' && usableId.test(given) ? given : randomUUID()
 }
 
-/**
- * How many ms pass between two checks whether the files with the certificate and its key have changed. Events of the file system
- * would not be enough, because there is none when the target of a link changes.
- */
-const lookMs = 1000
-
 /** Makes a server that speaks HTTPS. Throws if the certificate or its key cannot be used. */
 function createSecureServer(options: ServerOptions, files: KeyPairFiles, listener: RequestListener): Server {
   // The module `node:https` is loaded only here, because most processes speak plain HTTP, and start faster without it.
@@ -159,21 +150,4 @@ function createSecureServer(options: ServerOptions, files: KeyPairFiles, listene
   })
   // The connection is closed without an answer, because a client that does not speak TLS would not understand one.
   return server.on('tlsClientError', (_error, socket) => socket.destroy())
-}
-
-/** Gives new connections the newest certificate. While certificate and key do not fit together, the server keeps the old ones. */
-export function followKeyPair(service: Pick<FastifyInstance, 'server' | 'log' | 'addHook'>, files: KeyPairFiles): void {
-  const server = service.server as unknown as SecureServer
-  const renew = () => {
-    try {
-      server.setSecureContext(readKeyPair(files))
-    } catch (error) {
-      service.log.warn(`the server keeps its old certificate: ${(error as Error).message}`)
-    }
-  }
-  const paths = [files.cert, files.key]
-  for (const path of paths) watchFile(path, { interval: lookMs, persistent: false }, renew)
-  service.addHook('onClose', async () => {
-    for (const path of paths) unwatchFile(path, renew)
-  })
 }

@@ -7,7 +7,7 @@ import { ajvOptions, explainViolation, type Violation } from './check.ts'
 import { UnansweredRequests } from './client-limits.ts'
 import { answerBrokenHTTP, answerError, answerUnknownRoute } from './error-handler.ts'
 import { GracefulStop } from './graceful-stop.ts'
-import { type AdmitHost, createHTTPServer, followKeyPair } from './http-server.ts'
+import { type AdmitHost, createHTTPServer } from './http-server.ts'
 import { Turns } from './turns.ts'
 
 /** How long a client may take to send a whole request, in ms. */
@@ -31,7 +31,7 @@ export interface ServiceOptions {
   requestTimeoutMs?: number
   /** Whether the service has room for more requests that change something, such as orders. If not, their clients must wait. */
   hasRoom?: () => boolean
-  /** The files with the certificate and its key. If given, the service speaks TLS, and reads them again when they change. */
+  /** The files with the certificate and its key. If given, the service speaks TLS. */
   keyPair?: KeyPairFiles | null
   admitsHost?: AdmitHost
   /** The proxies, in CIDR notation, whose `X-Forwarded-For` is trusted. `request.ip` is then the address of the client. */
@@ -80,6 +80,5 @@ export function buildService(options: ServiceOptions): Service {
   service.setErrorHandler(answerError)
   answerUnknownRoute(service)
   stop.follow(service, turns)
-  if (keyPair !== null) followKeyPair(service, keyPair)
   return service
 }

@@ -115,6 +115,9 @@ export async function restartAll(cluster: Control, machine?: string): Promise<vo
 }
 
 async function restart(cluster: Control, name: string): Promise<void> {
+  // A front-end has trouble if its certificate and key do not fit. It still sells, but a new front-end would not start.
+  const { trouble } = (await cluster.status()).processes.find(process => process.name === name) ?? {}
+  if (trouble && serviceOf(name) === 'frontend') throw new ClusterError('WRONG_STATE', `${name} was not restarted: ${trouble}`)
   const restarted = await cluster.restart(name)
   await untilAllFollow(cluster)
   console.log(`${restarted} restarted`)
