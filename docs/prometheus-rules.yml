@@ -66,8 +66,11 @@ groups:
         expr: bazaar_clock_behind_seconds > 60
         for: 1m
         labels: { severity: warning }
-        annotations:
-          { summary: "The clock is {{ $value | humanizeDuration }} behind the newest order: holds end that much later." }
+        annotations: { summary: "The clock is {{ $value | humanizeDuration }} behind the newest order: run bazaar clock." }
+      - alert: BazaarClockJumped
+        expr: increase(bazaar_clock_jumps_total[1h]) > 0
+        labels: { severity: warning }
+        annotations: { summary: "The clock of {{ $labels.process }} has jumped. If it is wrong now, sales get wrong days." }
       - alert: BazaarBehind
         expr: bazaar_log_lag > 10000
         for: 5m

@@ -201,9 +201,21 @@ tests:
           [
             {
               exp_labels: { severity: warning, instance: a, process: order-1 },
-              exp_annotations: { summary: "The clock is 1h 0m 0s behind the newest order: holds end that much later." },
+              exp_annotations: { summary: "The clock is 1h 0m 0s behind the newest order: run bazaar clock." },
             },
           ]
+  - name: the clock jumps
+    interval: 1m
+    input_series:
+      - { series: 'bazaar_clock_jumps_total{instance="a",process="order-1"}', values: "0x5 1x90" }
+    alert_rule_test:
+      - { eval_time: 4m, alertname: BazaarClockJumped, exp_alerts: [] }
+      - { eval_time: 80m, alertname: BazaarClockJumped, exp_alerts: [] }
+      - eval_time: 10m
+        alertname: BazaarClockJumped
+        exp_alerts:
+          - exp_labels: { severity: warning, instance: a, process: order-1 }
+            exp_annotations: { summary: "The clock of order-1 has jumped. If it is wrong now, sales get wrong days." }
   - name: a replica does not catch up
     interval: 1m
     input_series:

@@ -27,6 +27,7 @@ const table = `
   GET    /health                        - ? x o s r a
   GET    /ready                         - ? x o s r a
   GET    /cluster                       -     o s r a
+  PUT    /clock                                     a
   GET    /metrics                             o s r a
   GET    /events                        -     o s r a
   GET    /events?orders                       o     a

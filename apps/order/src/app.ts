@@ -49,7 +49,7 @@ export function orderApp(name: string, replica: Replica): Service {
 }
 
 /** Adds the routes that tell the state of the replica: `GET /status`, `/votes`, `/health`, `/ready` and `/metrics`. */
-function replicaStatusRoutes(app: Service, { log, ledger, sequencer, status, confirmedStatus }: Replica): void {
+function replicaStatusRoutes(app: Service, { log, ledger, sequencer, watch, status, confirmedStatus }: Replica): void {
   healthRoute(app)
   app.get('/status', confirmedStatus)
   app.get('/votes', () => log.ballots?.list ?? [])
@@ -76,8 +76,9 @@ function replicaStatusRoutes(app: Service, { log, ledger, sequencer, status, con
   counter('bazaar_elections_total', 'Elections of a leader that this replica has heard of.', () => sequencer.elections)
   gauge('bazaar_leading', '1 while this replica leads.', () => (log.leadership.leading ? 1 : 0))
   gauge('bazaar_clock_behind_seconds', 'How far the clock is behind the newest order.', () =>
-    Math.max(0, (ledger.latestAt - Date.now()) / 1000),
+    Math.max(0, (ledger.times.latest - Date.now()) / 1000),
   )
+  counter('bazaar_clock_jumps_total', 'Jumps of the clock by more than a minute.', () => watch.jumps)
   gauge('bazaar_disk_free_bytes', 'Free space on the disk with the orders.', () => space().free)
   gauge('bazaar_disk_size_bytes', 'Size of the disk with the orders.', () => space().size)
   gauge('bazaar_disk_full', '1 while the disk is too full for another order.', () => (log.accepting ? 0 : 1))

@@ -12,6 +12,7 @@ import { buildReplica } from './replica.ts'
 
 /** A machine with at most this much memory remembers fewer idempotency keys, because ten million take 160 MB in each replica. */
 const littleBytes = 1.5 * 2 ** 30
+const clockLookMs = 1000
 
 /** The numbers of the levels `warning` and `fatal` in the lines that the logging library pino writes. */
 const [warning, fatal] = [40, 60]
@@ -38,6 +39,7 @@ await runMain(async () => {
     clock: systemClock,
     keyLimits: { entriesMin: 1_000_000, entriesMax: totalmem() > littleBytes ? 10_000_000 : 2_000_000 },
     wallClock: Date.now,
+    wantedZone: process.env.BAZAAR_TIME_ZONE || undefined,
     mayRaiseFormat: () => !existsSync(join(data, keepFormatFile)),
     seed: randomInt(2 ** 32),
     rssMiB,
@@ -47,5 +49,11 @@ await runMain(async () => {
     supervised,
     onStop: () => replica.stop(),
   })
+  let said: string | undefined
+  setInterval(() => {
+    const message = replica.clockWarning()
+    if (message !== undefined && message !== said) say(warning, message)
+    said = message
+  }, clockLookMs).unref()
   await replica.run()
 })

@@ -1,4 +1,5 @@
-import { type Clock, type OrderStatus, ownZone, sleep } from '@bazaar/contract'
+import { type Clock, type OrderStatus, ownZone, sleep, zoneName } from '@bazaar/contract'
+import { ClockWatch } from './clock-watch.ts'
 import { LogFeed } from './log/log-feed.ts'
 import type { OpenLog, ReplicatedLog } from './log/replicated-log.ts'
 import { OrderReader } from './order-reader.ts'
@@ -19,6 +20,8 @@ export interface ReplicaOptions {
   readonly mayRaiseFormat: () => boolean
   /** The time zone for a shop whose log names no time zone yet. If this option is missing, the machine's time zone is used. */
   readonly zone?: string
+  /** The zone of `--time-zone`. */
+  readonly wantedZone?: string | undefined
   /** Any 32-bit number, from which the ledger makes its hashes. */
   readonly seed: number
   readonly rssMiB: () => number
@@ -34,12 +37,18 @@ export type Replica = Awaited<ReturnType<typeof buildReplica>>
 
 /** Opens the replicated log and builds a replica on it. The replica joins the others only when `run` is called. */
 export async function buildReplica(options: ReplicaOptions) {
-  const { name, openLog, clock, keyLimits, wallClock, mayRaiseFormat, seed, rssMiB, Judges } = options
-  // The ledger reads old orders from the log, but `openLog` needs the ledger first. So the ledger finds the log in `opened`.
-  const opened: { log: ReplicatedLog | null } = { log: null }
-  const ledger = new Ledger(index => (opened.log as ReplicatedLog).lines(index, index), seed, keyLimits)
-  const log = await openLog(ledger)
-  opened.log = log
+  const { name, openLog, clock, keyLimits, wallClock, mayRaiseFormat, seed, rssMiB, Judges, wantedZone } = options
+  const newLedger = (): Ledger => new Ledger(index => log.lines(index, index), seed, keyLimits)
+  let ledger = newLedger()
+  const log: ReplicatedLog = await openLog({
+    get end() {
+      return ledger.end
+    },
+    apply: line => ledger.apply(line),
+    reset: () => {
+      ledger = newLedger()
+    },
+  })
   const feed = new LogFeed(log, clock)
   const formats = {
     mayBegin: (version: number) => log.formatsRead >= version && mayRaiseFormat(),
@@ -52,18 +61,24 @@ export async function buildReplica(options: ReplicaOptions) {
     if (!ledger.isFenced) upkeep.look()
   }
   const sequencer = new Sequencer({ log, ledger, onApplied, wallClock, formats, Judges })
-  const upkeep = new Upkeep({ ledger, sequencer, clock, wallClock, formats })
+  const upkeep = new Upkeep({ ledger, sequencer, clock, wallClock, formats, wantedZone })
+  const watch = new ClockWatch(ledger, clock, wallClock)
+  const clockWarning = (): string | undefined => watch.look(upkeep.zoneCommand === null ? wantedZone : undefined)
   const status = (): OrderStatus => {
     const { leader, term } = log.leadership
     const { appliedIndex, accepting } = log
-    const { orders, units, format, zone } = ledger
+    const { orders, units, format } = ledger
+    const { zone } = ledger.times
     const { steps } = ledger.positions
     const shop = {
       orders,
       units: { ...units },
       format,
       ...(format < usualFormat && formats.mayBegin(usualFormat) && { isOpening: true as const }),
-      ...(zone !== null && { zone }),
+      ...(zone !== null && { zone: zoneName(zone) }),
+      ...(zone !== null && typeof zone !== 'string' && { chosenZone: zone }),
+      datedUntil: watch.datedUntil,
+      clockWarning: clockWarning(),
       ...(steps.length > 0 && { steps }),
     }
     return { name, ...log.status, term, leader, appliedIndex, ...shop, diskFull: !accepting, rssMiB: rssMiB() }
@@ -79,6 +94,8 @@ export async function buildReplica(options: ReplicaOptions) {
     ledger,
     sequencer,
     upkeep,
+    watch,
+    clockWarning,
     reader: new OrderReader(log, ledger, formats),
     feed,
     status,

@@ -1,4 +1,4 @@
-import type { Clock, Timer } from '@bazaar/contract'
+import type { Clock, Command, Timer } from '@bazaar/contract'
 import type { Sequencer } from './sequencer.ts'
 import type { Formats } from './shop/batch.ts'
 import type { Ledger } from './shop/ledger.ts'
@@ -19,6 +19,8 @@ export interface UpkeepParts {
   /** The clock that dates the orders, in ms since 1970. */
   readonly wallClock: () => number
   readonly formats: Formats
+  /** The zone of `--time-zone`. */
+  readonly wantedZone?: string | undefined
 }
 
 /**
@@ -39,12 +41,23 @@ export class Upkeep {
     parts.ledger.holds.onAdded = () => this.look()
   }
 
+  /**
+   * The command that gives the shop the zone of `--time-zone`; null if the option has no more effect. Its key makes each zone count
+   * once, so that a restart does not undo the owner's later choice. A machine that has stood by leaves the zone as it is.
+   */
+  get zoneCommand(): Command | null {
+    const { wantedZone: timeZone, ledger, sequencer } = this.#parts
+    if (timeZone === undefined || (sequencer.hasStoodBy && ledger.times.zoneOfKey.size > 0)) return null
+    const key = `time zone ${timeZone}`
+    return ledger.times.zoneOfKey.has(key) ? null : { type: 'clock', key, timeZone }
+  }
+
   /** If this replica leads and has work to do, sets a timer for it. The work begins after `pauseMs` at the earliest. */
   look(pauseMs = 0): void {
     const { sequencer, ledger, clock, wallClock } = this.#parts
     if (this.#timer !== null || this.#isBusy || this.#isStopped || !sequencer.isJudging) return
     const { nextUntil } = ledger.holds
-    const isOld = ledger.format < usualFormat || !ledger.isFenced
+    const isOld = ledger.format < usualFormat || !ledger.isFenced || this.zoneCommand !== null
     if (!isOld && nextUntil === Number.POSITIVE_INFINITY) return
     const waitMs = Math.max(pauseMs, Math.min(isOld ? this.#formatLookMs : lookMs, nextUntil - wallClock()))
     if (isOld) this.#formatLookMs = Math.min(lookMs, 2 * this.#formatLookMs)
@@ -66,6 +79,7 @@ export class Upkeep {
     const due = ledger.holds.takeDue(wallClock(), expiriesTogetherMax)
     let pauseMs = 0
     try {
+      if (this.zoneCommand !== null) await sequencer.execute([this.zoneCommand])
       const isOld = ledger.format < usualFormat && formats.mayBegin(usualFormat)
       if (isOld) await sequencer.execute([{ type: 'format', version: usualFormat }])
       if (!ledger.isFenced) await sequencer.execute([{ type: 'fence' }])

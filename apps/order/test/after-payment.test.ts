@@ -135,7 +135,7 @@ t.test('money that was given back is noted in any order, and never more than was
 })
 
 t.test('what is paid waits on the list until it is packed', async t => {
-  const { order, change, list, one, entry, ledger } = await shopOf({ Tux: 99, Kite: 9 })
+  const { order, change, list, one, entry } = await shopOf({ Tux: 99, Kite: 9 })
   await one({ type: 'buy', key: 'till', name: 'Tux', quantity: 1 })
   await order({ hold: 60, packed: false, customer: 'ann' })
   t.same(await list({}), [], 'nobody packs what is not paid')
@@ -158,8 +158,6 @@ t.test('what is paid waits on the list until it is packed', async t => {
   t.same(await list({}), [1, 2], 'any paid order can be put on the list')
   await change(1, { lines: [{ name: 'Tux', returned: 1 }] })
   t.same(await list({}), [2], 'what came back whole is not packed')
-  ledger.reset()
-  t.same([...ledger.toPack(0)], [])
 })
 
 t.test('what is held cannot be counted away, and the refusal says where it is', async t => {

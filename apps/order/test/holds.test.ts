@@ -39,7 +39,4 @@ t.test('every hold ends in its time, however often it was made longer, shorter o
   t.ok(expired > 1000, `${expired} of ${orders} expired, SEED=${seed}`)
   endDue(Number.MAX_SAFE_INTEGER)
   t.same([untils.size, holds.nextUntil], [0, Number.POSITIVE_INFINITY], 'and in the end none is left')
-  hold(1, 5)
-  holds.clear()
-  t.equal(holds.nextUntil, Number.POSITIVE_INFINITY)
 })

@@ -56,7 +56,7 @@ t.test('the judge', async t => {
     quantity,
   })
   const refusal = (ruling: Ruling) => (ruling.type === 'refuse' ? ruling.refusal.reason : ruling.type)
-  const numberOf = (ruling: Ruling) => (ruling.type === 'accept' ? ruling.result(0).order?.number : ruling.type)
+  const numberOf = (ruling: Ruling) => (ruling.type === 'accept' ? ruling.result.order?.number : ruling.type)
 
   t.equal(numberOf(judge.judge(order('a', 6))), 1)
   t.equal(refusal(judge.judge(order('b', 6))), 'OUT_OF_STOCK', 'counts what the batch has accepted')
@@ -85,11 +85,11 @@ t.test('the judge', async t => {
     'seeding leaves a known product alone',
   )
   const reprice = judge.judge({ type: 'product', key: 'p', name: 'Tux', price: 1 })
-  t.same(reprice.type === 'accept' && reprice.result(9), { index: 9, product: { name: 'Tux', price: 1, quantity: 1 } })
+  t.same(reprice.type === 'accept' && reprice.result, { index: 5, product: { name: 'Tux', price: 1, quantity: 1 } })
   t.equal(refusal(judge.judge({ type: 'product', key: 'p', name: 'Tux', price: 2 })), 'KEY_REUSED')
   t.equal(numberOf(judge.judge(order('g', 1))), 3, 'the last one in stock')
   const restock = judge.judge({ type: 'restock', key: 'q', name: 'Tux', quantity: 100 })
-  t.same(restock.type === 'accept' && restock.result(9).product, { name: 'Tux', price: 1, quantity: 100 })
+  t.same(restock.type === 'accept' && restock.result.product, { name: 'Tux', price: 1, quantity: 100 })
 })
 
 t.test('of a basket the customer gets all or nothing', async t => {

@@ -39,7 +39,7 @@ function applyTo(ledger: Ledger, lines: readonly string[]): void {
 
 t.test('the ledger', async t => {
   const stock: Fact = { type: 'stock', name: 'Tux', quantity: 5, key: 's' }
-  const { ledger, add, lines } = ledgerOf([null, tux, buy(1, 4, 'a'), stock])
+  const { ledger, add } = ledgerOf([null, tux, buy(1, 4, 'a'), stock])
   t.same(ledger.products(), [{ name: 'Tux', price: 25.99, quantity: 11 }], 'knows stock = initial + stocked − bought')
   t.same(ledger.order(1), { number: 1, name: 'Tux', type: 'buy', quantity: 4, price: 25.99 })
   t.equal(ledger.record(1)?.index, 3)
@@ -57,11 +57,6 @@ t.test('the ledger', async t => {
   add({ type: 'seeded', key: 'seed' })
   t.equal(ledger.seeded, true)
   t.throws(() => add(buy(5, 1, 'gap')), /no gaps/, 'crashes on a gap in the order numbers')
-  ledger.reset()
-  t.same([ledger.products(), ledger.orders, ledger.appliedIndex, ledger.entryOfKey('a')], [[], 0, 0, null])
-  t.equal(ledger.seeded, false)
-  applyTo(ledger, lines.slice(0, 3))
-  t.equal(ledger.product('Tux')?.quantity, 6, 'begins again')
 })
 
 t.test('keys, and products, with the same hash are told apart', async t => {
@@ -103,8 +98,6 @@ t.test('every order reads back, whatever becomes of the price', async t => {
     orders.map(({ number }) => ledger.order(number)),
     orders,
   )
-  ledger.reset()
-  t.equal(ledger.order(1), null)
 })
 
 t.test('a ledger that is folded anew tells the same of everything', async t => {
@@ -213,7 +206,7 @@ t.test('after a restore numbers have a gap, and entries are at higher positions'
   add({ type: 'restored', lastOrder: 11, position: 52, key: 'restored 52' })
   add({ type: 'restored', lastOrder: 20, position: 99, key: 'restored 99' })
   add(buy(21, 2, 'c'))
-  t.same([ledger.orders, ledger.lastOrder, ledger.zone], [3, 21, 'Europe/Berlin'])
+  t.same([ledger.orders, ledger.lastOrder, ledger.times.zone], [3, 21, 'Europe/Berlin'])
   const there = Array.from({ length: 23 }, (_, number) => number).filter(number => ledger.order(number) !== null)
   t.same(there, [1, 11, 21])
   t.same([ledger.record(11)?.key, ledger.order(21)?.number, ledger.record(15)], ['b', 21, null])

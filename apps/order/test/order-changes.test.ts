@@ -59,7 +59,7 @@ t.test('an order is found by what it carries, whatever becomes of it', async t =
   const lines = [{ name: 'Tux', quantity: 1 }]
   const carried = { reference: 'WEB-"8812"', customer: 'c_ä😀', data: { channel: 'web', coupon: 'XMAS' } }
   t.match(await order(lines, { ...carried, hold: 60 }), { record: { number: 2, ...carried } })
-  t.same([ledger.format, ledger.zone], [3, 'Europe/Berlin'])
+  t.same([ledger.format, ledger.times.zone], [3, 'Europe/Berlin'])
   for (let number = 3; number <= 40; number++) {
     await order(lines, { reference: `WEB-${number}`, customer: `c_${number % 2}`, key: `\\ ${number}` })
   }

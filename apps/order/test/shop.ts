@@ -9,7 +9,7 @@ import { MemoryLog } from './memory-log.ts'
 export const price = 25.99
 
 /** A shop over a log of one member, with so many units of each product in stock. */
-export async function openShop(stock: Readonly<Record<string, number>>, format: 1 | 2 | 3 | 4 = 2) {
+export async function openShop(stock: Readonly<Record<string, number>>, format: 1 | 2 | 3 | 4 | 5 = 2) {
   const log = new MemoryLog()
   const reads = { fail: false }
   const clock = new FakeClock()

@@ -134,7 +134,7 @@ t.test('every log comes to have format 2 once that may begin', async t => {
   t.same([asked.length, ledger.format], [0, 1])
   may.begin = 3
   await clock.advance(second)
-  t.same([asked.length, ledger.format, ledger.zone], [1, 2, null])
+  t.same([asked.length, ledger.format, ledger.times.zone], [1, 2, null])
   log.depose()
   log.lead()
   await clock.advance(10 * second)

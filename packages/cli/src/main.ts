@@ -22,6 +22,7 @@ const commands: Record<string, Load> = {
   products: async () => (await import('./commands/products.ts')).productsCommand,
   history: async () => (await import('./commands/history.ts')).historyCommand,
   sales: async () => (await import('./commands/sales.ts')).salesCommand,
+  clock: async () => (await import('./commands/clock.ts')).clockCommand,
   token: async () => (await import('./commands/token.ts')).tokenCommand,
   hooks: async () => (await import('./commands/hooks.ts')).hooksCommand,
   kill: async () => (await import('./commands/control.ts')).killCommand,

@@ -1,7 +1,7 @@
 import type { Fact } from '@bazaar/contract'
 
 /** The newest log format that this release can read. `deploy` searches other commits for this line, so it must stay here. */
-export const newestFormat = 4
+export const newestFormat = 5
 
 /** If the entry begins a format that this release cannot read, a sentence for the shop's owner; otherwise null. */
 export function tooNew(fact: Fact): string | null {

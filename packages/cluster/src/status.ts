@@ -22,7 +22,7 @@ export interface ProcessStatus {
   /** The index of the last log entry that a replica or a catalog has applied. */
   appliedIndex: number | null
   rssMiB: number | null
-  /** Why a replica cannot store orders: its disk is full, or the database has a problem. */
+  /** Why a replica cannot store orders: its disk is full, or the database has a problem. Else the leader's warning about the clock. */
   trouble: string | null
   /** Only in a shop on several machines: the name of the machine that has the process. */
   machine?: string
@@ -62,7 +62,7 @@ export async function statusOfProcess(
   const { role = null, term = null, lastIndex = null, commitIndex = null, appliedIndex = null, rssMiB = null } = told ?? {}
   // Front-ends also report who leads, but this field is only for replicas, which follow a leader.
   const leader = role === null ? null : (told?.leader ?? null)
-  const trouble = told?.trouble ?? (told?.diskFull ? 'its disk is full' : null)
+  const trouble = told?.trouble ?? (told?.diskFull ? 'its disk is full' : role === 'leader' ? (told?.clockWarning ?? null) : null)
   return { name, pid, state, role, leader, term, lastIndex, commitIndex, appliedIndex, rssMiB, trouble }
 }
 

@@ -63,7 +63,6 @@ export function topology(settings: ClusterSettings, data: string, machine?: numb
       // Makes all threads share one pool of memory. With a pool for each thread, a replica would take 10 MB more.
       MALLOC_ARENA_MAX: '1',
       ...(machine !== undefined && { BAZAAR_ON_MACHINES: '1' }),
-      ...(settings.timeZone !== '' && { TZ: settings.timeZone, BAZAAR_TIME_ZONE: settings.timeZone }),
     }
     const entry = fileURLToPath(new URL(`../../../apps/${service}/dist/bundle.js`, import.meta.url))
     return { name, entry, env: { ...common, ...envOf[service] } }
@@ -78,7 +77,11 @@ export function topology(settings: ClusterSettings, data: string, machine?: numb
     ADMIN_TOKEN: settings.adminToken,
   }
   if (settings.isTryout || settings.isOfClass) frontendEnv.BAZAAR_SUPERVISOR = controlSocket
-  const envOf = { order: { BAZAAR_DATABASE: settings.database }, catalog: catalogEnv, frontend: frontendEnv }
+  const envOf = {
+    order: { BAZAAR_DATABASE: settings.database, BAZAAR_TIME_ZONE: settings.timeZone },
+    catalog: catalogEnv,
+    frontend: frontendEnv,
+  }
   if (machine !== undefined) return namesOn(machine).map(spec)
   return [...namesOf('order', settings.replicas), ...namesOf('catalog', settings.catalogs), 'frontend-1'].map(spec)
 }

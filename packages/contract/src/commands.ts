@@ -58,6 +58,7 @@ const OrderNumber = Type.Integer({ minimum: 1, maximum: Number.MAX_SAFE_INTEGER 
  * - `stock`: adds `quantity` units to the stock, or removes units if it is below 0. It may be 0 only after a count (`counted`).
  * - `withdraw`: stops the sale of a product.
  * - `restock`: sets the stock to `quantity` if the product is sold out.
+ * - `clock`: chooses the shop's `timeZone`, or confirms that the leader's clock is right, which must have the date `today`.
  * - `seeded`: notes that all products with which the shop began are in the log.
  */
 export const Command = Type.Union([
@@ -89,6 +90,8 @@ export const Command = Type.Union([
   }),
   strictObject({ type: Type.Literal('withdraw'), key: Key, name: Name }),
   strictObject({ type: Type.Literal('restock'), key: Key, name: Name, quantity: Quantity }),
+  strictObject({ type: Type.Literal('clock'), key: Key, timeZone: Type.String() }),
+  strictObject({ type: Type.Literal('clock'), key: Key, today: Type.String() }),
   strictObject({ type: Type.Literal('seeded'), key: Key }),
 ])
 export type Command = Static<typeof Command>

@@ -4,11 +4,38 @@ const momentPattern = /^\d{4}-\d\d-\d\dT\d\d:\d\d(:\d\d(\.\d{1,3})?)?(Z|[+-]\d\d
 const formats = new Map<string, Intl.DateTimeFormat>()
 let known: string | undefined
 
+/**
+ * A shop's time zone: an IANA name, or a zone that somebody has chosen in place of the zone `before`. `since` is the time of that
+ * change, in ms since 1970. Earlier days stay as they were. The day of the change lasts until the new zone has a later date.
+ */
+export type Zone = string | { readonly name: string; readonly since: number; readonly before: Zone }
+
+export const zoneName = (zone: Zone): string => (typeof zone === 'string' ? zone : zone.name)
+
+/** The IANA zone in which to write a time. After a change westwards, the old zone stays until the new one has the shop's date. */
+function zoneAt(ms: number, zone: Zone): string {
+  if (typeof zone === 'string') return zone
+  return ms >= zone.since && dayOf(ms, zone.name) === dayOf(ms, zone) ? zone.name : zoneAt(ms, zone.before)
+}
+
+/** Makes a function that writes times, each in the zone that the shop had then. */
+export function timeWriter(zone: Zone, language: string, options: Intl.DateTimeFormatOptions): (ms: number) => string {
+  // The formats are kept, because to make one takes much longer than to use it.
+  const formats: Record<string, Intl.DateTimeFormat> = {}
+  return ms => {
+    const timeZone = zoneAt(ms, zone)
+    formats[timeZone] ??= new Intl.DateTimeFormat(language, { ...options, timeZone })
+    return formats[timeZone].format(ms)
+  }
+}
+
 /** The time zone of this machine or of the variable `TZ`, as an IANA name; `UTC` if that zone does not exist. */
 export function ownZone(): string {
   known ??= zoneNamed(new Intl.DateTimeFormat().resolvedOptions().timeZone ?? '') ?? 'UTC'
   return known
 }
+
+export const zoneRule = 'a time zone such as Europe/Berlin, America/New_York or UTC'
 
 /** The usual spelling of an IANA time zone, such as `Europe/Berlin` for `europe/berlin`. Undefined if there is no such zone. */
 export function zoneNamed(typed: string): string | undefined {
@@ -21,7 +48,12 @@ export function zoneNamed(typed: string): string | undefined {
   }
 }
 
-export function dayOf(ms: number, zone: string): string {
+/** The day to which a time belongs, such as `2026-12-24`. A later time never has an earlier day, even if the zone has changed. */
+export function dayOf(ms: number, zone: Zone): string {
+  if (typeof zone !== 'string') {
+    if (ms < zone.since) return dayOf(ms, zone.before)
+    return [dayOf(ms, zone.name), dayOf(zone.since, zone.before)].sort()[1] as string
+  }
   let format = formats.get(zone)
   if (format === undefined) {
     const digits = { year: 'numeric', month: '2-digit', day: '2-digit' } as const
@@ -33,7 +65,7 @@ export function dayOf(ms: number, zone: string): string {
 }
 
 /** When a day begins in a time zone, in ms since 1970. On a day when the clocks change, this may not be midnight. */
-export function startOfDay(day: string, zone: string): number {
+export function startOfDay(day: string, zone: Zone): number {
   const middle = Date.parse(`${day}T00:00Z`)
   let [before, after] = [middle - 16 * msPerHour, middle + 16 * msPerHour]
   while (after - before > 1) {
@@ -53,14 +85,11 @@ export function isDayOrMoment(text: string): boolean {
 }
 
 /** The first ms of a span and the first ms after it, since 1970. A day `to` belongs to the span. A missing limit is infinite. */
-export function spanOf(from: string | undefined, to: string | undefined, zone: string): readonly [number, number] {
-  const start = from === undefined ? Number.NEGATIVE_INFINITY : startOf(from, zone)
+export function spanOf(from: string | undefined, to: string | undefined, zone: Zone): readonly [number, number] {
+  const startOf = (text: string): number => (dayPattern.test(text) ? startOfDay(text, zone) : Date.parse(text))
+  const start = from === undefined ? Number.NEGATIVE_INFINITY : startOf(from)
   if (to === undefined) return [start, Number.POSITIVE_INFINITY]
   if (!dayPattern.test(to)) return [start, Date.parse(to)]
   const next = new Date(Date.parse(`${to}T00:00Z`) + 24 * msPerHour).toISOString().slice(0, 10)
   return [start, startOfDay(next, zone)]
-}
-
-function startOf(text: string, zone: string): number {
-  return dayPattern.test(text) ? startOfDay(text, zone) : Date.parse(text)
 }

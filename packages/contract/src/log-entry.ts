@@ -23,6 +23,8 @@ import type { Extra, Order, OrderChange, OrderData, OrderLine, OrderState } from
  *   above `lastOrder`, and readers of events see this entry at `position`.
  *
  * Format 4 adds `extras`, `refunded`, `packed` and `toPack` to `order`, and payments that also change lines, extras or data.
+ *
+ * Format 5 adds `since` above 0 in `format`, and the type `clock`: the time `at` is right, and later times in earlier entries are not.
  */
 export type LogEntry = { index: number; term: number } & Fact
 export type Fact =
@@ -31,10 +33,22 @@ export type Fact =
   | ProductFact
   | { type: 'stock'; name: string; quantity: number; counted?: number; reason?: string; at?: number; key: string }
   | { type: 'buy' | 'sell'; number: number; name: string; quantity: number; price: number; at?: number; key: string }
-  | { type: 'format'; version: number; zone?: string; release?: string; key: string | number | null }
+  | FormatFact
+  | { type: 'clock'; at: number; key: string }
   | { type: 'withdrawn'; name: string; at?: number; key: string }
   | { type: 'restored'; lastOrder: number; position: number; key: string }
   | OrderFact
+
+/** Begins a format of the log, or changes the time zone: then the command with the key `chosenBy` has chosen `zone` from `since` on. */
+interface FormatFact {
+  type: 'format'
+  version: number
+  zone?: string
+  release?: string
+  key: string | number | null
+  since?: number
+  chosenBy?: string
+}
 
 /** Sets the price and other members of a product. Missing members do not change. An existing product keeps its stock. */
 export interface ProductFact {
@@ -96,10 +110,13 @@ export interface OrderFact {
  * What a `format` entry has from format 4 on. `release` is the first release that reads the format. Releases up to 7007e95 never look
  * at the format, so `key` stops them with an error: a number stops those before 7007e95, and null stops 7007e95, too.
  */
-const formatMarks: Readonly<Record<number, { release: string; key: number | null }>> = { 4: { release: '7007e95', key: 4 } }
+const formatMarks: Readonly<Record<number, Pick<FormatFact, 'release' | 'key'>>> = {
+  4: { release: '7007e95', key: 4 },
+  5: { key: null },
+}
 
 /** The log entry that begins a new format of the log. From format 3 on, it also has the shop's time zone as an IANA name. */
-export function formatFact(version: number, shop: { readonly zone: string }): Fact {
+export function formatFact(version: number, shop: { readonly zone: string }): FormatFact {
   return { type: 'format', version, zone: version < 3 ? undefined : shop.zone, key: `format ${version}`, ...formatMarks[version] }
 }
 
@@ -122,6 +139,10 @@ export function formatOf(fact: Fact): number {
       return fact.quantity < 0 || fact.reason !== undefined ? 2 : 1
     case 'restored':
       return 3
+    case 'format':
+      return fact.version
+    case 'clock':
+      return 5
     default:
       return 1
   }

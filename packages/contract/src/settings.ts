@@ -1,6 +1,6 @@
 import { isIP } from 'node:net'
 import { resolve } from 'node:path'
-import { zoneNamed } from './days.ts'
+import { zoneNamed, zoneRule } from './days.ts'
 import { quantityMax } from './limits.ts'
 import { priceDecimals } from './money.ts'
 import { serversOf } from './postgres-address.ts'
@@ -123,9 +123,9 @@ export const shopSettings = {
   ),
   timeZone: setting(
     'Europe/Berlin',
-    "the time zone in which the days of the shop begin (the machine's)",
+    "the time zone in which the days of the shop begin (the machine's); each zone counts once, so that bazaar clock or the page can change it",
     '',
-    'a time zone such as Europe/Berlin, America/New_York or UTC',
+    zoneRule,
     zoneNamed,
   ),
   logs: choice(

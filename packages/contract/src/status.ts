@@ -1,3 +1,4 @@
+import type { Zone } from './days.ts'
 import type { PositionStep } from './positions.ts'
 
 /** The name that a replica reports for the leader if the leader runs on another machine. */
@@ -21,6 +22,12 @@ export interface OrderStatus {
   isOpening?: true
   /** The shop's time zone as an IANA name. Missing while the log has none: the machine's time zone counts then. */
   zone?: string
+  /** The same zone with the zones before it. Missing if nobody has chosen a zone. */
+  chosenZone?: Zone
+  /** The latest time in the log, in ms since 1970, if the replica's clock has not reached it yet. */
+  datedUntil?: number
+  /** What may be wrong with the clock or the time zone, and what to do. */
+  clockWarning?: string
   /** Only in a shop that was restored from a copy: how the positions of events differ from the indexes of log entries. */
   steps?: readonly PositionStep[]
   diskFull: boolean

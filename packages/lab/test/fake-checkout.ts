@@ -88,7 +88,7 @@ export class FakeCheckout implements CheckoutClient {
     if (ruling.type === 'confirm') return ruling.result
     if (ruling.begins !== null) this.#append(ruling.begins)
     this.#append(ruling.fact)
-    return ruling.result(this.#ledger.appliedIndex)
+    return ruling.result
   }
 
   #append(fact: string): void {

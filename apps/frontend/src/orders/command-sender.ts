@@ -188,6 +188,8 @@ function countTogether(waiting: readonly Waiting[]): number {
   let lines = 0
   const end = waiting.findIndex(({ command }, place) => {
     lines += linesIn(command)
+    // The leader can judge commands by the new time only in its next batch, and it never divides a request.
+    if (waiting[place - 1]?.command.type === 'clock') return true
     return place === commandsTogetherMax || (place > 0 && lines > linesPerRequestMax)
   })
   return end === -1 ? waiting.length : end

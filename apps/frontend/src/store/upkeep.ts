@@ -100,7 +100,10 @@ export class StoreUpkeep {
   /** Asks Stripe about the payment pages that are due, and closes the pages whose time to pay is over. */
   async #look(): Promise<void> {
     const now = Date.now()
-    const due = [...this.#parts.payments.unpaid].filter(([, { until, askAt }]) => Math.min(until, askAt) <= now)
+    // A question that is planned later than any pause was planned by a clock that was ahead.
+    const isDue = ({ until, askAt }: Unpaid): boolean =>
+      Math.min(until, askAt) <= now || (Number.isFinite(askAt) && askAt > now + slowAskEveryMs)
+    const due = [...this.#parts.payments.unpaid].filter(([, unpaid]) => isDue(unpaid))
     for (let at = 0; at < due.length; at += togetherMax) {
       await Promise.all(due.slice(at, at + togetherMax).map(([number, unpaid]) => this.#ask(number, unpaid, now)))
     }

@@ -10,38 +10,41 @@ import {
   logLineBytesMax,
   type OrderFact,
   type PlainOrder,
+  type Zone,
+  zoneName,
 } from '@bazaar/contract'
 import { BatchCustomers } from './customer-limits.ts'
 import type { Ledger } from './ledger.ts'
-import { tooLong, upgrading } from './refusals.ts'
 import { productOf, type Stocked } from './stock-table.ts'
 
 /** The most bytes of a fact, the content of a log entry. The rest of the line is for the index, the term and the checksum. */
 const factLengthMax = logLineBytesMax - 100
+const upgrading =
+  'this shop is being upgraded: orders of one product are taken, and all else once every replica has the new version'
 
-/** The answer to a command, without the index of the log entry, which is known only when the entry is written. */
-export type CommandAnswer = Omit<Accepted, 'index'>
+type CommandAnswer = Omit<Accepted, 'index'>
 
 /**
  * What the judge decides about a command:
  * - `accept`: `fact` becomes the next entry of the log. If `fact` needs a newer format of the log, the entry `begins` comes first
- *   and begins that format. `result` makes the client's answer from the index of `fact`.
+ *   and begins that format. `result` is the client's answer.
  * - `join`: this batch has accepted a command with the same key already. The command is judged again when the batch is applied.
  * - `confirm`, `refuse`: no entry is written. The answer may be sent only when it is certain that this replica still leads, and
  *   when the earlier entries of the batch are committed.
  */
 export type Ruling =
-  | { type: 'accept'; begins: string | null; fact: string; result: (index: number) => Accepted }
+  | Acceptance
   | { type: 'join' }
   | { type: 'confirm'; result: Accepted }
   | { type: 'refuse'; refusal: BazaarError }
+type Acceptance = { type: 'accept'; begins: string | null; fact: string; result: Accepted }
 
 /**
  * The state of the shop that the next command of a batch finds: all applied log entries, and the commands that the batch has
  * accepted so far. Call `accept` before `setProduct` and `setOrder`, because `accept` may still refuse the command.
  */
 export class Batch {
-  readonly #ledger: Ledger
+  readonly ledger: Ledger
   /** The time at which the batch is judged, in ms since 1970. */
   readonly now: number
   readonly #formats: Formats
@@ -58,12 +61,12 @@ export class Batch {
   #lastIndex: number
 
   constructor(ledger: Ledger, now: number, formats: Formats) {
-    this.#ledger = ledger
+    this.ledger = ledger
     this.now = now
     this.#formats = formats
     this.customers = new BatchCustomers(ledger.limits)
     this.format = ledger.format
-    this.productCount = ledger.productCount
+    this.productCount = ledger.stock.size
     this.#lastOrder = ledger.lastOrder
     this.#lastIndex = ledger.appliedIndex
   }
@@ -73,22 +76,26 @@ export class Batch {
     return Math.max(this.format, formatOf(fact)) >= 2 ? this.now : undefined
   }
 
+  get zone(): Zone {
+    return this.ledger.times.zone ?? this.#formats.zone
+  }
+
   /** The number that the next new order gets. */
   get nextOrder(): number {
     return this.#lastOrder + 1
   }
 
   /** Turns a product's name, as a client typed it, into the name under which the product is stored. */
-  readonly nameOf = (typed: string): string => (this.#products.has(typed) ? typed : this.#ledger.nameOf(typed))
+  readonly nameOf = (typed: string): string => (this.#products.has(typed) ? typed : this.ledger.stock.nameOf(typed))
 
   /** Like `nameOf`, but also finds a product by its title, because older clients order by title. */
   readonly orderedName = (typed: string): string => {
     const name = this.nameOf(typed)
-    return this.#products.has(name) ? name : this.#ledger.orderedName(typed)
+    return this.#products.has(name) ? name : this.ledger.stock.orderedName(typed)
   }
 
   product(name: string): Readonly<Stocked> | null {
-    return this.#products.get(name) ?? this.#ledger.product(name)
+    return this.#products.get(name) ?? this.ledger.product(name)
   }
 
   /** @throws BazaarError PRODUCT_NOT_FOUND if no product with this name is on sale */
@@ -103,7 +110,7 @@ export class Batch {
   }
 
   order(number: number): LoggedOrder | null {
-    return this.#orders.get(number) ?? this.#ledger.record(number)
+    return this.#orders.get(number) ?? this.ledger.record(number)
   }
 
   /** Stores and returns the order after `fact`. If `fact` lacks `data` or `paid`, they are taken from `before`. */
@@ -120,29 +127,32 @@ export class Batch {
    * @throws BazaarError UPGRADING if the fact needs a format that some replica cannot read yet; INVALID if the fact has more than
    * `lengthMax` bytes
    */
-  accept(fact: Fact, answer: CommandAnswer, lengthMax = factLengthMax): Ruling {
+  accept(fact: Fact, answer: CommandAnswer, lengthMax = factLengthMax): Acceptance {
     const text = encodeFact(fact)
-    if (text.length > lengthMax) throw tooLong(text.length, lengthMax)
+    if (text.length > lengthMax) {
+      const rule = `names and texts must take at most ${lengthMax} bytes in the log`
+      throw new BazaarError('INVALID', `${rule}, got ${text.length}: order fewer products at a time`)
+    }
     const begins = this.#begin(formatOf(fact))
     this.#lastIndex++
     if ('number' in fact && fact.number > this.#lastOrder) this.#lastOrder = fact.number
-    return { type: 'accept', begins, fact: text, result: index => ({ index, ...answer }) }
+    return { type: 'accept', begins, fact: text, result: { index: this.#lastIndex, ...answer } }
   }
 
   /** The entry that begins this format of the log; null if the log has the format already. */
   #begin(version: number): string | null {
     if (version <= this.format) return null
-    if (!this.#formats.mayBegin(version)) throw upgrading()
+    if (!this.#formats.mayBegin(version)) throw new BazaarError('UPGRADING', upgrading)
     this.format = version
     this.#lastIndex++
-    return encodeFact(formatFact(version, { zone: this.#ledger.zone ?? this.#formats.zone }))
+    return encodeFact(formatFact(version, { zone: zoneName(this.zone) }))
   }
 
   /** @throws BazaarError UPGRADING if some replica cannot read this format yet */
   beginFormat(version: number): Ruling {
     const fact = this.#begin(version)
     if (fact === null) return this.confirm()
-    return { type: 'accept', begins: null, fact, result: index => ({ index }) }
+    return { type: 'accept', begins: null, fact, result: { index: this.#lastIndex } }
   }
 
   /**
@@ -150,16 +160,16 @@ export class Batch {
    * drop what they do not know. In format 3, this is a `restored` entry that skips nothing. Later it is the `format` entry once more.
    */
   fence(): Ruling {
-    const { isFenced, format, positions, zone } = this.#ledger
+    const { isFenced, format, positions } = this.ledger
     if (isFenced || this.format !== format) return this.confirm()
     const position = positions.of(this.#lastIndex + 1)
     const skipsNothing: Fact = { type: 'restored', lastOrder: this.#lastOrder, position, key: '' }
-    return this.accept(format === 3 ? skipsNothing : formatFact(format, { zone: zone ?? this.#formats.zone }), {})
+    return this.accept(format === 3 ? skipsNothing : formatFact(format, { zone: zoneName(this.zone) }), {})
   }
 
   /** Answers with the order as it is now, including the changes of this batch. */
   confirmOrder(number: number): Ruling {
-    const order = (this.#orders.get(number) ?? this.#ledger.order(number)) as PlainOrder | LoggedOrder
+    const order = (this.#orders.get(number) ?? this.ledger.order(number)) as PlainOrder | LoggedOrder
     return this.confirm('state' in order ? { record: order } : { order })
   }
 

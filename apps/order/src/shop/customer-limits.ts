@@ -1,5 +1,5 @@
-import type { OrderFact } from '@bazaar/contract'
-import { customerLimit, customerMissing } from './refusals.ts'
+import { BazaarError, type OrderFact } from '@bazaar/contract'
+import { customerMissing } from './refusals.ts'
 
 interface Limit {
   /** How many units each customer may have; null if the limit was removed. */
@@ -15,11 +15,6 @@ interface Limit {
 /** Products with a limit for each customer, and how many units each customer has. */
 export class CustomerLimits {
   readonly #limits = new Map<string, Limit>()
-
-  /** Whether any product has ever had a limit. Most shops use no limits, so `limitOf` can return at once. */
-  get isUsed(): boolean {
-    return this.#limits.size > 0
-  }
 
   /** How many units of the product each customer may have; null if there is no limit. */
   of(name: string): number | null {
@@ -83,7 +78,6 @@ export class BatchCustomers {
 
   /** How many units of the product each customer may have; null if there is no limit. */
   limitOf(name: string): number | null {
-    if (!this.#applied.isUsed && this.#limits.size === 0) return null
     const limit = this.#limits.get(name)
     return limit === undefined ? this.#applied.of(name) : limit
   }
@@ -95,7 +89,10 @@ export class BatchCustomers {
       if (limit === null) continue
       if (customer === undefined) throw customerMissing(name, limit)
       const units = this.#applied.unitsOf(name, customer) + (this.#given.get(`${name}\n${customer}`) ?? 0)
-      if (units - stock > limit) throw customerLimit(name, limit, Math.max(0, limit - units))
+      if (units - stock <= limit) continue
+      const left = Math.max(0, limit - units)
+      const message = `${name}: at most ${limit} for each customer, and this one may have ${left} more`
+      throw new BazaarError('CUSTOMER_LIMIT', message, undefined, { name, left })
     }
   }
 

@@ -12,7 +12,7 @@ import {
 import type { ReplicatedLog } from '../log/replicated-log.ts'
 import type { Ledger } from './ledger.ts'
 import type { StoredProduct } from './stock-table.ts'
-import { backOnSale, blockEntries, priced } from './touched-blocks.ts'
+import { blockEntries } from './touched-blocks.ts'
 
 /** How many blocks of 128 log entries are read for one answer. This takes about 10 ms, and other requests wait meanwhile. */
 const blocksTogetherMax = 256
@@ -34,7 +34,7 @@ export class HistoryReader {
    * answer has fewer changes if too much of the log would have to be read. Null if there is no such product.
    */
   read(typed: string, count: number, before?: string): ProductChanges | null {
-    const product = this.#ledger.product(this.#ledger.nameOf(typed))
+    const product = this.#ledger.product(this.#ledger.stock.nameOf(typed))
     if (product === null) return null
     const changes: ProductChange[] = []
     let [index = 0, quantity = 0] = before?.split('-').map(Number) ?? [this.#ledger.appliedIndex + 1, product.quantity]
@@ -42,7 +42,7 @@ export class HistoryReader {
     for (let blocks = 0; index > product.since; ) {
       if (blocks === blocksTogetherMax) return { changes, next: `${index}-${quantity}` }
       const first = Math.max(product.since, index - 1 - ((index - 1) % blockEntries))
-      if (this.#ledger.touched.has(Math.floor(first / blockEntries), product.mark)) {
+      if (this.#ledger.touched.has(first, product.mark)) {
         blocks++
         for (const entry of this.#entriesAbout(product.name, first, index - 1)) {
           const change = this.toldBy(entry, product)
@@ -72,7 +72,7 @@ export class HistoryReader {
       }
       from = to + 1
     }
-    return entries.reverse()
+    return entries.reverse().map(entry => this.#ledger.times.corrected(entry))
   }
 
   /** How the entry changed the product's stock or price, or whether it is on sale; null if the entry changed none of these. */
@@ -91,8 +91,8 @@ export class HistoryReader {
       case 'product': {
         const { index, price, quantity = 0 } = entry
         if (index === since) return { what: 'stocked', change: quantity, price }
-        if (this.#ledger.touched.isNoted(index, backOnSale)) return { what: 'on sale', change: 0, price }
-        return this.#ledger.touched.isNoted(index, priced) ? { what: 'price', change: 0, price } : null
+        if (this.#ledger.isBackOnSale.at(index) === 1) return { what: 'on sale', change: 0, price }
+        return this.#ledger.isRepriced.at(index) === 1 ? { what: 'price', change: 0, price } : null
       }
       case 'order':
         return changeByOrder(entry, name)

@@ -53,9 +53,10 @@ export class Holds {
     return [...due]
   }
 
-  clear(): void {
-    this.#heap = []
-    this.#sweepAt = sweepMin
+  /** Makes the caller look at every held order, because the holds may end earlier than they were to. */
+  makeAllDue(): void {
+    this.#heap = this.#heap.map(({ number }) => ({ number, until: 0 }))
+    this.onAdded()
   }
 
   #takeFirst(): Hold {

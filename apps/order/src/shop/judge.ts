@@ -5,7 +5,6 @@ import {
   formatOf,
   heldChangeOf,
   isToPack,
-  type LogEntry,
   type LoggedOrder,
   logLineBytesMax,
   type OrderChange,
@@ -13,12 +12,13 @@ import {
   type PlainOrder,
   versionOf,
 } from '@bazaar/contract'
-import { Batch, type CommandAnswer, type Formats, noNewFormat, type Ruling } from './batch.ts'
+import { Batch, type Formats, noNewFormat, type Ruling } from './batch.ts'
+import { judgeClock } from './clock-judge.ts'
 import type { Ledger } from './ledger.ts'
 import { changeOrder, checkData, checkTotal, expireOrder, type OrderStep, unchanged } from './order-life.ts'
 import { judgeProduct } from './product-judge.ts'
 import { customerMissing, keyReused, outOfStock, priceChanged } from './refusals.ts'
-import { addedUp, requestIn, requestOf, withoutCondition } from './requests.ts'
+import { addedUp, isRepeatOf, requestOf, withoutCondition } from './requests.ts'
 import { productOf, type Stocked } from './stock-table.ts'
 
 /** Commands that the leader gives itself: to end the hold of an order, to begin a format of the log, and to stop older releases. */
@@ -27,22 +27,17 @@ export type OwnCommand = { type: 'expire'; number: number } | { type: 'format'; 
 /** The longest entry for a new or a growing order: half a log line, because later entries repeat the order and add to it. */
 const orderLengthMax = logLineBytesMax / 2
 
-type Keyed = Exclude<LogEntry, { type: 'noop' }>
-
 /**
- * Decides on the commands of one batch, one after the other. All decisions about stock, order numbers, prices, keys and times are
- * made here. Each command is judged by the applied entries and by what this batch has accepted so far. So earlier batches must be
- * applied.
+ * Decides on the commands of one batch, one after the other: is the key known, is there enough stock, what are price and number?
+ * Each command is judged by the applied entries and by what this batch has accepted so far. So earlier batches must be applied.
  */
 export class Judge {
-  readonly #ledger: Ledger
   readonly #batch: Batch
   /** The commands that this batch has accepted, by their key. */
   readonly #accepted = new Map<string, Command>()
 
   /** `now` is the time at which the batch is judged, in ms since 1970. */
   constructor(ledger: Ledger, now: number, formats: Formats = noNewFormat) {
-    this.#ledger = ledger
     this.#batch = new Batch(ledger, now, formats)
   }
 
@@ -57,16 +52,21 @@ export class Judge {
     }
   }
 
+  /** A key makes one entry at most. If a request comes again, the answer is the order or the product as it is now. */
   #judgeKeyed(command: Command): Ruling {
     const { key } = command
+    const batch = this.#batch
     const earlier = this.#accepted.get(key)
     if (earlier !== undefined) {
-      const { orderedName } = this.#batch
-      if (isDeepStrictEqual(requestOf(command, orderedName), requestOf(earlier, orderedName))) return { type: 'join' }
+      if (isDeepStrictEqual(requestOf(command, batch.orderedName), requestOf(earlier, batch.orderedName))) return { type: 'join' }
       throw keyReused(key)
     }
-    const entry = this.#ledger.entryOfKey(key)
-    if (entry !== null) return this.#repeat(command, entry)
+    const entry = batch.ledger.entryOfKey(key)
+    if (entry !== null) {
+      if (!isRepeatOf(entry, command, batch)) throw keyReused(key)
+      if ('number' in entry) return batch.confirmOrder(entry.number)
+      return 'name' in entry ? batch.confirmProduct(entry.name) : batch.confirm()
+    }
     const ruling = this.#judgeNew(command)
     if (ruling.type === 'accept') this.#accepted.set(key, command)
     return ruling
@@ -81,44 +81,13 @@ export class Judge {
         return this.#basket(command)
       case 'change':
         return this.#change(command)
+      case 'clock':
+        return judgeClock(this.#batch, command)
       case 'seeded':
-        if (this.#ledger.seeded) return this.#batch.confirm()
+        if (this.#batch.ledger.seeded) return this.#batch.confirm()
         return this.#batch.accept({ type: 'seeded', key: command.key }, {})
       default:
         return judgeProduct(this.#batch, command)
-    }
-  }
-
-  /** Answers a command whose key is in the log. If the request is the same, the answer is the order or product as it is now. */
-  #repeat(command: Command, entry: Keyed): Ruling {
-    if (!isDeepStrictEqual(requestOf(command, this.#namesFor(entry, command)), requestIn(entry, command))) {
-      throw keyReused(command.key)
-    }
-    if ('number' in entry) return this.#batch.confirmOrder(entry.number)
-    return 'name' in entry ? this.#batch.confirmProduct(entry.name) : this.#batch.confirm()
-  }
-
-  /**
-   * Returns a function that finds the stored names of the products in a repeated command. The first command may have named a
-   * product by a title that it no longer has. Such a title means the product of the stored order that the command does not name
-   * otherwise.
-   */
-  #namesFor(entry: Keyed, command: Command): (typed: string) => string {
-    const { nameOf, orderedName } = this.#batch
-    if (entry.type !== 'buy' && entry.type !== 'sell' && entry.type !== 'order') return nameOf
-    const asked = 'lines' in command ? command.lines : 'name' in command ? [command] : []
-    const named = new Set(asked.map(({ name }) => nameOf(name)))
-    const ordered = entry.type === 'order' ? entry.lines.map(({ name }) => name) : [entry.name]
-    const left = new Set(ordered.filter(name => !named.has(name)))
-    const titled = new Map<string, string>()
-    return typed => {
-      const name = nameOf(typed)
-      if (this.#batch.product(name) !== null) return name
-      const usual = orderedName(typed)
-      const meant = titled.get(name) ?? [usual, ...left].find(each => left.has(each)) ?? usual
-      left.delete(meant)
-      titled.set(name, meant)
-      return meant
     }
   }
 
@@ -248,23 +217,19 @@ export class Judge {
       const held = product.held + heldChangeOf(fact, line)
       return { ...product, name, quantity: product.quantity + stock, held, stock }
     })
-    const short = products.filter(({ quantity, isOffSale, stock }) => stock < 0 && (quantity < 0 || isOffSale))
-    if (short.length > 0) {
-      throw outOfStock(
-        short.map(({ name, quantity, isOffSale, stock }) => {
-          return { name, quantity: -stock, stock: isOffSale ? 0 : quantity - stock }
-        }),
-      )
-    }
+    const short = products.flatMap(({ name, quantity, isOffSale, stock }) =>
+      stock < 0 && (quantity < 0 || isOffSale) ? { name, quantity: -stock, stock: isOffSale ? 0 : quantity - stock } : [],
+    )
+    if (short.length > 0) throw outOfStock(short)
     batch.customers.check(fact)
     const shown = products.filter(({ isOffSale, stock }) => !isOffSale && stock !== 0)
-    const answer: CommandAnswer = { products: shown.map(product => productOf(product.name, product)) }
+    const answer = { products: shown.map(product => productOf(product.name, product)) }
     const { lines, extras } = fact.change ?? {}
     const isGrowing = before === null || extras !== undefined || lines?.[0]?.quantity !== undefined
     const ruling = batch.accept(fact, answer, isGrowing ? orderLengthMax : undefined)
     for (const product of products) batch.setProduct(product.name, product)
     batch.customers.count(fact)
-    answer.record = batch.setOrder(fact, before)
+    ruling.result.record = batch.setOrder(fact, before)
     return ruling
   }
 

@@ -7,6 +7,7 @@ import {
   type OrderQuestion,
   spanOf,
   wasPaid,
+  type Zone,
 } from '@bazaar/contract'
 import type { Ledger } from './ledger.ts'
 
@@ -20,7 +21,7 @@ const linesPerPageMax = 5_000
 type PageQuestion = Extract<OrderQuestion, { limit: number }>
 
 /** One page of the list of orders. `next` is the last order number that was looked at, for the next page; null at the end. */
-export function listOrders(ledger: Ledger, question: PageQuestion, zone: string): OrderPage {
+export function listOrders(ledger: Ledger, question: PageQuestion, zone: Zone): OrderPage {
   const { mayFit, fits } = filterOf(ledger, question, zone)
   const orders: LoggedOrder[] = []
   let [lines, scanned, read, last] = [0, 0, 0, 0]
@@ -45,7 +46,7 @@ function* candidates(ledger: Ledger, question: PageQuestion): Iterable<number> {
   const isAscending = before === undefined
   const text = reference ?? customer
   if (text !== undefined) {
-    const marked = ledger.marked(reference === undefined ? 'customer' : 'reference', text)
+    const marked = ledger.finder.find(reference === undefined ? 'customer' : 'reference', text)
     const onPage = marked.filter(number => (isAscending ? number > after : number < before))
     yield* isAscending ? onPage.reverse() : onPage
   } else if (isAscending && packed === false) yield* ledger.toPack(after)
@@ -54,10 +55,10 @@ function* candidates(ledger: Ledger, question: PageQuestion): Iterable<number> {
 }
 
 /** Two tests for an order: `mayFit` is quick and needs only its number; `fits` needs the order itself, which is read from the log. */
-function filterOf(ledger: Ledger, question: PageQuestion, zone: string) {
+function filterOf(ledger: Ledger, question: PageQuestion, zone: Zone) {
   const { state, reference, customer, alike, product, packed, owed, from, to } = question
   const [start, end] = spanOf(from, to, zone)
-  const name = product === undefined ? undefined : ledger.nameOf(product)
+  const name = product === undefined ? undefined : ledger.stock.nameOf(product)
   const isSame = (text: string | undefined, asked: string | undefined): boolean =>
     asked === undefined || text === asked || (alike === true && text !== undefined && folded(text) === folded(asked))
   return {
@@ -65,10 +66,12 @@ function filterOf(ledger: Ledger, question: PageQuestion, zone: string) {
       const stateNow = ledger.stateOf(number)
       if (stateNow === null || (state !== undefined && stateNow !== state)) return false
       if (owed && !ledger.mayBeOwed(number)) return false
-      const created = ledger.created(number)
-      return created >= start && created < end
+      const second = ledger.created(number)
+      return second + 1000 > start && second < end
     },
     fits: (order: LoggedOrder): boolean =>
+      order.created >= start &&
+      order.created < end &&
       (isSame(order.reference, reference) || (alike === true && numberIn(order.reference ?? '') === reference)) &&
       isSame(order.customer, customer) &&
       (owed === undefined || wasPaid(order)) &&

@@ -24,12 +24,6 @@ export function priceChanged(lines: readonly { name: string; price: number }[]):
   return new BazaarError('PRICE_CHANGED', `${message}: nothing was taken`, undefined, { prices })
 }
 
-/** Each customer may have at most `perCustomer` units of the product, and this customer may have only `left` more. */
-export function customerLimit(name: string, perCustomer: number, left: number): BazaarError {
-  const message = `${name}: at most ${perCustomer} for each customer, and this one may have ${left} more`
-  return new BazaarError('CUSTOMER_LIMIT', message, undefined, { name, left })
-}
-
 /** The product has a limit for each customer, but the order does not name its customer. */
 export function customerMissing(name: string, perCustomer: number): BazaarError {
   return new BazaarError('INVALID', `customer is missing: ${name} is sold to each customer ${perCustomer} times at most`)
@@ -38,18 +32,4 @@ export function customerMissing(name: string, perCustomer: number): BazaarError 
 /** The idempotency key belongs to an earlier request that asked for something else. */
 export function keyReused(stored: string): BazaarError {
   return new BazaarError('KEY_REUSED', `the idempotency key ${callerOf(stored).key} was used with another request`)
-}
-
-/** The entry would be too long for a line of the log. `length` is in bytes. */
-export function tooLong(length: number, lengthMax: number): BazaarError {
-  const message = `names and texts must take at most ${lengthMax} bytes in the log, got ${length}: order fewer products at a time`
-  return new BazaarError('INVALID', message)
-}
-
-/** The command needs a newer format of the log, which a replica with an older release cannot read yet. */
-export function upgrading(): BazaarError {
-  return new BazaarError(
-    'UPGRADING',
-    'this shop is being upgraded: orders of one product are taken, and all else once every replica has the new version',
-  )
 }

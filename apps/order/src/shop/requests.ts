@@ -1,3 +1,4 @@
+import { isDeepStrictEqual } from 'node:util'
 import {
   BazaarError,
   type Command,
@@ -7,9 +8,42 @@ import {
   type OrderFact,
   quantityMax,
 } from '@bazaar/contract'
+import type { Batch } from './batch.ts'
 
 /** What a client asked for under an idempotency key. Two requests with the same key must be equal. */
 type Request = Readonly<Record<string, unknown>>
+
+/** Whether the command asks for the same as the earlier command that wrote the entry. */
+export function isRepeatOf(entry: Exclude<LogEntry, { type: 'noop' }>, command: Command, batch: Batch): boolean {
+  const titled = 'number' in entry ? productsByTitle(namesIn(command), namesIn(entry), batch) : null
+  const nameOf = (typed: string): string => titled?.get(batch.nameOf(typed)) ?? batch.nameOf(typed)
+  return isDeepStrictEqual(requestOf(command, nameOf), requestIn(entry, command))
+}
+
+function namesIn(order: Command | LogEntry): string[] {
+  return 'lines' in order ? order.lines.map(({ name }) => name) : 'name' in order ? [order.name] : []
+}
+
+/**
+ * Older clients order by title, and the owner may change a title before the client repeats its order. The entry has only names. So
+ * each title in `asked` stands for one of the `stored` products that `asked` does not have by name: for the product that still has
+ * this title, or else for the first that is left.
+ */
+function productsByTitle(asked: readonly string[], stored: readonly string[], batch: Batch): Map<string, string> {
+  const left = new Set(stored)
+  for (const typed of asked) left.delete(batch.nameOf(typed))
+  const products = new Map<string, string>()
+  for (const typed of asked) {
+    const title = batch.nameOf(typed)
+    if (batch.product(title) !== null || products.has(title)) continue
+    const today = batch.orderedName(typed)
+    const [first = today] = left
+    const name = left.has(today) ? today : first
+    left.delete(name)
+    products.set(title, name)
+  }
+  return products
+}
 
 /**
  * What a command asks for, so that it can be compared with an earlier request. `nameOf` gives the stored name of a product. Left
@@ -21,6 +55,7 @@ export function requestOf(command: Command, nameOf: (typed: string) => string): 
   if (command.type === 'change') {
     return { type: 'change', number: command.number, change: withoutCondition(command.change) }
   }
+  if ('timeZone' in command) return { type: command.type, timeZone: command.timeZone }
   if (!('name' in command)) return { type: command.type }
   const { type } = command
   const name = nameOf(command.name)

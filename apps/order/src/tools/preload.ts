@@ -3,7 +3,7 @@ import { join } from 'node:path'
 import { parseArgs } from 'node:util'
 import { encodeFact, type Fact, LineCursor } from '@bazaar/contract'
 import { realDisk } from '../log/disk.ts'
-import { entryOf, type LogFile } from '../log/log-file.ts'
+import { entryOf } from '../log/log-file.ts'
 import { openReplicaFiles } from '../raft-log/recovery.ts'
 import { Ledger } from '../shop/ledger.ts'
 
@@ -19,15 +19,14 @@ const stockQuantity = 1_000_000
 type Replica = Awaited<ReturnType<typeof open>>
 
 async function open(data: string, name: string, replicas: number) {
-  const opened: { log?: LogFile } = {}
-  const ledger = new Ledger(index => (opened.log as LogFile).read(index, index), 1)
+  const newLedger = (): Ledger => new Ledger(index => logFile.read(index, index), 1)
+  let ledger = newLedger()
   const { logPath, logFile, stateFile } = await openReplicaFiles(join(data, name), {
     replicas,
-    fold: ledger,
+    fold: { apply: line => ledger.apply(line), reset: () => (ledger = newLedger()) },
     timestamp: () => String(Date.now()),
     warn: message => console.error(`${name}: ${message}`),
   })
-  opened.log = logFile
   for (let index = ledger.appliedIndex + 1; index <= logFile.lastIndex; index++) apply(ledger, logFile.read(index, index))
   return { logPath, logFile, ledger, stateFile }
 }

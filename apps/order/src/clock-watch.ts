@@ -1,0 +1,54 @@
+import { type Clock, zoneName } from '@bazaar/contract'
+import type { Ledger } from './shop/ledger.ts'
+import { jumpMinMs } from './shop/times.ts'
+
+/** How long a replica warns after its clock has jumped ahead, in ms. */
+const jumpShownMs = 60 * 60 * 1000
+
+/** Notices when the machine's clock jumps, or disagrees with the log. It only warns, because no program knows which is right. */
+export class ClockWatch {
+  readonly #ledger: Ledger
+  readonly #clock: Clock
+  readonly #wallClock: () => number
+  /** The wall clock minus the clock that nobody can set. The difference changes when the wall clock jumps. */
+  #offsetMs: number
+  #jumpAhead: { from: number; to: number } | null = null
+  /** How often the wall clock has jumped since this process began. */
+  jumps = 0
+
+  constructor(ledger: Ledger, clock: Clock, wallClock: () => number) {
+    this.#ledger = ledger
+    this.#clock = clock
+    this.#wallClock = wallClock
+    this.#offsetMs = wallClock() - clock.now()
+  }
+
+  /** The latest time in the log if that is in the future, in ms since 1970. */
+  get datedUntil(): number | undefined {
+    const { latest } = this.#ledger.times
+    return latest > this.#wallClock() + jumpMinMs ? latest : undefined
+  }
+
+  /** Compares the clocks, and returns what the owner should know. `wanted` is the zone of `--time-zone` if the shop ignores it. */
+  look(wanted: string | undefined): string | undefined {
+    const to = this.#wallClock()
+    const from = this.#clock.now() + this.#offsetMs
+    this.#offsetMs += to - from
+    if (Math.abs(to - from) > jumpMinMs) {
+      this.jumps++
+      this.#jumpAhead = to > from ? { from, to } : null
+    }
+    if (this.datedUntil !== undefined) {
+      return `the log has times up to ${shown(this.datedUntil)}, later than this machine's clock, and new sales count for that day. If the clock is wrong, set it. If it is right, run bazaar clock --today YYYY-MM-DD`
+    }
+    const jump = this.#jumpAhead
+    if (jump !== null && to < jump.to + jumpShownMs) {
+      return `this machine's clock has jumped from ${shown(jump.from)} to ${shown(jump.to)}. If it is wrong now, set it, and run bazaar clock`
+    }
+    const zone = zoneName(this.#ledger.times.zone ?? '')
+    if (wanted === undefined || wanted === zone) return undefined
+    return `the time zone stays ${zone} in spite of --time-zone ${wanted}. To change it, run bazaar clock --time-zone ${wanted}`
+  }
+}
+
+const shown = (ms: number): string => `${new Date(ms).toISOString().slice(0, 16)}Z`
