@@ -354,7 +354,7 @@ t.test('a log that an older version may read again gets nothing that it does not
 
 t.test('a shop has room for so many products, and takes changes of those it has', async t => {
   const { ledger, execute } = await openShop({ Tux: 1 }, 3)
-  Object.defineProperty(ledger, 'productCount', { value: listedProductsMax - 1 })
+  Object.defineProperty(ledger.stock, 'size', { value: listedProductsMax - 1 })
   const put = (name: string) => ({ type: 'put', key: `put ${name}`, name, price: 1, title: 'Penguin' }) as const
   t.match(await execute(put('Fox'), put('Yak'), put('Tux')), [
     { product: { name: 'Fox', title: 'Penguin' } },
