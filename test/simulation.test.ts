@@ -63,7 +63,7 @@ t.test('a power cut before any write of a script, whatever it leaves, loses and 
     'truncation of a committed entry',
     'a start does not look into the ring',
   ]) {
-    await t.rejects(tryCrashPoints(plantedBugs[name]), { name: 'Violation' }, `${name} is found`)
+    await t.rejects(tryCrashPoints(plantedBugs[name], imagesPerTrial), { name: 'Violation' }, `${name} is found`)
   }
 })
 

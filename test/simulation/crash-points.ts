@@ -3,7 +3,7 @@ import { KnownLeader } from '@bazaar/client'
 import { BazaarError, type Command, type CommandResult, type LogEntry, type OrderRecord, type PlainOrder } from '@bazaar/contract'
 import { CommandSender } from '../../apps/frontend/src/orders/command-sender.ts'
 import { OrderQueries } from '../../apps/frontend/src/orders/queries.ts'
-import type { FileSystem } from './file-system.ts'
+import type { CrashSurvival, FileSystem } from './file-system.ts'
 import { Hosts } from './hosts.ts'
 import { Life } from './life.ts'
 import { folderOf, logPathOf, ringPathOf, startOrderProcess } from './order-process.ts'
@@ -59,23 +59,37 @@ export async function tryCrashPoints(bug: PlantedBug = {}, every = 1): Promise<C
       if (tried.has(digest)) continue
       tried.add(digest)
       if (tried.size % every !== 0) continue
-      await recoverAndCheck(image, acknowledged, answers, bug)
+      await recoverAndCheck(image.make(), acknowledged, answers, bug)
     }
   }
   return { points: points.length, images: Math.floor(tried.size / every) }
 }
 
-/** The same loss on all disks, and each loss on one disk while the others lose all or nothing. */
-function* imagesAfterPowerCut(files: FileSystem): Generator<FileSystem> {
+/**
+ * The same loss on all disks, and each loss on one disk while the others lose all or nothing. Most images are alike, so each
+ * comes as a fingerprint, and is made only if it is tried.
+ */
+function* imagesAfterPowerCut(files: FileSystem): Generator<{ digest: string; make(): FileSystem }> {
   const stakes = folders.map(folder => files.atStake(folder))
   const pages = Math.max(...stakes.map(stake => stake.pages))
   const names = Math.max(...stakes.map(stake => stake.names))
+  const after = (survivalOf: (folder: string) => CrashSurvival): FileSystem => {
+    const image = files.clone()
+    for (const folder of folders) image.lose(folder, survivalOf(folder))
+    return image
+  }
+  const lossOf = (survival: CrashSurvival) => {
+    const image = after(() => survival)
+    return { survival, digests: new Map(folders.map(folder => [folder, image.digestOf(folder)])) }
+  }
+  const extremes = [everythingSurvives, nothingSurvives].map(lossOf)
   for (const survival of survivals(pages, names)) {
-    for (const elsewhere of [survival, everythingSurvives, nothingSurvives]) {
-      for (const here of elsewhere === survival ? [null] : folders) {
-        const image = files.clone()
-        for (const folder of folders) image.lose(folder, folder === here ? survival : elsewhere)
-        yield image
+    const loss = lossOf(survival)
+    for (const elsewhere of [loss, ...extremes]) {
+      for (const here of elsewhere === loss ? [null] : folders) {
+        const lossIn = (folder: string) => (folder === here ? loss : elsewhere)
+        const digest = folders.map(folder => lossIn(folder).digests.get(folder)).join()
+        yield { digest, make: () => after(folder => lossIn(folder).survival) }
       }
     }
   }

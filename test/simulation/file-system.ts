@@ -101,10 +101,10 @@ export class FileSystem {
     return { pages: Math.max(0, ...pages), names: this.#pending.filter(change => change.folder === folder).length }
   }
 
-  /** A fingerprint of all names and contents, as processes see them. */
-  get digest(): string {
+  /** A fingerprint of the names and contents in a folder, as processes see them. */
+  digestOf(folder: string): string {
     const hash = createHash('sha1')
-    for (const path of this.paths()) {
+    for (const path of this.paths().filter(path => dirname(path) === folder)) {
       const file = this.existing(path)
       hash.update(`${path} ${file.size}\n`).update(file.read(0, file.size))
     }

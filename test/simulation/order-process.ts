@@ -35,6 +35,8 @@ export const ringPathOf = (name: string): string => join(dataFolder, name, 'log.
 const ringBytes = 512
 /** A few lines each: so few that much is read from the file, and that memory is soon used for something else. */
 const recentSizes = { linesMin: 4, roomBytes: 256 }
+/** More keys than any run has. With the usual limits, each start of a replica would fill 2 MB with zeros. */
+const keyLimits = { entriesMin: 4096, entriesMax: 1_000_000 }
 export const statePathOf = (name: string): string => join(dataFolder, name, 'state.json')
 
 /** Puts an order replica together as its `main` does, but over simulated ports, and starts it. */
@@ -104,6 +106,7 @@ export async function startOrderProcess(options: OrderProcessOptions): Promise<v
     mayRaiseFormat: () => true,
     zone: 'Europe/Berlin',
     seed,
+    keyLimits,
     rssMiB: () => 0,
     Judges: bug.Judges,
   })

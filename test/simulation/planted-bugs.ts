@@ -36,7 +36,7 @@ export const plantedBugs: Readonly<Record<string, PlantedBug>> = {
   },
   'a miss answered without ReadIndex': { seed: 141, readLog: log => overriding(log, { barrier: async () => {} }) },
   'a follower acknowledges before its fsync': { seed: 6, disk: eagerFollowerSync },
-  'truncation of a committed entry': { seed: 14, disk: cutOnOpen },
+  'truncation of a committed entry': { seed: 15, disk: cutOnOpen },
   'a start does not look into the ring': {
     seed: 23,
     disk: disk => withFiles(disk, (_, path) => (path.endsWith('.ring') ? { read: () => Buffer.alloc(0) } : {})),
@@ -115,7 +115,7 @@ export const plantedBugs: Readonly<Record<string, PlantedBug>> = {
     },
   },
   'a third ticket through two tabs': {
-    seed: 30,
+    seed: 35,
     /** Goes by what the customer had when somebody last looked. */
     replica({ ledger: { limits } }) {
       const seen = new Map<string, number>()
