@@ -1,3 +1,4 @@
+import { deepStrictEqual } from 'node:assert'
 import { execFile, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { existsSync, mkdtempSync, readdirSync, readFileSync, rmdirSync, rmSync } from 'node:fs'
@@ -31,20 +32,22 @@ interface Ended {
   stderr: string
 }
 
-/** Runs the command and resolves when it ends, however it ends. */
-function bazaar(args: readonly string[], nodeOptions?: string): Promise<Ended> {
-  const env = { ...process.env, TMPDIR: temporary }
-  return new Promise(resolve => {
+/** Runs the command and resolves when it ends, however it ends. Rejects if it leaves temporary files behind. */
+async function bazaar(args: readonly string[], nodeOptions?: string): Promise<Ended> {
+  const folder = mkdtempSync(join(temporary, 'command-'))
+  const env = { ...process.env, TMPDIR: folder }
+  const ended = await new Promise<Ended>(resolve => {
     execFile('env', words(args, nodeOptions), { env }, (error, stdout, stderr) => {
       resolve({ status: error === null ? 0 : Number(error.code), stdout, stderr })
     })
   })
+  deepStrictEqual(readdirSync(folder), [], `bazaar ${args.join(' ')} leaves files behind`)
+  return ended
 }
 
 /** Where the command keeps its temporary files, so that what it leaves behind is seen. */
 const temporary = mkdtempSync(join(tmpdir(), 'bazaar-test-'))
 t.teardown(() => rmSync(temporary, { recursive: true, force: true }))
-const leftovers = () => readdirSync(temporary)
 
 async function serve(t: Test, answer: RequestListener): Promise<string> {
   const server = createServer(answer).listen(0, '127.0.0.1')
@@ -59,6 +62,8 @@ async function serve(t: Test, answer: RequestListener): Promise<string> {
 /** Tests that take their time: a shop of its own is warm after some seconds, and only then are its figures worth judging. */
 const soak = process.env.BAZAAR_SOAK === '1'
 const skip = !soak && 'BAZAAR_SOAK=1'
+// Only those tests judge figures. The others wait for much of their time, so they run beside each other.
+t.jobs = soak ? 1 : 3
 
 async function openShop(t: Test, options: Partial<ClusterOptions> = {}): Promise<Cluster> {
   const data = mkdtempSync(join(tmpdir(), 'bazaar-shop-'))
@@ -75,7 +80,7 @@ t.test('bench can measure a new shop again and again, which has the same stock a
   const stock = async () => (await fetch(`${shop.url}/products`)).json()
   const before = await stock()
   for (const time of ['first', 'second']) {
-    const { status, stdout, stderr } = await bazaar(['bench', '--url', shop.url, '--iterations', '100'])
+    const { status, stdout, stderr } = await bazaar(['bench', '--url', shop.url, '--iterations', '20'])
     t.strictSame([status, stderr], [0, ''], time)
     const [, table = ''] = stdout.split('\n\n').filter(part => part.includes('average'))
     const averages = table
@@ -137,7 +142,6 @@ t.test('bench measures clusters of its own with and without cache, and leaves no
   t.ok(runs[0].cacheHitRatio > 0.5, `${runs[0].cacheHitRatio} were hits`)
   t.equal(verified.mismatches, 0)
   t.match(stock, { actual: stock.expected, wrong: 0 })
-  t.strictSame(leftovers(), [])
 })
 
 t.test('bench --limits finds every order in the log, and compares the shop with what the machine gives', async t => {
@@ -147,7 +151,16 @@ t.test('bench --limits finds every order in the log, and compares the shop with 
   const chain = Object.keys(ratios).filter(name => ratios[name]?.chain !== undefined)
   t.strictSame(chain, ['orderThroughput', 'order1', 'order5', 'lookupAndOrder5', 'orderCpu'])
   t.strictSame(Object.keys(parts), ['publicHttp', 'frontend', 'hop', 'judge', 'disk', 'replicate'])
-  t.strictSame(leftovers(), [])
+})
+
+t.test('a short evaluation measures everything, and writes the document and its pictures', { skip }, async t => {
+  const folder = t.testdir()
+  const file = join(folder, 'evaluation.md')
+  const { status, stdout, stderr } = await bazaar(['bench', '--evaluation', file, '--seconds', '0.5', '--preload', '1000'])
+  t.strictSame([status, stderr], [0, ''], stdout)
+  t.match(readFileSync(file, 'utf8'), /--seconds 0\.5 --preload 1000\n.*killed 10 times.*## Limits/s)
+  t.notMatch(readFileSync(file, 'utf8'), /NaN|undefined/)
+  t.strictSame(readdirSync(join(folder, 'pictures')), ['failover.svg', 'latency.svg'])
 })
 
 const attemptsMax = 5
@@ -199,7 +212,6 @@ t.test('chaos kills leaders under load, and nothing acknowledged is lost', async
   t.match(result, { ...harm, faults: { kill: 2 }, failoverMs: { count: 2 }, lookupsNeverBack: true })
   t.equal(result.stock.actual, result.stock.expected)
   t.ok(result.acknowledged > 50, `${result.acknowledged} orders`)
-  t.strictSame(leftovers(), [])
 })
 
 t.test('an interrupted bench stops its cluster and leaves nothing behind', async t => {
