@@ -1,23 +1,26 @@
 import { execFile } from 'node:child_process'
-import { existsSync, globSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { existsSync, mkdtempSync, renameSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
-import { fileURLToPath } from 'node:url'
 import { promisify } from 'node:util'
+import { shopSettings, until } from '@bazaar/contract'
 import t from 'tap'
 import { readProductFile } from '../packages/cli/src/products/product-file.ts'
-
-const root = fileURLToPath(new URL('..', import.meta.url))
-const read = (path: string): string => readFileSync(join(root, path), 'utf8')
-const documents = ['*.md', 'docs/*.md', 'examples/*/README.md'].flatMap(files => globSync(files, { cwd: root }))
-const run = promisify(execFile)
-
-/** The commands in the documents, without the remarks behind them. */
-const commands = documents.flatMap(document =>
-  Array.from(read(document).matchAll(/^ *```sh\n([\s\S]*?)```/gm), ([, block = '']) => block.replaceAll('\\\n', '').split('\n'))
-    .flat()
-    .map(line => [document, line.replace(/ +#.*/, '').trim()] as const),
-)
+import { newcomer, noNewcomer, type Terminal } from './documents/newcomer.ts'
+import {
+  type Command,
+  commandsIn,
+  constantsOf,
+  documents,
+  numberIn,
+  read,
+  root,
+  rowsIn,
+  sentencesIn,
+} from './documents/reading.ts'
+import { makeKeyPair } from './key-pair.ts'
+import { plantedBugs } from './simulation/planted-bugs.ts'
+import { seedCounts } from './simulation/seeds.ts'
 
 /** The names by which GitHub's pages link to headings. */
 function anchorsOf(text: string): string[] {
@@ -37,40 +40,251 @@ t.test('every link in the documents leads somewhere', async t => {
 
 t.test('every file and folder that the documents name is there', async t => {
   for (const document of documents) {
-    const named = read(document).matchAll(/(?:`|^node )((?:apps|bin|docs|infra|packages|test)\/[^`\s]*)/gm)
+    const named = read(document).matchAll(/(?:`|\bnode )((?:apps|bin|docs|infra|packages|test)\/[^`\s]*)/gm)
     for (const [, path = ''] of named) t.ok(existsSync(join(root, path)), `${document}: ${path}`)
   }
 })
 
-t.test('every command in the documents is there, with all of its options', async t => {
-  const helps = new Map<string, Promise<string>>()
-  const helpOf = (name: string): Promise<string> => {
-    const known = helps.get(name) ?? run(join(root, 'bin/bazaar'), [name, '--help']).then(({ stdout }) => stdout)
-    helps.set(name, known)
-    return known
-  }
-  for (const [document, command] of commands) {
-    const [, name, words = ''] = /^(?:sudo )?\.\/bin\/bazaar (\w+)(.*)/.exec(command) ?? []
-    if (name === undefined) continue
-    const help = await helpOf(name)
-    for (const [option] of words.matchAll(/(?<= )--?[a-z][\w-]*/g)) t.ok(help.includes(option), `${document}: ${command}`)
-    t.match(help, 'Usage: ', `${document}: ${command}`)
-  }
-  t.ok(helps.size > 15)
-})
-
-t.test('the simulator shows the mistake of the original design, as the documents say', async t => {
-  const [, command = ''] = commands.find(([, command]) => command.includes('leader is simply the highest id')) ?? []
-  await t.rejects(run('sh', ['-c', command], { cwd: root }), { stdout: /both lead in term \d/ })
-})
+const productList = (/```csv\n(.*?)```/s.exec(read('docs/store.md'))?.[1] ?? '').replaceAll(/^ +/gm, '')
 
 t.test('a shop takes the list of products that the documents show', async t => {
   const folder = mkdtempSync(join(tmpdir(), 'bazaar-readme-'))
   t.teardown(() => rmSync(folder, { recursive: true }))
   const path = join(folder, 'products.csv')
-  const list = /```csv\n(.*?)```/s.exec(read('docs/store.md'))?.[1] ?? ''
-  writeFileSync(path, list.replaceAll(/^ +/gm, ''))
+  writeFileSync(path, productList)
   const { products, remarks } = await readProductFile(path)
   t.match(products[0], { name: 'LP-01', title: 'Night Trains, vinyl', price: 24, quantity: 300 })
   t.strictSame(remarks, [], 'without a doubt')
 })
+
+t.test('the documents are short enough to be read', async t => {
+  const wordsIn = (document: string) => read(document).match(/\S+/g)?.length ?? 0
+  const wordsMax: [what: string, words: number, max: number][] = [
+    ['all documents', documents.reduce((sum, document) => sum + wordsIn(document), 0), 13_000],
+    ['docs/evaluation.md', wordsIn('docs/evaluation.md'), 850],
+    ['docs/reliability.md', wordsIn('docs/reliability.md'), 430],
+  ]
+  for (const [what, words, max] of wordsMax) t.ok(words <= max, `${what}: ${words} words, as wc -w counts, of at most ${max}`)
+})
+
+const [contract, frontend] = [constantsOf('packages/contract'), constantsOf('apps/frontend')]
+const [days, KiB, MiB] = [24 * 60 * 60, 2 ** 10, 2 ** 20]
+
+/**
+ * The numbers that documents and code share. A sentence that is about the `topic`, and has numbers before the `unit`, must have the
+ * code's value among these numbers. So a sentence may be worded anew, or move to another document.
+ */
+const numbers: [topic: RegExp, unit: RegExp, value: number][] = [
+  [/mistakes|bugs/, /(planted )?(mistakes|bugs)/, Object.keys(plantedBugs).length],
+  [/--soak/, /known seeds|simulated runs/, seedCounts.knownInSoak],
+  [/--soak/, /(with )?new seeds/, seedCounts.fresh],
+  [/--soak/, /and \d/, seedCounts.known],
+  [/127\.0\.0\.1:\d+, until/, /, until/, shopSettings.port.usual],
+  [/without a quantity/, /units/, shopSettings.stock.usual],
+  [/\bcache[sd]?\b/, /products|of the 12/, shopSettings.cache.usual],
+  [/^#+ .* products/, /products/, contract('listedProductsMax')],
+  [/\bhold\b.* lasts/, /days/, contract('holdSecondsMax') / days],
+  [/order has|at most/, /extras/, contract('extrasMax')],
+  [/`data`/, /texts/, contract('dataTextsMax')],
+  [/`data`/, /KiB/, contract('dataBytesMax') / KiB],
+  [/`reference`|It has 1–/, /characters/, contract('nameLengthMax')],
+  [/PUT \/products`/, /products/, frontend('productsTogetherMax')],
+  [/\?name=/, /names/, frontend('namesMax')],
+  [/`extras`/, /titles/, frontend('titlesShown')],
+  [/get a 503 after|After \d+ s they get a 503/, /s\b/, frontend('orderDeadlineMs') / 1000],
+  [/travel together/, /ms/, frontend('gatherMs')],
+  [/Connections/, /in all/, frontend('publicConnectionsMax')],
+  [/GET \/events/, /readers/, frontend('subscribersMax')],
+  [/token/, /places/, frontend('placesForTokens')],
+  [/connection/, /waiting requests/, constantsOf('packages/service')('waitingMax')],
+  [/not paid|unpaid/, /baskets/, frontend('unpaidOfClientMax')],
+  [/a second/, /payment pages/, frontend('requestsPerSecond')],
+  [/Minutes to pay/, /minutes/, frontend('payMinutes')],
+  [/at most/, /ways of delivery/, frontend('deliveryMax')],
+  [/ways of delivery/, /pages/, frontend('pagesMax')],
+  [/Pictures/, /Mi?B/, frontend('pictureBytesMax') / MiB],
+  [/restore.* skips/, /numbers/, contract('gapMin')],
+  [/leader writes nothing/, /s\b/, constantsOf('apps/order')('leaseMs') / 1000],
+]
+
+t.test('the documents have the numbers that the code has', async t => {
+  const sentences = documents.flatMap(document => sentencesIn(document).map(sentence => ({ document, sentence })))
+  const unnamed = numbers.filter(([topic, unit, value]) => {
+    const beforeUnit = new RegExp(`\\d[\\d,.]*(?= ?(?:${unit.source}))`, 'g')
+    const naming = sentences.filter(({ sentence }) => topic.test(sentence) && sentence.match(beforeUnit) !== null)
+    for (const { document, sentence } of naming)
+      t.ok(sentence.match(beforeUnit)?.map(numberIn).includes(value), `the code has ${value} where ${document} says: ${sentence}`)
+    return naming.length === 0
+  })
+  // A document may stop naming a number. But if many rows find no sentence, the table checks too little.
+  const rows = unnamed.map(([topic, unit]) => `${topic} ${unit}`).join('; ')
+  t.ok(unnamed.length <= numbers.length / 5, `rows of the table that no sentence fits, to mend or remove: ${rows || 'none'}`)
+})
+
+/** True if `shown` is `measured`, rounded to the digits that it has: 16,000 for 16,292, or 0.19 for 0.185. */
+function isRounded(shown: string, measured: number): boolean {
+  const [whole = '', decimals] = (/\d[\d,]*(\.\d+)?/.exec(shown)?.[0] ?? '').replaceAll(',', '').split('.')
+  const step = decimals === undefined ? 10 ** (/(?<=\d\d)0*$/.exec(whole)?.[0].length ?? 0) : 10 ** -decimals.length
+  return Math.abs(numberIn(shown) - measured) <= step * 0.5001
+}
+
+t.test('the README has the figures of the evaluation', async t => {
+  const [readme, evaluation] = [rowsIn('README.md'), rowsIn('docs/evaluation.md')]
+  const figure = (row: RegExp, column: number) => numberIn(evaluation.find(([name = '']) => row.test(name))?.[column])
+  let compared = 0
+  const compare = (shown: string, measured: number, what: string): void => {
+    t.ok(isRounded(shown, measured), `${what}: the README has ${shown}, docs/evaluation.md ${measured}`)
+    compared += 1
+  }
+  // The table with a column for each probability p.
+  const probabilities = readme.find(cells => cells[1]?.startsWith('p = '))?.map(cell => cell.replace('p = ', '')) ?? []
+  for (const [name = '', ...cells] of readme.filter(cells => cells.length === probabilities.length)) {
+    const column = /^Bazaar/.test(name) ? 1 : /original/.test(name) ? 3 : null
+    if (column === null) continue
+    for (const [at, cell] of cells.entries()) compare(cell, figure(new RegExp(`^${probabilities[at + 1]}$`), column), name)
+  }
+  // Rows that are named after a load have the columns of the evaluation's first table.
+  for (const [name = '', ...cells] of readme.filter(([name = '']) => /^\d+( connection|, )/.test(name))) {
+    const load = new RegExp(`^${numberIn(name)} connections?${/hot/.test(name) ? ', one hot' : '(, 12|$)'}`)
+    for (const [at, cell] of cells.entries()) compare(cell, figure(load, at + 1), name)
+  }
+  for (const sentence of sentencesIn('README.md').filter(sentence => /64 (connections|clients)/.test(sentence))) {
+    const shown = /([\d,]+) orders a second/.exec(sentence)?.[1]
+    if (shown !== undefined) compare(shown, figure(/^64 connections, 12/, 1), 'orders a second with 64 connections')
+  }
+  t.ok(compared > 0, 'the README has figures that this test understands')
+})
+
+/** The commands that are not typed here, with the test that runs them or the reason why none can. */
+const notTyped: [command: RegExp, why: string][] = [
+  [/bazaar (deploy|install --aws)|^npx cdk|^cd infra/, 'infra/test/deploy.test.ts runs them against an imitation of AWS'],
+  [/^aws |^ssh-keygen /, 'programs of others, for an account at AWS'],
+  [/bazaar service |systemctl |^cd .*\/opt\/bazaar/, 'they need a machine with systemd, which test/deploy-machine.test.ts has'],
+  [/^docker /, 'test/container.test.ts builds and runs the image with podman'],
+  [/^(npm|npx|echo allow-git)/, 'test/package.test.ts installs the package in a project of its own'],
+  [/bazaar (upgrade|install)|^git /, 'they would change this clone; test/upgrade.test.ts upgrades a clone of its own'],
+  [/BAZAAR_DATABASE=|--database /, 'the address names another host; test/postgres.test.ts has a database of its own'],
+  [/bazaar test\b/, 'it runs this test'],
+  [
+    /bazaar (bench|chaos)\b/,
+    'they keep all processors busy; test/bench.test.ts runs them with fewer rounds, some only in a soak',
+  ],
+  [/reliability\.ts/, 'it takes a quarter of an hour; test/simulation.test.ts makes fewer of the same runs'],
+  [/^(GET|POST|PUT|PATCH|DELETE|→) /, 'no commands but requests, as test/checkout-stories.ts sends them'],
+]
+
+/** A command after `cd` or `export` depends on it, and so shares its reason. */
+function whyNotTyped({ line, before }: Command): string | undefined {
+  const lines = [line, ...before.filter(earlier => /^(cd|export) /.test(earlier))]
+  return notTyped.find(([command]) => lines.some(line => command.test(line)))?.[1]
+}
+
+/** The commands that are typed here: those of this project, curl to this computer, and those that copy or move files. */
+const programs =
+  /^(\w+=\S+ )*(\.\/bin\/bazaar|(\.\/node_modules\/\.bin\/)?node|export|cp|mkdir|mv|curl .*(127\.0\.0\.1|localhost)\S*)( |$)/
+/** A path that leads out of the newcomer's own folders. */
+const outside = /[ =](\/(?!mnt\/)|~|\.\.)/
+const isTypable = (line: string): boolean => programs.test(line) && !outside.test(line)
+/** Commands that run until Ctrl-C, and what they print once they work. */
+const lasting: [command: RegExp, works: RegExp][] = [
+  [/bazaar up\b(?!.* -d\b)/, /Ctrl-C/],
+  [/bazaar logs.* -f\b/, /^/],
+  [/node (examples\/|test\/stripe)/, /http:\/\//],
+]
+/** What the reader copies from the output of an earlier command, where a document has an ellipsis. */
+const blanks: [blank: RegExp, printed: RegExp][] = [
+  [/(?<=TOKEN=)…/, /(?<=^|\s)[\w-]{32,}$/gm],
+  [/c_…/, /c_[\w-]+/g],
+  [/(?<=pages\/)…/, /(?<=pages\/)[\w-]+/g],
+]
+/** What a command must print, where its exit status does not say enough. */
+const outcomes: [command: RegExp, status: number, printed: RegExp][] = [
+  [/replay\.ts.* --bug 'leader is/, 1, /both lead in term \d/],
+  [/^curl .*8080\/orders/, 0, /^\{"data":\{"number":\d/],
+  [/^curl .*3000\/orders/, 0, /"placed"/],
+  [/^curl (?!.*4000000000000002)/, 0, /^(?!.*"error")./s],
+]
+
+const commands = documents.flatMap(commandsIn)
+const advice = 'If it cannot run on a new shop, add it with the reason to notTyped in test/documents.test.ts'
+const commandMsMax = 60_000
+const rereadMsMax = 20_000
+
+t.test('every command in the documents is typed below, or has a reason and options that exist', async t => {
+  const helps = new Map<string, string>()
+  for (const command of commands) {
+    const { document, line } = command
+    const why = whyNotTyped(command)
+    if (why === undefined) t.ok(isTypable(line), `${document}: no test runs ${line}. ${advice}`)
+    for (const [file = ''] of why?.matchAll(/\S+\.ts\b/g) ?? []) t.ok(existsSync(join(root, file)), file)
+    const [, name, words = ''] = /^(?:sudo )?\.\/bin\/bazaar (\w+)(.*)/.exec(line) ?? []
+    if (name === undefined || (why === undefined && noNewcomer === false)) continue
+    const help = helps.get(name) ?? (await promisify(execFile)(join(root, 'bin/bazaar'), [name, '--help'])).stdout
+    helps.set(name, help)
+    for (const [option] of words.matchAll(/(?<= )--?[a-z][\w-]*/g)) t.ok(help.includes(option), `${document}: ${line}: ${option}`)
+  }
+})
+
+t.test('a newcomer types the commands of the documents, and each works', { skip: noNewcomer }, async t => {
+  const { folder, type } = await newcomer(t)
+  const { cert, key } = makeKeyPair(folder, 'localhost')
+  renameSync(cert, join(folder, 'fullchain.pem'))
+  renameSync(key, join(folder, 'privkey.pem'))
+  writeFileSync(join(folder, 'FILE'), productList)
+  writeFileSync(join(folder, 'liste.csv'), 'Code;Titre;Montant;Remise\nTHE-1;Thé vert;4,50;10\n')
+  const typed = commands.filter(command => whyNotTyped(command) === undefined && isTypable(command.line))
+  const repeats = Map.groupBy(typed, command => `${turnOf(command)} ${command.line}`)
+  const [first, ...rest] = Array.from(repeats.values(), ([command]) => command as Command)
+  const printed: string[] = []
+  const lastingOnes = new Map<string, Terminal>()
+
+  const run = async ({ document, line }: Command, variables = ''): Promise<Terminal> => {
+    const exported = typed.filter(other => other.document === document && other.line.startsWith('export '))
+    const copied = (text: string, [blank, value]: [RegExp, RegExp]) =>
+      text.replace(blank, printed.join('\n').match(value)?.at(-1) ?? '…')
+    const whole = [...exported.map(other => other.line), variables + blanks.reduce(copied, line)].join('; ')
+    const { works, status, printing } = expectationOf(line)
+    let terminal!: Terminal
+    const isRight = async (): Promise<boolean> => {
+      terminal = type(whole)
+      await until(() => terminal.status() !== null || works?.test(terminal.said()) === true, commandMsMax)
+      return terminal.status() === status && printing.test(terminal.said())
+    }
+    // A person types more slowly than this test. So a request that only reads is repeated until its answer is right.
+    if (await until(isRight, /^curl (?!.* -d )/.test(line) ? rereadMsMax : 0)) t.pass(`${document}: ${line}`)
+    else t.fail(`${document}: ${line} does not work as typed. ${advice}`, { status: terminal.status(), said: terminal.said() })
+    if (works !== undefined && !line.includes('bazaar up')) lastingOnes.set(line, terminal)
+    printed.push(terminal.said())
+    return terminal
+  }
+
+  t.match(first?.line, /bazaar up$/, 'the README begins with the shop that all documents share')
+  await run(first as Command)
+  const turns = Object.groupBy(rest, turnOf)
+  for (const command of [turns.whileOpen, turns.down, turns.recover].flatMap(commands => commands ?? [])) await run(command)
+  const runAndStop = async (command: Command, variables?: string): Promise<void> => {
+    const terminal = await run(command, variables)
+    if (!/bazaar up\b/.test(command.line)) return
+    if (terminal.status() === 0) await run({ ...command, line: `./bin/bazaar down ${/--data \S+/.exec(command.line) ?? ''}` })
+    await terminal.interrupt()
+  }
+  for (const command of turns.afterDown ?? []) await runAndStop(command)
+  // The other shops in ./data have one replica, because a start with three takes half as long again.
+  rmSync(join(folder, 'data'), { recursive: true })
+  writeFileSync(join(folder, 'products.csv'), productList)
+  for (const command of turns.up ?? [])
+    await runAndStop(command, /--class|--data (?!\.\/data\b)/.test(command.line) ? '' : 'BAZAAR_REPLICAS=1 ')
+  for (const [line, { status, said }] of lastingOnes) t.equal(status(), null, `${line} runs until Ctrl-C`, { said: said() })
+})
+
+/** Commands that stop the shared shop, need it stopped, or start another shop on its port come after the others. */
+function turnOf({ line, before }: Command) {
+  if (before.some(earlier => earlier.includes('bazaar down'))) return 'afterDown'
+  return (['down', 'recover', 'up'] as const).find(name => new RegExp(`bazaar ${name}\\b`).test(line)) ?? 'whileOpen'
+}
+
+function expectationOf(line: string) {
+  const works = lasting.find(([command]) => command.test(line))?.[1]
+  const [, status = works ? null : 0, printing = works ?? /^/] = outcomes.find(([command]) => command.test(line)) ?? []
+  return { works, status, printing }
+}

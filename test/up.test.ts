@@ -243,7 +243,7 @@ t.test('a shop that was started with nohup outlives its terminal', async t => {
   t.match(said, /stopping; once more to stop at once\nstopped\n$/, 'once it is told to')
 })
 
-t.test('the curl line that up prints buys something, and so do the documented commands', async t => {
+t.test('the curl line that up prints buys something, and the documented requests are answered', async t => {
   const up = new Up(t)
   const url = await up.url()
   await eventually('all is said', () => up.lines.some(line => line.includes('stop:')))
@@ -251,22 +251,6 @@ t.test('the curl line that up prints buys something, and so do the documented co
   t.match(JSON.parse((await run('sh', ['-c', printed])).stdout), { data: { quantity: 1 } })
 
   const [readme = '', api = ''] = ['README.md', 'docs/api.md'].map(name => readFileSync(join(root, name), 'utf8'))
-  const scripts = (readme + api).matchAll(/```sh\n([\s\S]*?)```/g)
-  const fenced = Array.from(scripts, ([, text = '']) => text.replaceAll('\\\n', '').trim().split('\n'))
-    // The tests of deployments run these.
-    .filter(([first = '']) => !first.includes('install --aws'))
-    .flat()
-  t.ok(fenced.length >= 6, 'the documents have commands')
-  for (const line of fenced) {
-    const command = line
-      // These would run for long, for ever, or in AWS: it is enough that they exist.
-      .replace(/\.\/bin\/bazaar (up|test|bench|deploy)\b[^#]*/, '$& --help ')
-      .replace('http://127.0.0.1:8080', url)
-      .replace('./bin/bazaar', JSON.stringify(bazaar))
-    const { stdout } = await run('sh', ['-c', command], { cwd: folder, env })
-    t.ok(stdout.length > 0, line)
-    if (line.startsWith('curl')) t.match(JSON.parse(stdout), { data: { number: Number } })
-  }
   const routes = [...api.matchAll(/`(GET|PUT|POST|PATCH|DELETE) (\/[\w:/?=&]*)`(?: `(.*?)`)?/g)]
   t.ok(routes.length >= 9, 'and requests')
   const headers = ownerOf('data')
@@ -276,7 +260,8 @@ t.test('the curl line that up prints buys something, and so do the documented co
     t.equal(answer.status, 200, asked)
     await answer.body?.cancel()
   }
-  await eventually('the leader that the README kills is told about', () => up.lines.some(line => line.includes('SIGKILL')))
+  await ends('kill', 'leader')
+  await eventually('a killed leader is told about', () => up.lines.some(line => line.includes('SIGKILL')))
   const held = (await ends('kill', 'catalog-1', '--hold')).stdout
   const hint = /until: (.+)/.exec(held)?.[1] ?? ''
   const followed = await run('sh', ['-c', hint], { cwd: '/', env })
