@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs'
 import type { Settings } from '../lib/settings.ts'
 
-// The CDK, AWS's tool for deployments, runs this program. Only this file reads the settings that the CDK passes on.
+// The entry point that the AWS CDK runs. Only this file reads the CDK's context values.
 try {
   if (!existsSync(new URL('../node_modules/aws-cdk-lib', import.meta.url))) {
     throw new Error('the tools for AWS are not installed: run ./bin/bazaar install --aws in the folder above')
@@ -14,10 +14,10 @@ try {
   const { CDK_DEFAULT_ACCOUNT: account, CDK_DEFAULT_REGION: region } = process.env
   const given = settingsFrom(key => app.node.tryGetContext(key), { account, region, ...readCheckout() })
   const found = await withLastDeployment(given).catch((error: Error) => error)
-  // An error of the stack stops `cdk deploy`, but not `cdk destroy`.
+  // The error is attached to the stack instead of thrown, so that it blocks `cdk deploy` but not `cdk destroy`.
   if (found instanceof Error) Annotations.of(new BazaarStack(app, given)).addError(found.message)
   else new BazaarStack(app, found)
-  // `cdk` sets CDK_OUTDIR, and shows the template itself. Without `cdk`, this line says where the template is.
+  // Prints the template's location when this program is run directly. `cdk` sets CDK_OUTDIR, and prints the template itself.
   if (process.env.CDK_OUTDIR === undefined) console.log(`the template is in ${app.synth().directory}`)
 } catch (error) {
   console.error(`infra: ${(error as Error).message}`)
@@ -31,7 +31,7 @@ async function withLastDeployment(settings: Settings): Promise<Settings> {
   const { account, region } = settings.environment
   const cloud = await Cloud.in(region)
   if ((await cloud.account().catch(() => null)) === account) return continuationOf(settings, cloud)
-  // `cdk --profile` does not pass its credentials on to this program.
+  // The credentials are missing or for another account, as with `cdk --profile`. That is fatal only for a shop with a database.
   if (settings.database === null) return settings
   throw new Error(`cannot look at the machines of the account ${account}: instead of --profile, set AWS_PROFILE`)
 }

@@ -8,12 +8,12 @@ try {
   else process.exitCode = await run(options)
 } catch (error) {
   const isUsage = error instanceof CommandLineError
-  // An error that points to a bug is printed with its stack.
+  // Expected errors are printed as their message. Any other error is a bug, and is printed with its stack trace.
   console.error(isUsage || error instanceof DeployError ? `bazaar: ${error.message}` : error)
   process.exitCode = isUsage ? exitStatus.usage : exitStatus.failed
 }
 
-/** Loads the AWS SDK only now, because it takes a while, and `--help` does not need it. */
+/** Runs a deploy command. The imports are dynamic, because the AWS SDK loads slowly and `--help` does not need it. */
 async function run(options: DeployOptions): Promise<number> {
   const { deploymentOf } = await import('../lib/deploy/deployment.ts')
   const { deploy } = await import('../lib/deploy/deploy.ts')

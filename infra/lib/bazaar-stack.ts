@@ -5,7 +5,7 @@ import { DataVolume, Machine, ofGeneration } from './machine.ts'
 import { noRepository, type Settings } from './settings.ts'
 import { userData } from './user-data.ts'
 
-/** How long a machine may take from its start until its shop is open. It takes ten minutes, and more with a long log. */
+/** How long a machine may take from boot until its shop takes orders. Ten minutes is usual, more with a long order log. */
 const openingTimeoutSeconds = 3600
 
 /**
@@ -21,12 +21,12 @@ export class BazaarStack extends cdk.Stack {
       synthesizer: new cdk.LegacyStackSynthesizer(),
       env: settings.environment ?? undefined,
     })
-    // Without an account, the template is only for reading, or for somebody who deploys it by hand and names the repository.
+    // A missing repository is an error only with an AWS account. Without one, the template gets a `Repository` parameter.
     if (settings.repository === '' && settings.environment !== null) cdk.Annotations.of(this).addError(noRepository)
     const asked = { description: 'The address that the machine clones', allowedPattern: "https?://[^\\s'@]+" }
     const repository = settings.repository || new cdk.CfnParameter(this, 'Repository', asked).valueAsString
-    // CloudFormation waits for the machine's report only if the resource for the wait is new. So the resource's name has a digest
-    // of the machine's script: each change of the script makes a new resource.
+    // A hash of the boot script, for the name of the wait condition. CloudFormation waits for the machine's success signal only
+    // if the wait condition is new, so each new script needs a new name.
     const digest = createHash('sha256')
       .update(userData(settings, ofGeneration('', settings)))
       .digest('hex')
@@ -37,9 +37,9 @@ export class BazaarStack extends cdk.Stack {
     const volume = new DataVolume(this, ofGeneration('Data', settings), machine.instance, settings.dataVolume)
     const wait = { handle: signal, timeout: String(openingTimeoutSeconds), count: 1 }
     const sale = new cdk.CfnWaitCondition(opening, `Sale${digest}`, wait)
-    // The time limit for opening begins when the machine, its address and its volume exist, because the shop needs all three.
+    // The wait condition's timeout starts only when the machine, its IP address and its volume exist.
     for (const needed of [machine.instance, machine.address, volume.attachment]) sale.addResourceDependency(needed)
-    // `bazaar deploy` finds the machine and the volume by these tags. They also say which commit runs, on which port and domain.
+    // `bazaar deploy` finds the machine and the volume by these tags.
     const tags = { Name: settings.stackName, 'bazaar:stack': settings.stackName }
     for (const [key, value] of Object.entries(tags)) cdk.Tags.of(this).add(key, value)
     cdk.Tags.of(machine.instance).add('bazaar:commit', settings.commit)

@@ -7,7 +7,7 @@ export function readCheckout() {
   const origin = answerOf('git', 'remote', 'get-url', 'origin')
   const repository = origin === null ? null : publicAddress(origin)
   return {
-    /** The https address, for a repository that everybody can read. Null if the checkout has no public `origin`. */
+    /** The https URL of the git remote `origin`. Null if there is no such remote, or it is a local folder. */
     repository,
     repositoryWithKey: origin !== null && /^(ssh:|[^/]+@)/.test(origin) ? origin : repository,
     commit: commitOf('HEAD'),
@@ -20,7 +20,7 @@ export function commitOf(name: string): string | null {
   return answerOf('git', 'rev-parse', '--verify', '--quiet', `${name}^{commit}`)
 }
 
-/** The repository's address for https, because the machine has no key for ssh. Leaves out a password. Null for a local folder. */
+/** Converts a git remote to an https URL without credentials, so that the machine needs no ssh key. Null for a local folder. */
 export function publicAddress(origin: string): string | null {
   const ssh = /^(?:ssh:\/\/)?git@([^:/]+)[:/](.+)$/.exec(origin)
   if (ssh !== null) return `https://${ssh[1]}/${ssh[2]}`

@@ -12,12 +12,12 @@ const anywhere = '0.0.0.0/0'
 /** `userData` is the script that the machine runs at its start. A new script makes AWS restart the machine, not replace it. */
 type MachineProps = Settings & { userData: string }
 
-/** The name of a resource that a lost machine's successor needs anew. */
+/** Appends the machine's generation to a resource name, so that replacing a lost machine creates a new resource. */
 export const ofGeneration = (name: string, { generation }: Settings): string => (generation === 1 ? name : name + generation)
 
 /**
- * A machine in the default VPC with a fixed address. Only the ports of the shop are open. The CDK's ready-made class `Instance`
- * always makes a role, which AWS's accounts for students (Learner Lab) forbid.
+ * An EC2 instance with a fixed IP address in the default VPC. It uses `CfnInstance`, because the CDK's `Instance` always creates
+ * an IAM role, which AWS student accounts (Learner Lab) forbid.
  */
 export class Machine extends Construct {
   readonly instance: ec2.CfnInstance
@@ -34,7 +34,7 @@ export class Machine extends Construct {
       instanceType: props.instanceType,
       securityGroupIds: [this.#securityGroup(props).attrGroupId],
       userData: Fn.base64(props.userData),
-      // After long high load, the machine becomes slower instead of more expensive. Only burstable types have this setting.
+      // Under sustained load, a burstable instance is throttled instead of charged extra.
       creditSpecification: type.isBurstable() ? { cpuCredits: 'standard' } : undefined,
       // Only processes on the machine itself can read its credentials, and only with a session token.
       metadataOptions: { httpEndpoint: 'enabled', httpTokens: 'required', httpPutResponseHopLimit: 1 },
@@ -49,7 +49,7 @@ export class Machine extends Construct {
     )
     const target = { instanceId: this.instance.ref }
     this.address = new ec2.CfnEIP(this, 'Address', { domain: 'vpc', ...(props.database === null && target) })
-    // The address itself names no machine, so that CloudFormation can roll back a failed successor without the lost machine.
+    // A separate resource attaches the IP address, so that a rollback does not try to attach it to a deleted machine.
     if (props.database !== null)
       new ec2.CfnEIPAssociation(this, ofGeneration('Association', props), {
         ...target,
@@ -57,7 +57,7 @@ export class Machine extends Construct {
       })
   }
 
-  /** Makes a profile that may read the shop's parameters and nothing else. Undefined if the shop has no parameter. */
+  /** Creates an instance profile that may read only the shop's SSM parameters. Returns undefined if there are none. */
   #profile({ database, adminToken }: MachineProps): string | undefined {
     const arnOf = (name: string) => Stack.of(this).formatArn({ service: 'ssm', resource: `parameter/${name.replace(/^\//, '')}` })
     const resources = [database, adminToken].filter(name => name !== null).map(arnOf)
@@ -85,8 +85,8 @@ export class Machine extends Construct {
   }
 
   /**
-   * The newest image of Ubuntu 24.04. The CDK saves its id in cdk.context.json and uses it again, because another image would
-   * replace the machine. Without credentials, AWS cannot be asked, and the image is a parameter of the template.
+   * Returns the id of the newest Ubuntu 24.04 image. The CDK caches the id in cdk.context.json, because a new image would replace
+   * the machine. Without AWS credentials, the id becomes a template parameter.
    */
   #image(hasAccount: boolean): string {
     if (!hasAccount) {
@@ -111,8 +111,8 @@ export class DataVolume extends Construct {
     const blank = { ...disk, availabilityZone: instance.attrAvailabilityZone, size: sizeGiB }
     this.id = existing?.id ?? retained(new ec2.CfnVolume(this, 'Volume', blank)).ref
     const both = { instanceId: instance.ref, volumeId: this.id }
-    // CloudFormation must not detach the volume while the machine uses it, because that would never end. AWS detaches the volume
-    // after the machine has shut down. If the first deployment fails, the machine unmounts the volume itself.
+    // The attachment is retained on deletion, because CloudFormation would hang trying to detach a mounted volume. AWS detaches
+    // the volume itself once the machine has shut down.
     this.attachment = retained(new ec2.CfnVolumeAttachment(this, 'Attachment', { ...both, device: dataDevice }))
   }
 }

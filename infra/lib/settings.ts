@@ -3,7 +3,7 @@ import type { GitCheckout } from './checkout.ts'
 
 export type Settings = ReturnType<typeof settingsFrom>
 
-/** The values for settings that nobody has chosen. They come from the AWS credentials and from this git checkout. */
+/** Default values for settings, taken from the AWS credentials and from this git checkout. */
 type Surroundings = GitCheckout & Record<'account' | 'region', string | undefined>
 
 const httpPort = 80
@@ -11,7 +11,7 @@ const port = { ...shopSettings.port, help: `public port (${httpPort})`, usual: h
 const { cache, replicas, restock, orders, rateLimit, currency, cors, stock, timeZone } = shopSettings
 /** Settings that the shop on the machine gets as options of `bazaar deploy units`. */
 const asOptions = { port, cache, replicas, restock }
-/** Settings that the shop gets as environment variables, because an older commit ignores a variable that it does not know. */
+/** Settings passed to the shop as environment variables, not options, because older commits ignore unknown variables. */
 const asVariables = { orders, rateLimit, currency, cors, stock, timeZone }
 const ofShop = { ...asOptions, ...asVariables }
 
@@ -37,7 +37,7 @@ export const contextKeys = {
 } as const
 export type ContextKey = keyof typeof contextKeys
 
-/** The smallest number after the slash in `sshFrom`. With a smaller one, too many addresses could use ssh. */
+/** The shortest CIDR prefix allowed in `sshFrom`. A shorter one would open ssh to too many addresses. */
 const sshPrefixMin = 8
 
 const publicUrl = /^((https?|file):\/\/[^\s'@]+)?$/
@@ -66,7 +66,7 @@ export function settingsFrom(context: (key: string) => unknown, surroundings: Su
   const domain = optional('domain', /^([a-z0-9]([a-z0-9-]*[a-z0-9])?\.)+[a-z][a-z0-9-]*[a-z0-9]$/, 'a name such as shop.example')
   if (domain !== null && port !== httpPort)
     refuse('port', `must be ${httpPort} with a domain, where certificates are asked for, got ${port}`)
-  // AWS's consoles show the ARN of a profile, but a machine needs the name at its end.
+  // Accepts an instance profile's ARN too, as the AWS console shows it, and keeps only the name at its end.
   const instanceProfile =
     optional('instanceProfile', /^[\w+=,.@:/-]+$/, 'the name or ARN of a profile')
       ?.split('/')
@@ -104,10 +104,10 @@ export function settingsFrom(context: (key: string) => unknown, surroundings: Su
         : matching('repository', surroundings.repositoryWithKey ?? '', urlOrSsh, 'a URL or an ssh address, without a password'),
     /** The name of the parameter in AWS Systems Manager with the repository's key or token. Null for a public repository. */
     repositoryKey,
-    /** The names of the parameters with the database's address and the owner's token. Null if there is none. */
+    /** The names of the SSM parameters that hold the database URL and the owner's token. Each is null if not set. */
     database: parameter('database'),
     adminToken: parameter('adminToken'),
-    /** 1 for the stack's first machine, 2 for the successor of a lost one, and so on. `continuationOf` finds this number. */
+    /** Counts the stack's machines: 1 for the first, plus 1 each time a lost machine is replaced. Set by `continuationOf`. */
     generation: 1,
     commit: matching('commit', surroundings.commit ?? '', /^[0-9a-f]{40}$/, 'a full commit id of 40 hex digits'),
     registry: matching('registry', surroundings.registry, /^https?:\/\/[^\s'@]+[^/\s'@]$/, 'a URL'),
@@ -116,7 +116,7 @@ export function settingsFrom(context: (key: string) => unknown, surroundings: Su
     restock: read('restock'),
     /** The other settings of the shop that somebody has chosen, as environment variables such as BAZAAR_CURRENCY. */
     variables: Object.fromEntries(chosen.map(key => [variableName(key), String(read(key))])),
-    /** The profile that gives the machine its rights in AWS, for example for sessions with Session Manager. Null for none. */
+    /** The IAM instance profile of the machine, needed for example for Session Manager. Null for none. */
     instanceProfile,
     /** The key pair that may log in with ssh, and the addresses from which it may. Null if nobody may log in. */
     ssh: keyPair === null || from === null ? null : { keyPair, from },
@@ -130,7 +130,7 @@ export const noRepository =
 
 /** The AWS account that publishes Ubuntu's images. */
 export const canonical = '099720109477'
-/** The name of Ubuntu's images. The date at its end differs. */
+/** The name pattern of the Ubuntu 24.04 images. The `*` stands for the build date. */
 export const ubuntu = 'ubuntu/images/hvm-ssd-gp3/ubuntu-noble-24.04-amd64-server-*'
 
 /** The device name of the volume with the orders. Linux shows it under another name. */

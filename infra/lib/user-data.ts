@@ -2,13 +2,13 @@ import { readFileSync } from 'node:fs'
 import { MultipartBody, MultipartUserData } from 'aws-cdk-lib/aws-ec2'
 import type { Settings } from './settings.ts'
 
-/** Makes the machine run the script at every start, not only at the first, because the machine restarts to get a new commit. */
+/** A cloud-init config that runs the setup script at every boot, because a new commit is deployed by rebooting. */
 const everyBoot = `#cloud-config
 cloud_final_modules:
 - [scripts-user, always]
 `
 
-/** The port of the front-end if there is a domain. The public ports then belong to Caddy, the server with the certificate. */
+/** The front-end's port when the shop has a domain. Caddy, the HTTPS reverse proxy, then has the public ports. */
 const portBehindCaddy = 8080
 
 /** The settings and the script `user-data.sh` as a MIME message, which cloud-init can read. */

@@ -41,7 +41,6 @@ function lookupRoutes(app: Service, catalog: Catalog): void {
     if (limit !== undefined) return catalog.page(Number(least), after, Number(limit), inside, offSale)
     const { index, data } = await catalog.list(Number(least), inside)
     reply.header('content-type', 'application/json; charset=utf-8')
-    // The list is JSON text already, so no serializer has to run.
     return `{"index":${index},"data":${data}}`
   })
 
@@ -52,7 +51,7 @@ function lookupRoutes(app: Service, catalog: Catalog): void {
 
   app.get('/changes', { exposeHeadRoute: false }, (_request, reply) => {
     if (feed.full) throw new BazaarError('OVERLOADED', `${feedReadersMax} front-ends follow the changes already`)
-    // The catalog's file may be ahead of a log that has lost entries. A front-end would then wait for an index that does not come.
+    // Refused until caught up: the catalog's snapshot may be ahead of the log, and front-ends would wait for its index forever.
     if (!catalog.ready) throw new BazaarError('NO_QUORUM', 'the catalog is still catching up with the log')
     reply.hijack()
     const { raw } = reply

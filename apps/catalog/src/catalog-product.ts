@@ -12,7 +12,7 @@ export interface CatalogProduct extends Product {
   isOffSale?: boolean
 }
 
-/** What the public, or people with a token (`inside`), may see. Null if the product is off sale or, with `offSale`, on sale. */
+/** A product's public fields; `inside` adds those for staff. Null unless the product's `isOffSale` equals `offSale`. */
 export function shownProduct(product: CatalogProduct, inside: boolean, offSale = false): Product | null {
   const { name, title, price, quantity, perCustomer, held, toPack = 0, sku, isOffSale = false } = product
   if (isOffSale !== offSale) return null
@@ -20,7 +20,7 @@ export function shownProduct(product: CatalogProduct, inside: boolean, offSale =
   return inside ? { ...shown, onShelf: quantity + held + toPack, sku } : shown
 }
 
-/** The price and the title that a list of products last gave a product. `index` is the log entry that set them. */
+/** The price and title that a product last got from the owner's or the sample product list, at log index `index`. */
 export interface Listing {
   /** The price on the list. Somebody may have changed the product's price since then. */
   price: number
@@ -31,23 +31,23 @@ export interface Listing {
   byOwner: boolean
 }
 
-/** The beginning of the keys of commands that add the sample products. Early releases also used it for the owner's products. */
+/** The idempotency key prefix of commands that add the sample products. Early releases also used it for the owner's products. */
 export const seedPurpose = 'seed'
 
 /**
- * The beginning of the keys of commands that set prices from the owner's list. It has the index of the log entry that set the
- * last listed price. So the key is a new one even if the list returns to an earlier price.
+ * The idempotency key prefix of commands that set a price from the owner's product list. It includes the log index of the list's
+ * previous change, so that going back to an earlier price is not mistaken for a retry.
  */
 export function listPurpose(before: Listing | null): string {
   return `list:${before?.index ?? 0}`
 }
 
-/** The beginning of the keys of commands that set titles and SKUs (article numbers) from the owner's list. */
+/** The idempotency key prefix of commands that set titles and SKUs from the owner's product list. */
 export function titlePurpose(before: Listing): string {
   return `title:${before.index}`
 }
 
-/** Returns the new value of `CatalogProduct.listed` after this log entry. `before` is the old value. */
+/** Returns the price and title that a product has from a product list after this log entry. Manual edits do not change them. */
 export function listingOf(entry: LogEntry & { type: 'product' }, before: Listing | null): Listing | null {
   const { index, price, key } = entry
   const title = entry.title ?? before?.title
@@ -61,11 +61,11 @@ export function areDefault(products: Pick<ReadonlyMap<string, Product>, 'size' |
   return products.size === defaultProducts.length && defaultProducts.every(isThere)
 }
 
-/** Items by name, in the sequence in which they were added. People can also find them by other spellings of the name. */
+/** A collection of named items, in insertion order. `find` also accepts other spellings of a name. */
 export class NamedItems<Item extends { readonly name: string; readonly place: number; readonly title?: string }> {
   readonly #items: Item[] = []
   readonly #byName = new Map<string, Item>()
-  /** Items whose names are not in the usual form (`productName`), by the usual form. If several have the same, the first counts. */
+  /** Maps a normalized name (see `productName`) to the first item that is stored under another spelling of that name. */
   readonly #byUsualName = new Map<string, Item>()
   readonly titles = new Titles<Item>()
 
@@ -73,7 +73,6 @@ export class NamedItems<Item extends { readonly name: string; readonly place: nu
     return this.#items.length
   }
 
-  /** Adds an item with a new name. */
   add(item: Item): void {
     this.#items.push(item)
     this.#byName.set(item.name, item)

@@ -21,7 +21,7 @@ export interface CatalogServiceParts {
   products: readonly ListedProduct[]
   /** True if `products` comes from the owner's own list, false if it has the sample products. */
   isOwners: boolean
-  /** The first stock, in units, of each product for which the list gives no quantity. */
+  /** The initial stock of each product that has no quantity in the product list. */
   stock: number
   /** How often all sold-out products are restocked. If undefined, only the sample products are restocked, every 10 s. */
   restockMs: number | undefined

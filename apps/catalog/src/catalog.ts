@@ -19,7 +19,7 @@ export class Catalog {
   readonly products: Products
   readonly feed: ChangeFeed
   readonly #waiters: Waiters
-  /** The log entry that the catalog has to reach after a start, before it answers look-ups. Null if it is unknown or reached. */
+  /** The log position that the catalog must reach after startup before it answers look-ups. Null if unknown or reached. */
   #catchUp: Place | null = null
   ready = false
   onReady: () => void = () => {}
@@ -34,7 +34,7 @@ export class Catalog {
     return this.#waiters.size
   }
 
-  /** Resolves when the log is applied up to `index`. Throws as `lookUp` does. */
+  /** Waits until the catalog has applied the log up to `index`. Throws `NO_QUORUM` on timeout. */
   async #reached(index: number): Promise<void> {
     if (this.ready && this.products.appliedIndex >= index) return
     if (await this.#waiters.wait(index)) return
@@ -42,7 +42,7 @@ export class Catalog {
     throw new BazaarError('NO_QUORUM', `the catalog ${state}; a look-up needs index ${index}`)
   }
 
-  /** Returns a product; null if none is on sale. Throws `NO_QUORUM` after `waitMaxMs`, `OVERLOADED` if too many look-ups wait. */
+  /** Returns a product, or null if it is not on sale. First waits for the log to reach `index`; throws `NO_QUORUM` on timeout. */
   async lookUp({ name, index, inside }: Lookup): Promise<Reading<Product | null>> {
     await this.#reached(index)
     return { index: this.products.appliedIndex, data: this.products.product(name, inside) }
@@ -62,7 +62,7 @@ export class Catalog {
     throw new BazaarError('INVALID', `after must be the name of a product, got ${JSON.stringify(asked[0])}`)
   }
 
-  /** Applies lines of the log. Empty lines are heartbeats. Throws at a damaged line, but has then applied the lines before it. */
+  /** Applies log lines to the products, skipping empty lines (heartbeats). Throws at the first corrupt line. */
   apply(lines: Buffer): void {
     const changed = new Set<string>()
     const line = new LineCursor(lines)
@@ -77,7 +77,7 @@ export class Catalog {
     }
   }
 
-  /** Sets the entry that the catalog has to reach before it answers look-ups. Only the first call after a start counts. */
+  /** Sets the log position that the catalog must reach before it answers look-ups. Later calls are ignored. */
   catchUpTo(goal: Place): void {
     if (this.ready || this.#catchUp !== null) return
     this.#catchUp = goal
@@ -109,9 +109,9 @@ export class Catalog {
   }
 }
 
-/** How long a look-up may wait in the catalog. The front-end waits longer, so it still gets the catalog's answer. */
+/** How long a look-up may wait for the log. Shorter than the front-end's timeout, so that the front-end gets the error. */
 export const waitMaxMs = 400
-/** How many look-ups may wait at once. A front-end never has more than this under way. */
+/** How many look-ups may wait for the log at once. This equals a front-end's limit on pending look-ups. */
 export const waitersMax = 4096
 
 interface Waiter {
@@ -120,7 +120,6 @@ interface Waiter {
   resolve: (reached: boolean) => void
 }
 
-/** Look-ups that wait until the log is applied up to an index. */
 export class Waiters {
   readonly #clock: Clock
   readonly #waiting = new Set<Waiter>()

@@ -4,7 +4,7 @@ import { BazaarError, type Clock, type Command, type CommandResult, expectFailur
 
 /** How long to wait for a leader. An election takes less time. */
 export const leaderSearchMaxMs = 2_000
-/** How long the leader may take to answer. This is longer than for orders, because no customer waits. */
+/** The timeout of one request to the leader. It is longer than for orders, because no customer is waiting. */
 const attemptTimeoutMs = 2_000
 /** How many times `execute` tries to send the commands before it throws. Its callers try again later anyway. */
 const attemptsMax = 3
@@ -20,7 +20,7 @@ export class Commands {
     this.#leader = new KnownLeader(replicas, clock)
   }
 
-  /** Sends commands to the leader, and repeats them after a failure. This is safe: each takes effect only once under its key. */
+  /** Sends commands to the leader, with retries. Retrying is safe, because each command has an idempotency key. */
   async execute(commands: readonly Command[]): Promise<CommandResult[]> {
     for (let attempt = 1; ; attempt++) {
       const name = await this.#leader.find(this.#clock.now() + leaderSearchMaxMs)
@@ -40,8 +40,8 @@ export class Commands {
 }
 
 /**
- * The key of a command that the catalogs send by themselves. All catalogs make the same key, so the command takes effect once. Long
- * names are hashed, because the length of keys is limited. The key has a space, so that no client can use it.
+ * Builds the idempotency key for a command of a catalog. All catalogs build the same key, so the command takes effect once. The
+ * key contains a space, which clients' keys may not, so the two never collide.
  */
 export function commandKey(purpose: string, name: string): string {
   const key = `${purpose} ${encodeURIComponent(name)}`

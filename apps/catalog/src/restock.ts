@@ -17,7 +17,7 @@ export const defaultIntervalMs = 10_000
 /** How many units a sold-out product gets; 0 leaves it sold out. */
 export type RestockLevel = (product: Readonly<CatalogProduct>) => number
 
-/** Restocks every product with the quantity that the list gives. If the list gives none, the product gets `usual` units. */
+/** Restocks every product to its quantity in the product list (`initial`), or to `usual` units if it has none there. */
 export function restockAll(initial: readonly Product[], usual: number): RestockLevel {
   const levels = new Map(initial.map(({ name, quantity }) => [name, quantity]))
   return ({ name }) => levels.get(productName(name)) || usual
@@ -37,8 +37,8 @@ export interface RestockParts {
 }
 
 /**
- * Restocks sold-out products every `intervalMs`, and returns a function that stops this. The key of each command has the index of
- * the log entry that took the last unit. So a product is restocked only once, even if several catalogs try.
+ * Restocks sold-out products every `intervalMs`, and returns a function that stops the timer. Each command's idempotency key
+ * includes the log index of the product's last change, so several catalogs together restock it only once.
  */
 export function restockRegularly({ catalog, commands, clock, intervalMs, levelOf }: RestockParts): () => void {
   let isUnderWay = false

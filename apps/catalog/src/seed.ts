@@ -35,7 +35,7 @@ export async function readProductList(path: string | undefined): Promise<readonl
   }
 }
 
-/** The pauses between two attempts. They are short at first, because a shop opens only when it has its products. */
+/** The backoff between attempts to add the products. It starts short, because the shop cannot open without them. */
 const pauses: Backoff = { firstMs: 20, maxMs: 1_000 }
 
 interface ListParts {
@@ -43,7 +43,7 @@ interface ListParts {
   commands: Pick<Commands, 'execute'>
   clock: Clock
   products: readonly FirstProduct[]
-  /** The beginning of the commands' keys. It shows in the log whether the products are the owner's or the samples. */
+  /** The prefix of the commands' idempotency keys. In the log, it distinguishes the owner's products from the samples. */
   purpose?: string
 }
 
@@ -77,7 +77,7 @@ abstract class ListWork {
 
 const seededKey = commandKey('seeded', 'products')
 
-/** Puts the first products into a new shop. Several catalogs may do this at once, because all of them use the same keys. */
+/** Adds the initial products to a new shop. Several catalogs may do so at once, because they use the same idempotency keys. */
 export class Seed extends ListWork {
   protected override async attempt(): Promise<boolean> {
     const { catalog, commands, products, purpose = seedPurpose } = this.parts
@@ -95,20 +95,20 @@ export class Seed extends ListWork {
   }
 }
 
-/** The command that adds a product. If possible, its type is `product`, because leaders of older releases do not know `put`. */
+/** Builds the command that adds a product. Uses the type `put` only for extra fields, because older releases do not know it. */
 function newProduct({ name, price, quantity, ...others }: FirstProduct, key: string): Command {
   const type = Object.keys(others).length === 0 ? 'product' : 'put'
   return { type, key, name, price, quantity, ...others }
 }
 
-/** True if the product exists. `KEY_REUSED` means that another catalog has added it, from a list with another price or stock. */
+/** Whether the command to add a product succeeded. `KEY_REUSED` counts as success: another catalog has added the product. */
 function isDone({ error }: CommandResult): boolean {
   return error === undefined || error.reason === 'KEY_REUSED'
 }
 
 /**
- * Brings new products, prices and titles from the owner's list into an existing shop. The log shows which lines were carried out,
- * so a price that somebody has changed by hand stays. So do the stock, and products that are no longer on the list.
+ * Applies new products, prices and titles from the owner's product list to an existing shop. Each change in the list is applied
+ * only once, so a later manual price change is kept. Existing stock is never changed, and no product is removed.
  */
 export class OwnerList extends ListWork {
   #changes: ListChanges | null = null
@@ -116,7 +116,7 @@ export class OwnerList extends ListWork {
   /** The names of new products that the leader has refused, because the shop is full. */
   readonly #refused = new Set<string>()
 
-  /** What the list has changed since this process started; null until everything is done. */
+  /** What the owner's product list has changed in the shop since startup; null until the whole list is applied. */
   get changes(): ListChanges | null {
     if (!this.#applied || this.#changes === null || this.#refused.size === 0) return this.#applied ? this.#changes : null
     const added = this.#changes.added.filter(name => !this.#refused.has(name))
@@ -132,7 +132,7 @@ export class OwnerList extends ListWork {
     const missing = lines.flatMap(line => (this.#refused.has(line.wanted.name) ? [] : (commandFor(line) ?? [])))
     for (let at = 0; at < missing.length; at += commandsPerRequestMax) {
       const together = missing.slice(at, at + commandsPerRequestMax)
-      // If this fails, the next attempt finds the same products missing, and sends them again.
+      // A failed request is ignored, because the next attempt sends the missing products again.
       const results = (await commands.execute(together).catch(expectFailure)) ?? []
       for (const [place, { error }] of results.entries()) {
         const command = together[place] as Command & { name: string }
@@ -144,18 +144,18 @@ export class OwnerList extends ListWork {
   }
 }
 
-/** A line of the owner's list, and the product in the shop that the line is about; null for a new product. */
+/** A row of the owner's product list (`wanted`), and the matching product in the shop, which is null if the product is new. */
 interface ListLine {
   wanted: FirstProduct
   product: Readonly<CatalogProduct> | null
 }
 
-/** Finds the product of each line by name or SKU, or else by title, because earlier lists without SKUs used titles as names. */
+/** Pairs each row of the product list with a shop product: by name or SKU, or else by title (old lists used titles as names). */
 function matched(list: readonly FirstProduct[], products: Products): ListLine[] {
   const byName = new Map<string, Readonly<CatalogProduct>>()
   const bySku = new Map<string, Readonly<CatalogProduct>>()
   for (const product of products.all()) {
-    // Older releases stored names as people typed them, so the names are brought into their usual form here.
+    // The name is normalized, because older releases stored names exactly as they were typed.
     byName.set(productName(product.name), product)
     if (product.sku !== undefined) bySku.set(product.sku, product)
   }
@@ -179,7 +179,7 @@ function codeOf({ name, sku = name }: FirstProduct): string {
   return sku
 }
 
-/** The command that carries out a line of the list; null if the log shows that the line was carried out before. */
+/** Returns the command that applies a row of the product list to the shop; null if the row has been applied before. */
 function commandFor({ wanted, product }: ListLine): Command | null {
   if (product === null) return newProduct(wanted, commandKey(listPurpose(null), wanted.name))
   const { name, listed } = product

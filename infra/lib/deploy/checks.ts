@@ -9,14 +9,13 @@ import { DeployError } from './error.ts'
 export interface Subject {
   cloud: Cloud
   settings: Settings
-  /** The existing machine, or null before the first deployment. */
   machine: DeployedMachine | null
 }
 
 /** A check returns its result in a few words, or throws a `DeployError` that says what to do. */
 type Check = (subject: Subject) => Promise<string>
 
-/** The first checks before a deployment. The later checks ask AWS, which needs valid credentials. */
+/** The checks that run first before a deployment, because the later checks need valid AWS credentials. */
 export const checksOfWho: Record<string, Check> = {
   credentials: ({ cloud }) => checkCredentials(cloud),
   commit: async subject => checkCommit(await repositoryOf(subject), subject.settings.commit),
@@ -44,7 +43,7 @@ async function repositoryOf({ cloud, settings: { repository, repositoryKey } }: 
   return { address: repository, key: repositoryKey === null ? null : await cloud.parameter(repositoryKey) }
 }
 
-/** Says where the orders will be, and what a lost volume takes with it. */
+/** Describes where the orders will be stored (volume or database), and warns if the previous volume is lost. */
 async function checkOrders({ cloud, settings, machine }: Subject): Promise<string> {
   const { database, adminToken, dataVolume, generation } = await continuationOf(settings, cloud)
   if (adminToken !== null) await cloud.parameter(adminToken)
@@ -74,7 +73,7 @@ async function checkInstanceType({ cloud, settings: { instanceType } }: Subject)
   throw new DeployError(`${cloud.region} does not offer ${instanceType}: try --instance-type t3.micro, or another --region`)
 }
 
-/** Checks that the account can have one more IP address. EC2 does not tell how many machines the account may have. */
+/** Checks that the account's quota allows one more Elastic IP. The quota for instances is not checked: EC2 does not report it. */
 async function checkQuota({ cloud, settings, machine }: Subject): Promise<string> {
   if (machine !== null || (await cloud.outputs(settings.stackName)).Url !== undefined) return 'the stack has its address'
   const { AccountAttributes = [] } = await cloud.client.send(new ec2.DescribeAccountAttributesCommand({}))
@@ -128,7 +127,7 @@ async function newestImage(cloud: Cloud): Promise<string> {
   throw new DeployError(`${cloud.region} has no image ${ubuntu}: say which with --ami`)
 }
 
-/** How many minutes the credentials must still be valid. If they end during a deployment, only half of the stack is made. */
+/** How long the credentials must remain valid. If they expired during a deployment, the stack would be left half built. */
 const neededMinutes = 15
 
 const howToGetCredentials =

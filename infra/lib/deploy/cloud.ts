@@ -41,7 +41,7 @@ export class Cloud {
     return Parameter?.Value ?? ''
   }
 
-  /** The id of the account, as the owner of any security group. */
+  /** Returns the AWS account id, which it reads from the owner field of the default security group. */
   async account(): Promise<string | undefined> {
     const Filters = [{ Name: 'group-name', Values: ['default'] }]
     return (await this.client.send(new ec2.DescribeSecurityGroupsCommand({ Filters }))).SecurityGroups?.[0]?.OwnerId
@@ -73,7 +73,7 @@ export class Cloud {
       imageId: instance.ImageId ?? '',
       zone: instance.Placement?.AvailabilityZone ?? '',
       launchTime: instance.LaunchTime ?? null,
-      /** The shop's URL with the machine's IP address, which works even before the domain leads there. Null without an address. */
+      /** The shop's http URL by IP address, which works before DNS is set up. Null if the machine has no IP address. */
       plainUrl,
       url: domain === '' ? plainUrl : `https://${domain}`,
       commit: tag('bazaar:commit'),
@@ -82,7 +82,7 @@ export class Cloud {
     }
   }
 
-  /** The volumes of a stack, or those of these volumes that still exist. */
+  /** Lists the volumes of a stack or, if `ids` is given, the existing volumes with those ids. */
   async dataVolumes(stack: string, ids?: string[]) {
     const Filters = [ids === undefined ? ofStack(stack) : { Name: 'volume-id', Values: ids }]
     const { Volumes = [] } = await this.client.send(new ec2.DescribeVolumesCommand({ Filters }))
@@ -94,7 +94,7 @@ export class Cloud {
     }))
   }
 
-  /** Begins a snapshot of a volume and returns the snapshot's id. A tag of the snapshot names the zone, which `restore` needs. */
+  /** Starts a snapshot of a volume and returns its id. The snapshot is tagged with the availability zone, for `restore`. */
   async createSnapshot(volume: string, stack: string, zone: string): Promise<string> {
     const Tags = [...tagsOf(stack), { Key: 'bazaar:zone', Value: zone }]
     const TagSpecifications = [{ ResourceType: 'snapshot' as const, Tags }]
@@ -121,7 +121,7 @@ export class Cloud {
     return VolumeId
   }
 
-  /** The text on the machine's console. `isLatest` is false if EC2 shows only the first minutes after a start or stop. */
+  /** Returns the machine's console output. `isLatest` is false if EC2 only has the output from around the last start or stop. */
   async console({ id, state, type }: DeployedMachine) {
     const described = new ec2.DescribeInstanceTypesCommand({ InstanceTypes: [type as ec2._InstanceType] })
     const { InstanceTypes = [] } = state === 'running' ? await this.client.send(described) : {}
@@ -142,7 +142,7 @@ export class Cloud {
     await this.client.send(new ec2.DeleteVolumeCommand({ VolumeId: id }))
   }
 
-  /** The public address. A stopped machine keeps its Elastic IP, but EC2 does not show it with the machine. */
+  /** Returns the machine's public IP address. For a stopped machine, EC2 omits it, so the Elastic IP is looked up instead. */
   async #address({ InstanceId = '', PublicIpAddress }: ec2.Instance): Promise<string | null> {
     if (PublicIpAddress !== undefined) return PublicIpAddress
     const Filters = [{ Name: 'instance-id', Values: [InstanceId] }]

@@ -10,7 +10,7 @@ import { clusterAt } from './shop.ts'
 
 const fetchTimeoutMs = 120_000
 
-/** The log format of old releases, which do not say what format they have. */
+/** The log format version that is assumed for old releases, which do not report one. */
 const firstFormat = 1
 
 export interface Repository {
@@ -25,7 +25,7 @@ export async function checkCommit(repository: Repository, commit: string): Promi
   return `${commit.slice(0, 12)} is in ${repository.address}`
 }
 
-/** Finds the newest log format that a commit can read. Fetches the commit without this user's keys, as the machine must. */
+/** Returns the newest log format that a commit can read. Fetches the commit with only the credentials that the machine has. */
 async function formatOfCommit(repository: Repository, commit: string): Promise<number> {
   const folder = mkdtempSync(join(tmpdir(), 'bazaar-fetch-'))
   try {
@@ -48,7 +48,7 @@ async function formatOfCommit(repository: Repository, commit: string): Promise<n
   }
 }
 
-/** Writes the repository's key into `file`. Returns the variables that make git use the key, as `unlock` in user-data.sh does. */
+/** Writes the repository's deploy key or token to `file`, and returns the environment variables that make git use it. */
 function withKey({ address, key }: Repository, file: string): NodeJS.ProcessEnv {
   if (key === null) return {}
   const isForSsh = key.includes('PRIVATE KEY')
@@ -69,8 +69,8 @@ function withKey({ address, key }: Repository, file: string): NodeJS.ProcessEnv 
 }
 
 /**
- * The environment variables for git, without this user's access to private repositories, because the machine does not have that
- * access. Git then ignores its settings and `~/.netrc`, and asks nobody for a password. `home` is a folder without such files.
+ * Returns an environment in which git has none of this user's credentials or settings, like git on the deployed machine. `home`
+ * replaces the home folder, and must have no `.gitconfig` or `.netrc`.
  */
 function withoutKeys(home: string): NodeJS.ProcessEnv {
   const kept = Object.entries(process.env).filter(([name]) => !/^(GIT_(?!SSL_|EXEC_PATH$)|XDG_CONFIG_HOME$)/.test(name))
@@ -78,7 +78,7 @@ function withoutKeys(home: string): NodeJS.ProcessEnv {
   return { ...Object.fromEntries(kept), HOME: home, GIT_CONFIG_NOSYSTEM: '1', ...nobodyToAsk }
 }
 
-/** Checks that the commit can read the shop's log. If the shop does not answer, assumes the newest format that the shop knows. */
+/** Checks that the new commit can read the shop's log format. If the shop is down, assumes its old commit's newest format. */
 export async function checkLogFormat(repository: Repository, commit: string, machine: DeployedMachine) {
   const { replicas } = await clusterAt(machine.plainUrl)
   const formats = replicas.filter(({ role }) => role !== 'down').map(({ format = firstFormat }) => format)

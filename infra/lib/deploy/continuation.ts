@@ -3,11 +3,10 @@ import type { Cloud } from './cloud.ts'
 import { DeployError } from './error.ts'
 
 /**
- * Completes the settings with the outputs of the stack's last deployment. Throws a `DeployError` if the shop would then open
- * without its orders.
+ * Completes the settings with the outputs of the stack's last deployment. Throws a `DeployError` if the orders would be lost.
  *
- * CloudFormation does not notice that a machine was deleted: it finds nothing to do, or fails to change the machine. So a lost
- * machine gets a successor of the next generation, whose resources have new names. The address and the firewall stay.
+ * If the machine was deleted, `generation` is incremented. That gives the machine's resources new names, so that CloudFormation,
+ * which does not notice the deletion, creates them again.
  */
 export async function continuationOf(given: Settings, cloud: Cloud): Promise<Settings> {
   const outputs = await cloud.outputs(given.stackName)
@@ -19,7 +18,7 @@ export async function continuationOf(given: Settings, cloud: Cloud): Promise<Set
       `${given.stackName} has its orders ${place}: say --database ${option} (cdk: -c database=${option}). To move the orders, run bazaar backup and bazaar restore, destroy the stack, and deploy it again`,
     )
   }
-  // A closed shop stays closed, even if the disk that knows this is lost.
+  // Carries over who may order (BAZAAR_ORDERS), so that a restricted shop stays restricted even if its disk is lost.
   const variables = { ...(Orders && { BAZAAR_ORDERS: Orders }), ...given.variables }
   const settings = { ...given, variables, generation: Number(Generation) }
   if ((await cloud.machine(given.stackName, InstanceId)) !== null) {

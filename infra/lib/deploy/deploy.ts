@@ -8,7 +8,7 @@ import type { Cloud, DeployedMachine } from './cloud.ts'
 import { type Deployment, machineOf, newestImage, saveSettings } from './deployment.ts'
 import { kept } from './destroy.ts'
 
-/** How long the shop may take to open after CloudFormation has finished, as in `opening_limit` of user-data.sh. */
+/** How long the shop may take to accept orders after CloudFormation has finished. Matches `opening_limit` in user-data.sh. */
 const openingLimit = '180s'
 
 /** Makes a machine that runs the commit, or restarts the existing machine with this commit. Returns the exit status. */
@@ -57,17 +57,14 @@ async function withType(given: Deployment, machine: DeployedMachine | null, ask:
 
 const addressesOf = (name: string): Promise<{ address: string }[]> => lookup(name, { all: true, family: 4 })
 
-/** Says whether the domain leads to the machine, as it must for a certificate. If it does not, also says what to do. */
+/** Returns a message on whether the domain resolves to the machine's IP address, which the HTTPS certificate requires. */
 export async function domainAdvice(domain: string, address: string, resolve = addressesOf): Promise<string> {
   const found = (await resolve(domain).catch(() => [])).map(({ address }) => address)
   if (found.includes(address)) return `${domain} leads to ${address}; the first certificate takes a minute`
   return `${domain} leads to ${found.join(', ') || 'nowhere'}: give it an A record with ${address}; within half an hour after that it has its certificate`
 }
 
-/**
- * The instance type if nobody has chosen one. An account on AWS's free plan can use only some types, depending on the age of the
- * account. If the usual type is not one of them, asks the person whether to use the smallest free type instead.
- */
+/** Returns the default instance type. If the account's free tier lacks that type, offers the user the smallest free one. */
 export async function usualType({ instanceType }: Settings, cloud: Cloud, ask: typeof askPerson): Promise<string> {
   const free = await freeTypes(cloud)
   const [smallest] = free
@@ -79,7 +76,7 @@ export async function usualType({ instanceType }: Settings, cloud: Cloud, ask: t
   return instanceType
 }
 
-/** The types that the account may use for free and that can run the shop. The one with the least memory comes first. */
+/** The x86 instance types in the account's free tier, sorted by memory, smallest first. */
 async function freeTypes(cloud: Cloud): Promise<string[]> {
   const Filters = [
     { Name: 'free-tier-eligible', Values: ['true'] },

@@ -14,7 +14,7 @@ export interface Deployment {
   context: Partial<Record<ContextKey, string>>
 }
 
-/** Used as the commit id outside a git checkout. Only a deployment needs a real id, and reports that it has none. */
+/** A placeholder commit id for use outside a git checkout, so that commands that need no commit, like `status`, still work. */
 const noCommit = '0'.repeat(40)
 
 export async function deploymentOf({ context: given, command, words: [word] }: DeployOptions): Promise<Deployment> {
@@ -45,15 +45,15 @@ export function nothingThere({ stackName }: Settings, region: string): string {
   return `there is no machine of ${stackName} in ${region}: bazaar deploy makes one`
 }
 
-/** The file in which the CDK saves answers from AWS. Our settings are there too, so that `cdk deploy` and `cdk diff` use them. */
+/** The CDK's context file. Our settings are saved in it too, so that `cdk deploy` and `cdk diff` use them. */
 const file = fileURLToPath(new URL('../../cdk.context.json', import.meta.url))
 
 /** Matches the saved settings that name an existing volume. They are removed when the volume is deleted. */
 export const takenVolume = /^(dataVolume|zone)$/
-/** Matches the key of the image that the CDK has saved. A new machine needs a newer image, because Ubuntu withdraws old ones. */
+/** Matches the context key of the cached Ubuntu image id. A new machine needs a fresh id: Ubuntu withdraws old images. */
 export const newestImage = /^ami:/
 
-/** Saves settings for later commands, except the commit, which each deployment chooses again. Removes the `forgotten` keys. */
+/** Saves all settings except the commit for later commands. Removes saved keys that match a pattern in `forgotten`. */
 export function saveSettings({ commit: _, ...kept }: Deployment['context'], ...forgotten: RegExp[]): void {
   const all = Object.entries({ ...readAll(), ...kept }).filter(([key]) => !forgotten.some(keys => keys.test(key)))
   writeFileSync(file, `${JSON.stringify(Object.fromEntries(all), null, 2)}\n`)

@@ -18,7 +18,7 @@ const commands = {
 const linesMax = 10_000
 
 const keys = Object.keys(contextKeys) as ContextKey[]
-/** If a setting is given several times, the last value counts. */
+/** The definition of a command-line option for a deployment setting. If the option is repeated, the last value wins. */
 const setting = { type: 'string', multiple: true, valueHint: 'VALUE', description: '' } as const
 const definitions = {
   ...(Object.fromEntries(keys.map(key => [key, setting])) as Record<ContextKey, typeof setting>),

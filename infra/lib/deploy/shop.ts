@@ -2,7 +2,7 @@ import type { CatalogStatus, OrderStatus } from '@bazaar/contract'
 
 const answerTimeoutMs = 5_000
 
-/** A replica or catalog in the answer to `GET /cluster`. A process that is down or of an old release lacks members. */
+/** A replica or catalog in the response to `GET /cluster`. Fields are missing if the process is down or runs an old release. */
 export type Process = { name: string; role: string; lag?: number } & Partial<Omit<OrderStatus & CatalogStatus, 'role'>>
 
 /** The shop's answer to a GET request; null if the shop has no address or does not answer. */

@@ -43,7 +43,6 @@ export async function logs(deployment: Deployment, lines: number): Promise<numbe
   return 0
 }
 
-/** Measures the shop on the machine with `bazaar bench`. `words` are its options. */
 export async function bench(deployment: Deployment, words: readonly string[]): Promise<number> {
   const { id, url } = await machineOf(deployment)
   if (url === null) throw new DeployError(`${id} has no address`)

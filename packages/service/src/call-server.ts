@@ -13,12 +13,12 @@ import { internalError } from './error-handler.ts'
 
 /** How many channels (connections on which other processes send calls) may be open at once. Further ones are refused. */
 export const channelsMax = 64
-/** How many bytes of its answers a caller may leave unread before its channel is closed. */
+/** How many response bytes a caller may leave unread before its connection is closed. */
 const unsentBytesMax = 8 << 20
 /** How long callers may take to read their last answers when the server stops. */
 export const lastAnswersMaxMs = 1000
 
-/** Carries out a call from another process. If it throws, the caller gets an error. If the caller leaves, `callerGone` aborts. */
+/** Handles a call from another process. A thrown error is sent to the caller. `callerGone` aborts if the caller disconnects. */
 export type Execute = (asked: unknown, callerGone: AbortSignal) => Promise<unknown>
 
 export interface ServedCalls {
@@ -34,7 +34,7 @@ export class CallServer {
   readonly #channels = new Map<Duplex, number>()
   #stopping = false
 
-  /** `onBug` gets every error of `execute` that is not a BazaarError. The caller does not learn its cause. */
+  /** `onBug` is called with unexpected errors (not BazaarError) from the handlers. The remote caller only gets INTERNAL. */
   constructor(server: Server, served: readonly ServedCalls[], onBug: (error: unknown) => void) {
     this.#served = served
     this.#onBug = onBug
@@ -72,7 +72,7 @@ export class CallServer {
       try {
         for (const line of splitter.push(chunk)) void this.#answer(socket, callOf(line), execute, callerGone.signal)
       } catch {
-        // This line is not a call, so the rest of the channel cannot be understood either.
+        // A malformed line closes the connection, because the data after it cannot be trusted either.
         socket.destroy()
       }
     }
@@ -109,7 +109,7 @@ export class CallServer {
   }
 }
 
-/** Throws an Error if the line is not a call. `execute` checks what the call asks for. */
+/** Parses a line of JSON as a call, and throws if it has no id. The call's content is validated later, by its handler. */
 function callOf(line: string): CallLine<unknown> {
   const call: CallLine<unknown> | null = JSON.parse(line)
   if (!Number.isSafeInteger(call?.id)) throw new Error('a call without an id')

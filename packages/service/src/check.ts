@@ -2,10 +2,9 @@ import { BazaarError } from '@bazaar/contract'
 import { Ajv, type ValidateFunction } from 'ajv'
 import type { Static, TSchema } from 'typebox'
 
-/** How many characters of a value an error message shows. */
 const shownCharactersMax = 80
 
-/** Options of Ajv, which checks values against schemas. It does not check the schemas, so that processes start faster. */
+/** Options for Ajv, the JSON schema validator. The schemas themselves are not validated, so that processes start faster. */
 export const ajvOptions = {
   coerceTypes: false,
   removeAdditional: false,
@@ -16,11 +15,8 @@ export const ajvOptions = {
 } as const
 
 /**
- * Makes a function that checks values from a file, the environment or another process, with the same rules as HTTP requests. The
- * function fills in defaults and returns the value. `place` is what error messages call the value as a whole, such as
- * `the environment`.
- *
- * @throws BazaarError INVALID, from the function that is returned, with a message that names field, rule and value
+ * Returns a validator for `schema`, which fills in defaults and returns the value, or throws BazaarError INVALID. `place` names
+ * the whole value in error messages, such as `the environment`.
  */
 export function checkOf<T extends TSchema>(schema: T, place: string): (value: unknown) => Static<T> {
   const validate: ValidateFunction = new Ajv({ ...ajvOptions, strict: false }).compile(schema)
@@ -55,7 +51,7 @@ export interface Rule {
   maxItems?: number
 }
 
-/** Returns a message like `quantity must be 1..1000000, got "2"`. `place` is the name for a value that is wrong as a whole. */
+/** Turns schema errors into a message like `quantity must be 1..1000000, got "2"`. `place` names the whole value, like `body`. */
 export function explainViolation(violations: readonly Violation[], place: string): string {
   const violation = violations.at(-1)
   if (violation === undefined) return `${place} is not valid`
@@ -64,7 +60,7 @@ export function explainViolation(violations: readonly Violation[], place: string
   const within = instancePath === '' ? '' : `${field}.`
   if (keyword === 'required') return explainMissing(within, String(params.missingProperty), parentSchema)
   if (keyword === 'additionalProperties') return `${within}${fieldName(String(params.additionalProperty))} is not a known field`
-  // A secret must not get into the log.
+  // The message omits the value of a secret (`writeOnly`), so that the secret does not end up in the log.
   const got = parentSchema.writeOnly === true ? '' : `, got ${show(data)}`
   return `${field} must be ${describeRule(parentSchema, data)}${got}`
 }
@@ -74,7 +70,7 @@ function explainMissing(within: string, field: string, { properties }: Rule): st
   return `${within}${field} is missing${rule === undefined ? '' : `: it must be ${describeRule(rule)}`}`
 }
 
-/** What the schema demands, as text after "must be". If the schema has a `description`, that is the text. */
+/** Describes a schema's rule for an error message, as the text after "must be", such as `at least 1`. */
 function describeRule(rule: Rule, value?: unknown): string {
   if (rule.description !== undefined) return rule.description
   if (rule.const !== undefined) return JSON.stringify(rule.const)
@@ -94,12 +90,12 @@ function describeRange({ minimum, maximum }: Rule, otherwise: string): string {
   return maximum === undefined ? otherwise : `at most ${maximum}`
 }
 
-/** A value for an error message: its JSON, shortened. Numbers that JSON does not know, such as Infinity, are shown as well. */
+/** Formats a value for an error message as shortened JSON. Numbers skip JSON, which would turn Infinity into null. */
 function show(value: unknown): string {
   return cut(typeof value === 'number' ? String(value) : jsonOf(value))
 }
 
-/** Clients may send any text as the name of a field. Names that are not simple words are shown in quotes. */
+/** Formats a field name from a client for an error message. Names that are not simple words are quoted. */
 function fieldName(name: string): string {
   return /^\w+$/.test(name) ? cut(name) : show(name)
 }

@@ -2,24 +2,22 @@ import type { IncomingMessage, ServerResponse } from 'node:http'
 import type { Socket } from 'node:net'
 import { TimedResponse } from './durations.ts'
 
-/**
- * How many requests on one connection may wait until earlier requests are answered. Node keeps 8 KB of memory for each of them.
- */
+/** How many pipelined requests may queue on one connection. Node keeps 8 KB of memory for each. */
 const waitingMax = 128
-/** How many requests on all connections together may wait until earlier requests on their connection are answered. */
+/** How many pipelined requests may queue on all connections together. */
 const waitingTogetherMax = 4096
-/** A client that leaves the end of a long answer unread for so long is disconnected, because the answer stays in memory. */
+/** How long a client may stop reading a large response before it is disconnected, to free the response's memory. */
 const unreadMaxMs = 5000
-/** The time limit for reading an answer applies above this many unsent bytes. The system takes the last ones, read or not. */
+/** The timeout for reading a response applies only if more than this many bytes are still unsent. */
 const unreadBytesMin = 16 * 1024
 
-/** The requests that have no answer yet. A client that sends too many of them at once is refused. */
+/** Tracks the pending requests of each connection, to limit HTTP pipelining. */
 export class UnansweredRequests {
-  /** The answers that each connection waits for, in the order of the requests. Node sends them in this order. */
+  /** The pending responses of each connection, in the order of the requests. */
   readonly #answers = new WeakMap<Socket, ServerResponse[]>()
   #waiting = 0
 
-  /** Returns false if too many requests wait already. */
+  /** Registers a request. Returns false if too many pipelined requests are queued already. */
   add({ socket }: IncomingMessage, answer: ServerResponse): boolean {
     const answers = this.#answers.get(socket) ?? this.#follow(socket)
     if (answers.length > 0) {
@@ -34,7 +32,7 @@ export class UnansweredRequests {
     return true
   }
 
-  /** The last answer for which the client waits. An incomplete request does not count, because it gets no answer. */
+  /** The last pending response on a connection. Requests that have not fully arrived are skipped, as they get no response. */
   lastAnswer(socket: Socket): ServerResponse | undefined {
     return this.#answers.get(socket)?.findLast(({ req }) => req.complete)
   }
@@ -50,7 +48,7 @@ export class UnansweredRequests {
   }
 }
 
-/** An answer that the client must read in time. If the client does not, the connection is closed. */
+/** A response that closes its connection if the client stops reading it. */
 export class LimitedResponse<Request extends IncomingMessage = IncomingMessage> extends TimedResponse<Request> {
   // biome-ignore lint/suspicious/noExplicitAny: Node's method has three signatures
   override end(...parts: any[]): this {
@@ -58,9 +56,9 @@ export class LimitedResponse<Request extends IncomingMessage = IncomingMessage> 
     const { socket } = this
     if (socket === null || socket.writableLength <= unreadBytesMin) return this
     const usualMs = socket.timeout ?? 0
-    // This time begins anew whenever the client has read something.
+    // An idle timeout: it restarts whenever the client reads something.
     socket.setTimeout(unreadMaxMs)
-    // This listener must run before Node's own listener, because Node then sets another time limit if the connection is idle.
+    // Restores the previous timeout. The listener is prepended, so that it does not overwrite Node's keep-alive timeout.
     return this.prependOnceListener('finish', () => socket.setTimeout(usualMs))
   }
 }

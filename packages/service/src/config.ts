@@ -2,14 +2,13 @@ import { readSettings, replicasMax, type Setting, type SettingValues, variableNa
 import Type, { type Static, type TObject, type TProperties } from 'typebox'
 import { checkOf, type Rule } from './check.ts'
 
-/** A mistake of the person who started the process. The process prints only the message, and exits with status 2. */
+/** An error in the process's configuration. The process prints only the message, and exits with status 2. */
 export class ConfigError extends Error {
   override readonly name = 'ConfigError'
 }
 
 /** Environment variables that every process gets. Spread them into the `Type.Object` with the process's other variables. */
 export const commonEnvironment = {
-  /** The name of the process, such as `order-1`. */
   BAZAAR_NAME: Type.String({ pattern: '^[a-z]+-[1-9][0-9]?$', description: 'a name such as order-1' }),
   BAZAAR_DATA: Type.String({ pattern: '^/', description: 'an absolute path' }),
   BAZAAR_REPLICAS: Type.Integer({ minimum: 1, maximum: replicasMax, default: 3 }),
@@ -19,7 +18,7 @@ export const commonEnvironment = {
   BAZAAR_SUPERVISED: Type.Integer({ minimum: 0, maximum: 1, default: 0 }),
 }
 
-/** Reads variables by their schema. An empty variable counts as missing. Throws a ConfigError that names variable, rule and value. */
+/** Reads and validates environment variables. An empty variable counts as unset. Throws a ConfigError for an invalid one. */
 export function readConfig<T extends TProperties>(
   schema: TObject<T>,
   environment: Readonly<Record<string, string | undefined>> = process.env,
@@ -54,7 +53,7 @@ function isNumber(rule: Rule, text: string): boolean {
   return (rule.type === 'integer' || rule.type === 'number') && /^-?[0-9]+(\.[0-9]+)?$/.test(text)
 }
 
-/** Runs a process. A ConfigError ends it with status 2 and one line of text, and every other error with status 1. */
+/** Runs a process's `main`. If it throws, prints the error and exits with status 2 for a ConfigError, or else 1. */
 export async function runMain(main: () => Promise<void>): Promise<void> {
   try {
     await main()

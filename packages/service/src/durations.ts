@@ -4,11 +4,10 @@ import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify'
 /** The upper limits of the buckets for request durations, in seconds. Most requests take less than a millisecond. */
 const bounds = [0.0005, 0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10]
 
-/** Counts how many values lie in each of several ranges, called buckets. Prometheus, a monitoring program, reads these counts. */
+/** A histogram for Prometheus metrics: counts how many values fall into each bucket. */
 export class Histogram {
   /** The highest value of each bucket, in rising order. Higher values are counted in one more bucket. */
   readonly bounds: readonly number[]
-  /** How many values each bucket has. */
   readonly counts: number[]
   sum = 0
 
@@ -37,7 +36,7 @@ interface TimedRoute {
   readonly byStatus: Map<number, Histogram>
 }
 
-/** An answer that measures its time until `end` is called. The event `finish` comes only when the client has read it. */
+/** A response that records the request's duration at `end()`. The `finish` event would include the client's download time. */
 export class TimedResponse<Request extends IncomingMessage = IncomingMessage> extends ServerResponse<Request> {
   readonly #beganAt = performance.now()
   timedRoute: TimedRoute | null = null
@@ -75,7 +74,7 @@ export class RequestDurations {
     })
   }
 
-  /** The histograms, with the names of labels that OpenTelemetry uses. */
+  /** The duration histograms by route and status, labelled with OpenTelemetry's attribute names. */
   get values(): LabelledValue[] {
     return this.#routes.flatMap(({ method, route, byStatus }) =>
       Array.from(byStatus, ([status, value]) => ({

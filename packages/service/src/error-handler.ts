@@ -16,7 +16,7 @@ const reasonOfStatus: Readonly<Record<number, ErrorReason>> = {
   503: 'OVERLOADED',
 }
 
-/** Answers all errors in the same form. The cause of an unexpected error goes to the log only, with the id of the request. */
+/** Sends any error as a JSON error response. The cause of an unexpected error is only logged, with the request id. */
 export function answerError(error: FastifyError | BazaarError, request: FastifyRequest, reply: FastifyReply): void {
   const known = toBazaarError(error, request)
   const requestId = requestIdOf(request.headers)
@@ -25,7 +25,7 @@ export function answerError(error: FastifyError | BazaarError, request: FastifyR
     reply.header('retry-after', retryAfterSeconds)
   }
   reply.header('cache-control', 'no-store').header(requestIdHeader, requestId)
-  // If a body is too long, nobody reads the rest of it, so the connection must close, unless the whole body has arrived.
+  // Closes the connection if an oversized body is still arriving, because the rest of that body will never be read.
   const length = Number(request.headers['content-length'] ?? 0)
   const isTooLong = known.reason === 'BODY_TOO_LARGE' || length > (request.routeOptions.bodyLimit ?? bodyBytesMax)
   if (request.raw.complete) reply.removeHeader('connection')
@@ -36,7 +36,7 @@ export function answerError(error: FastifyError | BazaarError, request: FastifyR
   reply.code(known.code).send(known.toBody())
 }
 
-/** The error that a client gets if there is a mistake in the shop's program. It does not name the cause. */
+/** The error that a client gets for a bug in the shop. It does not reveal the cause. */
 export function internalError(): BazaarError {
   return new BazaarError('INTERNAL', 'the shop made a mistake; its log shows the cause')
 }
@@ -69,9 +69,8 @@ function messageOf(error: FastifyError, request: FastifyRequest): string {
 const broken = new WeakSet<Socket>()
 
 /**
- * Answers a request with an error if it is not HTTP, has too long headers, or has not arrived completely in time. Then closes the
- * connection. Earlier complete requests on the connection are answered first (RFC 9112, 9.3.2), because the client would
- * otherwise take this error for the answer to its order.
+ * Sends an error for a malformed, oversized or timed-out request, and closes the connection. Earlier requests on the connection
+ * get their responses first, so that the client does not mistake the error for one of them (RFC 9112, 9.3.2).
  */
 export function answerBrokenHTTP(error: Error & { code?: string }, socket: Socket, unanswered: UnansweredRequests): void {
   if (error.code === 'ECONNRESET') return void socket.destroy()
@@ -91,7 +90,7 @@ export function answerBrokenHTTP(error: Error & { code?: string }, socket: Socke
   else answer.once('finish', end)
 }
 
-/** The slashes in a path that the router ignores: all but one of several slashes in a row, and a slash at the end of the path. */
+/** Matches the slashes that the router ignores in a path: duplicate slashes and a trailing slash. */
 const needlessSlashes = /\/(?=\/)|(?<=.)\/$/g
 
 /** Answers unknown routes with 404, or 405 if the path has other methods (RFC 9110, 15.5.6). Call this before adding routes. */
@@ -108,7 +107,7 @@ export function answerUnknownRoute<T extends Pick<FastifyInstance, 'addHook' | '
     for (const [pattern, known] of methodsOfPath) {
       if (matches(pattern, path.replaceAll(needlessSlashes, ''))) for (const method of known) methods.add(method)
     }
-    // A route with `*` may fit both path and method. It has then declined the request itself, so the answer is 404, not 405.
+    // 404 if no route has this path, or if a wildcard route matched both path and method but declined the request.
     if (methods.size === 0 || methods.has(request.method)) {
       throw new BazaarError('ROUTE_NOT_FOUND', `no route for ${request.method} ${path}`)
     }
@@ -116,8 +115,8 @@ export function answerUnknownRoute<T extends Pick<FastifyInstance, 'addHook' | '
     reply.header('allow', allow)
     throw new BazaarError('METHOD_NOT_ALLOWED', `${path} takes ${allow}, not ${request.method}`)
   }
-  // Refuses the request before Fastify reads its body. Otherwise, the client would be told about a mistake in the body, and not
-  // that the route is unknown. This has the type `object`, because Fastify's types do not know that the hook is possible here.
+  // A hook that rejects unknown routes before the body is parsed, so that a body error cannot hide the 404. It is typed as
+  // `object`, because Fastify's types do not allow this hook here.
   const beforeBody: object = {
     onRequest: async (request: FastifyRequest, reply: FastifyReply) => refuse(request, reply),
   }

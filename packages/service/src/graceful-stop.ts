@@ -3,9 +3,9 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import type { FastifyInstance } from 'fastify'
 import type { Turns } from './turns.ts'
 
-/** How long a stopping service still answers requests. Each answer asks the client to use a new connection for the next one. */
+/** How long a stopping service keeps serving requests, with `Connection: close` on each response. */
 const lastRequestsMs = 900
-/** How long the service holds back new requests before it closes its port. It answers them after that. */
+/** How long a stopping service queues new requests just before it closes its port. It handles them once the port is closed. */
 const heldMs = 100
 /** How long clients that have just connected may take to send their first request after the port is closed. */
 const firstRequestsMs = 150
@@ -14,7 +14,7 @@ const sweepIntervalMs = 10
 /** Stops a service without losing a request, even if the request is still on its way, or its client is just connecting. */
 export class GracefulStop {
   #hasBegun = false
-  /** The requests that wait until the port is closed; null while requests need not wait. */
+  /** The requests that are queued until the port has closed; null when requests are handled at once. */
   #held: (() => void)[] | null = null
 
   /** Carries out a request at once or, if the port is about to close, as soon as it is closed. */
@@ -24,7 +24,7 @@ export class GracefulStop {
     else this.#held.push(carryOut)
   }
 
-  /** Makes a service that stops close connections after their last answer. Node closes only those that are idle at the start. */
+  /** Adds shutdown hooks that close each connection after its last response. Node alone closes only those already idle. */
   follow(service: Pick<FastifyInstance, 'server' | 'addHook'>, turns: Turns): void {
     const { server } = service
     let sweep: NodeJS.Timeout | undefined
@@ -34,14 +34,14 @@ export class GracefulStop {
       const isPublic = typeof server.address() === 'object'
       if (isPublic && (await openConnections(server)) > 0) {
         await eventLoopTurns(lastRequestsMs)
-        // From now on, new requests wait for their answer. When the port closes, the operating system resets connections that the
-        // server has not accepted yet. A client that waits for an answer does not open such a connection.
+        // Queues new requests, so that their clients wait instead of reconnecting. Closing the port would reset any connection
+        // that has not been accepted yet.
         this.#held = []
         await eventLoopTurns(heldMs)
       }
       const closeIdle = server.closeIdleConnections.bind(server)
       let turnsLeft = isPublic ? firstRequestsMs / sweepIntervalMs : 0
-      // Node calls this when the port closes, and would close connections before it has read requests that are on their way.
+      // Disables Node's own closing of idle connections, which would lose requests that are still in transit.
       if (isPublic) server.closeIdleConnections = () => {}
       sweep = setInterval(() => {
         if (server.listening) return
@@ -61,7 +61,7 @@ export class GracefulStop {
   }
 }
 
-/** Waits for at least `ms`, in short steps, because the process reads new requests only once in each turn of its event loop. */
+/** Sleeps for at least `ms` in short steps, so that even a busy event loop gets many turns to read incoming requests. */
 async function eventLoopTurns(ms: number): Promise<void> {
   for (let passedMs = 0; passedMs < ms; passedMs += sweepIntervalMs) await sleep(sweepIntervalMs)
 }

@@ -5,7 +5,7 @@ export function rssMiB(): number {
   return Math.round(rssBytes() / 2 ** 20)
 }
 
-/** Returns the bytes of memory in use, or the most used so far if the process cannot open the file with this number. */
+/** Returns the resident memory in bytes. Reading it needs a file descriptor; if none is free, returns the peak value instead. */
 function rssBytes(): number {
   try {
     return process.memoryUsage.rss()
@@ -65,7 +65,7 @@ function samplesOf(name: string, measured: Measured): string[] {
   )
 }
 
-/** In Prometheus, each bucket also includes the values of all smaller buckets. */
+/** Formats a histogram for Prometheus, where each bucket's count includes all smaller buckets. */
 function samplesOfHistogram(name: string, labels: Labels, { bounds, counts, sum }: Histogram): string[] {
   let count = 0
   const buckets = counts.map((more, place) => {

@@ -24,9 +24,8 @@ export interface StartOptions {
 }
 
 /**
- * Makes the services listen. After that, SIGTERM, SIGINT or, if `supervised` is true, the end of standard input stops the process
- * within 5 s: streams end, ports close, and `onStop` runs. If an error is not caught, it is logged, and the process exits at once
- * with status 1. Only the user who runs the process can read the files that it makes.
+ * Starts the services, and sets up a graceful shutdown on SIGTERM, SIGINT or, if `supervised`, the end of standard input. An
+ * uncaught error is logged, and exits the process with status 1.
  */
 export async function startService({ listeners, supervised, onStop }: StartOptions): Promise<void> {
   process.umask(0o077)
@@ -37,7 +36,7 @@ export async function startService({ listeners, supervised, onStop }: StartOptio
       log.fatal({ err })
       process.exit(1)
     }
-    // Stops the services only once, although a signal often comes together with the end of standard input.
+    // `??=` makes the shutdown run only once, because a signal and the end of standard input often arrive together.
     stopping ??= Promise.all(listeners.map(({ app }) => app.close())).then(() => onStop?.())
     await stopping
   })
@@ -45,7 +44,6 @@ export async function startService({ listeners, supervised, onStop }: StartOptio
   for (const { app, listen: where } of listeners) await listen(app, where)
 }
 
-/** Calls `stop` when standard input ends, which happens only when the supervisor that started this process is gone. */
 function stopWithStandardInput(stop: () => void): void {
   process.stdin.once('end', stop)
   process.stdin.once('error', stop)
@@ -69,12 +67,12 @@ async function listenOnSocket(app: Service, socket: string): Promise<void> {
 }
 
 /**
- * Listens on several sockets that the process has inherited. In each turn of its event loop, Node accepts only one connection for
- * each socket. So with several sockets, many clients are connected sooner.
+ * Listens on `count` inherited sockets. Node accepts only one connection per socket in each event loop turn, so several sockets
+ * accept a burst of clients faster.
  */
 async function listenOnInherited(app: Service, count: number): Promise<void> {
   const { server } = app
-  // The host has no other use than to keep Fastify from looking for further addresses.
+  // `host` is a dummy value that keeps Fastify from binding further addresses.
   await app.listen({ fd: firstInherited, host: '127.0.0.1' } as object)
   const others = Array.from({ length: count - 1 }, (_, at) => firstInherited + 1 + at)
   const acceptors = await Promise.all(others.map(fd => acceptFor(server, fd)))

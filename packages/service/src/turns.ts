@@ -1,31 +1,28 @@
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import type { Socket } from 'node:net'
 
-/** If so many requests begin in one turn of the event loop (about 20 ms), connections have to rest after their answer. */
+/** With this many requests in one event loop turn, the server is busy, and pauses each connection after its response. */
 const crowdMin = 256
-/** How many resting connections the server reads again in one turn of the event loop. */
+/** How many paused connections are resumed in each event loop turn. */
 const wokenTogether = 16
-/** While new clients wait for their first answer, one turn reads only so many resting connections again, fewer than usual. */
+/** How many paused connections are resumed per event loop turn while new clients are connecting. Low, to favour new clients. */
 const wokenBesideNewcomers = 4
-/** How many requests a new connection counts as. If several arrive in one turn of the event loop, more usually wait. */
+/** When load is measured, a new connection counts as this many requests, because more are usually waiting to be accepted. */
 const requestsPerNewcomer = 32
-/** After so many ms, a resting connection is read even if there is no room, so that the client gets at least an error. */
+/** The longest pause of a connection. After it, the connection is read even under overload, so that its client gets an error. */
 const restMaxMs = 2000
 const lookMs = 5
 
 type Resting = Map<Socket, number>
 
-/** Lets very many clients take turns. After its answer, a connection is not read until the others have had their turn. */
+/** Keeps a busy server fair: after its response, a connection is paused until the other connections have had their turn. */
 export class Turns {
   readonly #hasRoom: () => boolean
   #begun = 0
   #hasNewcomers = false
   /** Connections without any request so far. Browsers open some in advance. */
   readonly #silent = new Set<Socket>()
-  /**
-   * The resting connections. `#readers` are those whose last request only read data. `#writers` are those whose last request
-   * changed something. The writers also wait until there is room for more changes.
-   */
+  /** The paused connections whose last request was a read (GET or HEAD). Those that last wrote are in `#writers`. */
   readonly #readers: Resting = new Map()
   readonly #writers: Resting = new Map()
   #isWaking = false
@@ -50,7 +47,7 @@ export class Turns {
     response.once('finish', () => this.#rest(socket, resting))
   }
 
-  /** Reads from all connections again, because the server stops and has to answer their last requests. */
+  /** Resumes all paused connections, so that a stopping server can answer their last requests. */
   wakeAll(): void {
     for (const resting of [this.#readers, this.#writers]) wake(resting, Number.POSITIVE_INFINITY)
   }
@@ -93,9 +90,7 @@ export class Turns {
   }
 }
 
-/**
- * Reads again from the `count` connections that have rested longest. Leaves out those that began to rest after the time `before`.
- */
+/** Resumes up to `count` paused connections, oldest first. Only those paused by the time `before` are resumed. */
 function wake(resting: Resting, count: number, before = Number.POSITIVE_INFINITY): void {
   let left = count
   for (const [socket, since] of resting) {

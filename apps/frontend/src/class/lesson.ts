@@ -8,16 +8,15 @@ import type { SupervisorClient } from '../supervisor.ts'
 
 /** How often the lesson checks the processes after a replica was killed or paused. An election takes about as long. */
 const lookMs = 100
-/** While all replicas work, only every fourth check takes place. */
+/** While all replicas are up, the processes are polled only at every fourth timer tick. */
 const quietLooks = 4
 /** How long a killed replica stays down, so that everybody sees that two of three replicas are enough. */
 const downMs = 2500
-/** How long a phone may use its turn to kill a replica. Then the next phone has the turn. */
+/** In the classroom game, students take turns at killing a replica. This is how long one turn lasts. */
 const turnMs = 20_000
-/** The shortest time between two new orders on the page that the teacher projects. Nobody reads faster. */
+/** The shortest time for which the teacher's screen shows the latest order, so that students can read it. */
 const tellMs = 2000
 const faultsKept = 5
-/** How many orders fit on the page that the teacher projects. */
 const recentKept = 5
 
 export interface LessonParts {
@@ -34,14 +33,14 @@ export class Lesson {
   readonly #parts: LessonParts
   readonly #readers = new Tally<Visitor | undefined>()
   readonly #lost = new Set<number>()
-  /** The orders that phones have checked since the newest fault. Phones check whether the shop still has their orders. */
+  /** The numbers of the orders that students' phones have checked for loss since a replica was last killed or paused. */
   readonly #asked = new Set<number>()
   #known: Known = { leader: null, isInDatabase: false, replicas: [], orders: 0 }
-  /** The last known leader, even during an election. It tells whether a killed replica led, if the election is noticed first. */
+  /** The last known leader, kept during elections. It is used to decide whether a killed replica was the leader. */
   #lastLeader: string | null = null
   #pids = new Map<string, number | null>()
   #faults: ClassFault[] = []
-  /** When the newest fault was noticed, by `performance.now()`. */
+  /** When a replica was last found killed or paused, as a `performance.now()` time. */
   #faultAtMs = 0
   #last: ClassState['last'] = null
   #lastAtMs = 0
@@ -62,21 +61,21 @@ export class Lesson {
     return this.#parts.notes.data.customers
   }
 
-  /** Call this when somebody begins to follow the events. */
+  /** Registers a browser that has opened the event stream. */
   enter(visitor: Visitor | undefined, stream: EventEmitter): void {
-    // Makes the next check send the state to the new reader, even if the state has not changed.
+    // Forgets the last state sent, so that the next poll sends the state again and the new subscriber gets it.
     this.#told = ''
     this.#readers.add(visitor, stream)
   }
 
-  /** Notes how long a phone has waited for an answer about orders. */
+  /** Records the longest time that a student's phone has waited for a response during the current replica outage. */
   waited(ms: number): void {
     const [fault] = this.#faults
     if (fault !== undefined && !fault.isOver) fault.waitMs = Math.max(fault.waitMs ?? 0, ms)
   }
 
   ordered(customer: number, name: string, number: number): void {
-    // The list has each order once, although a phone may send the same order several times while there is no leader.
+    // Avoids listing an order twice, because a phone may retry the same order while there is no leader.
     const others = this.#recent.filter(order => order.number !== number)
     this.#recent = [...others, { name, number }].slice(-recentKept)
     if (performance.now() - this.#lastAtMs < tellMs) return
@@ -98,11 +97,7 @@ export class Lesson {
     this.#tell()
   }
 
-  /**
-   * Kills a replica, and starts it again after `downMs`.
-   *
-   * @throws BazaarError FORBIDDEN if it is not this phone's turn
-   */
+  /** Kills a replica, and restarts it after `downMs`. Throws FORBIDDEN if a student tries this out of turn. */
   async kill(name: string, visitor: Visitor): Promise<void> {
     if (!/^order-\d$/.test(name)) throw new BazaarError('INVALID', `name must be that of a replica, got ${name}`)
     const challenge = this.#challenge
@@ -118,7 +113,7 @@ export class Lesson {
     setTimeout(() => void this.#parts.supervisor.act(name, 'start').catch(() => {}), downMs)
   }
 
-  /** Checks the state of the processes regularly while somebody follows the events. Returns a function that stops this. */
+  /** Polls the state of the processes while any browser has the event stream open. Returns a function that stops the polling. */
   watch(): () => void {
     let isLooking = false
     let looks = 0
@@ -156,7 +151,7 @@ export class Lesson {
         return { name, isUp: true, orders: status.orders }
       }),
     }
-    // If this check began before the newest fault, its result does not show yet what the fault has changed.
+    // Updates the open faults, unless this poll started before the newest fault and so has stale results.
     for (const fault of beganMs > this.#faultAtMs ? this.#faults : []) {
       if (fault.isOver) continue
       fault.leader = leader
@@ -168,7 +163,7 @@ export class Lesson {
 
   #noticed(name: string, how: ClassFault['how'], by: ClassFault['by']): void {
     const known = this.#faults.find(fault => fault.name === name && !fault.isOver)
-    // The regular check also notices a dead replica. This may be before or after the call that killed the replica returns.
+    // A kill is reported twice, by `kill` and by the polling, in either order. The second report only adds who did it.
     if (known !== undefined) {
       known.by ??= by
       return

@@ -1,7 +1,7 @@
 import { createHmac, timingSafeEqual } from 'node:crypto'
 import type { OrderQueries } from '../orders/queries.ts'
 
-/** Returns the numbers of the orders in `held` that the shop no longer has. */
+/** Checks the orders that a student's phone has stored (`held`), and returns the numbers of those that the shop has lost. */
 export async function missingOrders(queries: Pick<OrderQueries, 'ask'>, held: readonly ConfirmedOrder[]): Promise<number[]> {
   const gone: number[] = []
   for (const { number, key } of held) {
@@ -11,7 +11,7 @@ export async function missingOrders(queries: Pick<OrderQueries, 'ask'>, held: re
   return gone
 }
 
-/** Signs orders and customer passes, which phones store for the shop, so that nobody can claim an order that never existed. */
+/** Signs and verifies the order receipts and customer ids that students' phones store, so that nobody can forge them. */
 export class Signatures {
   readonly #secret: string
 
@@ -46,7 +46,7 @@ export class Signatures {
   }
 }
 
-/** An order that the shop has confirmed to a phone. If the shop has another key under the same number, it has lost this order. */
+/** An order that the shop has confirmed to a student's phone, identified by its number and its idempotency key. */
 export interface ConfirmedOrder {
   number: number
   key: string

@@ -8,15 +8,15 @@ import { Tally } from './tally.ts'
 
 /** How many clients the limit remembers, with about 100 bytes for each. */
 export const clientsMax = 65_536
-/** The time for which requests are counted. A client may send all requests that are allowed in this time at once. */
+/** The time window of the rate limit. A client may send all requests of one window in a single burst. */
 const windowMs = 1000
-/** By how much a time may be above the limit, because it was rounded. */
+/** The tolerance for floating-point rounding errors when times are compared. */
 const roundingMs = 0.001
 
 /** Limits how many requests each client may send in a second. It needs only one number for each client (GCRA, ITU-T I.371). */
 export class RateLimit {
   readonly #intervalMs: number
-  /** For each client, the time by which its requests so far would all have been sent at the allowed rate. */
+  /** For each client, the time at which its requests so far would end if they were evenly spaced at the allowed rate. */
   readonly #even = new LRUCache<string, number>({ max: clientsMax })
 
   constructor(perSecond: number) {
@@ -36,7 +36,7 @@ export class RateLimit {
   }
 }
 
-/** Refuses requests above the limit. There is no limit with a token, because a shop's server sends all its orders from one address. */
+/** Adds a rate limit per address. Callers with a token are exempt, because one web shop server may send all the orders. */
 export function limitRate(app: Service, perSecond: number, access: Access): void {
   const limit = new RateLimit(perSecond)
   app.addHook('onRequest', (request, _reply, done) => {
@@ -64,10 +64,10 @@ function isIn(address = '', networks: readonly string[]): boolean {
   })
 }
 
-/** The client behind an address. In IPv6, one client has 2^64 addresses that all begin with the same 8 bytes. */
+/** Returns the key that identifies a client for limits: its IPv4 address, or the /64 prefix of its IPv6 address. */
 export function clientAt(address = ''): string {
   if (isIPv4(address)) return address
-  // Some proxies also send the port.
+  // Strips the port, which some proxies append to the address.
   const [, long, short] = /^(?:\[(.*)\]|([^:]*)):\d+$/.exec(address) ?? []
   const text = long ?? short ?? address
   if (!ipaddr.isValid(text)) return ''

@@ -9,14 +9,14 @@ import { aboutOf } from '../routes/about.ts'
 const jsonType = 'application/json'
 /** Matches the content type of JSON. Parameters after it, such as `charset`, have no meaning (RFC 8259, 11). */
 const isCalledJSON = /^application\/json *(;|$)/i
-/** Invisible marks that change the direction of text, also in the escaped form of JSON. They get into copied text by accident. */
+/** Matches invisible Unicode text-direction characters, raw or JSON-escaped. They get into pasted text by accident. */
 const turns = /\\\\|\\u20(?:2[a-e]|6[6-9])|[\u202a-\u202e\u2066-\u2069]/gi
 const strings = /"(?:[^"\\]|\\.)*"/g
 const colons = /:/g
 
 /**
- * Reads every body as JSON, because many clients send a wrong `Content-Type`. Only web pages of other sites must send
- * `application/json`, because the browser then asks the shop for permission before it sends the request (Fetch Standard, 2.2.2).
+ * Parses every body as JSON, because many clients send a wrong `Content-Type`. Cross-origin web pages are the exception: they
+ * must send `application/json`, which makes the browser do a CORS preflight first (Fetch Standard, 2.2.2).
  */
 export function readAllAsJSON(app: Service): void {
   refuseLooseJSON(app)
@@ -26,7 +26,7 @@ export function readAllAsJSON(app: Service): void {
     const { headers } = request
     const type = headers['content-type']
     if (type === jsonType) return done()
-    // True if the browser has asked the shop for permission. It also does so if the page sends a header like `Idempotency-Key`.
+    // Whether a browser would have sent a CORS preflight. A JSON content type or an `Idempotency-Key` header triggers one.
     const hasAsked = isCalledJSON.test(type ?? '') || headers['idempotency-key'] !== undefined
     if (headers.origin !== undefined && !hasAsked && hasBody(headers) && isForeign(headers)) {
       const rule = `content-type must be ${jsonType} on a page of ${headers.origin}`
@@ -41,7 +41,7 @@ function hasBody(headers: IncomingHttpHeaders): boolean {
   return headers['transfer-encoding'] !== undefined || (headers['content-length'] ?? '0') !== '0'
 }
 
-/** Whether the page comes from another host. A page without a host, such as a local file, counts as foreign. */
+/** Whether the `Origin` header names another host than `Host`. An origin without a host, such as a local file, is foreign. */
 function isForeign({ origin = '', host }: IncomingHttpHeaders): boolean {
   return URL.parse(origin)?.host !== host?.toLowerCase()
 }
@@ -84,7 +84,7 @@ function hasDuplicateFields(text: string, body: unknown): boolean {
 
 function fieldsIn(body: unknown): number {
   let fields = 0
-  // A list instead of recursion, because a body may be nested very deeply.
+  // Uses a stack instead of recursion, because a body may be nested very deeply.
   const open = [body]
   while (open.length > 0) {
     const value = open.pop()
@@ -102,7 +102,7 @@ function count(text: string): number {
 
 const whole = /^(0|[1-9][0-9]{0,15})$/
 
-/** Reads the numbers in a URL's query, and refuses unknown fields. Otherwise, a typo like `?limt=5` would return everything. */
+/** Parses integers in query strings, and rejects unknown parameters, so that a typo like `?limt=5` is not silently ignored. */
 export function readQueries(app: Service): void {
   app.addHook('onRoute', route => {
     const { properties = {} } = (route.schema?.querystring ?? {}) as { properties?: Record<string, TSchema> }

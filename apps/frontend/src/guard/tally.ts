@@ -1,6 +1,6 @@
 import type { EventEmitter } from 'node:events'
 
-/** Counts how many connections or answers each client has open. */
+/** Counts how many connections or responses each client has open. */
 export class Tally<Client> {
   readonly counts = new Map<Client, number>()
   all = 0
@@ -9,7 +9,7 @@ export class Tally<Client> {
     return this.counts.get(client) ?? 0
   }
 
-  /** Counts one more for the client, until `open` closes. */
+  /** Increments the client's count, and decrements it when the connection or response `open` closes. */
   add(client: Client, open: EventEmitter): void {
     const count = (by: number) => {
       this.all += by

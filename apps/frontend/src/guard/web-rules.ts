@@ -3,13 +3,13 @@ import type { Socket } from 'node:net'
 import { hostname } from 'node:os'
 import type { Service } from '@bazaar/service'
 
-/** Names that nobody can register, so no web page of a stranger has one. A name without a dot belongs to the local network. */
+/** Matches host names that an attacker cannot register: names without a dot, and reserved endings such as `.local`. */
 const ownName = /^([^.]+|.*\.(localhost|local|test|internal))$/
 const ipAddress = /^(\d+(\.\d+){3}|\[.*\])$/
 
 /**
- * Checks the `Host` header of requests from this machine. A stranger's page could let its own name point to 127.0.0.1, and would
- * then have all rights of the person who opens it. Behind a proxy, `Host` has the proxy's public port, and is allowed.
+ * Returns a check of the `Host` header on loopback connections, against DNS rebinding (an attacker's domain that resolves to
+ * 127.0.0.1). A `Host` with another port than the server's has come through a proxy, and is allowed.
  *
  * @param origins other origins whose pages may use the shop, or `*` for all
  */
@@ -36,16 +36,16 @@ export function ownHosts(origins: readonly string[]): (host: string, socket: Soc
 const preflight = {
   'access-control-allow-methods': 'GET, HEAD, POST, PUT, PATCH, DELETE',
   'access-control-allow-headers': 'Authorization, *',
-  // How many seconds a browser may remember this answer. Chromium allows two hours at most.
+  // How long a browser may cache this CORS preflight response, in seconds. Chromium allows two hours at most.
   'access-control-max-age': '7200',
 }
 
-/** Lets web pages of these origins use the shop, or all with `*` (Fetch Standard, 3.2). This is safe: the shop has no cookies. */
+/** Enables CORS for these origins, or for all with `*` (Fetch Standard, 3.2). This is safe, because the shop uses no cookies. */
 export function admitOrigins(app: Service, origins: readonly string[]): void {
   const admitted = new Set(origins)
   const admits = (origin: string | undefined): origin is string =>
     origin !== undefined && (admitted.has(origin) || admitted.has('*'))
-  // Set here, because headers from Fastify's hooks are missing in streams of events and for paths that cannot be decoded.
+  // Sets the CORS headers on the raw server, because headers from Fastify hooks are lost for event streams and malformed paths.
   app.server.prependListener('request', ({ headers: { origin } }: IncomingMessage, response: ServerResponse) => {
     response.setHeader('vary', 'Origin')
     if (!admits(origin)) return
@@ -59,7 +59,7 @@ export function admitOrigins(app: Service, origins: readonly string[]): void {
   })
 }
 
-/** Tells caches to keep no answer, unless a route allows it. Otherwise, they may keep even a 404 for minutes (RFC 9111, 4.2.2). */
+/** Sets `Cache-Control: no-store` by default. Without it, caches may keep even a 404 for minutes (RFC 9111, 4.2.2). */
 export function keepFromCaches(app: Service): void {
   app.addHook('onRequest', (_request, reply, done) => {
     reply.header('cache-control', 'no-store')

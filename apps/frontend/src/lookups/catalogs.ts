@@ -5,7 +5,7 @@ import { askUntil, isTransient } from '../retry.ts'
 export interface CatalogLimits {
   /** How long the front-end tries to answer a look-up before it refuses the look-up with NO_QUORUM. */
   lookupDeadlineMs: number
-  /** How long a catalog may take to answer before the next one is asked. This is longer than a catalog waits for the log. */
+  /** The timeout of a request to one catalog, after which the next is tried. It must exceed the catalog's own `waitMaxMs`. */
   attemptTimeoutMs: number
 }
 
@@ -13,13 +13,13 @@ export const catalogLimits: CatalogLimits = { lookupDeadlineMs: 10_000, attemptT
 
 export type CatalogReads = Pick<CatalogClient, 'product' | 'productsText' | 'productsPage' | 'changedSince'>
 
-/** Asks the catalogs one after the other until one answers. It begins with the one that answered last. */
+/** Sends requests to the catalogs with failover: tries each in turn, starting with the one that last responded. */
 export class Catalogs {
   readonly #catalogs: readonly CatalogReads[]
   readonly #clock: Clock
   readonly #limits: CatalogLimits
   #preferred = 0
-  /** Returns an error while this machine cannot reach the other machines of its shop. Its catalog has an old stock then. */
+  /** Returns an error while this machine cannot reach the shop's other machines, because its catalog's stock is then stale. */
   cutOff = (): BazaarError | null => null
 
   constructor(catalogs: readonly CatalogReads[], clock: Clock, limits?: Partial<CatalogLimits>) {
@@ -28,19 +28,15 @@ export class Catalogs {
     this.#limits = { ...catalogLimits, ...limits }
   }
 
-  /** When a look-up that begins now is given up. Throws at once if this machine is cut off. */
+  /** Returns the deadline for a look-up that starts now. Throws if this machine cannot reach the shop's other machines. */
   deadline(): number {
     this.#refuseIfCutOff()
     return this.#clock.now() + this.#limits.lookupDeadlineMs
   }
 
-  /**
-   * Returns the first answer that a catalog gives to `ask`.
-   *
-   * @throws BazaarError NO_QUORUM if no catalog answers before `deadline`; the catalog's own error if it refuses the request
-   */
+  /** Calls `ask` with one catalog after another until one responds. Throws NO_QUORUM if none does before `deadline`. */
   async read<T>(ask: (catalog: CatalogReads, options: { timeoutMs: number }) => Promise<T>, deadline: number): Promise<T> {
-    // Each catalog is asked once before the first pause.
+    // `quickAttempts` lets every catalog be tried once before the retries start to pause.
     const patience = { clock: this.#clock, deadline, quickAttempts: this.#catalogs.length }
     const answer = await askUntil(patience, () => {
       this.#refuseIfCutOff()

@@ -1,10 +1,10 @@
 import type { CatalogClient } from '@bazaar/client'
 import { type Change, type Clock, expectFailure, sleep } from '@bazaar/contract'
 
-/** How long to wait before the next catalog is asked for its changes. */
+/** How long to wait before connecting to the next catalog after a change stream has ended. */
 const feedPauseMs = 50
 
-/** Receives the changes that a catalog reports: `feedUp` the first line after each connection, `feed` all later lines. */
+/** Receives a catalog's stream of product changes. `feedUp` gets the first line of each connection, `feed` the later ones. */
 export interface FeedListener {
   feedUp(first: Change): void
   feed(change: Change): void
@@ -19,7 +19,7 @@ export interface FeedParts {
   listeners: readonly FeedListener[]
   feedTimeoutMs: number
   signal: AbortSignal
-  /** True while the catalog misses changes, because this machine is cut off. The listeners are then told that the feed is down. */
+  /** True while this machine cannot reach the shop's other machines. The change stream is then treated as down. */
   isCutOff?: () => boolean
 }
 

@@ -3,13 +3,13 @@ import { setImmediate as nextTurn } from 'node:timers/promises'
 import { BazaarError } from '@bazaar/contract'
 import { Tally } from '../guard/tally.ts'
 
-/** How many bytes the lists that clients are reading may take together. That is enough for eight lists of 100,000 products. */
+/** The memory limit for all product lists that clients are downloading. It fits eight lists of 100,000 products. */
 const allBytesMax = 48 * 1024 * 1024
 const longBytes = 256 * 1024
-/** How many long lists one address may read at the same time. */
+/** How many large product lists one IP address may download at the same time. */
 const ofAddressMax = 8
 
-/** The lists that clients are reading. If they take too much memory together, the readers of the oldest list are cut off. */
+/** Tracks downloads of the product list. If they use too much memory, the downloads of the oldest list are aborted. */
 export class ListsUnderWay {
   /** For each list, the responses that are still sending it. The oldest list comes first. */
   readonly #readers = new Map<Buffer, Set<ServerResponse>>()
@@ -18,7 +18,7 @@ export class ListsUnderWay {
   #lastLength = 0
   #turn: Promise<void> = Promise.resolve()
 
-  /** Call this before the list is made. Throws BazaarError OVERLOADED if the address reads too many lists. */
+  /** Registers a download before its list is built. Throws OVERLOADED if the address already has too many downloads. */
   begin(address: string, response: ServerResponse): void {
     const own = this.#ofAddresses.of(address)
     if (own >= ofAddressMax && this.#lastLength > longBytes)
@@ -26,13 +26,13 @@ export class ListsUnderWay {
     this.#ofAddresses.add(address, response)
   }
 
-  /** Waits for this client's turn, because the system needs time for each long list. Then records who reads the list. */
+  /** Records that `response` is sending `list`. Large lists are slow to write, so only one starts per event loop turn. */
   async sent(list: Buffer, response: ServerResponse): Promise<Buffer> {
     if (list.length > longBytes) {
       this.#turn = this.#turn.then(() => nextTurn())
       await this.#turn
     }
-    // If the client has left while it waited, its `close` event was before this, and will not come again.
+    // A response that has already closed is not tracked, because no further `close` event would come to remove it.
     if (response.closed) return list
     const readers = this.#readers.get(list) ?? this.#add(list)
     readers.add(response)

@@ -63,7 +63,7 @@ export function openAPIDocument(routes: readonly DescribedRoute[]): object {
   return {
     openapi: '3.1.0',
     info: { title: 'Bazaar', version: '1.0.0', description, license: { name: 'MIT', identifier: 'MIT' } },
-    // The address is relative to this document, because a proxy may have put the shop below a path.
+    // The server URL is relative, because a proxy may serve the shop under a path prefix.
     servers: [{ url: './' }],
     tags: [
       { name: 'products' },
@@ -118,7 +118,7 @@ function described({ method, url, operation, schema = {} }: DescribedRoute): obj
 }
 
 function parameter(name: string, place: 'query' | 'header', schema: TSchema): object {
-  // The document shows `title`, because `description` is only a part of error messages: it completes "must be …".
+  // The schema's `title` becomes the description, because our schemas use `description` for a fragment of error messages.
   const { title, ...rule } = withNames(schema) as { title?: string }
   return { name, in: place, description: title, schema: rule }
 }
@@ -166,7 +166,7 @@ function exampleOf(reason: PublicReason): object {
 
 let nameOf: ReadonlyMap<string, string> | undefined
 
-/** Replaces each part of the schema that has a name by a reference to this name. `own` is the name of the schema itself. */
+/** Replaces each named subschema by a `$ref`. `own` is the name of the schema itself, which must not be replaced. */
 function withNames(schema: unknown, own?: string): unknown {
   nameOf ??= new Map(Object.entries(named).map(([name, schema]) => [JSON.stringify(schema), name]))
   if (typeof schema !== 'object' || schema === null) return schema
@@ -178,7 +178,7 @@ function withNames(schema: unknown, own?: string): unknown {
   return Object.fromEntries(Object.entries(schema).map(([key, value]) => [key, withNames(value)]))
 }
 
-/** Turns a choice between texts into an `enum`, which people and code generators know; null for any other schema. */
+/** Turns an `anyOf` of string constants into an `enum`, which is easier to read. Returns null for any other schema. */
 function wordsOf({ anyOf, ...rest }: { anyOf?: readonly { const?: unknown }[] }): object | null {
   if (anyOf === undefined || !anyOf.every(each => typeof each.const === 'string')) return null
   return { ...rest, type: 'string', enum: anyOf.map(each => each.const) }

@@ -34,7 +34,7 @@ export const errorTexts: Readonly<Record<PublicReason, string>> = {
   UPGRADING: 'The shop is being upgraded. It accepts this kind of request again after the upgrade.',
 }
 
-/** Examples of the members that some errors have besides their reason. */
+/** Example values for the extra fields that some errors have. */
 export const errorDetails: Partial<Record<PublicReason, ErrorDetails>> = {
   OUT_OF_STOCK: { short: [{ name: 'Tux', stock: 2 }] },
   PRICE_CHANGED: { prices: [{ name: 'Tux', price: 27.5 }] },
