@@ -14,7 +14,7 @@ import { LimitedResponse, type UnansweredRequests } from './client-limits.ts'
 import type { GracefulStop } from './graceful-stop.ts'
 import type { Turns } from './turns.ts'
 
-/** How long a refused client may go on sending before its connection is closed. Nobody reads what it sends. */
+/** How long a rejected client may keep sending before its connection is destroyed. The data is discarded. */
 const lingerMs = 1000
 const allowedMethods = 'GET, HEAD, POST, PUT, PATCH, DELETE'
 
@@ -43,17 +43,15 @@ export interface HTTPServerOptions {
 const closing = new WeakSet<Socket>()
 
 /**
- * Makes an HTTP server of Node. Node alone would answer some requests with an error that has no body: CONNECT requests, and
- * requests without a `Host` header or with several (RFC 9112, 3.2). Here, the answer has a body with an error from the catalogue
- * of errors. An unknown `Expect` header is ignored, as RFC 9110, 10.1.1 allows.
+ * Creates Node's HTTP or HTTPS server. CONNECT requests and bad `Host` headers (RFC 9112, 3.2) get the shop's JSON errors instead
+ * of Node's empty ones. An unknown `Expect` header is ignored, as RFC 9110, 10.1.1 allows.
  */
 export function createHTTPServer(options: HTTPServerOptions): Server {
   const { answer, timeouts, turns, unanswered, stop, keyPair, admitsHost } = options
   const listener: RequestListener = (request, response) => {
     const { socket } = request
     if (socket.destroyed || closing.has(socket)) return
-    // If too many requests wait, the connection is closed without an answer. The client could take an error for the answer to an
-    // earlier request.
+    // Too many pipelined requests close the connection. No error is sent: it would pass for an earlier request's response.
     if (!unanswered.add(request, response)) return void socket.destroy()
     turns.begin(request, response)
     const error = hostError(request, admitsHost)
@@ -67,7 +65,7 @@ export function createHTTPServer(options: HTTPServerOptions): Server {
   server.on(keyPair === null ? 'connection' : 'secureConnection', (socket: Socket) => turns.welcome(socket))
   server.on('checkExpectation', listener)
   server.on('connect', (_request, socket) => {
-    // Node no longer listens for errors here. Without a listener, a client that resets the connection would end the process.
+    // Node has removed its error listener from this socket, so a connection reset would otherwise crash the process.
     socket.on('error', () => socket.destroy())
     const error = new BazaarError('METHOD_NOT_ALLOWED', `this server takes ${allowedMethods}, not CONNECT`)
     endWithError(socket, 'Method Not Allowed', error, { allow: allowedMethods })
@@ -77,8 +75,7 @@ export function createHTTPServer(options: HTTPServerOptions): Server {
 }
 
 function hostError({ rawHeaders, httpVersion, socket }: IncomingMessage, admitsHost: AdmitHost): BazaarError | null {
-  // `rawHeaders` is a list in which each name is followed by its value. `headers` would have only the first of several `Host`
-  // headers.
+  // Uses `rawHeaders` (name, value, name, value, …), because `headers` keeps only the first of several `Host` headers.
   const hosts = rawHeaders.filter((_, at) => at % 2 === 1 && isHost(rawHeaders[at - 1] as string))
   const [host] = hosts
   // In HTTP/1.0, a request needs no `Host` header.
@@ -93,16 +90,16 @@ function isHost(name: string): boolean {
   return name.length === 4 && name.toLowerCase() === 'host'
 }
 
-/** Makes this answer the last one on its connection. Later requests on the connection are not carried out (RFC 9112, 9.6). */
+/** Closes the connection after this request's response, and ignores later requests on it (RFC 9112, 9.6). */
 export function refuseWhatFollows({ socket }: IncomingMessage): void {
   closing.add(socket)
-  // Node calls this after an answer. Its own function resets the connection, so a client still sending could lose the answer.
+  // Replaces Node's way of closing, which resets the connection, so that a client that is still sending gets the response.
   socket.destroySoon = () => endAndLinger(socket)
 }
 
 type Head = Readonly<Record<string, string>>
 
-/** Sends an error on a connection that has no request to answer, and closes it. */
+/** Writes an HTTP error response directly to a socket, and closes the connection. */
 export function endWithError(socket: Duplex, phrase: string, error: BazaarError, headers: Head = {}): void {
   const { head, body } = closingAnswer(error)
   const lines = Object.entries({ ...head, ...headers }).map(([name, value]) => `${name}: ${value}`)
@@ -144,7 +141,7 @@ function createSecureServer(options: ServerOptions, files: KeyPairFiles, listene
   const { createServer } = process.getBuiltinModule('node:https')
   const handshakeTimeout = options.requestTimeout ?? 0
   const server = createServer({ ...options, ...readKeyPair(files), handshakeTimeout }, listener)
-  // Otherwise a client that leaves during the handshake would keep the service from stopping.
+  // Disallows half-open connections, or a client that leaves during the TLS handshake would block the shutdown.
   server.prependListener('connection', (socket: Socket) => {
     socket.allowHalfOpen = false
   })

@@ -12,15 +12,12 @@ import { Turns } from './turns.ts'
 
 /** How long a client may take to send a whole request, in ms. */
 export const usualRequestTimeoutMs = 10_000
-/** How many times Node checks within a request's time limit whether it is over. Node's usual check every 30 s is too late. */
+/** How many times per request timeout Node looks for expired requests. Node's default of every 30 s is too rare. */
 const timeoutChecks = 10
-/** How long a connection may be silent during a request, in ms. This is longer than 10 s, because an order may take 10 s. */
+/** The idle timeout of a connection during a request. It must exceed the 10 s that an order may take. */
 export const connectionTimeoutMs = 30_000
 const keepAliveTimeoutMs = 60_000
-/**
- * The longest name in a path that the router accepts, in characters. Node accepts no path that is so long. So the router never
- * refuses a name because of its length, and the schemas can check the length.
- */
+/** The router's length limit for a path parameter. It is so high that the route's schema, not the router, rejects long names. */
 export const paramLengthMax = 16 * 1024
 
 /** A Fastify server. The TypeBox schemas of its routes give the types of bodies and parameters. */
@@ -29,7 +26,7 @@ export type Service = FastifyInstance<Server, IncomingMessage, ServerResponse, F
 export interface ServiceOptions {
   name: string
   requestTimeoutMs?: number
-  /** Whether the service has room for more requests that change something, such as orders. If not, their clients must wait. */
+  /** Whether the service can take more write requests, such as orders. While it cannot, writing clients are paused. */
   hasRoom?: () => boolean
   /** The files with the certificate and its key. If given, the service speaks TLS. */
   keyPair?: KeyPairFiles | null
@@ -38,7 +35,7 @@ export interface ServiceOptions {
   trustedProxies?: readonly string[]
 }
 
-/** Makes a Fastify server that answers every error from the catalogue (`packages/contract/src/errors.ts`). */
+/** Creates a Fastify server whose error responses all use the codes in `packages/contract/src/errors.ts`. */
 export function buildService(options: ServiceOptions): Service {
   const { name, requestTimeoutMs = usualRequestTimeoutMs, hasRoom = () => true, keyPair = null } = options
   const { trustedProxies = [], admitsHost = () => true } = options
@@ -48,15 +45,14 @@ export function buildService(options: ServiceOptions): Service {
   const idleMs = connectionTimeoutMs
   const timeouts = {
     requestTimeout: requestTimeoutMs,
-    // The same as the time for the whole request, because Node uses the longer of the two for the whole request.
+    // Equal to `requestTimeout`, because Node would apply a longer `headersTimeout` to the whole request.
     headersTimeout: requestTimeoutMs,
     connectionsCheckingInterval: requestTimeoutMs / timeoutChecks,
     keepAliveTimeout: keepAliveTimeoutMs,
   }
   const log = pino({ level: 'warn', name, timestamp: pino.stdTimeFunctions.isoTime })
   const service = fastify({
-    // With the option `logger`, Fastify would wait for the end of each response to log it. That would take a sixth of the
-    // processor time of a request that only reads data, even if nothing is logged.
+    // Fastify's request logging is off, because it costs a sixth of a read request's CPU time even when nothing is logged.
     logController: new LogController({ disableRequestLogging: true }),
     childLoggerFactory: () => log,
     bodyLimit: bodyBytesMax,
