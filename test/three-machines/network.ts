@@ -1,8 +1,9 @@
-import { execFile, execFileSync, spawn, spawnSync } from 'node:child_process'
+import { execFile, execFileSync, spawn } from 'node:child_process'
 import { randomBytes } from 'node:crypto'
 import { closeSync, mkdirSync, openSync, readFileSync, writeFileSync } from 'node:fs'
 import { connect, createServer, type Socket } from 'node:net'
 import { join } from 'node:path'
+import { promisify } from 'node:util'
 import { Requester } from '@bazaar/client'
 import { eventually } from '../patience.ts'
 
@@ -14,6 +15,8 @@ const linkPort = 7000
 const names = ['a', 'b', 'c']
 const addressOf = (number: number): string => `10.8.${number}.2`
 const run = (program: string, ...words: string[]): string => execFileSync(program, words, { encoding: 'utf8' })
+/** Runs a program without stopping the customers, whose pauses are measured. */
+const runAside = promisify(execFile)
 
 writeFileSync(keyFile, `${randomBytes(32).toString('hex')}\n`)
 run('ip', 'link', 'set', 'lo', 'up')
@@ -77,14 +80,14 @@ export class Machine {
     })
   }
 
-  signal(signal: 'STOP' | 'CONT' | 'KILL'): void {
-    spawnSync('kill', [`-${signal}`, ...run('ip', 'netns', 'pids', this.name).split('\n').filter(Boolean)])
+  async signal(...signals: ('STOP' | 'CONT' | 'KILL')[]): Promise<void> {
+    const pids = `$(ip netns pids ${this.name})`
+    await runAside('sh', ['-c', `${signals.map(signal => `kill -${signal} ${pids}`).join('; ')}; true`])
   }
 
   /** Kills all processes at once, so that none is left to start another again. */
-  kill(): void {
-    this.signal('STOP')
-    this.signal('KILL')
+  kill(): Promise<void> {
+    return this.signal('STOP', 'KILL')
   }
 
   /** Sends a request on a new connection. The status is 0 if there is no answer. */
@@ -111,12 +114,14 @@ export class Machine {
 export const machines = names.map((name, at) => new Machine(name, at + 1)) as [Machine, Machine, Machine]
 
 /** Drops the packets from one machine to another; null stands for all other machines. Customers still reach every machine. */
-export function drop(from: Machine | null, to: Machine | null): void {
-  run('nft', `add rule ip net faults ${from ? `iifname ${from.device}` : ''} ${to ? `oifname ${to.device}` : ''} drop`)
+export async function drop(from: Machine | null, to: Machine | null): Promise<void> {
+  await runAside('nft', [
+    `add rule ip net faults ${from ? `iifname ${from.device}` : ''} ${to ? `oifname ${to.device}` : ''} drop`,
+  ])
 }
 
-export function mend(): void {
-  run('nft', 'flush chain ip net faults')
+export async function mend(): Promise<void> {
+  await runAside('nft', ['flush chain ip net faults'])
 }
 
 /** From now on, links go through proxies that delay their bytes, because not every kernel can delay packets. Breaks all links. */

@@ -20,9 +20,7 @@ const tux = { name: 'Tux', quantity: 1 }
 const statusAt = ({ data }: Machine) => connectCluster(data).status()
 let customers: Customers
 
-t.teardown(() => {
-  for (const machine of machines) machine.kill()
-})
+t.teardown(() => Promise.all(machines.map(machine => machine.kill())))
 t.on('bailout', () => {
   for (const { name, output } of machines) console.error(`machine ${name} said:\n${output}`)
 })
@@ -62,7 +60,7 @@ story('machines start in any order, and a difference between them is told on bot
   await c.says(/machine a has --currency EUR, but this machine has \(none\)/)
   await c.says(/^waiting http.*\n {2}this machine is cut off from order-1 and order-2/m)
   t.match((await c.run('status')).text, /^machine a has --currency EUR.*\nmachine b does not answer at 10.8.2.2:7000$/m)
-  a.kill()
+  await a.kill()
   for (const machine of [a, b]) machine.start()
   for (const machine of machines) await machine.says(/^ready http/m)
   t.strictSame(machines.map(tokenOf), Array(3).fill(tokenOf(a)), 'the owner has one token')
@@ -95,8 +93,8 @@ story('status and kill reach every machine', async t => {
 })
 
 interface Fault {
-  begin(machine: Machine): void
-  end(machine: Machine): void
+  begin(machine: Machine): unknown
+  end(machine: Machine): unknown
   /** What customers at the machine get meanwhile. */
   customersGet: 'no answer' | 'a refusal' | 'their orders'
 }
@@ -110,10 +108,7 @@ const slow = (delayMs: number, customersGet: Fault['customersGet']): Fault => ({
 const faults = {
   killed: { begin: machine => machine.kill(), end: machine => machine.start(), customersGet: 'no answer' },
   frozen: { begin: machine => machine.signal('STOP'), end: machine => machine.signal('CONT'), customersGet: 'no answer' },
-  'cut off': cut(machine => {
-    drop(machine, null)
-    drop(null, machine)
-  }),
+  'cut off': cut(machine => Promise.all([drop(machine, null), drop(null, machine)])),
   mute: cut(machine => drop(machine, null)),
   deaf: cut(machine => drop(null, machine)),
   'slow by 20 ms each way': slow(20, 'their orders'),
@@ -138,7 +133,7 @@ async function suffer(t: Test, name: FaultName, machine: Machine): Promise<void>
   await customers.areServedAt(machines)
   await machine.ask('GET', '/products/Tux')
   const beganAt = performance.now()
-  begin(machine)
+  await begin(machine)
   if (customersGet === 'a refusal') await isRefusedAtOnce(t, machine)
   const refusedMs = customersGet === 'a refusal' ? `, refuses after ${Math.round(performance.now() - beganAt)} ms` : ''
   // The fault lasts until every time-out has passed, and the machine has something to catch up with.
@@ -146,7 +141,7 @@ async function suffer(t: Test, name: FaultName, machine: Machine): Promise<void>
   await customers.areServedAt(customersGet === 'their orders' ? machines : without(machine))
   const duringMs = customers.longestPause(without(machine), beganAt)
   const endedAt = performance.now()
-  end(machine)
+  await end(machine)
   await whole()
   await customers.areServedAt(machines)
   const afterMs = customers.longestPause(without(machine), endedAt)
@@ -173,17 +168,17 @@ story(
   async t => {
     const leader = await whole()
     const [lonely, between] = without(leader) as [Machine, Machine]
-    drop(lonely, leader)
+    await drop(lonely, leader)
     await isRefusedAtOnce(t, lonely)
     await customers.areServedAt([leader, between])
-    mend()
+    await mend()
   },
   soakOnly,
 )
 
 story('a machine is replaced by one with an empty folder, but not by one with the folder of another', async t => {
   await whole()
-  b.kill()
+  await b.kill()
   await eventually('a misses b', async () => (await statusAt(a)).machines?.[1]?.trouble ?? null)
   t.match(await a.run('restart'), { status: 1, text: /nothing is restarted while machine b / })
   rmSync(b.data, { recursive: true })
@@ -280,7 +275,7 @@ story(
     await c.says(/machine a has the orders of another shop/)
     await a.says(/machine c has the orders of another shop/)
     await a.says(/^ready /m)
-    c.kill()
+    await c.kill()
     rmSync(c.data, { recursive: true })
     c.start()
     await whole()
