@@ -18,5 +18,6 @@ export function orderConfig(variables: Readonly<Record<string, string | undefine
   if (!(id <= replicas)) {
     throw new ConfigError(`BAZAAR_NAME must be order-1..order-${replicas}, got ${JSON.stringify(name)}`)
   }
-  return { name, id, data, replicas, supervised: environment.BAZAAR_SUPERVISED === 1, database }
+  const isOnMachines = environment.BAZAAR_ON_MACHINES === 1
+  return { name, id, data, replicas, supervised: environment.BAZAAR_SUPERVISED === 1, database, isOnMachines }
 }

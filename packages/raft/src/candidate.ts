@@ -24,7 +24,7 @@ export class Candidate implements RoleHandler {
   constructor(member: Member, transitions: Transitions, hinted: boolean) {
     this.#member = member
     this.#transitions = transitions
-    this.#retriesLeft = hinted ? hintRetriesMax : 0
+    this.#retriesLeft = hinted ? (member.options.hintRetries ?? hintRetriesMax) : 0
   }
 
   get ticksToDue(): number {

@@ -50,6 +50,7 @@ export interface LogPlace {
   readonly data: string
   /** The PostgreSQL URL, possibly with several hosts; '' if the log is stored in files. */
   readonly database: string
+  readonly isOnMachines?: boolean
   readonly warn: (message: string) => void
   /** Called after an error that leaves the stored data in an unknown state. Must exit the process. */
   readonly fatal: (error: Error) => void

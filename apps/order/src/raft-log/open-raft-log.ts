@@ -5,8 +5,8 @@ import { RaftLog } from './raft-log.ts'
 import { openReplicaFiles } from './recovery.ts'
 import { UnixTransport } from './transport.ts'
 
-/** Opens a log that the replicas of one machine agree on with Raft. Each replica keeps its copy in its own files. */
-export function openRaftLog({ id, replicas, data, warn, fatal }: LogPlace): OpenLog {
+/** Opens a log that the replicas agree on with Raft. Each replica keeps its copy in its own files. */
+export function openRaftLog({ id, replicas, data, isOnMachines, warn, fatal }: LogPlace): OpenLog {
   return async fold => {
     const nameOf = (member: number): string => `order-${member}`
     const members = Array.from({ length: replicas }, (_, place) => place + 1)
@@ -24,6 +24,8 @@ export function openRaftLog({ id, replicas, data, warn, fatal }: LogPlace): Open
       warn,
     })
     const { random } = Math
-    return new RaftLog({ id, members, nameOf, logFile, stateFile, transport, clock: systemClock, random, fatal })
+    // Machines notice a silent leader at different moments, so the first candidate keeps asking for votes for 0.8 s.
+    const hintRetries = isOnMachines ? 40 : undefined
+    return new RaftLog({ id, members, nameOf, logFile, stateFile, transport, clock: systemClock, random, hintRetries, fatal })
   }
 }
