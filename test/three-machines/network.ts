@@ -67,7 +67,12 @@ export class Machine {
     const BAZAAR_MACHINES = names.map((name, at) => `${name}=${addressOf(at + 1)}:${linkPort}`).join()
     const env = { ...this.#env, BAZAAR_MACHINES, BAZAAR_MACHINE: this.name, BAZAAR_CLUSTER_KEY: keyFile }
     const up = [command, 'up', '--host', '0.0.0.0', '--stock', '1000000', ...words]
-    spawn('ip', ['netns', 'exec', this.name, ...up], { env, stdio: ['ignore', log, log] }).unref()
+    // A real machine has its own processors. Here a higher priority keeps other tests from making the machine look lost.
+    spawn('nice', ['-n', '-10', 'ip', 'netns', 'exec', this.name, ...up], {
+      env,
+      detached: true,
+      stdio: ['ignore', log, log],
+    }).unref()
     closeSync(log)
   }
 

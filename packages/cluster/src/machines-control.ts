@@ -1,4 +1,4 @@
-import { socketPath } from '@bazaar/contract'
+import { ConnectionError, socketPath } from '@bazaar/contract'
 import type { Processes } from './control.ts'
 import { actThrough } from './control-client.ts'
 import { controlSocketOf } from './data-folder.ts'
@@ -25,7 +25,10 @@ export function processesOfAll(data: string, { own, all }: Machines, troubles: R
       const machine = all.find(({ number }) => namesOn(number).includes(name)) ?? unknownProcess(name, names)
       const trouble = troubles.get(machine.name)
       if (trouble !== undefined) throw new ClusterError('WRONG_STATE', `${name} is on machine ${machine.name}, which ${trouble}`)
-      return actThrough(data, controlSocketOf(machine.number))(action, name, keepDown)
+      return actThrough(data, controlSocketOf(machine.number))(action, name, keepDown).catch(error => {
+        if (!(error instanceof ConnectionError)) throw error
+        throw new ClusterError('WRONG_STATE', `machine ${machine.name} has stopped answering; see status for ${name}`)
+      })
     },
   }
 }
