@@ -55,7 +55,7 @@ export function controlBy(status: Control['status'], act: Act): Control {
 }
 
 /** The processes of this machine, or of all machines of a shop. `act` takes the name of a process, and not `leader`. */
-export interface Processes {
+export interface ProcessGroup {
   status(): Promise<Pick<SupervisorStatus, 'processes' | 'machine' | 'machines'>>
   act: Act
 }
@@ -84,7 +84,7 @@ export function localControl(
   return { ...controlBy(status, act), leader }
 }
 
-function processesOf(data: string, supervisor: Supervisor): Processes {
+function processesOf(data: string, supervisor: Supervisor): ProcessGroup {
   return {
     status: async () => ({ processes: await Promise.all(supervisor.processes.map(each => statusOfProcess(data, each))) }),
     async act(action, name, keepDown = false) {

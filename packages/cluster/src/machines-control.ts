@@ -1,5 +1,5 @@
 import { ConnectionError, socketPath } from '@bazaar/contract'
-import type { Processes } from './control.ts'
+import type { ProcessGroup } from './control.ts'
 import { actThrough } from './control-client.ts'
 import { controlSocketOf } from './data-folder.ts'
 import { ClusterError, unknownProcess } from './errors.ts'
@@ -8,7 +8,7 @@ import { ask, type ProcessStatus, type SupervisorStatus, statusOfProcess, status
 import { namesOn } from './topology.ts'
 
 /** Reaches the processes of all machines through their supervisors. `troubles` says why there is no link to a machine. */
-export function processesOfAll(data: string, { own, all }: Machines, troubles: ReadonlyMap<string, string>): Processes {
+export function processesOfAll(data: string, { own, all }: Machines, troubles: ReadonlyMap<string, string>): ProcessGroup {
   const names = all.flatMap(({ number }) => namesOn(number))
   const processesOn = async ({ name: machine, number }: ListedMachine): Promise<ProcessStatus[]> => {
     const request = ask(socketPath(data, controlSocketOf(number)), '/status', { timeoutMs: 2 * statusTimeoutMs })
