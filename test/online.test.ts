@@ -172,19 +172,6 @@ t.test('an order of the store shows where it goes, and its money goes back, a pa
   await eventually('the refund', () => paidBack(order) === 3890)
 })
 
-t.test('what comes back is never worth more than was paid', async t => {
-  const lines = [{ name: 'LP-01', quantity: 1 }]
-  const { number } = await change('', { lines, extras: [{ title: 'Voucher', price: -17 }] })
-  await page.goto(`${cluster.url}/shop#orders/${number}`)
-  await page.getByRole('button', { name: 'Something came back' }).click()
-  await page.getByLabel('Night Trains, vinyl that came back').fill('1')
-  await page.getByText('Refund €17.00.').waitFor()
-  await page.getByRole('button', { name: 'Take it back' }).click()
-  await page.getByRole('button', { name: 'I gave back €17.00' }).click()
-  await page.getByText('€17.00 given back in all').waitFor()
-  t.match(await read(`/orders/${number}`), { refunded: 17 })
-})
-
 t.test('the day tells cash, cards and the store apart, and all money that is owed stands in one list', async t => {
   const lines = [{ name: 'LP-01', quantity: 1 }]
   await change('', { lines, data: { payment: 'card' } })

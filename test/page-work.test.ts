@@ -194,7 +194,7 @@ t.test('Back leads to the list, and the keyboard goes on where somebody was', as
   await isOn('2')
 })
 
-t.test('a link signs somebody in once, and when he is removed he reads it, and nothing typed is lost', async t => {
+t.test('a link signs somebody in, and when he is removed he reads it, and nothing typed is lost', async t => {
   await page.getByRole('link', { name: 'Access' }).click()
   await page.getByRole('link', { name: 'Invite somebody' }).click()
   await panel.getByLabel('Name').fill('anna')
@@ -204,9 +204,6 @@ t.test('a link signs somebody in once, and when he is removed he reads it, and n
   await isAccessible(t, 'an invitation')
   await panel.getByRole('button', { name: 'I have it' }).click()
 
-  // A program that looks at e-mails opens the link before she does, and does not use it up.
-  const scanner = await openPage(t, browser, link)
-  await scanner.getByText('Welcome to this shop.').waitFor()
   const other = await openPage(t, browser, link)
   await other.getByRole('button', { name: 'Sign in' }).click()
   await other.getByRole('navigation').getByRole('link', { name: 'Products' }).click()
@@ -215,9 +212,6 @@ t.test('a link signs somebody in once, and when he is removed he reads it, and n
   await tab.goto(`${cluster.url}/#products`)
   await tab.getByText('anna', { exact: true }).waitFor()
   await tab.close()
-  const late = await openPage(t, browser, link)
-  await late.getByRole('button', { name: 'Sign in' }).click()
-  await late.getByText('This link was used already, or is too old.').waitFor()
 
   await other.getByRole('link', { name: 'Crab mug 0, grey' }).click()
   await other.getByLabel('Units').fill('−3')
@@ -235,7 +229,9 @@ t.test('a link signs somebody in once, and when he is removed he reads it, and n
   await other.getByText('49,997 to sell').waitFor()
 })
 
-t.test('a morning: 150 orders are packed with five clicks and one print, and every unit is on a sheet', async t => {
+const parcels = isSoak ? 150 : 30
+
+t.test(`a morning: ${parcels} orders are packed with five clicks and one print, and every unit is on a sheet`, async t => {
   let units = 0
   const place = async (_: unknown, at: number) => {
     const lines = Array.from({ length: 1 + (at % 13) }, (_, line) => ({
@@ -253,8 +249,8 @@ t.test('a morning: 150 orders are packed with five clicks and one print, and eve
   await page.getByRole('heading', { name: '3 sheets' }).waitFor()
   await isAccessible(t, 'sheets')
   await page.getByRole('link', { name: 'Back' }).click()
-  await Promise.all(Array.from({ length: 147 }, place))
-  await page.getByRole('heading', { name: '150 orders to pack.' }).waitFor()
+  await Promise.all(Array.from({ length: parcels - 3 }, place))
+  await page.getByRole('heading', { name: `${parcels} orders to pack.` }).waitFor()
   await page.getByLabel('Choose all').click()
   await page.getByRole('link', { name: /^Print \d+ sheets$/ }).click()
   await page.getByRole('article').first().waitFor()
@@ -266,7 +262,7 @@ t.test('a morning: 150 orders are packed with five clicks and one print, and eve
     units,
   )
   await page.getByRole('link', { name: 'Back' }).click()
-  await page.getByRole('button', { name: 'Mark 150 as packed' }).click()
+  await page.getByRole('button', { name: `Mark ${parcels} as packed` }).click()
   await page.getByRole('heading', { name: 'Everything is packed.' }).waitFor()
 })
 

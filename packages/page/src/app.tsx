@@ -132,7 +132,8 @@ function OutboxNotes() {
   const told = notes.value.filter(({ state }) => state !== 'sent')
   const waiting = told.filter(isUnknown)
   const known = told.filter(note => waiting.length < 2 || !isUnknown(note))
-  const names = waiting.map(({ change }, at) => (at < namedMax ? change.what : '…')).slice(0, namedMax + 1)
+  const names = waiting.slice(0, namedMax).map(({ change }) => change.what)
+  if (waiting.length > namedMax) names.push('…')
   return (
     <div class="outbox" role="status">
       {waiting.length > 1 && (

@@ -1,4 +1,4 @@
-import { effect, type Signal, signal } from '@preact/signals'
+import { type Signal, signal } from '@preact/signals'
 
 type Kept = Pick<Storage, 'getItem' | 'setItem' | 'removeItem'>
 
@@ -32,12 +32,24 @@ export function keptSignal<Value>(what: string, first: Value, area = ofTab): Sig
   const key = storageKeyOf(what)
   const isGroup = first instanceof Map || first instanceof Set
   const Kind = (first as object | null)?.constructor as new (items: unknown) => Value
-  const read = (text: string | null): Value => (text === null ? first : isGroup ? new Kind(JSON.parse(text)) : JSON.parse(text))
-  const kept = signal(read(area.getItem(key)))
-  effect(() => area.setItem(key, JSON.stringify(isGroup ? [...(kept.value as Iterable<unknown>)] : kept.value)))
-  // Takes over the value when another tab has changed it.
+  const write = (value: Value): string => JSON.stringify(isGroup ? [...(value as Iterable<unknown>)] : value)
+  const read = (): Value => {
+    const stored = JSON.parse(area.getItem(key) ?? write(first))
+    return isGroup ? new Kind(stored) : stored
+  }
+  const kept = signal(read())
+  /** The text that the storage has. It is not written again, because that could undo a newer change of another tab. */
+  let known = write(kept.peek())
+  kept.subscribe(value => {
+    const text = write(value)
+    if (text !== known) area.setItem(key, text)
+    known = text
+  })
   addEventListener('storage', event => {
-    if (event.storageArea === area && event.key === key) kept.value = read(event.newValue)
+    if (event.storageArea !== area || event.key !== key) return
+    const value = read()
+    known = write(value)
+    kept.value = value
   })
   return kept
 }

@@ -48,9 +48,9 @@ type Key = { name: string | null; text: string; isLink: boolean }
 async function make(path: string, body: unknown): Promise<Key> {
   const answer = await attempt<{ data: { name: string | null; code?: string; token?: string } }>('POST', path, { body })
   if (!(answer instanceof ShopRefusal)) {
-    const { name, code, token = `${outerUrl.value ?? ownUrl}shop#code=${code}` } = answer.data
+    const { name, code, token } = answer.data
     void readAccess()
-    return { name, text: token, isLink: code !== undefined }
+    return { name, text: token ?? `${outerUrl.value ?? ownUrl}shop#code=${code}`, isLink: token === undefined }
   }
   if (answer.status > 0 && answer.status < 500) throw answer
   const cure = say('we do not know whether it was made. If the name is in the list now, make a new one there')

@@ -119,7 +119,7 @@ function compared(books: Books, before: Books | null, day: string): string {
 /** The income by way of payment, so that somebody can check the cash in the till */
 function Ways({ payments }: { payments: readonly Payment[] }) {
   const wayOf = ({ payment = '' }: Payment) =>
-    counterWays[payment] ?? (payment.startsWith('pi_') ? say('In the store') : say('In another way'))
+    counterWays.get(payment) ?? (payment.startsWith('pi_') ? say('In the store') : say('In another way'))
   const ways = Map.groupBy(payments, wayOf)
   if (ways.size < 2) return null
   return <Lines class="cut" rows={Array.from(ways, ([way, those]) => [way, money(sumOf(those))])} />

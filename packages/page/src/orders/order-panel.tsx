@@ -87,8 +87,14 @@ function Steps({ order }: { order: OrderDetails }) {
       </div>
     )
   }
-  if (step === 'return')
-    return [<ReturnForm order={order} isBusy={isWaiting} onSave={change} onBack={() => setStep('look')} />, problem]
+  if (step === 'return') {
+    return (
+      <>
+        <ReturnForm order={order} isBusy={isWaiting} onSave={change} onBack={() => setStep('look')} />
+        {problem}
+      </>
+    )
+  }
   if (step === 'money') {
     const give = async (field: Fields) => {
       const [sum, refund] = [taken(typedPrice(field('sum'))), field('reason')]
@@ -137,10 +143,12 @@ function Steps({ order }: { order: OrderDetails }) {
   )
 }
 
+const paidBy = (payment: string): string => say('Payment: {payment}.', { payment: counterWays.get(payment) ?? payment })
+
 function GiveBack({ order, owed }: { order: OrderDetails; owed: number }) {
   if (owed <= 0) return null
   const { payment } = order.data ?? {}
-  const paid = payment === undefined ? '' : say('Payment: {payment}.', { payment: counterWays[payment] ?? payment })
+  const paid = payment === undefined ? '' : paidBy(payment)
   const how = isOfStore(order) ? say('Stripe pays it to the customer at once.') : `${paid} ${moneyIsElsewhere}`
   return <Notice head={say('Give back {sum}.', { sum: money(owed) })} more={how} />
 }
@@ -154,7 +162,7 @@ function Carried({ order }: { order: OrderDetails }) {
   const names = [reference, customer && say('customer {customer}', { customer })].filter(Boolean).join(', ')
   const listed = Object.entries(data).filter(([name]) => !(isStore && ofStore.includes(name)))
   const inWords = (name: string, text: string) => {
-    if (name === 'payment') return say('Payment: {payment}.', { payment: counterWays[text] ?? text })
+    if (name === 'payment') return paidBy(text)
     if (name === 'packer') return say('Packer: {name}', { name: packerIn(data) ?? '' })
     if (name === 'missing') return say('{product} is missing.', { product: text.split('\n').map(titleOf).join(', ') })
     return say('<bdi>{name}</bdi>: <bdi>{text}</bdi>', { name: name === 'refund' ? say('Reason') : name, text })

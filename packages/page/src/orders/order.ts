@@ -31,7 +31,7 @@ export function owedOf(order: OrderDetails, more = 0): number {
 }
 
 /** The ways to pay at the counter, by the text that an order has in `data.payment` */
-export const counterWays: Readonly<Record<string, string>> = { cash: say('In cash'), card: say('By card') }
+export const counterWays: ReadonlyMap<string, string> = new Map(Object.entries({ cash: say('In cash'), card: say('By card') }))
 
 /** The name of the packer. `data.packer` is like `anna 7f3a 14:05`: name, browser and time of the last sign. */
 export const packerIn = (data: { packer?: string | null } = {}): string | undefined =>

@@ -55,7 +55,8 @@ const later = keptSignal<readonly number[]>('later', [])
 export const before = signal<string | undefined>(undefined)
 
 /** A name for this browser, because two phones may be signed in with the same token */
-const browser = keptSignal('browser', newKey().slice(-4), ofBrowser)
+const browser = keptSignal('browser', '', ofBrowser)
+browser.value ||= newKey().slice(-4)
 const ownName = (): string => `${facts.value?.by ?? 'owner'} ${browser.value}`
 /** True if this browser packs the order */
 const isOurs = ({ data }: OrderDetails): boolean => data?.packer?.startsWith(`${ownName()} `) === true

@@ -136,7 +136,8 @@ function Next({ total }: { total: number }) {
 function Till({ total }: { total: number }) {
   const [typed, setTyped] = useState('')
   const given = typed.trim() === '' ? total : typedPrice(typed)
-  const change = typeof given === 'number' ? given - total : Number.NaN
+  const change = typeof given === 'number' ? given - total : 0
+  const isEnough = typeof given === 'number' && given >= total
   const words =
     change < 0 ? say('{money} are missing', { money: money(-change) }) : say('Give back {change}.', { change: money(change) })
   return (
@@ -150,7 +151,7 @@ function Till({ total }: { total: number }) {
       <div class="row pay">
         <Button
           class="main"
-          disabled={isBusy.value || !(change >= 0)}
+          disabled={isBusy.value || !isEnough}
           onClick={() => counter.sell('cash', change)}
           label={say('Paid in cash')}
         />

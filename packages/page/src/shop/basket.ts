@@ -47,11 +47,12 @@ export function takeWhatIsThere(): void {
 
 /** Orders everything in the basket at the prices on the page. If a product is short or has a new price, orders nothing. */
 async function order(more?: Partial<BasketRequest>): Promise<OrderDetails> {
-  const lines = Array.from(basket.value, ([name, quantity]) => ({ name, quantity, price: products.value.get(name)?.price }))
+  const all = Array.from(basket.value, ([name, quantity]) => ({ name, quantity, price: products.value.get(name)?.price }))
   // Without `more`, this is the plain order of one product that needs no token.
+  const lines = more === undefined ? all.slice(0, 1) : all
   const body = more === undefined ? lines[0] : { ...more, lines }
-  return (await send<{ data: OrderDetails }>(say('{products} ordered', { products: wordsOf(lines) }), 'POST', '/orders', body))
-    .data
+  const what = say('{products} ordered', { products: wordsOf(lines) })
+  return (await send<{ data: OrderDetails }>(what, 'POST', '/orders', body)).data
 }
 
 export const hold = (): Promise<void> => acting(() => order({ hold: holdSeconds }))
