@@ -1,10 +1,9 @@
-/** The character before the decimals of a number. Some countries write the other character between thousands. */
 export type DecimalMark = '.' | ','
 
 interface Digits {
-  /** Null if the number can be read in two ways: `1.234` is more than a thousand in Germany, and less than two in the USA. */
+  /** The number, or null if it is ambiguous: `1.234` means 1234 in Germany, but about 1.2 in the USA. */
   value: number | null
-  /** The decimal mark, or null if this number does not show it. */
+  /** The decimal separator that this number implies; null if it implies none, as `12` does. */
   decimalMark: DecimalMark | null
 }
 
@@ -13,15 +12,15 @@ export interface Amount extends Digits {
   currency: string
 }
 
-/** Reads a number such as `1.234,50 €`, or returns null. `fileMark` is the file's decimal mark, for numbers that are unclear. */
+/** Parses an amount such as `1.234,50 €`, or returns null. `fileMark`, the file's decimal separator, helps with `1.234`. */
 export function readAmount(text: string, fileMark: DecimalMark | null): Amount | null {
   // NFKC turns full-width digits and no-break spaces into plain ones.
   const plain = text.normalize('NFKC').replaceAll('−', '-').replaceAll('’', "'").trim()
   const [, before = '', digits, after = ''] = /^(\D*)(\d(?:.*\d)?)(\D*)$/.exec(plain) ?? []
   if (digits === undefined) return null
-  // A point after a letter ends an abbreviation: `Rs.500` means 500 rupees, and not half a rupee.
+  // Splits the prefix into currency, sign and decimal point. The dot in `Rs.500` belongs to the currency: it is 500, not 0.5.
   const [, left = '', sign = '', mark = ''] = /^(.*?)\s*([+-]?)((?<!\p{L})[.,])?$/u.exec(before.trimEnd()) ?? []
-  // `9,-` means exactly 9. `9-` is not read, because it means minus 9 to some bookkeepers.
+  // Drops the `,-` of `9,-`, which means 9.00. A bare `9-` is rejected, because some bookkeepers mean minus 9 by it.
   const right = after.replace(/^[.,][-–—]*(?!\p{L})/u, '').trim()
   const currency = currencyOf(left === '' ? right : left)
   const number = readDigits(mark + digits, fileMark)
@@ -33,7 +32,7 @@ function readDigits(written: string, fileMark: DecimalMark | null): Digits | nul
   const text = written.replace(/^\d{1,3}(?:[ ']\d{3})+(?!\d)/, thousands => thousands.replaceAll(/\D/g, ''))
   const [isExponential, point, mantissa = '', exponent] = /^\d(?:([.,])(\d+))?E([+-]?\d{1,2})$/i.exec(text) ?? []
   if (isExponential !== undefined) {
-    // A spreadsheet may save 123456 from a narrow column as 1.23E+05. The missing digits are lost.
+    // Rejects a number that has lost digits: a spreadsheet may save 123456 from a narrow column as 1.23E+05.
     const isWhole = mantissa.length >= Number(exponent)
     return { value: isWhole ? Number(text.replace(',', '.')) : null, decimalMark: markOf(point) }
   }
@@ -64,12 +63,12 @@ function markOf(text: string | undefined): DecimalMark | null {
   return text === '.' || text === ',' ? text : null
 }
 
-/** Names of currencies that are neither an official code nor a sign. */
+/** Informal currency names, each with its currency symbol. */
 const otherWords = { euro: '€', fr: 'CHF', sfr: 'CHF', руб: '₽' }
-/** The sign of each currency, by its code, its sign and its other names in small letters. Null until it is needed. */
+/** Maps each currency code, symbol or name, in lower case, to the currency's symbol. Built on first use. */
 let currencies: Map<string, string> | null = null
 
-/** The sign of the currency that the text names, or null if it names none. An empty text gives an empty sign. */
+/** Returns the symbol of a currency, such as `€` for `EUR`; null if the text is no currency, and '' for ''. */
 function currencyOf(text: string): string | null {
   if (text === '') return ''
   currencies ??= new Map([...Intl.supportedValuesOf('currency').flatMap(wordsOf), ...Object.entries(otherWords)])

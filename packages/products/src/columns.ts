@@ -18,7 +18,7 @@ export const columnMeanings = {
 export type ColumnMeaning = keyof typeof columnMeanings
 
 export type ToldColumns = ReadonlyMap<string, ColumnMeaning>
-/** What the owner has said about the columns of earlier files, the newest first. */
+/** The meanings that the owner assigned to column headings in earlier imports, the newest first. */
 export type RememberedColumns = readonly (readonly [heading: string, meaning: ColumnMeaning])[]
 const rememberedMax = 200
 
@@ -28,7 +28,7 @@ export function withTold(remembered: RememberedColumns, told: ToldColumns): Reme
 
 export interface FileColumn {
   heading: string
-  /** What the column means to the shop. `understood` is for a meaning that owners cannot choose, such as `archived`. */
+  /** How the import uses the column. `understood` means a column that it recognises but the owner cannot assign by hand. */
   meaning: ColumnMeaning | 'understood'
   /** The first value in the column. */
   example: string
@@ -50,20 +50,20 @@ export class UnreadableProducts extends Error {
   }
 }
 
-/** The columns of each field. A field may have several: for example, one column for the size and one for the colour. */
+/** The column indexes of each product field. A field may have several: `variant` may have one for size and one for colour. */
 export type Columns = Record<Field, number[]>
 
 export interface Headings {
   columns: Columns
-  /** The fields for which the owner has said, for this very file, which column they are in */
+  /** The fields whose column the owner has chosen explicitly for this import. */
   told: ReadonlySet<Field>
 }
 
-/** The fields that may have several columns even in a list that the owner has made himself, without another shop program */
+/** The fields that may have several columns in a hand-made list. For other fields, two matching headings are an error. */
 const several: readonly Field[] = ['choices', 'variant', 'attribute', 'published']
 const currencies = new Set(Intl.supportedValuesOf('currency'))
 
-/** Finds the columns of each field, such as the price. Throws if two could be the same field and the owner has chosen none. */
+/** Maps a row of headings to product fields, such as the price. Throws if two headings compete for the same field. */
 export function readHeadings(row: readonly string[], toldColumns: ToldColumns, remembered: RememberedColumns): Headings {
   const columns = Object.fromEntries(fields.map(field => [field, []])) as unknown as Columns
   const free = new Set([...row.keys()].filter(column => row[column] !== ''))
@@ -86,7 +86,7 @@ export function readHeadings(row: readonly string[], toldColumns: ToldColumns, r
     const found = [...free].filter(column => isNamed(words[column] ?? '', word))
     if (field !== '-' && !settled.has(field)) take(field, found)
   }
-  // The headings with and without the text in brackets. Whole ones come first: `Price (tax incl.)` says more than `Price`.
+  // Each heading in full and without its brackets. The full form is tried first, so that `Price (tax incl.)` is recognised.
   const spellings = [words, row.map(bareWord)]
   for (const field of fields) {
     for (const line of ownWords[field]) {
@@ -124,7 +124,7 @@ export function describeColumns(row: readonly string[], columns: Columns, rows: 
   })
 }
 
-/** Returns the headings of the shop program that fits this file best, or none. The first of them must be in the file. */
+/** Detects which shop program, such as Shopify, exported the file. Returns that program's headings, or an empty list. */
 function exporterOf(words: readonly string[]): Exporter {
   const has = (exporter: Exporter) => exporter.filter(([word]) => words.some(heading => isNamed(heading, word))).length
   const fitting = exporterTables.filter(exporter => has(exporter.slice(0, 1)) === 1)
@@ -135,7 +135,7 @@ function isNamed(heading: string, word: string): boolean {
   return word.endsWith('…') ? heading.startsWith(word.slice(0, -1)) : heading === word
 }
 
-/** Returns the columns with this heading from `ownWords`. `a+b` finds column `a`, but only in a file that also has a `b`. */
+/** Returns the unassigned columns with the heading `word`. `a+b` matches column `a` only if the file also has a column `b`. */
 function columnsNamed(word: string, spellings: readonly string[][], free: ReadonlySet<number>): number[] {
   const [name, beside] = word.split('+')
   if (beside !== undefined && !spellings.some(headings => headings.includes(beside))) return []

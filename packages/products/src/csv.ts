@@ -4,7 +4,7 @@ import { say } from './say.ts'
 export interface Sheet {
   /** All rows, including the empty ones, so that each row has the same number as in a spreadsheet. */
   rows: () => Iterable<string[]>
-  /** Only in a workbook: the text of a cell that has a price, rounded as the cell shows it. */
+  /** Only for Excel files: returns the price in a cell as text, rounded to the currency's decimals. */
   priceAt?: (row: number, column: number) => string
   /** The character between the cells of a CSV file; null in a workbook. */
   separator: string | null
@@ -12,15 +12,12 @@ export interface Sheet {
 
 const separators = [';', '\t', ',', '|']
 
-/** Returns one table for each character that may separate the cells, because it is not known yet which one the file uses. */
+/** Returns one reading of the CSV text for each possible separator, because the file's separator is not known yet. */
 export function csvSheets(text: string): Sheet[] {
   return separators.map(separator => ({ separator, rows: () => parseCsv(text, separator) }))
 }
 
-/**
- * Reads a CSV file row by row. Removes the spaces around each value. A quotation mark in the middle of a value, as in `5" pipe`,
- * belongs to the value. Throws if a row has a quotation mark too many, or one is missing.
- */
+/** Parses CSV row by row and trims each value. A quote inside a value, as in `5" pipe`, is kept. Throws on unbalanced quotes. */
 function* parseCsv(text: string, separator: string): Generator<string[]> {
   const end = `(${separator === '|' ? '\\|' : separator}|\\r\\n|\\n|\\r|$)`
   const cell = new RegExp(` *(?:"([^"]*(?:""[^"]*)*)" *${end}|([^${separator}\\r\\n]*)${end})`, 'y')
@@ -40,9 +37,8 @@ function* parseCsv(text: string, separator: string): Generator<string[]> {
 }
 
 /**
- * Writes a CSV file that every spreadsheet reads: UTF-8 with a byte order mark, and the line ends of Windows. There are commas
- * between the cells. If the decimal mark is a comma, there are semicolons, because spreadsheets expect them where people write
- * 12,50. A text is in quotes if a spreadsheet could split it into two cells, because the second cell could become a formula.
+ * Writes CSV for spreadsheets: UTF-8 with a byte order mark, and CRLF. With a decimal comma, cells are separated by semicolons.
+ * Any text that a spreadsheet might split into two cells is quoted, because the second cell could become a formula.
  */
 export function csvText(rows: readonly (readonly (string | number)[])[], decimalMark: DecimalMark = '.'): string {
   const quoted = (text: string) =>
@@ -55,9 +51,8 @@ export function csvText(rows: readonly (readonly (string | number)[])[], decimal
 const months =
   'jan(?:uary)?|feb(?:ruary)?|mar(?:ch)?|apr(?:il)?|may|june?|july?|aug(?:ust)?|sept?(?:ember)?|oct(?:ober)?|nov(?:ember)?|dec(?:ember)?'
 /**
- * Texts that a spreadsheet does not read as text: formulas, numbers, dates, times, `true` and `false`. A spreadsheet would run
- * the formulas and change the other texts: an article number with 20 digits loses its last digits, and a product called Mar 5
- * becomes a date.
+ * Texts that a spreadsheet would take for a formula, number, date, time or boolean. For example, a product called `Mar 5` would
+ * become a date, and a 20-digit SKU would lose its last digits.
  */
 const mistaken = [
   /^\s*[=+\-@|\t\r＝＋－＠]/,
@@ -65,7 +60,7 @@ const mistaken = [
   new RegExp(`^(?=.*\\d)(?:\\d{1,4}[\\s./-]*)?(?:${months})\\.?(?:[\\s./,-]*\\d{1,4}){0,2}$`, 'i'),
   /^(?:true|false)$/i,
 ]
-/** Texts that begin like a month, such as Marbles. `fromText` removes the apostrophe that earlier releases put before them. */
+/** Texts that begin like a month, such as `Marbles`. Earlier releases exported them with an apostrophe, which imports remove. */
 const likeMonth = /^(?:\d{1,4}[\s./-]*)?(?:jan|feb|mar|apr|may|jun|jul|aug|sep|oct|nov|dec)[a-z]*\.?(?:[\s./,-]*\d{1,4}){0,2}$/i
 
 /** Writes an apostrophe before a text that a spreadsheet would otherwise run as a formula, or change. */
@@ -90,7 +85,7 @@ export function withoutHTMLSigns(text: string): string {
   )
 }
 
-/** Writes `&amp;` in a text as `&amp;amp;`, so that `withoutHTMLSigns` later turns it back into `&amp;`, and not into `&`. */
+/** Escapes HTML entities for export: `&amp;` becomes `&amp;amp;`. Imports decode entities, and so get the original back. */
 export function withHTMLSigns(text: string): string {
   return text.replace(reference, found => `&amp;${found.slice(1)}`)
 }

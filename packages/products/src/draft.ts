@@ -12,7 +12,7 @@ export interface Draft {
   /** The text that customers see instead of the name. If there is no title, they see the name. */
   title: unknown
   price: unknown
-  /** If there is no quantity, a new product gets the shop's usual stock. */
+  /** The stock. If the file gives none, a new product gets the shop's default stock. */
   quantity: unknown
   /** How many units one customer may order. If this is undefined, there is no limit. */
   perCustomer: unknown
@@ -26,7 +26,7 @@ export interface FileProduct {
   perCustomer?: number
 }
 
-/** Stands in a `Draft` in place of a value that could not be read. The error message says why. */
+/** A placeholder for a value in a product file that could not be parsed. Its message says why. */
 export class Unreadable extends Error {}
 
 const wholeName = new RegExp(namePattern, 'u')
@@ -38,7 +38,7 @@ export function checkProducts(drafts: readonly Draft[], decimals: number): { pro
   const products = drafts.flatMap(draft => {
     const { place, fault, name, title, price, quantity, perCustomer } = draft
     const product: FileProduct = { name: typeof name === 'string' ? productName(name) : '', price: price as number }
-    // A title has line breaks if somebody has pressed Alt and Enter in its cell.
+    // Collapses whitespace, because a title from a spreadsheet cell may contain line breaks.
     if (title !== undefined) product.title = productName(String(title).replaceAll(/\s+/g, ' '))
     if (quantity !== undefined) product.quantity = quantity as number
     if (perCustomer !== undefined) product.perCustomer = perCustomer as number
@@ -77,7 +77,7 @@ const decimalWords = [say('no decimals'), say('one decimal'), say('two decimals'
 
 function priceMistake(price: unknown, decimals: number): string | null {
   if (price === undefined) return say('the {field} is missing', { field: fieldNames.price })
-  // A price must not have more decimals than the currency. If it has more, rounding changes it.
+  // The `toFixed` comparison rejects a price with more decimals than the currency has.
   const isPrice = typeof price === 'number' && price >= 0 && price <= priceMax && Number(price.toFixed(decimals)) === price
   const given = { max: priceMax, decimals: decimalWords[decimals], got: shown(price) }
   return isPrice ? null : say('the price must be a number 0..{max} with at most {decimals}, got {got}', given)
@@ -100,7 +100,7 @@ export function belowEachOther(mistakes: readonly string[]): string {
   return [...mistakes.slice(0, shownMax), ...(more > 0 ? [say('and {more} more', { more })] : [])].join('\n  ')
 }
 
-/** Returns a value as shortened JSON for a message. Escapes control characters, because a terminal could obey them. */
+/** Formats a value as shortened JSON for a message. Escapes control characters, which a terminal would interpret. */
 export function shown(value: unknown): string {
   // JSON does not escape all control characters.
   const text = textOf(value).replace(unfitCharacter, found => `\\u${found.charCodeAt(0).toString(16).padStart(4, '0')}`)
@@ -117,7 +117,7 @@ function textOf(value: unknown): string {
   }
 }
 
-/** The first things of a list as one line of text, and how many more there are. */
+/** Joins the first ten items with commas, and adds "and N more" for the rest. */
 export function listed(things: readonly string[]): string {
   const more = things.length - shownMax
   return things.slice(0, shownMax).join(', ') + (more > 0 ? ` ${say('and {more} more', { more })}` : '')

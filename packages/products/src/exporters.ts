@@ -1,8 +1,7 @@
 /**
- * The headings of the columns in the product lists that WooCommerce, PrestaShop, Shopify, Square, Etsy and Google Merchant Center
- * export. The first line of each table has Bazaar's names for the fields. Each line below has the headings in one language,
- * copied from that program's own translation. A file counts as such an export only if it has the first heading of a line. `#`
- * stands for a number, `…` for any further text, `-` for a column that Bazaar does not need.
+ * The column headings in the product exports of WooCommerce, PrestaShop, Shopify, Square, Etsy and Google Merchant Center. Each
+ * table starts with Bazaar's field names; each further line has the program's own headings in one language. A line applies only
+ * if the file has its first heading. `#` is any number, `…` any further text, `-` an unused column.
  */
 const exporters = `
 price             | type | sku           | title  | published      | saleStarts                            | saleEnds                              | available     | quantity   | salePrice         | attribute
@@ -36,7 +35,7 @@ CURRENCY_CODE | TITLE | SKU | PRICE | QUANTITY | VARIATION # VALUES
 image link | id  | title | availability | price | sale price | sale price effective date
 `
 
-/** The headings, as `plainWord` returns them, that one shop program such as Shopify exports in one language, with their field. */
+/** The export format of one shop program, such as Shopify, in one language: pairs of normalised heading and product field. */
 export type Exporter = readonly (readonly [word: string, field: Field | '-'])[]
 
 export const exporterTables: readonly Exporter[] = exporters
@@ -50,16 +49,15 @@ export const exporterTables: readonly Exporter[] = exporters
     })
   })
 
-/** Returns a heading in small letters, without accents, spaces and most signs, as these vary. Each number becomes `#`. */
+/** Normalises a heading for matching: lower case, no accents, spaces or punctuation except `?`, and `#` for each number. */
 export function plainWord(heading: string): string {
   const letters = heading.normalize('NFKD').toLowerCase().replaceAll('_', ' ')
   return letters.replaceAll(/\d+/g, '#').replaceAll(/[^\p{L}#?]/gu, '')
 }
 
 /**
- * The headings that people write in their own product lists, in seven languages, in the form that `plainWord` returns. The shop
- * looks for the fields in this order. For each field, it uses the first line with a word that is a heading in the file. `a+b`
- * means a column `a` in a table that also has a column `b`.
+ * The headings that people use in hand-made product lists, for each field, normalised and in seven languages. Earlier fields and
+ * earlier lines take priority. `a+b` matches column `a` only if the file also has a column `b`.
  */
 export const ownWords = {
   choices: [],

@@ -1,7 +1,6 @@
 import { productName } from '@bazaar/contract/product-name'
 import { type FileProduct, type Remark, remarkLines, shown } from './draft.ts'
 
-/** A product that is in the shop already. */
 export interface ShopProduct {
   name: string
   /** The article number in the owner's files, if it differs from `name`, as when the owner added article numbers later. */
@@ -10,7 +9,7 @@ export interface ShopProduct {
   price: number
   /** The units that customers can buy. */
   quantity: number
-  /** The units that customers can buy, those held for customers who have not paid, and those paid but not packed yet. */
+  /** The units physically in the shop: those for sale, those reserved for unpaid orders, and those paid but not yet packed. */
   onShelf?: number
   perCustomer?: number
 }
@@ -18,7 +17,7 @@ export interface ShopProduct {
 export interface ImportPlan {
   /** The new products, and the changed values of products that the shop already has. `PUT /products` takes this list. */
   changes: { name: string; sku?: string; title?: string; price?: number; quantity?: number; perCustomer?: number }[]
-  /** Stock changes. `counted`: units the owner counted; `seen`: units on the shelf, says the shop, when the plan was made. */
+  /** Stock corrections. `counted` is the quantity in the file; `seen` is the shop's own figure when the plan was made. */
   counts: { name: string; counted: number; seen: number }[]
   /** The names of the products that go off sale. */
   gone: string[]
@@ -31,9 +30,7 @@ export interface ImportWishes {
   counted?: boolean
   /** Whether products that are not in the file go off sale. */
   removeOthers?: boolean
-  /**
-   * True if the file has only article numbers and prices. The import then adds no new products, because a new product needs more.
-   */
+  /** True if the file has only SKUs and prices. Such an import updates existing products, but creates none. */
   isPriceList?: boolean
 }
 
@@ -86,12 +83,11 @@ export function planImport(
 }
 
 /**
- * Finds the shop's product for each product of the file, by its name or article number. If only the file or only the shop has an
- * article number for a product, the title decides. Otherwise, a product would be in the shop twice after the owner has added
- * article numbers to the file.
+ * Matches each product in the file with one in the shop, by name or SKU. If only one side has a SKU, matches by title, so that
+ * adding SKUs to a file does not create duplicates.
  */
 function matched(file: readonly FileProduct[], shop: readonly ShopProduct[]): Map<FileProduct, ShopProduct> {
-  // A name that an older release has stored may not have the form that `productName` gives it today.
+  // Normalises the shop's names again, because an older release may have stored them in another form.
   const byName = new Map(shop.map(held => [productName(held.name), held]))
   const bySku = new Map(shop.map(held => [held.sku, held]))
   const byTitle = Map.groupBy(shop, ({ title }) => title)

@@ -12,11 +12,9 @@ const rowsMax = 200_000
 /** Finds rows without a value in the XML of a sheet. A sheet has thousands of them if somebody has coloured whole columns. */
 const emptyRows = /<row [^>]*(?:\/>|>\s*(?:<c [^>]*\/>\s*)*<\/row>)/g
 
-/**
- * The smallest share of zero bytes in a UTF-16 file, from 0 to 1. In UTF-16, every digit, separator and line end has a zero byte.
- */
+/** A file counts as UTF-16 if at least this share of its bytes are zero. In UTF-16, each ASCII character has a zero byte. */
 const zerosMin = 0.1
-/** Letters in an order that no language has. They appear if a file in another encoding is read as windows-1252. */
+/** Patterns of garbled text (mojibake), which appears if a file in another encoding is decoded as windows-1252. */
 const implausible = [
   // Cyrillic or Greek text that is wrongly read as windows-1252, such as `Êóêëà`.
   /[\p{L}--\p{ASCII}]{3}/v,
@@ -31,7 +29,7 @@ const implausible = [
 ]
 
 export interface OpenedFile {
-  /** The sheets of a workbook, or the table of a CSV file, once for each possible separator; empty for a JSON file. */
+  /** The sheets of an Excel file. A CSV file gives one sheet for each possible separator, and a JSON file none. */
   sheets: Sheet[]
   /** The content of a JSON file; null for other files. */
   list: unknown
@@ -39,7 +37,7 @@ export interface OpenedFile {
   isGuessed: boolean
 }
 
-/** @param decimals how many decimals a price has in the currency of the shop */
+/** Opens an Excel, CSV or JSON file of products. `decimals` is the number of decimals in the shop's currency. */
 export async function openProductFile(bytes: Uint8Array, fileName: string, decimals = 2): Promise<OpenedFile> {
   const start = String.fromCharCode(...bytes.subarray(0, 4))
   if (start === 'PK\x03\x04') return { sheets: await workbookSheets(bytes, decimals), list: null, isGuessed: false }
@@ -54,15 +52,12 @@ function parseJSON(text: string): unknown {
   try {
     return JSON.parse(text)
   } catch (error) {
-    // The message of `JSON.parse` quotes the file, so it may contain line breaks from the file.
+    // Removes control characters from the message, because `JSON.parse` quotes a piece of the file in it.
     throw new Error((error as Error).message.replaceAll(/\p{Cc}+/gu, ' '))
   }
 }
 
-/**
- * Decodes a text in UTF-8, UTF-16 or windows-1252. In Western Europe and America, Excel saves CSV files in windows-1252. Throws
- * if the text has letters in an order that no language has, because the file is then probably in another encoding.
- */
+/** Decodes UTF-8 or UTF-16, and falls back to windows-1252, in which Excel often saves CSV. Throws if the result is garbled. */
 function decodeText(bytes: Uint8Array): { text: string; isGuessed: boolean } {
   const utf16 = utf16Of(bytes)
   try {
@@ -92,8 +87,8 @@ function utf16Of(bytes: Uint8Array): 'utf-16le' | 'utf-16be' | null {
 /** The sheets of a workbook, with each cell as text. Throws if the file is damaged, or too large for the memory. */
 async function workbookSheets(bytes: Uint8Array, decimals: number): Promise<Sheet[]> {
   try {
-    // The library would unpack a compressed workbook in a web worker, which the security policy of the shop's page forbids. So
-    // the library gets the workbook without compression.
+    // Repacks the workbook without compression. The library would otherwise unzip it in a web worker, which the Content Security
+    // Policy of the shop's page forbids.
     const parts = zipSync(unpack(bytes), { level: 0 })
     const sheets = await readWorkbook(parts.buffer as ArrayBuffer)
     return sheets.map(({ data }) => ({
@@ -120,7 +115,7 @@ function unpack(bytes: Uint8Array): Record<string, Uint8Array> {
   return parts
 }
 
-/** A sheet without its empty rows. Throws if it has too many rows, or a cell far away from all others. */
+/** Removes the empty rows from a sheet's XML. Throws if the sheet has too many rows or cells. */
 function filledRows(sheet: Uint8Array): Uint8Array {
   const text = new TextDecoder().decode(sheet).replaceAll(emptyRows, '')
   let [rows, columns, last] = [0, 0, '']
@@ -136,7 +131,7 @@ function filledRows(sheet: Uint8Array): Uint8Array {
   return new TextEncoder().encode(text)
 }
 
-/** If a formula has calculated a price, a cell that shows 23.68 may contain 23.680999999999997, and one that shows 2.68 2.675. */
+/** Rounds a price as a spreadsheet displays it: 23.680999999999997 becomes 23.68, and 2.675 becomes 2.68. */
 function rounded(value: unknown, decimals: number): unknown {
   return typeof value === 'number' ? Math.round(Number((value * 10 ** decimals).toPrecision(15))) / 10 ** decimals : value
 }

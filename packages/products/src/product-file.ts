@@ -15,12 +15,12 @@ export interface ProductFile {
   columns: FileColumn[]
   /** Whether the file has only article numbers and prices, which is too little for a new product. */
   isPriceList: boolean
-  /** True if Bazaar made this file for Shopify or WooCommerce. It then counts only units that customers could buy. */
+  /** True if Bazaar exported this file for Shopify or WooCommerce. Its quantities then exclude reserved and sold units. */
   isForOtherShop: boolean
 }
 
 export interface ReadOptions {
-  /** What the owner has said that columns contain. The keys are the headings of these columns. */
+  /** The meanings that the owner has assigned to columns for this import, by heading. */
   told?: ToldColumns
   remembered?: RememberedColumns
   /** Today's date, such as `2026-12-24`. It decides whether a product has its sale price or its regular price. */

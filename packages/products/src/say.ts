@@ -1,12 +1,12 @@
 /**
- * Returns a message for the owner, with the value `name` in the place of `{name}`. The build of the shop's page replaces the
- * English sentence by its translation, so it must be a plain string. Commands print the English sentence.
+ * Fills the `{name}` placeholders of a message for the owner. `sentence` must be a string literal, because the build of the web
+ * page replaces it with its translation. The command line prints it in English.
  */
 export function say(sentence: string, values: Readonly<Record<string, unknown>> = {}): string {
   return sentence.replaceAll(/\{(\w+)\}/g, (_, name) => String(values[name]))
 }
 
-/** What messages call the values of a product and the meanings of columns. */
+/** The names of the product fields as they appear in messages. */
 export const fieldNames = {
   name: say('name'),
   sku: say('SKU'),

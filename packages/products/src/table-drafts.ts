@@ -5,9 +5,9 @@ import { type Draft, type Remark, remarkLines, shown, Unreadable } from './draft
 import { fieldNames, say } from './say.ts'
 import type { ProductRow, ProductTable } from './table.ts'
 
-/** What people call the last row of a table if it contains the sums of the rows above it. */
+/** Matches the name of a totals row at the end of a table, in several languages. */
 const sumName = /^(?:grand )?(?:total|totaal|totale|sum|summe|gesamt|insgesamt|somme|suma|soma|somma)\b/i
-/** What Shopify and Square call the variant of a product that has only one variant. */
+/** Matches the placeholder variant name that Shopify and Square give a product without variants. */
 const onlyVariant = /^(?:default title|regular)?$/i
 /** The types of WooCommerce's rows for a group of products. Customers cannot buy the group itself. */
 const groupType = /^(?:variable|grouped)\b/i
@@ -21,7 +21,7 @@ const soldOut = /^(?:0|out.?of.?stock|(?:on)?backorder|preorder)$/i
 /** A number that a spreadsheet has shortened in a narrow column: 4006381333931 becomes 4.00638E+12. */
 const shortened = /^\d(?:[.,]\d+)?E\+?\d+$/i
 
-/** Reads the products of a table. `1.234`, which may be over a thousand or under two, is read like the table's other numbers. */
+/** Turns the rows of a table into products that are not validated yet, plus remarks for the owner. */
 export function draftsOf(table: ProductTable, today: string, decimals: number): { drafts: Draft[]; remarks: string[] } {
   const { columns, fileColumns, told } = table
   const unused = fileColumns.filter(({ meaning }) => meaning === 'not used')
@@ -74,7 +74,7 @@ export function draftsOf(table: ProductTable, today: string, decimals: number): 
     return inOneCurrency(row, sale)
   }
 
-  /** Returns `text`, which is a price. Returns an `Unreadable` if its currency is not that of the other products. */
+  /** Returns the price `text` unchanged, or an `Unreadable` error if its currency differs from that of earlier rows. */
   function inOneCurrency(row: ProductRow, text: string): string | Unreadable {
     const sign = readAmount(text, fileMark)?.currency || readAmount(`1 ${row.text('currency')}`, null)?.currency || ''
     currency ||= sign
@@ -84,14 +84,14 @@ export function draftsOf(table: ProductTable, today: string, decimals: number): 
     )
   }
 
-  /** Undefined if the other shop does not count this product's units. A new product then begins with this shop's usual stock. */
+  /** A row's stock quantity. Undefined if the file tracks no stock for it: a new product then gets the default stock. */
   function quantityOf(row: ProductRow, name: string): Draft['quantity'] {
     const texts = row.all('quantity').filter(text => text !== '')
     if (texts.length === 0) {
       const available = row.text('available')
       if (soldOut.test(available) || no.test(available)) return 0
       if (columns.quantity.length + columns.available.length === 0) return undefined
-      // In another shop program's file, a missing quantity is a mistake only if Shopify says that it counts the product's units.
+      // An empty quantity is an error in a hand-made list. In another shop's export it is fine, unless Shopify tracks the stock.
       const isExport = [columns.available, columns.group, columns.variant, columns.type].some(each => each.length > 0)
       if (!isExport || available === 'shopify')
         return new Unreadable(say('the {field} is missing', { field: fieldNames.quantity }))
@@ -119,7 +119,7 @@ export function draftsOf(table: ProductTable, today: string, decimals: number): 
     }
     const cure =
       field === 'price' ? say('write it with two decimals, such as 1234.00') : say('write it in digits alone, such as 1234')
-    // If the currency has three decimals, as dinars have, the price `1.275` is less than two, and not more than a thousand.
+    // In a currency with three decimals, such as the dinar, the separator in `1.275` is a decimal point.
     if (amount.value === null && field === 'price' && decimals === 3) return Number(text.replace(',', '.').replace(/[^\d.]/g, ''))
     return amount.value ?? new Unreadable(say('the {field} {text} can be read in two ways: {cure}', { ...given, cure }))
   }
@@ -129,7 +129,7 @@ export function draftsOf(table: ProductTable, today: string, decimals: number): 
 function productsOf({ rows, columns }: ProductTable, leftOut: Remark[]): { row: ProductRow; title: string }[] {
   const found: { row: ProductRow; title: string; isEnabled: boolean }[] = []
   const firstOfGroup = new Map<string, ProductRow>()
-  // Whether the column `enabled` says which products are for sale. For years, PrestaShop wrote into it which ones are sold out.
+  // Old PrestaShop exports have a sold-out flag in the column `enabled`. So the column is used only if some row rules that out.
   let isEnabledKnown = false
   for (const row of rows) {
     const group = row.text('group')
@@ -171,7 +171,7 @@ function titleOf(row: ProductRow, first: ProductRow): string {
   return isSaid ? title : [title, variant].filter(text => text !== '').join(' - ')
 }
 
-/** Returns the file's decimal mark, from numbers that can be read in just one way; null if they show none, or both. */
+/** Infers the file's decimal separator from its unambiguous numbers; null if there are none, or if they disagree. */
 function decimalMarkOf(products: readonly { row: ProductRow }[]): DecimalMark | null {
   const texts = products.flatMap(({ row }) => [row.text('price'), row.text('salePrice'), ...row.all('quantity')])
   const marks = new Set(texts.flatMap(text => readAmount(text, null)?.decimalMark ?? []))

@@ -19,7 +19,7 @@ import { fieldNames, say } from './say.ts'
 const rowsAboveMax = 100
 
 export interface ProductTable extends Headings {
-  /** The rows below the headings, each of which is read only when it is needed. */
+  /** The table's data rows, which are parsed lazily. */
   rows: Iterable<ProductRow>
   fileColumns: FileColumn[]
 }
@@ -75,7 +75,7 @@ function firstRows(sheet: Sheet): string[][] {
   return rows
 }
 
-/** Throws if the owner has named a column that does not exist. */
+/** Throws if the owner has assigned a meaning to a column heading that the file does not have. */
 function checkTold(columns: readonly FileColumn[], told: ToldColumns): void {
   const headings = columns.map(({ heading }) => heading)
   const unknown = [...told.keys()].find(heading => !headings.includes(heading))
@@ -99,7 +99,7 @@ function* rowsOf(
       if (isProduct(row)) yield { ...row, fault: say('it stands above the headings of row {row}', { row: headings.at + 1 }) }
       continue
     }
-    // A comma without quotes splits a value, and moves all values after it into the wrong columns.
+    // Finds a value in a column without a heading. This happens when an unquoted comma splits a value and shifts the rest.
     const stray = cells.find((cell, column) => cell !== '' && (headings.texts[column] ?? '') === '')
     const quotes =
       separator === null ? '' : say(', or write a value that has {separator} in it in quotes', { separator: shown(separator) })

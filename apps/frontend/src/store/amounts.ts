@@ -1,10 +1,10 @@
 import type { LoggedOrder } from '@bazaar/contract'
 
-/** Currencies without cents at Stripe, and with thousandths. All others have cents (https://docs.stripe.com/currencies). */
+/** Currencies with no decimals at Stripe, and those with three. All others have two (https://docs.stripe.com/currencies). */
 const withoutMinor = new Set('BIF CLP DJF GNF JPY KMF KRW MGA PYG RWF VND VUV XAF XOF XPF'.split(' '))
 const withThousandths = new Set(['BHD', 'JOD', 'KWD', 'OMR', 'TND'])
 
-/** Converts an amount to the smallest unit of the currency, such as cents. Stripe takes thousandths only in multiples of ten. */
+/** Converts an amount to the currency's smallest unit, such as cents. With three decimals, Stripe needs the last to be 0. */
 export function toMinorUnits(amount: number, currency: string): number {
   if (withoutMinor.has(currency)) return Math.round(amount)
   return withThousandths.has(currency) ? Math.round(amount * 100) * 10 : Math.round(amount * 100)

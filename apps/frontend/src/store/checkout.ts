@@ -8,15 +8,15 @@ import { askEveryMs, type Payments, type Unpaid } from './payments.ts'
 import type { Store } from './store.ts'
 import { type PageRequest, type PaymentPage, StripeError } from './stripe.ts'
 
-/** How long units are held, in seconds: longer than a payment page is open (a day), so that nobody pays for sold units. */
+/** How long goods stay reserved, in seconds. It outlasts Stripe's payment page (24 h), so nobody pays for sold-out goods. */
 const holdSeconds = 25 * 60 * 60
-/** How long a customer's request waits for a payment page, in ms. Then the customer has to repeat it with the same key. */
+/** How long a request waits for Stripe's payment page, in ms. After that, the customer is told to retry. */
 const waitMaxMs = 25_000
-/** The most unpaid orders from one network address. Many people may share an address, such as everybody in a school. */
+/** The most unpaid orders from one IP address. The limit is generous, because a whole school may share one address. */
 const unpaidOfClientMax = 12
 /** The most customers whose payment pages are being opened at the same time. Further customers are asked to try again later. */
 const openingsMax = 5_000
-/** The most payment pages whose order numbers stay in memory. So the shop can show their paid orders without asking Stripe. */
+/** The size of the cache from payment page id to order number. It saves a request to Stripe when a paid order is shown. */
 const numbersMax = 10_000
 /** Stripe's error codes for a total that is too small or too large. */
 const wrongSums = ['amount_too_small', 'amount_too_large']
@@ -26,16 +26,16 @@ export interface CheckoutRequest {
   readonly key: string
   readonly lines: readonly LineRequest[]
   readonly delivery?: string
-  /** The address of the store's page, to which Stripe sends the customer back. */
+  /** The URL of the storefront, to which Stripe redirects the customer afterwards. */
   readonly home: string
   /** The id of the payment page that the customer has left without paying. The new order replaces the order of that page. */
   readonly instead?: string
-  /** The customer's network address; '' if many customers may share the address, such as a proxy's. */
+  /** The customer's IP address; '' if it does not identify the customer, as behind a proxy. */
   readonly client: string
   readonly language: PageRequest['locale']
 }
 
-/** A customer's withdrawal from the contract. It names the order by the payment page, or by order number and e-mail address. */
+/** A customer's legal withdrawal from a purchase. Either `page` (Stripe's page id) or `number` and `email` find the order. */
 export interface Withdrawal {
   readonly page?: string
   readonly number?: number
@@ -57,7 +57,7 @@ interface CheckoutParts {
   readonly letters: Letters
 }
 
-/** Lets customers order: holds the units, and opens a payment page at Stripe. */
+/** The customer's checkout: reserves the goods, and opens a payment page at Stripe. */
 export class Checkout {
   readonly #parts: CheckoutParts
   readonly #openings = new Map<string, Promise<OpenedPage>>()
@@ -67,15 +67,15 @@ export class Checkout {
     this.#parts = parts
   }
 
-  /** Opens a payment page. The same key gives the same page. @throws BazaarError the shop's refusal, such as OUT_OF_STOCK */
+  /** Reserves the goods and opens a payment page. A retry gets the same page. @throws BazaarError such as OUT_OF_STOCK */
   async begin(request: CheckoutRequest): Promise<OpenedPage> {
-    // Only equal requests share a payment page. The leader refuses another order with the same key.
+    // Identical requests share one payment page. A different basket with the same idempotency key is rejected later.
     const id = JSON.stringify([request.key, request.lines, request.delivery])
     let opening = this.#openings.get(id)
     if (opening === undefined) {
       this.#admit(request.client)
       opening = this.#open(request).finally(() => this.#openings.delete(id))
-      // If the opening fails after the customer has stopped waiting, nobody else handles the error.
+      // Prevents an unhandled rejection if opening the page fails after the customer's request has timed out.
       opening.catch(() => {})
       this.#openings.set(id, opening)
     }
@@ -87,7 +87,7 @@ export class Checkout {
     return Promise.race([opening, late]).finally(() => clearTimeout(timer))
   }
 
-  /** The order that belongs to a payment page, for the customer who comes back from that page. */
+  /** Returns the order of a payment page and whether it is paid. `isSlow` is true while a bank debit is pending. */
   async outcome(id: string): Promise<{ order: LoggedOrder; isPaid: boolean; isSlow: boolean }> {
     const known = this.#numbers.get(id)
     const before = known === undefined ? null : await this.#parts.orders.find(known)
@@ -100,7 +100,7 @@ export class Checkout {
     return { order, isPaid: page.status === 'complete' && page.payment_status !== 'unpaid', isSlow }
   }
 
-  /** The customer's name and addresses, which only Stripe has, so that they can be deleted. Null without a payment page. */
+  /** Fetches a customer's contact details from Stripe. The shop stores none, so that they can be deleted on request. */
   async addressOf(number: number) {
     const id = (await this.#parts.orders.find(number))?.data?.page
     if (id === undefined) return null
@@ -110,7 +110,7 @@ export class Checkout {
     return { name: name ?? customer?.name ?? null, email, phone, address: address ?? null }
   }
 
-  /** Notes that a customer withdraws from the contract, and sends a receipt. A repetition returns the time of the first one. */
+  /** Records that a customer withdraws from a purchase, and e-mails a receipt. A second call returns the first call's time. */
   async withdraw({ page: id, number, email, name = '' }: Withdrawal): Promise<{ number: number; at: string; isMailed: boolean }> {
     const unknown = new BazaarError('ORDER_NOT_FOUND', 'no order has this number and this e-mail address')
     const named = number === undefined ? undefined : (await this.#parts.orders.find(number))?.data?.page
@@ -148,7 +148,7 @@ export class Checkout {
       const titles = ways.map(({ title }) => JSON.stringify(title)).join(', ')
       throw new BazaarError('INVALID', `delivery must be one of ${titles}, got ${JSON.stringify(request.delivery)}`)
     }
-    // The order names the way of delivery even if it costs nothing, because the person who packs has to know it.
+    // Even free delivery is added to the order, because the packer needs to know the delivery method.
     const extras: Extra[] = way === undefined ? [] : [{ title: way.title, price: way.price }]
     const instead = request.instead === undefined ? null : await this.#leave(request.instead)
     const order = await this.#parts.orders.hold({ key, lines, extras, holdSeconds, instead })
@@ -166,7 +166,7 @@ export class Checkout {
     })
     if (page.url === null) throw overBefore(order)
     const now = Date.now()
-    // If the order had a payment page before, the time to pay began with the order. So a repeated request gives no more time.
+    // When a retry reuses the payment page, the deadline counts from the order's creation. So retries do not extend it.
     const from = order.data?.page === undefined ? now : order.created
     Object.assign(entry, { page: page.id, until: from + payMinutes * 60_000, askAt: now + askEveryMs })
     this.#numbers.set(page.id, number)
@@ -179,20 +179,19 @@ export class Checkout {
     const known = this.#numbers.has(id) ? null : await stripe.page(id, true).catch(unlessMissing)
     const isOurs = this.#numbers.has(id) || (known !== null && this.#parts.payments.numberIn(known.metadata) !== null)
     const page = isOurs ? await stripe.closePage(id, true) : null
-    // The old order still holds its units. They are freed only when the new order can take them.
+    // The old page is unpaid, so its order can be replaced. That order keeps its reservation until the new order is sent.
     if (page?.status !== 'complete') return this.#parts.payments.numberIn(page?.metadata ?? null)
     const order = await this.#parts.payments.settle(page)
     if (order === null || !wasPaid(order)) return null
     throw new BazaarError('ALREADY_PAID', `order ${order.number} is paid: this is its page`)
   }
 
-  /** The payment page of an order. If the order has no page yet, opens one. */
   async #pageOf(order: LoggedOrder, request: CheckoutRequest, countries: readonly string[]): Promise<PaymentPage> {
     const { stripe } = this.#parts.payments
     if (order.data?.page !== undefined) return stripe.page(order.data.page, true)
     const wanted = this.#requestFor(order, request, countries)
     const page = await stripe.openPage(wanted, hash('sha256', `${wanted.metadata.shop} ${order.key}`))
-    // The order gets the page's id before the customer gets the page. So if a crash loses the page, nobody ever pays there.
+    // Saves the page's id before the customer gets its URL. So even after a crash, nobody can pay on a page unknown to the shop.
     await this.#parts.orders.change(order.number, { data: { page: page.id }, ifState: 'held' }, 'page')
     return page
   }
@@ -238,7 +237,7 @@ function refusalOf(error: unknown): unknown {
   return new BazaarError('PAYMENT_DOWN', 'this store cannot take money right now')
 }
 
-/** Returns null if Stripe does not know the page, because a customer may send any text as the id of a page. */
+/** For `catch`: turns Stripe's 404 into null. A 404 is normal, because the page id comes from the customer. */
 function unlessMissing(error: unknown): null {
   if (error instanceof StripeError && error.status === 404) return null
   throw error

@@ -13,7 +13,7 @@ import { en, type Letter, type LetterWords } from './words/en.ts'
 const languages: Readonly<Record<string, LetterWords>> = { en, de }
 /** The most e-mails that are being sent or wait for the next attempt. */
 const waitingMax = 5_000
-/** The pause before a failed e-mail is sent again, in ms. Each further pause is twice as long, up to about a day in all. */
+/** The delay before the first retry of an e-mail, in ms. It doubles with each retry, so all retries take about a day. */
 const firstPauseMs = 20_000
 const attemptsMax = 13
 
@@ -23,7 +23,7 @@ interface LettersParts {
   readonly warn: (message: string) => void
 }
 
-/** E-mails customers what they have bought, or that they have withdrawn from the contract. Only Stripe has their addresses. */
+/** Sends order confirmations and withdrawal receipts by e-mail. The customers' addresses come from Stripe. */
 export class Letters {
   readonly #parts: LettersParts
   readonly #waiting = new Set<number>()
@@ -35,7 +35,7 @@ export class Letters {
     this.#parts = parts
   }
 
-  /** Begins to e-mail the confirmation of a paid order, unless that is done already. Returns at once. */
+  /** Sends the confirmation e-mail for a paid order in the background, unless it was sent already. */
   confirm({ number, state, data }: LoggedOrder, page: PaymentPage): void {
     const isDone = data?.mail !== undefined || state !== 'placed'
     if (isDone || this.#waiting.has(number) || this.#waiting.size >= waitingMax) return
@@ -64,7 +64,7 @@ export class Letters {
     await this.#parts.orders.change(number, { data: { mail: outcome.slice(0, 200) } }, 'mail')
   }
 
-  /** E-mails the receipt for a withdrawal. Returns false if that fails. Then the customer has only the receipt on the page. */
+  /** E-mails a customer the receipt for withdrawing from a purchase. Returns false if the e-mail cannot be sent. */
   async receipt(order: LoggedOrder, page: PaymentPage, withdrawal: { name: string; at: string }): Promise<boolean> {
     try {
       const { words, bill, foot } = this.#about(order, page)

@@ -3,12 +3,11 @@ import { BazaarError } from '@bazaar/contract'
 import { createTransport, type Transporter } from 'nodemailer'
 import type { MailAccount } from './settings.ts'
 
-/** How long a mail server may take to connect and to answer. */
 const answerMaxMs = 15_000
 const encryptedPort = 465
 const usualPort = 587
 
-/** A client for the owner's mail server. It sends the password encrypted, unless the server is on this machine. */
+/** Creates an SMTP client for the owner's mail server. TLS is required unless the server is on this machine. */
 export function connectTo({ host, port = usualPort, user = '', password = '' }: MailAccount): Transporter {
   return createTransport({
     host,

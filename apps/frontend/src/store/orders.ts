@@ -12,11 +12,11 @@ import type { Cache } from '../lookups/cache.ts'
 import type { CommandSender } from '../orders/command-sender.ts'
 import type { OrderQueries } from '../orders/queries.ts'
 
-/** How the keys of the store's orders begin. No client's key begins so, because it has no space, or begins with an @. */
+/** The prefix of the idempotency keys of storefront orders. The space keeps them apart from the keys of API clients. */
 const keyStart = 'store '
 const ordersPerPage = 500
 
-/** What a customer orders. The key tells a repeated request from a new order. */
+/** What a customer orders. `key` is the idempotency key, by which the shop recognises a retry. */
 export interface Basket {
   readonly key: string
   readonly lines: readonly LineRequest[]
@@ -26,14 +26,13 @@ export interface Basket {
   readonly instead: number | null
 }
 
-/** The parts of the front-end that the store uses. */
 export interface ShopParts {
   readonly commands: CommandSender
   readonly queries: OrderQueries
   readonly cache: Cache
 }
 
-/** Makes, finds and changes the orders of the store's customers. The orders are in the shop's log. */
+/** Creates, finds and changes the orders that customers place in the storefront. */
 export class StoreOrders {
   readonly #shop: ShopParts
 
@@ -41,13 +40,13 @@ export class StoreOrders {
     this.#shop = shop
   }
 
-  /** Makes an order that holds units for a customer. @throws BazaarError the shop's refusal, such as OUT_OF_STOCK */
+  /** Creates an unpaid order that reserves the goods. @throws BazaarError such as OUT_OF_STOCK */
   async hold({ key, lines, extras, holdSeconds: hold, instead }: Basket): Promise<LoggedOrder> {
     const products = await Promise.all(lines.map(({ name }) => this.#shop.cache.product(name)))
-    // Customers of the store have no accounts. So a limit on the units for each customer becomes a limit for each order.
+    // Storefront customers have no accounts. So each order counts as a new customer for a product's per-customer limit.
     const isLimited = products.some(product => product?.perCustomer !== undefined)
     const customer = isLimited ? `${keyStart}${key}`.slice(0, 255) : undefined
-    // The leader gets the end of the old order right before the new order, so nobody else can take the units in between.
+    // Sends the old order's cancellation and the new order back to back, so that nobody else can buy the goods in between.
     const ended = instead === null ? null : this.change(instead, { state: 'cancelled', ifState: 'held' }, 'instead')
     const held = this.#shop.commands.submit({
       type: 'order',
@@ -62,13 +61,13 @@ export class StoreOrders {
     return recordOf(await held)
   }
 
-  /** The order with this number; null if it was not made in the store. */
+  /** The order with this number; null if there is none, or if it was not placed in the storefront. */
   async find(number: number): Promise<LoggedOrder | null> {
     const order = await this.#shop.queries.ask({ number, withKey: true })
     return order !== null && 'state' in order && isOfStore(order) ? order : null
   }
 
-  /** Changes an order. A second call with the same `key` changes nothing more. @throws BazaarError the shop's refusal */
+  /** Changes an order. `key` is an idempotency key: a retry has no further effect. @throws BazaarError if the shop refuses */
   async change(number: number, change: OrderChange, key: string, ifMatch?: string): Promise<LoggedOrder> {
     const command = { type: 'change', key: `${keyStart}${key} ${number}`, number, change, ifMatch } as const
     return recordOf(await this.#shop.commands.submit(command))

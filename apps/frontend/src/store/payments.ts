@@ -5,13 +5,12 @@ import type { StoreOrders } from './orders.ts'
 import type { Store } from './store.ts'
 import { chargeOf, intentOf, type PaymentPage, paymentOf, type Stripe, StripeError } from './stripe.ts'
 
-/** How often Stripe is asked about the page of an unpaid order, in ms, in case no event from Stripe tells of the payment. */
+/** How often the shop polls Stripe for an unpaid order, in ms. This is the fallback if Stripe's payment event is missed. */
 export const askEveryMs = 60_000
-/** How many times the shop tries to give money back if Stripe fails. */
 const refundAttemptsMax = 5
-/** How long units are held for a customer who pays by bank debit, in seconds. A bank debit takes up to 14 working days. */
+/** How long goods stay reserved while a bank debit is pending, in seconds. A debit takes up to 14 working days. */
 const slowSeconds = holdSecondsMax
-/** Units that are held for longer than this, in ms, are already held for a bank debit. Other orders are held for about a day. */
+/** A reservation longer than this (in ms) has already been extended for a bank debit. A normal one lasts about a day. */
 const usualMaxMs = 2 * 24 * 60 * 60 * 1000
 /** The states of a payment at Stripe after its bank debit has failed. */
 const failed = ['requires_payment_method', 'canceled']
@@ -22,12 +21,12 @@ export interface Unpaid {
   page: string | null
   /** When the time to pay is over and the shop closes the payment page. */
   until: number
-  /** When the shop asks Stripe about the payment page again. */
+  /** When the shop next polls Stripe for the status of the payment page. */
   askAt: number
   /** The customer's network address, to limit the unpaid orders from one address; '' if the limit does not apply. */
   readonly client: string
   readonly lines: LoggedOrder['lines']
-  /** True if this shop certainly opened the payment page. The shop must not close the page of another shop. */
+  /** True once this shop is known to have opened the payment page. Only then may the shop close the page. */
   isOurs: boolean
 }
 
@@ -37,12 +36,11 @@ export interface PaymentsParts {
   readonly letters: Letters
 }
 
-/** Each customer who has paid gets either the goods or the money back, only once: a step that runs again changes nothing. */
+/** Keeps orders in step with their Stripe payments. A customer who paid gets either the goods or one refund. */
 export class Payments {
   readonly #parts: PaymentsParts
-  /** The orders that wait for their payment, by order number. */
   readonly unpaid = new Map<number, Unpaid>()
-  /** For each order number, the last step that deals with the order's money. The next step waits until this step has ended. */
+  /** A lock for each order number: the promise of the order's latest payment operation, which the next operation awaits. */
   readonly #steps = new Map<number, Promise<unknown>>()
 
   constructor(parts: PaymentsParts) {
@@ -55,7 +53,7 @@ export class Payments {
     return stripe
   }
 
-  /** Changes an order to match its payment page. Null if the page is from another shop, such as one with the same account. */
+  /** Updates an order from the status of its payment page at Stripe. Returns null if the page belongs to another shop. */
   async settle(page: PaymentPage, hasFailed = false): Promise<LoggedOrder | null> {
     const number = this.numberIn(page.metadata)
     if (number === null) return null
@@ -80,13 +78,13 @@ export class Payments {
     if (wasPaid(order)) {
       letters.confirm(order, page)
       const payment = paymentOf(page)
-      // Somebody at the shop marked the order as paid before this payment. Note the payment, so that the owner can refund it.
+      // If staff marked the order as paid by hand, it lacks Stripe's payment id. Saves the id, which a refund needs.
       const isUnknown = payment !== null && page.payment_status === 'paid' && order.data.payment === undefined
       return isUnknown ? orders.change(number, { data: { payment } }, 'known') : order
     }
     if (page.status === 'expired') return this.#end(order)
     if (page.status !== 'complete') return order
-    // The page in an event does not say whether the money was given back already. So ask Stripe for the whole page.
+    // A page from a Stripe event has only the payment's id. Fetches the full page to see whether the payment was refunded.
     const current = typeof page.payment_intent === 'string' ? await this.stripe.page(page.id) : page
     if (current.payment_status === 'unpaid') return hasFailed ? this.#end(order) : this.#wait(order, current)
     const charge = chargeOf(current)
@@ -100,14 +98,14 @@ export class Payments {
     return charge !== null && charge.amount_refunded > 0 ? this.#noteRefund(placed, charge.amount_refunded) : placed
   }
 
-  /** Holds the units of a customer who pays by bank debit until the money comes. If the debit has failed, cancels the order. */
+  /** Extends an order's reservation while its bank debit is pending. If the debit has failed, cancels the order. */
   async #wait(order: LoggedOrder, page: PaymentPage): Promise<LoggedOrder> {
     if (failed.includes(intentOf(page)?.status ?? '')) return this.#end(order)
     if (order.state !== 'held' || order.until - order.created > usualMaxMs) return order
     return this.#parts.orders.change(order.number, { hold: slowSeconds }, 'slow')
   }
 
-  /** Marks the order as paid. Returns null if it is cancelled instead, because its units are gone and the money must go back. */
+  /** Marks the order as paid. Returns null if the payment came too late and the goods are gone: the caller must refund. */
   async #place(order: LoggedOrder, page: PaymentPage): Promise<LoggedOrder | null> {
     const { orders, store } = this.#parts
     const { number } = order
@@ -131,7 +129,7 @@ export class Payments {
     }
   }
 
-  /** Cancels an order for which the shop gets or keeps no money, so that its units are on sale again. */
+  /** Cancels an unpaid or refunded order, so that its goods are on sale again. */
   async #end(order: LoggedOrder): Promise<LoggedOrder> {
     if (order.state === 'cancelled') return order
     try {
@@ -142,7 +140,7 @@ export class Payments {
     }
   }
 
-  /** Cancels an order that has no payment page, unless a page was opened or the order was ended in the meantime. */
+  /** Cancels an unpaid order whose payment page was never opened. Does nothing if the order has a page by now. */
   abandon(number: number): Promise<void> {
     return this.#inTurn(number, async () => {
       const order = await this.#parts.orders.find(number)
@@ -157,8 +155,8 @@ export class Payments {
   }
 
   /**
-   * Gives money back until the customer has got back `total` in all. Money that the owner gave back at Stripe counts, too.
-   * `cancel` also cancels the order. Then its units are on sale again, unless they were packed.
+   * Refunds an order until its refunds add up to `total`, including those that the owner made directly at Stripe. With `cancel`,
+   * also cancels the order and restocks its goods, unless they are packed.
    */
   giveBack(number: number, total: number, cancel: boolean): Promise<LoggedOrder> {
     return this.#inTurn(number, async () => {
@@ -186,14 +184,14 @@ export class Payments {
     })
   }
 
-  /** Notes in the order that the customer's bank demands the money back. */
+  /** Records a chargeback in the order: the customer's bank demands the money back. */
   async disputed(number: number, payment: string, reason: string): Promise<void> {
     const order = await this.#parts.orders.find(number)
     if (order?.data?.payment !== payment || order.data.dispute !== undefined) return
     await this.#parts.orders.change(number, { data: { dispute: reason } }, 'dispute')
   }
 
-  /** Notes how much was given back, also by the owner at Stripe. If it was everything, cancels the order unless it is packed. */
+  /** Records a refund that Stripe reports. A full refund also cancels the order, unless the order is already packed. */
   async refunded(number: number, payment: string, amount: number): Promise<void> {
     await this.#inTurn(number, async () => {
       const order = await this.#parts.orders.find(number)
@@ -212,9 +210,8 @@ export class Payments {
   }
 
   /**
-   * Asks Stripe to give money back, and tries again if Stripe fails. After a failure nobody knows whether the money went back. So
-   * each attempt first asks `missing` how much is left to give back, and has a new key, because Stripe repeats its answer to an
-   * old key.
+   * Requests a refund from Stripe, with retries. A failed attempt may still have refunded, so each attempt calls `missing` for
+   * the amount still due. Each attempt has a new idempotency key, because Stripe would replay the failure for the old key.
    */
   async #refund(missing: () => Promise<{ payment: string; amount: number | null; key: string } | null>): Promise<void> {
     const mark = this.#parts.store.secrets?.marks[0]

@@ -15,13 +15,12 @@ export interface Picture {
   readonly bytes: Buffer
 }
 
-/** The types of pictures that the shop takes, each with the first bytes of its files in hexadecimal digits. */
+/** The accepted image types, each with the magic bytes at the start of its files, in hex. */
 const types = { 'image/jpeg': /^ffd8ff/, 'image/png': /^89504e470d0a1a0a/, 'image/webp': /^52494646.{8}57454250/ }
 
-/** The pictures of products, each in a file of its own. */
 export class Pictures {
   readonly #folder: string
-  /** For each picture's file name, a text that changes whenever the picture changes. */
+  /** The version of each picture, by file name. The version changes whenever the file does. */
   readonly #versions: Map<string, string>
   readonly #read = new LRUCache<string, Picture>({
     maxSize: memoryBytesMax,
@@ -72,7 +71,7 @@ export class Pictures {
     return picture
   }
 
-  /** @throws BazaarError UNSUPPORTED_MEDIA_TYPE for bytes that are no picture */
+  /** Saves a product's picture. @throws BazaarError UNSUPPORTED_MEDIA_TYPE unless it is a JPEG, PNG or WebP */
   async write(product: string, bytes: Buffer): Promise<void> {
     if (typeOf(bytes) === null) {
       throw new BazaarError('UNSUPPORTED_MEDIA_TYPE', 'body must be a picture: JPEG, PNG or WebP')

@@ -12,7 +12,6 @@ export interface OpenStore {
   readonly pictures: Pictures
 }
 
-/** All parts of the store that its routes use. */
 export type StoreServices = ReturnType<typeof storeServices>
 
 export async function openStore(data: string, options: { currency: string; stripeUrl: string }): Promise<OpenStore> {

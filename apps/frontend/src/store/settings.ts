@@ -1,7 +1,7 @@
 import { Price, strictObject } from '@bazaar/contract'
 import Type, { type Static } from 'typebox'
 
-/** The longest text on one of the store's pages, in characters. Terms of sale are long, but people must be able to read them. */
+/** The most characters on a text page of the storefront, such as the terms of sale. */
 const pageLengthMax = 50_000
 const pagesMax = 10
 const deliveryMax = 20
@@ -54,7 +54,7 @@ const MailAccount = strictObject({
 })
 export type MailAccount = Static<typeof MailAccount>
 
-/** What is `writeOnly` is not repeated in an error. */
+/** Stripe's secret API key. `writeOnly` keeps a rejected value out of the error message. */
 const Key = Type.String({ pattern: '^[sr]k_\\w{1,250}$', description: 'a secret key of Stripe: sk_… or rk_…', writeOnly: true })
 
 /** The body of `PUT /store`. Settings that the body leaves out stay as they are. */
@@ -70,12 +70,12 @@ export const StoreChange = Type.Object(
 )
 export type StoreChange = Static<typeof StoreChange>
 
-/** The settings of the store without its secrets, such as the key for Stripe, because `bazaar backup` copies these settings. */
+/** The storefront's settings. They go into backups, so secrets such as the Stripe key must not be stored here. */
 export interface StoreSettings extends Static<Type.TObject<typeof shown>> {
   isOpen: boolean
   /** The description of each product, by the product's name. */
   texts: Record<string, string>
-  /** The marks of this shop and of the shops it was copied from. Each payment page has the mark, a random text, of its shop. */
+  /** The random ids of this shop and of the shops it was copied from. Each Stripe payment page is tagged with its shop's id. */
   marks: string[]
 }
 

@@ -7,12 +7,12 @@ import { Low } from 'lowdb'
 import { type MailAccount, newSettings, type StoreChange, type StoreSettings } from './settings.ts'
 import { Stripe } from './stripe.ts'
 
-/** The secrets of the store. They must never get into a backup, an answer or a message. */
+/** The storefront's secrets, such as the Stripe key. They must never appear in a backup, a response or a message. */
 interface Secrets {
   key: string
   since: string
   account: string | null
-  /** The marks (random texts) of payment pages whose money this shop may give back. New pages get the first mark. */
+  /** The random shop ids whose Stripe payments this shop may handle. New payment pages are tagged with the first id. */
   marks: string[]
   /** The inode of the data folder. If the folder now has another inode, it is a copy. */
   folder: number
@@ -33,7 +33,6 @@ export class Store {
   readonly #options: StoreOptions
   readonly #settings: Low<StoreSettings>
   readonly #secrets: Low<Secrets | null>
-  /** The inode of the data folder. */
   #inode = 0
   stripe: Stripe | null = null
 
@@ -66,7 +65,7 @@ export class Store {
     return this.#secrets.data
   }
 
-  /** Whether this shop has ever had a store. If so, people without a token can order only there, and not while it is closed. */
+  /** Whether the storefront has ever been set up. If so, anonymous customers can order only through the storefront. */
   get exists(): boolean {
     return this.settings.marks.length > 0
   }
@@ -89,14 +88,14 @@ export class Store {
     return this.stripe.isDown ? 'down' : 'open'
   }
 
-  /** Whether the payment page with this mark was opened by this shop, and not by another shop with the same account at Stripe. */
+  /** Whether `mark`, the shop id on a payment page, is this shop's. Several shops may share one Stripe account. */
   isOurs(mark: string): boolean {
     return this.secrets?.marks.includes(mark) === true
   }
 
   /** Changes the given settings and leaves the others. @throws BazaarError INVALID if Stripe refuses the key */
   async change({ key, mail, oldIsGone, ...settings }: StoreChange): Promise<void> {
-    // The currency is saved even if it was an option at the start of the shop, because a later start may leave the option out.
+    // Saves the currency even if it came from a start-up option, because the next start may omit that option.
     const currency = this.currency || (settings.currency ?? '')
     if (settings.currency !== undefined && settings.currency !== currency)
       throw new BazaarError('INVALID', `currency must stay ${currency}, got ${settings.currency}`)
@@ -134,7 +133,7 @@ export class Store {
     }
   }
 
-  /** Saves these secrets, and connects to Stripe with them. If they have no mark for payment pages yet, makes one. */
+  /** Saves the secrets and reconnects to Stripe. First generates a random shop id if `marks` is empty. */
   async #begin(secrets: Secrets): Promise<void> {
     const marks = secrets.marks.length > 0 ? secrets.marks : [randomBytes(9).toString('base64url')]
     await this.#save({ marks: [...new Set([...this.settings.marks, ...marks])] })

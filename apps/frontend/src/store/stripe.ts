@@ -2,17 +2,16 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { type Answer, Requester } from '@bazaar/client'
 import { BazaarError } from '@bazaar/contract'
 
-/** The most requests that the shop sends to Stripe in a second. Stripe refuses more than 25 from one network address. */
+/** The most requests per second that the shop sends to Stripe. Stripe's own rate limit is 25 in test mode. */
 const requestsPerSecond = 20
 /** How long Stripe may take for one answer, in ms. Some answers take 5 s. */
 const answerMaxMs = 12_000
-/** How long a request is repeated if Stripe does not answer, in ms. Then the caller gets an error. */
+/** How long a request is retried if Stripe does not answer, in ms. After that, the caller gets an error. */
 const patienceMs = 40_000
-/** How long a request for Stripe's events is repeated, in ms. This time is short, so that the shop soon notices a failure. */
+/** How long a request for Stripe's events is retried, in ms. It is short, so that the shop notices an outage soon. */
 const eventsPatienceMs = 6_000
 const pauseMs = 300
 const connectionsMax = 100
-/** How many times the shop tries to open a payment page if Stripe fails. */
 const openAttemptsMax = 4
 /** How long the store takes no orders after Stripe has refused to open a payment page, in ms. Then the store tries again. */
 const refusedMs = 10_000
@@ -97,7 +96,6 @@ export const pageEvents = [
 ] as const
 export const moneyEvents = ['charge.refunded', 'charge.dispute.created'] as const
 
-/** An error from Stripe: Stripe has refused a request, or failed while it worked on the request. */
 export class StripeError extends BazaarError {
   readonly status: number
   readonly stripeCode: string
@@ -109,17 +107,17 @@ export class StripeError extends BazaarError {
     this.stripeCode = code
   }
 
-  /** Whether Stripe failed while it worked on the request, so that nobody knows whether it was carried out. */
+  /** True for a server error, after which it is unknown whether Stripe carried out the request. */
   get isDoubtful(): boolean {
     return this.status >= 500
   }
 
-  /** Whether Stripe has too much to do, and did not begin with the request. */
+  /** True if Stripe was too busy to start on the request, so that a retry is safe. */
   get isBusy(): boolean {
     return this.status === 429 || this.status === 409
   }
 
-  /** Whether Stripe refused to give money back because the customer has got back all of it already. */
+  /** True if Stripe rejected a refund because the payment is already fully refunded. */
   get isRefunded(): boolean {
     return this.stripeCode === 'charge_already_refunded'
   }
@@ -127,21 +125,21 @@ export class StripeError extends BazaarError {
 
 interface Asking {
   readonly fields?: object
-  /** The `Idempotency-Key`. Stripe carries out requests with the same key only once, and refuses the key with other fields. */
+  /** The `Idempotency-Key` header. Stripe carries out requests with the same key only once. */
   readonly key?: string
   /** True if a customer waits for the answer. Such a request is sent before all requests for which nobody waits. */
   readonly isUrgent?: boolean
   readonly patienceMs?: number
 }
 
-/** The requests to Stripe that a store needs, at a rate that Stripe accepts. */
+/** A rate-limited client for the parts of Stripe's API that the storefront needs. */
 export class Stripe {
   readonly #requester: Requester
   readonly #authorization: string
   readonly #urgent: (() => void)[] = []
   readonly #patient: (() => void)[] = []
   #isPacing = false
-  /** For each kind of request that does not work now, the error message and when it came. */
+  /** The latest error of each kind of request that is failing now, with its time. */
   readonly #troubles = new Map<string, { message: string; atMs: number }>()
 
   constructor(key: string, url: string) {
@@ -149,7 +147,7 @@ export class Stripe {
     this.#authorization = `Bearer ${key}`
   }
 
-  /** The message for the owner that says what Stripe refuses, or that Stripe does not answer. Null while everything works. */
+  /** Stripe's current errors as one message for the owner; null while everything works. */
   get trouble(): string | null {
     return [...this.#troubles.values()].map(({ message }) => message).join(' ') || null
   }
@@ -164,13 +162,13 @@ export class Stripe {
     )
   }
 
-  /** Opens a payment page, in several attempts if Stripe fails. A page from a failed attempt does no harm: nobody goes there. */
+  /** Creates a payment page, with retries. A page left over from a failed attempt is harmless: no customer gets its URL. */
   async openPage(fields: PageRequest, key: string): Promise<PaymentPage> {
     for (let attempt = 1; ; attempt++) {
       try {
         return await this.#ask('POST', 'checkout/sessions', { fields, key: `${key}.${attempt}`, isUrgent: true })
       } catch (error) {
-        // Each attempt has a new key. With an old key, Stripe repeats its failure for a day, or refuses a request that differs.
+        // Retries only a server error or an idempotency conflict, and with a new key: Stripe would fail again for the old key.
         const isOver = attempt === openAttemptsMax || !(error instanceof StripeError)
         if (isOver || !(error.isDoubtful || /idempoten/i.test(error.message))) throw error
       }
@@ -196,13 +194,13 @@ export class Stripe {
     return this.#ask('GET', `payment_intents/${id}`)
   }
 
-  /** Gives `amount` back, in the smallest unit of the currency. Without an amount, all that is left of the payment goes back. */
+  /** Refunds `amount`, in the currency's smallest unit. If `amount` is null, refunds all that is left of the payment. */
   async giveBack(payment: string, amount: number | null, key: string): Promise<void> {
     const fields = { payment_intent: payment, amount: amount ?? undefined }
     await this.#ask('POST', 'refunds', { fields, key })
   }
 
-  /** Stripe's events of these types since a time (in seconds since 1970), the newest first. `after` is the last event known. */
+  /** One page of Stripe's events, newest first. `since` is in Unix seconds; `after` is the last event id of the previous page. */
   async events(types: readonly string[], since: number, after?: string): Promise<StripeEvent[]> {
     const query = new URLSearchParams({ limit: String(eventsPerPage), 'created[gte]': String(since) })
     for (const type of types) query.append('types[]', type)
@@ -225,7 +223,6 @@ export class Stripe {
     return account?.settings?.dashboard?.display_name ?? null
   }
 
-  /** Ends all connections. */
   close(): Promise<void> {
     return this.#requester.close()
   }
@@ -256,7 +253,7 @@ export class Stripe {
     }
   }
 
-  /** Remembers an error that the owner has to know, until Stripe carries out a request of the same kind. Returns the error. */
+  /** Keeps an error for the owner to see if it needs attention: no connection, no permission, or a rejected refund. */
   #noted(error: BazaarError, kind: string): BazaarError {
     const isStripes = error instanceof StripeError
     const isRefund = isStripes && kind === 'refunds' && !error.isDoubtful && !error.isRefunded
@@ -267,7 +264,7 @@ export class Stripe {
     return error
   }
 
-  /** Resolves when this request may be sent, because Stripe takes only some requests in a second. */
+  /** The rate limiter: resolves when the next request may be sent. Urgent requests go first. */
   #turn(isUrgent: boolean): Promise<void> {
     return new Promise(resolve => {
       ;(isUrgent ? this.#urgent : this.#patient).push(resolve)

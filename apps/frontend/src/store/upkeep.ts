@@ -6,22 +6,22 @@ import { askEveryMs, type Payments, type Unpaid } from './payments.ts'
 import type { Store } from './store.ts'
 import { eventsPerPage, moneyEvents, pageEvents, paymentOf, type StripeEvent } from './stripe.ts'
 
-/** How long the shop rests between two looks at Stripe's events and at the unpaid orders, in ms. */
+/** The pause between two polls of Stripe's events and of the unpaid orders, in ms. */
 const lookEveryMs = 2_000
-/** How often the log is searched for unpaid orders that this process does not know, in ms. Another machine may have them. */
+/** How often to search for unpaid orders that this process does not track yet, such as another machine's, in ms. */
 const searchEveryMs = 60_000
 /** How far back the shop looks for payments after a start, in ms. A payment page is open for a day at most. */
 const pageMaxMs = 25 * 60 * 60 * 1000
 /** How far back the shop looks for refunds and disputes after a start, in ms. Stripe keeps its events for 30 days. */
 const moneyMaxMs = 30 * 24 * 60 * 60 * 1000
-/** How far back each later look at Stripe's events goes, in ms, because an event may come late. */
+/** How far back a routine poll of Stripe's events reaches, in ms. Polls overlap, because an event may appear late. */
 const overlapMs = 10 * 60_000
 const eventPagesMax = 100
-/** The most events whose ids are remembered, so that the shop does not carry them out again. */
+/** How many ids of handled Stripe events are remembered, so that no event is handled twice. */
 const doneMax = 20_000
-/** How long it may take to open an order's payment page, in ms. After that, the process that made the order must have died. */
+/** How long an order may be without a payment page, in ms. After that, its checkout must have crashed, and it is cancelled. */
 const openingMaxMs = 2 * 60_000
-/** The most payment pages about which the shop asks Stripe at the same time. */
+/** The most payment pages that are fetched from Stripe in parallel. */
 const togetherMax = 50
 const slowAskEveryMs = 60 * 60 * 1000
 
@@ -32,17 +32,14 @@ export interface StoreUpkeepParts {
   readonly warn: (message: string) => void
 }
 
-/** Notices payments by Stripe's events or, later, by asking about each payment page. Cancels orders that nobody pays in time. */
+/** A background job that polls Stripe for payments and refunds, and cancels orders that are not paid in time. */
 export class StoreUpkeep {
   readonly #parts: StoreUpkeepParts
   readonly #done = new LRUCache<string, true>({ max: doneMax })
   #searchedAt = Number.NEGATIVE_INFINITY
   #hasSearched = false
   #hasFollowed = false
-  /**
-   * The secrets at the last look. If they have changed, the shop looks at all orders and events anew. They change if the owner
-   * enters another key, or says that the shop from which this one was copied is gone.
-   */
+  /** The secrets at the last poll. When they change, as with a new Stripe key, all orders and events are checked again. */
   #secrets: Store['secrets'] = null
 
   constructor(parts: StoreUpkeepParts) {
@@ -75,7 +72,7 @@ export class StoreUpkeep {
     this.#hasFollowed = false
   }
 
-  /** Searches the log for unpaid orders that this process does not know: after a start all, later those of other machines. */
+  /** Finds unpaid orders that this process does not track yet: those from before its start, and those of other machines. */
   async #search(): Promise<void> {
     if (performance.now() - this.#searchedAt < searchEveryMs) return
     const now = Date.now()
@@ -97,10 +94,10 @@ export class StoreUpkeep {
     payments.unpaid.set(number, { page, until, askAt: now, client: '', lines, isOurs: false })
   }
 
-  /** Asks Stripe about the payment pages that are due, and closes the pages whose time to pay is over. */
+  /** Polls Stripe for each unpaid order whose next check is due, and closes the payment pages that are past their deadline. */
   async #look(): Promise<void> {
     const now = Date.now()
-    // A question that is planned later than any pause was planned by a clock that was ahead.
+    // A check scheduled over an hour ahead means that the clock has been set back, so that check is due now, too.
     const isDue = ({ until, askAt }: Unpaid): boolean =>
       Math.min(until, askAt) <= now || (Number.isFinite(askAt) && askAt > now + slowAskEveryMs)
     const due = [...this.#parts.payments.unpaid].filter(([, unpaid]) => isDue(unpaid))
@@ -137,7 +134,7 @@ export class StoreUpkeep {
     }
   }
 
-  /** Reads Stripe's new events, and changes the orders to match. An event that fails is tried again at the next look. */
+  /** Fetches Stripe's new events and updates the orders. An event that fails is retried at the next poll. */
   async #follow(): Promise<void> {
     await this.#followTypes(pageEvents, this.#hasFollowed ? overlapMs : pageMaxMs)
     await this.#followTypes(moneyEvents, this.#hasFollowed ? overlapMs : moneyMaxMs)

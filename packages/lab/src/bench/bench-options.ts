@@ -11,7 +11,7 @@ import {
   refuseMeaningless,
 } from '@bazaar/cli/terminal'
 
-/** `deployed` means that the shop was already running at a URL. Nobody knows whether its cache is on or off. */
+/** Whether the measured shop's cache is on. `deployed` means unknown, because the shop was already running (--url). */
 export type CacheMode = 'on' | 'off' | 'deployed'
 
 export type BenchOptions = ReturnType<typeof parseBenchOptions>
@@ -27,7 +27,7 @@ export const seedMax = 2 ** 31 - 1
 
 export const benchDefaults = { p: '0,0.2,0.4,0.6,0.8', clients: 5, iterations: 200, cache: 'on', seed: 1, preload: 0, seconds: 5 }
 
-/** The options have no default values here, only in their help texts. So `refuseMeaningless` knows what the user gave. */
+/** The options of `bazaar bench`. Defaults are applied later, so that the check for conflicts sees only what the user typed. */
 export const benchArguments = {
   url: option('URL', 'measure the shop at this address, not a new test shop; real goods need --p 0'),
   p: option('LIST', `probabilities that an order follows a look-up (${benchDefaults.p})`),
@@ -59,7 +59,7 @@ export const benchArguments = {
 export type BenchArguments = Partial<ArgumentValues<typeof benchArguments>>
 
 const ofExperiment = ['url', 'p', 'clients', 'iterations', 'rate', 'cache', 'csv', 'plot'] as const
-/** Options that make no sense together: the user may not give the first one with any of the others in its line. */
+/** Conflicting options: each entry is an option and the options that cannot be combined with it. */
 const meaningless: [option: keyof BenchArguments, others: (keyof BenchArguments)[]][] = [
   ['iterations', ['seconds']],
   ['url', ['cache', 'preload']],

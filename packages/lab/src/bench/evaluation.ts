@@ -18,7 +18,7 @@ import { benchmarkPlot, failoverPlot } from './plots.ts'
 import { replacementReport, runReplacement } from './replacement.ts'
 import { writePlot } from './report.ts'
 
-/** How many iterations each client makes, and how often the leader is killed, for each second of `--seconds`. */
+/** Scales the work with `--seconds`: each second adds this many iterations per client, and this many kills of the leader. */
 const perSecond = { iterations: 200, kills: 20 }
 const stored = { usual: 1_000_000, large: 10_000_000 }
 const replacementLookups = 70
@@ -43,7 +43,7 @@ async function measureAll(file: string, options: BenchOptions) {
   }
 }
 
-/** Measures everything, and writes the document and its pictures. Needs 12 minutes and 4.2 GB of disk. True if all is well. */
+/** Runs all benchmarks and writes the Markdown report. Takes 12 minutes and 4.2 GB of disk. True if all checks pass. */
 export async function runEvaluation(file: string, options: BenchOptions): Promise<boolean> {
   const pictures = join(dirname(file), 'pictures')
   // Creates the folder before the long measurement, so that a full disk is reported at once.
@@ -97,7 +97,7 @@ export function evaluationMarkdown(evaluation: Evaluation): string {
 
 function besideUsual(result: AgainstResult): string[] {
   const [headings, rows] = againstTable(result)
-  // The last two columns are about Bazaar on PostgreSQL, which gets a sentence in their place.
+  // Drops the last two columns (Bazaar on PostgreSQL). A sentence below the table gives their throughput instead.
   const shown = (cells: readonly string[]) => cells.slice(0, -2)
   const slower = (times: 'bazaar' | 'bazaarOnTwo', rival: string): string[] => {
     const loads = result.loads.filter(load => timesOf(load)[times] < 1).map(load => plural(load.connections, 'connection'))

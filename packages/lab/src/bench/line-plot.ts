@@ -36,7 +36,7 @@ const yTicks = 6
 const legendColumns = 3
 /** A line with more points than this is drawn without dots. */
 const dotsMax = 30
-/** The width of a character in the subtitle, in px, in DejaVu Sans: browsers use this font where Inter is missing. */
+/** The width of a subtitle character in px, to cut long subtitles. It is measured in DejaVu Sans, the fallback font. */
 const subtitleCharWidth = 6.6
 const fontFamily = 'Inter, system-ui, sans-serif'
 
@@ -61,7 +61,6 @@ export function linePlotSvg(spec: LinePlot): string {
     color: palette.text.light,
     'font-family': fontFamily,
     'font-size': '12',
-    // Screen readers read the title aloud.
     role: 'img',
     'aria-label': spec.title,
   }
@@ -102,7 +101,7 @@ function styleSheet(): string {
   return `<style>text{white-space:pre}@media (prefers-color-scheme:dark){${dark}}</style>`
 }
 
-/** Background, title, subtitle and legend. Each element has an end tag, because linkedom parses HTML, where `/>` closes nothing. */
+/** The SVG for background, title and legend. Elements need end tags, because they are parsed as HTML, which ignores `/>`. */
 function header({ title, subtitle, series }: LinePlot): string {
   const left = 20
   const text = (x: number, y: number, size: number, words: string, look = 'fill="currentColor"') =>

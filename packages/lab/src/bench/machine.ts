@@ -18,7 +18,7 @@ export function machineLine({ cpu, cores, memoryGiB, system, node }: MachineDesc
   return `${cores} × ${cpu}, ${memoryGiB} GiB, ${system}, Node ${node}`
 }
 
-/** If other programs take more than this share of the processor time, the measured figures say little. */
+/** If other programs use more than this share of the CPU time, a measurement is reported as unreliable. */
 const disturbanceMax = 0.1
 
 export const isDisturbed = (disturbance: number | null): boolean => disturbance !== null && disturbance > disturbanceMax
@@ -29,8 +29,8 @@ export function disturbanceNote(disturbance: number | null): string[] {
 }
 
 /**
- * Watches how much processor time others take, which disturbs a measurement: other virtual machines on this host, and programs
- * that neither this process nor one of `daemons` has started. Returns a function that gives their share so far, 0…1, or null.
+ * Starts to watch the CPU load from other programs and virtual machines. This process, `daemons` and their children are excluded.
+ * Returns a function that gives the others' share of the CPU time so far (0 to 1), or null if it is unknown.
  */
 export function watchDisturbance(daemons: readonly number[] = []): () => number | null {
   const before = timesOf(daemons)
@@ -66,16 +66,16 @@ export function cpuTimeMs(...pids: readonly number[]): number {
   return pids.reduce((sum, pid) => sum + sumOfTicks(timesOfProcess(pid).slice(0, 2)), 0)
 }
 
-/** Processor time of a process and of all that it has started, in ms. Grandchildren count only once they have ended. */
+/** CPU time of a process and its children, in ms. A grandchild's time is included only after it has exited. */
 export function familyTimeMs(parent = process.pid): number {
   const children = readFileSync(`/proc/${parent}/task/${parent}/children`, 'latin1').split(' ').map(Number)
   return [parent, ...children].reduce((sum, pid) => sum + (pid === 0 ? 0 : sumOfTicks(timesOfProcess(pid))), 0)
 }
 
-/** A process's time in user and in kernel mode, then both for its ended children: fields 14 to 17 of proc_pid_stat(5). */
+/** The CPU times `utime`, `stime`, `cutime` and `cstime` of a process: fields 14 to 17 of proc_pid_stat(5). */
 function timesOfProcess(pid: number): string[] {
   const stat = readFileSync(`/proc/${pid}/stat`, 'latin1')
-  // The second field is the name of the program, which may contain blanks. It ends with the last parenthesis of the line.
+  // Skips past the program's name, which is in parentheses and may itself contain spaces.
   const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ')
   return fields.slice(11, 15)
 }

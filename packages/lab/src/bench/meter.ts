@@ -12,7 +12,7 @@ import { cpuTimeMs } from './machine.ts'
 
 export type Measured = ReturnType<Meter['measured']>
 
-/** Calls each worker again and again, all workers at the same time, and records how long each call takes. */
+/** A load generator: calls all workers concurrently, each in a loop, and records how long each call takes. */
 export class Meter {
   readonly #workers: readonly (() => unknown)[]
   readonly #pids: readonly number[]
@@ -47,7 +47,7 @@ export class Meter {
     this.#spent = { elapsedMs: 0, cpuMs: 0, clientCpuMs: 0 }
   }
 
-  /** `cpuMs` is the server's processor time for each request, and `clientCpuMs` the processor time of this process. */
+  /** The results so far. `cpuMs` is the server's CPU time per request, and `clientCpuMs` is this process's. */
   measured() {
     const { count } = this.#recorder
     const { elapsedMs, cpuMs, clientCpuMs } = this.#spent
@@ -56,25 +56,25 @@ export class Meter {
   }
 }
 
-/** The least number of turns for each meter. */
+/** Benchmark loads run in alternating time slices. Each load gets at least this many slices. */
 const roundsMin = 10
-/** The longest turn, in ms. The other meters' connections are idle meanwhile, and servers close them after a while. */
+/** The longest time slice of one load, in ms. The other loads' connections are idle meanwhile, and must not time out. */
 const sliceMsMax = 1000
-/** How long a meter may warm up before it is measured, in ms. During this time, V8 compiles the code. */
+/** The longest warm-up of a benchmark load, in ms. It gives V8 time to compile the code. */
 const warmUpMsMax = 2000
 
-/** Runs several meters in many short turns, so that a slow moment of the machine affects all of them alike. */
+/** Runs several benchmark loads in short alternating time slices, so that a slow moment of the machine affects all alike. */
 export class Turns {
   readonly #figures = new Map<Meter, Measured>()
 
-  /** Returns the meter's figures, which are empty until `measure` has filled them in. */
+  /** Registers a load. Returns an object that `measure` later fills with the load's results. */
   add(meter: Meter): Measured {
     const figures = meter.measured()
     this.#figures.set(meter, figures)
     return figures
   }
 
-  /** Warms all meters up, and then runs each for `seconds`. `recorders` also forget the times of the warm-up. */
+  /** Warms all loads up, then measures each for `seconds`. The extra `recorders` are reset after the warm-up, too. */
   async measure(seconds: number, recorders: readonly Recorder[] = []): Promise<void> {
     const meters = [...this.#figures.keys()]
     const run = async (label: string, rounds: number, sliceMs: number): Promise<void> => {
@@ -93,7 +93,7 @@ export class Turns {
 
 export type MeasuredServer = ReturnType<typeof measuredServer>
 
-/** Makes meters for a server on this machine. `pids` are all processes that work on its answers. */
+/** Returns functions that create benchmark loads for a local server. The CPU time of the processes `pids` is measured. */
 export function measuredServer(url: string, pids: readonly number[]) {
   const runId = randomUUID()
   let ordered = 0
@@ -108,11 +108,11 @@ export function measuredServer(url: string, pids: readonly number[]) {
     const next = () => ({ method: 'POST', path: '/orders', json: bodies[ordered % bodies.length], key: nextKey() }) as const
     return load(connections, connection => bodyOf(connection, next()))
   }
-  /** `ordered` tells how many orders the server has confirmed: one for each key, because a refusal ends the measurement. */
+  /** `ordered` returns how many orders were sent. All of them succeed, because a failed order aborts the benchmark. */
   return { url, pids, load, orders, nextKey, ordered: () => ordered }
 }
 
-/** Returns the body as text, because parsing would take processor time from the shop. Throws unless the status is 200. */
+/** Sends a request and returns the body unparsed, which leaves more CPU time to the shop. Throws unless the status is 200. */
 export async function bodyOf(connection: HttpConnection, request: HttpRequest): Promise<string> {
   const { status, body } = await connection.send(request)
   if (status === 200) return body

@@ -12,7 +12,7 @@ export interface ReplacementStep {
   name: string
   /** Whether the cache had the product of a look-up (`hit`) or not (`miss`). An `order` also counts as a use of the product. */
   event: 'hit' | 'miss' | 'order'
-  /** What would have happened with an LRU cache: a cache that always drops the product that was not used for the longest time. */
+  /** The event that an ideal LRU (least recently used) cache would have had in this step. */
   expected: 'hit' | 'miss' | 'order'
   /** The products that an LRU cache would hold after this step. The product that was used last comes first. */
   held: string[]
@@ -22,19 +22,19 @@ export interface ReplacementStep {
 
 export type ReplacementResult = Awaited<ReturnType<typeof watchReplacement>>
 
-/** The probability that an order follows a look-up. It is high enough for some orders to appear in the picture of the cache. */
+/** The probability that an order follows a look-up: high enough for the cache diagram to show a few orders. */
 const orderProbability = 0.125
 
 export function runReplacement(options: BenchOptions): Promise<ReplacementResult> {
   return withCleanUp(async cleanUp => {
     const venue = await openVenue('on', options, cleanUp)
-    // If the shop takes no units back, the client orders nothing and only looks products up.
+    // A shop at --url gets orders only if its stock can be restored afterwards. Otherwise the client only looks products up.
     const mayBuy = options.url === null || (await borrowStock(venue, cleanUp)) !== null
     return watchReplacement(venue, options.extent.iterations, mayBuy ? orderProbability : 0, options.seed)
   })
 }
 
-/** Looks up each product once, then random ones. Notes for each answer what an LRU cache would have done. */
+/** Looks up each product once, then random products. Records each cache hit or miss beside what an LRU cache would do. */
 export async function watchReplacement({ shopper, before, orders }: Venue, lookups: number, p: number, seed: number) {
   const entriesMax = (await shopper.cacheSize().catch(errorText)) ?? 'the answer does not say'
   if (typeof entriesMax !== 'number')
@@ -76,14 +76,14 @@ export function lruOf(entriesMax: number) {
   }
 }
 
-/** How many characters a line of the picture may have. Steps that do not fit continue in another block below. */
+/** The width of the text diagram in characters. A longer diagram continues in another block below. */
 const widthMax = 80
 const nameLengthMax = 24
 const gap = '  '
 
 const marks = { hit: '●', miss: '○', order: '×' } as const
 
-/** Draws which products the cache held after each step. The report fails if a look-up had another result than in an LRU cache. */
+/** Draws the cache's contents after each step. The report fails if a hit or miss differs from that of an LRU cache. */
 export function replacementReport({ products, entriesMax, steps }: ReplacementResult): Report {
   const lookups = steps.filter(({ event }) => event !== 'order')
   const hits = lookups.filter(({ event }) => event === 'hit').length

@@ -21,7 +21,7 @@ export function reportOf({ parts, json, failures, disturbance = null }: Findings
   return { text, json: { ...json, passed: failures.length === 0 }, failures }
 }
 
-/** The files that a report is written to. With `-`, the file goes to standard output, and the report's text is not printed. */
+/** The output files of a report. The name `-` means standard output, in place of the report's text. */
 type Files = Partial<Record<'jsonFile' | 'csvFile' | 'plotFile', string | null>>
 
 export async function tell({ text, json, failures, csv, plot }: Report, files: Files): Promise<boolean> {
@@ -58,7 +58,7 @@ export function timesTable(before: string[], rows: readonly (readonly (string | 
   return textTable([...before, ...shown.map(([heading]) => heading), ...after], cells)
 }
 
-/** How many pixels a PNG has for each unit of the drawing. With two, the picture is sharp on high-density screens. */
+/** The scale factor from SVG to PNG. With 2, the picture is sharp on high-density screens. */
 const zoom = 2
 /** The files of the font Inter (SIL Open Font License 1.1). With them, every machine draws the same picture. */
 const fonts = ['400Regular/Inter_400Regular.ttf', '600SemiBold/Inter_600SemiBold.ttf']

@@ -10,32 +10,31 @@ export interface ChaosClientOptions {
   name: string
   random: Random
   products: readonly string[]
-  /** True if this client looks products up. A client that only orders never has to wait for a catalog. */
+  /** False for a client that sends no product look-ups, so that a stalled catalog service never delays its orders. */
   looksUp: boolean
   record: ChaosRecord
   isOver(): boolean
 }
 
-/** For how many ms a client repeats a request that the shop has not answered. Each repeat has the same key. */
+/** How long a client retries an unanswered request, in ms. Each retry has the same idempotency key. */
 const retryForMs = 30_000
 const retryPauseMs = 25
 const quantityMax = 3
-/** For how many seconds an order may hold its units unpaid. Few, because the run waits at its end until no units are held. */
+/** The longest reservation of an unpaid order, in seconds. Short, because the test ends only when all have expired. */
 const holdSecondsMax = 2
-/** How many orders a client remembers, to pay, return or cancel them later. For some, the time to pay is over by then. */
+/** How many of its recent orders a client keeps, to pay, return or cancel them later. */
 const ordersKept = 200
 /**
- * Reasons for which the shop may refuse an order. They are not failures: a check at the end finds out whether the shop was right.
- * `INVALID` is the answer to an order that names no customer, if each customer can have only some units of the product.
+ * Error reasons that are valid responses, not failures. A check at the end of the test verifies that each was justified.
+ * `INVALID` is for an order without a customer, if the product has a per-customer limit.
  */
 const refusals: readonly ErrorReason[] = ['OUT_OF_STOCK', 'PRODUCT_NOT_FOUND', 'WRONG_STATE', 'CUSTOMER_LIMIT', 'INVALID']
 /** The customers that orders are for. Several clients may order for the same customer. */
 const customers = ['ann', 'bob', 'eve']
 
 /**
- * One client of a chaos run. It looks products up, buys, sells, and places baskets that it can pay for later. It changes these
- * baskets and pays for them in time, late, twice or never. It also cancels orders, sends units back, and reads orders, even some
- * that do not exist yet. The seed decides what the client does, but not when.
+ * Runs one client of the chaos test. It sends random requests: look-ups, orders, payments, cancellations, returns and queries.
+ * The seed determines the client's choices, but not their timing.
  */
 export async function runChaosClient(options: ChaosClientOptions): Promise<void> {
   const { random, products, name } = options
@@ -54,7 +53,7 @@ export async function runChaosClient(options: ChaosClientOptions): Promise<void>
     } else {
       const order = random.pick(orders)
       const change = changeOf(random, order, product)
-      // Sometimes sends the same change twice, as payment services do with their messages.
+      // Sometimes sends the same change twice, like a payment provider that repeats a webhook.
       for (let times = random.next() < 0.2 ? 2 : 1; times > 0; times--) {
         await execute(options, { type: 'change', key, number: order.number, change })
       }
@@ -72,7 +71,7 @@ function basket(random: Random, key: string, products: readonly string[]): Check
   return { type: 'order', key, lines, hold: 1 + random.below(holdSecondsMax), customer: random.pick(customers) }
 }
 
-/** Chooses a random change. Orders that wait for payment are mostly paid, in time or late. Some changes must be refused. */
+/** Picks a random change to an order, such as paying, cancelling or returning it. Some changes are deliberately invalid. */
 function changeOf(random: Random, { state, lines }: OrderDetails, product: string): OrderChange {
   const wish = state === 'held' ? random.next() : 0.7 + 0.3 * random.next()
   if (wish < 0.4) return { state: 'placed' }
@@ -108,9 +107,9 @@ async function query(options: ChaosClientOptions): Promise<void> {
   await call(options, { number, withKey: true }, find)
 }
 
-/** Returns the order as it is after the command; null if the shop refused, or if the client gave up. */
+/** Sends a command and returns the resulting order; null if the shop refused it or never answered. */
 async function execute(options: ChaosClientOptions, asked: CheckoutCommand): Promise<OrderDetails | null> {
-  // Even if the first answer is lost, the shop may have placed the order. So others may see it from the first attempt on.
+  // The start time is that of the first attempt, because that attempt may have placed the order even if its response was lost.
   const invoked = performance.now()
   const outcome = await call(options, asked, () => options.checkout.execute(asked).then(order => ({ order }), refusalIn))
   if (outcome === null || !('order' in outcome) || outcome.order === null) return null
@@ -124,7 +123,7 @@ function refusalIn(error: unknown): ShopOutcome {
   throw error
 }
 
-/** Sends a command or a query until it is answered, and puts every attempt on the record. */
+/** Retries a command or query until the shop answers, and records every attempt for the checks at the end. */
 function call({ record, name: client }: ChaosClientOptions, asked: ShopCall['asked'], send: () => Promise<ShopOutcome>) {
   return untilAnswered(record, 'type' in asked ? 'order' : 'query', asked, async attempt => {
     let outcome: ShopOutcome | null = null

@@ -34,7 +34,7 @@ const secondsMax = 24 * 3_600
 const clientsMax = 100
 const failoversMax = 10_000
 
-/** `canFailDisks` returns true if strace works on this machine, because the faults `eio` and `enospc` need strace. */
+/** Parses the options of `bazaar chaos`. `canFailDisks` checks for strace, which simulates the disk faults. */
 export function parseChaosOptions(given: Partial<ArgumentValues<typeof chaosArguments>>, canFailDisks = canFailSystemCalls) {
   const failovers = given.failover === undefined ? null : integerOption('failover', given.failover, 1, failoversMax)
   refuseMeaningless('failover', ['seconds', 'fault', 'target'], given)
@@ -57,7 +57,7 @@ export function parseChaosOptions(given: Partial<ArgumentValues<typeof chaosArgu
 const diskFaults: readonly FaultKind[] = ['eio', 'enospc']
 
 function faultOption(text: string | undefined, canFailDisks: () => boolean, isInDatabase: boolean): FaultKind[] {
-  // The fault `eio` makes the sync of a file fail. If a database keeps the orders, the replicas sync no files.
+  // With a database, the fault `eio` (a failing fdatasync) is impossible, because the replicas sync no files.
   const possible = faultKinds.filter(fault => fault !== 'eio' || !isInDatabase)
   if (text === undefined) return possible.filter(fault => !diskFaults.includes(fault) || canFailDisks())
   const faults = listOption('fault', text, faultKinds.length, item => choiceOption('fault', item, possible))

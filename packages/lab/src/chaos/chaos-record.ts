@@ -18,26 +18,26 @@ const graceMs = 250
 
 /** The faults of a chaos run, everything that its clients asked for, and what the shop answered. */
 export class ChaosRecord {
-  /** A fault is added when it begins. The code that causes the fault later sets its end. */
+  /** The faults injected so far, including the one in progress, whose end time is filled in later. */
   readonly faults: InjectedFault[] = []
   readonly calls: ShopCall[] = []
   readonly lookups: LookupOperation[] = []
   readonly acknowledged: Acknowledged[] = []
   requests = 0
-  /** How many requests failed without a fault as an excuse: they got no answer, or an error that is not a refusal. */
+  /** How many requests failed although no injected fault explains it. Valid refusals, such as OUT_OF_STOCK, are not counted. */
   failed = 0
   /** How many requests had to be repeated for a good reason: the front-end was down, or the disk was full. */
   retried = 0
   readonly failures: string[] = []
 
-  /** A name for the present front-end process. After a restart the name is new, as the new process knows no earlier answers. */
+  /** A name for the current front-end process. It changes with each restart, so that each process is checked separately. */
   frontend(): string {
     return `frontend-1, start ${this.faults.filter(killsFrontend).length + 1}`
   }
 
   /**
-   * Counts a request that has just failed. While the only front-end is down, connections break. While the disk is full for all
-   * replicas, orders are refused with 503. Clients must not notice any other fault.
+   * Counts a failed request. Only two failures are expected: a broken connection while the front-end is down, and status 503 for
+   * an order while the disk is full. Clients must not notice any other fault.
    */
   noteFailure(kind: RequestKind, asked: unknown, error: unknown, invoked: number): void {
     const felt = this.faults.filter(({ to }) => to + graceMs >= invoked)
@@ -49,18 +49,15 @@ export class ChaosRecord {
   }
 }
 
-/** For the fault `both`, the first name is the killed process. The second process is only paused, which breaks no connection. */
+/** Whether a fault kills the front-end. Only the first process in `names` is ever killed. */
 const killsFrontend = ({ fault, names }: InjectedFault): boolean => fault !== 'pause' && names[0] === 'frontend-1'
 
 type Answer = Pick<Acknowledged, 'invoked' | 'returned'>
 
-/** For how many ms after the end of a fault clients may still have to wait longer because of it. */
+/** How long after the end of a fault a slow response is still blamed on that fault, in ms. */
 const aftermathMs = 1_000
 
-/**
- * For each fault, the longest time in ms in which no order was answered. Only times count that begin during the fault or within a
- * second after its end. They end at the latest when the next fault begins.
- */
+/** For each fault, the longest time in ms without an answered order. Gaps that begin over 1 s after the fault are ignored. */
 export function stallsOf(faults: readonly InjectedFault[], answers: readonly Answer[], endedAt: number): number[] {
   const times = answers.map(answer => answer.returned).sort((a, b) => a - b)
   return faults.map(({ from, to }, which) => {
@@ -73,8 +70,8 @@ export function stallsOf(faults: readonly InjectedFault[], answers: readonly Ans
 }
 
 /**
- * For each kill of a leader, the time in ms until the shop answered an order that was sent after the kill; null if it never did. The
- * answer to an earlier order does not count, because it may have been on its way already.
+ * For each kill of the leader, the failover time in ms: until the first response to an order that was sent after the kill. Null
+ * if no such order was answered.
  */
 export function failoversOf(faults: readonly InjectedFault[], answers: readonly Answer[]): (number | null)[] {
   const byAnswer = answers.toSorted((a, b) => a.returned - b.returned)

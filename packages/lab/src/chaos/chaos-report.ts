@@ -87,7 +87,7 @@ function waits({ record, stallsMs, slowestLookupsMs, failoversMs }: ChaosResult)
   ]
 }
 
-/** Answers two questions about the replicas. The report on the original course project asked the same questions about its own. */
+/** The report's conclusion: did clients notice the faults, and do all replicas end up with the same file? */
 function answers({ record, stallsMs, sha256 }: ChaosResult, isSame: boolean): string {
   const { requests, failed, retried } = record
   const longest = formatMs(summarize(stallsMs).max)

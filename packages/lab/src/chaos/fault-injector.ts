@@ -21,12 +21,12 @@ export type FaultTarget = (typeof faultTargets)[number]
 type Bounds = readonly [min: number, max: number]
 
 const quietMs: Bounds = [50, 1_000]
-/** How long the process is paused or down, or the disk is full. */
+/** The shortest and longest duration of each kind of fault, in ms. */
 const holdsMs: Record<FaultKind, Bounds> = {
   kill: [0, 0],
   down: [200, 2_000],
   pause: [100, 5_000],
-  // The fault `both` can stop two replicas of three. Then nobody can order, so the fault must end before waiting orders time out.
+  // `both` kills one process and pauses another, which can stop all orders. So it must end before requests time out.
   both: [100, 1_000],
   eio: [0, 0],
   enospc: [200, 2_000],
@@ -46,13 +46,13 @@ export function* faultPlan(faults: readonly FaultKind[], targets: readonly Fault
 
 export interface InjectedFault {
   fault: FaultKind
-  /** The planned target. But `eio` hits only replicas: if another process was planned, this is `leader`. */
+  /** The kind of process that was hit. A disk error (`eio`) planned for a process that is no replica hits the `leader`. */
   target: FaultTarget
-  /** The processes that the fault hit. For `both`, the second one was paused. For `enospc`, these are all replicas. */
+  /** The names of the processes that the fault hit. If one was killed and another paused, the killed one comes first. */
   names: string[]
   leaderKilled: boolean
   from: number
-  /** When the processes answered again; infinity while they do not. */
+  /** When the fault was over and its processes responded again; infinity until then. */
   to: number
 }
 
@@ -63,7 +63,7 @@ const crashTimeoutMs = 5_000
 const crashPollMs = 5
 const writes = ['write', 'writev', 'pwrite64', 'pwritev']
 
-/** Returns a function that causes a fault, adds it to `faults`, and waits until the processes answer again, 30 s at most. */
+/** Returns a function that injects a fault, records it, and waits up to 30 s for the affected processes to respond again. */
 export function faultInjector(cluster: Cluster, names: readonly string[], random: Random, fail = failSystemCalls) {
   const replicas = names.filter(name => name.startsWith('order-'))
   let rolled = 0
@@ -110,7 +110,7 @@ export function faultInjector(cluster: Cluster, names: readonly string[], random
     const { fault, holdMs } = planned
     const leader = await cluster.leader()
     const found = resolve(planned.target, leader)
-    // Only replicas have to survive a failing disk. If another process was planned for `eio`, it hits the leader instead.
+    // Only replicas have to survive a disk error (`eio`). If it was planned for another process, the leader gets it instead.
     const isSpared = fault === 'eio' && !replicas.includes(found)
     const [target, name] = isSpared ? (['leader', leader] as const) : [planned.target, found]
     const beside = fault === 'both' ? [random.pick(names.filter(other => other !== name))] : []
@@ -144,10 +144,7 @@ export function canFailSystemCalls(): boolean {
   return spawnSync('strace', ['-o', '/dev/null', 'true'], { stdio: 'ignore' }).status === 0
 }
 
-/**
- * Makes system calls of a process fail, with the help of strace, if they use one of the files in `paths`. Returns a function that
- * ends this. Throws if the process is down, so that `pid` is null.
- */
+/** Uses strace to make a process's system calls on the files in `paths` fail with `error`. Returns a function to stop that. */
 export async function failSystemCalls(pid: number | null, calls: readonly string[], error: string, paths: readonly string[]) {
   const which = [...paths.flatMap(path => ['-P', path]), '-e', `trace=${calls}`, '-e', `inject=${calls}:error=${error}`]
   const child = spawn('strace', ['-o', '/dev/null', '-f', '-p', `${pid}`, ...which], { stdio: ['ignore', 'ignore', 'pipe'] })

@@ -24,11 +24,11 @@ export async function readLog(data: string, replica: string): Promise<LogEntry[]
 
 const examplesMax = 10
 
-/** Checks a log by the rules of the shop, and compares it with the orders that clients were told. Returns the stock, too. */
+/** Checks that a log obeys the shop's rules and has every order that was confirmed to a client. Also returns the stock. */
 export function auditLog(entries: readonly LogEntry[], acknowledged: readonly Acknowledged[]) {
   /**
-   * `lost`: acknowledged orders that are not in the log. `wrong`: orders that differ in the log, and entries that break a rule.
-   * `duplicated`: further entries with the same key, and order numbers that were given twice.
+   * `lost`: confirmed orders that are missing from the log. `wrong`: orders that differ in the log, and entries that break a
+   * rule. `duplicated`: idempotency keys or order numbers that were used twice.
    */
   const counts = { lost: 0, wrong: 0, duplicated: 0 }
   const examples: string[] = []
@@ -56,10 +56,10 @@ export function auditLog(entries: readonly LogEntry[], acknowledged: readonly Ac
   return { ...counts, stock, examples }
 }
 
-/** An order from the log or from an answer. If it was placed for one product, the log has `plain`, and the answer `type`. */
+/** An order from the log or from a response. The log's field `plain` and the response's `type` both say buy or sell. */
 type Identified = Pick<OrderRecord, 'number' | 'lines' | 'plain'> & Pick<OrderDetails, 'type'>
 
-/** The parts of an order that never change, as text. The lines of a basket may change while it is held, so they are left out. */
+/** An order's immutable fields as JSON, for comparing. A basket's lines are left out, because they can change until payment. */
 function identity({ number, lines, plain, type = plain }: Identified, key: string): string {
   const bought = type !== undefined ? lines.map(({ name, quantity, price }) => ({ name, quantity, price })) : undefined
   return JSON.stringify({ number, key, lines: bought })

@@ -22,10 +22,10 @@ const stock = 100
 const perCustomer = 5
 /** For how many ms the clients go on after the last fault, to show that the shop works again. */
 const lastWordsMs = 500
-/** Streams of random numbers, all from one seed: for the plan, for the choice of processes, and one for each client. */
+/** The ids of separate random sequences from one seed: for the faults, for the processes they hit, and for each client. */
 const streams = { plan: 0, victim: 1, firstClient: 2 }
 
-/** Causes faults while clients are buying. Then waits until the shop is at rest, and checks everything that clients were told. */
+/** Runs the chaos test: injects faults while clients shop, waits for the shop to recover, then verifies every response. */
 export function runChaos(options: ChaosOptions) {
   return withCleanUp(async cleanUp => {
     const cluster = await startOwnCluster({ stock, database: options.database }, cleanUp)
@@ -53,7 +53,6 @@ export function runChaos(options: ChaosOptions) {
       failoversMs: failoversOf(faults, acknowledged),
       readBack,
       audit,
-      /** Compares the stock of all products in the log with the stock that the shop shows. */
       stock: compareStock(audit.stock, after),
       sha256: await hashLogs(cluster.data, replicas),
       orders: checkCalls(log, calls),
@@ -80,7 +79,7 @@ async function shopUnderFaults(cluster: Cluster, products: readonly Product[], o
   const disturbing = injectFaults(cluster, options, record).finally(() => {
     over = true
   })
-  // Waits for the clients even if a fault throws, so that none of them goes on asking a shop that has been stopped.
+  // Waits for the clients even if injecting a fault throws, so that no client keeps calling a shop that has been stopped.
   await Promise.all([disturbing.catch(() => {}), ...clients.map(runChaosClient)])
   await disturbing
   return record

@@ -14,7 +14,7 @@ export class Causes {
     this.#callsByKey = Map.groupBy(commands, ({ asked }) => asked.key)
   }
 
-  /** All calls that sent the command behind this entry. A call with the same key but another command does not count. */
+  /** All client calls, including retries, that sent this entry's command. Idempotency key and content must both match. */
   of(entry: LogEntry): readonly CommandCall[] {
     if (entry.type === 'noop') return []
     const attempts = this.#callsByKey.get(keyIn(entry)) ?? []
@@ -24,7 +24,7 @@ export class Causes {
     })
   }
 
-  /** When the first call for this entry began. Minus infinity if no client asked for it, as when the time to pay is over. */
+  /** When the first call that caused this entry began. Minus infinity if no client caused it, as when a reservation expires. */
   invoked(entry: LogEntry): number {
     const attempts = this.of(entry)
     return attempts.length === 0 ? Number.NEGATIVE_INFINITY : Math.min(...attempts.map(({ invoked }) => invoked))

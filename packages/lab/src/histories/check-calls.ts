@@ -9,10 +9,10 @@ import type { ShopCall, Verdict } from './shop-call.ts'
 const shownMax = 12
 
 /**
- * Checks that the answers, refusals and reads of all clients are linearizable: the results are as if one leader had handled the
- * requests one after the other. The committed log says in which order the changes took effect. So one pass through the log is
- * enough: each call gets the earliest place in the log at which the shop would answer as it did. An earlier place never
- * hinders a later call, so a call without any place has a wrong answer.
+ * Checks that the clients' calls are linearizable: their results are as if one server had handled them one after the other.
+ *
+ * The log already gives the order of the changes, so one pass through it is enough. Each call is matched with the earliest log
+ * position at which the shop would give the same response. A call that matches no position got a wrong response.
  *
  * `calls` must have every request of every client. Otherwise an entry looks as if nobody had asked for it.
  */
@@ -26,11 +26,11 @@ class Replay {
   readonly #shop = new ReplayedShop()
   readonly #sums = new LoggedShop()
   readonly #causes: Causes
-  /** The answered calls that are not candidates yet, because they began too late. The latest comes first. */
+  /** The answered calls that have not been considered yet, sorted by start time, the latest first. */
   readonly #later: AnsweredCall[]
-  /** The calls that may get the next place in the log. Each of them began before any of the others returned. */
+  /** The calls that could come next in the serial order: each of them began before any of the others returned. */
   readonly #candidates = new Set<AnsweredCall>()
-  /** The calls that have their place in the log, each with the index of the log entry after which it was answered. */
+  /** The calls that are already matched with the log, each with the log index whose state explains its response. */
   readonly #places = new Map<AnsweredCall, number>()
 
   constructor(calls: readonly ShopCall[]) {
@@ -51,7 +51,7 @@ class Replay {
     return stuck === null ? { ok: true } : { ok: false, explanation: this.#explain(stuck, log) }
   }
 
-  /** Finds the candidates whose answers fit the present state of the shop, and gives them the present place in the log. */
+  /** Matches each candidate call with the current log index, if the shop's state at this index explains the call's response. */
   #placeCalls(): void {
     this.#addCandidates()
     // The loop also visits the candidates that `#addCandidates` adds to the set meanwhile.
@@ -65,7 +65,7 @@ class Replay {
 
   #addCandidates(): void {
     for (let next = this.#later.at(-1); next !== undefined; next = this.#later.at(-1)) {
-      // If a call began at the moment when another returned, either of the two may have taken effect first.
+      // Stops at a call that began after a candidate had returned. Calls with equal times count as concurrent.
       if (next.invoked > (this.#firstToReturn()?.returned ?? next.invoked)) return
       this.#candidates.add(next)
       this.#later.pop()
@@ -85,7 +85,7 @@ class Replay {
     if (commands.length === 0) return `nobody asked for ${JSON.stringify(entry)}`
     const objections = commands.map(command => this.#shop.objection(entry, command))
     if (!objections.includes(null)) return `the log has ${JSON.stringify(entry)}, but by the rules it is ${objections[0]}`
-    // If nobody had asked for this entry yet when an earlier call returned, the entry cannot explain the answer to that call.
+    // An unmatched call that returned before this entry was requested cannot be explained by later states: it is wrong.
     const invoked = this.#causes.invoked(entry)
     const earlier = this.#firstToReturn()
     if (earlier === null || invoked <= earlier.returned) return null
@@ -103,14 +103,14 @@ class Replay {
   }
 }
 
-/** The command that the leader gave itself to write this entry; null if the entry has another cause. */
+/** The leader's internal command that wrote this entry, such as the expiry of an order; null for all other entries. */
 function ownCommandOf(entry: LogEntry, format: number): OwnCommand | null {
   if (entry.type === 'format') return entry.version > format ? { type: 'format', version: entry.version } : { type: 'fence' }
   if (entry.type === 'restored' && entry.key === '') return { type: 'fence' }
   return entry.type === 'order' && entry.key === '' ? { type: 'expire', number: entry.number } : null
 }
 
-/** Whether a client's command made the entry. The keys of the shop's own commands have a space, which no client's key can have. */
+/** Whether a client caused the entry. A client's idempotency key, unlike an internal one, is not empty and has no space. */
 function isOfClient(entry: LogEntry): boolean {
   return /^[^ ]+$/.test(keyIn(entry))
 }

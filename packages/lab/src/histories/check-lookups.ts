@@ -10,16 +10,15 @@ interface Seen {
   readonly returned: number
   /** The index of the log entry that led to this state; 0 while it is unknown. */
   index: number
-  /** The words for this state in the explanation of an error. */
+  /** A description of this state, for the error message. */
   readonly what: string
 }
 
 /**
- * Checks invariant I7 of `docs/design.md`: look-ups through one front-end never show an older state of a product after a newer state,
- * and show every change that this front-end has confirmed. The committed `log` tells which states each product had.
+ * Checks that the product look-ups through one front-end never go back in time, and show every change that this front-end has
+ * confirmed (invariant I7 in `docs/design.md`).
  *
- * Each look-up is matched with the oldest state that it may have shown, because that leaves most states to later look-ups. So a
- * look-up without any possible state is wrong.
+ * Each look-up is matched with the oldest state in `log` that it may have shown. A look-up that matches no state is wrong.
  */
 export function checkLookups(log: readonly LogEntry[], lookups: readonly LookupOperation[], calls: readonly ShopCall[]): Verdict {
   const causes = new Causes(calls)
@@ -55,7 +54,7 @@ function checkPlace(versions: readonly Version[], lookups: readonly LookupOperat
   /** The position in `versions` of the newest state that a client has seen. */
   let from = 0
   for (const lookup of shown.sort((a, b) => a.invoked - b.invoked)) {
-    // A look-up that returned before this look-up began has been matched already, so its `index` is known.
+    // Finds the newest state that any client had seen before this look-up began. The look-up must not show an older one.
     for (let next = seen[before]; next !== undefined && next.returned < lookup.invoked; next = seen[++before]) {
       if (next.index > newest.index) newest = next
     }

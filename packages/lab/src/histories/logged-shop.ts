@@ -3,19 +3,19 @@ import { keyIn, type LogEntry, type OrderRecord, orderRecordOf, stockChangesOf }
 /** The state of a product after some entry of the log. */
 export interface LoggedProduct {
   readonly price: number
-  /** How many units are for sale. Units that are held for customers are not included. */
+  /** How many units are for sale, not counting those reserved for unpaid orders. */
   readonly quantity: number
   readonly isOffSale: boolean
   readonly perCustomer: number | null
 }
 
-/** What is wrong with a log entry. `duplicated` means that an earlier entry has the same key. */
+/** What is wrong with a log entry. `duplicated` means that an earlier entry has the same idempotency key. */
 export interface Fault {
   readonly kind: 'wrong' | 'duplicated'
   readonly text: string
 }
 
-/** Adds up a committed log. It shares no code with the shop, so that it notices units that the shop loses or invents. */
+/** Recomputes stock and orders from the log. It is independent of the shop's logic, so it catches lost or invented units. */
 export class LoggedShop {
   /** The index of the last entry that was applied; 0 before the first. */
   index = 0
@@ -81,7 +81,7 @@ export class LoggedShop {
   }
 }
 
-/** How many units an order keeps out of the stock: the customer has them or may still pay. Negative if the customer sold them. */
+/** How many units of a product an order has taken from the stock, bought or reserved. Negative for a `sell` order. */
 function unitsKept(order: OrderRecord | undefined, name: string): number {
   const line = order?.lines.find(line => line.name === name)
   if (order === undefined || line === undefined) return 0

@@ -15,7 +15,7 @@ import { Ledger } from '@bazaar/order/shop/ledger'
 import { listOrders } from '@bazaar/order/shop/order-list'
 import type { ShopCall, ShopOutcome } from './shop-call.ts'
 
-/** Applies a committed log by the shop's rules, without replicas, and tells what a leader must write and answer next. */
+/** Replays a log with the shop's own rules, to predict what a correct leader would write and respond next. */
 export class ReplayedShop {
   readonly #lines: Buffer[] = []
   readonly #ledger = new Ledger(index => this.#lines[index - 1] as Buffer, 0)
@@ -36,7 +36,7 @@ export class ReplayedShop {
     this.#ledger.apply(line)
   }
 
-  /** Null if the leader would write exactly this entry for the command; otherwise a text with what it would do instead. */
+  /** Checks a log entry against its command. Returns null if the entry is right, or else the expected result as text. */
   objection(entry: LogEntry, command: Command | OwnCommand): string | null {
     const now = 'at' in entry ? (entry.at ?? 0) : 0
     const zone = ('zone' in entry && entry.zone) || 'UTC'
@@ -76,14 +76,14 @@ export class ReplayedShop {
     return 'key' in asked && this.#shows(outcome.order, this.#ledger.orderOfKey(asked.key)?.number)
   }
 
-  /** True if the client got the right details of the order with this number, or null because there is no such order. */
+  /** Whether the `details` that a client received match the order with this number. Null matches only a missing order. */
   #shows(details: OrderDetails | null, number = 0): boolean {
     const order = this.#ledger.record(number)
     return details === null ? order === null : order !== null && isShown(details, order)
   }
 }
 
-/** The part of the entry's log line between its index and term, which come first, and its checksum at the end. */
+/** Encodes a log entry without its index, term and checksum. */
 function textOf(entry: LogEntry & { readonly crc?: string }): string {
   const { index: _, term: __, crc: ___, ...fact } = entry
   return encodeFact(fact)
@@ -91,7 +91,7 @@ function textOf(entry: LogEntry & { readonly crc?: string }): string {
 
 const factOf = (text: string): unknown => JSON.parse(`{${text}}`)
 
-/** True if the details that a client got are those of the order. Clients without a token do not get the key. */
+/** Whether the details that a client received match the logged order. The idempotency key is compared only if it was sent. */
 function isShown(details: OrderDetails, order: LoggedOrder | undefined): boolean {
   if (order === undefined) return false
   const { number, state, created, until, key, lines, plain, extras, packed, refunded = 0 } = order

@@ -1,22 +1,22 @@
 import type { Command, ErrorDetails, ErrorReason, OrderDetails, OrderQuestion, Product } from '@bazaar/contract'
 
 /**
- * A request to the shop that changes something or reads orders, as its client saw it. All times are from one clock, in any unit.
- * `returned` and `outcome` are both null if the client got no answer, or an answer that does not say whether the request succeeded.
+ * One request to the shop as its client saw it: a change, or a query for orders. All times are from one clock, in any unit.
+ * `returned` and `outcome` are null if the client never learned whether the request succeeded.
  */
 export interface ShopCall {
   readonly client: string
   readonly invoked: number
   readonly returned: number | null
-  /** The front-end's process that was asked. A new process has a new name, because it does not know what was shown before. */
+  /** The name of the front-end process that got the request. A restarted process has a new name. */
   readonly frontend: string
   readonly asked: Command | OrderQuestion
   readonly outcome: ShopOutcome | null
 }
 
 /**
- * The shop's answer to a request: an order, or null if there is no such order; a page of the order list; `done` after a change; or
- * the reason for a refusal. `index` is the log index in the answer, if the answer has one.
+ * The shop's response: one order (null if not found), a page of orders, `done` for a change, or the reason for a refusal. `index`
+ * is the log index that the response reported, if any.
  */
 export type ShopOutcome =
   | { readonly order: OrderDetails | null; readonly index?: number }

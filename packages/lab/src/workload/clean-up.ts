@@ -3,7 +3,7 @@ import { progress, whenInterrupted } from '@bazaar/cli/terminal'
 export interface CleanUp {
   /** Adds a step of the clean-up, such as stopping a server. The step that was added last runs first. */
   add(step: () => unknown): void
-  /** Usually Ctrl-C starts the clean-up at once. If this is true, the work first notices the interruption and ends by itself. */
+  /** If true, Ctrl-C lets the running work stop by itself before the clean-up starts. If false, the clean-up starts at once. */
   waitsForWork: boolean
 }
 

@@ -22,7 +22,7 @@ export interface ExperimentOptions {
 
 export type Extent = { iterations: number; seconds: number }
 
-/** Waits until the next iteration may start. Returns the time to measure it from, or null when the run is over. */
+/** Waits until the next iteration may start. Returns the start time for measuring its latency, or null when the run is over. */
 type Pace = () => Promise<number | null> | number | null
 
 const errorMessagesMax = 5
@@ -30,11 +30,11 @@ const errorMessagesMax = 5
 const errorPauseMs = 50
 
 /**
- * Runs the experiment of the course project's report, with one client for each of `shoppers`. A client looks up a random
- * product. If there is stock, the client then orders one unit with probability `p`.
+ * Runs the benchmark's workload, with one client for each of `shoppers`. In each iteration, a client looks up a random product.
+ * If it is in stock, the client then orders one unit with probability `p`.
  *
- * Only the seed decides which products are looked up and ordered. If `ratePerSecond` is null, each client has its own random
- * numbers. Otherwise all clients share them, because any free client starts the next iteration.
+ * The seed alone decides which products are picked. At a fixed rate, any free client takes the next iteration, so all clients
+ * share one random sequence.
  */
 export async function runExperiment(shoppers: readonly Shopper[], options: ExperimentOptions) {
   const { ratePerSecond, extent, seed } = options
@@ -51,7 +51,7 @@ export async function runExperiment(shoppers: readonly Shopper[], options: Exper
   const elapsedMs = Math.max(endedAt - startedAt, open?.plannedMs ?? 0)
   const { lookup, order, lookupAndOrder, counts, cache } = run
   const perSecond = ((lookup.count + order.count + counts.refused) * 1000) / elapsedMs
-  // Iterations that never started count with the time that they have waited. So a shop cannot hide that it hangs at the end.
+  // Records the waiting time of iterations that never started. Otherwise a shop that hangs at the end would look fast.
   for (const intended of open === null || counts.givenUp ? [] : open.missedStarts()) {
     for (const recorder of [lookup, lookupAndOrder]) recorder.record(endedAt - intended)
     counts.missedStarts += 1
@@ -62,7 +62,7 @@ export async function runExperiment(shoppers: readonly Shopper[], options: Exper
     lateStarts: open?.lateStarts() ?? 0,
     lookup: lookup.summary(),
     order: order.summary(),
-    /** The time of a look-up and, if there was one, its order. The report of the course project has the average. */
+    /** The latency of a whole iteration: the look-up, plus the order if there was one. */
     lookupAndOrder: lookupAndOrder.summary(),
     /** The share of look-ups that the front-end's cache answered; null if the answers do not say. */
     cacheHitRatio: cache.hits + cache.misses === 0 ? null : cache.hits / (cache.hits + cache.misses),
@@ -75,7 +75,7 @@ class Run {
   readonly lookup = new Recorder()
   readonly order = new Recorder()
   readonly lookupAndOrder = new Recorder()
-  /** `refused`: orders that came too late for the last unit. `soldOut`: look-ups that showed no stock, so that no order followed. */
+  /** `refused`: orders rejected as out of stock. `soldOut`: orders not sent, because the look-up showed no stock. */
   readonly counts = { iterations: 0, missedStarts: 0, refused: 0, soldOut: 0, errors: 0, givenUp: false }
   readonly cache = { hits: 0, misses: 0 }
   readonly errorMessages: string[] = []
@@ -88,7 +88,7 @@ class Run {
 
   async runClient(shopper: Shopper, pace: Pace, random: Random): Promise<void> {
     for (;;) {
-      // Chooses the product and the order before the wait, so that errors and other clients do not change the next choice.
+      // Draws both random numbers up front, so that errors and timing cannot change the sequence for a given seed.
       const name = random.pick(this.#options.products)
       const wantsIt = random.next() < this.#options.p
       const startedAt = await pace()
@@ -133,19 +133,18 @@ class Run {
   }
 }
 
-/** Lets a client start its next iteration as soon as the last one is done (a closed loop). Each client has its own pace. */
+/** Closed-loop pacing for one client: its next iteration starts as soon as the previous one is done. */
 export function closedPace({ iterations, seconds }: Extent, startedAt: number): Pace {
   let left = iterations
   return () => (left-- > 0 && performance.now() < startedAt + seconds * 1000 ? performance.now() : null)
 }
 
-/** How late Node's timer may wake a client, in ms. The shop is not to blame, so measured times leave this delay out. */
+/** A timer may fire up to this many ms late. That delay is not the shop's fault, so it is left out of the latency. */
 export const timerLatenessMs = 2
 
 /**
- * An open loop: iterations start at a fixed rate, even if earlier ones are not done. All clients share this pace, and any free
- * client takes the next start. If all clients are busy, the iteration starts late, but its time counts from when it should have
- * started. So a slow shop cannot hide its slowness by slowing the clients down ("coordinated omission", Gil Tene, wrk2).
+ * Open-loop pacing: iterations start at a fixed rate, on any free client. If all clients are busy, an iteration starts late, but
+ * its latency counts from the planned start. This avoids "coordinated omission" (Gil Tene, wrk2).
  */
 export function openPace({ iterations, seconds }: Extent, startedAt: number, ratePerSecond: number, clients: number) {
   const starts = Math.min(iterations * clients, Math.max(1, Math.floor(seconds * ratePerSecond)))

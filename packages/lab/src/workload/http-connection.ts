@@ -19,17 +19,16 @@ export interface HttpAnswer {
   body: string
 }
 
-/** How long an answer may take until its last byte, in ms. The shop gives up an order earlier, and then answers with an error. */
+/** The timeout for a whole response, in ms. It is longer than the shop's own timeout for an order. */
 export const answerTimeoutMs = 15_000
 const answerBytesMax = 1024 * 1024
 const headEnd = '\r\n\r\n'
 
 /**
- * A connection to a web server that stays open, for one request at a time. All measurements over HTTP use this class. Clients
- * share the machine with the shop, so they should take little processor time: an order takes 0.03 ms here, 0.05 ms with undici,
- * and 0.08 ms with Node's own client.
+ * A minimal HTTP client with one keep-alive connection, for one request at a time. It reconnects when needed, but never retries.
  *
- * The first request opens the connection. If the server closes it, the next request opens another one. No request is repeated.
+ * Benchmarks use it because they share the CPU with the shop: an order costs 0.03 ms of CPU here, 0.05 ms with undici, and
+ * 0.08 ms with Node's own client.
  */
 export class HttpConnection {
   readonly #url: URL
@@ -66,7 +65,7 @@ export class HttpConnection {
     const socket = isSecure ? connectSecurely({ host, port, ...trust }) : connect({ host, port })
     this.#socket = socket.setNoDelay(true)
     socket.on('data', chunk => this.#receive(chunk))
-    // If a name has several addresses and none answers, the error has no message, only a code.
+    // If all IP addresses of a host name fail, Node's error has no message, only a code.
     socket.on('error', (error: NodeJS.ErrnoException) => this.#break(socket, error.message || `${error.code}`, error))
     for (const end of ['end', 'close']) socket.on(end, () => this.#break(socket, 'the server closed the connection'))
     return socket
@@ -116,14 +115,14 @@ export function addressOf({ protocol, hostname, port }: URL): { host: string; po
   return { host: hostname.replace(/^\[(.*)\]$/, '$1'), port: Number(port || (isSecure ? 443 : 80)), isSecure }
 }
 
-/** The body of an answer; null if `bytes`, which have arrived so far, are not all of it. */
+/** Returns the body of an HTTP response, or null while `bytes` does not contain all of it yet. */
 function bodyIn(head: string, bytes: Buffer): string | null {
   const length = /\ncontent-length: *(\d+)/i.exec(head)?.[1]
   if (length !== undefined) return bytes.length < Number(length) ? null : bytes.toString('utf8', 0, Number(length))
   return /\ntransfer-encoding: *chunked/i.test(head) ? joinChunks(bytes) : null
 }
 
-/** Joins a body in chunks, as a proxy may send it. Each chunk follows its length in hexadecimal digits (RFC 9112, 7.1). */
+/** Decodes a body in chunked transfer encoding (RFC 9112, 7.1), as a proxy may send it. Null while it is incomplete. */
 function joinChunks(bytes: Buffer): string | null {
   const chunks: Buffer[] = []
   let at = 0

@@ -31,7 +31,7 @@ export function startOwnCluster({ preload = 0, ...options }: TestShop, cleanUp: 
   return starting
 }
 
-/** Stores orders with the replicas' own code. Orders need products. So the shop first starts once to create them. */
+/** Preloads a test shop with orders. It first starts and stops the shop once, to create the products that the orders need. */
 async function fill(settings: ClusterOptions & { signal: AbortSignal }, orders: number): Promise<void> {
   await (await startCluster(settings)).stop()
   settings.signal.throwIfAborted()
@@ -44,7 +44,7 @@ async function fill(settings: ClusterOptions & { signal: AbortSignal }, orders: 
   if (status !== 0) throw new ClusterError('DATA_NOT_WRITABLE', `${orders} orders could not be stored`)
 }
 
-/** Waits until `missing` returns null instead of what is missing. After `timeoutMs`, throws an error with the last text. */
+/** Polls `missing` until it returns null. On a timeout, throws an error with the last text that `missing` returned. */
 export async function untilDone(missing: () => Promise<string | null>, timeoutMs: number, pollMs = 50): Promise<void> {
   for (const deadline = performance.now() + timeoutMs; ; await sleep(pollMs)) {
     const what = await missing()
@@ -55,7 +55,7 @@ export async function untilDone(missing: () => Promise<string | null>, timeoutMs
 
 const settleTimeoutMs = 30_000
 
-/** Waits until all processes run and have applied the same entries, and no order is held. Throws after 30 s with the reason. */
+/** Waits until all processes are up and in sync, and no reservation is open. Throws after 30 s with the reason. */
 export async function settle(cluster: Cluster, checkout: CheckoutClient): Promise<SupervisorStatus> {
   await untilDone(async () => {
     const isHolding = await checkout.holdsAny().catch(() => true)
@@ -64,7 +64,7 @@ export async function settle(cluster: Cluster, checkout: CheckoutClient): Promis
   return cluster.status()
 }
 
-/** Waits until a new shop takes baskets and holds units for later payment, not only plain orders. Throws after 30 s. */
+/** Waits until a newly started shop accepts baskets and reservations, which it rejects at first. Throws after 30 s. */
 export async function opened(checkout: CheckoutClient): Promise<void> {
   await untilDone(async () => ((await checkout.takesBaskets()) ? null : 'no baskets are taken'), settleTimeoutMs)
 }

@@ -1,10 +1,7 @@
-/** Random numbers that depend only on the seed and the stream. They are the same on every machine. */
 export type Random = ReturnType<typeof seededRandom>
 
 /**
- * A small random generator for test loads, not for secrets: a Weyl sequence and a 32-bit mixing function, as in SplitMix (Steele, Lea &
- * Flood, "Fast splittable pseudorandom number generators", OOPSLA 2014).
- *
+ * A deterministic random generator for test loads, not for secrets. It works like SplitMix (Steele, Lea & Flood, OOPSLA 2014).
  * Each `stream` gives another sequence for the same seed, for example one for each client.
  */
 export function seededRandom(seed: number, stream = 0) {

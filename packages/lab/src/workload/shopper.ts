@@ -14,12 +14,12 @@ export type CheckoutCommand = Command & { type: 'buy' | 'sell' | 'order' | 'chan
 
 export type CheckoutClient = ReturnType<typeof httpCheckout>
 
-/** The requests that need no token. The workloads use only this type, so that tests can give them a shop in memory. */
+/** The client methods that need no admin token. Benchmarks use only these, so that tests can pass in a fake shop. */
 export type Shopper = Pick<CheckoutClient, 'products' | 'lookUp' | 'order' | 'findOrder' | 'cacheSize'>
 
 /**
- * A client with a connection of its own. It repeats no request, so each measured time is that of one request. It throws the
- * shop's errors as `BazaarError`, and a `ConnectionError` if there is no answer.
+ * A client for the shop's API, with its own connection. It never retries, so each measured time is that of one request. It throws
+ * `BazaarError` for an error response, and `ConnectionError` for no response.
  */
 export function httpCheckout(url: string, token?: string) {
   const connection = new HttpConnection(url)
@@ -34,7 +34,7 @@ export function httpCheckout(url: string, token?: string) {
     },
     order: (request: OrderRequest, key: string) => send<Order>('POST', '/orders', request, key),
     findOrder: (number: number) => send<OrderDetails>('GET', `/orders/${number}`),
-    /** Sends a command with its key. Returns the order as it is afterwards. */
+    /** Places or changes an order, with `key` as the idempotency key. Returns the resulting order. */
     execute({ key, ...command }: CheckoutCommand): Promise<OrderDetails> {
       if (command.type === 'change') return send('PATCH', `/orders/${command.number}`, command.change, key)
       const { type, ...basket } = command
@@ -42,7 +42,7 @@ export function httpCheckout(url: string, token?: string) {
     },
     setProduct: ({ key, type: _, name, ...product }: Command & { type: 'product' }) =>
       send<unknown>('PUT', productPath(name), product, key),
-    /** True if the shop takes baskets and holds units for later payment. At first, a new shop takes only plain orders. */
+    /** True once the shop accepts baskets and reservations. They need log format 2, which a new shop lacks at first. */
     async takesBaskets(): Promise<boolean> {
       const { replicas } = await send<ClusterStatus>('GET', '/cluster')
       return replicas.some(replica => replica.role === 'leader' && replica.format >= 2)
@@ -66,7 +66,7 @@ export const nullIf = (reason: BazaarError['reason']) => (error: unknown) => {
 export async function orderOne(shopper: Shopper, name: string, key: string): Promise<Order | null> {
   const asked = { name, quantity: 1, type: 'buy' } as const
   const order = await shopper.order(asked, key).catch(nullIf('OUT_OF_STOCK'))
-  // Compares the answer with the request here: the check at the end compares only the answer with the stored order.
+  // Checks that the confirmed order is the requested one. The later verification no longer knows the request.
   if (order === null || describe(order) === describe(asked)) return order
   throw new Error(`asked for ${describe(asked)}, answered order ${order.number}: ${describe(order)}`)
 }
@@ -79,7 +79,7 @@ async function ask<Data>(connection: HttpConnection, request: HttpRequest) {
   try {
     body = JSON.parse(text)
   } catch {
-    // Another web server may answer with a page of its own. The error below shows how the page begins.
+    // The body is not JSON, perhaps another web server's page. The error below quotes its start.
   }
   if (status === 200 && body?.data !== undefined) return { data: body.data, cacheStatus }
   const shown = `${request.method} ${request.path} answered ${status} with ${JSON.stringify(text.slice(0, 100))}`

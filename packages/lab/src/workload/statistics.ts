@@ -11,12 +11,12 @@ export interface Summary {
   max: number | null
 }
 
-/** `ci95` needs at least this many measured times, because it assumes that their mean is normally distributed. */
+/** The fewest samples for a confidence interval, because its formula assumes that the mean is normally distributed. */
 const ci95CountMin = 30
 /** The longest time that a histogram can hold: an hour. */
 const longestNs = 3_600_000_000_000
 
-/** Collects any number of times in a fixed amount of memory. The statistics are right to 0.1 %. */
+/** Collects any number of latencies in a histogram of fixed size. Its statistics are accurate to 0.1 %. */
 export class Recorder {
   readonly #histogram = createHistogram({ figures: 3, highest: longestNs })
 
@@ -41,7 +41,7 @@ export class Recorder {
   }
 }
 
-/** Leaves out the times that are null. */
+/** Computes the mean, percentiles and maximum of a list of times. Nulls are skipped. */
 export function summarize(milliseconds: readonly (number | null)[]): Summary {
   const recorder = new Recorder()
   for (const time of milliseconds) if (time !== null) recorder.record(time)

@@ -2,19 +2,19 @@ import { errorText, isInterrupted, plural, progress } from '@bazaar/cli/terminal
 import type { Order, Product } from '@bazaar/contract'
 import { nullIf, type Shopper } from './shopper.ts'
 
-/** The parts of an order that never change. A basket has only its number, because its lines may change while it is held. */
+/** An order to verify. For a basket, only the number is compared, because its lines may change until it is paid. */
 type ReadOrder = Pick<Order, 'number'> & Partial<Order>
 
 const examplesMax = 5
-/** After this many reads without an answer, the other orders are not read. */
+/** The verification gives up after this many failed reads. */
 const unansweredMax = 20
 
-/** Reads all acknowledged orders back and compares them. The shoppers share the work, and stop if the shop does not answer. */
+/** Reads each confirmed order back from the shop and compares it with the confirmation. The `shoppers` read in parallel. */
 export async function verifyOrders(shoppers: readonly Shopper[], acknowledged: readonly ReadOrder[]) {
   progress.stage('reading every order back', acknowledged.length)
   const doubles = acknowledged.length - new Set(acknowledged.map(order => order.number)).size
   const examples = doubles === 0 ? [] : [`${plural(doubles, 'order')} had the number of another`]
-  /** `mismatches`: how many orders are missing, differ from the first answer, or have the number of another order. */
+  /** `mismatches`: how many orders are missing, differ from their confirmation, or have the number of another order. */
   const counts = { orders: 0, mismatches: doubles, unread: 0 }
   const complain = (kind: keyof typeof counts, { number }: ReadOrder, text: string): void => {
     counts[kind] += 1
@@ -41,14 +41,14 @@ export async function verifyOrders(shoppers: readonly Shopper[], acknowledged: r
 const describe = (order: ReadOrder | null): string =>
   order === null ? 'nothing' : JSON.stringify(order, ['number', 'name', 'type', 'quantity', 'price'])
 
-/** The stock that these orders leave, if nobody else ordered or restocked. */
+/** The expected stock of each product after these orders, if nobody else ordered or restocked. */
 export function stockAfter(before: readonly Product[], orders: readonly Order[]): Map<string, number> {
   const left = new Map(before.map(({ name, quantity }) => [name, quantity]))
   for (const { name, type, quantity } of orders) left.set(name, (left.get(name) ?? 0) + (type === 'buy' ? -quantity : quantity))
   return left
 }
 
-/** Compares the stock of each product with what it should be. `expected` and `actual` are sums; `wrong` counts products. */
+/** Compares actual with expected stock. Returns the total units of both, and in `wrong` how many products differ. */
 export function compareStock(expected: ReadonlyMap<string, number>, products: readonly Product[]) {
   const actual = stockAfter(products, [])
   const unitsOf = (stock: ReadonlyMap<string, number>) => [...stock.values()].reduce((sum, units) => sum + units, 0)

@@ -1,4 +1,3 @@
-/** The facts about an order that an e-mail tells the customer. */
 interface Bill {
   readonly number: number
   readonly store: string

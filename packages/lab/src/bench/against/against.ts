@@ -9,7 +9,7 @@ import { PostgresServer } from './postgres-server.ts'
 export type AgainstResult = Awaited<ReturnType<typeof runAgainst>>
 type Load = AgainstResult['loads'][number]
 
-/** The loads for the shop and for the usual order service, whose orders for one product all wait for the same database row. */
+/** The loads to measure. One product is the worst case for PostgreSQL, because all orders wait for the same row lock. */
 const loads = [
   { connections: 64, products: 12 },
   { connections: 64, products: 1 },
@@ -17,14 +17,14 @@ const loads = [
   { connections: 1, products: 12 },
 ]
 
-/** How many database connections the usual order service has. Each number is measured, and the best result counts. */
+/** The connection pool sizes to try for the PostgreSQL service that Bazaar is compared with. The best result is reported. */
 const poolSizes = [4, 10, 20]
-/** With fewer clients than this, only the largest pool is measured, because they never need all its connections. */
+/** With fewer clients than this, only the largest connection pool is measured, because the clients cannot exhaust it. */
 const fewCustomers = 8
 
 /**
- * Measures in turns: the shop with its orders in files, the shop with its orders in PostgreSQL, and a usual order service. The
- * database of `usualOnTwo` has a standby, so that two processes have synced each order, as in Bazaar. Throws if a request fails.
+ * Benchmarks Bazaar against a conventional order service on PostgreSQL. Bazaar runs once on files and once on PostgreSQL. The
+ * conventional service runs once without and once with a synchronous standby. Throws if a request fails.
  */
 export function runAgainst(seconds: number) {
   return withCleanUp(async cleanUp => {
@@ -61,7 +61,7 @@ export function runAgainst(seconds: number) {
   })
 }
 
-/** Starts the usual order service several times, once for each of `poolSizes`. All these processes use the same tables. */
+/** Starts the conventional order service that Bazaar is compared with: one process for each pool size, on shared tables. */
 export function startUsual(database: PostgresServer, names: readonly string[], cleanUp: CleanUp) {
   database.sql('CREATE DATABASE usual', 'postgres')
   database.sql(
@@ -86,7 +86,7 @@ export const usualNote =
 const loadName = ({ connections, products }: Load): string =>
   `${plural(connections, 'connection')}, ${products === 1 ? 'one hot product' : `${products} products`}`
 
-/** The orders per second of each shop, divided by those of the usual order service. */
+/** Bazaar's throughput as a multiple of the conventional service's. `bazaarOnTwo` compares with a database with a standby. */
 export const timesOf = ({ bazaar, onPostgres, usual, usualOnTwo }: Load) => ({
   bazaar: bazaar.perSecond / usual.perSecond,
   bazaarOnTwo: bazaar.perSecond / usualOnTwo.perSecond,

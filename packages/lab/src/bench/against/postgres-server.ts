@@ -13,7 +13,7 @@ export function findPostgres(): string | null {
   return [...folders, ...(process.env.PATH ?? '').split(delimiter)].find(has => existsSync(join(has, 'initdb'))) ?? null
 }
 
-/** PostgreSQL refuses to run as root, so root runs it as the user postgres, who may have no access to root's TMPDIR. */
+/** PostgreSQL refuses to run as root. So root runs it as the user postgres, and in /tmp, which that user can access. */
 const isRoot = process.getuid?.() === 0
 const asUser = isRoot ? ['runuser', '-u', 'postgres', '--'] : []
 const temporaryFolder = isRoot ? '/tmp' : tmpdir()
@@ -82,7 +82,7 @@ export class PostgresServer {
     this.run('pg_ctl', '-D', this.folder, '-l', join(this.#home, 'log'), '-o', place, '-w', 'start')
   }
 
-  /** The server's first process, which has started all its other processes. */
+  /** The process id of the postmaster, the parent of all the server's other processes. */
   get pid(): number {
     return Number.parseInt(readFileSync(join(this.folder, 'postmaster.pid'), 'latin1'), 10)
   }
@@ -102,7 +102,6 @@ export class PostgresServer {
     return execFileSync(join(this.#programs, 'psql'), [...place, database], options).trim()
   }
 
-  /** Kills the server and deletes its folder. */
   end(): void {
     if (existsSync(join(this.folder, 'postmaster.pid'))) this.kill()
     rmSync(this.#home, { recursive: true, maxRetries: 5 })
@@ -110,7 +109,7 @@ export class PostgresServer {
 
   protected run(program: string, ...words: string[]): void {
     const [first = '', ...rest] = [...asUser, join(this.#programs, program), ...words]
-    // Uses no pipe for the output. The database server would inherit the pipe, and this call would wait until the server ends.
+    // The output is not piped: the database server would inherit the pipe, and this call would block until the server exits.
     execFileSync(first, rest, { cwd: '/', stdio: ['ignore', 'ignore', 'inherit'] })
   }
 }

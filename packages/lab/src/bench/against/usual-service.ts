@@ -5,16 +5,15 @@ import pg from 'pg'
 import { announce, bareOrder } from '../baseline/bare-parts.ts'
 
 /**
- * An order service as many shops have it, with Fastify and PostgreSQL. `bazaar bench --against postgres` compares the shop with
- * this service. Each order takes one SQL statement. The service takes the same requests as the shop's front-end, checks them with
- * the same schema, and sends the same answers.
+ * A conventional order service on Fastify and PostgreSQL, which `bazaar bench --against postgres` compares Bazaar with. It takes
+ * the same order requests as Bazaar, and needs one SQL statement for each.
  *
  * Usage: usual-service.js DATABASE CONNECTIONS
  */
 const [connectionString, max] = process.argv.slice(2)
 
 const pool = new pg.Pool({ connectionString, max: Number(max) })
-/** Takes the units and stores the order, unless the key has an order already. Returns no row if there is too little stock. */
+/** Reduces the stock and inserts the order, unless its idempotency key is known. Returns no row if the stock is too low. */
 const order = {
   name: 'order',
   text: `WITH known AS (SELECT number FROM orders WHERE key = $1),
@@ -32,7 +31,7 @@ async function place({ name, quantity }: OrderRequest, key: string): Promise<num
     const { rows } = await pool.query({ ...order, values: [key, name, quantity] })
     return rows.length === 0 ? null : Number(rows[0].number)
   } catch (error) {
-    // Another request with the same key has just stored its order. So the statement finds this order when it runs again.
+    // A unique violation: a concurrent request with the same idempotency key was faster. The retry returns its order.
     if ((error as { code?: string }).code === '23505') return place({ name, quantity }, key)
     throw error
   }

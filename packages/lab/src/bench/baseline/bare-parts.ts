@@ -4,12 +4,12 @@ import { callLineBytesMax, LineSplitter, type OrderRequest } from '@bazaar/contr
 
 export type BareOrder = ReturnType<typeof bareOrder>
 
-/** The answer to an order from the servers that the shop is compared with. They know no products, so all cost the same. */
+/** The order response of the baseline servers that Bazaar is compared with. They have no catalog, so the price is fixed. */
 export function bareOrder({ name, quantity, type = 'buy' }: OrderRequest, number: number) {
   return { number, name, type, quantity, price: 25.99, order_number: number, transaction_number: number }
 }
 
-/** Tells the benchmark, which has started this process, where the server listens. The process ends when the benchmark does. */
+/** Sends the server's address to the parent process (the benchmark), and makes this process exit when the parent does. */
 export function announce(address: string): void {
   process.on('disconnect', () => process.exit()).send?.(address)
 }
@@ -24,8 +24,8 @@ export function onLines(socket: Socket, take: (line: string) => void): void {
 const ringBytes = 1024 * 1024
 
 /**
- * Returns a function that writes bytes to a file and syncs the file. The file has a fixed size, because a file that does not grow
- * is less work for the disk. When the file is full, the function goes on at its beginning, as the shop's replicas do.
+ * Returns a function that writes bytes to a file and syncs them. The file is a ring buffer of fixed size, like that of Bazaar's
+ * replicas, because syncing a file that does not grow is faster.
  */
 export function openRing(path: string): (bytes: Uint8Array) => void {
   const file = openSync(path, 'w', 0o600)

@@ -4,7 +4,7 @@ import { laboratoryFile } from '@bazaar/cli/terminal'
 import type { CleanUp } from '../../workload/clean-up.ts'
 import { type MeasuredServer, measuredServer } from '../meter.ts'
 
-/** Starts a program of this package that calls `announce`. The server's `url` is an HTTP address or the path of a unix socket. */
+/** Starts a baseline server as a child process, and waits until it reports its address: a URL or a unix socket path. */
 export async function startServer(module: string, args: readonly string[], cleanUp: CleanUp): Promise<MeasuredServer> {
   const child = fork(laboratoryFile(`bench/${module}`), args, { execArgv: [] })
   const exited = once(child, 'exit')

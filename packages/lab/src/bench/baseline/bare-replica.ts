@@ -3,8 +3,8 @@ import type { OrderRequest } from '@bazaar/contract'
 import { announce, bareOrder, onLines, openRing } from './bare-parts.ts'
 
 /**
- * The leader or the follower of the bare chain. They show how long it takes to pass an order on and to store it twice, without
- * rules or elections. The leader gets the follower's socket (NEXT), numbers the orders, and answers when both have them on disk.
+ * A minimal replica for benchmarks. It shows what it costs just to store each order in two processes. With NEXT, the follower's
+ * socket, it is the leader: it numbers the orders, and responds once both processes have synced them.
  *
  * Usage: bare-replica.js SOCKET FILE [NEXT]
  */
@@ -14,7 +14,7 @@ const write = openRing(file)
 const follower = nextPath === undefined ? null : connect(nextPath)
 let number = 0
 
-/** Handles a line of orders. bare-server.ts sends the next line only after the answer. */
+/** The leader's work on a batch of orders (one line of JSON): stores and replicates it. Batches never overlap. */
 function lead(line: string, peer: Socket, follower: Socket): void {
   const requests: OrderRequest[] = JSON.parse(line)
   const orders = `${JSON.stringify(requests.map(request => bareOrder(request, ++number)))}\n`

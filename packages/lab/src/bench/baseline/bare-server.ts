@@ -5,9 +5,8 @@ import Type from 'typebox'
 import { announce, type BareOrder, bareOrder, onLines } from './bare-parts.ts'
 
 /**
- * A minimal server with Fastify, which `bazaar bench --limits` compares the shop with. It takes the same requests as the
- * front-end, checks them with the same schemas, and sends the same answers, but stores nothing. With the socket of a
- * bare-replica.js (NEXT), it passes the orders on to that process.
+ * A minimal Fastify server, the baseline for `bazaar bench --limits`. It takes the same requests as Bazaar, but stores nothing.
+ * With NEXT, the socket of a bare-replica.js, it forwards the orders to that process.
  *
  * Usage: bare-server.js [NEXT]
  */
@@ -27,7 +26,7 @@ app.post<{ Body: OrderRequest }>('/orders', { schema: { body: OrderRequest } }, 
 
 announce(await app.listen({ host: '127.0.0.1', port: 0 }))
 
-/** Passes orders on to a replica. Orders that come before it has answered are sent together, as the front-end does. */
+/** Forwards orders to a replica. Orders that arrive while a batch is in flight form the next batch, as in Bazaar. */
 function relayTo(path: string): (request: OrderRequest) => Promise<BareOrder> {
   const next = connect(path)
   const waiting: { request: OrderRequest; resolve: (order: BareOrder) => void }[] = []

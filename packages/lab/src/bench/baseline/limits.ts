@@ -23,7 +23,7 @@ const cachedProducts = 5
 const shoppers = 5
 const probability = 0.8
 
-/** Measures the shop in turns with a bare server, which stores nothing, and a bare chain, which has the shop's hops and syncs. */
+/** Benchmarks Bazaar against two baselines: a server that stores nothing, and a chain of servers that only stores orders. */
 export function runLimits({ seconds, seed }: BenchOptions) {
   return withCleanUp(async cleanUp => {
     const bazaar = await startMeasuredShop({}, cleanUp)
@@ -42,7 +42,7 @@ export function runLimits({ seconds, seed }: BenchOptions) {
     }
     const lookups50 = { bazaar: lookups(bazaar), bare: lookups(bare), chain: null }
     const loads = { lookups50, orders64: orders(64), order5: orders(5), order1: orders(1) }
-    // The bare chain has only one product: Tux.
+    // The baseline servers (`chain`) answer every look-up with the same product, Tux.
     const lookupAndOrder5 = {
       bazaar: turns.add(mixOn(bazaar, bazaar.products, seed)),
       chain: turns.add(mixOn(chain, ['Tux'], seed)),
@@ -86,12 +86,12 @@ function mixOn({ url, nextKey }: MeasuredServer, products: readonly string[], se
   return new Meter(workers)
 }
 
-/** How many known orders a test call repeats. Its extra time over a call with one order shows the leader's work on each. */
+/** The size of a batch of duplicate orders. Comparing its latency with a batch of one gives the leader's time per order. */
 const repeatedTogether = 101
-/** The bytes that are written to measure the disk. They are about as long as the line of an order in the log. */
+/** The payload of the disk benchmark, about as long as one order in the log. */
 const line = Buffer.alloc(200, 'x')
 
-/** Adds meters that call the leader directly, and that write to its disk. Their differences show each part of an order's time. */
+/** Adds benchmarks that call the leader directly or only write to its disk, to find out where an order's time goes. */
 async function probeLeader({ cluster, products, nextKey, ordered }: MeasuredShop, turns: Turns, cleanUp: CleanUp) {
   const leader = new OrderClient(socketPath(cluster.data, await cluster.leader()))
   cleanUp.add(() => leader.close())
@@ -101,7 +101,7 @@ async function probeLeader({ cluster, products, nextKey, ordered }: MeasuredShop
     last = { type: 'buy', name: products[ordered() % products.length] as string, quantity: 1, key: nextKey() }
     return leader.execute([last])
   })
-  // Sends the last order again. The leader knows its key, so it stores nothing and only answers.
+  // Repeats the last order. The leader recognises the idempotency key, so this measures a call without a disk write.
   const known = probe(() => leader.execute([last]))
   const knownMany = probe(() => leader.execute(Array(repeatedTogether).fill(last)))
   const writeRing = openRing(join(cluster.data, 'probe.ring'))
@@ -111,7 +111,7 @@ async function probeLeader({ cluster, products, nextKey, ordered }: MeasuredShop
     writeSync(log, line)
     fdatasyncSync(log)
   })
-  /** Divides `order`, the time that one client's order takes, between the parts of the shop. `partsTable` explains them. */
+  /** Splits an order's total latency (`order`) into parts: HTTP, front-end, call to the leader, rules, disk and replication. */
   const divide = (order: number, publicHttp: number) => {
     const judge = (median(knownMany) - median(known)) / (repeatedTogether - 1)
     const [hop, disk, frontend] = [median(known) - judge, median(ring), order - publicHttp - median(direct)]
@@ -125,9 +125,8 @@ export const baselinesNote =
   'processes, which both sync it: Bazaar’s steps without log, stock, key or election.'
 
 /**
- * Compares the shop with the bare servers, and adds the figures of `growth` if they were measured. In the JSON, `ratios` has the
- * shop's figures, divided by those of the bare Fastify, so that machines can be compared; `chain` has the same for the bare
- * chain. Only `growth` has goals. If other programs disturbed the measurement, `judged` is false, and `passed` ignores the goals.
+ * The report of `bazaar bench --limits`. In its JSON, `ratios` divides Bazaar's figures by those of a bare Fastify server, so
+ * that machines can be compared. `judged` is false if other programs disturbed the measurement.
  */
 export function limitsReport(limits: Limits, growth: GrowthResult | null): Report {
   const { seconds, machine, loads, lookupAndOrder5, disturbance } = limits
@@ -150,7 +149,7 @@ export function limitsReport(limits: Limits, growth: GrowthResult | null): Repor
     json: roundDeep({
       ratios: { ...ratiosToBare(limits), ...(growth && growthFigures(growth)) },
       ...limits,
-      // Adds two of the loads again under their former names, because older programs read them there.
+      // The two `lean…` fields are aliases, kept for programs that read the JSON of earlier releases.
       loads: { ...loads, leanLookups50: lookups50, leanOrders64: loads.orders64 },
       lookupAndOrder5: lookupAndOrder5.bazaar,
       chain: { loads: ofOrders, lookupAndOrder5: lookupAndOrder5.chain },
@@ -197,7 +196,7 @@ function ratiosToBare({ loads, lookupAndOrder5, append }: Limits): object {
   return {
     lookupThroughput: ratio(loads.lookups50, 'perSecond'),
     orderThroughput: ratio(loads.orders64, 'perSecond'),
-    // Adds the time that the disk takes to store an order, because the bare server stores nothing.
+    // The baseline server stores nothing, so the time of one disk write is added to its latency for a fair comparison.
     order1: ratio(loads.order1, 'p50', median(loads.order1.bare) + median(append)),
     order5: ratio(loads.order5, 'p50'),
     lookupAndOrder5: ratio({ ...loads.order5, ...lookupAndOrder5 }, 'mean', median(loads.order5.bare)),

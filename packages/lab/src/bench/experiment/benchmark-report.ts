@@ -4,15 +4,15 @@ import { machineLine } from '../machine.ts'
 import { type Report, reportOf, timesTable } from '../report.ts'
 import type { BenchmarkResult, BenchmarkRun } from './benchmark.ts'
 
-/** Average times of a look-up plus order in ms, by the probability of an order, from the course project's report of 2023. */
+/** Mean latency of a look-up plus order in ms, by order probability, as measured in 2023 for Bazaar's predecessor. */
 export const originalReportMs: Readonly<Record<number, number>> = { 0: 45.98, 0.2: 57.47, 0.4: 77.91, 0.6: 90.48, 0.8: 111.17 }
 
-/** If a larger share of a run's iterations failed or found no stock, its average time is not compared with others. */
+/** The share of a run's iterations that may fail or find no stock before the run is left out of comparisons. */
 const lackMax = 0.01
 
 export function benchmarkReport(result: BenchmarkResult): Report {
   const { disturbance, ratePerSecond } = result
-  // Sorts the runs by p, the probability of an order. So the runs with and without cache stand below each other.
+  // Sorts by p, the probability of an order, so that the runs with and without cache are in adjacent rows.
   const runs = result.runs.toSorted((one, other) => one.p - other.p)
   const rowsOf = (part: 'lookup' | 'order') => runs.map(run => [String(run.p), run.cache, run[part]])
   const sums = runs.map(run => [String(run.p), run.cache, run.lookupAndOrder, originalReportMs[run.p]?.toFixed(2) ?? '–'])
@@ -60,7 +60,7 @@ function countsTable(runs: readonly BenchmarkRun[], isOpen: boolean): string {
   )
 }
 
-/** True if so many orders failed or found no stock that the average is no longer the time of a look-up and an order. */
+/** True if so many iterations failed or found no stock that the run's mean latency is misleading. */
 export const lacksOrders = ({ soldOut, refused, errors, iterations, givenUp }: BenchmarkRun): boolean =>
   givenUp || soldOut + refused + errors > lackMax * iterations
 
@@ -101,7 +101,7 @@ function checkLines({ verified: { orders, mismatches, unread, examples }, warmUp
   return [...lines, `stock: ${units}`].join('\n')
 }
 
-/** The result for the JSON file. Measured figures are rounded, but values that the user gave are not, because p may be tiny. */
+/** The benchmark's result as JSON. Only measurements are rounded: rounding the user's options could turn a tiny p into 0. */
 function jsonOf(result: BenchmarkResult): object {
   const { runs, network, machine, disturbance, ...rest } = result
   return {
@@ -115,7 +115,7 @@ function jsonOf(result: BenchmarkResult): object {
   }
 }
 
-/** How many iterations each client made, on average. It is 0 only if no client made any. */
+/** The average number of iterations per client, rounded. It is at least 1 if there was any iteration. */
 const iterationsEach = ({ iterations, clients }: BenchmarkRun): number =>
   Math.max(Math.min(1, iterations), Math.round(iterations / clients))
 

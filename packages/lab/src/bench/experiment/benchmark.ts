@@ -11,24 +11,24 @@ import { borrowStock, openVenue, type Venue } from './venue.ts'
 export type BenchmarkResult = Awaited<ReturnType<typeof runBenchmark>>
 export type BenchmarkRun = Awaited<ReturnType<typeof runExperiment>> & { p: number; cache: CacheMode; clients: number }
 
-/** How many iterations all clients make to warm a test shop up. Until V8 has compiled the code, requests take twice the time. */
+/** Warm-up iterations for a new test shop, in total. Until V8 has compiled the code, requests take twice as long. */
 const warmUpIterationsOwn = 20_000
-/** How many iterations each client makes to warm up a shop that was running already. It needs few, and may be far away. */
+/** Warm-up iterations per client for a shop that was already running. Few, because it is warm and may be far away. */
 const warmUpIterationsDeployed = 200
 const warmUpSecondsMax = 10
-/** If the shop answers nothing for this many ms, the benchmark gives up. During a run, there is time for a restart. */
+/** How long the shop may be silent before the benchmark gives up, in ms. `run` is long enough for the shop to restart. */
 const silenceMaxMs = { warmUp: 1_000, run: 30_000 }
 
 /**
- * Measures each probability of an order, with and without cache, then reads every order back and checks the stock. For `--cache
- * both`, two shops run at the same time and are measured in turns, so that a slow moment of the machine affects both.
+ * Runs the benchmark for each order probability, then verifies the orders and the stock. With `--cache both`, it alternates
+ * between two shops, so that a slow moment of the machine affects both.
  */
 export function runBenchmark(options: BenchOptions, open = openVenue) {
   const { url, seed, ratePerSecond, preload, probabilities, cacheModes } = options
   return withCleanUp(async cleanUp => {
     const visits = []
     for (const cache of cacheModes) visits.push(await visit(await open(cache, options, cleanUp), options, cleanUp))
-    // A shop that already runs on this machine is not one of our processes, so its own work would count as a disturbance.
+    // Watches for CPU load from other programs, unless --url is on this machine: that shop would itself count as such load.
     const watch = url !== null && isOwnAddress(new URL(url).hostname) ? null : watchDisturbance()
     const runs: BenchmarkRun[] = []
     for (const p of probabilities) for (const { measure } of visits) runs.push(await measure(p))
@@ -39,10 +39,10 @@ export function runBenchmark(options: BenchOptions, open = openVenue) {
     return {
       url,
       runs: cacheModes.flatMap(mode => runs.filter(({ cache }) => cache === mode)),
-      /** What happened before the measurement. It is not in the figures, but its orders are checked with all others. */
+      /** The counts of the warm-up. Its times are not in the results, but its orders are verified, too. */
       warmUp: addUp(visits.map(({ warmUp }) => warmUp)),
       verified: addUp(checks.map(({ verified }) => verified)),
-      /** The stock beside what it should be. Null if other customers may have ordered, too. */
+      /** The actual and the expected stock. Null with --url, because other customers may have ordered, too. */
       stock: url === null ? addUp(checks.map(({ stock }) => stock)) : null,
       network,
       machine: describeMachine(),
@@ -55,7 +55,7 @@ export function runBenchmark(options: BenchOptions, open = openVenue) {
   })
 }
 
-/** Warms a shop up. Returns functions that measure the shop with one probability, and that check it at the end. */
+/** Warms a shop up. Returns `measure`, which runs one order probability, and `check`, which verifies orders and stock. */
 async function visit(venue: Venue, options: BenchOptions, cleanUp: CleanUp) {
   const { cache, shopper, shoppers, before, orders } = venue
   const { url, probabilities, clients, extent, seed } = options
@@ -89,7 +89,7 @@ async function visit(venue: Venue, options: BenchOptions, cleanUp: CleanUp) {
       verified.mismatches += 1
       verified.examples.push(`not everything could be given back: ${trouble}`)
     }
-    // If the shop has stopped answering, the report still shows what was measured.
+    // A failed request for the final stock is ignored, so that the report still shows the measurements.
     const after = await shopper.products().catch(() => null)
     const { expected, actual, wrong } = compareStock(stockAfter(before, orders), after ?? [])
     return { verified, stock: { expected, actual: after && actual, wrong: after && wrong } }

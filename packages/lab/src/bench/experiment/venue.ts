@@ -11,10 +11,10 @@ import { type Summary, summarize } from '../../workload/statistics.ts'
 import { stockAfter } from '../../workload/verification.ts'
 import type { BenchOptions, CacheMode } from '../bench-options.ts'
 
-/** A shop that is measured. `before` has its products as they were at the beginning. */
+/** A shop under test, with the clients that are connected to it. Its field `before` has the products at the start. */
 export type Venue = Awaited<ReturnType<typeof openVenue>>
 
-/** How many products a test shop's cache holds. The shop has twelve, so the cache drops some, as in a larger shop. */
+/** The size of a test shop's product cache. It is below the shop's twelve products, so that evictions happen. */
 const cacheEntries = 10
 const connectionsTried = 9
 const connectTimeoutMs = 5_000
@@ -33,14 +33,13 @@ export async function openVenue(cache: CacheMode, { url: given, preload, clients
   }
   const before: readonly Product[] = await shopper.products().catch(refuse)
   if (before.length === 0) refuse(new Error('it has no products'))
-  /** All orders that the measurement places in this shop. */
   const orders: Order[] = []
   return { cache, shopper, shoppers: shoppers as Shopper[], before, orders, network: await measureNetwork(url) }
 }
 
 /**
- * Gives a running shop more units of each product than a benchmark can buy. Returns a function that restores the earlier stock,
- * which the clean-up calls, too. Returns null if the shop takes no units back: without a token, it does so only for samples.
+ * Adds stock to a running shop, so that the benchmark cannot sell it out. Returns a function that restores the original stock.
+ * Returns null if the shop refuses: without a token, only the stock of sample products can be raised.
  */
 export async function borrowStock({ shopper, before, orders }: Venue, cleanUp: CleanUp) {
   const change = async (name: string, units: number): Promise<void> => {
@@ -51,7 +50,7 @@ export async function borrowStock({ shopper, before, orders }: Venue, cleanUp: C
     const left = stockAfter(before, orders)
     for (const { name, quantity } of before) await change(name, quantity - (left.get(name) ?? 0))
   }
-  // After Ctrl-C, the stock can be restored only when the orders that are under way have been answered.
+  // On Ctrl-C, waits for the orders in flight before the stock is restored, because they still change it.
   cleanUp.waitsForWork = true
   cleanUp.add(() => restore().catch(error => console.error(`bazaar: the stock is not as before: ${error.message}`)))
   try {
@@ -63,7 +62,7 @@ export async function borrowStock({ shopper, before, orders }: Venue, cleanUp: C
   }
 }
 
-/** Opens several TCP connections and measures how long each takes, in ms: one round trip of the network. */
+/** Measures the network's round-trip time in ms, by timing several TCP connects. */
 export async function measureNetwork(url: string): Promise<Summary> {
   const { host, port } = addressOf(new URL(url))
   const times: number[] = []

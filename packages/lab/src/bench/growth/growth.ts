@@ -16,7 +16,7 @@ export type LargeResult = Awaited<ReturnType<typeof runLarge>>
 const connections = 5
 const firstOrdersMs = 500
 
-/** Compares a shop that has `preload` orders with a new shop. Also measures how fast a replica restarts, and copies all orders. */
+/** Benchmarks a shop with `preload` stored orders against an empty shop. Also times a replica's restart and full resync. */
 export function runGrowth({ preload: stored, seconds, seed }: BenchOptions) {
   return withCleanUp(async cleanUp => {
     const many = await startMeasuredShop({ preload: stored }, cleanUp)
@@ -30,7 +30,7 @@ export function runGrowth({ preload: stored, seconds, seed }: BenchOptions) {
     await none.cluster.stop()
     const { cluster, url, products } = many
     const restartMs = await measureRestart(cluster, await aFollower(cluster))
-    // Gives no process ids, so that no processor time is measured. The process of the replica is replaced during the measurement.
+    // The empty list of pids turns CPU measurement off, because the replica's process is killed and replaced here.
     const catchUp = await measureCatchUp(cluster, await aFollower(cluster), measuredServer(url, []).orders(connections, products))
     return { stored, order, query, restartMs, catchUp, memory: await memoryOf(cluster), disturbance: disturbance() }
   })
@@ -46,9 +46,9 @@ export function runLarge(stored: number) {
   })
 }
 
-/** A meter that asks for random orders. */
+/** Returns a benchmark load that reads random orders by their number. */
 async function queriesOn(shop: MeasuredShop, stored: number, seed: number): Promise<Meter> {
-  // Places some orders first. If all queries of a new shop asked for the same order, each query would be a tenth faster.
+  // Places some orders first, so that a new shop has several to read. Always reading the same order is 10 % faster.
   await shop.orders(connections, shop.products).slice(firstOrdersMs)
   const [random, asked] = [seededRandom(seed), Math.max(stored, shop.ordered())]
   return shop.load(connections, connection => bodyOf(connection, { method: 'GET', path: `/orders/${1 + random.below(asked)}` }))
@@ -70,7 +70,7 @@ async function memoryOf(cluster: Cluster) {
 const restartTimeoutMs = 60_000
 const catchUpTimeoutMs = 300_000
 const restartPollMs = 10
-/** For how many ms the clients order before the replica is asked again whether it has copied everything. */
+/** How long the clients place orders between two checks of whether the replica has caught up, in ms. */
 const sliceMs = 50
 
 export async function measureRestart(cluster: Cluster, name: string): Promise<number> {
@@ -82,7 +82,7 @@ export async function measureRestart(cluster: Cluster, name: string): Promise<nu
   return performance.now() - startedAt
 }
 
-/** Deletes a replica's folder. Measures how fast the replica copies everything again, and how much this slows the clients down. */
+/** Deletes a replica's data. Measures how fast the replica catches up again, and how much this slows the clients down. */
 export async function measureCatchUp(cluster: Cluster, name: string, load: Meter) {
   progress.stage('an empty replica copies all orders', null)
   await cluster.kill(name, { keepDown: true })
@@ -104,16 +104,16 @@ async function missing(cluster: Cluster, name: string, index: number): Promise<s
   return applied !== undefined && applied >= index ? null : `the replica is at index ${applied ?? 'unknown'} of ${index}`
 }
 
-/** A measured figure with its goal. `MISSED` means more than twice as bad as the goal, which cannot be chance, or not measured. */
+/** Rates a figure against its goal: `met`, `missed`, or `MISSED` if it is over twice as bad or could not be measured. */
 function judged(what: string, value: number, better: 'above' | 'below', goal: number) {
   const timesWorse = better === 'above' ? goal / value : value / goal
   const met = timesWorse <= 1
   return { what, value, goal, better, met, verdict: met ? 'met' : timesWorse <= 2 ? 'missed' : 'MISSED' }
 }
 
-/** Up to how many stored orders the goals for memory apply. Each further order takes 12 bytes. */
+/** The memory goals apply only up to this many stored orders, because each further order takes 12 bytes. */
 const memoryOrdersMax = 1_000_000
-/** The goals for copying apply from this many stored orders on. Fewer are copied before the replica has started. */
+/** The catch-up goals apply only from this many stored orders on. With fewer, the replica's start takes most of the time. */
 const catchUpOrdersMin = 100_000
 
 /** The figures that have a goal, by their names in the JSON. */
