@@ -169,6 +169,21 @@ tap.test('an order shows its owner what the shop knows it by, and changes only a
   t.equal((await get('/orders?reference=WEB-8812')).statusCode, 401)
 })
 
+tap.test('a version still holds after requests that changed nothing, and not after a change that was undone', async t => {
+  const { owner, patch } = await shop(t, {}, 3)
+  const { etag } = (await owner.post('/orders', { name: 'Tux', quantity: 1, data: { note: 'a' } })).headers
+  const note = (note: string, ifMatch = '*') => patch('/orders/1', { data: { note } }, { ...admin, 'if-match': ifMatch })
+  const [same] = [await note('a'), await note('a')]
+  t.not(same.headers.etag, etag, 'the log has an entry for the key')
+  const both = await Promise.all([note('b', `${etag}`), note('c', `${same.headers.etag}`)])
+  t.same(both.map(({ statusCode }) => statusCode).sort(), [200, 412], 'of two who change it, one is first')
+  const { etag: before } = (await note('d')).headers
+  await note('d')
+  t.equal((await note('e', `${before}`)).statusCode, 200)
+  await note('d')
+  t.equal((await note('f', `${before}`)).statusCode, 412)
+})
+
 tap.test('no text turns the direction of those around it', async t => {
   const { owner } = await shop(t, {}, 3)
   const turn = '\u202e'

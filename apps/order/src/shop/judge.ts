@@ -10,10 +10,10 @@ import {
   type OrderChange,
   type OrderFact,
   type PlainOrder,
-  versionOf,
 } from '@bazaar/contract'
 import { Batch, type Formats, noNewFormat, type Ruling } from './batch.ts'
 import { judgeClock } from './clock-judge.ts'
+import { isMatch } from './if-match.ts'
 import type { Ledger } from './ledger.ts'
 import { changeOrder, checkData, checkTotal, expireOrder, type OrderStep, unchanged } from './order-life.ts'
 import { judgeProduct } from './product-judge.ts'
@@ -151,7 +151,7 @@ export class Judge {
   #change({ number, change, key, ifMatch }: Command & { type: 'change' }): Ruling {
     const order = this.#batch.order(number)
     if (order === null) throw new BazaarError('ORDER_NOT_FOUND', `${number}: no such order`)
-    if (ifMatch !== undefined && !isMatch(ifMatch, order) && !this.#isSoAlready(order, change)) {
+    if (ifMatch !== undefined && !isMatch(ifMatch, order, this.#batch.ledger) && !this.#isSoAlready(order, change)) {
       throw new BazaarError('CHANGED', `order ${number} has changed since: read it again`)
     }
     const step = this.stepOf(order, change) ?? (mayBeUndone(order, change) ? unchanged(order) : null)
@@ -267,10 +267,4 @@ function unitsToPack(order: LoggedOrder, step: Packing): number[] {
     const line = order.lines[at]
     return now * (quantity - returned) - (line === undefined ? 0 : before * (line.quantity - line.returned))
   })
-}
-
-/** Whether `If-Match` names the order's current version, or `*` for any version (RFC 9110, 13.1.1). */
-function isMatch(ifMatch: string, order: LoggedOrder): boolean {
-  const versions = ifMatch.split(',').map(version => version.trim())
-  return versions.includes('*') || versions.includes(versionOf(order))
 }

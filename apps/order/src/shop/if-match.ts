@@ -1,0 +1,24 @@
+import { type LoggedOrder, loggedOrderOf, versionOf } from '@bazaar/contract'
+import type { Ledger } from './ledger.ts'
+
+/** Through how many entries that changed nothing `If-Match` looks back for an order's version. */
+const idleEntriesMax = 100
+
+/** Whether `If-Match` is `*` (RFC 9110, 13.1.1), or names a version since which the order has not changed. */
+export function isMatch(ifMatch: string, order: LoggedOrder, ledger: Ledger): boolean {
+  const versions = ifMatch.split(',').map(version => version.trim())
+  if (versions.includes('*') || versions.includes(versionOf(order))) return true
+  let index = ledger.record(order.number)?.index
+  for (let count = 0; index !== undefined && count <= idleEntriesMax; count++) {
+    const entry = ledger.entryAt(index)
+    const earlier = loggedOrderOf(entry) as LoggedOrder
+    if (contentOf(earlier) !== contentOf(order)) return false
+    if (versions.includes(versionOf(earlier))) return true
+    index = entry.type === 'order' ? entry.before : undefined
+  }
+  return false
+}
+
+function contentOf({ state, until, lines, extras, refunded, packed, data }: LoggedOrder): string {
+  return JSON.stringify([state, until, lines, extras, refunded, packed, data])
+}
