@@ -95,6 +95,15 @@ await t.test('a program that asks now and then gets each change once, in pages',
   t.match((await shop.orders({ limit: 1 })).data, [{ lines: [{ title: 'Green tea' }] }])
   await shop.changeOrder(number, { state: 'cancelled' })
   t.match(await shop.paid(number, {}, { withOrder: true }), { outcome: 'refund', order: { number, state: 'cancelled' } })
+  const token = await bazaar(['token', 'add', 'figures', '--may', 'read'])
+  await shop.changeOrder(number, { data: { tax: 'A19' } })
+  t.match(
+    await bazaar(['sales', '--from', 'yesterday', '--payments', '-']),
+    /,payment,tax\r\n.*,A19\r\n/,
+    'a text that came later',
+  )
+  const withPayments = { from: '2020-01-01', to: '2999-01-01', payments: '' }
+  t.notMatch(JSON.stringify(await shop.sales(withPayments, { token })), 'A19', 'is not for a token that may only read')
   t.equal((await fetch(`${cluster.url}/events?orders`, { headers: { accept: 'application/json' } })).status, 401)
   const headers = { authorization: `Bearer ${cluster.adminToken}`, accept: 'application/json, text/plain, */*' }
   const stream = await fetch(`${cluster.url}/events?orders`, { headers })

@@ -96,10 +96,10 @@ t.test('a bookkeeper has a line for each payment and refund, which add up to wha
   await change(2, { refunded: 30 })
   const days = { soldFrom: '2026-01-01', soldTo: '2026-01-01' }
   const { payments, refunded } = (await reader.read({ ...days, payments: true })) as SalesPart
-  const about = { order: 2, reference: 'cart-7', payment: 'cash', lines: tux(2), extras: [shipping] }
+  const about = { order: 2, reference: 'cart-7', payment: 'cash', lines: tux(2), extras: [shipping], data: { payment: 'cash' } }
   const seven = { at: '2026-01-01T00:01:00.000Z', ...about }
   t.strictSame(payments, [
-    { at: '2026-01-01T00:00:00.000Z', order: 1, lines: tux(1), extras: [], amount: 25.99 },
+    { at: '2026-01-01T00:00:00.000Z', order: 1, lines: tux(1), extras: [], amount: 25.99, data: undefined },
     { ...seven, amount: 56.88 },
     { ...seven, amount: -20.79 },
     { ...seven, amount: -9.21 },

@@ -646,10 +646,36 @@ t.test('a bookkeeper reads each payment in the time of the shop', async t => {
   const sheet = paymentSheet([{ ...payment, ...things }], 'Europe/Berlin')
   t.equal(
     sheet,
-    '\ufefftime,order,reference,products,extras,amount,payment\r\n2026-12-21 00:30:00,412,cart-7,2 Tux,Shipping 4.90,-20.79,cash\r\n',
+    '\ufefftime,order,reference,products,extras,amount,payment,Shipping\r\n2026-12-21 00:30:00,412,cart-7,2 Tux,Shipping 4.90,-20.79,cash,\r\n',
   )
   const german = paymentSheet([{ ...payment, ...things }], 'Europe/Berlin', ',')
   t.match(german, '00:30:00;412;cart-7;2 Tux;Shipping 4.90;-20,79;cash', 'as a German spreadsheet expects it')
+})
+
+t.test('a bookkeeper gets a column for each text of the orders and for each extra', async t => {
+  const sale = { at: '2026-12-20T10:00:00.000Z', lines: [], amount: 9 }
+  const extras = [
+    { title: 'Shipping', price: 0.1 },
+    { title: 'Shipping', price: 0.2 },
+    { title: 'tax', price: 1.125 },
+  ]
+  const sheet = paymentSheet(
+    [
+      { ...sale, order: 1, extras, data: { payment: 'cash', tax: 'A19', amount: '=1+1' } },
+      { ...sale, order: 2, extras: [{ title: '=off', price: -2 }], data: { constructor: 'x' } },
+    ],
+    'UTC',
+  )
+  const [headings, ...rows] = sheet.split('\r\n')
+  t.match(headings, /,amount,payment,data: amount,constructor,tax,'=off,Shipping,extra: tax$/)
+  t.match(rows, [/,9,cash,'=1\+1,,A19,,0\.3,1\.125$/, /,9,,,x,,-2,,$/])
+  const coupons = Array.from({ length: 500 }, (_, order) => ({
+    ...sale,
+    order,
+    extras: [...extras, { title: `${order} off`, price: -1 }],
+  }))
+  const [wide = ''] = paymentSheet(coupons, 'UTC').split('\r\n')
+  t.match([wide.split(',').length, wide], [107, /,Shipping,tax$/], 'of very many titles, the commonest')
 })
 
 t.test('an owner says what a column is in one option for each', async t => {

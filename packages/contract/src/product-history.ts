@@ -1,5 +1,5 @@
 import Type, { type Static } from 'typebox'
-import { Extra, Name, type OrderLine, Price } from './api.ts'
+import { Extra, Name, OrderData, type OrderLine, Price } from './api.ts'
 import { moneyOf } from './money.ts'
 
 const words = ['stocked', 'counted', 'held', 'expired', 'sold', 'cancelled', 'returned', 'price', 'off sale', 'on sale'] as const
@@ -52,6 +52,8 @@ export const Payment = Type.Object({
   lines: Type.Array(Type.Object({ name: Name, quantity: Type.Integer({ minimum: 0 }) })),
   extras: Type.Array(Extra),
   amount: Type.Number(),
+  /** The order's texts as they are today. Only for tokens with the right `orders`. */
+  data: Type.Optional(OrderData),
 })
 export type Payment = Static<typeof Payment>
 

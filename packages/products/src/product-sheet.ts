@@ -1,5 +1,5 @@
 import type { Payment } from '@bazaar/contract'
-import { amountText } from '@bazaar/contract/money'
+import { amountText, moneyOf } from '@bazaar/contract/money'
 import type { DecimalMark } from './amount.ts'
 import { asText, csvText, withHTMLSigns } from './csv.ts'
 import type { ShopProduct } from './import-plan.ts'
@@ -96,14 +96,36 @@ export function wallClock(zone: string): (time: string) => string {
   return time => format.format(new Date(time))
 }
 
-/** A CSV file for a bookkeeper, with a line for each payment and each refund. Refunds have an amount below 0. */
+/** The most columns for extras, and for texts. Some shops use another title in each order, such as the code of a coupon. */
+const addedColumnsMax = 100
+
+/**
+ * A CSV file for a bookkeeper, with a line for each payment and each refund. Refunds have an amount below 0. Each title of extras
+ * and each text in the orders' `data` has a column. The columns of extras are empty for a refund, so that their sums are right.
+ */
 export function paymentSheet(payments: readonly Payment[], zone: string, decimalMark?: DecimalMark): string {
   const clock = wallClock(zone)
-  const rows = payments.map(({ at, order, reference = '', lines, extras, amount, payment = '' }) => {
+  const titles = commonest(payments.flatMap(({ extras }) => extras.map(({ title }) => title)))
+  const names = commonest(payments.flatMap(({ data = {} }) => Object.keys(data))).filter(name => name !== 'payment')
+  const rows = payments.map(({ at, order, reference = '', lines, extras, amount, data = {}, payment = data.payment ?? '' }) => {
     const products = lines.map(({ name, quantity }) => `${quantity} ${name}`).join(', ')
     const others = extras.map(({ title, price }) => `${title} ${amountText(price)}`).join(', ')
-    return [clock(at), order, asText(reference), asText(products), asText(others), amount, asText(payment)]
+    const sums = titles.map(title => {
+      const prices = extras.flatMap(extra => (extra.title === title && amount >= 0 ? extra.price : []))
+      return prices.length === 0 ? '' : moneyOf(prices)
+    })
+    const texts = names.map(name => (Object.hasOwn(data, name) ? asText(data[name] ?? '') : ''))
+    return [clock(at), order, asText(reference), asText(products), asText(others), amount, asText(payment), ...texts, ...sums]
   })
   const headings = ['time', 'order', 'reference', 'products', 'extras', 'amount', 'payment']
+  for (const name of names) headings.push(headings.includes(name) ? `data: ${name}` : asText(name))
+  for (const title of titles) headings.push(headings.includes(asText(title)) ? `extra: ${title}` : asText(title))
   return csvText([headings, ...rows], decimalMark)
+}
+
+/** The texts that come most often in a list, each once and in alphabetical order. */
+function commonest(texts: readonly string[]): string[] {
+  const byCount = [...Map.groupBy(texts, text => text)].sort(([, one], [, other]) => other.length - one.length)
+  const kept = byCount.slice(0, addedColumnsMax).map(([text]) => text)
+  return kept.sort()
 }

@@ -48,7 +48,7 @@ const SalesQuery = Type.Object({
 })
 
 /** Routes that show what the log knows about the past: the changes of a product, and the sales of some days. */
-export function historyRoutes(app: Service, { queries, currency }: AppParts): void {
+export function historyRoutes(app: Service, { queries, access, currency }: AppParts): void {
   app.get(
     '/products/:name/history',
     about({
@@ -95,7 +95,8 @@ export function historyRoutes(app: Service, { queries, currency }: AppParts): vo
         to: Type.String(),
       }),
     }),
-    async ({ query }) => {
+    async request => {
+      const { query } = request
       const { from = '', to: last } = askedSpan(query)
       // Without `to`, the sales end now if `from` is a time, and on the day `from` if it is a day.
       const to = last ?? (from.includes('T') ? new Date(Date.now() + 1).toISOString() : from)
@@ -118,6 +119,7 @@ export function historyRoutes(app: Service, { queries, currency }: AppParts): vo
         after = answer.next
       }
       const total = sumOf(sales, sold)
+      const shown = access.may('orders', request) ? payments : payments.map(({ data: _, ...payment }) => payment)
       return {
         data: byProduct(sales),
         total,
@@ -125,7 +127,7 @@ export function historyRoutes(app: Service, { queries, currency }: AppParts): vo
         charged: moneyOf([total, money.otherExtras, ...money.extras.map(extra => extra.total)]),
         refunded: moneyOf(refunds),
         ...addedExtras(money.extras, titlesShown, money.otherExtras),
-        payments: hasPayments ? payments : undefined,
+        payments: hasPayments ? shown : undefined,
         currency: currency || null,
         from,
         to,

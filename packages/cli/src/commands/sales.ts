@@ -18,7 +18,10 @@ export const salesCommand = defineCommand({
     from: option('DAY', 'the first of several days'),
     to: option('DAY', 'the last of several days (today)'),
     csv: option('FILE', 'write the list to this file, with a line for each product and each extra'),
-    payments: option('FILE', 'write this file for a bookkeeper, with a line for each payment and refund'),
+    payments: option(
+      'FILE',
+      "write this file for a bookkeeper, with a line for each payment and refund, and a column for each extra and each text in the orders' data",
+    ),
     json: flag('print JSON, for programs'),
     ...dataOption,
   },
