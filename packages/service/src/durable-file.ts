@@ -28,10 +28,6 @@ export class DurableJSONFile<T> implements Adapter<T> {
     this.#disk = disk
   }
 
-  static async open<T>(path: string): Promise<DurableJSONFile<T>> {
-    return new DurableJSONFile<T>(path)
-  }
-
   /** The data, or null when there is no file. Throws a `CorruptFileError` when it is not JSON. */
   async read(): Promise<T | null> {
     let text: string

@@ -2,7 +2,6 @@ import { once } from 'node:events'
 import { appendFile, copyFile, link, readdir, rm, stat } from 'node:fs/promises'
 import { createServer, type Server } from 'node:net'
 import { basename, dirname, join } from 'node:path'
-import { parseArgs } from 'node:util'
 import { claimSocket, clearSocket, decode, encodeFact, factsAfterLoss, numberAfterLoss, seal, socketPath } from '@bazaar/contract'
 import { ConfigError } from '@bazaar/service'
 import { openFile, realDisk, UnsyncedFile } from '../log/disk.ts'
@@ -12,7 +11,7 @@ import { openReplicaFiles, type StateFile } from '../raft-log/recovery.ts'
 import { Ledger } from '../shop/ledger.ts'
 
 /**
- * `node recover-shop.js --data FOLDER --replicas N [--accept-loss]` repairs a stopped shop in which too few replicas may vote to
+ * `node recover-shop.js FOLDER REPLICAS [--accept-loss]` repairs a stopped shop in which too few replicas may vote to
  * elect a leader. Each replica gets the newest log that is left, and may vote again, in a new term.
  *
  * Usually, a replica that has lost its state must not simply vote again, because it may have voted for a leader that still counts
@@ -153,24 +152,13 @@ async function becomeOwnerOf(data: string): Promise<void> {
   process.setuid?.(uid)
 }
 
-const { values } = parseArgs({
-  options: {
-    data: { type: 'string' },
-    replicas: { type: 'string' },
-    'accept-loss': { type: 'boolean', default: false },
-  },
-})
-const { data, replicas = '' } = values
-if (data === undefined || !/^[1-9]$/.test(replicas)) {
-  console.error('usage: recover-shop --data FOLDER --replicas N [--accept-loss]')
-  process.exit(2)
-}
+const [data = '', replicas, acceptLoss] = process.argv.slice(2)
 const claimed: Server[] = []
 try {
   await becomeOwnerOf(data)
   const names = Array.from({ length: Number(replicas) }, (_, place) => `order-${place + 1}`)
   for await (const server of claim(data, names)) claimed.push(server)
-  console.log(await recoverShop(data, names, values['accept-loss']))
+  console.log(await recoverShop(data, names, acceptLoss !== undefined))
 } catch (error) {
   const isForeseen = error instanceof ConfigError || (error as NodeJS.ErrnoException).syscall !== undefined
   console.error(isForeseen ? `bazaar: ${(error as Error).message}` : error)

@@ -40,7 +40,7 @@ function replicasFor(data: string, given: string | undefined): number {
 
 /** Gives each replica of a stopped shop the newest log that is left, and the right to vote again. Returns the exit status. */
 export async function runRecovery(data: string, replicas: number, { acceptLoss = false, quiet = false }): Promise<number> {
-  const words = ['--data', data, '--replicas', String(replicas), ...(acceptLoss ? ['--accept-loss'] : [])]
+  const words = [data, String(replicas), ...(acceptLoss ? ['--accept-loss'] : [])]
   const program = join(root, 'apps/order/dist/recover-shop.js')
   return runProgram(process.execPath, [program, ...words], {
     stdio: ['inherit', quiet ? 'ignore' : 'inherit', 'inherit'],
