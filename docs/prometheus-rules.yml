@@ -51,6 +51,11 @@ groups:
         for: 5m
         labels: { severity: warning }
         annotations: { summary: "The certificate of {{ $labels.instance }} ends in {{ $value | humanizeDuration }}." }
+      - alert: BazaarCertificateUnusable
+        expr: bazaar_certificate_unusable == 1
+        for: 5m
+        labels: { severity: warning }
+        annotations: { summary: "{{ $labels.instance }} cannot start again: its certificate and key do not fit." }
       - alert: BazaarBackupOld
         expr: time() - bazaar_last_backup_timestamp_seconds > 2 * 86400
         for: 5m
@@ -58,8 +63,11 @@ groups:
         annotations: { summary: "The newest copy by bazaar backup is {{ $value | humanizeDuration }} old." }
       # Leave this one out if something else copies your shop, such as snapshots of its disk or of its database.
       - alert: BazaarNeverCopied
-        expr: sum without (process) (bazaar_ready) == 1 unless sum without (process) (bazaar_last_backup_timestamp_seconds)
-        for: 2d
+        # The shop sells, and did so two days ago. With `for: 2d`, each restart would begin the two days again.
+        expr: >-
+          sum without (process) (max_over_time(bazaar_ready[1h])) == 1
+          and sum without (process) (max_over_time(bazaar_ready[5d] offset 2d)) == 1
+          unless sum without (process) (last_over_time(bazaar_last_backup_timestamp_seconds[1h]))
         labels: { severity: warning }
         annotations: { summary: "The shop at {{ $labels.instance }} was never copied by bazaar backup." }
       - alert: BazaarClockBehind

@@ -158,6 +158,21 @@ tests:
               exp_annotations: { summary: "The certificate of a ends in 1d 0h 0m 0s." },
             },
           ]
+  - name: a certificate was renewed without its key
+    interval: 1m
+    input_series:
+      - { series: 'bazaar_certificate_unusable{instance="a",process="frontend-1"}', values: "1x20" }
+      - { series: 'bazaar_certificate_unusable{instance="b",process="frontend-1"}', values: "0x8 1 0x10" }
+    alert_rule_test:
+      - eval_time: 10m
+        alertname: BazaarCertificateUnusable
+        exp_alerts:
+          [
+            {
+              exp_labels: { severity: warning, instance: a, process: frontend-1 },
+              exp_annotations: { summary: "a cannot start again: its certificate and key do not fit." },
+            },
+          ]
   - name: nobody made a copy for days
     interval: 1m
     input_series:
@@ -172,10 +187,10 @@ tests:
               exp_annotations: { summary: "The newest copy by bazaar backup is 2d 7h 43m 20s old." },
             },
           ]
-  - name: nobody ever made a copy
+  - name: nobody ever made a copy of a shop that restarts daily
     interval: 1m
     input_series:
-      - { series: 'bazaar_ready{instance="a",process="frontend-1"}', values: "1x3100" }
+      - { series: 'bazaar_ready{instance="a",process="frontend-1"}', values: "1x1400 stale _x9 0 1x1400 0 0 1x300" }
       - { series: 'bazaar_ready{instance="b",process="frontend-1"}', values: "0x3100" }
       - { series: 'bazaar_ready{instance="c",process="frontend-1"}', values: "1x3100" }
       - { series: 'bazaar_last_backup_timestamp_seconds{instance="c",process="frontend-1"}', values: "90000x3100" }
