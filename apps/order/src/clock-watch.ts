@@ -1,6 +1,5 @@
-import { type Clock, zoneName } from '@bazaar/contract'
+import { type Clock, jumpMinMs, zoneName } from '@bazaar/contract'
 import type { Ledger } from './shop/ledger.ts'
-import { jumpMinMs } from './shop/times.ts'
 
 /** How long a replica warns after its clock has jumped ahead, in ms. */
 const jumpShownMs = 60 * 60 * 1000

@@ -20,7 +20,7 @@ import type { Extra, Order, OrderChange, OrderData, OrderLine, OrderState } from
  * - `perCustomer`, `title` and `sku` in `product`; null removes a member.
  * - `reference`, `customer`, `data`, `dataAt` and `paid` in `order`, and `counted` in `stock`
  * - the type `restored`: the shop was restored from a copy, and all entries after the copy are lost. The next order gets a number
- *   above `lastOrder`, and readers of events see this entry at `position`.
+ *   above `lastOrder`, and readers of events see this entry at `position`. With `since`, orders before that day were put away.
  *
  * Format 4 adds `extras`, `refunded`, `packed` and `toPack` to `order`, and payments that also change lines, extras or data.
  *
@@ -36,7 +36,7 @@ export type Fact =
   | FormatFact
   | { type: 'clock'; at: number; key: string }
   | { type: 'withdrawn'; name: string; at?: number; key: string }
-  | { type: 'restored'; lastOrder: number; position: number; key: string }
+  | { type: 'restored'; lastOrder: number; position: number; since?: string; key: string }
   | OrderFact
 
 /** Begins a format of the log, or changes the time zone: then the command with the key `chosenBy` has chosen `zone` from `since` on. */

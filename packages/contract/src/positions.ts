@@ -2,6 +2,8 @@
 export interface PositionStep {
   readonly index: number
   readonly position: number
+  /** The day before which finished orders were put away, if that caused the jump. */
+  readonly since?: string
 }
 
 /**
@@ -16,8 +18,13 @@ export class Positions {
     this.steps = [...steps]
   }
 
-  step(index: number, position: number): void {
-    this.steps.push({ index, position })
+  step({ index, position, since }: PositionStep): void {
+    if (since !== undefined || position !== this.of(index)) this.steps.push({ index, position, ...(since && { since }) })
+  }
+
+  /** The day before which finished orders were put away; undefined if the shop has all its orders. */
+  get since(): string | undefined {
+    return this.steps.findLast(({ since }) => since)?.since
   }
 
   of(index: number): number {

@@ -50,7 +50,7 @@ const Replica = Type.Object({
   chosenZone: Type.Optional(Type.Object({ name: text, since: count, before: Type.Unknown() })),
   datedUntil: Type.Optional(count),
   clockWarning: Type.Optional(text),
-  steps: Type.Optional(Type.Array(Type.Object({ index: count, position: count }))),
+  steps: Type.Optional(Type.Array(Type.Object({ index: count, position: count, since: Type.Optional(Type.String()) }))),
   diskFull: Type.Boolean(),
   confirmed: Type.Optional(Type.Boolean()),
   trouble: Type.Optional(text),

@@ -81,7 +81,10 @@ const checkBasket = checkOf(BasketRequest, 'body')
 
 type Numbered = { Params: { number: string } }
 
-export function orderRoutes(app: Service, { commands, queries, access, underKey, currency, priceDecimals }: AppParts): void {
+export function orderRoutes(
+  app: Service,
+  { commands, queries, events, access, underKey, currency, priceDecimals }: AppParts,
+): void {
   const shown = (order: PlainOrder | LoggedOrder, forInsiders: boolean) => orderDetails(order, forInsiders, currency)
   const versioned = (reply: FastifyReply, order: LoggedOrder) => {
     reply.header('etag', versionOf(order))
@@ -180,7 +183,11 @@ export function orderRoutes(app: Service, { commands, queries, access, underKey,
       const number = orderNumber(request.params.number)
       const withKey = access.may('orders', request)
       const order = await queries.ask({ number, withKey })
-      if (order === null) throw new BazaarError('ORDER_NOT_FOUND', `${number}: no such order`)
+      if (order === null) {
+        const { since } = events.positions
+        const why = since === undefined ? '' : `; orders that were finished before ${since} were put away`
+        throw new BazaarError('ORDER_NOT_FOUND', `${number}: no such order${why}`)
+      }
       // Anybody can guess an order's number, so people without a token see only orders of one product without further data.
       if ('state' in order && order.plain === undefined) access.need('orders', request, reply)
       return 'state' in order && withKey ? versioned(reply, order) : { data: shown(order, withKey) }

@@ -68,7 +68,7 @@ const workMs = 5
 const restTimes = 4
 
 type Source = Pick<OrderClient, 'status' | 'log'>
-type Write = (bytes: Uint8Array | string) => Promise<void>
+export type Write = (bytes: Uint8Array | string) => Promise<void>
 
 /**
  * Copies the log of a running shop, with every order that was confirmed before this call. The last line of the copy, its seal,
@@ -125,7 +125,7 @@ async function copyFrom(source: Source, copy: CopiedLog, write: Write): Promise<
 }
 
 /** Lets `fill` write a file. An earlier file with this name is replaced only when the new one is complete. */
-async function writeWhole<Result>(file: string, fill: (write: Write) => Promise<Result>): Promise<Result> {
+export async function writeWhole<Result>(file: string, fill: (write: Write) => Promise<Result>): Promise<Result> {
   if (file === '-') return fill(writeToOutput).finally(() => progress.clear())
   const partial = isPlainFile(file) ? `${file}.partial` : null
   const handle = await open(partial ?? file, 'w', 0o600)

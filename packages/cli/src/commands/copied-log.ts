@@ -1,11 +1,14 @@
 import { createHash } from 'node:crypto'
+import { createReadStream } from 'node:fs'
 import { tooNew } from '@bazaar/client/log-entry'
 import {
   decode,
   encodeFact,
   factsAfterLoss,
   LineCursor,
+  LineSplitter,
   type LogEntry,
+  logLineBytesMax,
   numberAfterLoss,
   seal as sealEntry,
 } from '@bazaar/contract'
@@ -96,7 +99,7 @@ export function sealLine(seal: CopySeal): string {
   return `${sealHead}${JSON.stringify(seal)}}\n`
 }
 
-export function readSeal(line: string): CopySeal | null {
+function readSeal(line: string): CopySeal | null {
   if (!line.startsWith(sealHead)) return null
   try {
     return (JSON.parse(line) as { copy: CopySeal }).copy
@@ -105,22 +108,43 @@ export function readSeal(line: string): CopySeal | null {
   }
 }
 
-/**
- * The number of the next order after a restore. Customers may have orders that are newer than the copy, so the numbers of these
- * orders are skipped. After a copy from an old release, none is skipped, because that release may have to read the restored log.
- */
-function nextAfter({ lastOrder }: CopiedLog, { madeAt }: CopySeal): number {
-  return madeAt === undefined ? lastOrder + 1 : numberAfterLoss(lastOrder)
+/** Lets `log` check the lines of a copy, and passes them to `write`. Throws a `CommandLineError` if the copy is damaged. */
+export async function readCopy(file: string, log: CopiedLog, write: (lines: Buffer) => Promise<void>): Promise<CopySeal> {
+  const wrong = (why: string) =>
+    new CommandLineError(`${file} ${log.lastIndex === 0 ? 'is no copy of a shop' : why}; nothing was restored`)
+  const splitter = new LineSplitter(logLineBytesMax)
+  let seal: CopySeal | null = null
+  try {
+    for await (const chunk of createReadStream(file)) {
+      const lines = splitter.pushBytes(chunk as Buffer)
+      if (lines.length === 0) continue
+      if (seal !== null) throw wrong('goes on behind its last line')
+      const lastAt = lines.lastIndexOf('\n', -2) + 1
+      seal = readSeal(lines.toString('latin1', lastAt))
+      const entries = seal === null ? lines : lines.subarray(0, lastAt)
+      const taken = log.take(entries)
+      // `take` stops before a bad line, and throws only if that line comes first.
+      if (taken.length < entries.length) log.take(entries.subarray(taken.length))
+      await write(taken)
+    }
+  } catch (error) {
+    const { message } = error as Error
+    throw error instanceof BadLineError || message.startsWith('a line of the stream') ? wrong(`is damaged: ${message}`) : error
+  }
+  if (seal === null) throw wrong('is not whole: its end is missing')
+  const { sha256, entries } = log.seal()
+  if (sha256 === seal.sha256 && entries === seal.entries) return seal
+  throw wrong(`is damaged: it has ${entries} entries that are not the ${seal.entries} it was made with`)
 }
 
 /**
- * The lines to add to a restored log, so that the next order gets the number `wanted`. If `wanted` is null, `nextAfter` chooses
- * the number. If no number is skipped, there are no lines to add. Throws a `CommandLineError` if `wanted` is not above all
- * numbers in the copy.
+ * The lines to add to a restored log, so that the next order gets the number `wanted`. If `wanted` is null, some numbers are
+ * skipped, but not after a copy from an old release, which may have to read the restored log. Throws a `CommandLineError` if
+ * `wanted` is not above all numbers in the copy.
  */
 export function linesAfterCopy(log: CopiedLog, seal: CopySeal, wanted: number | null): { lines: Buffer; nextOrder: number } {
   const { lastIndex, lastTerm, lastOrder, format, ahead } = log
-  const nextOrder = wanted ?? nextAfter(log, seal)
+  const nextOrder = wanted ?? (seal.madeAt === undefined ? lastOrder + 1 : numberAfterLoss(lastOrder))
   if (nextOrder <= lastOrder) {
     const rule = `--next-number must be above ${lastOrder}, the last one in the copy`
     throw new CommandLineError(`${rule}, got ${nextOrder}; nothing was restored`)

@@ -1,4 +1,5 @@
-import { type LogEntry, type Zone, zoneName } from '@bazaar/contract'
+import { type Zone, zoneName } from './days.ts'
+import type { LogEntry } from './log-entry.ts'
 
 /** Two times that differ by more than this, in ms, come from a wrong clock. Less happens between any two machines. */
 export const jumpMinMs = 60_000

@@ -1,0 +1,148 @@
+import { createReadStream } from 'node:fs'
+import { createInterface } from 'node:readline'
+import {
+  decode,
+  encodeFact,
+  type Fact,
+  formatFact,
+  isToPack,
+  type LogEntry,
+  type OrderFact,
+  ownZone,
+  refundDueOf,
+  seal,
+  startOfDay,
+  stockChangesOf,
+  Times,
+  wasPaid,
+} from '@bazaar/contract'
+import { CommandLineError } from '../terminal/index.ts'
+
+/** The orders of the last day are never put away, because a client may send them again with the same idempotency key. */
+const keysMs = 24 * 60 * 60 * 1000
+const linesTogether = 1000
+/** The types of old entries that are left out, besides finished orders. */
+const summedUp = new Set(['noop', 'stock', 'restored'])
+
+/** Where the part of the log before the day ends. */
+type OldPart = Record<'lastIndex' | 'lastOrder' | 'position' | 'at', number>
+
+/**
+ * The log of a copy without the orders that were finished before `day`. All other orders keep all their entries. The entries from
+ * that day on also keep their positions, so that readers of events go on where they were.
+ */
+export async function* logSince(file: string, day: string): AsyncIterable<Buffer> {
+  const times = new Times()
+  for await (const entry of entriesIn(file)) times.apply(entry)
+  const start = startOfDay(day, times.zone ?? ownZone())
+  if (start > Date.now()) throw new CommandLineError(`--since must be today or earlier, got ${day}`)
+  const { old, kept } = await oldPartOf(entriesIn(file, times), Math.min(start, Date.now() - keysMs))
+  const log = new ShortLog(day, old)
+  for await (const entry of entriesIn(file, times)) {
+    const isLeftOut = entry.index <= old.lastIndex && ('number' in entry ? !kept.has(entry.number) : summedUp.has(entry.type))
+    if (isLeftOut) log.leaveOut(entry)
+    else log.keep(entry)
+    if (entry.index === old.lastIndex) log.endOldPart(entry.term, times.zone === null)
+    if (log.lines.length >= linesTogether) yield Buffer.from(log.lines.splice(0).join(''))
+  }
+  yield Buffer.from(log.lines.join(''))
+}
+
+async function* entriesIn(file: string, times?: Times): AsyncIterable<LogEntry> {
+  for await (const line of createInterface(createReadStream(file))) {
+    if (line.startsWith('{"index":')) yield times?.corrected(decode(line)) ?? decode(line)
+  }
+}
+
+/**
+ * Finds the end of the log's part before the time `start`, and its orders that are open or were changed later. Throws a
+ * `CommandLineError` if another of its orders counts for a limit, because the customer could buy the product again.
+ */
+async function oldPartOf(entries: AsyncIterable<LogEntry>, start: number): Promise<{ old: OldPart; kept: Set<number> }> {
+  const old = { lastIndex: 0, lastOrder: 0, position: 0, at: 0 }
+  const kept = new Set<number>()
+  /** For each product that has ever had a limit for customers: whether it has one now, and the orders that count for it. */
+  const limits = new Map<string, { isSet: boolean; orders: Set<number> }>()
+  for await (const entry of entries) {
+    const { at = old.at, number = 0, lastOrder = number, position = old.position + 1 } = entry as Partial<OldPart & OrderFact>
+    const isOld = entry.index === old.lastIndex + 1 && at < start
+    if (isOld) Object.assign(old, { lastIndex: entry.index, lastOrder: Math.max(old.lastOrder, lastOrder), position, at })
+    if (entry.type === 'product' && entry.perCustomer !== undefined && (entry.perCustomer !== null || limits.has(entry.name))) {
+      limits.set(entry.name, { orders: new Set(), ...limits.get(entry.name), isSet: entry.perCustomer !== null })
+    }
+    if (entry.type !== 'order' || number > old.lastOrder) continue
+    if (!isOld || isOpen(entry)) kept.add(number)
+    else kept.delete(number)
+    for (const { name, stock, quantity, returned } of entry.customer === undefined ? [] : entry.lines) {
+      const isGone = entry.state === 'expired' || entry.state === 'cancelled' || returned === quantity
+      if (isGone) limits.get(name)?.orders.delete(number)
+      else if (stock < 0) limits.get(name)?.orders.add(number)
+    }
+  }
+  for (const [name, { isSet, orders }] of limits) {
+    const number = isSet ? [...orders].find(number => !kept.has(number)) : undefined
+    if (number === undefined) continue
+    const advice = 'choose an earlier day, or remove the limit and make a new copy'
+    throw new CommandLineError(`order ${number} counts for the limit for each customer of ${name}: ${advice}`)
+  }
+  return { old, kept }
+}
+
+const isOpen = (order: OrderFact): boolean =>
+  order.state === 'held' || isToPack(order) || (wasPaid(order) && refundDueOf(order) > 0)
+
+/** Writes the new log. The orders that it leaves out become gaps in the numbers, and changes of the stock. */
+class ShortLog {
+  readonly lines: string[] = []
+  readonly #day: string
+  readonly #old: OldPart
+  #index = 0
+  #lastOrder = 0
+  /** For each product, what the entries that were left out have added to its stock, and the new log does not say yet. */
+  readonly #unwritten = new Map<string, number>()
+  /** The new indexes of the entries in the old part, by their old indexes. */
+  readonly #moved = new Map<number, number>()
+  /** How much later the positions of events are. Above 0 only if the old part has become longer. */
+  #later = 0
+
+  constructor(day: string, old: OldPart) {
+    this.#day = day
+    this.#old = old
+  }
+
+  leaveOut(entry: LogEntry): void {
+    for (const { name, stock } of stockChangesOf(entry)) this.#unwritten.set(name, (this.#unwritten.get(name) ?? 0) + stock)
+  }
+
+  keep({ index, term, crc: _, ...fact }: LogEntry & { crc?: string }): void {
+    if (index <= this.#old.lastIndex && 'number' in fact) {
+      for (const { name } of stockChangesOf(fact)) this.#writeStock(term, name, fact.at)
+      const lastOrder = fact.number - 1
+      if (lastOrder > this.#lastOrder) this.#add(term, { type: 'restored', lastOrder, position: this.#index + 1, key: '' })
+      this.#lastOrder = Math.max(this.#lastOrder, fact.number)
+      this.#moved.set(index, this.#index + 1)
+    }
+    const moved = (to?: number) => to && (this.#moved.get(to) ?? to + this.#index + 1 - index)
+    if (fact.type === 'order') Object.assign(fact, { before: moved(fact.before), dataAt: moved(fact.dataAt) })
+    if (fact.type === 'restored') fact.position += this.#later
+    this.#add(term, fact)
+  }
+
+  endOldPart(term: number, needsFormat3: boolean): void {
+    const { lastOrder, position, at } = this.#old
+    for (const name of this.#unwritten.keys()) this.#writeStock(term, name, at)
+    if (needsFormat3) this.#add(term, formatFact(3, { zone: ownZone() }))
+    this.#later = Math.max(0, this.#index + 1 - position)
+    this.#add(term, { type: 'restored', lastOrder, position: position + this.#later, since: this.#day, key: '' })
+  }
+
+  #writeStock(term: number, name: string, at: number | undefined): void {
+    const quantity = this.#unwritten.get(name) ?? 0
+    this.#unwritten.delete(name)
+    if (quantity !== 0) this.#add(term, { type: 'stock', name, quantity, reason: `put away before ${this.#day}`, at, key: '' })
+  }
+
+  #add(term: number, fact: Fact): void {
+    this.lines.push(seal(++this.#index, term, encodeFact(fact)))
+  }
+}
