@@ -1,6 +1,7 @@
 import { useEffect } from 'preact/hooks'
 import { AccessView } from './access/access-view.tsx'
 import { isSilent, readEvery } from './api.ts'
+import { ClockNote, ZoneButton } from './clock-note.tsx'
 import { ClusterView } from './cluster/cluster-view.tsx'
 import { facts, hasOnlySamples, invitation, isOwner, isSignedOut, may, shopState, signOut } from './live.ts'
 import { OnlineView } from './online/online-view.tsx'
@@ -60,11 +61,13 @@ export function App() {
       )}
       {isSignedOut.value && <SignIn what={say('You are signed out.')} />}
       {invitation.value && <Welcome link={invitation.value} />}
+      {isOwner.value && <ClockNote />}
       <OutboxNotes />
       <main>{facts.value === null ? <h1>{say('Opening the shop…')}</h1> : <View />}</main>
       <footer class="row small quiet">
         <a href="docs">{say('API for programs')}</a>
         <Languages />
+        {isOwner.value && <ZoneButton />}
       </footer>
     </>
   )

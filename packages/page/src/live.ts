@@ -1,6 +1,6 @@
 import type { ClusterStatus } from '@bazaar/client'
 import type { Change, Product, TokenRight } from '@bazaar/contract'
-import { dayOf } from '@bazaar/contract/days'
+import { dayOf, ownZone, type Zone } from '@bazaar/contract/days'
 import { computed, effect, signal } from '@preact/signals'
 import { ask, attempt, call, newKey, readEvery, refusalOf, refusals, ShopRefusal } from './api.ts'
 import { now, setClock } from './clock.ts'
@@ -34,11 +34,17 @@ const cluster = signal<ClusterStatus | null>(null)
 export const facts = signal<ShopFacts | null>(null)
 const isConnected = signal(false)
 
-/** The shop's time zone, which decides when a day begins. Until a replica has told it, this is the browser's time zone. */
-export const zone = computed(() => {
-  const replica = cluster.value?.replicas.find(replica => replica.role !== 'down')
-  return replica?.zone ?? Intl.DateTimeFormat().resolvedOptions().timeZone
+/** The leader, or else any replica that runs */
+const replica = computed(() => {
+  const up = cluster.value?.replicas.filter(each => each.role !== 'down') ?? []
+  return up.find(({ role }) => role === 'leader') ?? up[0]
 })
+/** The zone as JSON, because each status brings a new object, and the page would be drawn again. */
+const zoneText = computed(() => JSON.stringify(replica.value?.chosenZone ?? replica.value?.zone ?? ownZone()))
+/** The shop's time zone, which decides when a day begins. Until a replica has told it, this is the browser's time zone. */
+export const zone = computed<Zone>(() => JSON.parse(zoneText.value))
+/** The latest time in the shop's books, in ms since 1970, if that is in the future */
+export const datedUntil = computed(() => replica.value?.datedUntil)
 export const today = computed(() => dayOf(now.value, zone.value))
 
 /** The products on sale that are samples, with which a new shop begins */
@@ -90,7 +96,7 @@ async function readProducts(): Promise<void> {
   areProductsKnown.value = true
 }
 
-async function readCluster(): Promise<void> {
+export async function readCluster(): Promise<void> {
   cluster.value = (await call<{ data: ClusterStatus }>('/cluster')).data
 }
 

@@ -1,4 +1,4 @@
-import { dayOf } from '@bazaar/contract/days'
+import { dayOf, timeWriter } from '@bazaar/contract/days'
 import { computed } from '@preact/signals'
 import { dayMs } from './clock.ts'
 import { count, moneyFormat } from './counts.ts'
@@ -9,9 +9,8 @@ export { count, timeLeft } from './counts.ts'
 
 /** Makes a function that writes times in the shop's time zone. */
 function inShop(options: Intl.DateTimeFormatOptions): (at: number) => string {
-  // The format is kept, because to make a new one takes longer than to draw a row.
-  const format = computed(() => new Intl.DateTimeFormat(dateLanguage, { ...options, timeZone: zone.value }))
-  return at => format.value.format(at)
+  const writer = computed(() => timeWriter(zone.value, dateLanguage, options))
+  return at => writer.value(at)
 }
 const times = inShop({ timeStyle: 'medium' })
 const dates = inShop({ day: 'numeric', month: 'short', hour: '2-digit', minute: '2-digit' })
