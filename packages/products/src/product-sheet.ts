@@ -1,4 +1,5 @@
 import type { Payment } from '@bazaar/contract'
+import { timeWriter, type Zone } from '@bazaar/contract/days'
 import { amountText, moneyOf } from '@bazaar/contract/money'
 import type { DecimalMark } from './amount.ts'
 import { asText, csvText, withHTMLSigns } from './csv.ts'
@@ -90,10 +91,10 @@ function wooCommerceColumns(): Column[] {
 }
 
 /** Returns a function that writes a time in the shop's time zone, such as `2026-12-24 18:30:00`. */
-export function wallClock(zone: string): (time: string) => string {
+export function wallClock(zone: Zone): (time: string) => string {
   // The Swedish format is that of ISO 8601.
-  const format = new Intl.DateTimeFormat('sv-SE', { timeZone: zone, dateStyle: 'short', timeStyle: 'medium' })
-  return time => format.format(new Date(time))
+  const write = timeWriter(zone, 'sv-SE', { dateStyle: 'short', timeStyle: 'medium' })
+  return time => write(Date.parse(time))
 }
 
 /** The most columns for extras, and for texts. Some shops use another title in each order, such as the code of a coupon. */
@@ -103,7 +104,7 @@ const addedColumnsMax = 100
  * A CSV file for a bookkeeper, with a line for each payment and each refund. Refunds have an amount below 0. Each title of extras
  * and each text in the orders' `data` has a column. The columns of extras are empty for a refund, so that their sums are right.
  */
-export function paymentSheet(payments: readonly Payment[], zone: string, decimalMark?: DecimalMark): string {
+export function paymentSheet(payments: readonly Payment[], zone: Zone, decimalMark?: DecimalMark): string {
   const clock = wallClock(zone)
   const titles = commonest(payments.flatMap(({ extras }) => extras.map(({ title }) => title)))
   const names = commonest(payments.flatMap(({ data = {} }) => Object.keys(data))).filter(name => name !== 'payment')

@@ -1,5 +1,5 @@
 import type { OrderListQuery } from '@bazaar/client'
-import { amountText, BazaarError, type OrderDetails, ordersPerPageMax, sumOf } from '@bazaar/contract'
+import { amountText, BazaarError, type OrderDetails, ordersPerPageMax, sumOf, type Zone, zoneName } from '@bazaar/contract'
 import { asText, csvText, wallClock } from '@bazaar/products'
 import { defineCommand, flag, option } from '../terminal/command.ts'
 import { textTable } from '../terminal/format.ts'
@@ -77,7 +77,7 @@ async function ordersWithKey({ client }: OwnShop, key: string): Promise<OrderDet
   throw new BazaarError('ORDER_NOT_FOUND', `no order was made with the key ${key}, or longer than a day ago`)
 }
 
-function tableOf(orders: readonly OrderDetails[], zone: string, toPack: boolean): string {
+function tableOf(orders: readonly OrderDetails[], zone: Zone, toPack: boolean): string {
   if (orders.length === 0) return toPack ? 'nothing is to be packed' : 'no orders'
   const clock = wallClock(zone)
   const rows = orders.map(({ number, createdAt, state, lines, total, data }) => {
@@ -87,13 +87,13 @@ function tableOf(orders: readonly OrderDetails[], zone: string, toPack: boolean)
     const time = createdAt === null ? '–' : clock(createdAt)
     return [String(number), time, toPack ? (data?.note ?? '') : state, amountText(total), units.join(', ')]
   })
-  return textTable(['number', `<time (${zone})`, toPack ? '<note' : '<state', 'total', '<products'], rows)
+  return textTable(['number', `<time (${zoneName(zone)})`, toPack ? '<note' : '<state', 'total', '<products'], rows)
 }
 
 const columns = 'order,time,state,type,product,quantity,price,total,returned,key,reference,packed,refunded'.split(',')
 
 /** A CSV file with a line for each product and extra (such as shipping) of each order. An order's first line has its refund. */
-export function orderSheet(orders: readonly OrderDetails[], zone: string): string {
+export function orderSheet(orders: readonly OrderDetails[], zone: Zone): string {
   const clock = wallClock(zone)
   const rows = orders.flatMap(order => {
     const { number, createdAt, state, type = 'buy', key = '', lines, extras = [], reference = '', packed = '' } = order

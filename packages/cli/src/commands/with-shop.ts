@@ -1,6 +1,6 @@
 import { BazaarClient, PatientRequester } from '@bazaar/client'
 import { adminTokenOf, connectCluster, type SupervisorStatus } from '@bazaar/cluster'
-import { BazaarError, until } from '@bazaar/contract'
+import { BazaarError, until, type Zone } from '@bazaar/contract'
 import { enterDataFolder } from '../terminal/index.ts'
 
 /** How long a request is repeated until the shop answers. A shop that restarts, or elects a new leader, answers much earlier. */
@@ -26,10 +26,12 @@ export async function withShop(folder: string, use: (shop: OwnShop) => Promise<v
 }
 
 /** The time zone of the shop. The shop's days begin at midnight in this zone, even if this command runs in another one. */
-export async function zoneOf({ client }: OwnShop): Promise<string> {
+export async function zoneOf({ client }: OwnShop): Promise<Zone> {
   const zone = await until(async () => {
     const { replicas } = await client.cluster()
-    return replicas.flatMap(replica => (replica.role === 'down' ? [] : (replica.zone ?? [])))[0] ?? null
+    const up = replicas.filter(replica => replica.role !== 'down')
+    const replica = up.find(({ role }) => role === 'leader') ?? up[0]
+    return replica?.chosenZone ?? replica?.zone ?? null
   }, zoneMaxMs)
   if (zone !== null) return zone
   throw new BazaarError('NO_QUORUM', 'no order replica says in which time zone the shop is')

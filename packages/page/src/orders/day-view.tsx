@@ -1,5 +1,4 @@
 import type { Payment } from '@bazaar/contract'
-import { zoneName } from '@bazaar/contract/days'
 import { paymentSheet } from '@bazaar/products'
 import { useEffect } from 'preact/hooks'
 import { dayMs, now } from '../clock.ts'
@@ -42,7 +41,7 @@ export function DayView() {
         : say('{money} on {day}.', { money: sum, day: dayName(day) })
   const payments = books?.payments ?? []
   const file = `${month ?? day}.csv`
-  const save = () => download(file, paymentSheet(payments, zoneName(zone.value), decimalMark))
+  const save = () => download(file, paymentSheet(payments, zone.value, decimalMark))
   const perDay = books && say('{money} a day.', { money: money(leftIn(books) / Number(last.slice(8))) })
   const links = [
     ['today', say('Today'), month === null && day === today.value],
