@@ -164,6 +164,8 @@ const notTyped: [command: RegExp, why: string][] = [
   [/^(npm|npx|echo allow-git)/, 'test/package.test.ts installs the package in a project of its own'],
   [/bazaar (upgrade|install)|^git /, 'they would change this clone; test/upgrade.test.ts upgrades a clone of its own'],
   [/BAZAAR_DATABASE=|--database /, 'the address names another host; test/postgres.test.ts has a database of its own'],
+  [/hooks \w+ https:/, 'the address names another host; test/hooks.test.ts has a receiver of its own'],
+  [/--machines /, 'it names other hosts; test/three-machines.test.ts has three of its own'],
   [/bazaar test\b/, 'it runs this test'],
   [
     /bazaar (bench|chaos)\b/,
@@ -181,19 +183,23 @@ function whyNotTyped({ line, before }: Command): string | undefined {
 
 /** The commands that are typed here: those of this project, curl to this computer, and those that copy or move files. */
 const programs =
-  /^(\w+=\S+ )*(\.\/bin\/bazaar|(\.\/node_modules\/\.bin\/)?node|export|cp|mkdir|mv|curl .*(127\.0\.0\.1|localhost)\S*)( |$)/
+  /^(\w+=\S+ )*(\.\/bin\/bazaar|(\.\/node_modules\/\.bin\/)?node|export|openssl rand|cp|mkdir|mv|curl .*(127\.0\.0\.1|localhost)\S*)( |$)/
 /** A path that leads out of the newcomer's own folders. */
 const outside = /[ =](\/(?!mnt\/)|~|\.\.)/
-const isTypable = (line: string): boolean => programs.test(line) && !outside.test(line)
+/** The address of another host. After `--cors` and `--trust-proxy` it is only compared, and nothing is sent there. */
+const otherHost = /:\/\/(?!127\.0\.0\.1|localhost)|\b(?!127\.0\.0\.1|0\.0\.0\.0)\d+(\.\d+){3}|\.example\b/
+const isTypable = (line: string): boolean =>
+  programs.test(line) && !outside.test(line) && !otherHost.test(line.replaceAll(/--(cors|trust-proxy) \S+/g, ''))
 /** Commands that run until Ctrl-C, and what they print once they work. */
 const lasting: [command: RegExp, works: RegExp][] = [
   [/bazaar up\b(?!.* -d\b)/, /Ctrl-C/],
   [/bazaar logs.* -f\b/, /^/],
   [/node (examples\/|test\/stripe)/, /http:\/\//],
 ]
-/** What the reader copies from the output of an earlier command, where a document has an ellipsis. */
+/** What the reader copies from the output of an earlier command, where a document has an ellipsis or an example. */
 const blanks: [blank: RegExp, printed: RegExp][] = [
   [/(?<=TOKEN=)…/, /(?<=^|\s)[\w-]{32,}$/gm],
+  [/(?<=--today )\S+/, /(?<=today is )\S+/g],
   [/c_…/, /c_[\w-]+/g],
   [/(?<=pages\/)…/, /(?<=pages\/)[\w-]+/g],
 ]
