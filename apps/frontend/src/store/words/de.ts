@@ -11,7 +11,7 @@ ${lines.join('\n')}
 Gesamtbetrag: ${total}
 ${hasVAT ? 'Alle Preise enthalten die Mehrwertsteuer.' : 'Es wird keine Umsatzsteuer berechnet.'}
 
-Hier sehen Sie, wann Ihre Bestellung verpackt ist. Dort können Sie auch den Vertrag widerrufen:
+Über diesen Link können Sie den Bestellstatus abrufen oder den Vertrag widerrufen:
 ${link}
 
 ${foot}
