@@ -84,6 +84,9 @@ export class Candidate implements RoleHandler {
     this.#member.enterTerm(this.#member.term + 1)
     this.#member.voteFor(this.#member.id)
     this.#member.timer.restart()
+    // Members that retry for long may stand together and split the vote. The next election then follows after a tenth of the time.
+    const { hintRetries, electionTicks } = this.#member.options
+    if (hintRetries !== undefined && this.#retriesLeft > 0) this.#member.timer.remaining -= Math.floor(0.9 * electionTicks)
     this.#ask()
   }
 }
