@@ -11,7 +11,6 @@ const anyAddress = ['0.0.0.0', '::']
 export function networkUrls(host: string, port: number, isSecure: boolean): string[] {
   const found = anyAddress.includes(host) ? ownAddresses() : [host]
   const scheme = isSecure ? 'https' : 'http'
-  // `origin` leaves out the standard port.
   return (found.length > 0 ? found : ['127.0.0.1']).map(
     address => new URL(`${scheme}://${address.includes(':') ? `[${address}]` : address}:${port}`).origin,
   )
@@ -25,7 +24,7 @@ function ownAddresses(): string[] {
     .map(({ address }) => address)
 }
 
-/** Whether `host` is this machine. Data for this machine never leaves it, so the certificate need not be valid for this name. */
+/** Whether `host` is this machine: `localhost`, or one of its own IP addresses. */
 export function isOwnAddress(host: string): boolean {
   const address = host.replace(/^\[(.*)\]$/, '$1')
   if (address === 'localhost' || (isIPv4(address) && address.startsWith('127.'))) return true

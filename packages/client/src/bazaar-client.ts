@@ -68,12 +68,11 @@ export interface OrderList {
 
 /** An order after a change. To read the events after this one, pass its `position` as `after`. */
 export type OrderEvent = OrderDetails & { position: number }
-/** The sales of some days. */
 export interface Sales {
   data: ProductSales[]
   total: number
   refund: number
-  /** The total price of the orders that were paid in these days, with extras such as shipping. */
+  /** The total price of the orders that were paid in the requested days, with extras such as shipping. */
   charged: number
   refunded: number
   /** The 50 kinds of extras, such as shipping, for which customers paid most. `otherExtras` is the sum of the rest. */
@@ -88,11 +87,11 @@ export interface Sales {
 /** A product after a change. `isOffSale` tells that the shop has stopped selling it. */
 export type StockEvent = Product & { index: number; isOffSale?: boolean; position: number }
 
-/** The changes of an order that `paid` can make together with the payment. */
+/** What `BazaarClient.paid` can change in an order while it records the payment. */
 export type PaidWith = Pick<OrderChange, 'lines' | 'extras' | 'data'>
 type Outcome = 'placed' | 'refund'
 
-/** How many times `paid` tries to change the order, because somebody else may change it at the same time. */
+/** How often `paid` tries to mark an order as paid. A retry is needed if somebody changes the order at the same time. */
 const paidAttemptsMax = 5
 
 type Given = string | CallOptions | undefined
@@ -202,7 +201,7 @@ export class BazaarClient {
           (other: unknown) => (isRefusal(other) ? other.details.state : Promise.reject(other)),
         )
         if (state === 'placed' || state === 'cancelled') return answerFor(state)
-        // The order is neither paid nor cancelled, because somebody has held it again. So it can be paid now.
+        // Somebody has reserved the order's goods again in the meantime, so the loop retries the payment.
         if (attempt === paidAttemptsMax) throw error
       }
     }
@@ -276,12 +275,10 @@ export class BazaarClient {
     return this.#requester.close()
   }
 
-  /** The whole body of the answer to a GET. */
   async #body<T>(path: string, query: object, ...given: Given[]): Promise<T> {
     return (await this.#call('GET', `${path}?${queryOf(query)}`, undefined, ...given)).body as T
   }
 
-  /** The member `data` of an answer. */
   async #data<T>(...asked: Asked): Promise<T> {
     return ((await this.#call(...asked)).body as { data: T }).data
   }
@@ -303,12 +300,11 @@ export class FrontendClient extends BazaarClient {
   }
 }
 
-/** Whether the shop refused a change because of the current state of the order or the stock. */
+/** Whether the error is a 409 Conflict: the state of the order or the stock does not allow the change. */
 function isRefusal(error: unknown): error is BazaarError {
   return error instanceof BazaarError && error.code === 409
 }
 
-/** Returns a function for `catch`. It turns an error with this reason into null, and throws every other error again. */
 function nullWhen(reason: string): (error: unknown) => null {
   return error => {
     if (error instanceof BazaarError && error.reason === reason) return null

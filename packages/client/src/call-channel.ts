@@ -14,11 +14,11 @@ interface Pending<Result> {
   resolve: (result: Result) => void
   reject: (error: Error) => void
   timer: NodeJS.Timeout
-  /** How many answers had arrived when this call was sent. */
+  /** How many answers the connection had received when this call was sent. Shows at a timeout whether any came since. */
   heard: number
 }
 
-/** Sends calls to a process as lines on one connection. A call takes 0.076 ms this way, and 0.184 ms as an HTTP request. */
+/** Sends remote calls to a process, one line each, over one connection. Faster than HTTP: 0.076 ms a call instead of 0.184. */
 export class CallChannel<Asked, Result> {
   readonly #requester: Requester
   readonly #kind: CallKind
@@ -52,7 +52,6 @@ export class CallChannel<Asked, Result> {
     })
   }
 
-  /** Closes the connection. All calls that have no answer yet fail. */
   close(): void {
     this.#closed = true
     this.#fail('closed')
@@ -114,7 +113,7 @@ export class CallChannel<Asked, Result> {
     return pending
   }
 
-  /** If other answers have arrived since this call was sent, the process works, and only this call fails. */
+  /** Fails only this call if other answers have arrived since it was sent. Otherwise the process hangs, and all calls fail. */
   #timedOut(id: number, timeoutMs: number): void {
     const why = `no answer within ${timeoutMs} ms`
     if (this.#heard === this.#pending.get(id)?.heard) this.#fail(why)

@@ -9,7 +9,6 @@ export class CatalogClient {
   readonly #requester: Requester
   readonly #lookups: CallChannel<Lookup, Reading<Product | null>>
 
-  /** @param socket the path of the catalog's unix socket */
   constructor(socket: string) {
     this.#requester = new Requester(socket)
     this.#lookups = new CallChannel(this.#requester, lookupCalls)
@@ -26,7 +25,7 @@ export class CatalogClient {
     return { index: Number(read), data: text.slice(head.length, -1) }
   }
 
-  /** A page of the products on sale, or with `offSale` of the others, after the product `after`. `next` is null at the end. */
+  /** A page of the products on sale (with `offSale`: not on sale) that follow the name `after`. `next` is null at the end. */
   productsPage(
     page: { index: number; after?: string | undefined; limit: number; inside?: boolean; offSale?: boolean },
     options?: RequestOptions,
@@ -36,7 +35,6 @@ export class CatalogClient {
     return this.#requester.get(`/products?${queryOf(query)}`, options)
   }
 
-  /** One product; null if there is none. */
   product(
     name: string,
     index: number,
@@ -72,7 +70,6 @@ export class CatalogClient {
     return this.#requester.get('/status', options)
   }
 
-  /** `GET /metrics`, in the text format of Prometheus. */
   metrics(options?: RequestOptions): Promise<string> {
     return this.#requester.text('/metrics', options)
   }

@@ -5,19 +5,19 @@ import { changeFile, readDocument } from '@bazaar/contract'
 import ipaddr from 'ipaddr.js'
 import { isOwnAddress } from './addresses.ts'
 
-/** An address to which the shop posts each change of an order. Times are in ms since 1970. */
+/** A webhook: a URL to which the shop posts each change of an order. Times are in ms since 1970. */
 export interface Hook {
   url: string
-  /** The key of the signatures: `whsec_` and random bytes in base64. */
+  /** The secret with which the shop signs the webhook's requests: `whsec_` and random bytes in base64. */
   secret: string
-  /** A random text that each command sets anew, so that the sender notices the change and does not overwrite it. */
+  /** A random id that changes when the owner adds or resumes the webhook, so that the sender does not overwrite this edit. */
   edition: string
-  /** True if the owner has allowed an address in this machine's own network. */
+  /** True if the owner allows `url` to point to this machine or to a private network. */
   mayBeInside: boolean
-  /** The position of the last change that the receiver has taken, and the time of this change. */
+  /** The id of the last event that the webhook's receiver has accepted. `afterAt` is the time of that event. */
   after: number
   afterAt?: number
-  /** The change that the receiver does not take. With `isStopped`, the shop tries no more until the owner says so. */
+  /** The event whose delivery keeps failing. With `isStopped`, there are no more retries until `bazaar hooks resume`. */
   stuck?: { position: number; order: number; since: number; attempts: number; reason: string; isStopped: boolean }
 }
 
@@ -29,7 +29,7 @@ export function changeHooks<Result>(data: string, edit: (hooks: Hook[]) => Resul
   return changeFile(hookFile(data), () => readHooks(data), edit)
 }
 
-/** The addresses of a URL's host, and the first of them that belongs to this machine or to a network that is not public. */
+/** Resolves the URL's host to IP addresses. `inside` is the first address that is private or belongs to this machine. */
 export async function addressesOf(url: string): Promise<{ all: LookupAddress[]; inside: string | undefined }> {
   const all = await lookup(new URL(url).hostname.replace(/^\[|\]$/g, ''), { all: true })
   const inside = all.find(({ address }) => ipaddr.process(address).range() !== 'unicast' || isOwnAddress(address))

@@ -1,30 +1,26 @@
 import { BazaarError, type Clock, elsewhere, expectFailure, type OrderStatus, pauseBetweenPolls, sleep } from '@bazaar/contract'
 
-/** How long a replica may take to say whether it leads. */
 export const roleTimeoutMs = 100
 /** How long one search for the leader lasts at most. A caller that can wait longer then begins another search. */
 const searchMs = 100
-/** The pauses between questions whether a replica leads. They are short at first, because an election takes only about 150 ms. */
+/** The pauses between polls for the leader. They are short at first, because an election takes only about 150 ms. */
 const rolePolls = { firstMs: 5, maxMs: 100, share: 1 / 20 }
-/** How long a replica may take to tell its status. After this time, the search for a leader goes on without its answer. */
 const statusTimeoutMs = 250
 /** The pauses before all replicas are asked again for a leader. They get longer, because another machine may lead for months. */
 const roundPauses = { firstMs: 10, maxMs: 200, share: 1 / 20 }
 
-/** A client for each process, by the name of the process. */
 type Peers<Status> = ReadonlyMap<string, { status(options: { timeoutMs: number }): Promise<Status> }>
 
-/** Remembers which order replica leads. Believes only the leader itself, because other replicas may name a dead one. */
+/** Caches which order replica is the leader. The search accepts only a replica's own claim: others may name a dead leader. */
 export class KnownLeader {
   readonly #replicas: Peers<OrderStatus>
   readonly #clock: Clock
-  /** Null while no leader is known. */
   name: string | null = null
   /** Whether the last search found that another machine with the same database leads. */
   isElsewhere = false
   /** What is wrong with the shop's PostgreSQL database, as a replica has reported; null if nothing is. */
   trouble: string | null = null
-  /** An error while this machine cannot reach the other machines of its shop. Nobody waits for a leader then. */
+  /** Set while this machine cannot reach the shop's other machines. `find` then returns null without waiting for a leader. */
   cutOff: BazaarError | null = null
   #term = 0
   #lostAt: number
@@ -70,7 +66,7 @@ export class KnownLeader {
     while (!over.aborted && this.#clock.now() < deadline) {
       const askedAt = this.#clock.now()
       if (await this.#leads(name)) {
-        // An answer after the end of the search counts as well. On a busy machine, all answers may be late.
+        // Even an answer that comes after the search has timed out is used, because on a busy machine all answers may be late.
         if (askedAt >= this.#lostAt) this.name ??= name
         this.isElsewhere = false
         return
@@ -79,7 +75,7 @@ export class KnownLeader {
     }
   }
 
-  /** Whether a replica leads. One with an older term than the last known leader does not count, because it has been replaced. */
+  /** Whether this replica is the leader. False if its Raft term is older than the last known leader's: it has been replaced. */
   async #leads(name: string): Promise<boolean> {
     try {
       const status = await this.#replicas.get(name)?.status({ timeoutMs: roleTimeoutMs })
@@ -124,7 +120,7 @@ export async function askForLeader(
   return { leader: leaderIn(statuses), statuses }
 }
 
-/** Asks all processes for their status. Leaves out slow ones, and ends early if the answers so far are enough (`suffices`). */
+/** Requests the status of all processes. Skips those that time out, and returns early once `suffices` accepts the answers. */
 export function statusesOf<Status>(
   peers: Peers<Status>,
   timeoutMs: number,

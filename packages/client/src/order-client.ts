@@ -4,7 +4,7 @@ import { CallChannel } from './call-channel.ts'
 import { Requester, requestTimeoutMs } from './request.ts'
 import type { RequestOptions } from './request-options.ts'
 
-/** The clients of the order replicas by name (`order-1` …), with only the methods `Calls`, as the simulator has no others. */
+/** A client for each order replica, by name (`order-1` …). Only the methods `Calls` are required, so fakes can be small. */
 export type Replicas<Calls extends keyof OrderClient> = ReadonlyMap<string, Pick<OrderClient, Calls>>
 
 /** Sends requests to one order replica. Throws a BazaarError if it refuses, a ConnectionError if it does not answer in time. */
@@ -14,7 +14,7 @@ export class OrderClient {
   readonly #queries: CallChannel<OrderQuestion, unknown>
   readonly #networkMs: number
 
-  /** `socket` is the path of the replica's unix socket. With `isOnMachines`, answers get the time to cross the network twice. */
+  /** `isOnMachines`: the shop runs on several machines, so timeouts are longer by two network round trips. */
   constructor(socket: string, isOnMachines = false) {
     this.#networkMs = isOnMachines ? 2 * roundTripMaxMs : 0
     this.#requester = new Requester(socket)
@@ -33,7 +33,7 @@ export class OrderClient {
   }
 
   /**
-   * Asks a question about orders. The answer takes every confirmed order into account.
+   * Sends a read-only query about orders. The answer reflects every confirmed order.
    *
    * @throws BazaarError `NOT_LEADER`, `OVERLOADED` or `INVALID`
    */
@@ -44,7 +44,7 @@ export class OrderClient {
     return this.#queries.call(question, this.#timeoutOf(options)) as Promise<OrderAnswer<Question>>
   }
 
-  /** `GET /log`: committed lines after this index, then new ones. Empty ones are heartbeats. Throws after `idleMs` of silence. */
+  /** Streams the committed log lines after index `after`. Empty lines are heartbeats. Throws after `idleMs` of silence. */
   log(after: number, options?: { idleMs?: number; signal?: AbortSignal }): Promise<AsyncIterable<Buffer>> {
     return this.#requester.lines(`/log?after=${after}`, options)
   }
@@ -58,7 +58,6 @@ export class OrderClient {
     return this.#requester.get('/status', { ...options, timeoutMs: this.#timeoutOf(options) })
   }
 
-  /** `GET /metrics`, in the text format of Prometheus. */
   metrics(options?: RequestOptions): Promise<string> {
     return this.#requester.text('/metrics', options)
   }

@@ -4,11 +4,11 @@ import { type Backoff, BazaarError, ConnectionError, linesOf, pauseAfter } from 
 import { type Answer, Requester, requestTimeoutMs } from './request.ts'
 import { type ClientOptions, type EventsOptions, optionsOf, type RequestOptions } from './request-options.ts'
 
-/** How long one attempt may take before the request is sent again. If the process has died, another process may then answer. */
+/** The timeout of one attempt. If the server process has died, another process may answer the retry. */
 const attemptMaxMs = 3_000
 const pauses: Backoff = { firstMs: 50, maxMs: 1_000 }
 
-/** Repeats a failed request until it succeeds or the time is up. A change keeps its key, so the shop carries it out only once. */
+/** Retries a failed request until the timeout. All attempts have the same idempotency key, so a change happens only once. */
 export class PatientRequester extends Requester {
   override readonly headers: Readonly<Record<string, string>>
   readonly #timeoutMs: number
@@ -36,7 +36,7 @@ export class PatientRequester extends Requester {
       } catch (error) {
         const pauseMs = pauseAfter(failures, pauses)
         if (!isPassing(error)) throw error
-        // The last attempt may fail only because its time was too short. An earlier error of the shop tells the caller more.
+        // Keeps the shop's last error to throw it at the end: it says more than the timeout of a last, short attempt.
         if (error instanceof BazaarError) refusal = error
         if (performance.now() + pauseMs >= deadline) throw refusal ?? error
         await sleep(pauseMs, undefined, options.signal && { signal: options.signal })
@@ -45,7 +45,7 @@ export class PatientRequester extends Requester {
   }
 }
 
-/** True if the same request may succeed later. */
+/** True for a temporary error, after which a retry may succeed. */
 export function isPassing(error: unknown): boolean {
   return error instanceof ConnectionError || (error instanceof BazaarError && [429, 503].includes(error.code))
 }

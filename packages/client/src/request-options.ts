@@ -1,4 +1,3 @@
-/** Options of one request. Without `timeoutMs`, `requestTimeoutMs` applies. */
 export interface RequestOptions {
   timeoutMs?: number | undefined
   /** Aborts the request. The call then throws the signal's reason. */
@@ -29,7 +28,7 @@ export interface EventsOptions extends Pick<CallOptions, 'token' | 'headers'> {
   signal?: AbortSignal | undefined
 }
 
-/** Combines the arguments of a call. A text is a token. Header names become lower case, so that no header is sent twice. */
+/** Merges a call's arguments into one options object. A string is a token. Header names are lower-cased to avoid duplicates. */
 export function optionsOf(...given: readonly (string | CallOptions | undefined)[]): RequestOptions {
   const options: Record<string, unknown> = {}
   const headers: Record<string, string> = {}
@@ -44,7 +43,6 @@ export function optionsOf(...given: readonly (string | CallOptions | undefined)[
   return { ...options, headers }
 }
 
-/** The members of an object as the query of a URL. Leaves out members that are undefined. */
 export function queryOf(query: object): URLSearchParams {
   const text = new URLSearchParams()
   for (const [name, value] of Object.entries(query)) if (value !== undefined) text.set(name, String(value))

@@ -8,24 +8,24 @@ import { refuseStart } from './errors.ts'
 import type { Machines } from './machines.ts'
 import type { ClusterSettings } from './topology.ts'
 
-/** How many bytes at the end of a log identify it. Its lines have random keys and the times of orders. */
+/** How many bytes at the end of a log are hashed as its fingerprint. That is enough, because its lines contain random keys. */
 const logEndBytes = 4096
 
-/** What two machines tell each other before they work together. `run` is a random text that is new at each start. */
+/** The handshake message between two machines of a shop. `run` is a random id that changes each time the sender starts. */
 export interface Greeting {
   machine: string
   run: string
   /** The options of `up` that must be the same on all machines. */
   options: Record<string, string>
   tokenDigest: string
-  /** Identifies the log with which the shop came to these machines; `new` if it began here. Null while a machine has no log. */
+  /** The fingerprint of the log that the shop had before it moved to several machines; `new` if it had none, null if unknown. */
   origin: string | null
 }
 
 const jsonIn = (path: string) => (existsSync(path) ? JSON.parse(readFileSync(path, 'utf8')) : {})
 const placeOf = ({ own, all }: Machines): string => `machine ${own.number} of ${all.length}`
 
-/** Throws `WRONG_MACHINES` if the folder belongs to another machine, whose old replicas could undo orders, or has a store. */
+/** Throws `WRONG_MACHINES` if the data folder is another machine's, or has a web store, which `--machines` does not support. */
 export function checkFolder(data: string, machines: Machines | null): void {
   const { place } = jsonIn(machineFile(data))
   if (place !== undefined && (machines === null || place !== placeOf(machines))) {
@@ -39,7 +39,7 @@ export function checkFolder(data: string, machines: Machines | null): void {
 /** Compares this machine with the others. Machines that differ must not work together, because they would be two shops. */
 export function agreementOf(data: string, machines: Machines, settings: ClusterSettings) {
   const run = randomUUID()
-  /** For each machine, the run that was last found to agree. */
+  /** For each machine whose settings matched ours, its `run` id at that time. The id changes when the machine restarts. */
   const agreed = new Map<string, string>()
   const note = (origin: string | null) => replaceFile(machineFile(data), JSON.stringify({ place: placeOf(machines), origin }))
   const greeting = async (): Promise<Greeting> => {
@@ -53,20 +53,20 @@ export function agreementOf(data: string, machines: Machines, settings: ClusterS
   }
   return {
     greeting,
-    /** Notes in the data folder which machine it belongs to. All copies of a stopped shop's folder note the same origin. */
+    /** Writes `machine.json`: which machine owns this data folder, and a fingerprint of the log that the folder already has. */
     async claimFolder(): Promise<void> {
       if (existsSync(machineFile(data))) return
       const log = firstLogIn(data)
       const end = log && (await buffer(createReadStream(log, { start: Math.max(0, statSync(log).size - logEndBytes) })))
       await note(end ? hash('sha256', end) : null)
     },
-    /** How the other machine differs from this one, as the rest of a sentence about it; null if they agree. */
+    /** How the other machine's setup differs, such as "has --currency EUR, but this machine has USD"; null if it matches. */
     async differenceTo(other: Greeting): Promise<string | null> {
-      // Machines that have agreed stay together until one restarts. Otherwise a renewed token could close the shop weeks later.
+      // A machine is compared only once per start. Otherwise, renewing the owner's token could split the machines weeks later.
       if (agreed.get(other.machine) === other.run) return null
       const { options, tokenDigest, origin } = await greeting()
       if (origin !== null && (other.origin ?? origin) !== origin) return 'has the orders of another shop in its data folder'
-      // A machine with an older release does not tell the newest options.
+      // Skips options that the other machine does not send, because it may run an older release.
       const differing = Object.keys(options).filter(name => name in other.options && other.options[name] !== options[name])
       const differences = differing.map(name => `has --${name} ${other.options[name]}, but this machine has ${options[name]}`)
       if (other.tokenDigest !== tokenDigest) differences.push("has another owner's token (ADMIN_TOKEN, or the file admin-token)")
@@ -78,7 +78,6 @@ export function agreementOf(data: string, machines: Machines, settings: ClusterS
   }
 }
 
-/** The path of the first log in a data folder that is not empty. */
 function firstLogIn(data: string): string | undefined {
   const paths = replicaFolders(data).map(name => logFileOf(data, name))
   return paths.find(path => existsSync(path) && statSync(path).size > 0)

@@ -19,14 +19,13 @@ import { type ClusterSettings, defaultSettings, type ProcessSpec, serviceOf, top
 /** If a process dies this many times before the shop has opened, the start has failed. */
 const deathsBeforeReadyMax = 3
 export const probeTimeoutMs = 1000
-/** How long a machine whose processes all answer waits for the shop to open, before it says that it waits. */
+/** In a shop on several machines: how long a started machine waits for the shop to open before it reports "standing by". */
 const machinesWaitMs = 3000
 
 /** Settings that you leave out have their default values. The default of `port` is 0, which stands for any free port. */
 export interface ClusterOptions extends Partial<ClusterSettings> {
   data: string
   onNotice?: (notice: Notice) => void
-  /** Receives all output of the processes. Their log files get the same output. */
   onOutput?: (chunk: Buffer) => void
   /** Abort this signal to give up the start. `startCluster` then stops all processes and rejects with the signal's reason. */
   signal?: AbortSignal
@@ -39,7 +38,7 @@ export interface Cluster extends LocalControl {
   readonly adminToken: string
   /** Who may order. `open`: everybody. `token`: only customers with a token. */
   readonly orders: 'open' | 'token'
-  /** Why this shop did not sell at its start: another machine with the same database sold, or it waited for its other machines. */
+  /** Why the shop did not sell right after its start, such as that it waits for its other machines. Null if it did sell. */
   readonly standby: string | null
   readiness(): Promise<Readiness>
   pidOf(name: string): number | null
@@ -71,7 +70,7 @@ export async function startCluster(options: ClusterOptions): Promise<Cluster> {
   }
 }
 
-/** For everything that it opens, adds a function to `closers`. The caller calls them from the last to the first. */
+/** Starts the shop. Adds a cleanup function to `closers` for each resource that it opens; the caller runs them in reverse. */
 async function launch(data: string, options: ClusterOptions, closers: (() => unknown)[]): Promise<Omit<Cluster, 'stop'>> {
   const { onNotice = () => {}, onOutput } = options
   const wanted = { ...defaultSettings, port: 0, ...options }
@@ -128,12 +127,12 @@ async function untilOpen(
   let told: Readiness = { state: 'not ready', message: null }
   const isDecided = async () => {
     options.signal?.throwIfAborted()
-    // Status 2 means a mistake in the settings, which no further start mends.
+    // Exit status 2 means wrong settings, so a restart would not help.
     const dying = processes.find(({ deaths, howItDied }) => deaths >= deathsBeforeReadyMax || howItDied.endsWith('status 2'))
     if (dying !== undefined) throw new ClusterError('NOT_READY', `${dying.name} keeps dying: ${reasonOf(dying)}`)
     if (processes.at(-1)?.state === 'up') told = await readiness()
     if (processes.some(({ state }) => state !== 'up')) startingAtMs = performance.now()
-    // A machine never gives up, because the other machines may start later, and will need its replica then.
+    // In a shop on several machines, the start never times out: the other machines may come later and need this replica.
     const waits = options.machine && told.state === 'not ready' && performance.now() - startingAtMs > machinesWaitMs
     if (waits) told = { state: 'standing by', message: told.message ?? 'the front-end does not answer' }
     return told.state !== 'not ready' || isOver(processes)
@@ -157,7 +156,6 @@ function adviceFor({ data, processes }: SupervisorStatus): string | null {
   return `too few have a vote to elect a leader; to open the shop with what is left: ${commandFor(data, 'recover')}`
 }
 
-/** Says how a process died, and its last message. A process that the kernel has killed leaves no message. */
 function reasonOf({ howItDied, lastWords }: ManagedProcess): string {
   return `it ${howItDied}${lastWords === '' ? ' and said nothing' : `; the last it said: ${lastWords}`}`
 }

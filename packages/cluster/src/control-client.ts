@@ -9,9 +9,9 @@ import { commandFor } from './shell.ts'
 import { readyTimeoutOf, startPatience, statOf } from './start-patience.ts'
 import { ask, type SupervisorStatus } from './status.ts'
 
-/** A process that is starting hangs if it uses no processor time for this long. */
+/** A starting process is considered hung if it uses no CPU time for this long. */
 const idleMsMax = 5000
-/** How long a command may wait for its turn and keep it. */
+/** The timeout of the shop-wide restart lock (`inTurn`). It covers both waiting for the lock and holding it. */
 const turnMaxMs = 60 * 60_000
 
 /**
@@ -23,16 +23,16 @@ export function connectCluster(path: string): Control {
   const act = actThrough(data, controlSocket)
   const status = async (): Promise<SupervisorStatus> => {
     const told = (await send(data, controlSocket, 'GET', '/status')) as SupervisorStatus
-    // Old releases do not tell the supervisor's process id. The supervisor is the parent of the shop's processes.
+    // Old releases do not report the supervisor's pid, so it is read from /proc as the parent of one of the shop's processes.
     return { ...told, pid: told.pid ?? Number(statOf(told.processes.find(({ pid }) => pid !== null)?.pid ?? null)[2]) }
   }
-  /** The supervisor waits only 10 s for a start, and `upgrade` does not renew the supervisor. So the client waits for a long log. */
+  /** Keeps waiting for a starting process after the supervisor's 10 s timeout, because reading a long log can take longer. */
   const waitLonger = async (error: Error): Promise<string> => {
     const [, name] = /^(\S+) is starting \d+ ms after its start$/.exec(error.message) ?? []
     if (name === undefined) throw error
     const look = async () => (await status()).processes.find(process => process.name === name)
     const first = await look()
-    // The processor time of a process on another machine is unknown here, so that process counts as always working.
+    // The CPU time of a process on another machine is unknown here, so such a process is assumed to be busy, not hung.
     const beganAtMs = performance.now()
     const workOf = first?.machine === (await status()).machine ? undefined : () => performance.now() - beganAtMs
     const isOver = startPatience(readyTimeoutOf(data, replicaFolders(data)), idleMsMax, workOf)
@@ -47,7 +47,6 @@ export function connectCluster(path: string): Control {
   return controlBy(status, (action, name, keepDown) => act(action, name, keepDown).catch(waitLonger))
 }
 
-/** Sends actions to the supervisor that listens on the socket with this name. */
 export function actThrough(data: string, socket: string): Act {
   return async (action, name, keepDown) => {
     const body = await send(data, socket, 'POST', `/processes/${encodeURIComponent(name)}/${action}${keepDown ? '?hold' : ''}`)
@@ -55,7 +54,7 @@ export function actThrough(data: string, socket: string): Act {
   }
 }
 
-/** Does the work once no other command restarts processes on any machine of the shop. The first machine hands out the turns. */
+/** Runs `work` under a shop-wide lock, so that only one command at a time restarts processes. Machine 1 manages the lock. */
 export async function inTurn(data: string, work: () => Promise<void>): Promise<void> {
   const signal = AbortSignal.timeout(turnMaxMs)
   const request = get({ socketPath: socketPath(data, controlSocketOf(1)), path: '/turn', agent: false, signal })

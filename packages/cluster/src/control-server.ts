@@ -6,7 +6,6 @@ import { type Action, actions, type Control } from './control.ts'
 import { controlSocket } from './data-folder.ts'
 import { ClusterError, type ControlError } from './errors.ts'
 
-/** The HTTP status for a reason. Reasons that are not listed here get the status 500. */
 const codeOf: Record<string, number> = { UNKNOWN_PROCESS: 404, WRONG_STATE: 409, NO_LEADER: 503, NOT_RUNNING: 503 }
 
 /**

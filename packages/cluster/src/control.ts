@@ -28,9 +28,7 @@ export interface Control {
 export const actions = ['kill', 'pause', 'resume', 'start', 'restart'] as const
 export type Action = (typeof actions)[number]
 
-/** How long an action on `leader` waits for a replica to lead. */
 export const leaderWaitMs = 5000
-/** How long a process may take to answer after its start. */
 export const startTimeoutMs = 10_000
 /** How long the client waits for the answer to an action. The supervisor always answers before this time is up. */
 export const actionTimeoutMs = leaderWaitMs + killAfterMs + startTimeoutMs + 1000
@@ -40,7 +38,6 @@ export interface LocalControl extends Control {
   leader(): Promise<string>
 }
 
-/** Carries out one action of `Control`. Only `kill` uses `keepDown`. */
 export type Act = (action: Action, name: string, keepDown?: boolean) => Promise<string>
 
 export function controlBy(status: Control['status'], act: Act): Control {
@@ -98,7 +95,7 @@ function processesOf(data: string, supervisor: Supervisor): ProcessGroup {
   }
 }
 
-/** Resumes a process. `leader` may now mean another replica than the one that was paused, so the error names the paused one. */
+/** Resumes a paused process. If the user has named the wrong process, the error says which one is paused. */
 function resume(process: ManagedProcess, all: readonly ManagedProcess[]): void {
   const paused = all.filter(({ state }) => state === 'paused').map(({ name }) => name)
   if (process.state === 'up' && paused.length > 0) {

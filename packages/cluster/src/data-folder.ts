@@ -100,7 +100,7 @@ function replicasIn(path: string): number | null {
   }
 }
 
-/** Reads the owner's token from the file `admin-token`, or stores `first`, or a random token. Throws `TOKEN_UNUSABLE`. */
+/** Returns the owner's token from the file `admin-token`. If there is none, stores and returns `first`, or a random token. */
 export async function adminTokenOf(data: string, first?: string): Promise<string> {
   const path = join(data, 'admin-token')
   const known = existsSync(path) ? readableToken(path) : ''
@@ -125,7 +125,6 @@ export async function keptOrders(data: string, chosen: 'open' | 'token' | null):
   return chosen ?? (kept === 'open' ? 'open' : 'token')
 }
 
-/** The path of the file that stores the products from `bazaar up --products`. */
 export function listFile(data: string): string {
   return join(data, 'listed-products.json')
 }

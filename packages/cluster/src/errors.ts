@@ -1,5 +1,4 @@
 export type ClusterReason =
-  // Another supervisor uses the data folder.
   | 'ALREADY_RUNNING'
   | 'PORT_IN_USE'
   | 'DATA_NOT_WRITABLE'
@@ -19,7 +18,7 @@ export type ClusterReason =
   | 'WRONG_STATE'
   | 'NO_LEADER'
 
-/** The supervisor's refusal of a request. `ROUTE_NOT_FOUND`: it is too old to know the request. `INTERNAL`: it has a bug. */
+/** An error response of the supervisor. `ROUTE_NOT_FOUND`: its release is too old for the request. `INTERNAL`: a bug. */
 export type ControlError = { code: number; reason: ClusterReason | 'ROUTE_NOT_FOUND' | 'INTERNAL'; message: string }
 
 /** A shop could not be started, or did not carry out a command. The message is for the person at the terminal. */

@@ -3,11 +3,11 @@ import type { Control } from './control.ts'
 import type { Notice } from './managed-process.ts'
 import type { Supervisor } from './supervisor.ts'
 
-/** How long to wait between two checks whether another replica leads. Only people read this news, so half a second is enough. */
+/** How often to check for a new leader. The result is only shown to people, so half a second is fast enough. */
 const watchIntervalMs = 500
-/** How many checks in a row ask the replicas who leads, after the state of a process has changed. */
+/** After a process has changed its state, the leader is polled in each of this many intervals. */
 const attentiveIntervals = 20
-/** While all processes keep their state, only every tenth check asks who leads, because each question wakes up idle processes. */
+/** While no process changes its state, the leader is polled only every tenth interval, because polls wake idle processes. */
 const quietIntervals = 10
 
 /** Reports the first leader, and later each new leader, until the shop closes. */

@@ -9,20 +9,20 @@ import { refuseStart } from './errors.ts'
 import type { ListedMachine, Machines } from './machines.ts'
 import type { Notice } from './managed-process.ts'
 
-/** TLS in which both sides prove that they have the key. Keys that are shared in advance work only with ciphers of SHA-256. */
+/** TLS with a pre-shared key instead of certificates. Pre-shared keys work only with SHA-256 ciphers. */
 const tls = { minVersion: 'TLSv1.3', ciphers: 'TLS_AES_128_GCM_SHA256' } as const
 const pingMs = 100
-/** After this many pings without an answer in time, a machine is lost. Pings are counted, so a pause of this process is no loss. */
+/** A machine is lost after this many missed pings. Unlike a timeout, a count does not run out while this process is paused. */
 const unansweredMax = 5
-/** How long a connection may take to open, and how long a caller may be silent. */
+/** The timeout for opening a connection between machines, and for the next ping on an incoming connection. */
 const silenceMaxMs = 1500
 const redialMs = 200
-/** How many callers may be waiting to prove that they have the key. The oldest one makes room for the next. */
+/** How many incoming connections may be in the TLS handshake at once. Beyond that, the oldest one is closed. */
 const strangersMax = 64
-/** How many connections each socket of another machine takes. HTTP/2 lets at most 64 KiB wait for each. */
+/** How many connections may be forwarded to one socket of another machine. HTTP/2 buffers at most 64 KiB for each. */
 const connectionsMax = 128
 
-/** The sockets of a machine that the others may reach: its replica, for clients and for replicas, and its supervisor. */
+/** The names of a machine's unix sockets that other machines may reach: two of its replica, and one of its supervisor. */
 const socketsOf = ({ number }: ListedMachine): string[] => [`order-${number}`, `order-${number}.peer`, controlSocketOf(number)]
 const ignore = (): void => {}
 
@@ -34,26 +34,26 @@ interface LinkParts {
 }
 
 /**
- * Makes the replicas of the other machines look as if they ran here. While there is a link to a machine, its sockets are in the
- * data folder, and each connection to them travels as a stream of HTTP/2. Each machine calls each other machine once.
+ * Makes the unix sockets of the shop's other machines appear in the local data folder. Each machine opens one HTTP/2
+ * connection to every other machine, and forwards each connection to such a socket as a stream.
  */
 export class MachineLinks {
-  /** For each machine to which there is no link, why not, as the rest of a sentence about that machine. */
+  /** For each machine that is not connected, the reason, such as "has not answered yet". */
   readonly troubles = new Map<string, string>()
   readonly #parts: LinkParts
   readonly #closed = new AbortController()
-  /** The run of each machine to which there is a link. */
+  /** For each connected machine, the random id of its current start. Reveals a second machine that uses the same name. */
   readonly #runs = new Map<string, string>()
-  /** The connection with which each other machine has called this one, once they have agreed. */
+  /** The incoming connection of each machine whose handshake was accepted. */
   readonly #callers = new Map<string, Http2Session>()
-  /** The news that was reported since a link last came up. */
+  /** The notices that were already shown, so that they are not repeated. Cleared when a machine connects. */
   readonly #told = new Set<string>()
 
   constructor(parts: LinkParts) {
     this.#parts = parts
   }
 
-  /** Opens this machine's port, and calls the others until `close`. Throws `WRONG_MACHINES` if the port cannot be opened. */
+  /** Listens on this machine's port, and keeps connecting to the other machines. Throws `WRONG_MACHINES` if it cannot listen. */
   async open(): Promise<void> {
     const { data, machines, agreement } = this.#parts
     const others = machines.all.filter(machine => machine !== machines.own)
@@ -91,11 +91,11 @@ export class MachineLinks {
       const why = code === 'EADDRNOTAVAIL' ? 'this machine does not have that address; is --machine its own name?' : message
       refuseStart(`cannot listen as machine ${name} on ${host}:${port}: ${why}`)
     })
-    // If a connection cannot be accepted, for example because too many files are open, the other machine calls again.
+    // Ignores a failed accept (too many open files, for example), because the other machine retries.
     server.on('error', ignore)
   }
 
-  /** Answers the greeting of a caller, or connects a caller that has agreed to a socket of this machine. */
+  /** Handles a request of another machine: its handshake or, after that, a connection to one of the local unix sockets. */
   async #answer(session: Http2Session, stream: ServerHttp2Stream, headers: http2.IncomingHttpHeaders): Promise<void> {
     const { data, machines, agreement } = this.#parts
     const socket = socketsOf(machines.own).find(name => headers[':path'] === `/${name}`)
@@ -119,7 +119,7 @@ export class MachineLinks {
     const { name, host, port } = machine
     const { signal } = this.#closed
     const pskCallback = () => ({ psk: this.#parts.machines.secretFor('link'), identity: 'bazaar' })
-    // No certificate is trusted, so only the key can prove who answers.
+    // Trusts no certificate, so the other machine can authenticate only with the pre-shared key.
     const trust = { pskCallback, ca: [], checkServerIdentity: () => undefined }
     this.troubles.set(name, 'has not answered yet')
     while (!signal.aborted) {
@@ -136,7 +136,7 @@ export class MachineLinks {
     }
   }
 
-  /** Greets a machine, and carries connections to it for as long as it answers. Returns why the link has ended or not begun. */
+  /** Does the handshake with a machine, then forwards connections to it while it answers. Returns why the link is down. */
   async #call(machine: ListedMachine, session: ClientHttp2Session): Promise<string> {
     const { data, agreement } = this.#parts
     const signal = AbortSignal.timeout(silenceMaxMs)
@@ -162,7 +162,7 @@ export class MachineLinks {
     } finally {
       this.#runs.delete(machine.name)
       for (const server of servers) server.close()
-      // When the connection from a lost leader closes, the replica here begins an election at once.
+      // Closes the lost machine's incoming connection too, so that an election starts at once if the leader ran there.
       this.#callers.get(machine.name)?.destroy()
     }
   }
@@ -185,7 +185,7 @@ async function proxyFor(data: string, name: string, session: ClientHttp2Session)
   return server
 }
 
-/** Lets a socket and a stream pass on each other's bytes. The stream is ended, not reset, because HTTP/2 allows few resets. */
+/** Pipes a socket and an HTTP/2 stream into each other. Ends the stream instead of resetting it: HTTP/2 limits resets. */
 function join(socket: Socket, stream: Http2Stream): void {
   socket.on('error', ignore).pipe(stream, { end: false })
   stream.on('error', ignore).pipe(socket, { end: false })

@@ -7,7 +7,7 @@ import type { ListedMachine, Machines } from './machines.ts'
 import { ask, type ProcessStatus, type SupervisorStatus, statusOfProcess, statusTimeoutMs } from './status.ts'
 import { namesOn } from './topology.ts'
 
-/** Reaches the processes of all machines through their supervisors. `troubles` says why there is no link to a machine. */
+/** Controls the processes of all machines through their supervisors. `troubles` says why a machine is not connected. */
 export function processesOfAll(data: string, { own, all }: Machines, troubles: ReadonlyMap<string, string>): ProcessGroup {
   const names = all.flatMap(({ number }) => namesOn(number))
   const processesOn = async ({ name: machine, number }: ListedMachine): Promise<ProcessStatus[]> => {

@@ -6,10 +6,9 @@ import type { ClusterSettings } from './topology.ts'
 
 const keyLengthMin = 32
 
-/** `number` is the machine's place in `--machines`, from 1 on. Its processes have this number in their names, as `order-2` has. */
+/** One machine of `--machines`. `number` counts from 1, and is part of its process names: machine 2 runs `order-2`. */
 export type ListedMachine = { name: string; host: string; port: number; number: number }
 
-/** The machines of a shop that has one replica on each. */
 export interface Machines {
   own: ListedMachine
   all: ListedMachine[]

@@ -5,15 +5,13 @@ import { ClusterError } from './errors.ts'
 import type { ProcessOutput } from './process-output.ts'
 import type { ProcessSpec } from './topology.ts'
 
-/** News about the processes, for the person who started the shop. */
 export type Notice =
   /** A process ended by itself. `lastWords` is its last error, empty if a signal killed it. `log` is the path of its log file. */
   | { type: 'died'; name: string; how: string; restartInMs: number; lastWords: string; log: string }
   /** A process that had died answers again. */
   | { type: 'up'; name: string; pid: number }
-  /** Another order replica has become the leader. */
   | { type: 'leader'; name: string; term: number }
-  /** The link to another machine has come or gone. `news` is the rest of a sentence about that machine. */
+  /** Another machine has connected or is unreachable. `news` is a text such as "has stopped answering". */
   | { type: 'machine'; name: string; news: string }
 
 /** How long a process may take to stop before the supervisor kills it. A process that stops normally may need 5 s. */
@@ -29,7 +27,6 @@ export interface ProcessSurroundings {
   data: string
   /** The program that runs the JavaScript file of a process, and the arguments that come before this file. */
   runner: readonly [string, ...string[]]
-  /** The environment variables of every process. A variable of the same name in the `ProcessSpec` replaces the one here. */
   env: NodeJS.ProcessEnv
   log: ProcessOutput
   isHealthy(name: string): Promise<boolean>
@@ -50,14 +47,11 @@ export class ManagedProcess {
   #restart: NodeJS.Timeout | null = null
   /** True if the supervisor must not restart the process by itself. A call of `start` ends this. */
   #stayDown = true
-  /** True after `stop`. Nothing can start the process any more. */
   #stopping = false
-  /** True while `restart` waits for the old process to end. */
   #restarting = false
   /** How many times in a row the process has died before it had answered for `healthyAfterMs`. */
   #youngDeaths = 0
   deaths = 0
-  /** The last error of the previous process, which ran before the last restart. */
   #wordsAtDeath = ''
   /** How the process last died, such as `was killed by SIGKILL`; empty if it has never died. */
   howItDied = ''
@@ -91,7 +85,6 @@ export class ManagedProcess {
     return lastWords === '' ? this.#wordsAtDeath : lastWords
   }
 
-  /** Throws `WRONG_STATE` if the process runs, or if the shop closes. */
   start(): void {
     if (this.#stopping) throw wrongState(this, 'is not started any more: the shop closes')
     if (this.state === 'paused') throw wrongState(this, 'is paused: resume it, or kill it')

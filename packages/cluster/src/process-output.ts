@@ -2,7 +2,6 @@ import { closeSync, existsSync, fstatSync, openSync, renameSync, writeSync } fro
 
 /** How many bytes a log file may have. Each process also keeps one older log file, so it needs up to twice as much. */
 export const logBytesMax = 4 * 1024 * 1024
-/** How many characters of the last error are shown. */
 const lastWordsLengthMax = 500
 /** Matches the line with the error in the report that Node prints when a program crashes. */
 const errorLine = /^(?:Uncaught )?\w*Error\b/
@@ -21,11 +20,9 @@ export class ProcessOutput {
   lastWords = ''
   #descriptor: number | null
   #bytes: number
-  /** The beginning of a log line whose end has not arrived yet. */
   #unfinished = ''
   readonly #alsoTo: (chunk: Buffer) => void
 
-  /** @param alsoTo is called with the output, too */
   constructor(path: string, alsoTo: (chunk: Buffer) => void = () => {}) {
     this.path = path
     this.#alsoTo = alsoTo

@@ -3,7 +3,7 @@ import { once } from 'node:events'
 import net, { type AddressInfo, createServer, isIPv6 } from 'node:net'
 import { ClusterError } from './errors.ts'
 
-/** How many sockets share the port. After a crash, up to 10,000 clients connect again at once, and only 4,096 fit each socket. */
+/** How many sockets share the port. After a crash, 10,000 clients may reconnect at once, but a socket's backlog holds 4,096. */
 const socketsPerAddress = 8
 
 /** The sockets of the shop's port. Every front-end inherits them, so new clients can wait while the front-end restarts. */
@@ -71,7 +71,7 @@ interface TcpHandle {
   close(): void
 }
 
-/** Opens a port without listening. Node 20 and 22 have only an internal function for this, which does not change any more. */
+/** Binds a port without listening. Node 20 and 22 offer this only through an internal API, which is frozen in these versions. */
 function bindOnOldNode(host: string, port: number): Bound {
   const { binding } = process as unknown as {
     binding(name: 'tcp_wrap'): { TCP: new (type: number) => TcpHandle; constants: { SERVER: number } }

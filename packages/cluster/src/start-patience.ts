@@ -16,9 +16,8 @@ export function readyTimeoutOf(data: string, names: readonly string[]): number {
 }
 
 /**
- * Returns a function that tells whether to give up the start of some processes. A process that does not answer yet hangs if it
- * uses no processor time for `idleMs`, or twice as much as `timeoutMs`. Once all answer, they have `timeoutMs` to find each
- * other, and longer on a slow machine.
+ * Returns a function that says whether to give up on starting processes. It gives up if they use no CPU time for `idleMs`, or one
+ * uses over twice `timeoutMs`. Once all answer, they get `timeoutMs` to find each other, and more on a slow machine.
  */
 export function startPatience(timeoutMs: number, idleMs: number, processorMsOf = processorTimeOf) {
   const startedAtMs = performance.now()
@@ -41,14 +40,13 @@ export function startPatience(timeoutMs: number, idleMs: number, processorMsOf =
   }
 }
 
-/** The processor time that a process has used, in ms. 0 on systems without /proc. */
 function processorTimeOf(pid: number): number {
   const [user = 0, system = 0] = statOf(pid).slice(12, 14).map(Number)
   // The kernel counts processor time in steps of 10 ms.
   return (user + system) * 10
 }
 
-/** The fields of `/proc/PID/stat` from the end of the program's name on; none if there is no such file. */
+/** The fields of `/proc/PID/stat`, starting with the `)` after the program's name. Empty if the file does not exist. */
 export function statOf(pid: number | null): string[] {
   try {
     const stat = readFileSync(`/proc/${pid}/stat`, 'latin1')

@@ -4,7 +4,6 @@ import { ClusterError } from './errors.ts'
 import type { ProcessState } from './managed-process.ts'
 import { serviceOf } from './topology.ts'
 
-/** How long a process may take to tell its status. If it takes longer, the shop's status is shown without it. */
 export const statusTimeoutMs = 500
 
 /** One process as `bazaar status --json` shows it. The fields from `role` on are null while the process does not answer. */
@@ -19,10 +18,9 @@ export interface ProcessStatus {
   term: number | null
   lastIndex: number | null
   commitIndex: number | null
-  /** The index of the last log entry that a replica or a catalog has applied. */
   appliedIndex: number | null
   rssMiB: number | null
-  /** Why a replica cannot store orders: its disk is full, or the database has a problem. Else the leader's warning about the clock. */
+  /** A problem to show to the owner: a full disk, a database error, or the leader's warning that the clock is wrong. */
   trouble: string | null
   /** Only in a shop on several machines: the name of the machine that has the process. */
   machine?: string
@@ -52,7 +50,6 @@ export async function logFormatOf({ data, processes }: SupervisorStatus): Promis
   return Math.max(...formats)
 }
 
-/** Asks a running process for its status. Never rejects. */
 export async function statusOfProcess(
   data: string,
   known: Pick<ProcessStatus, 'name' | 'pid' | 'state'>,

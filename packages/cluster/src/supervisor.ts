@@ -11,11 +11,9 @@ export interface SupervisorOptions {
   data: string
   isHealthy(name: string): Promise<boolean>
   onNotice(notice: Notice): void
-  /** Receives all output of the processes. Their log files get the same output. */
   onOutput?: (chunk: Buffer) => void
 }
 
-/** Starts and stops the processes of a shop, and restarts processes that die. */
 export class Supervisor {
   readonly processes: readonly ManagedProcess[]
   readonly #logs: readonly ProcessOutput[]
@@ -52,7 +50,6 @@ export class Supervisor {
     for (const log of this.#logs) log.close()
   }
 
-  /** Kills every process immediately. If a call of `stop` still waits for the processes to end, it resolves then. */
   forceStop(): void {
     for (const process of this.processes) process.forceStop()
   }

@@ -34,7 +34,6 @@ export const defaultSettings: ClusterSettings = {
 export interface ProcessSpec {
   /** A name such as `order-1`. The socket, the log file and the folder of the process have the same name. */
   name: string
-  /** The path of the JavaScript file that Node runs. */
   entry: string
   env: Record<string, string>
   /** The descriptors of open sockets that the process inherits. In the new process, their numbers are 3, 4 and so on. */
@@ -51,7 +50,7 @@ const nodeOptions = (service: ServiceName): string =>
 
 export type ServiceName = 'order' | 'catalog' | 'frontend'
 
-/** The processes of a shop, or with `machine` of its machine with this number: first the replicas, last the front-end. */
+/** The processes to start: replicas first, the front-end last. With `machine`, only the processes of that machine. */
 export function topology(settings: ClusterSettings, data: string, machine?: number): ProcessSpec[] {
   const spec = (name: string): ProcessSpec => {
     const service = serviceOf(name)
@@ -92,12 +91,10 @@ export function serviceOf(name: string): ServiceName {
   return service as ServiceName
 }
 
-/** The names of this many processes, such as `order-1` and `order-2`. */
 export function namesOf(service: ServiceName, count: number): string[] {
   return Array.from({ length: count }, (_, at) => `${service}-${at + 1}`)
 }
 
-/** The names of the processes on one of a shop's machines. */
 export function namesOn(machine: number): string[] {
   return ['order', 'catalog', 'frontend'].map(service => `${service}-${machine}`)
 }

@@ -1,14 +1,14 @@
 import { ownZone } from './days.ts'
 import { type Fact, formatFact } from './log-entry.ts'
 
-/** The fewest order numbers that are skipped after a loss. A large shop skips a tenth of its numbers. */
+/** How many order numbers are skipped at least when the end of the log is lost, as after a restore from a backup. */
 const gapMin = 1000
-/** After a loss, order numbers go on 1 above a multiple of this, such as 1101, so that people notice the gap. */
+/** After a data loss, the next order number is a multiple of this plus 1, such as 1101, so that people notice the gap. */
 const gapUnit = 100
-/** After a loss, the positions of events go on at a multiple of this. No program can have read events up to there before. */
+/** After a data loss, event ids jump to the next multiple of this, far above any id that a client has seen. */
 const positionsUnit = 1e9
 
-/** How far a log has got: its highest order number, the position of its last entry (see `Positions`), and its format. */
+/** The end of a log: its highest order number, the event id (`position`) of its last entry, and its format version. */
 export interface LogEnd {
   readonly lastOrder: number
   readonly position: number

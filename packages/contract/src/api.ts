@@ -1,7 +1,6 @@
 import Type, { type Static, type TProperties, type TSchema } from 'typebox'
 import { nameLengthMax, namePattern, priceMax, quantityMax } from './limits.ts'
 
-/** Limits for what a client may send. */
 export const keyLengthMax = 255
 export const bodyBytesMax = 16 * 1024
 /** How many lines (products) an order may have, and how many orders one page of a list may have. */
@@ -16,7 +15,6 @@ export const extrasMax = 20
 export const extraTitleLengthMax = 100
 
 const strict = { additionalProperties: false } as const
-/** A schema for an object that may have only these members. */
 export const strictObject = <Members extends TProperties>(members: Members) => Type.Object(members, strict)
 
 export const Name = Type.String({
@@ -61,7 +59,7 @@ export const OrderData = Type.Record(Type.String({ pattern: DataName }), DataTex
   description: `an object with at most ${dataTextsMax} texts`,
 })
 export type OrderData = Record<string, string>
-/** Texts to set in the `data` of an order, by their names. Null removes a text. */
+/** A change to the custom text fields (`data`) of an order. Null removes a field. */
 const DataChange = Type.Record(Type.String({ pattern: DataName }), Type.Union([DataText, Type.Null()]), {
   minProperties: 1,
   maxProperties: 2 * dataTextsMax,
@@ -113,7 +111,7 @@ export const BasketRequest = strictObject({
 })
 export type BasketRequest = Static<typeof BasketRequest>
 
-/** `held`: units are kept until the customer pays or time is up. `placed`: sold. `expired`: time was up, units back in stock. */
+/** `held`: reserved until the customer pays. `placed`: sold. `expired`: not paid in time, so the units are back in stock. */
 export const OrderState = Type.Union([
   Type.Literal('held'),
   Type.Literal('placed'),
@@ -164,7 +162,7 @@ type Fitting =
   | Asking<'refunded'>
   | Asking<'packed'>
   | Asking<'data'>
-/** Makes the compiler refuse a change whose members do not fit together. If it cannot know the members, the shop checks them. */
+/** Makes the compiler reject fields that cannot be combined in one order change. A plain `OrderChange` is checked at run time. */
 export type FittingChange<Change> = OrderChange extends Change ? unknown : Fitting
 
 /** An order of one product, as it was placed. `price` is the price of one unit at that time. */
@@ -232,7 +230,6 @@ const wanted = {
   quantity: Type.Optional(Type.Integer({ minimum: 0, maximum: quantityMax })),
   sku: Type.Optional(Name),
 }
-/** The body of `PUT /products/:name`. */
 export const ProductRequest = Type.Object(wanted, {
   ...strict,
   minProperties: 1,
@@ -241,7 +238,6 @@ export const ProductRequest = Type.Object(wanted, {
 export type ProductRequest = Static<typeof ProductRequest>
 /** Kept for programs that were written for the first releases and import this name from the client package. */
 export const PriceRequest = Type.Pick(ProductRequest, ['price', 'perCustomer'])
-/** One product in the body of `PUT /products`. */
 export const NamedProductRequest = strictObject({ name: Name, ...wanted })
 export type NamedProductRequest = Static<typeof NamedProductRequest>
 /** How many units come into the stock or, below 0, leave it. */

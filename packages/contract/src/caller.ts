@@ -1,24 +1,23 @@
 import { keyLengthMax } from './api.ts'
 import { callerNameLengthMax } from './limits.ts'
 
-/** How many characters a key may have in the log, where the name of the client's token stands before the client's key. */
+/** The longest idempotency key in the log: the client's key plus a prefix with the name of the client's token. */
 export const storedKeyLengthMax = keyLengthMax + callerNameLengthMax + '@ #999 '.length
 
 const named = /^@([A-Za-z0-9][\w.-]*) (.*)$/s
 
-/** The key as it stands in the log: `@TOKEN-NAME KEY`. Clients cannot send a space, so none can use a key of another token. */
+/** The idempotency key as the log stores it: `@TOKEN-NAME KEY`. Clients' keys have no spaces, so nobody can forge the prefix. */
 export function keyOf(by: string | undefined, key: string): string {
   return by === undefined ? key : `@${by} ${key}`
 }
 
-/** Splits a key in the log into token name and client's key. `by` is missing for the owner and for clients without a token. */
+/** Splits a stored idempotency key into token name (`by`) and client's key. `by` is missing for the owner and without a token. */
 export function callerOf(stored: string): { by?: string; key: string } {
-  // Most keys in the log have no token name, so this looks at the first character before it runs the slower regular expression.
   const [, by, key] = (stored.startsWith('@') && named.exec(stored)) || []
   return by === undefined || key === undefined ? { key: stored } : { by, key }
 }
 
-/** The key for one command of a list, when the client has sent one key for the whole list. */
+/** The idempotency key for one command of a batch, derived from the key that the client sent for the whole batch. */
 export function keyInList(stored: string, place: number): string {
   const { by, key } = callerOf(stored)
   return keyOf(by, `#${place} ${key}`)

@@ -6,7 +6,7 @@ import { dirname, join, relative } from 'node:path'
 /** How many times to try to listen. The first time fails if a dead process left its socket or several processes start at once. */
 const claimAttemptsMax = 5
 
-/** How many sockets this process has renamed to remove them. The number makes the next temporary name unique. */
+/** A counter that makes the temporary names in `clearSocket` unique. */
 let cleared = 0
 
 /** Makes the server listen at this path. Replaces the socket of a dead process, but returns false if a live one listens there. */
@@ -72,7 +72,6 @@ function isServed(path: string): Promise<boolean> {
 /** The longest path of a unix socket: one byte less than `sun_path`, which has 108 bytes on Linux (unix(7)) and 104 on macOS. */
 export const socketPathBytesMax = process.platform === 'linux' ? 107 : 103
 
-/** Thrown if the path of a socket is too long. The message says how to get a shorter path. */
 export class SocketPathError extends Error {
   override readonly name = 'SocketPathError'
 }

@@ -7,7 +7,6 @@ import { newToken } from './token-file.ts'
 export interface ClassNotes {
   /** The key that signs what the pupils' phones store: their passes, and the receipts for their orders. */
   secret: string
-  /** How many phones have joined the class. */
   customers: number
 }
 
@@ -27,7 +26,7 @@ function fileIn(data: string): string {
   return join(data, 'class.json')
 }
 
-/** The state of a class. The pupils' phones and the page that the teacher projects get it as `class` events. */
+/** The live state of a classroom demo. The pupils' phones and the teacher's projected page get it as `class` events. */
 export interface ClassState {
   url: string
   customers: number
@@ -40,9 +39,8 @@ export interface ClassState {
   replicas: readonly ClassReplica[]
   last: { customer: number; name: string; number: number } | null
   recent: readonly { name: string; number: number }[]
-  /** The replicas that were killed or paused, the newest case first. */
   faults: readonly ClassFault[]
-  /** How many replicas the phones have killed in turns, and which customer has the turn. Null if they do not take turns. */
+  /** A game in which pupils take turns to kill replicas: the kills so far, and whose turn it is. Null if no game runs. */
   challenge: { kills: number; turn: number | null } | null
 }
 
@@ -53,7 +51,6 @@ export interface ClassReplica {
   orders: number
 }
 
-/** One replica that was killed or paused, and the consequences. */
 export interface ClassFault {
   id: number
   name: string

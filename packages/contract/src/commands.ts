@@ -22,7 +22,6 @@ import { quantityMax } from './limits.ts'
 import type { LoggedOrder } from './log-entry.ts'
 import type { ProductChanges, SalesPart } from './product-history.ts'
 
-/** How many commands a front-end or a catalog may send to the leader in one request. */
 export const commandsPerRequestMax = 1024
 
 /**
@@ -37,9 +36,8 @@ const Key = Type.String({
 /** The header `If-Match`: one or more versions of an order (`versionOf`), or `*`. */
 const Versions = Type.String({ pattern: '^[\\x20-\\x7e]{1,1000}$', description: 'versions of an order' })
 
-/** How many changes of a product one page of its history may have. */
 export const changesPerPageMax = 1000
-/** Where the next page begins: the index of a log entry, a hyphen, and the stock or the time before that entry. */
+/** A paging cursor: a log index, a hyphen, and the stock (for a product's history) or the time (for sales) before that entry. */
 const PageCursor = Type.String({
   pattern: '^[1-9][0-9]{0,15}-[0-9]{1,15}$',
   description: 'the next of the page before',
@@ -122,10 +120,10 @@ export interface PlainOrder extends Order {
 }
 
 /**
- * A question about orders or products, which the leader answers from its log. It asks for one order (`number` or `key`), the
- * changes of an order (`historyOf`) or of a product (`changesOf`), the sales between two days, or a page of the list of orders.
- * The page goes upwards from the order number `after`, or downwards from `before`. `spanOf` reads the days. Every
- * replica answers `titlesOf`, with a title or null for each name.
+ * A read-only query for the leader. It asks for one of these:
+ * - one order (`number` or `key`), or the history of an order (`historyOf`) or of a product (`changesOf`)
+ * - the sales between two days, or a page of orders: upwards from the number `after`, or downwards from `before`
+ * - the title, or null, of each product in `titlesOf`. Every replica answers this query, not only the leader.
  */
 export const OrderQuestion = Type.Union([
   strictObject({ number: OrderNumber, withKey: Type.Boolean() }),
@@ -162,7 +160,6 @@ export type OrderQuestion = Static<typeof OrderQuestion>
 
 export type SalesQuestion = Extract<OrderQuestion, { soldFrom: string }>
 
-/** A page of the list of orders. `next` is where the next page begins; null on the last page. */
 export interface OrderPage {
   orders: readonly LoggedOrder[]
   next: number | null
@@ -181,7 +178,7 @@ export interface OrderMoment {
   change?: OrderChange
 }
 
-/** The answer to each kind of question, by a member that only this kind has. */
+/** The answer type for each kind of query, keyed by a field that only this kind of query has. */
 interface Answers {
   number: PlainOrder | LoggedOrder | null
   key: LoggedOrder | null

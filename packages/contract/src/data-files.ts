@@ -2,7 +2,7 @@ import { lchown, open, readFile, rename, rm, stat, writeFile } from 'node:fs/pro
 import { dirname } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 
-/** The name of a file in the data folder. The file's date tells when `bazaar backup` last copied the shop. */
+/** A marker file in the data folder. Its modification time is the time of the last `bazaar backup`. */
 export const lastCopyFile = 'last-copy'
 
 /** While the data folder has this file, the log keeps its format, so that the shop can go back to an older release. */
@@ -15,14 +15,13 @@ export interface DocumentDisk {
   create(path: string, text: string | Uint8Array, mode: number): Promise<void>
   /** Resolves once the new name is on disk. */
   rename(from: string, to: string): Promise<void>
-  /** Removes a file. It is no error if the file is missing. */
   remove(path: string): Promise<void>
 }
 
 export const documentDisk: DocumentDisk = {
   read: path => readFile(path, 'utf8').catch(error => failNamed(error, path)),
   async create(path, text, mode) {
-    // Somebody may have put a link there, which would make the next line write into another file.
+    // Removes any old file or symbolic link first, so that the write creates a new file and never follows a link.
     await rm(path, { force: true })
     await writeFile(path, text, { mode, flush: true, flag: 'wx' })
     await giveToOwnerOfFolder(path)
@@ -48,7 +47,6 @@ export async function replaceFile(path: string, text: string | Uint8Array, mode 
     await disk.create(next, text, mode)
     await disk.rename(next, path)
   } catch (error) {
-    // An error of `remove` is ignored, because the first error tells what went wrong.
     await disk.remove(next).catch(() => {})
     throw error
   }
@@ -64,7 +62,7 @@ export async function syncFolder(path: string): Promise<void> {
   }
 }
 
-/** Throws the error with the path. The system leaves out the path if a file can be opened but not read. */
+/** Rethrows a file error with the path in its message. Node omits the path if a file can be opened but not read. */
 function failNamed(error: NodeJS.ErrnoException, path: string): never {
   if (error.path !== undefined) throw error
   throw Object.assign(new Error(`${error.message} ${path}`, { cause: error }), { code: error.code })
@@ -83,12 +81,12 @@ export async function readDocument<Data>(path: string, empty: Data): Promise<Dat
   }
 }
 
-/** How long a process may take to change a file. A change takes milliseconds, so after this time the process must have died. */
+/** A lock file that is older than this was left by a dead process, because changing a file takes only milliseconds. */
 const changeMaxMs = 5000
-/** How long to wait between two checks whether another process has finished its change. */
+/** How often to check whether another process has released the lock file. */
 const lookMs = 20
 
-/** Changes a small JSON file. During a change, `….tmp` exists, so the command line and the front-end wait for each other. */
+/** Edits a small JSON file under a lock file (`<path>.tmp`), because both the command line and the front-end may edit it. */
 export async function changeFile<Data extends object, Result>(
   path: string,
   read: () => Promise<Data>,

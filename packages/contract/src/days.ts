@@ -12,15 +12,15 @@ export type Zone = string | { readonly name: string; readonly since: number; rea
 
 export const zoneName = (zone: Zone): string => (typeof zone === 'string' ? zone : zone.name)
 
-/** The IANA zone in which to write a time. After a change westwards, the old zone stays until the new one has the shop's date. */
+/** The time zone in which to show a time. After a switch westwards, the old zone is used until the new one's date catches up. */
 function zoneAt(ms: number, zone: Zone): string {
   if (typeof zone === 'string') return zone
   return ms >= zone.since && dayOf(ms, zone.name) === dayOf(ms, zone) ? zone.name : zoneAt(ms, zone.before)
 }
 
-/** Makes a function that writes times, each in the zone that the shop had then. */
+/** Returns a function that formats a time in the time zone that the shop had at that time. */
 export function timeWriter(zone: Zone, language: string, options: Intl.DateTimeFormatOptions): (ms: number) => string {
-  // The formats are kept, because to make one takes much longer than to use it.
+  // A cache, because creating a `DateTimeFormat` is much slower than using it.
   const formats: Record<string, Intl.DateTimeFormat> = {}
   return ms => {
     const timeZone = zoneAt(ms, zone)
@@ -39,7 +39,7 @@ export const zoneRule = 'a time zone such as Europe/Berlin, America/New_York or 
 
 /** The usual spelling of an IANA time zone, such as `Europe/Berlin` for `europe/berlin`. Undefined if there is no such zone. */
 export function zoneNamed(typed: string): string | undefined {
-  // `Intl` also takes abbreviations, and reads them as few people mean them: BST is the time of Bangladesh.
+  // Rejects abbreviations, because `Intl` reads them in surprising ways: BST is Bangladesh, not British Summer Time.
   if (!/^(UTC|\w+\/.+)$/i.test(typed)) return undefined
   try {
     return new Intl.DateTimeFormat('en', { timeZone: typed }).resolvedOptions().timeZone
@@ -84,7 +84,7 @@ export function isDayOrMoment(text: string): boolean {
   return !Number.isNaN(ms) && new Date(ms).toISOString().startsWith(day) && !Number.isNaN(Date.parse(text))
 }
 
-/** The first ms of a span and the first ms after it, since 1970. A day `to` belongs to the span. A missing limit is infinite. */
+/** Converts two days or times to a range [start, end) in ms since 1970. A day `to` is included. A missing limit is infinite. */
 export function spanOf(from: string | undefined, to: string | undefined, zone: Zone): readonly [number, number] {
   const startOf = (text: string): number => (dayPattern.test(text) ? startOfDay(text, zone) : Date.parse(text))
   const start = from === undefined ? Number.NEGATIVE_INFINITY : startOf(from)

@@ -5,7 +5,6 @@ export interface ErrorBody {
   error: { code: number; reason: ErrorReason; message: string; leader?: string | null } & ErrorDetails
 }
 
-/** What an error tells programs, besides its reason. */
 export interface ErrorDetails {
   /** With `OUT_OF_STOCK`: the products without enough stock, and how much stock they have. */
   short?: readonly { name: string; stock: number }[]
@@ -57,7 +56,6 @@ export const statusOf = {
 
 export type ErrorReason = keyof typeof statusOf
 
-/** How many seconds a client should wait after a 503 or a 429 (`Retry-After`, RFC 9110, 10.2.3). */
 export const retryAfterSeconds = 1
 
 /** An error with a reason from `statusOf`. `packages/service` turns it into an HTTP answer. */
@@ -86,7 +84,6 @@ export class BazaarError extends Error {
     return { error: leader === undefined ? error : { ...error, leader } }
   }
 
-  /** The error in an answer's JSON, or null if the value is not an `ErrorBody`. */
   static from(body: unknown): BazaarError | null {
     const error = (body as Partial<ErrorBody> | null)?.error
     if (typeof error !== 'object' || error === null || !Object.hasOwn(statusOf, error.reason)) return null
@@ -100,7 +97,7 @@ export class ConnectionError extends Error {
   override readonly name = 'ConnectionError'
 }
 
-/** Ignores errors that can happen at any time: a process refused a request or did not answer. Throws every other error again. */
+/** For `catch` blocks: ignores an error response or a connection failure, which are expected. Rethrows any other error. */
 export function expectFailure(error: unknown): void {
   if (!(error instanceof BazaarError) && !(error instanceof ConnectionError)) throw error
 }

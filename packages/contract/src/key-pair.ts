@@ -1,9 +1,7 @@
 import { createPrivateKey, X509Certificate } from 'node:crypto'
 import { readFileSync } from 'node:fs'
 
-/**
- * The files of a server's certificate (followed by the certificates that vouch for it) and of its private key, both in PEM format.
- */
+/** The paths of a server's certificate chain and of its private key, both in PEM format. */
 export interface KeyPairFiles {
   cert: string
   key: string

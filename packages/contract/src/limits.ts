@@ -6,7 +6,6 @@ export const nameLengthMax = 255
 export const namePattern = `^[^\\p{Cc}\\p{Cs}]{1,${nameLengthMax}}$`
 /** How many products a shop or a list may have, on sale or not. Every process keeps all products in memory. */
 export const listedProductsMax = 100_000
-/** How many characters the name of a token may have. Longer names would not fit into lists and histories. */
 export const callerNameLengthMax = 32
 /** Matches the names that a token may have. Names that differ only in upper and lower case count as the same. */
 export const callerName = new RegExp(`^[A-Za-z0-9][A-Za-z0-9._-]{0,${callerNameLengthMax - 1}}$`)

@@ -39,7 +39,7 @@ export type Fact =
   | { type: 'restored'; lastOrder: number; position: number; since?: string; key: string }
   | OrderFact
 
-/** Begins a format of the log, or changes the time zone: then the command with the key `chosenBy` has chosen `zone` from `since` on. */
+/** Starts a new log format or, with `since`, changes the time zone. `chosenBy` is the idempotency key of the zone change. */
 interface FormatFact {
   type: 'format'
   version: number
@@ -68,7 +68,7 @@ export interface OrderFact {
   type: 'order'
   number: number
   state: OrderState
-  /** When the shop stops holding the units for the customer, or when it stopped. */
+  /** When the reservation of the units ends, or when it ended. */
   until: number
   at: number
   /** How many units this entry adds to the shop's totals of held, expired and returned units. */
@@ -79,16 +79,16 @@ export interface OrderFact {
   /** `stock` is how many units this entry adds to the stock of the product. */
   lines: readonly (OrderLine & { stock: number })[]
   created: number
-  /** The key of the command that made the order. Missing if it is the same as `key`. */
+  /** The idempotency key of the command that created the order. Missing if it is the same as `key`. */
   orderKey?: string
   /** `buy` or `sell` if the order was placed for a single product; otherwise missing. */
   plain?: Order['type']
   /** The index of the previous log entry about this order; missing if the order is new. */
   before?: number
-  /** What the client requested: the hold of a new order in seconds, or a change. */
+  /** What the client requested: for a new order, how many seconds to reserve the units (`hold`); otherwise a `change`. */
   hold?: number
   change?: OrderChange
-  /** Codes by which the shop finds the order. */
+  /** The shop owner's own order number and customer number, by which the order can be found. */
   reference?: string
   customer?: string
   /** Texts stored with the order. Early releases wrote `dataAt` instead, the index of an earlier entry that has the texts. */
@@ -96,7 +96,7 @@ export interface OrderFact {
   dataAt?: number
   extras?: readonly Extra[]
   refunded?: number
-  /** Whether the order is packed; missing if the shop packs without the list of orders to pack. */
+  /** Whether the order is packed for shipping; missing if the shop does not track packing. */
   packed?: boolean
   /** For each line: how many units this entry adds to the units that are paid but not packed. */
   toPack?: readonly number[]
@@ -107,8 +107,8 @@ export interface OrderFact {
 }
 
 /**
- * What a `format` entry has from format 4 on. `release` is the first release that reads the format. Releases up to 7007e95 never look
- * at the format, so `key` stops them with an error: a number stops those before 7007e95, and null stops 7007e95, too.
+ * Extra fields of a `format` entry. `release` is the first release that can read the format. Releases up to 7007e95 ignore the
+ * format version, so an invalid `key` makes them fail: a number stops those before 7007e95, and null stops 7007e95 too.
  */
 const formatMarks: Readonly<Record<number, Pick<FormatFact, 'release' | 'key'>>> = {
   4: { release: '7007e95', key: 4 },
@@ -125,7 +125,7 @@ export function keyIn(fact: Fact): string {
   return fact.type === 'noop' || fact.type === 'format' ? '' : fact.key
 }
 
-/** The lowest log format that allows this entry. The time `at` of `buy` and `sell` does not count: format 1 leaves it out. */
+/** The oldest log format that can store this entry. Ignores the time `at` of `buy` and `sell`, which format 1 simply omits. */
 export function formatOf(fact: Fact): number {
   switch (fact.type) {
     case 'order':
@@ -171,7 +171,6 @@ export function isSale({ state, before, change, paid }: OrderFact): boolean {
   return state === 'placed' && (before === undefined || (change?.state === 'placed' && paid === undefined))
 }
 
-/** Whether the order is paid and not packed yet. */
 export function isToPack({ state, packed }: { state: OrderState; packed?: boolean | undefined }): boolean {
   return state === 'placed' && packed === false
 }
@@ -208,7 +207,6 @@ export interface LoggedOrder extends OrderRecord {
   dataAt?: number
 }
 
-/** The order in an entry, with the time and the index of the entry; null if the entry is not about an order. */
 export function loggedOrderOf(entry: LogEntry): LoggedOrder | null {
   const record = orderRecordOf(entry)
   if (record === null) return null

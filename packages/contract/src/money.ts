@@ -1,6 +1,5 @@
 import type { Extra, OrderDetails, OrderLine } from './api.ts'
 
-/** How many decimals a price may have. Most prices have two. */
 const decimalsMax = 9
 
 /**
@@ -44,7 +43,6 @@ export function amountText(amount: number): string {
   return amount.toFixed(Math.max(2, Math.min(decimals.length, 3)))
 }
 
-/** How many decimals prices have if the shop has set no currency. */
 const usualDecimals = 2
 
 /** How many decimals prices have in a currency (a code of ISO 4217, such as EUR); null if the currency does not exist. */

@@ -1,15 +1,14 @@
-/** A jump in the positions: the log entry `index` has the position `position`, and later entries count on from there. */
+/** A jump in the event ids (positions), as after a restore: from the log entry `index` on, ids count from `position`. */
 export interface PositionStep {
   readonly index: number
   readonly position: number
-  /** The day before which finished orders were put away, if that caused the jump. */
+  /** Set if `restore --since` caused the jump: orders that were finished before this day were dropped from the log. */
   readonly since?: string
 }
 
 /**
- * Gives each log entry a position, which readers of events get as the id of an event. Until the shop is restored from a copy, the
- * position of an entry is its index. After a restore, positions continue at a higher number. Otherwise, readers who already had
- * events that are newer than the copy would miss the next events.
+ * Maps log indexes to positions, the event ids that clients see. The two are equal until the shop is restored from a backup.
+ * Then positions jump ahead, or clients that had seen events newer than the backup would miss the next events.
  */
 export class Positions {
   readonly steps: PositionStep[]
@@ -22,7 +21,7 @@ export class Positions {
     if (since !== undefined || position !== this.of(index)) this.steps.push({ index, position, ...(since && { since }) })
   }
 
-  /** The day before which finished orders were put away; undefined if the shop has all its orders. */
+  /** The day of `restore --since`: orders finished before it were dropped. Undefined if the shop has all its orders. */
   get since(): string | undefined {
     return this.steps.findLast(({ since }) => since)?.since
   }

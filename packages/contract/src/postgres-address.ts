@@ -3,10 +3,10 @@ const example = 'postgres://user:password@host:5432/name'
 const form = /^(postgres(?:ql)?:\/\/(?:[^/?#]*@)?)([^/?#@]*)((?:\/[^?#@]*)?(?:\?\w+=[^#]*)?)$/
 const server = /^(\[[^\]]*\]|[^:]*)(:\d+)?$/
 const halfEncoded = /%(?![0-9a-f]{2})/i
-/** Finds a password as somebody typed it, or as `compose.yaml` puts it into an address. It ends at the last `@`. */
+/** Matches user and password in a database URL, even if the password is not percent-encoded: it ends at the last `@`. */
 const typed = /^(postgres(?:ql)?:\/\/[^/?#@:]+:)(.+)(?=@[^@]*$)/
 
-/** Makes one address for each server, because node-postgres accepts only one. The Error it may throw hides the password. */
+/** Splits a URL with several hosts into one URL each, as node-postgres takes only one. Its errors never show the password. */
 export function serversOf(url: string): string[] {
   const encoded = url.replace(typed, (_, user, password) => user + password.replace(/[/?#@]/g, encodeURIComponent))
   const [, start = '', hosts = '', end] = form.exec(url) ?? form.exec(encoded) ?? []

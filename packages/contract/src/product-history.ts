@@ -21,7 +21,6 @@ export const ProductChange = Type.Object({
 })
 export type ProductChange = Static<typeof ProductChange>
 
-/** A page of a product's changes, the newest first. `next` is where the next page begins; null on the last page. */
 export interface ProductChanges {
   changes: readonly ProductChange[]
   next: string | null
@@ -38,7 +37,6 @@ export interface Sale extends Pick<OrderLine, 'name' | 'price'> {
 export interface SalesPart extends ExtrasOfDays {
   sales: readonly Sale[]
   refunded: number
-  /** Only there if the question asked for payments. */
   payments?: readonly Payment[]
   next: string | null
 }
@@ -52,7 +50,7 @@ export const Payment = Type.Object({
   lines: Type.Array(Type.Object({ name: Name, quantity: Type.Integer({ minimum: 0 }) })),
   extras: Type.Array(Extra),
   amount: Type.Number(),
-  /** The order's texts as they are today. Only for tokens with the right `orders`. */
+  /** The order's custom text fields as they are today. Only for tokens with the permission `orders`. */
   data: Type.Optional(OrderData),
 })
 export type Payment = Static<typeof Payment>
@@ -67,7 +65,6 @@ export const ProductSales = Type.Object({
 })
 export type ProductSales = Static<typeof ProductSales>
 
-/** The sum of all extras with the same title, within the requested days. */
 export const ExtraSales = Type.Object({ title: Type.String(), total: Type.Number() })
 export type ExtraSales = Static<typeof ExtraSales>
 

@@ -1,6 +1,6 @@
 /** Invisible characters: soft hyphens, zero-width spaces, byte-order marks, and marks that change the direction of text. */
 const invisible = /[\u00ad\u061c\u180e\u200b\u200e\u200f\u202a-\u202e\u2060-\u206f\ufeff]/g
-/** Matches zero-width joiners that have no effect, because they stand next to letters of these scripts. Others combine emoji. */
+/** Matches zero-width joiners that have no visible effect, such as those next to Latin letters. Joiners within emoji stay. */
 const idleJoiners = new RegExp(
   ['(?<![^X])[\u200c\u200d]+', '[\u200c\u200d]+(?![^X])']
     .join('|')
@@ -12,7 +12,7 @@ const ascii = /^[\0-\x7f]*$/
 /** Matches ASCII names without spaces at the ends. Most names are like this, and `productName` does not change them. */
 const usual = /^[\x21-\x7e](?:[\x20-\x7e]*[\x21-\x7e])?$/
 
-/** The usual form of a product's name: Unicode NFC, with plain spaces, none at the ends, and no invisible characters. */
+/** Normalizes a product's name: Unicode NFC, plain spaces, none at the ends, and no invisible characters. */
 export function productName(text: string): string {
   if (usual.test(text)) return text
   const visible = text.replace(invisible, '').replace(/\p{Z}/gu, ' ').normalize('NFC')
@@ -29,9 +29,7 @@ export function folded(text: string): string {
 /** The last number in a code, because people search for `8812` to find `WEB-8812`. Undefined if the code is only a number. */
 export const numberIn = (code: string): string | undefined => /\D(\d{3,})\D*$/.exec(code)?.[1]
 
-/**
- * Characters that break a line, move the cursor of a terminal or change the direction of text. Text of customers may contain them.
- */
+/** Characters that break a line, move a terminal's cursor or change the text direction. Customers' text may contain them. */
 export const unfitCharacter = /[\p{Cc}\u2028-\u202e\u2066-\u2069]/gu
 
 interface Titled {

@@ -5,7 +5,6 @@ import { quantityMax } from './limits.ts'
 import { priceDecimals } from './money.ts'
 import { serversOf } from './postgres-address.ts'
 
-/** The largest values that some settings may have. They are exported, because other parts of the project check them as well. */
 export const replicasMax = 9
 export const catalogsMax = 9
 export const cacheEntriesMax = 1_000_000
@@ -39,7 +38,7 @@ export const frontendSettings = {
   ),
   catalogs: number('N', 'how many catalog processes', 1, 1, catalogsMax),
   cache: number('N|off', 'how many products the cache holds', 10, 0, cacheEntriesMax),
-  /** Null if the user does not give this setting. The shop then does the same as at its last start. */
+  /** Who may order. Null if the option is not given; the shop then keeps the value from its last start. */
   orders: choice(
     ['open', 'token'],
     'who may order one product and read that order: everybody (open), or only people with a token; later starts keep this setting',
@@ -227,12 +226,11 @@ function fileOf(words: string): string | undefined {
   return words === '' ? undefined : resolve(words)
 }
 
-/** Returns undefined, which means a mistake, for an empty text: shells pass one if a variable is not set. */
+/** Rejects an empty text by returning undefined. Shells pass an empty text if a variable is not set. */
 function notEmpty(words: string): string | undefined {
   return words === '' ? undefined : words
 }
 
-/** Reads an integer; undefined for any other text. If 0 is allowed, the user may write `off` instead. */
 function integer(words: string, min: number, max: number): number | undefined {
   const value = words === 'off' && min === 0 ? 0 : words.trim() === '' ? Number.NaN : Number(words)
   return Number.isInteger(value) && value >= min && value <= max ? value : undefined

@@ -1,4 +1,4 @@
-/** Lets callers share a call of a function. A call that is running may return old data, so new callers share the next call. */
+/** Merges concurrent calls of a function into one. Callers never join a running call, which may be stale, but share the next. */
 export class SharedCall<Result> {
   readonly #call: () => Promise<Result>
   #current: Promise<unknown> = Promise.resolve()
@@ -8,7 +8,6 @@ export class SharedCall<Result> {
     this.#call = call
   }
 
-  /** Returns the result of the next call, which begins only after this moment. */
   result(): Promise<Result> {
     this.#next ??= this.#after(this.#current)
     return this.#next

@@ -22,13 +22,13 @@ export interface OrderStatus {
   isOpening?: true
   /** The shop's time zone as an IANA name. Missing while the log has none: the machine's time zone counts then. */
   zone?: string
-  /** The same zone with the zones before it. Missing if nobody has chosen a zone. */
+  /** The current time zone together with the shop's earlier zones. Missing if nobody has chosen a zone. */
   chosenZone?: Zone
   /** The latest time in the log, in ms since 1970, if the replica's clock has not reached it yet. */
   datedUntil?: number
   /** What may be wrong with the clock or the time zone, and what to do. */
   clockWarning?: string
-  /** Only in a shop that was restored from a copy: how the positions of events differ from the indexes of log entries. */
+  /** Only in a shop that was restored from a backup: the jumps by which event ids differ from log indexes. */
   steps?: readonly PositionStep[]
   diskFull: boolean
   /** Only in a shop with PostgreSQL: whether the database has just confirmed that this replica leads. */
@@ -50,12 +50,10 @@ export interface Ballot {
   why?: 'lacks entries' | 'has a leader' | 'voted already'
 }
 
-/** The answer to `GET /status` of a catalog. */
 export interface CatalogStatus {
   name: string
   appliedIndex: number
   products: number
-  /** The same counts of units as in `OrderStatus`, up to the log entry `appliedIndex`. */
   units: OrderStatus['units']
   /** True when the catalog has read the whole log, and the log has the first products of the shop. */
   ready: boolean

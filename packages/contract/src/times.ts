@@ -1,18 +1,18 @@
 import { type Zone, zoneName } from './days.ts'
 import type { LogEntry } from './log-entry.ts'
 
-/** Two times that differ by more than this, in ms, come from a wrong clock. Less happens between any two machines. */
+/** A time difference above this many ms means a wrong clock. Smaller differences are normal between machines. */
 export const jumpMinMs = 60_000
-/** How many of the latest steps back in time are remembered. */
+/** How many backward jumps of the clock are remembered. */
 const stepsBackMax = 1000
 
-/** An entry with the time `to` has followed an entry with the much later time `from`: somebody has set a clock back. */
+/** A backward jump of the clock: a log entry with the time `from` is followed by one with the much earlier time `to`. */
 interface StepBack {
   readonly from: number
   readonly to: number
 }
 
-/** A `clock` entry, with the steps back from its future that the log has before it, sorted by `from`. */
+/** A `clock` log entry, which says that the true time is `at`. `steps` are the earlier backward jumps across `at`, by `from`. */
 interface Correction {
   readonly index: number
   readonly at: number
@@ -20,17 +20,17 @@ interface Correction {
 }
 
 /**
- * What the log says about the shop's time zone and its clock. All times are in ms since 1970.
+ * Tracks the shop's time zone and clock corrections from the log. All times are in ms since 1970.
  *
- * After a clock was ahead, entries have times in the future, and entries never change. So the owner adds a `clock` entry, which
- * says what time it is. Readers then replace each later time before that entry: by the first right time that followed in the log.
+ * A clock that ran ahead leaves future times in the log, which cannot be edited. So the owner appends a `clock` entry with the
+ * true time. Readers then replace each future time in earlier entries with the first correct time that follows it in the log.
  */
 export class Times {
-  /** Null before format 3. */
+  /** The shop's time zone. Null in a log before format 3, which stores no zone. */
   zone: Zone | null = null
-  /** For the key of each command that has chosen a time zone, that zone. These keys are never forgotten. */
+  /** The time zone that each command has set, by the command's idempotency key. These keys never expire. */
   readonly zoneOfKey = new Map<string, string>()
-  /** The latest time of an order, or of a change of the zone; 0 if there is none. The books never go back behind this time. */
+  /** The latest time of an order or of a time zone change in the log; 0 if there is none. */
   latest = 0
   #previous = 0
   readonly #stepsBack: StepBack[] = []
@@ -61,12 +61,12 @@ export class Times {
     this.latest = Math.max(this.latest, since)
   }
 
-  /** Whether a `clock` entry follows the entry with this index. */
+  /** Whether the log has a clock correction after the entry with this index. */
   isBeforeCorrection(index: number): boolean {
     return index < (this.#corrections.at(-1)?.index ?? 0)
   }
 
-  /** What counts in place of a time that the entry with this index has. */
+  /** Corrects a time from the log entry `index`, in case the clock was ahead when the entry was written. */
   rightTime(index: number, written: number): number {
     let ms = written
     for (const { index: place, at, steps } of this.#corrections) {
@@ -75,7 +75,7 @@ export class Times {
     return ms
   }
 
-  /** The entry with the times that count. The end of a running hold stays, because it may well be in the future. */
+  /** The log entry with corrected times. The expiry of an open reservation is left alone, because it belongs in the future. */
   corrected(entry: LogEntry): LogEntry {
     if (!this.isBeforeCorrection(entry.index) || !('at' in entry) || entry.at === undefined) return entry
     const right = (ms: number): number => this.rightTime(entry.index, ms)
@@ -86,7 +86,7 @@ export class Times {
   }
 }
 
-/** The zone as if none of its changes had been made later than `at`. */
+/** A copy of the zone in which every change that is dated after `at` is moved back to `at`. */
 function changedBy(at: number, zone: Zone): Zone {
   return typeof zone === 'string' ? zone : { ...zone, since: Math.min(zone.since, at), before: changedBy(at, zone.before) }
 }

@@ -39,7 +39,6 @@ export function readLastUse(data: string): Promise<Record<string, string>> {
   return readDocument(lastUseFile(data), {}).catch(() => ({}))
 }
 
-/** The digest of a token. Tokens are long and random, so nobody can compute the token from it. */
 export function digestOf(token: string): string {
   return hash('sha256', token)
 }
@@ -48,7 +47,7 @@ export async function readTokens(data: string): Promise<StoredToken[]> {
   return (await readDocument(tokenFile(data), { tokens: [] })).tokens
 }
 
-/** Makes a token, which nobody can read later. Throws BazaarError INVALID for a wrong or taken name, or too many tokens. */
+/** Creates and returns a token; only its digest is stored. Throws INVALID for a bad or taken name, or too many tokens. */
 export function addToken(data: string, name: string, may: readonly TokenRight[], isPerson = false): Promise<string> {
   if (!callerName.test(name)) {
     const rule = 'letters, digits, ".", "_" and "-", at most 32, a letter or digit first'
