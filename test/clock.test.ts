@@ -1,60 +1,11 @@
-import { readFileSync, renameSync, writeFileSync } from 'node:fs'
+import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t, { type Test } from 'tap'
 import { PostgresServer } from '../packages/lab/src/bench/against/postgres-server.ts'
-import { OperatedShop } from './operated-shop.ts'
+import { DatedShop } from './dated-shop.ts'
 import { complaints, launchBrowser, openPage, violations } from './page-browser.ts'
 import { eventually } from './patience.ts'
 import { postgresMissing } from './postgres-pair.ts'
-
-/** A shop on a machine in UTC, all of whose processes and commands go by a clock that the test sets. */
-class DatedShop extends OperatedShop {
-  constructor(t: Test, time: string, variables: Record<string, string> = {}) {
-    super(t)
-    const [clock, node] = [join(this.folder, 'clock.mjs'), join(this.folder, 'node')]
-    writeFileSync(node, `#!/bin/sh\nexec '${process.execPath}' --import '${clock}' "$@"\n`, { mode: 0o755 })
-    writeFileSync(
-      clock,
-      `import { readFileSync } from 'node:fs'
-      const { now } = Date
-      Date.now = () => now() + Number(readFileSync(${JSON.stringify(join(this.folder, 'offset'))}, 'latin1'))
-      process.execPath = ${JSON.stringify(node)}`,
-    )
-    Object.assign(this.variables, { TZ: 'UTC', BAZAAR_RESTOCK: 'off', NODE_OPTIONS: `--import ${clock}` }, variables)
-    this.setClock(time)
-  }
-
-  setClock(time: string): void {
-    writeFileSync(join(this.folder, 'next'), String(Date.parse(time) - Date.now()))
-    renameSync(join(this.folder, 'next'), join(this.folder, 'offset'))
-  }
-
-  /** Places an order, and returns its number. */
-  async buy(key: string, more: object = { name: 'Tux', quantity: 1 }): Promise<number> {
-    const { data, text } = await this.ask('POST', '/orders', more, { 'idempotency-key': key })
-    if (data === undefined) throw new Error(text)
-    return data.number
-  }
-
-  /** For each day, the numbers of the orders that its books have. */
-  books(...days: string[]): Promise<number[][]> {
-    const read = async (day: string) => (await this.ask('GET', `/sales?from=${day}&payments`)).payments
-    return Promise.all(days.map(async day => (await read(day)).map(({ order }: { order: number }) => order)))
-  }
-
-  /** For each day, the numbers of the orders that were made on it. */
-  lists(...days: string[]): Promise<number[][]> {
-    const read = async (day: string) => (await this.ask('GET', `/orders?from=${day}&to=${day}`)).data
-    return Promise.all(days.map(async day => (await read(day)).map(({ number }: { number: number }) => number)))
-  }
-
-  zone(): Promise<string> {
-    return eventually('a leader tells its zone', async () => {
-      const { replicas } = (await this.ask('GET', '/cluster')).data
-      return replicas.find(({ role }: { role: string }) => role === 'leader')?.zone
-    })
-  }
-}
 
 const held = { lines: [{ name: 'Tux', quantity: 1 }], hold: 600 }
 
