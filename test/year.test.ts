@@ -147,7 +147,10 @@ t.test('after a year of upgrades, dumps, clocks, certificates, users and moves, 
   git('clone', '--quiet', root, shop.clone)
   checkOut('b636a80')
   await shop.up('--orders', 'token')
-  const clients = new Clients(shop.url, (await shop.must('token', 'add', 'checkout', '--may', 'orders')).trim())
+  const token = (await shop.must('token', 'add', 'checkout', '--may', 'orders')).trim()
+  const signed = { authorization: `Bearer ${token}` }
+  await eventually('the shop knows the token', async () => (await shop.ask('GET', '/orders', undefined, signed)).status === 200)
+  const clients = new Clients(shop.url, token)
   t.teardown(async () => {
     await clients.stop()
     database.end()
@@ -155,13 +158,12 @@ t.test('after a year of upgrades, dumps, clocks, certificates, users and moves, 
   clients.start()
 
   const month = async (day: string, name: string, story: (t: Test) => Promise<unknown>) => {
-    if (!t.passing()) throw new Error('the year cannot go on')
     await t.test(`${day}: ${name}`, async t => {
       shop.setClock(`${day}T12:00Z`)
       await clients.haveBought()
       await story(t)
       await clients.haveBought()
-      t.strictSame(clients.faults, [])
+      t.strictSame(clients.faults.splice(0).slice(0, 3), [])
     })
   }
   const withoutRepeats = async (t: Test, work: () => Promise<unknown>) => {
