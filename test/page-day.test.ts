@@ -73,13 +73,15 @@ t.test('a second click does not hit the button that the first one has brought', 
 
 /** Types a code and Enter as fast as a scanner does, however busy this machine is. */
 const scan = (page: Page, code: string) =>
-  page.evaluate(`for (const key of [...${JSON.stringify(code)}, 'Enter']) {
+  page.evaluate(`{ const timeStamp = { value: performance.now() }
+  for (const key of [...${JSON.stringify(code)}, 'Enter']) {
     const field = document.activeElement
-    const isTaken = field.dispatchEvent(new KeyboardEvent('keydown', { key, bubbles: true, cancelable: true }))
+    const event = new KeyboardEvent('keydown', { key, bubbles: true, cancelable: true })
+    const isTaken = field.dispatchEvent(Object.defineProperty(event, 'timeStamp', timeStamp))
     if (!isTaken || key === 'Enter' || !field.matches('input')) continue
     field.value += key
     field.dispatchEvent(new InputEvent('input', { bubbles: true }))
-  }`)
+  } }`)
 
 const orderOn = async (page: Page): Promise<number> => {
   const heading = page.getByRole('heading', { name: /^Order \d+$/ })
@@ -404,7 +406,7 @@ const wordsFor = (english: string): string => german[english] ?? english
 /** Packs what the phone shows, with a scanner, until nothing is left. Tells which orders those were. */
 async function packAll(page: Page, isOver: () => boolean): Promise<number[]> {
   const packed: number[] = []
-  for (;;) {
+  while (!page.isClosed()) {
     const heading =
       (await page
         .getByRole('heading', { level: 1 })
@@ -421,6 +423,7 @@ async function packAll(page: Page, isOver: () => boolean): Promise<number[]> {
       for (let unit = 0; unit < quantity; unit++) await scan(page, name)
     await page.getByRole('button', { name: wordsFor('Packed, next order') }).click()
   }
+  return packed
 }
 
 t.test(
