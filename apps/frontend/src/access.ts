@@ -15,15 +15,15 @@ import { aboutOf, type Need } from './routes/about.ts'
 
 type Right = TokenRight | 'owner'
 
-/** Somebody in a class: the number of a customer, or `wall` for the page that the teacher projects. */
+/** A participant in a classroom demo: a customer's number, or `wall` for the page that the teacher projects. */
 export type Visitor = number | 'wall'
 
-/** The sender of a request, as its token says. */
+/** The sender of a request, identified by its token. */
 export interface Caller {
   /** The name of the token; undefined for the owner and for people without a token. */
   readonly by?: string
   readonly may: readonly Right[]
-  /** When the token stops working, in ms since 1970. Only a token that was replaced by a new one has this time. */
+  /** When the token expires, in ms since 1970. Only set for an old token that was replaced by a new one. */
   readonly until?: number
   readonly session?: string
   readonly visitor?: Visitor
@@ -38,18 +38,17 @@ export interface StoredSession {
   /** The name of the token whose rights the session has; null for the owner's token. */
   readonly name: string | null
   readonly since: number
-  /** What kind of device it is, such as a phone or a tablet. */
   readonly device?: string
-  /** True for the page that the teacher projects in a class. It may kill replicas, but has no rights of the owner or a token. */
+  /** True for the teacher's projected page in a classroom demo. That page may kill replicas, but has no other rights. */
   readonly isWall?: true
   endedAt?: number
 }
 
 export interface Openness {
   readonly ordersNeedToken?: boolean
-  /** True if the shop sells the owner's own products, and not the samples. Only people with a token may then give units back. */
+  /** True if the shop sells the owner's products instead of the samples. Returning units then needs a token. */
   readonly hasOwnProducts?: boolean
-  /** True if the shop is for a class. Customers without a token then order one unit at a time, and cannot give units back. */
+  /** True in a classroom demo. Customers without a token then order one unit at a time, and cannot return units. */
   readonly isOfClass?: boolean
 }
 
@@ -58,23 +57,22 @@ const anybody: Caller = { may: [] }
 /** Matches `Bearer` in upper or lower case (RFC 9110, 11.1) and the token after it. Some programs send no token after it. */
 const bearer = /^bearer(?![\w-])\s*(.*)$/i
 
-/** Knows who may do what: the owner everything, each token its rights, and people without a token what the shop allows everybody. */
+/** Authenticates requests and checks their rights. The owner may do everything; each other token has its own list of rights. */
 export class Access {
   readonly #openness: Openness
-  /** The callers by the digests of their tokens. How long a search among digests takes tells nobody anything about a token. */
+  /** The callers by the hash of their token. Looking up a hash keeps timing attacks from revealing the token. */
   #callers: ReadonlyMap<string, Caller> = new Map()
   ownerDigest = ''
   #ended: ReadonlyMap<string, number> = new Map()
-  /** Called for each request with a token that has a name. The owner's token has none. */
+  /** Called with the token's name for each request that uses a token other than the owner's. */
   onUse: (name: string) => void = () => {}
-  /** Reads the tokens from the data folder and passes them to `admit`. */
+  /** Loads the tokens from the data folder into this object. */
   read: () => Promise<void> = async () => {}
   readonly #reading = new SharedCall(() => this.read())
-  /** Whether the shop has a store, where customers pay. All other orders then need a token, so that nobody skips the payment. */
+  /** Whether the shop has an online store. Orders outside its checkout then need a token, so that nobody skips the payment. */
   sellsInStore: () => boolean = () => false
   visitorWith: (pass: string) => Visitor | null = () => null
 
-  /** Without `ownerToken`, nobody has the rights of the owner. */
   constructor(ownerToken: string | undefined, openness: Openness = {}) {
     this.#openness = openness
     this.admit(ownerToken, [])
@@ -84,7 +82,7 @@ export class Access {
     return this.#openness.ordersNeedToken === true || this.sellsInStore()
   }
 
-  /** From now on these tokens and sessions work, and no others. */
+  /** Replaces all valid tokens and sessions. */
   admit(ownerToken: string | undefined, tokens: readonly StoredToken[], sessions: readonly StoredSession[] = []): void {
     const callers = new Map<string, Caller>()
     for (const { name, may, digest, old } of tokens) {
@@ -105,7 +103,7 @@ export class Access {
     this.#ended = ended
   }
 
-  /** Reads the tokens in the data folder again. Resolves when all changes there have taken effect. */
+  /** Reloads the tokens from the data folder. Resolves when they are in effect. */
   renew(): Promise<void> {
     return this.#reading.result()
   }
@@ -114,14 +112,13 @@ export class Access {
     return this.#callerWith(digest) !== undefined
   }
 
-  /** The sender of a request, by its header `Authorization: Bearer <token>` (RFC 6750). */
   callerOf(request: Pick<FastifyRequest, 'headers'>): Caller {
     const caller = this.#known(request) ?? anybody
     if (caller.by !== undefined) this.onUse(caller.by)
     return caller
   }
 
-  /** Whether the request has a token that works now, or the pass of a phone in a class. */
+  /** Whether the request has a valid token, or the pass that a phone gets in a classroom demo. */
   isSignedIn(request: Pick<FastifyRequest, 'headers'>): boolean {
     return this.#known(request) !== undefined
   }
@@ -142,7 +139,7 @@ export class Access {
     throw this.#unauthorized(request, reply)
   }
 
-  /** The state of the processes. If orders need a token, people without a token do not see how many orders there are. */
+  /** Returns the cluster status for this caller. If ordering needs a token, anonymous callers do not see order counts. */
   shown(status: ClusterStatus, { may }: Caller = anybody): object {
     if (!this.ordersNeedToken || may.length > 0) return status
     const secret = new Set(['orders', 'units', 'lastIndex', 'commitIndex', 'appliedIndex', 'steps'])
@@ -151,7 +148,7 @@ export class Access {
     return { ...status, replicas: without(status.replicas), catalogs: without(status.catalogs) }
   }
 
-  /** Whether the caller may give units of this product back. Without a token: only samples, if orders need no token either. */
+  /** Whether the caller may sell this product back to the shop. Anonymous callers may only do so with sample products. */
   maySell(name: string, request: FastifyRequest): boolean {
     const { hasOwnProducts, isOfClass } = this.#openness
     const isOpen = !hasOwnProducts && !isOfClass && !this.ordersNeedToken
@@ -164,8 +161,8 @@ export class Access {
   }
 
   /**
-   * Checks the token of each request before its body is read, for all routes that are added later. A request with an unknown
-   * token is refused. Otherwise, a checkout program whose token has expired would order as a stranger.
+   * Adds a token check to all routes that are registered later; it runs before the body is read. An unknown token is refused,
+   * because a client with an expired token would otherwise order anonymously without noticing.
    */
   guard(app: Service): void {
     app.addHook('onRoute', route => {
@@ -176,7 +173,7 @@ export class Access {
         if (rights.length > 0) this.need(rights, request, reply)
       }
       const ask = (request: FastifyRequest, reply: FastifyReply, done: (error?: Error) => void): void => {
-        // An unknown token may be new, so the tokens are read again. Most requests have no token, and do not wait for this.
+        // An unknown token may have just been created, so reload the tokens before refusing it.
         if (request.headers.authorization !== undefined && this.#isUnknown(request)) {
           const checked = this.renew().then(() => check(request, reply))
           checked.then(() => done(), done)
@@ -208,7 +205,7 @@ export class Access {
     return caller?.until !== undefined && caller.until < Date.now() ? undefined : caller
   }
 
-  /** Whether the request has a `Bearer` token that the shop does not know. Other kinds of sign-in are meant for a proxy. */
+  /** Whether the request has an unknown `Bearer` token. Other schemes, such as `Basic`, are meant for a proxy and ignored. */
   #isUnknown(request: FastifyRequest): boolean {
     return bearer.test(request.headers.authorization ?? '') && this.#known(request) === undefined
   }

@@ -20,9 +20,9 @@ export interface FrontendSettings {
   currency: string
   /** The socket of the supervisor, which can kill processes; null if the shop's page may not do this. */
   supervisorSocket: string | null
-  /** Returns the address that the phones of a class open; null if the shop is not for a class. */
+  /** Returns the URL that students open on their phones in a classroom demo; null in other shops. */
   phonesUrl: (() => string) | null
-  /** Only in a shop on several machines: the number of this one. Its replica, catalog and front-end have this number. */
+  /** The number of this machine, if the shop runs on several. Machine 2 runs `order-2`, `catalog-2` and so on. */
   machine?: number | undefined
   guard: Partial<GuardSettings>
 }
@@ -32,9 +32,8 @@ interface GuardSettings extends SettingValues<typeof frontendSettings> {
   keyPair: KeyPairFiles | null
 }
 
-/** Everything that routes may need. */
 export interface AppParts extends FrontendSettings {
-  /** The store where customers order and pay; null in a class, and in tests that need no store. */
+  /** The online store where customers order and pay; null in a classroom demo and in some tests. */
   services: StoreServices | null
   cache: Cache
   commands: CommandSender

@@ -19,7 +19,6 @@ import { storeHead, storeRoutes } from './routes/store.ts'
 import { tokenRoutes } from './routes/tokens.ts'
 import { processRoutes, SupervisorClient } from './supervisor.ts'
 
-/** How many connections clients may have open at once. */
 export const publicConnectionsMax = 10_000
 
 export function buildPublicApp(parts: AppParts): Service {
@@ -53,7 +52,7 @@ export function buildPublicApp(parts: AppParts): Service {
     checkoutRoutes(app, parts, parts.services)
   }
   pageRoutes(app, parts)
-  // The short address `/` is for customers: the phones of a class, or the visitors of the store.
+  // `/` shows the online store if there is one, or else the shop's page. A classroom demo has its own page there.
   if (phonesUrl === null) servePage(app, '/', () => (parts.services?.store.exists ? 'store' : 'page'), storeHead(parts.services))
   servePage(app, '/shop', () => 'page')
   if (supervisorSocket !== null) {
@@ -65,7 +64,7 @@ export function buildPublicApp(parts: AppParts): Service {
   return app
 }
 
-/** Makes the app on the internal socket. It tells other processes on this machine the state and the metrics of this front-end. */
+/** Builds the server on the internal socket, from which other local processes read this front-end's status and metrics. */
 export function buildInternalApp(
   { name, cache, commands, events, hooks, requests }: Omit<AppParts, 'metrics'>,
   status: () => FrontendStatus,

@@ -3,7 +3,7 @@ import { type Ballot, BazaarError, elsewhere, type FrontendStatus, type OrderSta
 import type { Cache } from './lookups/cache.ts'
 import { standbyError } from './retry.ts'
 
-/** How long a process may take to tell its state. After that it is shown as down. */
+/** The timeout for a process's status. A process that misses it is shown as down. */
 export const clusterStatusTimeoutMs = 300
 
 export interface ClusterParts {
@@ -14,11 +14,11 @@ export interface ClusterParts {
   leader: KnownLeader
 }
 
-/** Whether a PostgreSQL database keeps the orders. Only then does the state of a replica have the member `confirmed`. */
+/** Whether the orders are stored in PostgreSQL. Only then does a replica's status have the field `confirmed`. */
 export const areInDatabase = (up: readonly Pick<OrderStatus, 'confirmed'>[]): boolean =>
   up.some(({ confirmed }) => confirmed !== undefined)
 
-/** Asks all processes of the shop for their state. Requests that come in the meantime share the answer. */
+/** Collects the status of all processes of the shop. Concurrent callers share one result. */
 export class ClusterOverview {
   readonly #parts: ClusterParts
   #asking: Promise<ClusterStatus> | null = null
@@ -60,7 +60,7 @@ export class ClusterOverview {
     }
   }
 
-  /** Returns, for each replica, how it has answered the other replicas that asked for its vote to become the leader. */
+  /** Returns the votes that each replica has granted or refused in leader elections. */
   async votes(): Promise<Record<string, readonly Ballot[]>> {
     const asked = Array.from(this.#parts.replicas, async ([name, replica]) => {
       return [name, await replica.votes({ timeoutMs: clusterStatusTimeoutMs }).catch(() => [])] as const

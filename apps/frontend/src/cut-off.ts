@@ -5,12 +5,12 @@ import type { FrontendSettings } from './app-parts.ts'
 import { CutOffError } from './retry.ts'
 
 const lookMs = 100
-/** How long a machine that reaches most replicas may find no leader. After this time, the leader is on a machine out of reach. */
+/** If this machine reaches most replicas but finds no leader for this long, it assumes that it is cut off from the leader. */
 const leaderlessMaxMs = 1500
 
 type Shop = FrontendSettings & { replicas: Replicas<'status'> }
 
-/** Sets `leader.cutOff` while this machine cannot reach the rest of its shop, so that its customers can go elsewhere at once. */
+/** Sets `leader.cutOff` while this machine cannot reach the shop's other machines, so that requests fail at once. */
 export async function watchForCutOff({ data, machine, replicas }: Shop, leader: KnownLeader, signal: AbortSignal) {
   let ledAtMs = performance.now()
   while (!signal.aborted) {

@@ -3,18 +3,18 @@ import type { FeedListener } from './lookups/feed.ts'
 
 /** How many readers `GET /events` may have at once. Each event is written to every reader. */
 export const subscribersMax = 256
-/** How many bytes a reader may leave unread before it is cut off. Browsers then connect again, and get what they have missed. */
+/** How many bytes a client may leave unread before it is disconnected. Browsers then reconnect and catch up. */
 export const unreadBytesMax = 256 * 1024
-/** How often readers get an empty comment. Otherwise, proxies would close quiet streams, and dead readers would stay unnoticed. */
+/** How often event streams get a heartbeat, which keeps proxies from closing them and reveals dead clients. */
 export const heartbeatMs = 10_000
-/** The shortest time between two deliveries of changes to the readers. Readers need the latest state, and not every step. */
+/** Product changes are sent to clients at most this often. Clients need only the latest state, not every step. */
 const publishMs = 200
-/** How many bytes of changes are sent at a time, for all readers together. If there are more, the rest follows later. */
+/** The most bytes of events that are sent in one round, to all clients together. The rest waits for the next round. */
 const publishBytesMax = 1.6 * 1024 * 1024
 
 const eventLength = 128
 
-/** A changed product that readers have not heard of: its newest state, and the index of the first change that they missed. */
+/** A product whose changes have not been sent yet: the log index of the first unsent change, and the latest change. */
 interface Untold {
   since: number
   latest: Change
@@ -31,17 +31,17 @@ export interface EventsParts {
   readonly clock: Clock
   /** All products that have changed after a log index, in their current state. */
   readonly changedSince: (index: number) => Promise<Reading<Change[]>>
-  /** Turns the index of a log entry into its position, which readers get as the id of an event. */
+  /** Converts a log index into the event id that clients get. */
   readonly positions: Positions
 }
 
-/** Sends changes of products to all readers (server-sent events). With the id of an event, a reader can go on after it. */
+/** Sends product changes to all subscribers as server-sent events. A subscriber can resume after its last event id. */
 export class Events implements FeedListener {
   readonly #parts: EventsParts
   readonly #missed: MissedEvents
-  /** Each reader, and the log index up to which it knows every change. */
+  /** For each subscriber, the log index up to which it has all changes. */
   readonly #sinks = new Map<EventSink, number>()
-  /** The changes that no reader has heard of yet, the oldest first. */
+  /** The unsent changes by product name, oldest first. */
   readonly #changed = new Map<string, Untold>()
   #index = 0
   #toldIndex = 0
@@ -61,10 +61,10 @@ export class Events implements FeedListener {
     return this.#sinks.size
   }
 
-  /** Adds a reader. `after` is the last log index that it knows, or null. Throws if no catalog can tell what the reader has missed. */
+  /** Adds a subscriber and sends it the changes after the log index `after`, if given. Throws if no catalog answers. */
   async subscribe(sink: EventSink, after: number | null = null): Promise<void> {
     if (this.#isClosed) return sink.destroy()
-    // Until the catalog answers, the reader gets no new events, because the answer will include them.
+    // Infinity pauses live events for this subscriber while it catches up on the changes that it missed.
     this.#sinks.set(sink, Number.POSITIVE_INFINITY)
     sink.write('retry: 1000\n\n')
     if (after === null) {
@@ -78,7 +78,7 @@ export class Events implements FeedListener {
         if (!this.#sinks.has(sink)) return
         if (!sink.write(bytes)) await drained(sink)
       }
-      // If the other readers got newer events in the meantime, the catalog is asked again, because this reader did not get them.
+      // The subscriber has caught up unless newer events were broadcast in the meantime. In that case, query again.
       if (index >= this.#toldIndex && this.#sinks.has(sink)) return void this.#sinks.set(sink, index)
       if (index === known) await sleep(this.#parts.clock, publishMs)
       known = index
@@ -97,7 +97,7 @@ export class Events implements FeedListener {
     this.#write(':\n\n')
   }
 
-  /** Ends all streams. A stream without an end would keep the front-end from stopping. */
+  /** Closes all streams, because an open stream would block the front-end's shutdown. */
   close(): void {
     this.#isClosed = true
     if (this.#timer !== null) this.#parts.clock.clearTimer(this.#timer)
@@ -106,7 +106,7 @@ export class Events implements FeedListener {
     this.#sinks.clear()
   }
 
-  /** A catalog begins to report changes, from `first` on. The changes between the last connection and this one are asked for. */
+  /** Called when the change stream from a catalog connects. Fetches the changes that were missed while it was down. */
   feedUp(first: Change): void {
     const last = this.#index
     this.feed(first)
@@ -144,7 +144,7 @@ export class Events implements FeedListener {
         if (text.length > lengthMax) break
       }
     }
-    // The first change after a quiet time is sent at once. Later ones wait for `publishMs`.
+    // Throttles the events: changes that arrive from now on wait until this timer fires.
     this.#timer = this.#parts.clock.setTimer(() => {
       this.#timer = null
       if (this.#changed.size > 0) this.#tell()
@@ -153,7 +153,7 @@ export class Events implements FeedListener {
     this.#write(Buffer.from(text), this.#index)
   }
 
-  /** Writes to all readers, except those that know everything up to this index already. */
+  /** Writes to all subscribers, except those that already have the changes up to `index`. */
   #write(text: string | Uint8Array, index = Number.POSITIVE_INFINITY): void {
     for (const [sink, known] of this.#sinks) {
       if (known >= index && index !== Number.POSITIVE_INFINITY) continue
@@ -166,7 +166,6 @@ export class Events implements FeedListener {
   }
 }
 
-/** Resolves when the reader has read the text, or has left. */
 function drained(sink: EventSink): Promise<void> {
   return new Promise(resolve => {
     sink.once('drain', resolve)
@@ -174,18 +173,18 @@ function drained(sink: EventSink): Promise<void> {
   })
 }
 
-/** A reader that has missed fewer log entries than this gets only the changed products. Other readers share the whole list. */
+/** A client at most this many log entries behind gets its own query. Others share a cached list of all products. */
 const nearEntriesMax = 2000
-/** How many characters are written to a reader at a time. */
+/** The size of the chunks in which missed events are written, in characters. */
 const textLengthMax = 64 * 1024
 
-/** The events up to the log index `index`, in pieces. `last` is the index of the last event in a piece. */
+/** Missed events up to the log index `index`, in chunks. `last` is the log index of a chunk's last event. */
 interface Missed {
   readonly index: number
   readonly texts: { bytes: Buffer; last: number }[]
 }
 
-/** Sends readers what they have missed. After a restart, all readers come at the same time, so they share the same texts. */
+/** Fetches the events that clients have missed. Results are shared, because all clients reconnect at once after a restart. */
 class MissedEvents {
   readonly #parts: EventsParts
   #list: Missed | null = null
@@ -195,7 +194,7 @@ class MissedEvents {
     this.#parts = parts
   }
 
-  /** @param newest the newest log index that the front-end knows */
+  /** Returns the events after the log index `after`. `newest` is the latest log index that the front-end knows. */
   async since(after: number, newest: number): Promise<Missed> {
     if (after > 0 && newest - after <= nearEntriesMax) return this.#ask(after)
     if (this.#list === null || newest - this.#list.index > nearEntriesMax) this.#list = await this.#ask(0)
@@ -226,7 +225,7 @@ class MissedEvents {
   }
 }
 
-/** @param id a reader that connects again goes on after it, so it must not be above a change that the reader has not heard of */
+/** Formats a server-sent event. A client resumes after `id`, so `id` must not skip a change that is still unsent. */
 function eventOf({ name, index, ...state }: Change, id: number): string {
   return `id: ${id}\nevent: product\ndata: ${JSON.stringify({ name, index, ...state })}\n\n`
 }

@@ -20,7 +20,7 @@ import { OrderQueries } from './orders/queries.ts'
 import { type OpenStore, storeServices } from './store/services.ts'
 
 export interface FrontendParts extends FrontendSettings {
-  /** The clients for the order replicas and the catalogs, by the names of these processes. There is at least one of each. */
+  /** The clients for the order replicas and the catalogs, by process name. Neither map is empty. */
   replicas: ReadonlyMap<string, OrderClient>
   catalogs: ReadonlyMap<string, CatalogClient>
   clock: Clock
@@ -34,12 +34,11 @@ export interface FrontendParts extends FrontendSettings {
 export interface Frontend {
   publicApp: Service
   internalApp: Service
-  /** Begins to answer look-ups, and follows the changes of a catalog until `stop`. Throws if the process must start again. */
+  /** Starts serving product look-ups and follows a catalog's changes until `stop`. Throws if the process must restart. */
   run(): Promise<void>
   stop(): Promise<void>
 }
 
-/** Makes a front-end from its parts. It connects to other processes when `run` is called, or at the first request. */
 export function buildFrontend(parts: FrontendParts): Frontend {
   const { name, replicas, catalogs, clock, currency, machine } = parts
   const leader = new KnownLeader(replicas, clock)
@@ -78,9 +77,8 @@ export function buildFrontend(parts: FrontendParts): Frontend {
   })
   const shared = { ...parts, services, hooks, cache, commands, queries, cluster, events, orderEvents, requests, underKey }
   const own: MetricsSource = { metrics: async () => (await internalApp.inject('/metrics')).body }
-  // Each machine tells only the metrics of its own processes, so that a sum over all machines counts nothing twice.
+  // Each machine reports only the metrics of its own processes, so that a sum over all machines counts nothing twice.
   const measured = new Map<string, MetricsSource>([...ownReplicas, ...catalogs, [name, own]])
-  // Requests for the metrics that come at the same time get the same answer.
   const metrics = new SharedCall(() => mergedMetrics(measured, cluster, name))
   const stopping = new AbortController()
   const publicApp = buildPublicApp({ ...shared, metrics })

@@ -1,12 +1,12 @@
 import { type Replicas, statusesOf } from '@bazaar/client'
 import { type Clock, type OrderStatus, Positions, sleep } from '@bazaar/contract'
 
-/** How long replicas may take to tell the positions of entries, and how long to wait before they are asked again. */
+/** The timeout for a status request to the replicas, and the pause before a retry. */
 const askMs = 250
-/** How often the front-end asks whether the shop's database has lost entries. */
+/** How often the front-end checks whether the shop's database has lost log entries. */
 const watchMs = 1000
 
-/** The positions of log entries, which readers of events get as ids. They jump only where the log has lost entries. */
+/** Maps log indexes to positions, the event ids that clients see. Positions skip ahead where the log has lost entries. */
 export class KnownPositions extends Positions {
   readonly #replicas: Replicas<'status'>
   readonly #clock: Clock
@@ -18,7 +18,7 @@ export class KnownPositions extends Positions {
     this.#clock = clock
   }
 
-  /** Asks a replica that has applied the log up to `index` for the positions. */
+  /** Loads the mapping from log indexes to event ids, from a replica that has applied the log up to `index`. */
   async learn(index: number, signal: AbortSignal): Promise<void> {
     const isCurrent = ({ appliedIndex }: OrderStatus) => appliedIndex >= index
     for (; !signal.aborted; await sleep(this.#clock, askMs, signal)) {
@@ -30,7 +30,7 @@ export class KnownPositions extends Positions {
     }
   }
 
-  /** Throws if a database loses entries while the shop runs. The front-end must then start again, because it may have shown them. */
+  /** Throws if the database loses log entries. The front-end must then restart, because it may have served the lost data. */
   async watch(signal: AbortSignal): Promise<void> {
     for (; this.#isInDatabase && !signal.aborted; await sleep(this.#clock, watchMs, signal)) {
       const leader = [...(await statusesOf(this.#replicas, askMs)).values()].find(({ confirmed }) => confirmed)

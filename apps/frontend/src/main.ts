@@ -17,7 +17,7 @@ await runMain(async () => {
     hasOwnProducts: config.BAZAAR_OWN_PRODUCTS === 1,
     isOfClass: config.BAZAAR_CLASS === 1,
   })
-  // A shop for a class has no store, because nobody pays there.
+  // A classroom demo has no online store, because nobody pays there.
   const store =
     config.BAZAAR_CLASS === 1
       ? null

@@ -4,7 +4,7 @@ import type { Metrics } from '@bazaar/service'
 import type { ClusterOverview } from './cluster-overview.ts'
 import type { Certificate } from './guard/certificate.ts'
 
-/** How long a process may take to tell its metrics. After that it counts as down. Prometheus itself waits for 10 s. */
+/** The timeout for a process's metrics, well below the 10 s of Prometheus. A process that misses it is reported as down. */
 const metricsTimeoutMs = 1000
 
 export interface MetricsSource {
@@ -13,11 +13,7 @@ export interface MetricsSource {
 
 const beginOfSample = /^([^#\s{][^\s{]*)(?:\{(.*)\})? (?=\S+$)/
 
-/**
- * The metrics of all processes in one text. Each metric has its process as a label. Takes at most `metricsTimeoutMs`.
- *
- * @param own the name of this front-end, for the metrics about the whole shop
- */
+/** Merges the metrics of all processes into one text, labelled by process. Shop-wide metrics get the process name `own`. */
 export async function mergedMetrics(
   processes: ReadonlyMap<string, MetricsSource>,
   cluster: ClusterOverview,
@@ -65,7 +61,7 @@ function gauge(metric: string, help: string, values: readonly { name: string; va
   return [`# HELP ${metric} ${help}`, `# TYPE ${metric} gauge`, ...samples].join('\n')
 }
 
-/** Metrics about the TLS certificate and the last backup. Each is missing if the shop has no certificate or no backup. */
+/** Adds gauges for the TLS certificate and the last backup. A gauge is omitted if there is no certificate or no backup. */
 export function careMetrics({ gauge }: Pick<Metrics, 'gauge'>, certificate: Certificate | null): void {
   gauge('bazaar_last_backup_timestamp_seconds', 'When bazaar backup made its last copy.', () => {
     const lastCopy = statSync(lastCopyFile, { throwIfNoEntry: false })

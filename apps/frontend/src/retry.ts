@@ -1,13 +1,12 @@
 import type { KnownLeader } from '@bazaar/client'
 import { type Backoff, BazaarError, type Clock, ConnectionError, pauseAfter, sleep } from '@bazaar/contract'
 
-/** The pauses between the attempts of a request. */
 export const retryPauses: Backoff = { firstMs: 5, maxMs: 100 }
 
-/** Refuses a request on a machine that cannot reach the rest of its shop. The front-end does not repeat the request. */
+/** The error on a machine that cannot reach the shop's other machines. The front-end does not retry after it. */
 export class CutOffError extends BazaarError {}
 
-/** Whether the same request may succeed later or at another process. After OVERLOADED, the client has to decide. */
+/** Whether the front-end should retry after this error. OVERLOADED is not retried, but passed on to the client. */
 export function isTransient(error: unknown): boolean {
   if (error instanceof ConnectionError) return true
   if (error instanceof CutOffError) return false
@@ -18,12 +17,12 @@ export function standbyError(): BazaarError {
   return new BazaarError('STANDBY', 'this shop is on standby: another machine with the same database is selling')
 }
 
-/** Why it is useless to wait for a leader: another machine sells, or this machine is cut off. Null if a leader may still come. */
+/** The error to fail with at once if this machine is a standby or is cut off; null if waiting for a leader makes sense. */
 export function reasonNotToWait(leader: KnownLeader): BazaarError | null {
   return leader.isElsewhere ? standbyError() : leader.cutOff
 }
 
-/** Asks until there is an answer; undefined if the time is up. The first `quickAttempts` calls have no pause between them. */
+/** Retries `attempt` until it returns a value; undefined after the deadline. The first `quickAttempts` have no pause. */
 export async function askUntil<Answer>(
   { clock, deadline, quickAttempts }: { clock: Clock; deadline: number; quickAttempts: number },
   attempt: () => Promise<Answer | undefined>,

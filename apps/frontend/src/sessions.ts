@@ -30,7 +30,7 @@ interface SessionFile {
   invitations: Invitation[]
 }
 
-/** The sessions of people who signed in with a link, and the links that nobody has used yet, in a file of the data folder. */
+/** Stores browser sessions and unused sign-in links in a file of the data folder. */
 export class Sessions {
   readonly #data: string
   readonly #path: string
@@ -51,10 +51,8 @@ export class Sessions {
   }
 
   /**
-   * Makes a session for somebody who signs in with a link, and returns the session's secret. `code` comes from the link. A
-   * repetition with the same `key` returns the same secret, because the first answer may have been lost.
-   *
-   * @throws BazaarError UNAUTHORIZED if the code was used already, is too old, or is wrong
+   * Redeems the `code` of a sign-in link and returns the new session's secret. A retry with the same `key` returns the same
+   * secret. Throws BazaarError UNAUTHORIZED if the code is used, expired or wrong.
    */
   enter(code: string, key: string, device?: string): Promise<string> {
     const secret = hash('sha256', `${code} ${key}`, 'base64url')
@@ -73,7 +71,6 @@ export class Sessions {
     })
   }
 
-  /** Ends the chosen sessions, and returns how many there were. */
   end(isChosen: (session: StoredSession) => boolean): Promise<number> {
     return this.#change(({ sessions }) => {
       const chosen = sessions.filter(session => session.endedAt === undefined && isChosen(session))

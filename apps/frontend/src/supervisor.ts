@@ -25,7 +25,7 @@ export class SupervisorClient {
     return ((await this.#ask('GET', '/status')) as { processes: SupervisedProcess[] }).processes
   }
 
-  /** Starts, pauses or kills a process. @param keepDown whether a killed process stays down until somebody starts it */
+  /** Starts, pauses or kills a process. With `keepDown`, a killed process is not restarted automatically. */
   act(name: string, action: string, { keepDown = false } = {}): Promise<unknown> {
     const path = `/processes/${encodeURIComponent(name)}/${encodeURIComponent(action)}`
     return this.#ask('POST', keepDown ? `${path}?hold` : path)
@@ -45,7 +45,7 @@ export class SupervisorClient {
 
 type Named = { Params: { name: string; action: string } }
 
-/** The routes with which the page kills, pauses and starts processes. Only shops for trying out and for classes have them. */
+/** The routes with which the page kills, pauses and starts processes. Only trial shops and classroom demos have them. */
 export function processRoutes(app: Service, supervisor: SupervisorClient): void {
   /** Refuses requests from pages of other websites, even if these pages know the owner's token. */
   const preValidation = async ({ headers: { origin, host } }: FastifyRequest) => {
@@ -61,9 +61,9 @@ export function processRoutes(app: Service, supervisor: SupervisorClient): void 
 
   app.post<Named>('/page/processes/:name/:action', options, async ({ params: { name, action } }) => {
     const isFrontend = name.startsWith('frontend')
-    // A front-end cannot be paused here, because the page could then not reach it to let it go on.
+    // A front-end must not be paused from the page, because the page could then not reach it to resume it.
     if (isFrontend && action !== 'kill') throw new BazaarError('WRONG_STATE', `${name} can be killed, but not ${action}d here`)
-    // A killed process stays down, so that people see the effect. Not the front-end: nobody could use the shop without it.
+    // A killed process stays down, so that people see the effect. Only a front-end restarts, because the page needs it.
     return { data: await supervisor.act(name, action, { keepDown: action === 'kill' && !isFrontend }) }
   })
 }

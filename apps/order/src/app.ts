@@ -13,8 +13,8 @@ const checkQuestion = checkOf(OrderQuestion, 'the question')
 const LogQuery = Type.Object({ after: Type.String({ pattern: '^(0|[1-9][0-9]{0,15})$' }) })
 
 /**
- * The HTTP server of a replica, which does not listen yet. Front-ends and catalogs send their commands and questions as lines on
- * connections that are upgraded at `/commands` and `/queries`. `GET /log?after=N` streams the committed lines after index N.
+ * Builds a replica's HTTP server. Other processes upgrade connections at `/commands` and `/queries` and then send one request per
+ * line. `GET /log?after=N` streams the committed log after index N.
  */
 export function orderApp(name: string, replica: Replica): Service {
   const { sequencer, reader, feed, ledger } = replica
@@ -48,7 +48,6 @@ export function orderApp(name: string, replica: Replica): Service {
   return app
 }
 
-/** Adds the routes that tell the state of the replica: `GET /status`, `/votes`, `/health`, `/ready` and `/metrics`. */
 function replicaStatusRoutes(app: Service, { log, ledger, sequencer, watch, status, confirmedStatus }: Replica): void {
   healthRoute(app)
   app.get('/status', confirmedStatus)

@@ -1,18 +1,17 @@
 import { type Clock, jumpMinMs, zoneName } from '@bazaar/contract'
 import type { Ledger } from './shop/ledger.ts'
 
-/** How long a replica warns after its clock has jumped ahead, in ms. */
+/** How long the warning about a forward jump of the clock is shown. */
 const jumpShownMs = 60 * 60 * 1000
 
-/** Notices when the machine's clock jumps, or disagrees with the log. It only warns, because no program knows which is right. */
+/** Warns when the machine's clock jumps or is behind the times in the log. Only a person can tell which time is right. */
 export class ClockWatch {
   readonly #ledger: Ledger
   readonly #clock: Clock
   readonly #wallClock: () => number
-  /** The wall clock minus the clock that nobody can set. The difference changes when the wall clock jumps. */
+  /** The wall clock minus the monotonic clock. The difference changes when the wall clock jumps. */
   #offsetMs: number
   #jumpAhead: { from: number; to: number } | null = null
-  /** How often the wall clock has jumped since this process began. */
   jumps = 0
 
   constructor(ledger: Ledger, clock: Clock, wallClock: () => number) {
@@ -28,7 +27,7 @@ export class ClockWatch {
     return latest > this.#wallClock() + jumpMinMs ? latest : undefined
   }
 
-  /** Compares the clocks, and returns what the owner should know. `wanted` is the zone of `--time-zone` if the shop ignores it. */
+  /** Checks the clock and returns a warning, if any. `wanted` is the value of `--time-zone` if that option has no effect. */
   look(wanted: string | undefined): string | undefined {
     const to = this.#wallClock()
     const from = this.#clock.now() + this.#offsetMs

@@ -1,15 +1,10 @@
 import { ConfigError, commonEnvironment, readConfig } from '@bazaar/service'
 import Type from 'typebox'
 
-/** The address of the shop's database, or '' if files keep the orders. Tools that need no other setting use this function. */
+/** The URL of the shop's database, or '' if the orders are stored in files. */
 export const databaseConfig = (): string => process.env.BAZAAR_DATABASE ?? ''
 
-/**
- * Reads the settings of an order replica from the environment. `id` is the number in the replica's name. `database` is the address of
- * the database that keeps the orders, or '' if files in the data folder keep them.
- *
- * @throws ConfigError naming the variable, the rule and the value
- */
+/** Reads a replica's settings from the environment. `database` is '' if the orders are stored in files. */
 export function orderConfig(variables: Readonly<Record<string, string | undefined>> = process.env) {
   const environment = readConfig(Type.Object({ ...commonEnvironment, BAZAAR_DATABASE: Type.String({ default: '' }) }), variables)
   const { BAZAAR_NAME: name, BAZAAR_DATA: data, BAZAAR_REPLICAS: replicas, BAZAAR_DATABASE: database } = environment

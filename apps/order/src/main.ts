@@ -14,7 +14,7 @@ import { buildReplica } from './replica.ts'
 const littleBytes = 1.5 * 2 ** 30
 const clockLookMs = 1000
 
-/** The numbers of the levels `warning` and `fatal` in the lines that the logging library pino writes. */
+/** The numeric log levels of the logging library pino. */
 const [warning, fatal] = [40, 60]
 
 await runMain(async () => {
@@ -30,7 +30,6 @@ await runMain(async () => {
       process.exit(1)
     },
   }
-  // The code for PostgreSQL is loaded only if a database keeps the orders.
   const openLog =
     database === '' ? openRaftLog(place) : (await import('./postgres-log/open-postgres-log.ts')).openPostgresLog(place)
   const replica = await buildReplica({

@@ -14,25 +14,24 @@ export interface ReplicaOptions {
   readonly openLog: OpenLog
   readonly clock: Clock
   readonly keyLimits?: KeyLimits
-  /** The clock that dates the orders, in ms since 1970. */
+  /** The clock for the orders' timestamps, in ms since 1970. */
   readonly wallClock: () => number
   /** False while the log must keep its format, so that the shop can go back to an older release. */
   readonly mayRaiseFormat: () => boolean
-  /** The time zone for a shop whose log names no time zone yet. If this option is missing, the machine's time zone is used. */
+  /** The default time zone for a log that has none yet. If omitted, the machine's zone is used. */
   readonly zone?: string
-  /** The zone of `--time-zone`. */
+  /** The value of the option `--time-zone`. */
   readonly wantedZone?: string | undefined
-  /** Any 32-bit number, from which the ledger makes its hashes. */
+  /** A 32-bit seed for hash functions. */
   readonly seed: number
   readonly rssMiB: () => number
-  /** A class that decides about commands instead of `Judge`. Simulations use it to plant bugs that they must find. */
+  /** Replaces `Judge`, which accepts or refuses commands. Simulations use this to plant bugs that they must then find. */
   readonly Judges?: typeof Judge | undefined
 }
 
-/** How long a request for the status waits until the database confirms the leader: not long, or callers ask another replica. */
+/** How long a status request waits for the database to confirm the leader. Short, or callers would try another replica. */
 export const confirmationMaxMs = 80
 
-/** The parts of a replica of the order service, which its HTTP routes work with. */
 export type Replica = Awaited<ReturnType<typeof buildReplica>>
 
 /** Opens the replicated log and builds a replica on it. The replica joins the others only when `run` is called. */
@@ -83,7 +82,7 @@ export async function buildReplica(options: ReplicaOptions) {
     }
     return { name, ...log.status, term, leader, appliedIndex, ...shop, diskFull: !accepting, rssMiB: rssMiB() }
   }
-  /** The status for other processes. If a database keeps the log, `confirmed` says whether it confirms this replica as leader. */
+  /** The status, plus `confirmed` if the log is in a database: whether the database confirms this replica as leader. */
   const confirmedStatus = async (): Promise<OrderStatus> => {
     if (!log.isInDatabase) return status()
     const confirmed = log.status.role === 'leader' && (await isConfirmed(log, clock))

@@ -3,30 +3,29 @@ import type { Sequencer } from './sequencer.ts'
 import type { Formats } from './shop/batch.ts'
 import type { Ledger } from './shop/ledger.ts'
 
-/** How long to wait before the first check whether the usual log format may begin, in ms. Each further wait is twice as long. */
+/** The delay before the first check whether the log format can be upgraded. It doubles after each check. */
 const firstLookMs = 10
-/** The longest pause between checks for held orders whose time is up, because the clock may be set. Also used after errors. */
+/** The longest pause between checks for expired reservations, in case the clock is changed. Also the pause after an error. */
 const lookMs = 400
-/** How many held (reserved) orders are ended together at most. With more of them, customers' new orders would wait too long. */
+/** The most reservations that are expired in one batch. More would delay new orders. */
 const expiriesTogetherMax = 50
-/** The log format that every shop changes to, because it dates the orders. Newer formats begin only when an entry needs them. */
+/** The log format to which every shop upgrades, as it adds timestamps. Newer formats are used only once an entry needs them. */
 export const usualFormat = 2
 
 export interface UpkeepParts {
   readonly ledger: Ledger
   readonly sequencer: Sequencer
   readonly clock: Clock
-  /** The clock that dates the orders, in ms since 1970. */
+  /** The clock for the orders' timestamps, in ms since 1970. */
   readonly wallClock: () => number
   readonly formats: Formats
-  /** The zone of `--time-zone`. */
+  /** The value of the option `--time-zone`. */
   readonly wantedZone?: string | undefined
 }
 
 /**
- * The work that the leader does without a request. It ends held (reserved) orders whose time is up, begins the usual log format
- * once every replica can read it, and closes the log to releases that cannot. All are ordinary commands, which wait in line with
- * those of clients. So a payment that comes before the end of its order still counts.
+ * The leader's background work: it expires reservations, upgrades the log format, and locks older releases out of the log. These
+ * commands queue with those of clients, so a payment that arrives before the expiry wins.
  */
 export class Upkeep {
   readonly #parts: UpkeepParts
@@ -42,8 +41,8 @@ export class Upkeep {
   }
 
   /**
-   * The command that gives the shop the zone of `--time-zone`; null if the option has no more effect. Its key makes each zone count
-   * once, so that a restart does not undo the owner's later choice. A machine that has stood by leaves the zone as it is.
+   * The command that applies `--time-zone`, or null. Each zone is applied only once, so that a restart does not undo the owner's
+   * later choice. A former standby does not override a zone that was already chosen.
    */
   get zoneCommand(): Command | null {
     const { wantedZone: timeZone, ledger, sequencer } = this.#parts
@@ -52,7 +51,7 @@ export class Upkeep {
     return ledger.times.zoneOfKey.has(key) ? null : { type: 'clock', key, timeZone }
   }
 
-  /** If this replica leads and has work to do, sets a timer for it. The work begins after `pauseMs` at the earliest. */
+  /** Schedules the next background work, at least `pauseMs` from now, if this replica leads and has any. */
   look(pauseMs = 0): void {
     const { sequencer, ledger, clock, wallClock } = this.#parts
     if (this.#timer !== null || this.#isBusy || this.#isStopped || !sequencer.isJudging) return
@@ -85,10 +84,10 @@ export class Upkeep {
       if (!ledger.isFenced) await sequencer.execute([{ type: 'fence' }])
       if (due.length > 0) await sequencer.execute(due.map(number => ({ type: 'expire', number })))
     } catch {
-      // Either the shop is overloaded, or the disk is full, or another replica leads by now and ends the held orders itself.
+      // Retry later: the shop is overloaded, the disk is full, or this replica no longer leads.
       pauseMs = lookMs
     }
-    // Orders that are still held go back on the list, because ending them has failed or their time was extended.
+    // Requeue the orders that are still reserved: their expiry failed, or their reservation was extended.
     for (const number of due) {
       const order = ledger.stateOf(number) === 'held' ? ledger.record(number) : null
       if (order !== null) ledger.holds.add(number, order.until)

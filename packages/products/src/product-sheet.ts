@@ -12,7 +12,7 @@ export type SheetReader = (typeof sheetReaders)[number]
 
 const skuOf = ({ name, sku = name }: ShopProduct) => withHTMLSigns(sku)
 const titleOf = ({ name, title = name }: ShopProduct) => withHTMLSigns(title)
-/** All units on the shelf, even held or paid ones. Another shop must not sell those, so files for it have `freeOf` instead. */
+/** All units on the shelf, including reserved and paid ones. Exports for other shop systems use `freeOf` instead. */
 const shelfOf = ({ quantity, onShelf = quantity }: ShopProduct) => onShelf
 const freeOf = ({ quantity }: ShopProduct) => quantity
 
@@ -73,10 +73,7 @@ function shopifyColumns(products: readonly ShopProduct[]): Column[] {
   ]
 }
 
-/**
- * The columns of a file for WooCommerce. A text gets an apostrophe in front only if it begins with `=`, `+`, `-`, `@`, a tab or a
- * carriage return, because WooCommerce removes the apostrophe only before these characters.
- */
+/** The columns of a WooCommerce export. Texts that look like formulas get an apostrophe, which WooCommerce removes again. */
 function wooCommerceColumns(): Column[] {
   const text = (value: string) => (/^[=+\-@\t\r]/.test(value) ? `'${value}` : value)
   return [
@@ -92,17 +89,17 @@ function wooCommerceColumns(): Column[] {
 
 /** Returns a function that writes a time in the shop's time zone, such as `2026-12-24 18:30:00`. */
 export function wallClock(zone: Zone): (time: string) => string {
-  // The Swedish format is that of ISO 8601.
+  // The Swedish locale writes dates as ISO 8601 does.
   const write = timeWriter(zone, 'sv-SE', { dateStyle: 'short', timeStyle: 'medium' })
   return time => write(Date.parse(time))
 }
 
-/** The most columns for extras, and for texts. Some shops use another title in each order, such as the code of a coupon. */
+/** The most CSV columns for extra charges, and for `data` fields. Some shops use a new title per order, such as a coupon code. */
 const addedColumnsMax = 100
 
 /**
- * A CSV file for a bookkeeper, with a line for each payment and each refund. Refunds have an amount below 0. Each title of extras
- * and each text in the orders' `data` has a column. The columns of extras are empty for a refund, so that their sums are right.
+ * A CSV file for bookkeeping, with a row per payment or refund (negative). Each kind of extra charge and each `data` field of the
+ * orders gets a column. Refunds leave the extra charges empty, so that these columns add up correctly.
  */
 export function paymentSheet(payments: readonly Payment[], zone: Zone, decimalMark?: DecimalMark): string {
   const clock = wallClock(zone)
@@ -124,7 +121,7 @@ export function paymentSheet(payments: readonly Payment[], zone: Zone, decimalMa
   return csvText([headings, ...rows], decimalMark)
 }
 
-/** The texts that come most often in a list, each once and in alphabetical order. */
+/** The most frequent texts, up to `addedColumnsMax` of them, in alphabetical order. */
 function commonest(texts: readonly string[]): string[] {
   const byCount = [...Map.groupBy(texts, text => text)].sort(([, one], [, other]) => other.length - one.length)
   const kept = byCount.slice(0, addedColumnsMax).map(([text]) => text)

@@ -1,7 +1,7 @@
 import { type DocumentDisk, documentDisk, replaceFile, SharedCall } from '@bazaar/contract'
 import type { Adapter } from 'lowdb'
 
-/** The file exists, but is not JSON. It was damaged, because Bazaar only ever replaces it as a whole. */
+/** The file exists but is not valid JSON. This means damage, because writes replace the file atomically. */
 export class CorruptFileError extends Error {
   override readonly name = 'CorruptFileError'
 }
@@ -44,7 +44,7 @@ export class DurableJSONFile<T> implements Adapter<T> {
     }
   }
 
-  /** Writes the data as it is at the time of the call. Resolves when this data, or the data of a later call, is on disk. */
+  /** Serializes the data at once. Resolves when this data, or the data of a later call, is on disk. */
   write(data: T): Promise<void> {
     this.#text = `${JSON.stringify(data)}\n`
     return this.#replacement.result()
@@ -53,7 +53,7 @@ export class DurableJSONFile<T> implements Adapter<T> {
   async #replace(): Promise<void> {
     if (this.#failure !== null) throw this.#failure.error
     const text = this.#text
-    // The text of 100,000 products is long, so it does not stay in memory.
+    // Release the text early, because it can be large (100,000 products).
     this.#text = ''
     try {
       await replaceFile(this.#path, text, undefined, this.#disk)

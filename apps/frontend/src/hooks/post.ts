@@ -5,17 +5,16 @@ import type { OrderEvent } from '@bazaar/client'
 import { addressesOf, type Hook } from '@bazaar/client/hook-file'
 import type { Clock } from '@bazaar/contract'
 
-/** How long a receiver may take to answer. */
 const answerMaxMs = 15_000
 
 export const timeOfChange = ({ updatedAt }: OrderEvent): number => (updatedAt === null ? 0 : Date.parse(updatedAt))
 
-/** Posts a change, signed by the rules of standardwebhooks.com, and returns the status of the answer. Follows no redirect. */
+/** Posts a webhook, signed as standardwebhooks.com specifies, and returns the HTTP status. Follows no redirect. */
 export async function postChange(hook: Hook, data: OrderEvent, clock: Clock, signal: AbortSignal): Promise<number> {
-  // The name is looked up for each message, because it may lead to another address than when the owner added the hook.
+  // Resolve the host name for each message, because it may have been pointed at an internal address since it was added.
   const { all, inside } = await addressesOf(hook.url)
   if (inside !== undefined && !hook.mayBeInside) throw new Error(`${inside} is in this machine's own network`)
-  // The id includes the time, because after a restore another change may have this position.
+  // The message id includes the time, because after a restore from a backup another change may reuse the same log position.
   const id = `msg_${data.position}_${timeOfChange(data).toString(36)}`
   const seconds = Math.floor(Date.now() / 1000)
   const body = JSON.stringify({ type: 'order.changed', timestamp: data.updatedAt, data })

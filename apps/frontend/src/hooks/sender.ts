@@ -5,12 +5,12 @@ import { type Clock, type LogEntry, type Positions, pauseAfter, SharedCall, slee
 import type { OrderEvents } from '../orders/order-events.ts'
 import { postChange, timeOfChange } from './post.ts'
 
-/** How often the file of hooks is checked for changes, and whether this machine still leads, in ms. */
+/** How often to check whether the webhook file has changed and whether the leader is on this machine. */
 const lookMs = 500
 const pauses = { firstMs: 1000, maxMs: 30 * 60_000 }
-/** How long a change is repeated before its hook stops. */
+/** How long a failed delivery is retried before its webhook is stopped. */
 const repeatMaxMs = 3 * 24 * 60 * 60_000
-/** The status with which a receiver says that it wants no more messages. */
+/** The HTTP status with which a receiver unsubscribes. */
 const gone = 410
 
 interface HookSenderParts {
@@ -18,15 +18,15 @@ interface HookSenderParts {
   orderEvents: OrderEvents
   positions: Positions
   clock: Clock
-  /** Waits until a replica of this machine leads. Returns the index of its last entry, or null if the signal aborts. */
+  /** Waits until the leader is a replica on this machine. Returns its last log index, or null if the signal aborts. */
   leading: (signal: AbortSignal) => Promise<number | null>
   warn: (message: string) => void
 }
 
-/** Posts each change of an order to each hook, in sequence and at least once. No hook waits for another one. */
+/** Delivers each order change to each webhook, in sequence and at least once. A slow webhook does not delay the others. */
 export class HookSender {
   readonly #parts: HookSenderParts
-  /** The hooks by their `edition`. Their places may be newer here than in the file. */
+  /** The running webhooks, by their `edition` field. Their delivery progress may be ahead of what is saved in the file. */
   readonly #running = new Map<string, { hook: Hook; end: AbortController }>()
   readonly #saving: SharedCall<void>
   #ledAt = Number.NEGATIVE_INFINITY
@@ -44,7 +44,7 @@ export class HookSender {
     return [...this.#running.values()].filter(({ hook }) => hook.stuck !== undefined).length
   }
 
-  /** Sends to the hooks in the file, whatever commands do to the file, until the signal aborts. */
+  /** Starts delivering to the webhooks in the webhook file, and reloads the file whenever it changes. */
   start(signal: AbortSignal): void {
     const { data, warn } = this.#parts
     const reading = new SharedCall(async () => this.#take(await readHooks(data), signal))
@@ -80,8 +80,8 @@ export class HookSender {
   }
 
   /**
-   * Where a hook goes on. After a restore from a copy, the log may lack the last change that the receiver has taken. Positions
-   * then usually tell where the copy ended. If they do not, the hook gets every change since the time of its last change.
+   * Finds the log index at which a webhook resumes. After a restore from a backup, the last delivered change may be missing from
+   * the log. The webhook then resumes where the backup ended or, if that is unknown, at the time of that change.
    */
   async #placeOf({ url, after, afterAt }: Hook, signal: AbortSignal): Promise<{ index: number; sinceMs: number }> {
     const { orderEvents, positions, leading, warn } = this.#parts
@@ -97,7 +97,7 @@ export class HookSender {
     return positions.has(after) ? { index: 0, sinceMs: afterAt } : { index, sinceMs: 0 }
   }
 
-  /** Repeats a change until the receiver takes it. Returns false if the hook stops. */
+  /** Retries a delivery until the receiver accepts it. Returns false if the webhook is stopped. */
   async #deliver(hook: Hook, event: OrderEvent, signal: AbortSignal): Promise<boolean> {
     const { clock, leading, warn } = this.#parts
     for (;;) {
@@ -122,7 +122,7 @@ export class HookSender {
   }
 }
 
-/** Makes the `leading` of a sender. `own` has the replicas on this machine. */
+/** Returns a function that waits until the leader is one of `own`, the replicas on this machine. */
 export function leadingOf(replicas: Replicas<'status'>, own: Replicas<'status'>, clock: Clock): HookSenderParts['leading'] {
   return async signal => {
     for (; !signal.aborted; await sleep(clock, lookMs, signal)) {
@@ -133,7 +133,7 @@ export function leadingOf(replicas: Replicas<'status'>, own: Replicas<'status'>,
   }
 }
 
-/** Whether an entry only says who packs an order, which is no news for other programs. */
+/** Whether an entry only records who is packing an order. Webhooks do not get such entries. */
 function isClaim(entry: LogEntry): boolean {
   const { data = {}, ...others } = (entry.type === 'order' && entry.change) || {}
   return Object.keys(others).length === 0 && Object.keys(data).join() === 'packer'

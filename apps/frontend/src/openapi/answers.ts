@@ -1,7 +1,7 @@
 import { Name, OrderDetails, OrderLine, OrderState, Price, Product, statusOf } from '@bazaar/contract'
 import Type, { type TSchema } from 'typebox'
 
-/** Schemas of the answers that `packages/contract/src/api.ts` does not have. */
+/** Response schemas for the OpenAPI document, in addition to those in `packages/contract/src/api.ts`. */
 
 const count = Type.Integer({ minimum: 0 })
 const text = Type.String()
@@ -24,7 +24,7 @@ export const ErrorAnswer = Type.Object({
   }),
 })
 
-/** The answer to an order. It also has the order's number under the names that clients from the university course use. */
+/** The response to a new order. It repeats the order number under the field names that older clients expect. */
 export const PlacedOrder = Type.Object({
   ...OrderDetails.properties,
   order_number: Type.Optional(count),

@@ -3,24 +3,24 @@ import { type Accepted, BazaarError, type Clock, type Command, type CommandResul
 import { isTransient, reasonNotToWait, retryPauses } from '../retry.ts'
 import { earlyMin, Gathering } from './gathering.ts'
 
-/** How many lines all orders in one request to the leader may have. The leader then writes about one MiB for them. */
+/** The most order lines in one request to the leader. That many take about 1 MiB in the log. */
 const linesPerRequestMax = 2048
-/** How many commands one request may have. With more, clients would wait longer for their answers. */
+/** The most commands in one request to the leader. Larger requests would make clients wait longer. */
 export const commandsTogetherMax = 256
-/** For each command in a request, the leader gets this much more time to answer. */
+/** How much each command in a request adds to the request's timeout. */
 const commandMs = 1
-/** How long a command waits while a replica cannot read its format yet. In a new shop, all replicas can within this time. */
+/** How long a command is retried after an UPGRADING error. A new shop gives this error briefly while its replicas start. */
 const upgradeWaitMs = 1000
 
-/** If this many orders are under way, the front-end reads no further orders until some are answered. */
+/** Backpressure: with this many orders pending, the front-end stops reading new orders. */
 const ordersInHandMax = 2048
 
 export interface OrderLimits {
-  /** How long an order is tried before it is refused with NO_QUORUM. It may have been placed: the client can repeat it to find out. */
+  /** How long an order is retried before it fails with NO_QUORUM. The order may have been placed all the same. */
   orderDeadlineMs: number
-  /** How long the leader may take to answer a request. A paused leader keeps its connections open, so only its silence shows. */
+  /** The timeout for one request to the leader. It detects a paused leader, whose connections stay open. */
   attemptTimeoutMs: number
-  /** How many requests to the leader may be under way. If only one may be, all new orders travel together in the next request. */
+  /** The most concurrent requests to the leader. Orders that arrive at this limit are batched into the next request. */
   requestsInFlightMax: number
   /** How many orders may be under way or waiting. More are refused with OVERLOADED. */
   ordersWaitingMax: number
@@ -36,7 +36,7 @@ export const orderLimits: OrderLimits = {
 interface Waiting {
   command: Command
   deadline: number
-  /** Whether the command was sent before, so that the leader may have carried it out. */
+  /** Whether the command was sent before, in which case the leader may have executed it already. */
   sent: boolean
   resolve: (accepted: Accepted) => void
   reject: (error: unknown) => void
@@ -46,17 +46,14 @@ export interface CommandSenderParts {
   replicas: Replicas<'execute'>
   leader: KnownLeader
   clock: Clock
-  /** Called with every answer before the client gets it. After a refusal, `accepted` is null. */
+  /** Called with each command's result before the client gets it. `accepted` is null if the command was refused. */
   onAnswer: (command: Command, accepted: Accepted | null, refusal?: unknown) => void
   limits?: Partial<OrderLimits> | undefined
 }
 
 /**
- * Sends commands to the leader. While one request is under way, new commands wait and travel together in the next request. The
- * next request may also wait a moment for more commands (see `Gathering`).
- *
- * A failed request is repeated with the same keys until the time of its commands is up. New commands do not wait for this,
- * because the next request may leave in the meantime.
+ * Sends commands to the leader in batches: commands that arrive during one request go into the next. A failed request is retried
+ * with the same idempotency keys until its deadline, without holding up new commands.
  */
 export class CommandSender {
   readonly #parts: CommandSenderParts
@@ -119,7 +116,7 @@ export class CommandSender {
     }
   }
 
-  /** Sends a request and returns the commands to send again. `onResults` is called before the clients get their answers. */
+  /** Sends one request and returns the commands to retry. `onResults` is called before the clients get their answers. */
   async #attempt(batch: Waiting[], onResults = () => {}): Promise<Waiting[]> {
     const { replicas, leader, clock } = this.#parts
     const name = await leader.find(batch[0]?.deadline ?? 0)
@@ -141,7 +138,7 @@ export class CommandSender {
       return live.filter((waiting, at) => !this.#answered(waiting, results[at], name))
     } catch (error) {
       leader.failed(name, error)
-      // A command sent before may have been carried out. OVERLOADED would tell the client that nothing happened.
+      // Retry a resent command on OVERLOADED: that error means "nothing happened", but an earlier attempt may have worked.
       const isOverload = error instanceof BazaarError && error.reason === 'OVERLOADED'
       if (isTransient(error) || (again && isOverload)) return live
       for (const waiting of live) this.#refuse(waiting, error)
@@ -188,7 +185,7 @@ function countTogether(waiting: readonly Waiting[]): number {
   let lines = 0
   const end = waiting.findIndex(({ command }, place) => {
     lines += linesIn(command)
-    // The leader can judge commands by the new time only in its next batch, and it never divides a request.
+    // End the request after a `clock` command, so that later commands go into a new batch and see the corrected time.
     if (waiting[place - 1]?.command.type === 'clock') return true
     return place === commandsTogetherMax || (place > 0 && lines > linesPerRequestMax)
   })

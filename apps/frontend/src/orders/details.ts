@@ -5,7 +5,7 @@ const dateOfEnd = dates()
 const dateOfPayment = dates()
 const dateOfUpdate = dates()
 
-/** An order as clients see it. Only people with a token see its key, because people who know the key can repeat the order. */
+/** An order as the API returns it. Only callers with a token see its idempotency key, which lets one replay the order. */
 export function orderDetails(order: PlainOrder | LoggedOrder, forInsiders: boolean, currency: string): OrderDetails {
   if (!('state' in order)) return orderDetails(loggedOf(order), false, currency)
   const { number, state, until, created, updated, paid, key, lines, plain, reference, customer, data } = order
@@ -39,7 +39,7 @@ function loggedOf({ number, name, title, type, quantity, price, at = 0 }: PlainO
   return { number, state: 'placed', until: 0, created: at, updated: at, paid: at, lines, plain: type, key: '', index: 0 }
 }
 
-/** Turns times into text. Many orders have the same time as the one before, so the last text is kept. */
+/** Returns a formatter for times. It caches its last result, because successive orders often have the same time. */
 function dates(): (ms: number) => string | null {
   let last = 0
   let text: string | null = null

@@ -1,23 +1,21 @@
 import type { Clock, Timer } from '@bazaar/contract'
 
-/** How long to wait for new commands from clients that were just answered: `gatherMs`, or `gatherMsEach` per client if longer. */
+/** How long a batch waits for more commands: `gatherMs`, or `gatherMsEach` per expected command if that is longer. */
 const gatherMs = 2
 const gatherMsEach = 0.1
-/** A request with more commands than this leaves without waiting. */
+/** If more commands than this are expected, the batch is sent without waiting. */
 const gatherCommandsMax = 64
-/** From this many clients on, the next request waits for only half of them. The leader then works while the other half is answered. */
+/** From this many expected commands on, a batch waits for only half of them, so that leader and front-end work in parallel. */
 const halvesMin = 16
-/** If more commands than this wait already, the next request leaves before the clients of the last one are answered. */
+/** If more commands than this are queued, the next batch is sent before the previous batch's clients get their responses. */
 export const earlyMin = 12
-/** How many requests at most leave without waiting after clients did not order again: first one, then twice as many each time. */
+/** After waiting for more commands in vain, the next 1, 2, 4 … batches are sent without waiting, up to this many. */
 const skipsMax = 64
 
 /**
- * Decides whether waiting commands are sent now or wait for more. Clients often order again as soon as they are answered. If the
- * next request left too early, it would carry only half of the clients' orders, and the replicas would have to store twice as
- * many batches. So the request waits until as many commands have arrived as were just answered.
- *
- * A single client never waits. With five clients, the shop takes a third more orders this way.
+ * Delays a batch of commands briefly so that it fills up. Clients often order again right after a response, so a batch waits for
+ * as many commands as were just answered. Otherwise the replicas would store twice as many batches of half the size. A single
+ * client never waits. With five clients, throughput rises by a third.
  */
 export class Gathering {
   readonly #clock: Clock
@@ -27,13 +25,12 @@ export class Gathering {
   #skips = 0
   #skipsLeft = 0
 
-  /** @param onEnd called when the next request has waited long enough */
   constructor(clock: Clock, onEnd: () => void) {
     this.#clock = clock
     this.#onEnd = onEnd
   }
 
-  /** Call this after all commands of a request were answered. `waiting` other commands wait for the next request. */
+  /** Starts waiting for the next batch to fill. `answered` commands have just finished, and `waiting` are queued. */
   begin(answered: number, waiting: number): void {
     const expected = answered + waiting
     if (this.#timer !== null || expected < 2 || expected > gatherCommandsMax) return

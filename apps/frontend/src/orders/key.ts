@@ -16,11 +16,7 @@ const visible = new RegExp(`^[\\x21-\\x7e]{1,${keyLengthMax}}$`)
 /** A quoted text (RFC 9651, 3.3.3). Only `\"` and `\\` are escaped. */
 const quoted = /^"((?:[\x20-\x21\x23-\x5b\x5d-\x7e]|\\["\\])*)"$/
 
-/**
- * The key in an `Idempotency-Key` header, with or without quotes; null without this header.
- *
- * @throws BazaarError INVALID if it is not 1–255 visible ASCII characters
- */
+/** Parses an `Idempotency-Key` header, quoted or not. Throws INVALID unless the key is 1–255 visible ASCII characters. */
 export function idempotencyKey(header: string | string[] | undefined): string | null {
   if (header === undefined) return null
   const text = String(header)
@@ -39,7 +35,7 @@ export type UnderKey = <Result>(
   submit: (key: string) => Promise<Result>,
 ) => Promise<Result>
 
-/** Sends a command under the client's key or a new one. A 503 answer has this key, so that the client can repeat the request. */
+/** Sends commands with the client's idempotency key or a new one. A 503 response includes the key, for a safe retry. */
 export function underKeys(newKey: () => string, access: Access): UnderKey {
   return async (request, reply, submit) => {
     const key = idempotencyKey(request.headers['idempotency-key']) ?? newKey()

@@ -13,7 +13,7 @@ import {
 import { isTransient, retryPauses } from '../retry.ts'
 import { orderDetails } from './details.ts'
 
-/** How long a replica may be silent before another one is asked. Heartbeats come much more often. */
+/** How long a replica's log stream may be silent before the reader switches replicas. Heartbeats come much more often. */
 const silenceMs = 1000
 
 type Source = Pick<OrderClient, 'log' | 'ask'>
@@ -22,7 +22,6 @@ export interface OrderEventsParts {
   replicas: Replicas<keyof Source>
   leader: Pick<KnownLeader, 'name'>
   clock: Clock
-  /** The currency of the prices, or '' if the shop has set none. */
   currency: string
   positions: Positions
 }
@@ -33,7 +32,7 @@ interface Part {
   last: number
 }
 
-/** Reads every change of every order, once and in sequence, from any place in the log. */
+/** Reads all order changes from the log, each once and in sequence, starting at any index. */
 export class OrderEvents {
   readonly #parts: OrderEventsParts
 
@@ -41,7 +40,7 @@ export class OrderEvents {
     this.#parts = parts
   }
 
-  /** Yields the log after this index, part by part, until the signal aborts. While nothing happens, it yields empty parts. */
+  /** Yields the order changes after this log index, in chunks, until the signal aborts. An idle log yields empty chunks. */
   async *after(index: number, signal: AbortSignal): AsyncGenerator<Part> {
     let last = index
     for (let failures = 0; !signal.aborted; failures++) {
@@ -79,7 +78,7 @@ export class OrderEvents {
     })
     const lines = changes.flatMap(({ event }) => event.lines)
     if (lines.length === 0) return changes
-    // During an upgrade, a replica of the older release refuses this question. The lines then have no titles.
+    // During an upgrade, a replica of the older release refuses this query. The order lines then get no product titles.
     const titles = await replica
       .ask({ titlesOf: lines.map(({ name }) => name) })
       .catch(error => (isTransient(error) ? Promise.reject(error) : []))

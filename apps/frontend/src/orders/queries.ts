@@ -3,10 +3,10 @@ import { BazaarError, type Clock, type OrderAnswer, type OrderQuestion } from '@
 import { askUntil, reasonNotToWait } from '../retry.ts'
 import { type OrderLimits, orderLimits } from './command-sender.ts'
 
-/** How many questions about orders may be under way. More are refused with OVERLOADED. */
+/** The most pending order queries. More are refused with OVERLOADED. */
 export const queriesMax = 4096
 
-/** How long the leader may take to answer with a page of orders. It reads up to a thousand orders from its disk. */
+/** The timeout for a page of the order list, for which the leader reads up to a thousand orders from disk. */
 const pageTimeoutMs = 2000
 
 export interface OrderQueriesParts {
@@ -16,7 +16,7 @@ export interface OrderQueriesParts {
   limits?: Partial<OrderLimits> | undefined
 }
 
-/** Asks the leader about orders, because only the leader knows every confirmed change. */
+/** Sends order queries to the leader, because only the leader knows every committed change. */
 export class OrderQueries {
   readonly #parts: OrderQueriesParts
   readonly #limits: OrderLimits
@@ -27,10 +27,7 @@ export class OrderQueries {
     this.#limits = { ...orderLimits, ...parts.limits }
   }
 
-  /**
-   * @throws BazaarError OVERLOADED if too many questions are under way; NO_QUORUM after `orderDeadlineMs`; STANDBY if another
-   * machine sells
-   */
+  /** @throws BazaarError OVERLOADED if too many queries wait; NO_QUORUM on timeout; STANDBY if this machine is a standby */
   async ask<Question extends OrderQuestion>(question: Question): Promise<OrderAnswer<Question>> {
     if (this.#pending >= queriesMax) throw new BazaarError('OVERLOADED', `${this.#pending} order queries are waiting already`)
     this.#pending++

@@ -2,7 +2,7 @@ import type { FastifySchema, RouteOptions } from 'fastify'
 import type { TSchema } from 'typebox'
 import type { PublicReason } from '../openapi/errors.ts'
 
-/** The right that a route needs. `… where closed` is needed only in a closed shop, where orders need a token. */
+/** The right that a route needs. `… where closed` applies only if the shop requires a token for orders. */
 export type Need = 'nothing' | 'orders where closed' | 'orders or stock where closed' | 'orders' | 'stock' | 'read' | 'owner'
 
 interface OfThePage {
@@ -16,19 +16,19 @@ export interface Operation extends OfThePage {
   readonly summary: string
   readonly description?: string
   readonly headers?: Readonly<Record<string, TSchema>>
-  /** The schema of the body, for the documentation. Only set if the route checks the body itself, because that is quicker. */
+  /** The body's schema, for the documentation only. Set by routes that validate the body themselves for speed. */
   readonly body?: TSchema
   /** Examples of bodies, each under a name that says what the request does. */
   readonly bodies?: Readonly<Record<string, unknown>>
   readonly answer: TSchema
   readonly answerType?: string
-  /** The answer to a request that accepts only JSON, if `answerType` is another type. */
+  /** The schema of the JSON response, for a route whose default `answerType` is not JSON. */
   readonly answerAsJSON?: TSchema
-  /** Errors besides those that all requests can get. `UNAUTHORIZED` is for routes where only some requests need a token. */
+  /** The errors specific to this route. List `UNAUTHORIZED` only if some of its requests need a token and others do not. */
   readonly errors?: readonly PublicReason[]
 }
 
-/** The options of a public route. The application does not start if a route lacks them. `schema` checks requests, and /docs shows it. */
+/** Builds a route's Fastify options, with its access rule and documentation. Every public route must use this. */
 export function about<Schema extends FastifySchema>({
   schema,
   ...about

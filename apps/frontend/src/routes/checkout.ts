@@ -41,7 +41,6 @@ const Withdrawal = strictObject({
   name: Type.Optional(Type.String({ maxLength: 200, pattern: '^[^\\p{Cc}\\p{Cs}]*$', description: 'one line of text' })),
 })
 const text = Type.String()
-/** The members of an order that its customer gets to see. */
 const CustomersOrder = Type.Object({
   number: Type.Integer(),
   state: Type.Union(['unpaid', 'paid', 'packed', 'refunded', 'ended'].map(state => Type.Literal(state))),
@@ -56,7 +55,6 @@ const CustomersOrder = Type.Object({
 
 type Numbered = { Params: { number: string } }
 
-/** How customers order and pay in the store, and how the owner gives money back. */
 export function checkoutRoutes(app: Service, { guard }: Pick<AppParts, 'guard'>, services: StoreServices): void {
   const { store, checkout, payments } = services
   app.post(
@@ -111,7 +109,7 @@ export function checkoutRoutes(app: Service, { guard }: Pick<AppParts, 'guard'>,
     },
   )
 
-  /** Limits how often people can withdraw from contracts, to slow down those who guess order numbers and e-mail addresses. */
+  /** Rate limit for withdrawals from a purchase, to slow down guessing of order numbers and e-mail addresses. */
   const withdrawals = new RateLimit(1)
   app.post('/withdrawals', about({ schema: { body: Withdrawal }, needs: 'nothing' }), async request => {
     if (!withdrawals.admits(clientAt(request.ip), performance.now())) {
@@ -149,7 +147,7 @@ function stateOf({ state, packed, refunded = 0, lines, extras }: LoggedOrder, is
   return packed ? 'packed' : 'paid'
 }
 
-/** Where customers return after paying. Throws BazaarError INVALID for other sites, as a stranger's link could lead there. */
+/** The URL to which customers return after paying. Throws INVALID for an unknown site, to prevent an open redirect. */
 function homeOf({ protocol, host }: FastifyRequest, given: string | undefined, sites: readonly string[]): string {
   const url = URL.parse(given ?? `${protocol}://${host}/`)
   const isOwn = url !== null && /^https?:$/.test(url.protocol) && (url.host === host || sites.includes(url.origin))
@@ -160,7 +158,7 @@ function homeOf({ protocol, host }: FastifyRequest, given: string | undefined, s
   return url.href
 }
 
-/** The customer's IP address; '' if it is not public, because many customers may then share it, such as that of a proxy. */
+/** The customer's IP address; '' for a private address, which may be a proxy that many customers share. */
 function clientOf({ ip }: FastifyRequest): string {
   const isPublic = ipaddr.isValid(ip) && ipaddr.process(ip).range() === 'unicast'
   return isPublic ? clientAt(ip) : ''

@@ -34,7 +34,7 @@ const Challenge = Type.Object({ isOn: Type.Boolean() })
 
 const open = about({ needs: 'nothing' })
 
-/** Adds the two pages for a class, and the routes for their requests. Phones open `/`, and the teacher projects `/class`. */
+/** Adds the pages and routes of the classroom demo. Students' phones open `/`, and the teacher projects `/class`. */
 export function classRoutes(app: Service, parts: AppParts, supervisor: SupervisorClient, url: () => string): void {
   const { commands, queries, underKey, events, access } = parts
   const notes = classNotes(parts.data)

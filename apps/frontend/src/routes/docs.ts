@@ -9,7 +9,7 @@ import { builtFolder } from './page.ts'
 
 const open = about({ needs: 'nothing' })
 
-/** `GET /openapi.json`, and `GET /docs`, which shows it to people. They describe all routes that are added after this call. */
+/** Adds `GET /openapi.json` and its viewer `GET /docs`. They describe all routes that are added after this call. */
 export function docsRoutes(app: Service): void {
   const described: DescribedRoute[] = []
   app.addHook('onRoute', route => {
@@ -17,7 +17,7 @@ export function docsRoutes(app: Service): void {
     // HEAD routes are not described, because Fastify adds one for each GET route.
     if ('id' in operation && route.method !== 'HEAD') described.push({ ...route, operation })
   })
-  // The document and the program that shows it are kept as bytes, so that all readers share them.
+  // The OpenAPI document and the viewer's script are cached as buffers, which all requests share.
   let text: Buffer | undefined
   let viewer: Buffer | undefined
   app.get(
@@ -48,7 +48,7 @@ export function docsRoutes(app: Service): void {
   })
 }
 
-/** The styles for one set of colours. The page has a light and a dark set, as the shop's own page has. */
+/** The CSS for one colour scheme, light or dark. */
 const rules = (paper: string, ink: string, soft: string, quiet: string, line: string, accent: string, on: string) =>
   `:root{background:${paper};color:${ink}}
 nav a{color:${quiet}}nav [aria-current]{color:${ink};background:${soft}}
@@ -64,8 +64,8 @@ ${rules('#fcfcfb', '#16191a', '#f1f3f0', '#59605f', '#e5e8e4', '#0a6b4f', '#fff'
 @media(prefers-color-scheme:dark){${rules('#131516', '#eceeec', '#1d2121', '#9ea6a3', '#272c2b', '#62c8a0', '#0b1712')}}`
 
 /**
- * The script of the page. It tells RapiDoc the whole address of the shop, because a proxy may have put the shop below a path. It
- * also signs people in here who are signed in on the shop's page. `try`, because a browser may forbid access to its storage.
+ * The script of the docs page. It gives the viewer, RapiDoc, the shop's full URL, because a proxy may add a path prefix. It also
+ * reuses the token of a user who is signed in on the shop's page, unless the browser blocks access to its storage.
  */
 const script = `const shop=location.href.replace(/\\/docs([?#].*)?$/,''),[doc,who,find]=['rapi-doc','output','input'].map(tag=>document.querySelector(tag))
 for(const name of ['server-url','default-api-server'])doc.setAttribute(name,shop)
@@ -81,7 +81,7 @@ fetch('page/shop',{headers:{authorization}}).then(answer=>answer.json()).then(({
 
 const sourceOf = (text: string): string => `'sha256-${hash('sha256', text, 'base64')}'`
 
-/** What the browser allows on this page. RapiDoc sets styles on its elements, and everything else comes from this shop only. */
+/** The Content-Security-Policy of the docs page. Only the shop's own content is allowed, plus the viewer's inline styles. */
 const docsPolicy = [
   "default-src 'none'",
   `script-src 'self' ${sourceOf(script)}`,
@@ -94,7 +94,6 @@ const docsPolicy = [
   "frame-ancestors 'none'",
 ].join('; ')
 
-/** The page at `GET /docs`. */
 const docsPage = `<!doctype html>
 <html lang="en">
 <meta charset="utf-8">

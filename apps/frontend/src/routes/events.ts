@@ -12,9 +12,9 @@ import { Tally } from '../guard/tally.ts'
 import type { OrderEvents } from '../orders/order-events.ts'
 import { about } from './about.ts'
 
-/** How often the state of the processes is checked while somebody reads the events. */
+/** How often the cluster status is polled while `GET /events` has subscribers. */
 export const clusterPollMs = 500
-/** How many streams of orders may be open at once, and how many pages may be in the making. For each, a replica reads the log. */
+/** The most concurrent requests for order events, counted separately for streams and pages. Each makes a replica read its log. */
 const orderReadersMax = 16
 const usualPage = 100
 const pageMaxMs = 10_000
@@ -22,7 +22,7 @@ const pageMaxMs = 10_000
 const streamHeaders = {
   'content-type': 'text/event-stream',
   'cache-control': 'no-store',
-  // Without this header, nginx would collect the events before it sends them.
+  // Turns off nginx's buffering, which would delay the events.
   'x-accel-buffering': 'no',
 }
 
@@ -63,10 +63,7 @@ const aboutEvents = about({
   errors: ['UNAUTHORIZED', 'FORBIDDEN', 'NO_QUORUM', 'OVERLOADED', 'STANDBY'],
 })
 
-/**
- * `GET /events`, and `GET /events?orders` with a token. A reader that connects again can go on after its last event. Browsers
- * send the id of this event as `Last-Event-ID` (HTML Living Standard, 9.2.4), and other clients may use `after`.
- */
+/** Adds `GET /events`. A client resumes after its last event with the header `Last-Event-ID` or the parameter `after`. */
 export function eventRoutes(app: Service, { events, orderEvents, cluster, access }: AppParts): void {
   const { positions } = events
   const places = new Tally<string | null>()
@@ -75,7 +72,6 @@ export function eventRoutes(app: Service, { events, orderEvents, cluster, access
   const readers = { stream: 0, page: 0 }
   let known = ''
   const poll = async () => {
-    // A stream ends when its token stops working.
     for (const [sink, isGood] of ofTokens) if (!isGood()) sink.destroy()
     if (events.subscribers === 0) return
     const status = await cluster.status()
@@ -93,7 +89,6 @@ export function eventRoutes(app: Service, { events, orderEvents, cluster, access
     const { orders, after: begin, limit = usualPage } = request.query
     const isAboutOrders = orders !== undefined
     if (isAboutOrders) access.need('orders', request, reply)
-    // HEAD has no body, so it must not count as a reader.
     if (request.method === 'HEAD') return void reply.headers(streamHeaders).send()
     const sink = reply.raw
     const wanted = lastEventId(request.headers['last-event-id']) ?? begin ?? null
@@ -104,10 +99,10 @@ export function eventRoutes(app: Service, { events, orderEvents, cluster, access
         ofTokens.set(sink, () => (isAboutOrders ? access.may('orders', request) : access.isSignedIn(request)))
         sink.once('close', () => ofTokens.delete(sink))
       }
-      // This answer never ends, so the connection cannot answer further requests.
+      // The event stream never ends, so further requests pipelined on this connection are refused.
       refuseWhatFollows(request.raw)
       sink.writeHead(200, streamHeaders)
-      // If the reader closes its side of the connection, it has left, because readers keep this side open.
+      // Treat a half-closed connection as a client that has left: real clients keep their side open.
       request.socket.once('end', () => sink.destroy())
     }
     if (isAboutOrders) {
@@ -120,7 +115,7 @@ export function eventRoutes(app: Service, { events, orderEvents, cluster, access
       readers[kind]++
       if (kind === 'page') return pageOf(orderEvents, { from, last, limit }, positions).finally(() => readers.page--)
       open()
-      // The reader gets an id at once. So it can go on from here even if it is cut off before the first order.
+      // Send an event id at once, so that the client can resume from here even if it is disconnected before the first order.
       sink.write(`retry: 1000\nid: ${positions.of(from)}\n\n`)
       await streamOrders(orderEvents, from, sink).catch(error => request.log.error({ err: error }))
       readers.stream--
@@ -128,21 +123,21 @@ export function eventRoutes(app: Service, { events, orderEvents, cluster, access
     }
     takePlace(places, access.callerOf(request).may.length > 0 ? null : clientAt(request.ip), sink)
     open()
-    // After a restore from a copy, the shop may have lost changes that the reader knows, so the reader gets all products again.
+    // If the client's last event was lost in a restore from a backup, send all products again (from index 0).
     const after = wanted === null ? null : isLost ? 0 : positions.indexAt(wanted)
     events.subscribe(sink, after).catch(() => sink.destroy())
-    // Makes the next check send the state of the processes to the new reader, even if the state has not changed.
+    // Forget the last cluster status, so that the next poll sends it to the new subscriber even if it is unchanged.
     known = ''
     return void sink.on('close', () => events.unsubscribe(sink))
   })
 }
 
-/** Whether a client prefers JSON to a stream. Some libraries name JSON beside "anything" in each request, also for a stream. */
+/** Whether the client wants JSON instead of a stream. JSON next to a wildcard is ignored: some libraries always send both. */
 function wantsPage(accept = ''): boolean {
   return /application\/json/i.test(accept) && !/(text\/event-stream|\*\/\*) *(,|$)/i.test(accept)
 }
 
-/** The first `limit` changes of orders after the log index `from`. Reads the log only until it has reached the index `last`. */
+/** Returns up to `limit` order changes after the log index `from`. Stops reading once it reaches the index `last`. */
 async function pageOf(
   orders: OrderEvents,
   { from, last, limit }: Record<'from' | 'last' | 'limit', number>,
@@ -173,7 +168,6 @@ async function streamOrders(orders: OrderEvents, from: number, sink: ServerRespo
   }
 }
 
-/** The id of the last event that a browser has got; null if the browser sends none. */
 function lastEventId(text: string | string[] | undefined): number | null {
   if (text === undefined) return null
   if (/^[0-9]{1,15}$/.test(String(text))) return Number(text)
@@ -191,12 +185,12 @@ async function lastIndexOf(cluster: ClusterOverview): Promise<number> {
   return Math.max(...indexes)
 }
 
-/** How many of all places are kept free for readers with a token. */
+/** How many of the event stream's connection slots are reserved for clients with a token. */
 const placesForTokens = 64
-/** How many places the readers at one address may take: half of all, because others need some, too. */
+/** The most event streams from one IP address, so that one client cannot take all slots. */
 const placesOfAddressMax = subscribersMax / 2
 
-/** Takes a place for a reader, so that strangers cannot keep out the owner or each other. Readers with a token have no `address`. */
+/** Takes a connection slot for an event stream, or throws OVERLOADED. `address` is null for clients with a token. */
 function takePlace(places: Tally<string | null>, address: string | null, sink: ServerResponse): void {
   if (places.all >= subscribersMax || (address !== null && places.all - places.of(null) >= subscribersMax - placesForTokens))
     throw new BazaarError('OVERLOADED', `${places.all} readers of events are connected already`)

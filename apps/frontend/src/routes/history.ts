@@ -20,11 +20,11 @@ import { about } from './about.ts'
 
 const usualPage = 50
 
-/** How many payments one answer may have. A large shop has as many in a day. */
+/** The most payments in one response: about one day of a large shop. */
 const paymentsMax = 200_000
-/** How many titles of extras, such as shipping, the answer has. The extras with other titles are added up. */
+/** How many kinds of extra charges, such as shipping, the sales report lists by title. The rest are summed up. */
 const titlesShown = 50
-/** How many titles of extras are counted separately. There is a limit, because some shops use another title for each order. */
+/** The most titles of extra charges that are tracked while summing. Some shops use a new title for each order. */
 const titlesMax = 10_000
 
 const HistoryQuery = Type.Object({
@@ -47,7 +47,6 @@ const SalesQuery = Type.Object({
   payments: Type.Optional(Type.String({ title: 'Also lists each payment and each refund.' })),
 })
 
-/** Routes that show what the log knows about the past: the changes of a product, and the sales of some days. */
 export function historyRoutes(app: Service, { queries, access, currency }: AppParts): void {
   app.get(
     '/products/:name/history',
@@ -64,7 +63,7 @@ export function historyRoutes(app: Service, { queries, access, currency }: AppPa
     async ({ params, query }) => {
       const { limit = usualPage } = query
       const data: ProductChange[] = []
-      // Each question reads only a part of the log, so that the leader can take orders in between.
+      // Each query reads only a part of the log, so that the leader can take orders in between.
       for (let { before } = query; ; ) {
         const answer = await queries.ask({ changesOf: params.name, count: limit - data.length, before })
         if (answer === null) throw new BazaarError('PRODUCT_NOT_FOUND', `${params.name}: no such product`)
@@ -98,7 +97,7 @@ export function historyRoutes(app: Service, { queries, access, currency }: AppPa
     async request => {
       const { query } = request
       const { from = '', to: last } = askedSpan(query)
-      // Without `to`, the sales end now if `from` is a time, and on the day `from` if it is a day.
+      // `to` defaults to now if `from` is a time, and to the same day if `from` is a date.
       const to = last ?? (from.includes('T') ? new Date(Date.now() + 1).toISOString() : from)
       const hasPayments = query.payments !== undefined
       const sales: Sale[] = []
@@ -109,7 +108,7 @@ export function historyRoutes(app: Service, { queries, access, currency }: AppPa
       for (let after: string | null | undefined; after !== null; ) {
         const answer = await queries.ask({ ...days, after })
         sales.push(...answer.sales)
-        // Leaders of earlier releases do not send these members.
+        // The defaults are for leaders of older releases, which do not send these fields.
         const { extras = [], otherExtras = 0, refunded = 0 } = answer
         refunds.push(refunded)
         payments.push(...(answer.payments ?? []))
@@ -136,11 +135,7 @@ export function historyRoutes(app: Service, { queries, access, currency }: AppPa
   )
 }
 
-/**
- * Reads the days or times of a query. In a URL, `+` means a space, so `18:00+01:00` arrives as `18:00 01:00`.
- *
- * @throws BazaarError INVALID if one of them is neither a day nor a time
- */
+/** Validates `from` and `to` as dates or times. Repairs `18:00 01:00` to `18:00+01:00`, since `+` in a URL becomes a space. */
 export function askedSpan({ from, to }: { from?: string; to?: string }): { from?: string; to?: string } {
   const span: Record<string, string> = {}
   for (const [name, given] of Object.entries({ from, to })) {

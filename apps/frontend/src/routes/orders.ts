@@ -25,7 +25,7 @@ import { askedSpan } from './history.ts'
 import { checkPrice } from './products.ts'
 
 const usualPage = 100
-/** If an order of one product has one of these members, it is handled like an order of several products. */
+/** A single-product order with any of these fields is handled as a basket, like an order of several products. */
 const carried = ['hold', 'packed', 'reference', 'customer', 'data'] as const
 const printable = /^[\x20-\x7e]{1,1000}$/
 
@@ -131,7 +131,7 @@ export function orderRoutes(
       const placed = record ?? order
       if (placed === undefined) throw new Error(`the leader accepted ${type} ${name} without an order`)
       const { number } = placed
-      // The order's number again, as clients from the university course call it (those of 2022, and those of 2023 and 2025).
+      // Older clients expect the order number as `order_number` or `transaction_number`.
       return { data: { ...shown(placed, false), order_number: number, transaction_number: number } }
     },
   )
@@ -188,7 +188,7 @@ export function orderRoutes(
         const why = since === undefined ? '' : `; orders that were finished before ${since} were put away`
         throw new BazaarError('ORDER_NOT_FOUND', `${number}: no such order${why}`)
       }
-      // Anybody can guess an order's number, so people without a token see only orders of one product without further data.
+      // Order numbers can be guessed, so anything but a plain single-product order needs a token to be read.
       if ('state' in order && order.plain === undefined) access.need('orders', request, reply)
       return 'state' in order && withKey ? versioned(reply, order) : { data: shown(order, withKey) }
     },
@@ -243,7 +243,7 @@ export function orderRoutes(
   )
 }
 
-/** The body as an order with lines; null if it is about one product and has none of the members in `carried`. */
+/** Parses the body as a basket (an order with lines); null if it is a plain single-product order. */
 function basketOf(body: unknown): BasketRequest | null {
   if (typeof body !== 'object' || body === null) return null
   if ('lines' in body) return checkBasket(body)
@@ -253,7 +253,7 @@ function basketOf(body: unknown): BasketRequest | null {
   throw new BazaarError('INVALID', `${Object.keys(rest).join(' and ')} must be left out if type is "sell"`)
 }
 
-/** The changes of an order that a request may ask for. Each has a list of the other changes that the same request may ask for. */
+/** For each field of an order change, the other fields that may be changed in the same request. */
 const together = {
   state: ['lines', 'extras', 'data'],
   lines: ['extras'],

@@ -10,19 +10,18 @@ import { LRUCache } from 'lru-cache'
 import type { AppParts } from '../app-parts.ts'
 import { about } from './about.ts'
 
-/** How long a browser may show the page without asking for a newer one. */
 const pageMaxAgeSeconds = 60
 
-/** How long all open pages get the same state of the processes. Each page asks for it several times a second. */
+/** How long the cluster status is cached. Each open page polls it several times a second. */
 const sightMaxAgeMs = 150
 
-/** How many versions of the store's page are kept. There is one for each address of the shop that visitors use. */
+/** How many variants of the store's page are cached. Each URL under which the shop is reached has its own. */
 const headsMax = 20
 
 const open = about({ needs: 'nothing' })
 const samples = defaultProducts.map(({ name }) => name)
 
-/** Serves a page in the visitor's language. `headOf` returns the store's title and description, for links on other sites. */
+/** Serves a page in the visitor's language. `headOf` returns the store's HTML tags for link previews. */
 export function servePage(app: Service, url: string, named: () => PageName, headOf?: (request: FastifyRequest) => string): void {
   const read = new Map<PageName, ReadonlyMap<string, PageFiles>>()
   const heads = new LRUCache<string, PageFiles>({ max: headsMax })
@@ -45,10 +44,10 @@ export function servePage(app: Service, url: string, named: () => PageName, head
       vary: 'accept, accept-encoding, accept-language',
       'x-content-type-options': 'nosniff',
     })
-    // The pages of a class do not get this header. They have no TLS, and without TLS browsers only complain about the header.
+    // The classroom pages omit this header, because they use plain HTTP, where browsers only warn about it.
     if (name === 'page') reply.header('cross-origin-opener-policy', 'same-origin')
     if (known?.includes(files.etag)) return reply.code(304).send()
-    // A name with a weight, such as `gzip;q=0.5`, does not count. Browsers send none, and other clients can read plain text.
+    // Encodings with a weight, such as `gzip;q=0.5`, are ignored. Browsers send no weights.
     const offered = codings.split(',').map(coding => coding.trim())
     const coding = (['br', 'gzip'] as const).find(each => offered.includes(each)) ?? 'identity'
     if (coding !== 'identity') reply.header('content-encoding', coding)
@@ -56,7 +55,7 @@ export function servePage(app: Service, url: string, named: () => PageName, head
   })
 }
 
-/** Returns the page with `head` instead of its title. The new page is compressed only once, and then kept for all visitors. */
+/** Returns the page with its title tag replaced by `head`. The result is cached, so that it is compressed only once. */
 function withHead(page: PageFiles, head: string, known: LRUCache<string, PageFiles>): PageFiles {
   const key = `${page.etag} ${head}`
   let files = known.get(key)
@@ -69,11 +68,11 @@ function withHead(page: PageFiles, head: string, known: LRUCache<string, PageFil
   return files
 }
 
-/** Requests that only the shop's own page sends. They may change with every release. */
+/** Internal routes for the shop's own page. They may change with every release. */
 export function pageRoutes(app: Service, parts: AppParts): void {
   const { access, cluster, queries, currency } = parts
   const { host = '127.0.0.1', port = 0, keyPair = null } = parts.guard
-  /** The state of the processes as JSON text: under `true` for people with a token, under `false` for all others. */
+  /** Caches the cluster status as JSON. The key says whether the caller has a token. */
   const sights = new Map<boolean, { atMs: number; json: Promise<string> }>()
 
   app.get('/page/shop', about({ needs: 'nothing', takesAnyToken: true }), async request => {
@@ -136,7 +135,7 @@ function readPages(name: PageName): ReadonlyMap<string, PageFiles> {
   return new Map(pages)
 }
 
-/** The page in the first of the visitor's languages that it has. Browsers send `de-AT, de;q=0.9, en;q=0.8`, the best first. */
+/** Picks the page in the visitor's first available language, or English. `languages` is like `de-AT, de;q=0.9, en;q=0.8`. */
 function inLanguage(pages: ReadonlyMap<string, PageFiles>, languages: string): PageFiles {
   const found = languages.split(',').map(each => pages.get(each.trim().toLowerCase().split(/[-;]/, 1)[0] ?? ''))
   return found.find(page => page !== undefined) ?? (pages.get('en') as PageFiles)

@@ -21,10 +21,10 @@ import { ListsUnderWay } from '../lookups/lists.ts'
 import { dataOf, ErrorAnswer } from '../openapi/answers.ts'
 import { about } from './about.ts'
 
-/** The content type of answers that are JSON text already. Without this header, Fastify would send them as text/plain. */
+/** The content type for responses that are serialized already, which Fastify would otherwise send as text/plain. */
 const jsonType = 'application/json; charset=utf-8'
 const productsPerPage = 100
-/** The most products on one page of the list. The shop makes a new page for each request, so pages must be short. */
+/** The largest page of the product list. Pages are not cached, so they must be short. */
 const productsPerPageMax = 1000
 const cacheStatus = 'cache-status'
 const hit = 'bazaar; hit'
@@ -60,7 +60,7 @@ const ProductPage = Type.Object({
   ),
 })
 
-/** The routes about products. Clients from the university course that Bazaar comes from may say `/stocks` for `/products`. */
+/** Adds the product routes, under `/products` and, for older clients, under `/stocks`. */
 export function productRoutes(app: Service, parts: AppParts): void {
   const lists = new ListsUnderWay()
   productRoutesAt(app, parts, lists, 'products', 'Product')
@@ -197,12 +197,12 @@ async function fetched(cache: Cache, name: string, reply: FastifyReply): Promise
   return json
 }
 
-/** The answer to a change. If the shop no longer sells the product, the product is in `gone`. */
+/** The response to a product change. A product that was taken off sale comes in `gone` instead of `product`. */
 function shown({ product, gone }: Accepted) {
   return { data: product ?? gone }
 }
 
-/** The product with its units on the shelf, for people with a token. Always asks a catalog, never uses a stored answer. */
+/** Looks up a product with the stock details that need a token. Bypasses the cache and always queries a catalog. */
 async function insider(cache: Cache, name: string, reply: FastifyReply): Promise<{ data: Product }> {
   reply.header(cacheStatus, miss)
   const data = await cache.inside(checkName(name))
@@ -210,7 +210,7 @@ async function insider(cache: Cache, name: string, reply: FastifyReply): Promise
   return { data }
 }
 
-/** The change of the stock that a request asks for. Units that were sold during a count stay sold. */
+/** Turns a request into a stock change. A stocktake adds `counted - seen`, so sales made during the count are kept. */
 function stockChange({ quantity, counted, seen, reason }: StockRequest) {
   if (quantity !== undefined && counted === undefined && seen === undefined) return { quantity, reason }
   if (quantity !== undefined || counted === undefined || seen === undefined) {
@@ -261,7 +261,7 @@ export function productListRoutes(app: Service, { commands, underKey, priceDecim
             } catch (error) {
               if (!(error instanceof BazaarError)) throw error
               const { name } = Object(product) as { name?: unknown }
-              // A name that is not text is left out of the answer, because it may be nested too deeply to be sent back.
+              // Echo the name only if it is a string. Other values may be nested too deeply to serialize.
               return { name: typeof name === 'string' ? name : undefined, ...error.toBody() }
             }
           }),
@@ -272,7 +272,7 @@ export function productListRoutes(app: Service, { commands, underKey, priceDecim
   )
 }
 
-/** The command that makes or changes a product. A price alone gets the type `product`, which leaders of older releases know. */
+/** Builds the command that creates or changes a product. A price-only change uses the older type `product`, for old leaders. */
 function putCommand({ name: typed, ...wanted }: NamedProductRequest, key: string, decimals: number): Command {
   const name = storedName(typed)
   const { price, title, sku, ...others } = wanted
@@ -289,7 +289,6 @@ function putCommand({ name: typed, ...wanted }: NamedProductRequest, key: string
   }
 }
 
-/** Throws BazaarError INVALID if the price has more decimals than the shop's currency. */
 export function checkPrice(price: number, decimals: number, name = 'price'): void {
   if (Number(price.toFixed(decimals)) === price) return
   throw new BazaarError('INVALID', `${name} must have at most ${decimals} decimals, got ${price}`)

@@ -11,9 +11,9 @@ import { ShownStore, StoreChange, text } from '../store/settings.ts'
 import { about } from './about.ts'
 import { checkPrice } from './products.ts'
 
-/** The longest body of `PUT /store`, in bytes: some pages of terms fit. */
+/** The body limit of `PUT /store`. It leaves room for several pages of terms and conditions. */
 const storeBytesMax = 512 * 1024
-/** How long the list of products for customers is used before the shop makes a new list, in ms. */
+/** How long the store's product list is cached. */
 const listMaxAgeMs = 1000
 
 const countryNames = new Intl.DisplayNames('en', { type: 'region', fallback: 'none' })
@@ -22,7 +22,6 @@ const notServed = new Set('AS CC CU CX FM HM IR KP MH MP NF PW SD SY UM VI'.spli
 
 type Named = { Params: { name: string } }
 
-/** The routes with which customers see the store, and the owner changes it. */
 export function storeRoutes(app: Service, { cache, access, priceDecimals, machine }: AppParts, services: StoreServices): void {
   const { store, pictures, letters, payments } = services
   const shown = (isOwner: boolean) => {
@@ -70,7 +69,7 @@ export function storeRoutes(app: Service, { cache, access, priceDecimals, machin
       }),
     },
     async ({ body }) => {
-      // The other machines would not know of the store, and would let everybody order without paying.
+      // Refuse a payment key on several machines: the others would not know of the store, and would take unpaid orders.
       if (body.key !== undefined && machine !== undefined)
         throw new BazaarError('INVALID', 'key cannot be used: a shop that runs with --machines has no store')
       for (const { price, countries } of body.delivery ?? []) {
@@ -90,7 +89,7 @@ export function storeRoutes(app: Service, { cache, access, priceDecimals, machin
     },
   )
 
-  /** The list of products for customers. It is made and compressed once for everybody who reads it within a second. */
+  /** The cached product list for customers, plain and compressed. */
   let list: { madeAt: number; json: Buffer; zipped: Buffer } | null = null
   const lists = new SharedCall(async () => {
     const { data } = JSON.parse((await cache.list()).toString()) as { data: Product[] }

@@ -66,10 +66,10 @@ const ListedSession = Type.Object({
 const ofTokens = { needs: 'owner' } as const
 const isoOf = (ms: number): string => new Date(ms).toISOString()
 
-/** The routes for tokens, which can do what `bazaar token` does, and for the sessions of people who signed in with a link. */
+/** Adds the routes that manage tokens, like the command `bazaar token`, and browser sessions. */
 export function tokenRoutes(app: Service, { data, access }: AppParts): void {
   const sessions = new Sessions(data)
-  /** Makes sure that the change takes effect before the client gets the answer. */
+  /** Awaits a change and reloads the tokens, so that the change is in effect before the client gets the response. */
   const changed = async <Result>(change: Promise<Result>): Promise<Result> => {
     const result = await change
     await access.renew()

@@ -17,7 +17,7 @@ import { BatchCustomers } from './customer-limits.ts'
 import type { Ledger } from './ledger.ts'
 import { productOf, type Stocked } from './stock-table.ts'
 
-/** The most bytes of a fact, the content of a log entry. The rest of the line is for the index, the term and the checksum. */
+/** The most bytes of a log entry's content. The rest of the line is for the index, the term and the checksum. */
 const factLengthMax = logLineBytesMax - 100
 const upgrading =
   'this shop is being upgraded: orders of one product are taken, and all else once every replica has the new version'
@@ -40,17 +40,15 @@ export type Ruling =
 type Acceptance = { type: 'accept'; begins: string | null; fact: string; result: Accepted }
 
 /**
- * The state of the shop that the next command of a batch finds: all applied log entries, and the commands that the batch has
- * accepted so far. Call `accept` before `setProduct` and `setOrder`, because `accept` may still refuse the command.
+ * The shop's state during a batch of commands: the applied log plus the commands accepted so far. Call `accept` before
+ * `setProduct` and `setOrder`, because `accept` may still refuse the command.
  */
 export class Batch {
   readonly ledger: Ledger
-  /** The time at which the batch is judged, in ms since 1970. */
+  /** The timestamp of all commands in the batch, in ms since 1970. */
   readonly now: number
   readonly #formats: Formats
-  /** Products that the batch has changed, as they are after the change. */
   readonly #products = new Map<string, Readonly<Stocked>>()
-  /** Orders that the batch has made or changed, as they are after the change. */
   readonly #orders = new Map<number, LoggedOrder>()
   readonly customers: BatchCustomers
   /** The format of the log after the entries that the batch has accepted so far. */
@@ -80,7 +78,6 @@ export class Batch {
     return this.ledger.times.zone ?? this.#formats.zone
   }
 
-  /** The number that the next new order gets. */
   get nextOrder(): number {
     return this.#lastOrder + 1
   }
@@ -98,7 +95,6 @@ export class Batch {
     return this.#products.get(name) ?? this.ledger.product(name)
   }
 
-  /** @throws BazaarError PRODUCT_NOT_FOUND if no product with this name is on sale */
   onSale(name: string): Readonly<Stocked> {
     const stocked = this.product(name)
     if (stocked !== null && !stocked.isOffSale) return stocked
@@ -113,7 +109,7 @@ export class Batch {
     return this.#orders.get(number) ?? this.ledger.record(number)
   }
 
-  /** Stores and returns the order after `fact`. If `fact` lacks `data` or `paid`, they are taken from `before`. */
+  /** Stores and returns the order after a log entry. `data` and `paid` carry over from `before` if the entry omits them. */
   setOrder(fact: OrderFact, before: LoggedOrder | null): LoggedOrder {
     const after = loggedOrderOf({ index: this.#lastIndex, term: 0, ...fact }) as LoggedOrder
     const order = { ...after, data: after.data ?? before?.data, paid: after.paid ?? before?.paid }
@@ -122,10 +118,8 @@ export class Batch {
   }
 
   /**
-   * Accepts the fact as the next entry of the log.
-   *
-   * @throws BazaarError UPGRADING if the fact needs a format that some replica cannot read yet; INVALID if the fact has more than
-   * `lengthMax` bytes
+   * Accepts `fact` as the content of the next log entry. Throws BazaarError UPGRADING if it needs a log format that some replica
+   * cannot read yet, and INVALID if it has more than `lengthMax` bytes.
    */
   accept(fact: Fact, answer: CommandAnswer, lengthMax = factLengthMax): Acceptance {
     const text = encodeFact(fact)
@@ -139,7 +133,7 @@ export class Batch {
     return { type: 'accept', begins, fact: text, result: { index: this.#lastIndex, ...answer } }
   }
 
-  /** The entry that begins this format of the log; null if the log has the format already. */
+  /** Returns the entry that upgrades the log to this format version; null if no upgrade is needed. */
   #begin(version: number): string | null {
     if (version <= this.format) return null
     if (!this.#formats.mayBegin(version)) throw new BazaarError('UPGRADING', upgrading)
@@ -156,8 +150,8 @@ export class Batch {
   }
 
   /**
-   * Writes an entry at which the releases that cannot read the log's format stop with an error. They would otherwise open the log, and
-   * drop what they do not know. In format 3, this is a `restored` entry that skips nothing. Later it is the `format` entry once more.
+   * Writes an entry that makes older releases stop with an error, instead of opening the log and dropping what they do not know.
+   * In log format 3, this is a `restored` entry without effect; in later formats, a repeated `format` entry.
    */
   fence(): Ruling {
     const { isFenced, format, positions } = this.ledger
@@ -184,13 +178,12 @@ export class Batch {
   }
 }
 
-/** What the judge must know before it begins a new format of the log. */
+/** What the leader must know before it upgrades the log's format. */
 export interface Formats {
   /** Whether every replica, and any older release that may be started again, can read this format. */
   readonly mayBegin: (version: number) => boolean
-  /** The time zone for a log that names none yet. Read this only if needed, because Node then loads all time zones: 17 MB. */
+  /** The default time zone for a log that has none. Read it only when needed: Node then loads 17 MB of time zone data. */
   readonly zone: string
 }
 
-/** Keeps the log in the format that it has. */
 export const noNewFormat: Formats = { mayBegin: () => false, zone: 'UTC' }

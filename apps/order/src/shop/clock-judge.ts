@@ -2,10 +2,10 @@ import { BazaarError, type Command, dayOf, formatFact, zoneName, zoneNamed, zone
 import type { Batch, Ruling } from './batch.ts'
 import { keyReused } from './refusals.ts'
 
-/** How often a time zone can be chosen in the life of a shop. The status of each replica lists all changes. */
+/** How often a shop's time zone can be changed. Limited because each replica's status lists all changes. */
 const zoneChoicesMax = 1000
 
-/** Decides on a command that chooses the shop's time zone, or says that the leader's clock is right. */
+/** Decides on a command that sets the shop's time zone, or corrects log times that lie in the future. */
 export function judgeClock(batch: Batch, command: Command & { type: 'clock' }): Ruling {
   const { key } = command
   const { latest, zoneOfKey } = batch.ledger.times
@@ -23,7 +23,7 @@ export function judgeClock(batch: Batch, command: Command & { type: 'clock' }): 
   if (zoneOfKey.get(key) === zone) return batch.confirm()
   if (zoneOfKey.has(key)) throw keyReused(key)
   if (zoneOfKey.size >= zoneChoicesMax) throw new BazaarError('INVALID', `timeZone can be set ${zoneChoicesMax} times at most`)
-  // If no order has a date yet, the zone counts from the beginning. Older releases read it so, too, and the log needs no format 5.
+  // In a shop without dated entries, the zone applies from the beginning. That keeps the log readable for older releases.
   const isNewShop = latest === 0 && batch.nextOrder === batch.ledger.lastOrder + 1
   const since = isNewShop || zone === zoneName(batch.zone) ? 0 : Math.max(batch.now, latest + 1)
   const version = Math.max(batch.format, since === 0 ? 3 : 5)

@@ -6,9 +6,9 @@ interface Limit {
   perCustomer: number | null
   /** The number of the first order after the product got its first limit. Units from earlier orders do not count. */
   readonly firstOrder: number
-  /** For each customer, how many units are held or bought, without returned units. A customer takes about 60 bytes of memory. */
+  /** For each customer, the units reserved or bought, minus returns. A customer takes about 60 bytes of memory. */
   readonly units: Map<string, number>
-  /** For each order older than the limit, how many units it got since. If more units come back, the rest does not count. */
+  /** For each order that predates the limit, the units added since. Only these are credited to the customer on a return. */
   readonly older: Map<number, number>
 }
 
@@ -16,7 +16,6 @@ interface Limit {
 export class CustomerLimits {
   readonly #limits = new Map<string, Limit>()
 
-  /** How many units of the product each customer may have; null if there is no limit. */
   of(name: string): number | null {
     return this.#limits.get(name)?.perCustomer ?? null
   }
@@ -30,7 +29,7 @@ export class CustomerLimits {
     return this.#limits.get(name)?.units.get(customer) ?? 0
   }
 
-  /** Sets or removes the product's limit. `nextOrder` is the number that the next new order gets. Earlier orders do not count. */
+  /** Sets or removes the product's limit per customer. A first limit applies from the order number `nextOrder` on. */
   set(name: string, perCustomer: number | null, nextOrder: number): void {
     const limit = this.#limits.get(name)
     if (limit !== undefined) limit.perCustomer = perCustomer
@@ -39,7 +38,7 @@ export class CustomerLimits {
     }
   }
 
-  /** Counts the units that an entry gives to the customer or takes back. Broken units come back without going into the stock. */
+  /** Updates the customer's unit counts for a log entry. Broken units count as returned, although they are not restocked. */
   count({ customer, number, lines, broken }: OrderFact): void {
     if (customer === undefined) return
     for (const [at, { name, stock }] of lines.entries()) {
@@ -61,7 +60,7 @@ function add({ firstOrder, older, units }: Limit, order: number, customer: strin
   else units.set(customer, sum)
 }
 
-/** Each customer's limit and units as the next command of a batch sees them: the log's, changed by the batch so far. */
+/** The purchase limits and each customer's units during a batch: the applied log plus the commands accepted so far. */
 export class BatchCustomers {
   readonly #applied: CustomerLimits
   readonly #limits = new Map<string, number | null>()
@@ -76,7 +75,6 @@ export class BatchCustomers {
     this.#limits.set(name, perCustomer)
   }
 
-  /** How many units of the product each customer may have; null if there is no limit. */
   limitOf(name: string): number | null {
     const limit = this.#limits.get(name)
     return limit === undefined ? this.#applied.of(name) : limit

@@ -1,12 +1,11 @@
 import FlatQueue from 'flatqueue'
 
-/** How many entries the queue must have before it is worth removing the useless ones, whose orders are no longer held. */
+/** The queue size from which stale entries (orders that are no longer reserved) are cleaned out. */
 const sweepMin = 1024
 
 /**
- * The numbers of the held orders, sorted by the end of their hold, in ms since 1970. When an order is paid or its hold gets another
- * end, its old entry stays in the queue. So an entry says only that an order's hold *may* have ended: the caller must look at the
- * order, and add it again if its hold goes on. Once half of the queue may be such useless entries, they are all removed.
+ * A priority queue of held (reserved) orders, by expiry time in ms since 1970. Entries go stale when an order is paid or
+ * extended. So the caller must check each due order, and add it again if it is still reserved.
  */
 export class Holds {
   readonly #isHeld: (number: number) => boolean
@@ -24,25 +23,25 @@ export class Holds {
     this.onAdded()
   }
 
-  /** When the next hold may end; infinity if no order is held. */
+  /** The earliest time at which a reservation may expire; infinity if there is none. */
   get nextUntil(): number {
     while (this.#queue.length > 0 && !this.#isHeld(this.#queue.peek() as number)) this.#queue.pop()
     return this.#queue.peekValue() ?? Number.POSITIVE_INFINITY
   }
 
-  /** Removes and returns the numbers of up to `max` orders whose hold may have ended by `now`. */
+  /** Removes and returns the numbers of up to `max` orders whose reservation may have expired by `now`. */
   takeDue(now: number, max: number): number[] {
     const due = new Set<number>()
     while (due.size < max && this.nextUntil <= now) due.add(this.#queue.pop() as number)
     return [...due]
   }
 
-  /** Makes the caller look at every held order, because the holds may end earlier than the queue says. */
+  /** Marks all reservations as due for a check, because a clock correction may have moved their expiry times. */
   makeAllDue(): void {
     for (const number of this.takeDue(Number.MAX_VALUE, Number.POSITIVE_INFINITY)) this.add(number, 0)
   }
 
-  /** Removes useless entries: each order that is still held keeps only its earliest entry. */
+  /** Removes stale entries from the queue: each order that is still reserved keeps only its earliest entry. */
   #sweep(): void {
     const earliest = new Map<number, number>()
     for (let until = this.nextUntil; Number.isFinite(until); until = this.nextUntil) {

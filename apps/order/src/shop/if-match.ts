@@ -1,7 +1,7 @@
 import { type LoggedOrder, loggedOrderOf, versionOf } from '@bazaar/contract'
 import type { Ledger } from './ledger.ts'
 
-/** Through how many entries that changed nothing `If-Match` looks back for an order's version. */
+/** `If-Match` accepts an older version of an order if at most this many log entries followed, none of which changed it. */
 const idleEntriesMax = 100
 
 /** Whether `If-Match` is `*` (RFC 9110, 13.1.1), or names a version since which the order has not changed. */

@@ -21,22 +21,21 @@ import { customerMissing, keyReused, outOfStock, priceChanged } from './refusals
 import { addedUp, isRepeatOf, requestOf, withoutCondition } from './requests.ts'
 import { productOf, type Stocked } from './stock-table.ts'
 
-/** Commands that the leader gives itself: to end the hold of an order, to begin a format of the log, and to stop older releases. */
+/** The leader's internal commands: expire a reservation, upgrade the log format, and lock older releases out of the log. */
 export type OwnCommand = { type: 'expire'; number: number } | { type: 'format'; version: number } | { type: 'fence' }
 
-/** The longest entry for a new or a growing order: half a log line, because later entries repeat the order and add to it. */
+/** The size limit for an order's log entry: half a log line, because later entries repeat the order and add to it. */
 const orderLengthMax = logLineBytesMax / 2
 
 /**
- * Decides on the commands of one batch, one after the other: is the key known, is there enough stock, what are price and number?
- * Each command is judged by the applied entries and by what this batch has accepted so far. So earlier batches must be applied.
+ * Accepts or refuses the commands of one batch in sequence: checks idempotency keys and stock, and assigns prices and order
+ * numbers. All earlier batches must have been applied.
  */
 export class Judge {
   readonly #batch: Batch
-  /** The commands that this batch has accepted, by their key. */
+  /** The commands that this batch has accepted, by idempotency key. */
   readonly #accepted = new Map<string, Command>()
 
-  /** `now` is the time at which the batch is judged, in ms since 1970. */
   constructor(ledger: Ledger, now: number, formats: Formats = noNewFormat) {
     this.#batch = new Batch(ledger, now, formats)
   }
@@ -52,7 +51,7 @@ export class Judge {
     }
   }
 
-  /** A key makes one entry at most. If a request comes again, the answer is the order or the product as it is now. */
+  /** Decides on a command with an idempotency key. A retry writes nothing, and returns the order or product as it is now. */
   #judgeKeyed(command: Command): Ruling {
     const { key } = command
     const batch = this.#batch
@@ -91,7 +90,7 @@ export class Judge {
     }
   }
 
-  /** Judges an order of a single product (`buy`), or goods that the shop buys back (`sell`). */
+  /** Decides on a single-product order (`buy`), or on goods that the shop buys back (`sell`). */
   #plain({ type, key, name: typed, quantity, price: seen }: Command & { type: 'buy' | 'sell' }): Ruling {
     const batch = this.#batch
     const name = batch.orderedName(typed)
@@ -112,7 +111,7 @@ export class Judge {
     return ruling
   }
 
-  /** Judges a new order with several products, held for a while or placed at once. */
+  /** Decides on a new order with several products, which is either reserved for a while or placed at once. */
   #basket(command: Command & { type: 'order' }): Ruling {
     const { key, hold = 0, extras = [], packed, reference, customer, data } = command
     const { now, nextOrder: number, orderedName } = this.#batch
@@ -168,14 +167,14 @@ export class Judge {
     }
   }
 
-  /** Ends the order's hold, unless the customer has paid or the hold was made longer. */
+  /** Expires the order's reservation, unless the customer has paid or the reservation was extended. */
   #expire(number: number): Ruling {
     const order = this.#batch.order(number)
     const step = order === null ? null : this.stepOf(order, null)
     return order === null || step === null ? this.#batch.confirm() : this.#step(order, step, { key: '' })
   }
 
-  /** Writes the next entry of an order: the order after the step, and the `change` that a client asked for, if any. */
+  /** Writes the log entry for a change to an order: its new state, and the client's `change` request, if any. */
   #step(order: LoggedOrder, step: OrderStep, { key, change }: { key: string; change?: OrderChange }): Ruling {
     const { number, created, key: orderKey, plain, index: before, reference, customer, paid = 0 } = order
     const { data, extras = [], refunded, packed } = { ...order, ...step }
@@ -199,7 +198,7 @@ export class Judge {
       toPack: toPack.some(units => units !== 0) ? toPack : undefined,
       extras: extras.length > 0 ? extras : undefined,
     }
-    // Older releases do not know `paid` and `broken`, and must be able to read the log until format 3 has begun.
+    // Write `paid` and `broken` only from log format 3 on. Older releases, which read earlier formats, do not know them.
     if (Math.max(this.#batch.format, formatOf(fact)) >= 3) {
       if (paid !== 0 || order.state === 'placed' || step.state === 'cancelled') fact.paid = paid
       if (change?.restock === false) fact.broken = brokenUnits(order, step)
@@ -207,7 +206,7 @@ export class Judge {
     return this.#accept(fact, order)
   }
 
-  /** Accepts an order's entry and changes the stock, or refuses all of it if any product is short. New orders lack `before`. */
+  /** Accepts an order's entry and updates the stock, or refuses it if any product is short. `before` is null for a new order. */
   #accept(fact: OrderFact, before: LoggedOrder | null = null): Ruling {
     const batch = this.#batch
     const moved = fact.lines.filter(line => line.stock !== 0 || fact.held !== 0)
@@ -233,7 +232,7 @@ export class Judge {
     return ruling
   }
 
-  /** What a client's change does to the order, or what the end of its hold does if `change` is null. Null if nothing changes. */
+  /** Computes the effect of a client's change on the order; `change` null means expiry. Returns null if there is no effect. */
   protected stepOf(order: LoggedOrder, change: OrderChange | null): OrderStep | null {
     const batch = this.#batch
     if (change === null) return expireOrder(order, batch.now)
@@ -242,9 +241,8 @@ export class Judge {
 }
 
 /**
- * Whether a request that changes nothing now needs a log entry all the same, so that its key is remembered. Otherwise, if the
- * request came again later, it could undo a newer change. A request that changes only the state gets no entry, because earlier
- * releases would count a second sale.
+ * Whether a request without effect must still be logged, to record its idempotency key. Otherwise a late retry could undo a newer
+ * change. State-only requests are not logged, because older releases would count a second sale.
  */
 function mayBeUndone({ state }: LoggedOrder, { lines, extras, packed, data }: OrderChange): boolean {
   return data !== undefined || ((lines ?? extras ?? packed) !== undefined && state !== 'cancelled')
@@ -260,7 +258,7 @@ function brokenUnits({ state, lines }: LoggedOrder, step: OrderStep): number[] {
 
 type Packing = Pick<OrderStep, 'state' | 'lines' | 'packed'>
 
-/** For each line, how many units the step adds to those that somebody has to pack; below 0 if the step takes units away. */
+/** For each order line, by how many units this change raises or lowers the amount left to pack. */
 function unitsToPack(order: LoggedOrder, step: Packing): number[] {
   const [before, now] = [Number(isToPack(order)), Number(isToPack(step))]
   return step.lines.map(({ quantity, returned }, at) => {

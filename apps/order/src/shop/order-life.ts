@@ -19,25 +19,21 @@ import {
 import { priceChanged } from './refusals.ts'
 import { addedUp } from './requests.ts'
 
-/** An order's next step: the order after a change, and how the change affects held, expired and returned units. */
+/** The result of a change to an order: its new fields, and the effect on reserved, expired and returned units. */
 export type OrderStep = Pick<
   OrderFact,
   'state' | 'until' | 'held' | 'expired' | 'returned' | 'lines' | 'data' | 'extras' | 'refunded' | 'packed'
 >
 
-/** Finds products and their prices, for changes of the units in an order. */
+/** Looks up products and prices when the quantities in an order change. */
 export interface Shelf {
-  /** Turns a product's name, as a client typed it, into the name under which the product is stored. */
   readonly nameOf: (typed: string) => string
-  /** @throws BazaarError PRODUCT_NOT_FOUND if no product with this name is on sale */
   onSale(name: string): { readonly price: number }
 }
 
 /**
- * Applies a client's change to an order, if the order's state allows it. Null if the order is already as the change asks. The caller
- * must check whether there is enough stock.
- *
- * @throws BazaarError `WRONG_STATE`; `INVALID` if, for example, the order has no such line or fewer units
+ * Computes the result of a client's change to an order; null if it changes nothing. The caller must check the stock. Throws
+ * BazaarError WRONG_STATE if the order's state forbids the change, and INVALID for, say, an unknown line.
  */
 export function changeOrder(order: LoggedOrder, change: OrderChange, now: number, shelf: Shelf): OrderStep | null {
   const { ifState, ...asked } = change
@@ -60,7 +56,7 @@ function stepOf(order: LoggedOrder, change: OrderChange, now: number, shelf: She
   return returns.length > 0 ? takeBack(order, returns, restock) : renew(order, change, sizes, shelf)
 }
 
-/** Ends the hold of an order. Null if the order is no longer held, or its hold ends later. */
+/** Expires an order's reservation. Null if the order is no longer reserved, or its time is not up yet. */
 export function expireOrder(order: LoggedOrder, now: number): OrderStep | null {
   if (order.state !== 'held' || order.until > now) return null
   return { ...turned(order, 'expired', order.until), expired: unitsOf(order) }
@@ -78,7 +74,7 @@ function cancel(order: LoggedOrder, restock: boolean): OrderStep | null {
   return restock ? cancelled : { ...cancelled, lines: unchanged(order).lines }
 }
 
-/** Puts the order into another state. Held and placed orders have their units; in other states, the units are in the stock. */
+/** Moves the order into another state, and computes how many units that takes from the stock or puts back. */
 function turned(order: LoggedOrder, state: OrderState, until = 0): OrderStep {
   const held = Number(state === 'held') - Number(order.state === 'held')
   const back = Number(hasUnits(order.state)) - Number(hasUnits(state))
@@ -86,10 +82,10 @@ function turned(order: LoggedOrder, state: OrderState, until = 0): OrderStep {
   return { ...unchanged(order), state, until, held: held * unitsOf(order), lines }
 }
 
-/** Whether an order in this state has its units. Otherwise they are in the stock. */
+/** Whether an order in this state keeps its units out of the stock. */
 const hasUnits = (state: OrderState): boolean => state === 'held' || state === 'placed'
 
-/** Changes units, extras and data, and marks the order as paid, all in one step. `sizes` are the lines that get another quantity. */
+/** Edits an order's quantities, extra charges and data, and may mark it as paid. `sizes` has the new quantities. */
 function renew(order: LoggedOrder, change: OrderChange, sizes: readonly LineRequest[], shelf: Shelf): OrderStep | null {
   const { number, extras: extrasBefore = [] } = order
   const { state = order.state, extras = extrasBefore } = change
@@ -124,7 +120,7 @@ function renew(order: LoggedOrder, change: OrderChange, sizes: readonly LineRequ
       ...line,
       stock: unitsOut(order.state, order.lines[at]) - unitsOut(state, line),
     })),
-    // If the change has no extras or no data, they are missing here, too, and the order keeps the extras or data that it has.
+    // Include `extras` and `data` only if the change sets them. Otherwise the order keeps its old values.
     ...(change.extras !== undefined && { extras }),
     ...(change.data !== undefined && { data }),
   }
@@ -150,7 +146,7 @@ export function checkTotal(lines: readonly OrderLine[], extras: readonly Extra[]
   if (total < 0) throw new BazaarError('INVALID', `extras must not bring the total below 0, got ${total}`)
 }
 
-/** Stores how much money the customer has got back in all. Reports may arrive in any order, so only a higher amount counts. */
+/** Records the total refunded so far. Refund notices may arrive out of order, so a lower total is ignored. */
 function refund(order: LoggedOrder, refunded: number): OrderStep | null {
   const { refunded: before = 0 } = order
   if (refunded <= before) return null
@@ -165,7 +161,7 @@ function pack(order: LoggedOrder, packed: boolean): OrderStep | null {
   return packed === order.packed ? null : { ...unchanged(order), packed }
 }
 
-/** The order's data after a change. The change removes a text by setting it to null. */
+/** Merges a change into the order's `data`. A value of null removes the field. */
 function noted(order: LoggedOrder, change: NonNullable<OrderChange['data']>): OrderData {
   const data = { ...order.data }
   for (const [name, text] of Object.entries(change)) {
@@ -176,7 +172,6 @@ function noted(order: LoggedOrder, change: NonNullable<OrderChange['data']>): Or
   return data
 }
 
-/** @throws BazaarError INVALID if the data have too many texts or too many bytes */
 export function checkData(data: OrderData): void {
   const count = Object.keys(data).length
   if (count > dataTextsMax) throw new BazaarError('INVALID', `data must have at most ${dataTextsMax} texts, got ${count}`)
@@ -184,7 +179,7 @@ export function checkData(data: OrderData): void {
   if (bytes > dataBytesMax) throw new BazaarError('INVALID', `data must have at most ${dataBytesMax} bytes, got ${bytes}`)
 }
 
-/** Takes back units of a placed order. For each line, `asked` says how many have come back in all, with earlier returns. */
+/** Takes back units of a placed order. For each line, `asked` has the total returned, including earlier returns. */
 function takeBack(
   order: LoggedOrder,
   asked: readonly Pick<OrderLine, 'name' | 'returned'>[],

@@ -11,7 +11,7 @@ import {
 } from '@bazaar/contract'
 import type { Ledger } from './ledger.ts'
 
-/** How many orders may be looked at in memory for one page, so that a search for a rare state does not delay other requests. */
+/** The most orders scanned in memory for one page, so that a search with few hits does not delay other requests. */
 const scannedMax = 200_000
 /** How many orders may be read from the log for one page. */
 const readMax = 2_000
@@ -20,7 +20,7 @@ const linesPerPageMax = 5_000
 
 type PageQuestion = Extract<OrderQuestion, { limit: number }>
 
-/** One page of the list of orders. `next` is the last order number that was looked at, for the next page; null at the end. */
+/** Returns one page of the order list. Its `next` is the cursor for the next page, or null at the end. */
 export function listOrders(ledger: Ledger, question: PageQuestion, zone: Zone): OrderPage {
   const { mayFit, fits } = filterOf(ledger, question, zone)
   const orders: LoggedOrder[] = []
@@ -54,7 +54,7 @@ function* candidates(ledger: Ledger, question: PageQuestion): Iterable<number> {
   else for (let number = Math.min(before - 1, ledger.lastOrder); number >= 1; number--) yield number
 }
 
-/** Two tests for an order: `mayFit` is quick and needs only its number; `fits` needs the order itself, which is read from the log. */
+/** Builds two filters: `mayFit` is a quick pre-check by order number; `fits` checks the order as read from the log. */
 function filterOf(ledger: Ledger, question: PageQuestion, zone: Zone) {
   const { state, reference, customer, alike, product, packed, owed, from, to } = question
   const [start, end] = spanOf(from, to, zone)

@@ -5,7 +5,6 @@ import { productOf, withFact } from './stock-table.ts'
 
 type ProductCommand = Extract<Command, { type: 'product' | 'put' | 'withdraw' | 'stock' | 'restock' }>
 
-/** Decides on a command about a product, for example a new price or more stock. */
 export function judgeProduct(batch: Batch, command: ProductCommand): Ruling {
   const name = batch.nameOf(command.name)
   switch (command.type) {

@@ -1,14 +1,13 @@
 import { BazaarError, callerOf } from '@bazaar/contract'
 import type { Stocked } from './stock-table.ts'
 
-/** The stock of these products is too small, so the whole order is refused. */
 export function outOfStock(lines: readonly { name: string; quantity: number; stock: number }[]): BazaarError {
   const message = lines.map(({ name, quantity, stock }) => `${name}: ${quantity} asked, ${stock} in stock`).join('; ')
   const short = lines.map(({ name, stock }) => ({ name, stock }))
   return new BazaarError('OUT_OF_STOCK', message, undefined, { short })
 }
 
-/** The error if somebody removes more units than are in stock. Units on the shelf that are held for customers do not count. */
+/** The error for removing more units than are in stock. Units reserved for customers cannot be removed. */
 export function tooFewToTake(name: string, quantity: number, { quantity: stock, held }: Readonly<Stocked>): BazaarError {
   const refusal = outOfStock([{ name, quantity, stock }])
   if (held === 0) return refusal

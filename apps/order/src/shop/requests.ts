@@ -10,7 +10,7 @@ import {
 } from '@bazaar/contract'
 import type { Batch } from './batch.ts'
 
-/** What a client asked for under an idempotency key. Two requests with the same key must be equal. */
+/** A client's request in normalized form, to check that a retry with the same idempotency key asks for the same thing. */
 type Request = Readonly<Record<string, unknown>>
 
 /** Whether the command asks for the same as the earlier command that wrote the entry. */
@@ -25,9 +25,8 @@ function namesIn(order: Command | LogEntry): string[] {
 }
 
 /**
- * Older clients order by title, and the owner may change a title before the client repeats its order. The entry has only names. So
- * each title in `asked` stands for one of the `stored` products that `asked` does not have by name: for the product that still has
- * this title, or else for the first that is left.
+ * Maps the product titles in a retried order (`asked`) to the product names in its log entry (`stored`). Older clients order by
+ * title, and a title may change before the retry. A title that no longer matches gets the first unmatched name.
  */
 function productsByTitle(asked: readonly string[], stored: readonly string[], batch: Batch): Map<string, string> {
   const left = new Set(stored)
@@ -46,9 +45,8 @@ function productsByTitle(asked: readonly string[], stored: readonly string[], ba
 }
 
 /**
- * What a command asks for, so that it can be compared with an earlier request. `nameOf` gives the stored name of a product. Left
- * out are the price that the customer saw and the state that the order must have: they are conditions, which may differ when a
- * client repeats its request.
+ * Normalizes a command for comparison with an earlier one. Preconditions (expected price, expected order state) are left out,
+ * because they may differ in a retry.
  */
 export function requestOf(command: Command, nameOf: (typed: string) => string): Request {
   if (command.type === 'order') return basketIn({ ...command, lines: addedUp(command.lines, nameOf) })
@@ -64,9 +62,8 @@ export function requestOf(command: Command, nameOf: (typed: string) => string): 
 }
 
 /**
- * What the command that wrote this entry asked for, in the form of `requestOf`. `again` is the new command with the same key. It
- * is needed because the entry does not tell all: `restock` and `stock` write the same entry, and an entry has a price even if the
- * command had none.
+ * Reconstructs the normalized request that wrote this log entry. `again`, the retried command, fills in what the entry does not
+ * record, such as whether the client sent a price.
  */
 export function requestIn(entry: Exclude<LogEntry, { type: 'noop' }>, again: Command): Request {
   if (entry.type === 'order') {
@@ -98,19 +95,13 @@ function pickFields(source: object) {
   return { quantity, price, reason, title, perCustomer, sku, counted }
 }
 
-/** The change itself, without the state that the order must have before the change. */
 export function withoutCondition({ ifState: _, ...change }: OrderChange): OrderChange {
   return change
 }
 
 type Line = Pick<LineRequest, 'name' | 'quantity' | 'price'>
 
-/**
- * Joins lines of the same product, and gives each product its stored name. A basket may have two lines of one product, for example
- * when one unit is a present.
- *
- * @throws BazaarError INVALID if two lines of a product have different prices, or too many units together
- */
+/** Merges order lines of the same product. Throws INVALID if their prices differ or their total quantity is too large. */
 export function addedUp(lines: readonly Line[], nameOf: (typed: string) => string): Line[] {
   const sums = new Map<string, Line>()
   for (const { name: typed, quantity, price } of lines) {

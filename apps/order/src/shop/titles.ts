@@ -1,7 +1,7 @@
 import type { LoggedOrder, PlainOrder } from '@bazaar/contract'
 import type { Ledger } from './ledger.ts'
 
-/** The order with the titles that its products have now. The log stores only their names with an order. */
+/** Adds the products' current titles to an order. The log entry of an order has only product names. */
 export function withTitles<Order extends PlainOrder | LoggedOrder>(order: Order, ledger: Ledger): Order {
   const titled = <Line extends { name: string }>(line: Line): Line => {
     const title = ledger.product(line.name)?.title ?? null

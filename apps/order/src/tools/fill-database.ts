@@ -9,9 +9,8 @@ import { makeTables, Views } from '../postgres-log/views.ts'
  * database. If the program ends before its input does, the database stays empty.
  */
 
-/** How many bytes of log lines are stored with one statement. */
 const batchBytes = 1 << 20
-/** How long one statement may take. The disk may be slow, and the last statement waits until the standby has all lines. */
+/** The timeout of one SQL statement. It is long because the commit waits until the standby database has all lines. */
 const batchTimeoutMs = 120_000
 
 async function run(session: Session): Promise<void> {

@@ -8,9 +8,8 @@ import { openReplicaFiles } from '../raft-log/recovery.ts'
 import { Ledger } from '../shop/ledger.ts'
 
 /**
- * `node preload.js --data FOLDER --orders N [--replicas 3]` quickly adds N orders to the logs of a stopped shop, so that a large
- * shop can be measured. Each order buys one unit of one product, and the next order buys the next product. Before a product is
- * sold out, it gets new stock.
+ * `node preload.js --data FOLDER --orders N [--replicas 3]` quickly adds N orders to the logs of a stopped shop, for benchmarks.
+ * Each order buys one unit, cycling through the products, which are restocked as needed.
  */
 
 const entriesPerFlush = 20_000
@@ -57,7 +56,7 @@ async function append({ logFile, ledger }: Replica, orders: number): Promise<voi
   await logFile.checkpoint()
 }
 
-/** Copies a log file. Resolves only when the copy is safely on disk, because the replica's state file then says that it is. */
+/** Copies a log file and syncs it to disk, because the replica's state file will then declare these entries durable. */
 async function copyDurably(from: string, to: string): Promise<void> {
   await copyFile(from, to)
   const file = await realDisk.open(to)

@@ -23,10 +23,9 @@ import { Ledger } from '../shop/ledger.ts'
 /** The readable part of a log: all lines before the first damaged line. */
 interface Remains {
   readonly path: string
-  /** The index of the last good line; 0 if there is none. */
   readonly lastIndex: number
   readonly lastTerm: number
-  /** The number of the last order; 0 if there is none. */
+  /** The highest order number in the log; 0 if there is none. */
   readonly orders: number
 }
 
@@ -42,7 +41,7 @@ interface Replica {
   readonly newest: Remains
 }
 
-/** A file that ignores all writes. `LogFile` repairs each log that it reads, but an old log must stay as it is. */
+/** A file that ignores all writes. It lets `LogFile`, which repairs logs as it reads them, read a log without changing it. */
 class UntouchedFile extends UnsyncedFile {
   override append(): void {}
 
@@ -51,12 +50,12 @@ class UntouchedFile extends UnsyncedFile {
   override truncate(): void {}
 }
 
-/** The new term is this much above all known terms. A lost disk may come back with a higher one, and no term may begin twice. */
+/** How far the new Raft term jumps ahead. A lost disk may come back with a higher term, and no term may be used twice. */
 const termGap = 1_000_000
 
 const timestamp = new Date().toISOString().replaceAll(':', '')
 
-/** Makes sure that no process of the shop runs. Then it takes the shop's sockets, so that the shop cannot start meanwhile. */
+/** Checks that the shop is stopped, then binds its sockets so that it cannot start during the recovery. */
 async function* claim(data: string, names: readonly string[]): AsyncGenerator<Server> {
   const refuse = (socket: string) => new ConfigError(`${socket.replace('.peer', '')} is running: stop the shop first`)
   for (const file of await readdir(data)) {
@@ -82,9 +81,9 @@ async function examine(data: string, name: string, replicas: number): Promise<Re
   const log = remainsIn(logPath, logFile)
   logFile.close()
   const { voting: votes, commitIndex } = stateFile.state
-  // A replica that may not vote has lost its state, but perhaps not its log. If the log was lost too, its entries came from a
-  // leader later, and `commitIndex` is above 0. So a log with entries and a `commitIndex` of 0 counts as complete. This is wrong
-  // in one case: the replica lost its state while it was still copying the log from a leader.
+  // A replica that lost its state file may not vote, but its log may be intact. A log fetched again from a leader would have a
+  // `commitIndex` above 0, so entries with a `commitIndex` of 0 are taken as the complete original. This is wrong only if the
+  // state file was lost while the log was still being fetched.
   const isWhole = votes || (commitIndex === 0 && log.lastIndex > 0)
   return { name, logPath, stateFile, votes, isWhole, log, newest: (await remainsAside(logPath)).reduce(newer, log) }
 }
@@ -132,7 +131,7 @@ async function recoverShop(data: string, names: readonly string[], acceptLoss: b
   return `recovered: each replica has the log with ${newest.orders} orders, and a vote; the next order gets number ${nextOrder}`
 }
 
-/** The lines that make a log go on at `nextOrder`, because customers may have the numbers of lost orders. */
+/** Builds the log lines that make order numbers continue at `nextOrder`, so that the numbers of lost orders are not reused. */
 async function linesAfterLoss({ path, lastIndex }: Remains, term: number, nextOrder: number): Promise<string> {
   const log = new LogFile(await openFile(path, UntouchedFile))
   const ledger = new Ledger(index => log.read(index, index), 0)
@@ -142,7 +141,7 @@ async function linesAfterLoss({ path, lastIndex }: Remains, term: number, nextOr
   return facts.map((fact, at) => seal(lastIndex + 1 + at, term, encodeFact(fact))).join('')
 }
 
-/** If root runs this program, it goes on as the owner of the replicas' folders. Otherwise the shop could not open the new files. */
+/** When run as root, switches to the user who owns the replicas' folders, so that the shop can open the new files. */
 async function becomeOwnerOf(data: string): Promise<void> {
   const replica = (await readdir(data)).findLast(name => /^order-\d+$/.test(name)) ?? ''
   const { uid, gid } = await stat(join(data, replica))
@@ -203,7 +202,6 @@ async function replaceLog(logPath: string, { path }: Remains, asidePath: string)
     await copy.recover(0, () => {})
     copy.close()
   } catch (error) {
-    // Half a copy is useless, and would take up room on a full disk.
     await rm(copyPath, { force: true })
     throw error
   }
