@@ -1,7 +1,7 @@
 import { existsSync, mkdirSync, readdirSync, renameSync, rmSync, statSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 
-/** Replaces the built code of the shop with that in `.bazaar/next`. Moves whole files, so that no process reads half a file. */
+/** Moves the new build from `.bazaar/next` into place. Renames whole files, so that no process reads half a file. */
 export function exchangeBundles(root: string): void {
   const next = join(root, '.bazaar/next')
   if (!existsSync(next)) return

@@ -42,7 +42,7 @@ const commands: Record<string, Load> = {
   },
 }
 
-// If a file with settings was written on Windows, each value ends with a carriage return, which nobody sees.
+// Strips the carriage return that each value has if the settings file was written on Windows.
 for (const [name, value = ''] of Object.entries(process.env)) {
   if (/^(?:BAZAAR_|ADMIN_TOKEN$)/.test(name)) process.env[name] = value.replace(/\r$/, '')
 }
@@ -50,7 +50,7 @@ for (const [name, value = ''] of Object.entries(process.env)) {
 if (process.env.BAZAAR_PORT?.startsWith('tcp:')) delete process.env.BAZAAR_PORT
 
 let outputFailed = false
-// After `bazaar up | head`, nobody reads the output (EPIPE), but the shop goes on. After any other error, a result is lost.
+// A closed pipe (EPIPE, as in `bazaar up | head`) is harmless. Any other write error means that output was lost.
 process.stdout.on('error', (error: NodeJS.ErrnoException) => {
   if (error.code === 'EPIPE' || outputFailed) return
   outputFailed = true

@@ -9,12 +9,10 @@ export const root = fileURLToPath(new URL('../../..', import.meta.url))
 /** True in a git clone of the project, which has sources and tests. False in the installed package. */
 export const isClone = existsSync(join(root, 'pnpm-lock.yaml'))
 
-/** The path of a module of `packages/lab`, which is loaded only for `bench` and `chaos`. */
 export function laboratoryFile(module: string): string {
   return join(root, 'packages/lab', isClone ? 'dist' : 'bundle', `${module}.js`)
 }
 
-/** Throws a `CommandLineError` in an installed package, because `command` needs the project's sources. */
 export function requireClone(command: string): void {
   if (!isClone) {
     throw new CommandLineError(

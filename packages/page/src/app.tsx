@@ -21,7 +21,7 @@ import { Languages } from './ui/language.tsx'
 import { Button, Go, Top } from './ui/parts.tsx'
 import { count } from './words.ts'
 
-/** How many ms pass between two counts of the orders to pack. Views that show orders update this number sooner. */
+/** How often the number of orders to pack is polled. Views that list orders update it sooner. */
 const countedEveryMs = 60_000
 
 export function App() {
@@ -73,7 +73,7 @@ export function App() {
   )
 }
 
-/** Whether the navigation shows a view. The view of the processes is there only if the shop has nothing but samples. */
+/** Whether the navigation links to a view. The cluster view is linked only while all products are samples. */
 const isShown = (view: ViewName): boolean => view !== 'start' && mayEnter(view) && (view !== 'cluster' || hasOnlySamples.value)
 
 function Me() {
@@ -90,7 +90,7 @@ function Me() {
   )
 }
 
-/** Each view with the right that it needs, its name, and the heading for people without this right */
+/** For each view: its component, the permission it needs, its label, and the heading for users without that permission */
 const rooms = {
   shop: [ShopView, 'nothing', say('Shop'), ''],
   pack: [PackView, 'orders', say('Pack'), say('Packing is for who runs the shop.')],
@@ -126,7 +126,7 @@ function View() {
   )
 }
 
-/** How many changes are named if several wait for an answer of the shop */
+/** The most unanswered changes that are listed by name */
 const namedMax = 5
 const justWait = say('You need not do anything. Nothing can be done twice.')
 

@@ -8,7 +8,6 @@ import { Form } from './ui/form.tsx'
 import { Button, TextField } from './ui/parts.tsx'
 import { clockOf, dayName } from './words.ts'
 
-/** How far the clocks of the shop and of this device may differ without a warning, in ms */
 const differenceMaxMs = 15 * 60_000
 
 const doClocksDiffer = computed(() => Math.abs(now.value - Date.now()) > differenceMaxMs)
@@ -20,7 +19,7 @@ async function chooseZone(timeZone: string): Promise<void> {
   isChoosing.value = false
 }
 
-/** The shop refuses unless its date is that of this device. Afterwards, the books and orders that the page has read are outdated. */
+/** Asks the shop to correct its wrong dates, then reloads the page. The shop refuses if its clock shows another day. */
 async function setRight(): Promise<void> {
   await send(say('Dates set right'), 'PUT', '/clock', { today: dayOf(Date.now(), zone.value) })
   location.reload()
@@ -34,7 +33,7 @@ export function ZoneButton() {
   return <Button class="bare" onClick={open} label={say('Time zone {zone}', { zone: zoneName(zone.value) })} />
 }
 
-/** Warns the owner of a wrong clock. Otherwise asks for the time zone, if nobody has chosen one and this device has another. */
+/** Warns the owner if the shop's clock is wrong, or else offers this device's time zone if none is chosen yet. */
 export function ClockNote() {
   const dateOf = (ms: number): string => `${dayName(dayOf(ms, zone.value))}, ${clockOf(new Date(ms).toISOString())}`
   if (doClocksDiffer.value) {

@@ -2,7 +2,7 @@ import { signal } from '@preact/signals'
 
 export const dayMs = 86_400_000
 
-/** The time on the shop's clock, in ms since 1970. This clock decides when the time to pay for an order is over. */
+/** The current time on the server's clock, in ms since 1970. Payment deadlines go by that clock, not the browser's. */
 export const now = signal(Date.now())
 let aheadMs = 0
 

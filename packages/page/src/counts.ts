@@ -6,7 +6,7 @@ export const count = (number: number): string => counts.format(Math.round(number
 
 export const amount = (number: number, one: string, many = `${one}s`): string => `${count(number)} ${number === 1 ? one : many}`
 
-/** Number formats by currency, kept because thousands of amounts are drawn */
+/** A cache of number formats by currency, because the page formats thousands of amounts */
 const formats = new Map<string, Intl.NumberFormat>()
 
 /** The format for sums of money: plain numbers if the shop has no currency */

@@ -11,7 +11,6 @@ import { keepToken, keptSignal, ofTab, token, tokenKey } from './storage.ts'
 /** What the page has to know of the shop before it can show anything. */
 interface ShopFacts {
   currency: string
-  /** The address of the shop in the local network */
   address: string
   ordersNeedToken: boolean
   /** True if the shop has an online store for customers. Then `/` is the store, and this page is at `/shop`. */
@@ -34,27 +33,25 @@ const cluster = signal<ClusterStatus | null>(null)
 export const facts = signal<ShopFacts | null>(null)
 const isConnected = signal(false)
 
-/** The leader, or else any replica that runs */
 const replica = computed(() => {
   const up = cluster.value?.replicas.filter(each => each.role !== 'down') ?? []
   return up.find(({ role }) => role === 'leader') ?? up[0]
 })
-/** The zone as JSON, because each status brings a new object, and the page would be drawn again. */
+/** The time zone as a JSON string, so that an equal zone in a new status object does not cause a re-render. */
 const zoneText = computed(() => JSON.stringify(replica.value?.chosenZone ?? replica.value?.zone ?? ownZone()))
-/** The shop's time zone, which decides when a day begins. Until a replica has told it, this is the browser's time zone. */
+/** The shop's time zone, which decides when a day begins. Until it has loaded, this is the browser's time zone. */
 export const zone = computed<Zone>(() => JSON.parse(zoneText.value))
-/** The latest time in the shop's books, in ms since 1970, if that is in the future */
+/** The latest timestamp in the shop's records, in ms since 1970. Set only if it lies in the future. */
 export const datedUntil = computed(() => replica.value?.datedUntil)
 export const today = computed(() => dayOf(now.value, zone.value))
 
-/** The products on sale that are samples, with which a new shop begins */
+/** The sample products that a new shop starts with, as far as they are still on sale */
 export const samples = computed(() =>
   [...products.value.values()].filter(({ name, title }) => title === undefined && facts.value?.samples.includes(name)),
 )
-/** True if all products are samples, so that the books of the shop are not real */
+/** True if all products are samples, which means that the shop is not in real use yet */
 export const hasOnlySamples = computed(() => areProductsKnown.value && samples.value.length === products.value.size)
 
-/** The shop's address as this browser has it */
 export const ownUrl = new URL('.', location.href).href
 const isOwnHost = (url: string): boolean => /^https?:\/\/(localhost|127\.|\[::1\])/.test(url)
 /** The shop's address for other devices; null if only this computer reaches the shop */
@@ -62,10 +59,10 @@ export const outerUrl = computed(() => [ownUrl, `${facts.value?.address}/`].find
 
 export const isOwner = computed(() => facts.value?.isOwner === true)
 export const may = (right: TokenRight): boolean => facts.value?.may.includes(right) === true
-/** True if this page's token is no longer valid. Open panels stay until the user signs in again or goes on as a stranger. */
+/** True if this page's token is no longer valid. Open panels stay until the user signs in or continues as a visitor. */
 export const isSignedOut = signal(false)
 
-/** How often the page may update the stock that it shows, in ms. Ten open pages would otherwise take half of two processors. */
+/** The minimum time between redraws of the stock. Without it, ten open pages would use half of a two-core machine. */
 const drawMs = 600
 
 export function followShop(): void {
@@ -100,13 +97,13 @@ export async function readCluster(): Promise<void> {
   cluster.value = (await call<{ data: ClusterStatus }>('/cluster')).data
 }
 
-/** The code of a link that works once. Requests with the same `key` start only one session. */
+/** The code from a one-time sign-in link. `key` is an idempotency key, so that retries start only one session. */
 export type Invitation = { code: string; key: string }
 
-/** The link that opened this page, until the user agrees to use it. Programs that check e-mails open links, too. */
+/** A sign-in link that waits for the user's confirmation, so that e-mail scanners that open links do not use it up. */
 export const invitation = keptSignal<Invitation | null>('invitation', null)
 
-/** Takes a token or an invitation from the address. Removes it there, so that nobody copies it by accident. */
+/** Reads a token or sign-in code from the URL, and removes it from the URL so that nobody shares it by accident. */
 export function takeFromAddress(): void {
   const [, kind, encoded] = /^#(code|token)=(.+)$/.exec(location.hash) ?? []
   if (encoded === undefined) return
@@ -125,14 +122,13 @@ export async function enterWith({ code, key }: Invitation): Promise<void> {
   const sent = { key, body: { code, device }, as: null }
   const enter = () => ask<{ data: { token: string } }>('POST', '/sessions', sent)
   const refusal = await refusalOf(async () => keepToken((await enter()).data.token, true))
-  // If the link was refused because this browser has used it before, the browser is already signed in.
+  // A refused sign-in link is no error if this browser is already signed in: it may have used the link before.
   if (refusal && (refusal.reason === 'UNREACHABLE' || token.peek() === null))
     throw refusal.status === 401 ? new ShopRefusal('UNREACHABLE', say('This link was used already, or is too old.')) : refusal
   invitation.value = null
   await readFacts()
 }
 
-/** Signs in with a token; false if the shop does not know the token. */
 export async function signIn(given: string): Promise<boolean> {
   const { data } = await ask<{ data: ShopFacts }>('GET', '/page/shop', { as: given })
   if (data.may.length === 0) return false
@@ -171,7 +167,7 @@ effect(() => {
 const changes: Change[] = []
 let shownAtMs = 0
 
-/** Shows a change at once or, if the page was updated less than `drawMs` ago, together with later changes. */
+/** Shows a product change, throttled: changes within `drawMs` of the last redraw are shown together. */
 function changed(change: Change): void {
   if (changes.push(change) > 1) return
   const show = () => {
@@ -181,7 +177,7 @@ function changed(change: Change): void {
   setTimeout(show, Math.max(0, shownAtMs + drawMs - performance.now()))
 }
 
-/** Takes in changed products. A product without a price is off sale. */
+/** Merges changed products into the page's list. A product without a price is no longer on sale. */
 export function takeProducts(seen: readonly Partial<Change>[]): void {
   const next = new Map(products.value)
   for (const { index: _, name, price, quantity, ...more } of seen) {
@@ -200,15 +196,15 @@ export const byName = <Named extends { name: string }>(list: readonly Named[]): 
 
 export const titleOf = (name: string): string => products.value.get(name)?.title ?? name
 
-/** How many units are on the shelf but sold or held for a customer. 0 for strangers, because the shop does not tell them. */
+/** Units that are still on the shelf but already sold or reserved. 0 for visitors, who do not get this data. */
 export const heldOf = (product: Product | undefined): number =>
   product?.onShelf === undefined ? 0 : product.onShelf - product.quantity
 
-/** Changed products that the page has to read again, because a change does not tell how many units are on the shelf */
+/** The products to fetch again, because change events do not include the number of units on the shelf */
 const stale = new Set<string>()
-/** How many products are read in one request: the shop refuses more names. */
+/** The most product names that the shop accepts in one request */
 const askedTogetherMax = 100
-/** How often changed products are read again, in ms: soon enough for somebody who counts a shelf */
+/** How often changed products are fetched again: often enough for somebody who is counting stock */
 const askedEveryMs = 1000
 
 /** Keeps the units on the shelf up to date, until the returned function is called. */
@@ -250,5 +246,4 @@ export const shopState = computed<ShopState>(() => {
   return { short: down > 0 ? say('Selling. {off}', { off }) : say('All is well') }
 })
 
-/** Whether the numbers on this page are up to date */
 export const isLive = computed(() => isConnected.value && cluster.value?.catalogs.some(({ role }) => role !== 'down') === true)

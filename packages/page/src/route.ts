@@ -8,22 +8,22 @@ const otherNames: Readonly<Record<string, View>> = { people: 'access', state: 'c
 
 interface Route {
   view: View
-  /** What is open in the view, such as an order; null while the view shows its list alone */
+  /** The item that is open in the view, such as an order number; null if only the list is shown */
   at: string | null
   /** The third part of the address, such as `cancel` in `#orders/7/cancel`; null if there is none */
   step: string | null
 }
 
-/** The view that the address names behind `#`: `#orders/7` opens order 7. */
+/** The current route, parsed from the URL's hash: `#orders/7` opens order 7. */
 export const route = signal<Route>({ view: 'shop', at: null, step: null })
-/** The value of `at` that opens the panel for a new product. No product has this name, because names have no line breaks. */
+/** A placeholder in the route that opens the "new product" panel. No real product name contains a line break. */
 export const newItem = '\n'
 
 export function linkTo(view: View, ...more: readonly (string | number)[]): string {
   return `#${[view, ...more].map(encodeURIComponent).join('/')}`
 }
 
-/** Opens a row of the list. Further rows replace the first one in the browser's history, so that Back leads to the list. */
+/** Opens a list row. Only the first row opened adds a history entry, so that Back always returns to the list. */
 export function open(at: string): void {
   const { view, at: before } = route.value
   if (before === null) go(linkTo(view, at), 'pushState', view)

@@ -2,7 +2,6 @@ import { type ComponentChildren, h } from 'preact'
 
 /** The language of this page: `en` or `de`. */
 export const language = document.documentElement.lang
-/** The languages that this page is translated into */
 export const languages = (document.documentElement.dataset.languages ?? '').split(' ')
 /** The language for dates and times. English is British, because `en` alone would write 6:00 PM, and 12/24 for Christmas. */
 export const dateLanguage = language === 'en' ? 'en-GB' : language
@@ -19,10 +18,9 @@ const plurals = new Intl.PluralRules(language)
 const numbers = new Intl.NumberFormat(language)
 
 /**
- * Returns a sentence in the language of the page. The build replaces the English sentence by its translation, so it must be a
- * plain string. `{name}` stands for the value `name`. `{count}` is a number that also chooses between singular and plural.
- * `<a>words</a>` stands for what the function `a` in `values` returns for the words, or for an HTML element `a` if there is no
- * such function.
+ * Translates and fills in a sentence. `sentence` must be a string literal, because the build swaps in the translation.
+ * `{name}` inserts `values.name`, and `{count}` also selects singular or plural.
+ * `<a>words</a>` inserts `values.a(words)`, or an HTML `a` element if there is no such function.
  */
 export function say<const Text extends string>(sentence: Text, ...[values]: Rest<Text>): Said<Text> {
   // If a sentence has a plural, the build passes an object with all its forms, such as `one` and `other`.

@@ -28,7 +28,7 @@ export function SignIn({ what }: { what: string }) {
   )
 }
 
-/** Asks before the page uses a link. It works only once, and programs that check e-mails open links, too. */
+/** Asks for a click before using a one-time sign-in link, so that e-mail scanners that open links do not use it up. */
 export function Welcome({ link }: { link: Invitation }) {
   const goOn = () => {
     invitation.value = null

@@ -2,9 +2,7 @@ import { type Signal, signal } from '@preact/signals'
 
 type Kept = Pick<Storage, 'getItem' | 'setItem' | 'removeItem'>
 
-/** Storage that ends with this tab */
 export const ofTab = keptIn('sessionStorage')
-/** Storage that all tabs of this browser share */
 export const ofBrowser = keptIn('localStorage')
 
 /** Opens a storage of the browser. If the browser forbids this, values are kept only until the page is closed. */
@@ -38,7 +36,7 @@ export function keptSignal<Value>(what: string, first: Value, area = ofTab): Sig
     return isGroup ? new Kind(stored) : stored
   }
   const kept = signal(read())
-  /** The text that the storage has. It is not written again, because that could undo a newer change of another tab. */
+  /** The last stored text. An unchanged value is not written again, because that could overwrite another tab's change. */
   let known = write(kept.peek())
   kept.subscribe(value => {
     const text = write(value)
@@ -61,7 +59,7 @@ export function setIn<Key, Value>(map: Signal<ReadonlyMap<Key, Value>>, key: Key
   map.value = next
 }
 
-/** The token of this page. A typed token belongs to one tab. A session, which begins with a link, belongs to all tabs. */
+/** The token for API requests. A typed token is kept per tab; the token from a sign-in link is shared by all tabs. */
 export const token = signal<string | null>(ofTab.getItem(tokenKey) ?? ofBrowser.getItem(tokenKey))
 
 export function keepToken(given: string | null, isSession = false): void {

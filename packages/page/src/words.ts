@@ -7,7 +7,6 @@ import { dateLanguage, say } from './say.ts'
 
 export { count, timeLeft } from './counts.ts'
 
-/** Makes a function that writes times in the shop's time zone. */
 function inShop(options: Intl.DateTimeFormatOptions): (at: number) => string {
   const writer = computed(() => timeWriter(zone.value, dateLanguage, options))
   return at => writer.value(at)
@@ -15,7 +14,7 @@ function inShop(options: Intl.DateTimeFormatOptions): (at: number) => string {
 const times = inShop({ timeStyle: 'medium' })
 const dates = inShop({ day: 'numeric', month: 'short', hour: '2-digit', minute: '2-digit' })
 const clocks = inShop({ timeStyle: 'short' })
-/** Makes a function that writes a day, given as `2026-12-21`. It uses UTC, because a day without a time has no time zone. */
+/** Returns a formatter for dates such as `2026-12-21`. It uses UTC, because `Date` parses such dates as UTC. */
 const inWords = (options: Intl.DateTimeFormatOptions) => {
   const format = new Intl.DateTimeFormat(dateLanguage, { ...options, timeZone: 'UTC' })
   return (day: string) => format.format(new Date(day))
@@ -42,7 +41,6 @@ export function plain(sum: number): string {
 
 export const decimals = (): number => shopFormat().resolvedOptions().maximumFractionDigits ?? 2
 
-/** The character before the decimals in the language of the page. */
 export const decimalMark = moneyFormat('').format(0.5).at(1) as '.' | ','
 
 export const signed = (number: number): string => `${number > 0 ? '+' : ''}${withMinus(count(number))}`
@@ -59,7 +57,6 @@ export const clockOf = (date: string | number | null): string => (date === null 
 /** The day of a moment in the shop's time zone, as `2026-12-21`; empty if the moment is unknown */
 export const dayOfShop = (date: string | null): string => (date === null ? '' : dayOf(Date.parse(date), zone.value))
 
-/** Writes a day as `today` or as `Sat 19 Dec`. */
 export function shortDay(day: string): string {
   if (day === today.value) return say('today')
   return day === '' ? '' : shortDays(day).replace(',', '')

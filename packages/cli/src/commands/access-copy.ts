@@ -4,12 +4,12 @@ import { gunzipSync, gzipSync } from 'node:zlib'
 import { keptOrders } from '@bazaar/cluster'
 import { readTokens, replaceFile, tokenFile } from '@bazaar/contract'
 
-/** Who may use the shop. The last line of a copy has this, because older releases ignore what they do not know there. */
+/** The access settings in a backup. They are stored in its last line, where older releases ignore unknown fields. */
 export interface CopiedAccess {
   /** True if only customers with a token may order. */
   readonly isClosed: boolean
   readonly hasStore: boolean
-  /** The file `tokens.json`, which has no secrets. It is compressed, because a thousand tokens would not fit into a line. */
+  /** The file `tokens.json` (no secrets), as gzip in base64, so that a thousand tokens fit into one line. */
   readonly tokens?: string
 }
 
@@ -22,7 +22,7 @@ export async function accessOf(data: string): Promise<CopiedAccess> {
   }
 }
 
-/** Closes the shop if the copy says so, and restores the tokens, unless the folder has its own. Returns what to tell the owner. */
+/** Restores who may order, and the tokens unless the folder already has some. Returns messages for the owner. */
 export async function restoreAccess(access: CopiedAccess | undefined, data: string): Promise<string[]> {
   const isStoreLost = access?.hasStore === true && !existsSync(join(data, 'store'))
   const orders = await keptOrders(data, access?.isClosed || isStoreLost ? 'token' : null)

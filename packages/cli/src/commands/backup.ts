@@ -22,7 +22,7 @@ import { accessOf, type CopiedAccess } from './access-copy.ts'
 import { BadLineError, CopiedLog, type CopySeal, sealLine } from './copied-log.ts'
 import { fileBeside, storeLines } from './store-copy.ts'
 
-/** The priority of this process. The shop's processes have 0, and a process with a lower number gets the processor first. */
+/** The nice value of the backup process, so that the shop's processes (nice 0) get the CPU first. */
 const lowPriority = 10
 
 export const backupCommand = defineCommand({
@@ -34,7 +34,7 @@ export const backupCommand = defineCommand({
   async run({ args }) {
     const file = outputOption('file', args.file) as string
     const data = enterDataFolder(args.data)
-    // In a shop with a database, no replica has stored the number of replicas. So their folders are counted.
+    // The number of replicas is not on file if the shop uses a database, so count the replicas' folders instead.
     const names = namesOf('order', notedReplicasOf(data) ?? replicaFolders(data).length)
     if (names.length === 0) throw new ClusterError('NOT_RUNNING', `there is no shop in ${data}`)
     setPriority(lowPriority)
@@ -57,23 +57,19 @@ export const backupCommand = defineCommand({
   },
 })
 
-/** How long to wait for a leader, for example while the shop starts. */
 const leaderWaitMs = 10_000
-/** How many times in a row a replica may send nothing new before the copy fails. */
+/** The backup fails after this many attempts in a row that bring no new log entries. */
 const failuresMax = 10
 
-/** After this much processor time, the copy pauses, so that it does not slow down the shop. */
+/** After this much CPU time the backup pauses, so that it does not slow down the shop. */
 const workMs = 5
-/** How many times longer a pause is than the work before it. */
+/** Each pause lasts this many times as long as the work before it. */
 const restTimes = 4
 
 type Source = Pick<OrderClient, 'status' | 'log'>
 export type Write = (bytes: Uint8Array | string) => Promise<void>
 
-/**
- * Copies the log of a running shop, with every order that was confirmed before this call. The last line of the copy, its seal,
- * shows that the copy is complete. If a replica dies, another one sends the rest, because their logs are identical.
- */
+/** Backs up a running shop's log, including every order confirmed so far. If a replica dies, another sends the rest. */
 async function backUp(replicas: ReadonlyMap<string, Source>, access: CopiedAccess, write: Write): Promise<CopySeal> {
   const lastIndex = await confirmedIndex(replicas, systemClock, AbortSignal.timeout(leaderWaitMs))
   if (lastIndex === null) throw new ClusterError('NO_LEADER', `no order replica led within ${leaderWaitMs} ms`)
@@ -91,7 +87,7 @@ async function backUp(replicas: ReadonlyMap<string, Source>, access: CopiedAcces
   return seal
 }
 
-/** Sorts the replicas. The leader comes last, because it has enough other work, and so do replicas that do not answer. */
+/** Sorts the replicas so that the busy leader and unreachable replicas come last. */
 async function followersFirst(replicas: ReadonlyMap<string, Source>): Promise<Source[]> {
   const statuses = await statusesOf(replicas, 1000)
   const isLast = (name: string) => Number((statuses.get(name)?.role ?? 'leader') === 'leader')
@@ -124,7 +120,7 @@ async function copyFrom(source: Source, copy: CopiedLog, write: Write): Promise<
   }
 }
 
-/** Lets `fill` write a file. An earlier file with this name is replaced only when the new one is complete. */
+/** Writes a file atomically: an existing file is replaced only after `fill` has written all the content. */
 export async function writeWhole<Result>(file: string, fill: (write: Write) => Promise<Result>): Promise<Result> {
   if (file === '-') return fill(writeToOutput).finally(() => progress.clear())
   const partial = isPlainFile(file) ? `${file}.partial` : null
@@ -136,7 +132,7 @@ export async function writeWhole<Result>(file: string, fill: (write: Write) => P
   }
   const cancel = whenInterrupted(cleanUp)
   try {
-    // Some file systems, such as that of a USB stick, know no owners.
+    // Errors are ignored, because some file systems (on USB sticks, for example) have no file owners.
     if (partial !== null) await giveToOwnerOfFolder(partial).catch(() => {})
     const result = await fill(bytes => handle.writeFile(bytes).catch(error => notWritten(file, error)))
     if (partial === null) return result
@@ -149,7 +145,7 @@ export async function writeWhole<Result>(file: string, fill: (write: Write) => P
   }
 }
 
-/** Whether the finished copy can replace this file. A pipe or a device cannot be replaced. */
+/** True for a regular file or an unused path. False for standard output (`-`), a pipe or a device. */
 function isPlainFile(file: string): boolean {
   return file !== '-' && (statSync(file, { throwIfNoEntry: false })?.isFile() ?? true)
 }

@@ -44,7 +44,6 @@ function signalCommand(action: Exclude<Action, 'kill'>, done: string, descriptio
   })
 }
 
-/** How long a shop may take to stop. Each of its processes is killed long before that. */
 export const stopMaxMs = 30_000
 
 export const downCommand = defineCommand({
@@ -80,7 +79,7 @@ function isRunning(pid: number): boolean {
   }
 }
 
-/** How long a restarted replica may go without copying any of the entries that it has missed. */
+/** How long to wait for a restarted replica that makes no progress in catching up with the leader. */
 const catchUpMaxMs = 60_000
 
 export const restartCommand = defineCommand({
@@ -97,8 +96,8 @@ export const restartCommand = defineCommand({
 })
 
 /**
- * Restarts all processes, or those of one machine. The leader is the last replica, so that there is only one election, during
- * which orders wait. A shop on several machines must have all of them, because it would close without a second one.
+ * Restarts all processes, or those of one machine, one at a time. The leader is the last replica to restart, so that
+ * there is only one election. Refuses while a machine is down, because a second outage would stop the shop.
  */
 export async function restartAll(cluster: Control, machine?: string): Promise<void> {
   const restartEach = async () => {
@@ -115,7 +114,7 @@ export async function restartAll(cluster: Control, machine?: string): Promise<vo
 }
 
 async function restart(cluster: Control, name: string): Promise<void> {
-  // A front-end has trouble if its certificate and key do not fit. It still sells, but a new front-end would not start.
+  // A front-end whose TLS certificate and key do not match keeps running, but would not start again.
   const { trouble } = (await cluster.status()).processes.find(process => process.name === name) ?? {}
   if (trouble && serviceOf(name) === 'frontend') throw new ClusterError('WRONG_STATE', `${name} was not restarted: ${trouble}`)
   const restarted = await cluster.restart(name)
@@ -123,7 +122,7 @@ async function restart(cluster: Control, name: string): Promise<void> {
   console.log(`${restarted} restarted`)
 }
 
-/** Waits until every replica has all committed entries. Only then may the next replica stop, because a majority must have them. */
+/** Waits until every replica has all committed log entries, so that it is safe to restart the next replica. */
 async function untilAllFollow(cluster: Control): Promise<void> {
   const replicasOf = ({ processes }: SupervisorStatus) => processes.filter(({ name }) => serviceOf(name) === 'order')
   const committed = ({ commitIndex }: ProcessStatus) => commitIndex ?? 0

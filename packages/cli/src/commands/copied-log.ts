@@ -15,38 +15,36 @@ import {
 import { CommandLineError } from '../terminal/index.ts'
 import type { CopiedAccess } from './access-copy.ts'
 
-/** The last line of a copy. If it is missing, the copy is not complete. */
+/** The last line of a backup file. A backup without this line is incomplete. */
 export interface CopySeal {
   readonly entries: number
   readonly orders: number
-  /** The hash of all lines before this one, in hex. */
+  /** The hash of all earlier lines of the backup, in hex. */
   readonly sha256: string
-  /** When the copy was made, in ms since 1970. Old releases did not write this. */
+  /** When the backup was made, in ms since 1970. Missing in backups from old releases. */
   readonly madeAt?: number
   readonly access?: CopiedAccess
 }
 
 const sealHead = '{"copy":'
 
-/** Thrown if a line of the log is damaged, or is not the line that must come next. */
 export class BadLineError extends Error {}
 
-/** Checks a log's lines while they are copied, and collects the values for the copy's last line and for a restore. */
+/** Validates log lines during a backup or restore, and keeps their hash and their counts. */
 export class CopiedLog {
   readonly #hash = createHash('sha256')
   readonly #end: number
   lastIndex = 0
   lastTerm = 0
   orders = 0
-  /** The highest order number. It may be greater than `orders`, because a restore skips numbers. */
+  /** The highest order number. It may exceed the count of orders, because a restore skips numbers. */
   lastOrder = 0
   /** When the last order was placed, in ms since 1970; 0 if the log does not say it. */
   lastOrderAt = 0
   format = 1
-  /** How much greater an event's position is than the index of its log entry. 0 if the shop was never restored from a copy. */
+  /** The offset from log indexes to the event positions that clients see. 0 unless the shop was restored from a backup. */
   ahead = 0
 
-  /** @param end the index of the last entry to copy */
   constructor(end = Number.POSITIVE_INFINITY) {
     this.#end = end
   }
@@ -55,7 +53,7 @@ export class CopiedLog {
     return this.lastIndex >= this.#end
   }
 
-  /** Returns the bytes of the lines before the first bad one. Throws `BadLineError` if the first line is bad. */
+  /** Validates log lines and returns those before the first damaged line. Throws `BadLineError` if the very first is damaged. */
   take(lines: Buffer): Buffer {
     const parts: Buffer[] = []
     const line = new LineCursor(lines)
@@ -108,7 +106,7 @@ function readSeal(line: string): CopySeal | null {
   }
 }
 
-/** Lets `log` check the lines of a copy, and passes them to `write`. Throws a `CommandLineError` if the copy is damaged. */
+/** Reads a backup file, validates its lines with `log`, and passes them to `write`. Throws if the backup is damaged. */
 export async function readCopy(file: string, log: CopiedLog, write: (lines: Buffer) => Promise<void>): Promise<CopySeal> {
   const wrong = (why: string) =>
     new CommandLineError(`${file} ${log.lastIndex === 0 ? 'is no copy of a shop' : why}; nothing was restored`)
@@ -123,7 +121,7 @@ export async function readCopy(file: string, log: CopiedLog, write: (lines: Buff
       seal = readSeal(lines.toString('latin1', lastAt))
       const entries = seal === null ? lines : lines.subarray(0, lastAt)
       const taken = log.take(entries)
-      // `take` stops before a bad line, and throws only if that line comes first.
+      // `take` stopped at a damaged line. Calling it again on that line throws the error.
       if (taken.length < entries.length) log.take(entries.subarray(taken.length))
       await write(taken)
     }
@@ -138,9 +136,8 @@ export async function readCopy(file: string, log: CopiedLog, write: (lines: Buff
 }
 
 /**
- * The lines to add to a restored log, so that the next order gets the number `wanted`. If `wanted` is null, some numbers are
- * skipped, but not after a copy from an old release, which may have to read the restored log. Throws a `CommandLineError` if
- * `wanted` is not above all numbers in the copy.
+ * The log lines to append after a restore, so that the next order gets the number `wanted`. If `wanted` is null, some numbers
+ * are skipped, except for a backup from an old release: that release must still be able to read the log.
  */
 export function linesAfterCopy(log: CopiedLog, seal: CopySeal, wanted: number | null): { lines: Buffer; nextOrder: number } {
   const { lastIndex, lastTerm, lastOrder, format, ahead } = log

@@ -5,11 +5,11 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { exitStatus } from '../terminal/index.ts'
 
 const variable = 'BAZAAR_DETACHED'
-/** Whether this process is the one that `startDetached` has started in the background. */
+/** True in the background process that `bazaar up --detach` starts. */
 export const isDetached = process.env[variable] === '1'
 delete process.env[variable]
 
-/** Matches the output of `up` from its beginning until the shop is open. The last line of this part begins with `stop:`. */
+/** Matches the start-up message of `bazaar up`, which ends with a line that begins with `stop:`. */
 const greeting = /^[\s\S]*?^ {2}stop: .*\n/m
 const lookMs = 100
 

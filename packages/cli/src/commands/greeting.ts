@@ -5,7 +5,7 @@ import { listed, shown } from '@bazaar/products'
 import { isDetached } from './detached.ts'
 import { unitOf } from './service.ts'
 
-/** After this many deaths of a process, no more are reported until the process has run for `quietAfterMs`. */
+/** How many crashes of a process are reported. Reporting resumes once the process has run for `quietAfterMs`. */
 const deathsTold = 3
 const quietAfterMs = 60_000
 
@@ -15,7 +15,7 @@ const whenMachinesOpen =
 
 type Options = Pick<ClusterSettings, 'host' | 'isOfClass' | 'adminToken' | 'tlsCert' | 'products' | 'machine'>
 
-/** Tells the person who has started the shop how to use and how to stop it. */
+/** Prints the start-up message, which says how to use the shop and how to stop it. */
 export async function greet(cluster: Cluster, options: Options): Promise<void> {
   const { url, data, standby } = cluster
   if (options.products?.length && standby === null)
@@ -29,10 +29,10 @@ export async function greet(cluster: Cluster, options: Options): Promise<void> {
   console.log(`  stop:  ${unit === null ? stop : `systemctl stop ${unit}`}`)
 }
 
-/** Greets again when the shop opens, after this machine has waited for the others. */
+/** For a shop on several machines: waits until the shop is ready, then prints the start-up message again. */
 export async function greetOnceOpen(cluster: Cluster, options: Options, signal: AbortSignal): Promise<void> {
   await until(async () => signal.aborted || (await cluster.readiness()).state === 'ready', Number.POSITIVE_INFINITY)
-  // The shop goes on even if a machine fails just now, so that the greeting cannot be made.
+  // An error is only printed: a failed start-up message must not stop the shop.
   if (!signal.aborted) await greet({ ...cluster, standby: null }, options).catch(error => console.log(error.message))
 }
 
@@ -42,7 +42,7 @@ async function greetSeller(cluster: Cluster, options: Options): Promise<void> {
   const headers = { authorization: `Bearer ${adminToken}` }
   const [product] = await frontend.products({ headers, limit: 1 }).finally(() => frontend.close())
   const order = JSON.stringify({ name: product?.name, quantity: 1, type: 'buy' })
-  // The certificate is for the shop's domain, and not for the address in this URL, so curl must not check the certificate.
+  // `-k` makes curl skip the certificate check: the certificate is for the shop's domain, not for this URL.
   const trust = url.startsWith('https:') ? '-k ' : ''
   console.log(`ready ${url}`)
   // Whoever opens this link is signed in as the owner. So the link must not get into a log, which others may read.
@@ -75,7 +75,7 @@ async function greetClass(cluster: Cluster, { host, tlsCert }: Options): Promise
   if (process.stdout.isTTY) console.log(`  page:   ${url}/shop#code=${await linkCode(cluster)}`)
 }
 
-/** Makes a code that signs somebody in once: as the owner, or with `wall` only on the page that the teacher projects. */
+/** Creates a one-time sign-in code for the owner or, with `wall`, for the classroom projector page. */
 async function linkCode({ url, adminToken }: Cluster, { wall = false } = {}): Promise<string> {
   const requester = new Requester(url, 1)
   const headers = { authorization: `Bearer ${adminToken}` }
@@ -84,10 +84,7 @@ async function linkCode({ url, adminToken }: Cluster, { wall = false } = {}): Pr
   return (answer.body as { data: { code: string } }).data.code
 }
 
-/**
- * Returns a function that turns news about a process into a message for the terminal. The function returns null if no message is
- * needed, because a process that dies again and again is reported only a few times.
- */
+/** Returns a formatter for process events such as crashes. It returns null for a process that keeps crashing. */
 export function noticeLines(): (notice: Notice, nowMs: number) => string | null {
   const deaths = new Map<string, { count: number; lastMs: number }>()
   const deathsOf = (name: string, nowMs: number) => {
@@ -109,7 +106,7 @@ export function noticeLines(): (notice: Notice, nowMs: number) => string | null 
   }
 }
 
-/** What the product file (`--products`) has changed in the shop at this start. Returns a line for each kind of change. */
+/** Describes what the `--products` file changed in the shop at start-up, one line for each kind of change. */
 async function listChangeLines({ data, status }: Cluster): Promise<string[]> {
   const catalogs = (await status()).processes.filter(({ name }) => serviceOf(name) === 'catalog')
   const answers = catalogs.map(async ({ name }) => {
@@ -117,7 +114,7 @@ async function listChangeLines({ data, status }: Cluster): Promise<string[]> {
     return client.listChanges().finally(() => client.close())
   })
   const changes = (await Promise.allSettled(answers)).flatMap(each => (each.status === 'fulfilled' ? each.value : []))
-  // Each catalog process compares the product file with the shop. The first one makes the changes, so its list is the longest.
+  // Every catalog process imports the product file, but only the fastest finds changes to make. So use the longest list.
   const sizeOf = ({ added, repriced }: ListChanges) => added.length + repriced.length
   const [largest] = changes.toSorted((one, other) => sizeOf(other) - sizeOf(one))
   if (largest === undefined) return []

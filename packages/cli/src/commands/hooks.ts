@@ -4,7 +4,7 @@ import { CommandLineError, defineCommand, flag, option } from '../terminal/comma
 import { choiceOption, dataOption, enterDataFolder, integerOption } from '../terminal/option-values.ts'
 import { withShop } from './with-shop.ts'
 
-/** How many hooks a shop may have. For each one, a replica reads the log. */
+/** The most webhooks a shop may have. Each webhook makes a replica read the log once more. */
 const hooksMax = 16
 
 export const hooksCommand = defineCommand({
@@ -62,7 +62,6 @@ async function add(data: string, url: string, after: number | null, mayBeInside:
   if (process.stdout.isTTY) console.error('The receiver checks the signatures with this secret.')
 }
 
-/** The URL without a user and a password. */
 const shownUrl = (url: string): string => url.replace(/\/\/[^/]*@/, '//')
 const isAt = (hook: Hook, url: string): boolean => shownUrl(hook.url) === shownUrl(url)
 

@@ -11,7 +11,7 @@ export const installCommand = defineCommand({
   },
   args: { aws: flag('also install the tools for AWS: bazaar deploy, and cdk in the folder infra') },
   run({ args }) {
-    // `bin/bazaar` has installed everything else before it started this command.
+    // Only `--aws` leaves work to do: the launcher `bin/bazaar` has already installed everything else.
     if (!args.aws) return
     requireClone('install --aws')
     installPart('infra')

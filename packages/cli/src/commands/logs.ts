@@ -45,7 +45,7 @@ export const logsCommand = defineCommand({
   },
 })
 
-/** Returns a function that prints the new lines of a log file. If a new file has replaced it, prints that one from its start. */
+/** Like `tail -F`: returns a function that prints a log file's new lines, also after the file was rotated. */
 function tailOf(path: string, prefix: string): () => void {
   let { ino: file, size: at } = statSync(path)
   at = Math.max(0, at - shownBytes)

@@ -13,7 +13,6 @@ import {
 } from '../terminal/option-values.ts'
 import { type OwnShop, withShop, zoneOf } from './with-shop.ts'
 
-/** How many orders are shown if the person does not choose a number. */
 const usualLimit = 50
 const numberMax = Number.MAX_SAFE_INTEGER
 const states = ['held', 'placed', 'expired', 'cancelled'] as const
@@ -92,7 +91,7 @@ function tableOf(orders: readonly OrderDetails[], zone: Zone, toPack: boolean): 
 
 const columns = 'order,time,state,type,product,quantity,price,total,returned,key,reference,packed,refunded'.split(',')
 
-/** A CSV file with a line for each product and extra (such as shipping) of each order. An order's first line has its refund. */
+/** The orders as CSV: one row for each product or extra (such as shipping). A refund is in the order's first row. */
 export function orderSheet(orders: readonly OrderDetails[], zone: Zone): string {
   const clock = wallClock(zone)
   const rows = orders.flatMap(order => {

@@ -71,7 +71,7 @@ export const productsCommand = defineCommand({
       if (changes > 0 && !args.yes && !(await isWanted(changes))) return console.log('nothing was changed')
       await rememberColumns(shop.data, told)
       if (changes === 0) return console.log('nothing to change')
-      // The format of the shop's log. Null if no replica answers at this moment.
+      // Reads the version of the shop's log format; null if no replica answers.
       const format = () => logFormatOf(shop.status).catch(() => null)
       const before = await format()
       const refused = await carryOut(plan, shop)
@@ -95,7 +95,7 @@ async function productsOf({ requester }: OwnShop): Promise<Product[]> {
   }
 }
 
-/** Prints nothing if no product sells out within these days, because cron sends an e-mail for any output. */
+/** Prints the products that will sell out within `daysMax` days. Silent if there are none, so that cron sends no e-mail. */
 async function printLow(daysMax: number, shop: OwnShop): Promise<void> {
   const zone = await zoneOf(shop)
   const { data } = await shop.client.sales({
@@ -118,16 +118,15 @@ async function isWanted(changes: number): Promise<boolean> {
   return /^y(?:es)?$/i.test(answer)
 }
 
-/** How many products one request changes. Even with the longest names and titles, it is smaller than 1 MiB. */
+/** Products per request. Even with the longest names and titles, a request stays below 1 MiB. */
 const productsMax = 300
-/** How many requests are under way at the same time. */
 const togetherMax = 32
 
-/** How many times to send a change that needs a new log format, because the shop may begin the format only after a while. */
+/** How often to try a change that gets a 503, as it does until the shop has switched to a newer log format. */
 const attemptsMax = 60
 const pauseMs = 500
 
-/** Changes the shop as planned. Returns a message for each change that the shop has refused. */
+/** Applies the planned import to the shop. Returns a message for each change that the shop refused. */
 async function carryOut({ changes, counts, gone }: ImportPlan, shop: OwnShop): Promise<string[]> {
   const refused: string[] = []
   for (let at = 0; at < changes.length; at += productsMax) {
@@ -154,7 +153,6 @@ async function carryOut({ changes, counts, gone }: ImportPlan, shop: OwnShop): P
 type Result = Partial<ErrorBody> & { name: string }
 
 async function put(batch: ImportPlan['changes'], { requester }: OwnShop): Promise<Result[]> {
-  // All attempts have the same key. By this key, the shop notices a repeated request, and makes no change twice.
   const headers = { 'idempotency-key': randomUUID() }
   for (let attempts = 1; ; attempts++) {
     const { body } = await requester.call('PUT', '/products', JSON.stringify(batch), { headers })

@@ -18,18 +18,18 @@ import {
 } from '@bazaar/contract'
 import { CommandLineError } from '../terminal/index.ts'
 
-/** The orders of the last day are never put away, because a client may send them again with the same idempotency key. */
+/** Orders younger than this stay in the log, because a client may still retry them with the same idempotency key. */
 const keysMs = 24 * 60 * 60 * 1000
 const linesTogether = 1000
-/** The types of old entries that are left out, besides finished orders. */
+/** The types of old log entries that are dropped when the log is shortened, in addition to finished orders. */
 const summedUp = new Set(['noop', 'stock', 'restored'])
 
-/** Where the part of the log before the day ends. */
+/** The end of the log's old part, which is everything before the day given with `--since`. */
 type OldPart = Record<'lastIndex' | 'lastOrder' | 'position' | 'at', number>
 
 /**
- * The log of a copy without the orders that were finished before `day`. All other orders keep all their entries. The entries from
- * that day on also keep their positions, so that readers of events go on where they were.
+ * Yields a backup's log without the orders that were finished before `day`. Entries from that day on keep their event
+ * positions, so that clients of the event stream can resume.
  */
 export async function* logSince(file: string, day: string): AsyncIterable<Buffer> {
   const times = new Times()
@@ -55,13 +55,13 @@ async function* entriesIn(file: string, times?: Times): AsyncIterable<LogEntry> 
 }
 
 /**
- * Finds the end of the log's part before the time `start`, and its orders that are open or were changed later. Throws a
- * `CommandLineError` if another of its orders counts for a limit, because the customer could buy the product again.
+ * Finds where the log's old part (before `start`) ends, and which old orders must be kept: those still open or changed later.
+ * Throws if a dropped order counts towards a per-customer limit, because that customer could then buy the product again.
  */
 async function oldPartOf(entries: AsyncIterable<LogEntry>, start: number): Promise<{ old: OldPart; kept: Set<number> }> {
   const old = { lastIndex: 0, lastOrder: 0, position: 0, at: 0 }
   const kept = new Set<number>()
-  /** For each product that has ever had a limit for customers: whether it has one now, and the orders that count for it. */
+  /** By product: whether it has a per-customer limit now, and the orders that count towards that limit. */
   const limits = new Map<string, { isSet: boolean; orders: Set<number> }>()
   for await (const entry of entries) {
     const { at = old.at, number = 0, lastOrder = number, position = old.position + 1 } = entry as Partial<OldPart & OrderFact>
@@ -91,18 +91,18 @@ async function oldPartOf(entries: AsyncIterable<LogEntry>, start: number): Promi
 const isOpen = (order: OrderFact): boolean =>
   order.state === 'held' || isToPack(order) || (wasPaid(order) && refundDueOf(order) > 0)
 
-/** Writes the new log. The orders that it leaves out become gaps in the numbers, and changes of the stock. */
+/** Builds the shortened log. Dropped orders leave gaps in the order numbers, and plain stock changes take their place. */
 class ShortLog {
   readonly lines: string[] = []
   readonly #day: string
   readonly #old: OldPart
   #index = 0
   #lastOrder = 0
-  /** For each product, what the entries that were left out have added to its stock, and the new log does not say yet. */
+  /** By product: the net stock change of the dropped entries that is not yet written to the new log. */
   readonly #unwritten = new Map<string, number>()
-  /** The new indexes of the entries in the old part, by their old indexes. */
+  /** Maps the index of a kept entry in the old log to its index in the new log. */
   readonly #moved = new Map<number, number>()
-  /** How much later the positions of events are. Above 0 only if the old part has become longer. */
+  /** The offset added to event positions. It is 0 unless the rewritten part of the log became longer than the original. */
   #later = 0
 
   constructor(day: string, old: OldPart) {

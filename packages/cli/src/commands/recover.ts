@@ -26,7 +26,7 @@ export const recoverCommand = defineCommand({
   },
 })
 
-/** The number of replicas. Throws a `CommandLineError` if it is unknown, because it decides how many are a majority. */
+/** The number of replicas. Throws if it is unknown, because recovery must know how many replicas are a majority. */
 function replicasFor(data: string, given: string | undefined): number {
   const noted = notedReplicasOf(data)
   const replicas = given === undefined ? noted : integerOption('replicas', given, 1, replicasMax)
@@ -38,7 +38,7 @@ function replicasFor(data: string, given: string | undefined): number {
   return replicas
 }
 
-/** Gives each replica of a stopped shop the newest log that is left, and the right to vote again. Returns the exit status. */
+/** Copies the newest surviving log to every replica of a stopped shop, and lets all vote again. Returns the exit status. */
 export async function runRecovery(data: string, replicas: number, { acceptLoss = false, quiet = false }): Promise<number> {
   const words = [data, String(replicas), ...(acceptLoss ? ['--accept-loss'] : [])]
   const program = join(root, 'apps/order/dist/recover-shop.js')

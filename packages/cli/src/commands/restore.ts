@@ -57,7 +57,7 @@ export const restoreCommand = defineCommand({
     if (taken && isInFiles) throw new CommandLineError(`${data} has a shop already (${taken}): choose another folder`)
     try {
       const { access, report } = isInFiles ? await restoreToFolder(copy, data, replicas) : await restoreToDatabase(copy, database)
-      // With a database, the data folder is needed only for what is not in the log.
+      // If the log goes into a database, a data folder is needed only for access settings and the online store's files.
       const isNeeded = isInFiles || access?.isClosed || access?.hasStore || access?.tokens || existsSync(fileBeside(copy.file))
       let start = commandFor('NEW-FOLDER', isNeeded ? 'up --orders token' : 'up')
       if (isNeeded && taken) report.push(`${data} has a shop: copy tokens.json and store/ into the new folder yourself`)
@@ -66,7 +66,7 @@ export const restoreCommand = defineCommand({
         report.push(...(await restoreStore(copy.file, data)), ...(await restoreAccess(access, data)))
         start = commandFor(data, 'up')
       }
-      // The recovery syncs the logs, and gives each replica a vote.
+      // Recovery flushes the restored logs to disk, and lets each replica vote in leader elections.
       if (isInFiles && (await runRecovery(data, replicas, { quiet: true })) !== 0) process.exitCode = exitStatus.failed
       else console.log(`${report.join('\n')}\nstart the shop with: ${start}${isInFiles ? '' : ' --database URL'}`)
     } finally {
@@ -75,10 +75,7 @@ export const restoreCommand = defineCommand({
   },
 })
 
-/**
- * If root has restored the copy, gives the new files to the user who runs the shop: the user of the service, or else the owner of
- * the data folder or of the folder above it. `before` is what the data folder had before; null if it is new.
- */
+/** After a restore as root, makes the shop's user the owner of the new files. `before` lists the folder's earlier files. */
 function handOver(data: string, before: readonly string[] | null): void {
   if (process.getuid?.() !== 0 || !statSync(data, { throwIfNoEntry: false })?.isDirectory()) return
   const { uid, gid } = statSync(before === null ? dirname(data) : data)
@@ -91,18 +88,16 @@ function handOver(data: string, before: readonly string[] | null): void {
 
 interface Copy {
   readonly file: string
-  /** The number that the next order is to get, or null if the person has not chosen one. */
   readonly nextOrder: number | null
   readonly since: string | undefined
 }
 
 interface Restored {
-  /** The lines that tell the person what was restored. */
   readonly report: string[]
   readonly access: CopiedAccess | undefined
 }
 
-/** Gives each replica the log from the copy. If the copy is damaged, throws a `CommandLineError` and changes nothing. */
+/** Writes the backup's log into each replica's folder. If the backup is damaged, throws and changes nothing. */
 async function restoreToFolder(copy: Copy, data: string, replicas: number): Promise<Restored> {
   const path = join(enterDataFolder(await prepareDataFolder(data)), 'restoring.jsonl')
   const restored = await writeWhole(path, write => writeLog(copy, write, ''))
@@ -117,14 +112,14 @@ async function restoreToFolder(copy: Copy, data: string, replicas: number): Prom
   return restored
 }
 
-/** Writes the log into an empty database. If the copy is damaged, throws a `CommandLineError`, and the database stays empty. */
+/** Writes the backup's log into an empty database. If the backup is damaged, throws and leaves the database empty. */
 async function restoreToDatabase(copy: Copy, database: string): Promise<Restored> {
   const program = join(root, 'apps/order/dist/fill-database.js')
   const env = { ...process.env, BAZAAR_DATABASE: database }
   const writer = spawn(process.execPath, [program], { env, stdio: ['pipe', 'inherit', 'pipe'] })
   const complaint = text(writer.stderr)
   const ended = once(writer, 'exit')
-  // Writing fails if the program has ended early. This error is ignored, because the program's own message says why.
+  // Ignores write errors: they mean that the child process has exited, and it prints the reason itself.
   writer.stdin.on('error', () => {})
   const write: Write = lines => new Promise(resolve => writer.stdin.write(lines, () => resolve()))
   try {
@@ -138,7 +133,7 @@ async function restoreToDatabase(copy: Copy, database: string): Promise<Restored
   }
 }
 
-/** Passes the log of the new shop to `write`. If the copy is damaged, this may throw only after the last line. */
+/** Streams the restored log to `write`. A damaged backup may be detected only after the last line was written. */
 async function writeLog({ file, nextOrder: wanted, since }: Copy, write: Write, place: string): Promise<Restored> {
   const whole = new CopiedLog()
   const seal = await readCopy(file, whole, since === undefined ? write : async () => {})

@@ -56,7 +56,7 @@ function dayAfter(day: string, days: number): string {
   return new Date(Date.parse(day) + days * dayMs).toISOString().slice(0, 10)
 }
 
-/** Asks for one day after the other, because the payments of a month could be too much for one answer. */
+/** Fetches the payments day by day, because a whole month could be too large for one response. */
 async function paymentsOf({ from, to }: { from: string; to: string }, { client }: OwnShop): Promise<Payment[]> {
   const found: Payment[] = []
   for (let day = from; day <= to; day = dayAfter(day, 1)) {

@@ -2,13 +2,13 @@ import { existsSync, readdirSync } from 'node:fs'
 import { mkdir, open, readFile, writeFile } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 
-/** The files of the online store that are copied: settings and pictures. The file with the secret Stripe key is left out. */
+/** The online store's files that a backup includes: settings and pictures, but not the secret Stripe key. */
 const copied = /^(?:settings\.json|pictures\/[0-9a-f]+)$/
 
-/** The online store has a file of its own beside the copy, because old releases refuse a copy with other lines than orders. */
+/** The online store is backed up to a second file, because old releases reject unknown lines in the main backup. */
 export const fileBeside = (copy: string): string => `${copy}.store`
 
-/** The lines of the file beside the copy: one for each file of the online store. */
+/** The content of the online store's backup file: one line for each of the store's files. */
 export async function* storeLines(data: string): AsyncIterable<string> {
   const folder = join(data, 'store')
   for (const name of readdirSync(folder, { recursive: true, encoding: 'utf8' })) {
@@ -16,7 +16,7 @@ export async function* storeLines(data: string): AsyncIterable<string> {
   }
 }
 
-/** Restores the online store from the file beside the copy, unless the folder has a store. Returns what to tell the owner. */
+/** Restores the online store from its backup file, unless the folder already has a store. Returns messages for the owner. */
 export async function restoreStore(copy: string, data: string): Promise<string[]> {
   const path = fileBeside(copy)
   if (!existsSync(path) || existsSync(join(data, 'store/settings.json'))) return []

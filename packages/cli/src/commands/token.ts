@@ -55,7 +55,6 @@ export const tokenCommand = defineCommand({
   },
 })
 
-/** Prints only the token on standard output, so that scripts can read it. People also get an explanation. */
 function tell(token: string): void {
   console.log(token)
   if (process.stdout.isTTY) console.error('This is the token. It is not shown again.')

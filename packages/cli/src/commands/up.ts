@@ -18,7 +18,7 @@ import { checkReplicas, dataFolder, dataOption, enterDataFolder } from '../termi
 import { startDetached } from './detached.ts'
 import { greet, greetOnceOpen, isLoopback, noticeLines } from './greeting.ts'
 
-/** How many characters may wait for a slow terminal. While more are waiting, new messages are left out. */
+/** How many characters of output are buffered for a slow terminal. Beyond that, new messages are dropped. */
 const unreadLengthMax = 65_536
 const classData = './class-data'
 
@@ -59,13 +59,10 @@ export const upCommand = defineCommand({
   },
 })
 
-/** Variables that `up` ignores, because other programs and commands use them. */
+/** Environment variables that belong to other commands or programs, so `bazaar up` does not warn about them. */
 const othersVariables = /^BAZAAR_(?:URL|TOKEN|CALLED|SOAK|STRIPE_URL|SERVICE_\w+|PORT_\w+)$/
 
-/**
- * Prints a warning for each variable that is not an option. Throws a `CommandLineError` if the name is almost that of an option,
- * because if somebody mistypes BAZAAR_ORDERS=token, everybody could order.
- */
+/** Warns of unknown `BAZAAR_*` variables. Throws for a likely typo: a misspelt BAZAAR_ORDERS=token would let anybody order. */
 export function checkVariables(names: readonly string[]): void {
   const known = [...Object.keys(shopSettings), 'data'].map(variableName)
   const unknown = names.filter(name => name.startsWith('BAZAAR_') && !known.includes(name) && !othersVariables.test(name))
@@ -76,7 +73,7 @@ export function checkVariables(names: readonly string[]): void {
   if (unknown.length > 0) console.error(`bazaar: no option of up has the variable ${unknown.join(', ')}`)
 }
 
-/** Whether at most `mistakes` letters are missing, added, wrong, or exchanged with the next letter. */
+/** Whether two texts differ by at most `mistakes` typos: a missing, extra or wrong letter, or two swapped letters. */
 function isNear(one: string, other: string, mistakes: number): boolean {
   if (one === other) return true
   if (mistakes === 0) return false
@@ -111,19 +108,17 @@ export function checkKeyPair({ tlsCert: cert, tlsKey: key }: Pick<ClusterSetting
   }
 }
 
-/** Throws a `CommandLineError` if the folder has a real shop, because everybody in a class may kill the shop's processes. */
+/** Refuses to run the classroom demo on a real shop's folder, because every student may kill the shop's processes. */
 function checkClassFolder(data: string): void {
   if (replicaFolders(data).length === 0 || isFolderOfClass(data)) return
   throw new CommandLineError(`--data must be a folder for classes: ${data} has a shop of its own`)
 }
 
-/** The products in the file that the option `--products` names. Null without this option. */
 async function productsOf(option: string, options: ReadOptions): Promise<Pick<ProductFile, 'products' | 'remarks'> | null> {
   if (option === 'none') return { products: [], remarks: [] }
   return option === '' ? null : readProductFile(option, options)
 }
 
-/** Runs the shop until somebody interrupts it. */
 async function up(options: ClusterSettings & { data: string }, remarks: readonly string[]): Promise<void> {
   neverWaitForTerminal()
   const interruption = new AbortController()
@@ -152,7 +147,6 @@ async function up(options: ClusterSettings & { data: string }, remarks: readonly
       await cluster.stop()
       throw error
     })
-    // Tells systemd that the shop is open.
     if (process.env.NOTIFY_SOCKET !== undefined) spawnSync('systemd-notify', ['--ready'], { stdio: 'ignore' })
     if (machine !== '' && cluster.standby !== null) void greetOnceOpen(cluster, options, signal)
     await interrupted
@@ -169,10 +163,7 @@ function hasRoom(): boolean {
   return process.stdout.writableLength < unreadLengthMax
 }
 
-/**
- * Makes Node print without waiting for the terminal. Usually, Node waits until the terminal shows a message. But after Ctrl-S,
- * the terminal shows nothing, and Node could not restart dead processes of the shop.
- */
+/** Makes terminal output non-blocking. Otherwise Ctrl-S would freeze this process, and it could not restart crashed ones. */
 function neverWaitForTerminal(): void {
   const { _handle: handle } = process.stdout as unknown as { _handle?: { setBlocking(blocking: boolean): void } }
   if (process.stdout.isTTY) handle?.setBlocking(false)

@@ -46,14 +46,13 @@ export const upgradeCommand = defineCommand({
   },
 })
 
-/** Throws a `CommandLineError` if the version cannot read the log of the shop. */
 function refuseOlder(format: number, readable: number, version: string): void {
   if (format <= readable) return
   const reason = `the shop's log has format ${format}, and ${version} reads no newer one than ${readable}`
   throw new CommandLineError(`${reason}: there is no way back to it`)
 }
 
-/** Replaces the code of the shop by the code that `bin/bazaar` has built in another folder. */
+/** Switches to the new build that `bin/bazaar` has prepared, and updates the systemd unit. */
 function takeNewCode(data: string): void {
   exchangeBundles(root)
   renewUnit(data)
@@ -61,7 +60,7 @@ function takeNewCode(data: string): void {
   if (existsSync(building)) renameSync(building, join(root, '.bazaar/built'))
 }
 
-/** Checks out the other version with git. Runs its own `upgrade`, which knows how to build it. Returns the exit status. */
+/** Checks out `version` with git and runs that version's own `upgrade` command. Returns the exit status. */
 async function changeTo(version: string, status: SupervisorStatus): Promise<number> {
   requireClone('upgrade --to')
   const { data } = status
@@ -69,7 +68,7 @@ async function changeTo(version: string, status: SupervisorStatus): Promise<numb
   const isHeld = existsSync(hold)
   const git = (...words: string[]) => execFileSync('git', words, { cwd: root, encoding: 'utf8', stdio: 'pipe' })
   try {
-    // While this file exists, the log keeps its format, because processes of the old version must still be able to read the log.
+    // This marker file blocks upgrades of the log format, so that processes of the old version can still read the log.
     writeFileSync(hold, '')
     const commit = git('rev-parse', '--verify', `${version}^{commit}`).trim()
     const [formats, upgrade] = ['packages/client/src/log-entry.ts', 'packages/cli/src/commands/upgrade.ts']
@@ -81,7 +80,7 @@ async function changeTo(version: string, status: SupervisorStatus): Promise<numb
     const readable = Number(/^export const newestFormat = (\d+)$/m.exec(source)?.[1] ?? 1)
     refuseOlder(await logFormatOf(status), readable, version)
     git('checkout', version, '--')
-    // Older releases have no `upgrade`. When they are built, the new code replaces the old code at once, so `restart` is enough.
+    // Older releases have no `upgrade` command. Their build overwrites the code directly, so `restart` is enough.
     const command = files.includes(upgrade) ? 'upgrade' : 'restart'
     return await runProgram(join(root, 'bin/bazaar'), [command, '--data', data])
   } catch (error) {

@@ -3,15 +3,14 @@ import { adminTokenOf, connectCluster, type SupervisorStatus } from '@bazaar/clu
 import { BazaarError, until, type Zone } from '@bazaar/contract'
 import { enterDataFolder } from '../terminal/index.ts'
 
-/** How long a request is repeated until the shop answers. A shop that restarts, or elects a new leader, answers much earlier. */
+/** How long a request is retried. This is far longer than a restart or a leader election takes. */
 const timeoutMs = 60_000
-/** How long to wait until a replica tells its time zone. */
 const zoneMaxMs = 10_000
 
 /** A running shop, and clients that have the rights of its owner. */
 export interface OwnShop {
   client: BazaarClient
-  /** For requests for which `client` has no method. */
+  /** For API routes that `BazaarClient` has no method for. */
   requester: PatientRequester
   status: SupervisorStatus
   data: string

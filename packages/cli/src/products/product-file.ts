@@ -15,7 +15,6 @@ import {
 } from '@bazaar/products'
 import { CommandLineError } from '../terminal/command.ts'
 
-/** The largest product file. Even a long list with many columns has only a few MB. */
 const fileBytesMax = 128 * 1024 * 1024
 
 const meanings = Object.keys(columnMeanings) as ColumnMeaning[]
@@ -27,7 +26,7 @@ export const columnOption = {
   description: `what a column of the file is: ${meanings.join(', ')}; may be given for several columns; the shop remembers it for later files`,
 } as const
 
-/** Reads the values of `--column`. Each says what a column of the product file means, for example that it has the prices. */
+/** Parses the `--column HEADING=MEANING` options, which say what a column of the product file contains. */
 export function columnsOption(texts: readonly string[] = []): ToldColumns {
   const told = texts.map(text => {
     const [, heading = '', what = ''] = /^(.*)=(.*)$/s.exec(text) ?? []
@@ -38,7 +37,7 @@ export function columnsOption(texts: readonly string[] = []): ToldColumns {
   return new Map(told)
 }
 
-/** What `--column` has said in earlier commands for this data folder. */
+/** The `--column` options saved by earlier commands for this data folder. */
 export function rememberedColumns(data: string): Promise<RememberedColumns> {
   return readDocument(join(data, 'columns.json'), []).catch(() => [])
 }

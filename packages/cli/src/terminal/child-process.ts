@@ -2,7 +2,6 @@ import { type SpawnOptions, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { exitStatus } from './command.ts'
 
-/** Runs a program on this terminal, and returns its exit status. */
 export async function runProgram(program: string, words: readonly string[], options: SpawnOptions = {}): Promise<number> {
   // This process ignores Ctrl-C, because the program gets Ctrl-C too and decides what to do.
   const ignore = () => {}

@@ -3,7 +3,7 @@ import { unfitCharacter } from '@bazaar/contract'
 /** A time in ms with three digits or more, such as `0.312`, `4.57`, `83.1` or `1240`; `–` for null. */
 export function formatMs(milliseconds: number | null): string {
   if (milliseconds === null) return '–'
-  // 9.996 is rounded to 10 before its length is known, so it becomes `10.0` and not `10.00`.
+  // Rounds before choosing the number of decimals, so that 9.996 becomes `10.0` and not `10.00`.
   const rounded = Number(milliseconds.toPrecision(3))
   if (rounded >= 100) return milliseconds.toFixed(0)
   if (rounded >= 10) return milliseconds.toFixed(1)
@@ -40,7 +40,6 @@ export function textWidth(text: string): number {
 
 const graphemeWidth = (grapheme: string): number => (unseen.test(grapheme) ? 0 : wide.test(grapheme) ? 2 : 1)
 
-/** Shortens a text to `widthMax` columns of a terminal. A shortened text ends with `…`. */
 export function cut(text: string, widthMax: number): string {
   if (textWidth(text) <= widthMax) return text
   let kept = ''

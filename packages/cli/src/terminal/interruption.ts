@@ -2,7 +2,7 @@ import { exitStatus } from './command.ts'
 
 /** Whether `nohup` has started the command, which then goes on without its terminal. `bin/bazaar` sets this variable. */
 const outlivesTerminal = (process.env.BAZAAR_NOHUP ?? '') !== ''
-// Programs that this command starts end when the terminal is closed, so they must not inherit the variable.
+// Child processes must not inherit this variable: they should exit when the terminal closes.
 delete process.env.BAZAAR_NOHUP
 if (outlivesTerminal) process.on('SIGHUP', () => {})
 /** The signals that end a command. The terminal sends SIGHUP when it is closed. */
@@ -11,12 +11,12 @@ export const interruptions: readonly NodeJS.Signals[] = outlivesTerminal ? ['SIG
 const ends = new Set<() => Promise<void>>()
 let interrupted = false
 
-/** Whether somebody has interrupted the command. Later errors are only a consequence, and need no message. */
+/** True after Ctrl-C or a termination signal. Errors that follow from the interruption need no message. */
 export function isInterrupted(): boolean {
   return interrupted
 }
 
-/** On interruption, calls `end`, and exits when all functions given here have finished. The returned function cancels this. */
+/** Registers a cleanup function that runs before the command exits on Ctrl-C. Returns a function that unregisters it. */
 export function whenInterrupted(end: () => Promise<void>): () => void {
   if (ends.size === 0) for (const signal of interruptions) process.on(signal, interrupt)
   ends.add(end)

@@ -8,7 +8,7 @@ import { Opener, Work } from '../ui/work.tsx'
 import { clockOf, dayName, dayOfShop, shortDay } from '../words.ts'
 import { access, type NamedToken, Newcomer, readAccess, remove, TokenPanel } from './access-panels.tsx'
 
-/** After how many days without use the page shows the last use of a program in bold */
+/** If a program has not used its token for this many days, the date of its last use is shown in bold. */
 const unusedDays = 60
 
 /** The view that shows who may use the shop: people sign in with a link, and each program has a secret. */
@@ -85,7 +85,6 @@ function LastSeen({ day }: { day: string | null }) {
   return days >= unusedDays ? <b>{say('{count} days ago', { count: days })}</b> : dayName(day)
 }
 
-/** The names that the shop gives to devices, with their translations into the language of the page */
 const devices: Readonly<Record<string, string>> = {
   'a phone': say('A phone'),
   'a tablet': say('A tablet'),
@@ -93,7 +92,6 @@ const devices: Readonly<Record<string, string>> = {
   '': say('A browser'),
 }
 
-/** The devices that somebody is signed in on, each with a button to sign it out */
 function Devices({ name }: { name: string | null }) {
   const { data: all = [], invitations = [] } = access.value?.sessions ?? {}
   const sessions = all.filter(session => session.name === name && !session.isWall)

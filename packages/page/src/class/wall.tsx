@@ -9,7 +9,7 @@ import { QrCode } from '../ui/qr-code.tsx'
 import { Election, Inside, looksAt, ReplicaCards, readElection, see } from './inside.tsx'
 import { isInSight, lesson, letterOf } from './lesson.ts'
 
-/** How long orders must wait after a fault before the page says so, in ms. Every order takes a little time. */
+/** The shortest delay of orders after a fault that the page reports. Shorter delays are normal. */
 const noticedMs = 50
 const killsTold = 2
 
@@ -68,7 +68,7 @@ function headline(state: ClassState, fault: ClassFault | null): string[] {
 
 function Lost({ state, fault, isLong }: { state: ClassState; fault: ClassFault | undefined; isLong: boolean }) {
   if (state.lost > 0) return <span class="lost">{amount(state.lost, 'order')} lost.</span>
-  // After a fault, phones ask the shop for their orders again. Before that, nobody knows whether an order is lost.
+  // After a replica fault, the phones check that their orders still exist. Until then, the page cannot claim "0 lost".
   if (isLong && fault !== undefined && fault.checked === 0 && state.customers > 0) return <span>Any order lost?</span>
   return <span class="safe">{isLong ? '0 orders lost.' : '0 lost.'}</span>
 }
@@ -121,17 +121,17 @@ const seconds = (ms: number): string => `${(ms / 1000).toFixed(2)} s`
 
 const storageKey = 'bazaar-wall'
 
-/** Whether this page may kill replicas: `used` means no, because another browser has already used its link. */
+/** Whether this page may kill replicas. `used` means no: another browser has already used the one-time link. */
 const right = signal<'none' | 'kill' | 'used'>('none')
 
-/** Exchanges the code in the address for the right to kill replicas. Removes it there, so that no projector shows it. */
+/** Redeems the URL's one-time code for the right to kill replicas. Clears it from the URL, which the class can see. */
 export async function enterWall(): Promise<void> {
   const code = /^#code=(.+)$/.exec(location.hash)?.[1]
   let pass = ofBrowser.getItem(storageKey)
   if (code !== undefined) {
     history.replaceState(null, '', location.pathname)
     const entered = ask<{ data: { pass: string } }>('POST', '/class/wall', { body: { code }, key: newKey(), as: null })
-    // The link works only once. If this browser is the one that has used it, the pass is still stored here.
+    // The link works only once. If it is refused, keep the pass that this browser may have stored earlier.
     pass = (await entered.catch(() => null))?.data.pass ?? pass
   }
   if (pass === null) right.value = code === undefined ? 'none' : 'used'

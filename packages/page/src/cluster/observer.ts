@@ -4,19 +4,17 @@ import { authorization, besidePage, readEvery } from '../api.ts'
 import { facts } from '../live.ts'
 import { seen } from './load.ts'
 
-/** How often the page reads the state of the shop (`lookMs`) and updates the figures of the test load (`sampleMs`), in ms */
 const lookMs = 200
 const sampleMs = 500
 const answerTimeoutMs = 2000
 export const sight = signal<ClusterStatus | null>(null)
-/** True while the front-end answers. All requests to the shop go through the front-end. */
+/** True while the front-end process responds, so that the shop is reachable. */
 export const isOpen = signal(true)
 /** The state of each process: `up`, `paused`, `down` or `starting`. The supervisor, which starts the processes, reports it. */
 export const states = signal<ReadonlyMap<string, string>>(new Map())
-/** The figures of the test load that the page shows: a copy of `seen`, which is updated only every `sampleMs` */
+/** The load test's totals as displayed. They are updated at intervals, not for each order. */
 export const figures = signal({ ...seen, perSecond: 0 })
 
-/** Keeps reading the state of the shop and its processes, until the returned function is called. */
 export function observe(): () => void {
   const stops = [readEvery(lookMs, lookAtShop), readEvery(sampleMs, sample), readEvery(1000, lookAtStates)]
   return () => {

@@ -5,7 +5,7 @@ import { Button } from '../ui/parts.tsx'
 import { act, type FaultAction } from './faults.ts'
 import { isOpen, states } from './observer.ts'
 
-/** A process that lacks this many log entries counts as behind. Fewer entries are just on their way to it. */
+/** A process is shown as lagging once it lacks this many log entries. A smaller lag is normal. */
 const behindFrom = 50
 
 export function Processes({ seen: { frontend, leader, replicas, catalogs } }: { seen: ClusterStatus }) {

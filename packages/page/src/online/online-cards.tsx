@@ -16,7 +16,7 @@ const Secret = (field: { label: string; name: string; placeholder?: string; patt
   <TextField class="secret" spellcheck={false} required {...field} />
 )
 
-/** `now` says in words what is set at present; null if nothing is set yet. */
+/** `now` describes the setting's current value; null if it is not set yet. */
 interface SettingProps extends Contents<'head' | 'now' | 'children'> {
   trouble: string | null | undefined
   /** The label of the button that opens the form again */
@@ -119,7 +119,7 @@ export function Closing({ store: { state } }: Card) {
   )
 }
 
-/** Asks whether the shop from which this one was copied is gone. If both ran, this one would refund customers of the other. */
+/** In a restored shop, asks whether the original is gone. If both ran, the copy would refund the original's customers. */
 export const OldShop = () => (
   <Form class="card" onSend={() => change({ oldIsGone: true })}>
     <h2>{say('This shop is a copy. Is the old one gone?')}</h2>

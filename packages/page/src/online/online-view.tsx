@@ -99,7 +99,7 @@ function Fields({ there }: { there: OwnersStore }) {
 
 const noWay: Way = { title: '', countries: '', text: '', price: '' }
 
-/** The fields for one way of delivery. Below them, the page says which countries it has understood, or what is wrong. */
+/** The form fields for one delivery method. Below them are the recognized countries, or an error. */
 function Delivery({ way, onType }: { way: Way; onType: (way: Way) => void }) {
   const field = (name: keyof Way, label: string, placeholder: string) => (
     <TextField label={label} placeholder={placeholder} value={way[name]} onText={text => onType({ ...way, [name]: text })} />

@@ -26,10 +26,10 @@ export interface OwnersStore {
   isCopy: boolean
 }
 
-/** A way of delivery as it is in the fields of the form */
+/** A delivery method as typed into the form */
 export type Way = Page & { countries: string; price: string }
 
-/** The settings of the store as they are in the fields of the form */
+/** The store's settings as typed into the form */
 interface Typed extends Pick<OwnersStore, 'name' | 'text' | 'pages' | 'hasVAT' | 'currency'> {
   delivery: readonly Way[]
   /** When the store opens, such as `2026-12-24T18:00`, in the time zone of this browser. Empty means at once. */
@@ -49,7 +49,6 @@ export const labels: Readonly<Record<Field, string>> = {
   currency: say('Currency, such as EUR'),
 }
 
-/** How often the page reads the state of the store and of its account at Stripe, in ms */
 const askedEveryMs = 10_000
 
 export const store = signal<OwnersStore | null>(null)
@@ -68,7 +67,6 @@ async function readStore(): Promise<OwnersStore> {
   return data
 }
 
-/** The saved settings as texts for the fields */
 function shown({ delivery, opens, payMinutes, ...others }: OwnersStore): Typed {
   const at = new Date(opens ?? 0)
   const inZone = new Date(at.getTime() - at.getTimezoneOffset() * 60_000)
@@ -93,7 +91,7 @@ export function type<Name extends Field>(name: Name, now: Typed[Name]): void {
   drafts.value = isSame(now, seen) ? others : { ...others, [name]: { now, seen } }
 }
 
-/** Turns typed texts into the values that the shop expects. @throws ShopRefusal if a text is unclear */
+/** By field: a parser from typed text to the value that the API expects. It throws a `ShopRefusal` for unclear text. */
 const meaning: { [Name in Field]?: (typed: Typed[Name]) => unknown } = {
   delivery: ways =>
     ways.filter(isFilled).map(({ title, text, countries, price }) => {
@@ -123,7 +121,7 @@ export async function saveDrafts(): Promise<void> {
   const there = shown(await readStore())
   const others = names.filter(name => !isSame(there[name], sent[name]?.seen))
   if (others.length > 0) {
-    // Notes that the user now knows the other values. If he saves again, his own values replace them.
+    // Somebody else changed these fields. Record the new values as seen, so that saving again overwrites them.
     const known = others.map(name => [name, { now: sent[name]?.now, seen: there[name] }])
     drafts.value = { ...sent, ...Object.fromEntries(known) }
     const fields = others.map(name => labels[name]).join(', ')
@@ -136,9 +134,8 @@ export async function saveDrafts(): Promise<void> {
 }
 
 /**
- * Changes the settings of the store. This does not use the outbox, which would store a secret key in the browser.
- *
- * @param refused turns the error message of another service, such as Stripe, into a sentence for the owner
+ * Saves store settings. Bypasses the retry queue (outbox.ts), which would store a secret key in the browser.
+ * `refused` turns an error message from another service, such as Stripe, into a sentence for the owner.
  */
 export async function change(body: object, refused?: (why: string) => string): Promise<void> {
   try {

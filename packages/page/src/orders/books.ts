@@ -7,13 +7,13 @@ import { today } from '../live.ts'
 import { setIn } from '../storage.ts'
 import { orders } from './orders.ts'
 
-/** The sales of some days. `isFinal` is true if the last day was over, so that the page need not read them again. */
+/** The sales figures for a range of days. `isFinal` is true if the range was over when they were fetched. */
 export type Books = Sales & { isFinal: boolean }
 
-/** The first and the last day that some books are about, each written as `2026-12-21` */
+/** A range of days, both ends included, each written as `2026-12-21` */
 export type Span = readonly [from: string, to: string]
 
-/** How often the page reads the books, in ms: while orders change, and otherwise. Each time, the shop has to add up its log. */
+/** Polling intervals for the sales figures, in ms. They are long, because the shop has to add up its log each time. */
 const pauses = { busy: 2000, quiet: 60_000 }
 
 const known = signal<ReadonlyMap<string, Books>>(new Map())

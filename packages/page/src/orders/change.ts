@@ -22,10 +22,10 @@ function wordsFor({ state, packed, lines, refunded }: OrderChange, number: numbe
   return refunded ? say('Order {number} noted as refunded', { number }) : say('Order {number} changed', { number })
 }
 
-/** Pays money back through Stripe. `total` includes all earlier refunds. With `cancel`, the order is also cancelled. */
+/** Refunds through Stripe. `total` includes all earlier refunds. With `cancel`, the order is also cancelled. */
 export async function payBack({ number, version }: OrderDetails, body: { total: number; cancel: boolean }): Promise<void> {
   if ((await readOrder(number)).version !== version) throw new ShopRefusal('CHANGED', '')
-  // This request needs no idempotency key: it says the total to pay back, so a repeat pays nothing twice.
+  // No idempotency key is needed: the request gives the total to refund, so a retry refunds nothing twice.
   takeIn([(await ask<{ data: OrderDetails }>('POST', `/orders/${number}/refund`, { body })).data])
 }
 

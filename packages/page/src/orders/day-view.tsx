@@ -11,7 +11,7 @@ import { type Books, booksOf, leftIn, type Span, useBooks } from './books.ts'
 import { counterWays, owedOf } from './order.ts'
 import { followOrders, owed, readOwed } from './orders.ts'
 
-/** The hours that are always shown. Others are shown if something was sold in them. */
+/** The hours that the sales chart always shows. Other hours appear only if something was sold in them. */
 const usualHours = { from: 6, to: 22 }
 
 const dayAfter = (day: string, days = 1): string => new Date(Date.parse(day) + days * dayMs).toISOString().slice(0, 10)
@@ -125,7 +125,6 @@ function Ways({ payments }: { payments: readonly Payment[] }) {
   return <Lines class="cut" rows={Array.from(ways, ([way, those]) => [way, money(sumOf(those))])} />
 }
 
-/** Orders of any day whose customers should get money back */
 function Owed() {
   const orders = owed.value.toReversed()
   const [shown, more] = useFirst(orders)
@@ -144,7 +143,7 @@ function Owed() {
   )
 }
 
-/** Bars for the money charged per hour, beside the day before. Without `before`, it is a month, with a bar per day. */
+/** A bar chart of income per hour, compared with the previous day (`before`). Without `before`: per day of a month. */
 function Bars({ payments, before }: { payments: readonly Payment[]; before: readonly Payment[] | undefined }) {
   const isMonth = before === undefined
   const placeOf = ({ at }: Payment) => Number(isMonth ? dayOfShop(at).slice(8) : clockOf(at).slice(0, 2))

@@ -36,7 +36,6 @@ function timeUntil(end: string): string {
 }
 
 export function History({ order }: { order: OrderDetails }) {
-  // Reads the history again after each change of the order, because `order` is then a new object.
   const read = () => call<{ data: OrderMoment[] }>(`/page/orders/${order.number}/history`)
   const { data: moments } = useRead(read, [order]) ?? { data: [] }
   return (
@@ -59,7 +58,7 @@ function wordsFor({ state, hold, change }: OrderMoment, { type, data: carried }:
     lines.map(({ name, quantity = 0, returned = quantity }) => `${count(returned)} ${titleOf(name)}`).join(', ')
   if (change === undefined) {
     if (state === 'expired') return say('Not paid in time; for sale again')
-    // Leaves out the time to pay: an order of the online store ends before `hold` is over.
+    // No payment deadline is shown for online store orders, because they expire before their reservation (`hold`) does.
     if (hold !== undefined && carried?.page !== undefined) return say('Ordered in the store')
     if (hold !== undefined) return say('Ordered, to be paid within {time}', { time: span(hold) })
     return type === 'sell' ? say('Given back') : say('Ordered and paid')
@@ -103,7 +102,7 @@ export function ReturnForm({ order, isBusy, onSave, onBack }: ReturnFormProps) {
   const [restock, setRestock] = useState(true)
   const unitsOf = ({ name }: { name: string }) => back.get(name) ?? 0
   const price = sumOf(order.lines, unitsOf)
-  // The request says how many units have come back in all, so that a repeat takes nothing back twice.
+  // Sends the total of returned units, not the increase, so that a retry does not count a return twice.
   const lines = order.lines
     .filter(line => unitsOf(line) > 0)
     .map(line => ({ name: line.name, returned: line.returned + unitsOf(line) }))

@@ -24,7 +24,7 @@ export function stateOf({ state, packed }: OrderDetails): OrderWord {
 /** The index of the log entry that last changed the order. The newer one of two versions has the larger index. */
 export const placeOf = ({ version }: OrderDetails): number => Number(/\d+/.exec(version ?? '')?.[0] ?? 0)
 
-/** How much money a customer should still get back. `more` is the price of units that he returns now. */
+/** The refund still due to the customer. `more` is the price of further units that are being returned now. */
 export function owedOf(order: OrderDetails, more = 0): number {
   // An order with the type `buy` was paid at once, even if an old release did not store when.
   return order.state === 'placed' || order.paidAt || order.type === 'buy' ? refundDueOf(order, more) : 0
@@ -33,13 +33,13 @@ export function owedOf(order: OrderDetails, more = 0): number {
 /** The ways to pay at the counter, by the text that an order has in `data.payment` */
 export const counterWays: ReadonlyMap<string, string> = new Map(Object.entries({ cash: say('In cash'), card: say('By card') }))
 
-/** The name of the packer. `data.packer` is like `anna 7f3a 14:05`: name, browser and time of the last sign. */
+/** The packer's name from `data.packer`, which looks like `anna 7f3a 14:05`: name, browser id, last heartbeat. */
 export const packerIn = (data: { packer?: string | null } = {}): string | undefined =>
   data.packer?.replace(/ \w{4} \d\d:\d\d$/, '').replace(/^owner$/, say('owner'))
 
 export const extrasOf = ({ extras = [] }: OrderDetails): string => extras.map(({ title }) => title).join(', ')
 
-/** Whether an order was paid in the store: only then can the shop itself pay money back. */
+/** Whether an order was paid in the online store. Only such orders can be refunded automatically. */
 export const isOfStore = ({ data }: OrderDetails): boolean => data?.page !== undefined && data.payment !== undefined
 
 /** Why an order from the online store must not be sent, for example because the customer has withdrawn; empty if it may. */
@@ -54,7 +54,7 @@ export const keptOf = ({ lines }: OrderDetails): readonly { name: string; units:
 
 export const unitsOf = (order: OrderDetails): number => keptOf(order).reduce((sum, { units }) => sum + units, 0)
 
-/** A search for words finds the orders of at most this many products. */
+/** A search by product name finds the orders of at most this many products. */
 const productsMax = 6
 /** The names of the month or weekday of a date in small letters, in English and in the language of the page */
 const namesOf = (date: number, ...forms: Intl.DateTimeFormatOptions[]): readonly string[] =>
@@ -62,7 +62,7 @@ const namesOf = (date: number, ...forms: Intl.DateTimeFormatOptions[]): readonly
     forms.map(form => new Intl.DateTimeFormat(language, { ...form, timeZone: 'UTC' }).format(date).toLowerCase()),
   )
 const months = Array.from({ length: 12 }, (_, at) => namesOf(Date.UTC(2023, at), { month: 'long' }, { month: 'short' }))
-/** The names of the weekdays from Sunday on. Short names are left out: a “sun hat” is no Sunday. */
+/** The weekday names that the search understands. No short forms, or a search for “sun hat” would mean Sunday. */
 const weekdays = Array.from({ length: 7 }, (_, at) => namesOf(Date.UTC(2023, 0, at + 1), { weekday: 'long' }))
 const nearDays = [
   ['today', say('today')],
@@ -70,9 +70,8 @@ const nearDays = [
 ]
 
 /**
- * Turns a search text into queries. It may be “#17” (only order 17), “WEB-8812” (a reference), “yesterday”, “c_481 12 Dec” (a
- * customer and a day) or “red mug” (a product). `searches` are queries for `/orders?…`: the results are all orders that one of
- * them finds. `fits` tells whether an order that the page already has is a result, too.
+ * Turns a search text, such as “#17”, “yesterday” or “red mug”, into query strings for `/orders?…` (`searches`), whose
+ * results are to be merged. `fits` applies the same search to an order that the page has already loaded.
  */
 export function questionOf(text: string) {
   const [, alone] = /^(?:order|bestellung|no\.?|nr\.?|#)\s*#?([1-9]\d{0,14})$/i.exec(text.trim()) ?? []
@@ -94,7 +93,7 @@ export function questionOf(text: string) {
     `reference=${code}&alike`,
     ...named.map(({ name }) => `product=${encodeURIComponent(name)}`),
   ].map(search => (span === '' ? search : `${search}&${span}`))
-  // Without a day, the text may be an order's idempotency key. A key belongs to one order, so nobody adds a day to it.
+  // The search text may be an order's idempotency key, unless it also names a day.
   const isKey = day === null && /^[\x21-\x7e]{1,255}$/.test(rest)
   const whole = folded(rest)
   const fits = (order: OrderDetails) =>
@@ -127,7 +126,7 @@ function dayIn(word: string, today: Date): string | null {
   if (weekday >= 0) return before((today.getUTCDay() - weekday + 7) % 7)
   const named = months.findIndex(names => names.some(name => word.split(/[\s.,]+/).includes(name)))
   const numbers = (word.match(/\d+/g) ?? []).map(Number)
-  // Without the name of a month, the text is like `24.12.`
+  // `named` is below 0 if the text has no month name. The date is then all numbers, such as `24.12.`
   const [date = 0, year] = named < 0 ? [numbers[0], numbers[2]] : numbers
   const month = named < 0 ? (numbers[1] ?? 0) - 1 : named
   const day = new Date(Date.UTC(year ?? today.getUTCFullYear(), month, date))

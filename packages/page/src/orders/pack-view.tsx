@@ -20,11 +20,11 @@ import { begun, chosen, mark, markedHere, packed, packerOf, ticked } from './pac
 const parcelsMax = 500
 const phone = matchMedia('(max-width: 700px)')
 
-/** What is on the packing sheets that this browser has printed, by order number. Shows whether a sheet is still right. */
+/** The content of each packing sheet printed from this browser, by order number, to detect outdated sheets. */
 const printed = keptSignal<ReadonlyMap<number, string>>('printed', new Map(), ofBrowser)
 const contentOf = (order: OrderDetails): string => JSON.stringify([order.data?.note, keptOf(order)])
 
-/** Shows packers the paid orders: a list to tick, print and mark as packed or, on a phone, one order after the other. */
+/** The packing view: a list of paid orders to print and mark as packed. On a phone, it shows one order at a time. */
 export function PackView() {
   useEffect(followOrders, [])
   const { at, step } = route.value
@@ -143,7 +143,6 @@ function Withdrawn() {
   )
 }
 
-/** A checkbox that changes which orders are chosen. `choose` returns the numbers of these orders. */
 function Tick({ choose, ...box }: { checked: boolean; disabled?: boolean; choose: (isOn: boolean) => ReadonlySet<number> }) {
   const change = (isOn: boolean) => {
     chosen.value = choose(isOn)
@@ -196,7 +195,6 @@ const linesMax = 10
 /** Up to this many units of a product have a box each on paper, to tick by hand. If there are more, one box stands for all. */
 const boxesMax = 12
 
-/** The packing sheets of an order, each with its products and with its place among the sheets of the order */
 function sheetsOf(order: OrderDetails) {
   const kept = keptOf(order)
   const all = Math.max(1, Math.ceil(kept.length / linesMax))
@@ -269,7 +267,7 @@ function Sheets({ orders, back }: { orders: readonly OrderDetails[]; back: strin
   )
 }
 
-/** The products of all these orders together, for one walk along the shelves */
+/** A pick list: the products of all these orders added up, for one walk along the shelves */
 function Shelves({ orders: those }: { orders: readonly OrderDetails[] }) {
   const wanted = those.flatMap(order => keptOf(order).map(line => ({ ...line, number: order.number })))
   const needs = Map.groupBy(wanted, ({ name }) => name)

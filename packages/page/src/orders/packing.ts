@@ -9,9 +9,9 @@ import { changeSeen, sendChange } from './change.ts'
 import { keptOf, packerIn } from './order.ts'
 import { orders, readOrder, takeIn, toPack } from './orders.ts'
 
-/** After this many ms without a sign that somebody still packs an order, other packers may take it. */
+/** If the packer of an order sends no heartbeat for this long, other packers may take the order. */
 const silentMs = 10 * 60_000
-/** The shortest time between two signs that somebody still packs an order, in ms. It is long, because the log keeps each sign. */
+/** The minimum time between a packer's heartbeats. It is long, because each heartbeat becomes a log entry. */
 const signedEveryMs = 3 * 60_000
 
 export const ticked = <Thing>(things: ReadonlySet<Thing>, thing: Thing, isOn: boolean): ReadonlySet<Thing> =>
@@ -20,14 +20,14 @@ export const ticked = <Thing>(things: ReadonlySet<Thing>, thing: Thing, isOn: bo
 export const chosen = keptSignal<ReadonlySet<number>>('chosen', new Set())
 /** Numbers of the orders that the user has just marked as packed, so that he can undo it */
 export const packed = signal<readonly number[]>([])
-/** Numbers of the orders that were marked on this page. The list hides them once packed, but shows what others have packed. */
+/** The orders marked as packed on this page. The list hides these, but keeps showing orders that others have packed. */
 export const markedHere = new Set<number>()
 /** Numbers of the orders that could not be marked as packed, mostly because somebody else had changed them */
 export const changed = signal<readonly number[]>([])
 
 /** Marks orders as packed or, if `isPacked` is false, as not packed. Leaves out orders that somebody else has changed. */
 export async function mark(numbers: readonly number[], isPacked: boolean): Promise<void> {
-  // The page shows all changes together at the end. Showing 500 orders one by one would take half a minute.
+  // The page is updated once, at the end. Redrawing for each of 500 orders would take half a minute.
   const done: OrderDetails[] = []
   const others: number[] = []
   await together(numbers, async number => {
@@ -49,20 +49,19 @@ export async function mark(numbers: readonly number[], isPacked: boolean): Promi
 export const begun = keptSignal<number | null>('begun', null, ofBrowser)
 /** The units that the packer has ticked, such as `214/0 Kite` for the first Kite of order 214 */
 export const done = keptSignal<ReadonlySet<string>>('ticks', new Set(), ofBrowser)
-/** Numbers of the orders that were put off here: they come last. */
+/** The orders that this packer has postponed. They are offered last. */
 const later = keptSignal<readonly number[]>('later', [])
-/** The name of another packer who had begun with the present order and left it; undefined if there was none */
+/** The name of the packer who started the current order earlier and left it unfinished, if any */
 export const before = signal<string | undefined>(undefined)
 
-/** A name for this browser, because two phones may be signed in with the same token */
+/** A random id for this browser, because two phones may be signed in with the same token */
 const browser = keptSignal('browser', '', ofBrowser)
 browser.value ||= newKey().slice(-4)
 const ownName = (): string => `${facts.value?.by ?? 'owner'} ${browser.value}`
-/** True if this browser packs the order */
 const isOurs = ({ data }: OrderDetails): boolean => data?.packer?.startsWith(`${ownName()} `) === true
 const ageOf = ({ updatedAt }: OrderDetails): number => now.value - Date.parse(updatedAt ?? '')
 
-/** Another packer who packs this order; undefined if there is none */
+/** The name of another packer who is working on this order, if any */
 export const packerOf = (order: OrderDetails): string | undefined =>
   isOurs(order) || ageOf(order) > silentMs ? undefined : packerIn(order.data)
 
@@ -83,7 +82,7 @@ const missingIn = ({ data }: OrderDetails): string[] => data?.missing?.split('\n
 export const lacks = (order: OrderDetails): string[] =>
   keptOf(order).flatMap(({ name }) => (missing.value.has(name) ? [name] : []))
 
-/** The orders that nobody else packs and that lack no product: first those begun here, and last those that were put off here */
+/** The orders that this packer can take: those already started in this browser come first, postponed ones last. */
 export const free = computed(() => {
   const placeOf = (order: OrderDetails) => later.value.indexOf(order.number) + 1 || (isOurs(order) ? -1 : 0)
   return toPack.value
@@ -109,14 +108,14 @@ export async function takeNext(): Promise<void> {
   }
 }
 
-/** Shows other packers that somebody still packs this order. */
+/** Sends a heartbeat, which tells other packers that this order is still being packed. */
 export async function giveSign(order: OrderDetails): Promise<void> {
   if (packerOf(order) === undefined) await claim(order)
 }
 
 export function toNextOrder(): void {
   begun.value = null
-  // The ticks of the last packed orders stay, because Undo shows them again.
+  // Keeps the ticked checkboxes of the orders that were just packed, because Undo shows them again.
   const kept = new Set([...toPack.peek().map(({ number }) => number), ...packed.peek()])
   done.value = new Set([...done.peek()].filter(tick => kept.has(Number.parseInt(tick, 10))))
 }

@@ -11,7 +11,6 @@ import { Button, Input, type InputProps, TextField } from '../ui/parts.tsx'
 import { count, decimalMark, decimals, plain } from '../words.ts'
 import { productWithCode } from './find.tsx'
 
-/** The fields of a product that are saved when the user leaves them */
 const labels = {
   price: say('Price'),
   onShelf: say('Number on the shelf'),
@@ -20,7 +19,7 @@ const labels = {
 }
 type FieldName = keyof typeof labels
 
-/** The value that a typed text means. @throws ShopRefusal if the text is unclear */
+/** Parses the text typed into a field. @throws ShopRefusal if the text is unclear */
 function valueIn(text: string, field: FieldName): string | number | null {
   if (field === 'title') return text
   if (field === 'perCustomer' && text === '') return null
@@ -40,13 +39,13 @@ type Draft = { text: string; seen: string }
 /** The outcome of the last change of a field, which is shown beside it */
 interface Said {
   text: string
-  /** Only there if the field was saved */
+  /** Undoes the change. Present only if the field was saved. */
   onUndo?: () => void
-  /** What the user can do about a text that is not saved, by the label of its button */
+  /** Buttons for dealing with an unsaved text: a click handler for each label */
   choices?: Record<string, () => void>
 }
 
-// These three have keys such as `price Kite`: a field and the name of a product.
+// These three collections are keyed by field and product name, such as `price Kite`.
 const drafts = keptSignal<ReadonlyMap<string, Draft>>('drafts', new Map())
 const saving = new Set<string>()
 const said = signal<ReadonlyMap<string, Said>>(new Map())
@@ -61,7 +60,7 @@ export function saveCount({ name, ...body }: { name: string; counted: number; se
 
 export const readOffSale = (): Promise<Product[]> => callAll('/products?offSale&limit=1000')
 
-/** The counts to save for products that the shop already has, on sale or not. Without a count, their old stock would stay. */
+/** The stock corrections that bring existing products to the quantities in `wanted`. New products need none. */
 export async function countsOf(wanted: readonly { name: string; quantity?: number }[]) {
   const known = byName([...(await readOffSale()), ...products.peek().values()])
   return wanted.flatMap(({ name, quantity: counted }) => {
@@ -74,20 +73,20 @@ export async function countsOf(wanted: readonly { name: string; quantity?: numbe
 /** Removes the messages about saved fields. Texts that could not be saved stay, with the reason. */
 export function forgetSaid(): void {
   said.value = new Map([...said.peek()].filter(([, { onUndo }]) => onUndo === undefined))
-  // Asks what to do with texts that were not saved before the page was loaded again.
+  // Offers to save or discard each text that was still unsaved when the page was reloaded.
   for (const [key, { text }] of drafts.peek()) {
     if (!saving.has(key) && !said.peek().has(key)) letChoose(key, say('Not saved yet.'), text, say('Forget it'), () => save(key))
   }
 }
 
-/** Shows a message with two buttons: one saves the typed `value`, and the other, with the label `drop`, forgets it. */
+/** Shows a message with two buttons: one saves the typed `value`, and the other (labelled `drop`) discards it. */
 function letChoose(key: string, text: string, value: string, drop: string, onSave: () => void): void {
   const make = say('Make it {value}', { value })
   tell(key, { text, choices: { [make]: onSave, [drop]: () => forget(key) } })
 }
 
 function tell(key: string, what: Said): void {
-  // A map keeps the place of a known key, but the newest message has to come last.
+  // Deletes the key first, so that the newest message moves to the end of the map.
   setIn(said, key, null)
   setIn(said, key, what)
 }
@@ -97,7 +96,6 @@ function forget(key: string): void {
   setIn(said, key, null)
 }
 
-/** The text of a field while nobody types there */
 function shown(product: Partial<Product>, field: FieldName): string {
   if (field === 'price') return plain(product.price ?? 0)
   if (field === 'onShelf') return String(product.onShelf ?? product.quantity ?? 0)
@@ -182,7 +180,7 @@ export function goOn(input: HTMLInputElement): void {
   else next.select()
 }
 
-/** The last message about some fields of a product. A message that something is not saved comes before all others. */
+/** Shows the latest message about these fields of a product. A "not saved" message takes priority. */
 export function SaidOf({ name, fields, children }: { name: string; fields: readonly FieldName[]; children?: string }) {
   const all = [...said.value].filter(([key]) => fields.some(field => key === `${field} ${name}`)).map(([, what]) => what)
   const last = all.findLast(({ onUndo }) => onUndo === undefined) ?? all.at(-1)
@@ -201,10 +199,10 @@ export function SaidOf({ name, fields, children }: { name: string; fields: reado
   )
 }
 
-/** A number that somebody has typed or, if the text is unclear, a sentence that says why */
+/** A parsed number, or an error message if the typed text is unclear */
 type Typed = number | string
 
-/** Refuses a number that may come from a scanner: a product's code of four characters or more, or a barcode's eight digits. */
+/** Returns `value`, or an error message if `text` looks like a scanned barcode or product code. */
 function unlessCode(text: string, value: number, number: string): Typed {
   const name = text.length < 4 ? undefined : productWithCode(text)
   if (name === undefined)
@@ -216,7 +214,7 @@ function unlessCode(text: string, value: number, number: string): Typed {
 
 /** Reads a price as people write it, in the same way as a product file: `25,99`, `1.299,00 €`, `$ 3.50`. */
 export function typedPrice(text: string): Typed {
-  // As this page itself writes them, 1,234 yen are more than a thousand, and 1.234 dinars are less than two.
+  // Three digits after a separator depend on the currency: 1,234 yen has a thousands separator, 1.234 dinars has decimals.
   const written = decimals() === 3 && text.at(-4) === decimalMark ? `${text}0` : text
   const amount = readAmount(written, decimals() === 0 ? decimalMark : null)
   if (amount === null || (amount.value ?? 0) < 0)

@@ -9,10 +9,10 @@ type Named = Pick<Product, 'name' | 'title'>
 
 export const textOf = ({ name, title = '' }: Named): string => `${title} ${name}`
 
-/** Each text without accents and capitals. Kept, because every typed letter searches thousands of texts. */
+/** A cache of texts without accents and capitals, because every keystroke searches thousands of texts. */
 const known = new Map<string, string>()
 
-/** Makes a function that says whether a text has all sought words, in any order. */
+/** Returns a function that tests whether a text contains all the search words, in any order. */
 export function finder(sought: string): (text: string) => boolean {
   const words = folded(sought).match(/[\p{L}\p{N}]+/gu) ?? []
   return text => {
@@ -47,7 +47,6 @@ function inOrder(products: Iterable<Named>): string[] {
   return keyed.sort((one, other) => titles.compare(one.what, other.what) || one.size - other.size).map(({ name }) => name)
 }
 
-/** The products that a search finds. They are sorted again only when a product comes or goes. */
 export function useFound<Item extends Named>(all: ReadonlyMap<string, Item>, sought: string): readonly Item[] {
   const sorted = useMemo(() => inOrder(all.values()), [Array.from(all.values(), textOf).join('\n')])
   const isSought = finder(sought)

@@ -13,12 +13,12 @@ const sideMax = 1200
 
 type Shown = Pick<Piece, 'name' | 'text' | 'picture'>
 
-/** What customers see of a product besides its title and price. */
+/** Edits a product's description and picture for the online store. */
 export function InStore({ product: { name, title = name } }: { product: Product }) {
   const [shown, setShown] = useState<Shown | null>(null)
   const { run, refusal } = useAction()
   useEffect(() => {
-    // The browser may keep the answer for a second, and the owner may just have changed it.
+    // `at` bypasses the browser's cache, because the owner may just have changed the product.
     const list = call<{ data: Shown[] }>(`/store/products?at=${Date.now()}`)
     void list.then(({ data }) => setShown(data.find(each => each.name === name) ?? { name }))
   }, [])
@@ -44,7 +44,7 @@ export function InStore({ product: { name, title = name } }: { product: Product 
           type="file"
           accept="image/*"
           aria-label={say('Another picture')}
-          // Stops these events, because the page would take the dropped picture for a list of products.
+          // Stops the drop here, or the page would try to import the picture as a product file.
           onDragOver={event => event.stopPropagation()}
           onDrop={event => event.stopPropagation()}
           onChange={event => show(event.currentTarget.files?.[0])}
@@ -63,7 +63,7 @@ export function InStore({ product: { name, title = name } }: { product: Product 
   )
 }
 
-/** Makes a picture smaller. What a camera has noted in the file, such as the place, is left out. */
+/** Scales a picture down. This also removes camera metadata such as the location. */
 async function smaller(file: File): Promise<Blob> {
   const picture = await createImageBitmap(file).catch(() => {
     throw new ShopRefusal('INVALID', say('this browser cannot read {name} as a picture', { name: file.name }))

@@ -17,7 +17,7 @@ import { Edit, forgetSaid, pathOf, readOffSale, SaidOf } from './edits.tsx'
 import { searchWords, Titled, useFound } from './find.tsx'
 import { NewProduct, ProductPanel } from './product-panel.tsx'
 
-/** The page says when a product sells out only if that is within this many days. */
+/** A product's expected sell-out date is shown only if it is within this many days. */
 const toldDays = 10
 
 export function ProductsView() {

@@ -90,7 +90,7 @@ function Basket() {
 /** The choices for how long the shop keeps an unpaid order, in days */
 const keptDays = [1, 7, 14, 30]
 
-/** The buttons for the next step. If the shop has too few units, the next step is to take what is left. */
+/** The basket's action buttons. If stock is short, they offer to take what is left. */
 function Next({ total }: { total: number }) {
   const short = refusal.value?.details.short ?? []
   const [first] = short
@@ -132,7 +132,7 @@ function Next({ total }: { total: number }) {
   )
 }
 
-/** Payment at the counter. If the user types how much money the customer gave, the page says how much to give back. */
+/** Payment at the counter. Calculates the change from the amount that the customer hands over. */
 function Till({ total }: { total: number }) {
   const [typed, setTyped] = useState('')
   const given = typed.trim() === '' ? total : typedPrice(typed)

@@ -11,17 +11,15 @@ import { keptSignal } from '../storage.ts'
 import { count, duration, money, timeOf } from '../words.ts'
 
 export const holdSeconds = 900
-/** The units in the basket of this tab, by product */
 export const basket = keptSignal<ReadonlyMap<string, number>>('basket', new Map())
-/** The numbers of the orders that were held in this tab, the newest first */
+/** The numbers of the unpaid orders (reservations) made in this tab, newest first */
 const heldHere = keptSignal<readonly number[]>('holds', [])
 const holdsKept = 20
 
 export const refusal = signal<ShopRefusal | null>(null)
-/** Unpaid orders from this tab, the newest first. If the time to pay is over, an order stays until the user closes it. */
+/** This tab's unpaid orders, newest first. An expired order stays listed until the user dismisses it. */
 export const holds = computed(() => heldHere.value.filter(isUnsettled).flatMap(number => orders.value.get(number) ?? []))
 export const news = signal<{ head: string; why: string } | null>(null)
-/** True while the outcome of an order is not known yet */
 export const isBusy = computed(() => isAsking('/orders'))
 
 /** Sets quantities in the basket; 0 removes the product. */
@@ -31,7 +29,7 @@ function refill(quantities: readonly (readonly [name: string, quantity: number])
 }
 
 export function put(name: string, quantity: number): void {
-  // Without the right `orders`, an order has only one product. So the new product replaces the one in the basket.
+  // Users without the `orders` permission can order only one product at a time, so the basket is emptied first.
   if (!may('orders')) basket.value = new Map()
   refill([[name, quantity]])
   refusal.value = null
@@ -48,7 +46,7 @@ export function takeWhatIsThere(): void {
 /** Orders everything in the basket at the prices on the page. If a product is short or has a new price, orders nothing. */
 async function order(more?: Partial<BasketRequest>): Promise<OrderDetails> {
   const all = Array.from(basket.value, ([name, quantity]) => ({ name, quantity, price: products.value.get(name)?.price }))
-  // Without `more`, this is the plain order of one product that needs no token.
+  // Without the options in `more`, sends a simple one-product order, which needs no token.
   const lines = more === undefined ? all.slice(0, 1) : all
   const body = more === undefined ? lines[0] : { ...more, lines }
   const what = say('{products} ordered', { products: wordsOf(lines) })
@@ -57,7 +55,7 @@ async function order(more?: Partial<BasketRequest>): Promise<OrderDetails> {
 
 export const hold = (): Promise<void> => acting(() => order({ hold: holdSeconds }))
 
-/** The customer pays at the counter. `change` is what he gets back of the money that he gave. */
+/** Sells the basket at the counter. `change` is the money handed back to the customer. */
 export const sell = (payment: 'cash' | 'card', change = 0): Promise<void> =>
   acting(async () => {
     const { number, total } = await order({ data: { payment } })
@@ -65,7 +63,7 @@ export const sell = (payment: 'cash' | 'card', change = 0): Promise<void> =>
     news.value = { head, why: change > 0 ? say('Give back {change}.', { change: money(change) }) : '' }
   })
 
-/** Keeps an order for somebody who pays later, for example by telephone. Once paid, it waits to be packed. */
+/** Reserves the basket for a customer who pays later, such as a telephone order. Once paid, the order waits to be packed. */
 export async function keepFor(reference: string, note: string, days: number): Promise<void> {
   const more = { ...(reference !== '' && { reference }), ...(note !== '' && { data: { note } }) }
   const { number, expiresAt } = await order({ hold: days * 86_400, packed: false, ...more })
@@ -98,7 +96,7 @@ export function forget({ number }: OrderDetails): void {
   heldHere.value = heldHere.value.filter(other => other !== number)
 }
 
-/** Reads the held orders of this tab again: somebody else may have paid or released them, or their time is up. */
+/** Refetches this tab's unpaid orders, which may have been paid or cancelled elsewhere, or have expired. */
 export const readHolds = (): Promise<void> => together(heldHere.peek().filter(isUnsettled), readOrder)
 
 const isUnsettled = (number: number): boolean => ['held', 'expired'].includes(orders.value.get(number)?.state ?? 'held')
@@ -110,7 +108,7 @@ whenKnown.push(({ method, path, body }, answer) => {
     const { lines = [body as OrderRequest], hold } = body as Partial<BasketRequest>
     // Removes only the ordered units. Units that were added to the basket during the request stay.
     refill(lines.map(({ name, quantity }) => [name, inBasket(name) - quantity]))
-    // An order that is kept for days does not go into `holds`: the user finds it among the unpaid orders.
+    // Only short reservations are listed in this tab. Those that last days appear among the unpaid orders instead.
     if (hold === holdSeconds && order.number)
       heldHere.value = [order.number, ...heldHere.value.filter(isUnsettled)].slice(0, holdsKept)
   }

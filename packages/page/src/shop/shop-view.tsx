@@ -13,7 +13,6 @@ import { BasketPanel } from './basket-panel.tsx'
 
 /** Below this number of units the page says how many are left. */
 const lowBelow = 10
-/** With this many products or more, the page has a search field. */
 const searchFrom = 20
 
 export function ShopView() {

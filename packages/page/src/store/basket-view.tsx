@@ -68,7 +68,7 @@ export function BasketView() {
       <div class="bar">
         <Go to="#all" label={say('Back')} />
         {short.length > 0 ? (
-          // Has its own `key`: if this button turned into the one below during a click, the browser would send the form.
+          // The `key` stops Preact from reusing this button as the submit button below, which would submit the form mid-click.
           <Button key="go on" class="main" onClick={goOn} label={say('Go on with the rest, {sum}', { sum })} />
         ) : (
           <Button key="order" class="main" type="submit" disabled={orderStep.value !== 'none'} label={words[orderStep.value]} />

@@ -112,7 +112,7 @@ function Left({ pieces }: { pieces: readonly Piece[] }) {
   return count < manyUnits ? <small class="safe">{say('{count} left', { count })}</small> : null
 }
 
-/** Says that a size is sold out, and whether some of it may come back. */
+/** Shows that a size is sold out, and how many units are in unpaid baskets and may become available again. */
 function SoldOut({ size, piece }: { size: string; piece: Piece }) {
   const { inBaskets: count } = piece
   if (available(piece) > 0 || (size !== '' && count === 0)) return null

@@ -23,7 +23,7 @@ export interface Piece extends Product {
 export const storeFacts = signal<StoreFacts | null>(null)
 export const pieces = signal<ReadonlyMap<string, Piece>>(new Map())
 
-/** The state of the store. Each page opens it by the clock, so that thousands of pages need not ask at the same moment. */
+/** The store's state. It switches to `open` locally at opening time, so that thousands of browsers need not ask at once. */
 export const storeState = computed(() => {
   const { state, opens } = storeFacts.value ?? { state: 'none', opens: null }
   return state === 'soon' && now.value >= Date.parse(opens ?? '') ? 'open' : state
@@ -32,7 +32,7 @@ export const storeState = computed(() => {
 export const inMoney = (sum: number): string => moneyFormat(storeFacts.value?.currency ?? '').format(sum)
 export const nameOf = ({ name, title = name }: Piece): string => title
 
-/** Asks without a token, so that the owner's browser also gets what customers see. */
+/** Sends a GET without a token, so that the owner, too, sees what customers see. */
 export const askShop = <T>(path: string): Promise<T> => ask('GET', path, { as: null })
 
 export async function readStore(): Promise<void> {
@@ -47,12 +47,11 @@ export async function readPieces(): Promise<void> {
   if (state !== storeState.value) await readStore()
 }
 
-/** Keeps the page up to date for as long as it is open. */
 export async function followGoods(): Promise<void> {
   let wake = () => {}
   document.addEventListener('visibilitychange', () => document.hidden || wake())
   for (;;) {
-    // Without an answer the page shows what it knows, and asks again.
+    // Errors are ignored: the page keeps its old data until the next poll.
     await refusalOf(readPieces)
     const pause = pauses[document.hidden ? 'hidden' : storeState.value === 'open' ? 'open' : 'closed']
     await new Promise<void>(resolve => {
@@ -63,13 +62,13 @@ export async function followGoods(): Promise<void> {
   }
 }
 
-/** Products whose titles differ only after the last " - " or ", ": `Tour shirt, red, M` and `Tour shirt, red, L`. */
+/** One product card: the sizes of one article, such as `Tour shirt, red, M` and `Tour shirt, red, L`. */
 export type Card = { title: string; sizes: { size: string; piece: Piece }[] }
 
 export const cards = computed((): Card[] => {
   const groups = new Map<string, Card['sizes']>()
   for (const piece of pieces.value.values()) {
-    // A title without a size gets a line break. No other title has one, so the product gets a card of its own.
+    // A product without a size gets a card of its own: the line break makes its group key unique.
     const [, title = `\n${piece.name}`, size = ''] = /^(.+)(?: - |, )(.+)$/.exec(nameOf(piece)) ?? []
     groups.set(title, [...(groups.get(title) ?? []), { size, piece }])
   }

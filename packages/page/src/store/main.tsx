@@ -11,10 +11,10 @@ import { GoodsView } from './goods-view.tsx'
 import { followOrder, lookBack, OrderView } from './order-view.tsx'
 import { WithdrawView } from './withdraw-view.tsx'
 
-/** Addresses that lead to the owner's page. It was here before the store, so saved links and older commands still use them. */
+/** URL hashes that redirect to the owner's page, because old bookmarks and older commands still point here. */
 const ofOwner = /^#(shop|pack|orders|day|products|online|access|people|cluster|state|start)\b|^#(code|token)=/
 
-/** The part of the address behind `#`: `basket`, `withdraw` or `page/Imprint`. Other texts show the products. */
+/** The URL's hash: `basket`, `withdraw` or `page/Imprint`. Any other value shows the products. */
 const place = signal('')
 const paid = new URLSearchParams(location.search).get('paid')
 

@@ -14,9 +14,8 @@ const reasons: Readonly<Record<string, string>> = {
 }
 
 /**
- * The form to withdraw from a contract. EU law wants two steps (Directive (EU) 2023/2673, which adds Article 11a to Directive
- * 2011/83/EU): a button that is always there leads to this form, and another button confirms. The receipt has the customer's
- * statement, its date and its time.
+ * The form to withdraw from a purchase. EU law (Directive 2011/83/EU, Article 11a) requires two steps: an always visible
+ * button that leads here, then a confirmation. The receipt must show the customer's statement, with date and time.
  */
 export function WithdrawView({ page }: { page: string | null }) {
   const { run, refusal } = useAction()

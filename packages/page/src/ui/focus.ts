@@ -1,4 +1,4 @@
-/** The elements that can take the keyboard focus when the button that had it is gone */
+/** The containers that get the keyboard focus when a focused button inside them disappears */
 const places = 'section, aside, form, main'
 
 /** Keeps the focus near a button that goes away or is disabled. The browser would move the focus to the top of the page. */

@@ -13,7 +13,7 @@ interface FormProps {
   onSend: (fields: Fields) => Promise<unknown>
   /** Whether the typed texts stay after they were sent. */
   isKept?: boolean
-  /** Names the form, such as `stock Kite`, so that unsent texts come back after the page was loaded again. */
+  /** An id, such as `stock Kite`, under which unsent input is stored so that it survives a page reload. */
   about?: string
   children: ComponentChildren
 }
@@ -75,7 +75,7 @@ export function RefusalNote({ refusal }: { refusal: ShopRefusal | null }) {
   )
 }
 
-/** The shop's reasons for a refusal, in words for people who sell */
+/** User-friendly messages for the API's error codes */
 const words: Readonly<Record<string, string>> = {
   UNAUTHORIZED: say('You are signed out.'),
   FORBIDDEN: say('You may not do this. Ask the owner.'),

@@ -1,4 +1,4 @@
-/** How long a new button under the pointer ignores clicks, in ms. Such clicks were meant for the button before it. */
+/** How long a button that appears under the pointer ignores clicks, which were meant for the button it replaced. */
 const newMs = 600
 /** How far the pointer may move and still count as resting, in pixels. A hand moves a little between two quick clicks. */
 const restPx = 12
@@ -10,7 +10,7 @@ export function guardClicks(): void {
   let said = ''
   const look = (isMoved: boolean) => {
     const button = document.elementFromPoint(x, y)?.closest('button, .link') ?? null
-    // Leaves out digits, because a button whose text changes only in a number still does the same.
+    // Compares labels without their digits, because a button is still the same if only a number on it changes.
     const says = (button?.ariaLabel ?? button?.textContent ?? '').replaceAll(/\d/g, '')
     const isOther = button !== was || says !== said
     was = button
@@ -23,13 +23,13 @@ export function guardClicks(): void {
   }
   const point = (event: PointerEvent) => {
     const isMoved = Math.hypot(event.clientX - x, event.clientY - y) > restPx
-    // A short move keeps the old point, so that many short moves add up to a long one.
+    // Small moves do not update the stored position, so that they can add up to a real move.
     if (isMoved) [x, y] = [event.clientX, event.clientY]
     look(isMoved)
   }
   addEventListener('pointermove', point, true)
   addEventListener('pointerdown', point, true)
-  // Looks once for all changes that the browser draws together, because each look takes as long as the drawing.
+  // Checks the button under the pointer at most once per frame, because each check is as slow as a redraw.
   let isDrawn = true
   new MutationObserver(() => {
     if (!isDrawn) return

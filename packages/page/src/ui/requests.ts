@@ -1,7 +1,7 @@
 import { useEffect, useState } from 'preact/hooks'
 import { refusalOf, type ShopRefusal } from '../api.ts'
 
-/** Returns the last answer of `read`; null before the first one. Calls `read` again when a value in `changes` is new. */
+/** Returns the latest result of `read`, or null at first. Calls `read` again when a dependency in `changes` changes. */
 export function useRead<Answer>(read: () => Promise<Answer>, changes: readonly unknown[]): Answer | null {
   const [answer, setAnswer] = useState<Answer | null>(null)
   useEffect(() => {

@@ -1,11 +1,11 @@
 import { useLayoutEffect, useRef } from 'preact/hooks'
 import { productWithCode } from '../products/find.tsx'
 
-/** A barcode scanner types at least this many characters and Enter, with less than `strokeMs` between keys. No person does. */
+/** Input counts as a barcode scan if it has at least this many characters, typed less than `strokeMs` apart, then Enter. */
 const codeLengthMin = 3
 const strokeMs = 50
 
-/** Calls `onScan` for each scanned code. `name` is undefined if no product has the code. Fields keep the text they had. */
+/** Calls `onScan` for each scanned barcode, with the matching product's name, if any. Scans do not end up in input fields. */
 export function useScanner(onScan: (name: string | undefined, code: string) => void): void {
   const told = useRef(onScan)
   told.current = onScan
@@ -23,7 +23,7 @@ export function useScanner(onScan: (name: string | undefined, code: string) => v
       }
       if (key !== 'Enter' || !isFast || code.length < codeLengthMin) return
       const name = productWithCode(code)
-      // In a search field, a code that no product has is a search, for example for an order.
+      // An unknown code that is scanned into a search field stays there as the search text.
       if (name === undefined && field !== null && field.dataset.field === undefined) return
       event.preventDefault()
       event.stopImmediatePropagation()

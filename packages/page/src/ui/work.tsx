@@ -4,7 +4,7 @@ import { close, linkTo, open, route } from '../route.ts'
 import { say } from '../say.ts'
 import { Button, type Contents } from './parts.tsx'
 
-/** True if the next panel takes the focus: it does after a click or Enter, but not while arrow keys move through the list. */
+/** Whether the next panel that opens takes the focus: true after a click or Enter, false when browsing with arrow keys. */
 let isEntering = false
 
 /** A list, with the panel of the open row or a hint beside it. If there is neither, the list has the full width. */

@@ -21,7 +21,7 @@ export const unitsCommand = defineCommand({
     const given = settingValues(settings, args)
     checkReplicas(given.replicas, data)
     checkStorage(data, given.database !== '')
-    // Makes the file with the owner's token, which the front-end reads.
+    // Creates the file with the owner's token, which the front-end reads.
     await adminTokenOf(data)
     const orders = await keptOrders(data, given.orders)
     const processes = topology({ ...defaultSettings, ...given, orders, host: '0.0.0.0', products: null }, data)
@@ -42,16 +42,13 @@ export interface UnitOptions {
   data: string
   user: string
   node: string
-  /** The file with the address of the database, if the shop has a database. */
   secrets?: string
 }
 
-/** A process needs CAP_NET_BIND_SERVICE to listen on a port below this. */
 const firstUnprivilegedPort = 1024
 /**
- * How much of the machine's memory a process may use. On a t2.micro, `high` is about 170 MiB and `max` 220 MiB. Above `high`,
- * Linux slows the process down. Above `max`, Linux kills it, and systemd starts it again. An idle process uses 60 to 80 MiB, and
- * a replica 12 MiB more for each million orders.
+ * systemd's memory limits for each process: above `high` it is throttled, above `max` it is killed and restarted. On a
+ * t2.micro they are about 170 and 220 MiB. An idle process uses 60 to 80 MiB, a replica 12 MiB more per million orders.
  */
 const usualMemory = { high: '18%', max: '23%' }
 /** The front-end needs more memory, because it may have 10,000 connections with 17 KB each. */
@@ -110,7 +107,7 @@ ReadWritePaths=${data}
 `
 }
 
-/** The front-end and replicas with a database may use the network, except the address that tells the machine's credentials. */
+/** A unit's network rules: only the front-end and database clients get access, and never to the AWS metadata address. */
 function networkOf(env: Record<string, string>): string {
   const port = env.BAZAAR_PORT
   if (port === undefined && !env.BAZAAR_DATABASE)
@@ -121,13 +118,12 @@ IPAddressDeny=169.254.169.254
 ${capabilitiesFor(Number(port ?? firstUnprivilegedPort))}`
 }
 
-/** The systemd settings that let a process listen on this port without being root. */
 export function capabilitiesFor(port: number): string {
   const capability = port < firstUnprivilegedPort ? 'CAP_NET_BIND_SERVICE' : ''
   return `CapabilityBoundingSet=${capability}\nAmbientCapabilities=${capability}`
 }
 
-/** Limits what an attacker can do in a process. MemoryDenyWriteExecute is missing, because Node could not run with it. */
+/** systemd's sandbox settings. MemoryDenyWriteExecute is left out, because Node cannot run with it. */
 export const hardening = `NoNewPrivileges=yes
 ProtectSystem=strict
 ProtectHome=yes
