@@ -57,7 +57,7 @@ async function installSystem(rootfs: string): Promise<void> {
 }
 
 /** The release of the system that the tests run on, which mmdebstrap knows and has the keys of. */
-export function ownSuite(): string {
+function ownSuite(): string {
   const suite = /^VERSION_CODENAME=(\w+)$/m.exec(readFileSync('/etc/os-release', 'utf8'))?.[1]
   if (suite === undefined) throw new Error('/etc/os-release has no VERSION_CODENAME')
   return suite

@@ -1,9 +1,11 @@
-import { spawn } from 'node:child_process'
+import { spawn, spawnSync } from 'node:child_process'
 import { once } from 'node:events'
-import { globSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs'
+import { globSync, mkdtempSync, readdirSync, readFileSync } from 'node:fs'
+import { rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
+import { until } from '@bazaar/contract'
 import { Parser, type Result } from 'tap-parser'
 
 export interface FileResult {
@@ -34,22 +36,17 @@ export async function runTestFile(file: string, options: TestFileOptions): Promi
   const { cwd, env, timeoutSeconds } = options
   const result: FileResult = { file, passed: 0, failed: 0, skipped: [], failures: [], ms: 0 }
   const fail = (text: string): void => {
-    result.failed += 1
-    result.failures.push(text)
+    result.failed = result.failures.push(text)
   }
   const parser = new Parser()
-  parser.on('pass', () => {
-    result.passed += 1
-  })
+  parser.on('pass', () => result.passed++)
   parser.on('fail', (failure: Result) => fail(textOf(failure)))
-  parser.on('skip', ({ fullname, skip }: Result) => {
-    result.skipped.push(skip === true ? fullname : `${fullname}: ${skip}`)
-  })
-  const leftovers = new Leftovers()
+  parser.on('skip', ({ fullname, skip }: Result) => result.skipped.push(skip === true ? fullname : `${fullname}: ${skip}`))
+  const folder = mkdtempSync(join(tmpdir(), 'bz-'))
   const began = performance.now()
   const child = spawn(process.execPath, [file], {
     cwd,
-    env: { ...env, TMPDIR: leftovers.folder, TAP_TIMEOUT: String(timeoutSeconds * tapTimeoutRatio) },
+    env: { ...env, TMPDIR: folder, TAP_TIMEOUT: String(timeoutSeconds * tapTimeoutRatio) },
     stdio: ['ignore', 'pipe', 'inherit'],
     timeout: timeoutSeconds * 1000,
     killSignal: 'SIGKILL',
@@ -57,7 +54,7 @@ export async function runTestFile(file: string, options: TestFileOptions): Promi
   const exit = once(child, 'exit')
   const [[status, signal]] = await Promise.all([exit, once(child.stdout.pipe(parser), 'complete')])
   result.ms = performance.now() - began
-  const left = await leftovers.remove()
+  const left = await removeLeftovers(folder)
   if (result.failed > 0) return result
   if (result.ms >= timeoutSeconds * 1000) fail(`the file was not over after ${timeoutSeconds} s`)
   else if (status !== 0) fail(`the file ended with ${signal ?? `status ${status}`}`)
@@ -77,58 +74,26 @@ function textOf(failure: Result): string {
 const endTimeoutMs = 5000
 const lookMs = 20
 
-/** Finds and removes the processes and temporary files that a test file has left behind. */
-class Leftovers {
-  /** The `TMPDIR` of the test file. Its processes inherit this variable, and are recognised by it. */
-  readonly folder = mkdtempSync(join(tmpdir(), 'bz-'))
-
-  /** Returns a description of each process and file that was left behind. */
-  async remove(): Promise<string[]> {
-    const deadline = performance.now() + endTimeoutMs
-    let processes = this.#processes()
-    // A process that has just started shows no environment yet, so it may be missed. Two searches in a row must find none.
-    for (let none = 0; none < 2 && performance.now() < deadline; none = processes.length === 0 ? none + 1 : 0) {
-      await sleep(lookMs)
-      processes = this.#processes()
-    }
-    const left = readdirSync(this.folder).map(name => join(this.folder, name))
-    for (const { pid, command } of processes) {
-      left.push(`process ${pid}: ${command}`)
-      kill(pid)
-    }
-    try {
-      rmSync(this.folder, { recursive: true, force: true, maxRetries: 5 })
-    } catch (error) {
-      // This happens if a file system is still mounted in the folder.
-      left.push((error as Error).message)
-    }
-    return left
-  }
-
-  /** The processes that the test file has started. Only Linux shows the environment of processes, so other systems find none. */
-  #processes(): { pid: number; command: string }[] {
-    return globSync('/proc/[0-9]*').flatMap(process => {
-      const environment = read(`${process}/environ`)
-      if (!environment.includes(`TMPDIR=${this.folder}`)) return []
-      const command = read(`${process}/cmdline`).replaceAll('\0', ' ').trim()
-      return [{ pid: Number(process.slice('/proc/'.length)), command }]
-    })
-  }
+/** Kills the processes that have this folder as `TMPDIR`, and deletes the folder. Describes each process and file that it found. */
+async function removeLeftovers(folder: string): Promise<string[]> {
+  // Only Linux shows the environment of processes, so other systems find none.
+  const search = () => globSync('[0-9]*', { cwd: '/proc' }).filter(pid => read(pid, 'environ').includes(`TMPDIR=${folder}`))
+  // A process that has just started shows no environment yet, so two searches in a row must find none.
+  await until(async () => search().length === 0 && (await sleep(lookMs).then(search)).length === 0, endTimeoutMs)
+  const left = readdirSync(folder).map(name => join(folder, name))
+  const pids = search()
+  for (const pid of pids) left.push(`process ${pid}: ${read(pid, 'cmdline').replaceAll('\0', ' ').trim()}`)
+  if (pids.length > 0) spawnSync('sh', ['-c', `kill -KILL ${pids.join(' ')}`])
+  // This fails if a file system is still mounted in the folder.
+  await rm(folder, { recursive: true, force: true, maxRetries: 5 }).catch(({ message }: Error) => left.push(message))
+  return left
 }
 
-/** The content of a file in /proc; empty if the process has ended or belongs to another user. */
-function read(path: string): string {
+/** A file of a process in /proc; empty if the process has ended or belongs to another user. */
+function read(pid: string, file: string): string {
   try {
-    return readFileSync(path, 'latin1')
+    return readFileSync(`/proc/${pid}/${file}`, 'latin1')
   } catch {
     return ''
-  }
-}
-
-function kill(pid: number): void {
-  try {
-    process.kill(pid, 'SIGKILL')
-  } catch {
-    // The process has just ended.
   }
 }

@@ -9,20 +9,16 @@ import { installPart } from './install.ts'
 import { type FileResult, runTestFile, type TestFileOptions } from './run-test-file.ts'
 
 const bin = join(root, 'node_modules/.bin')
-/** These files measure how fast a shop is, so no other file may run at the same time. */
-const measuringFiles = ['test/bench.test.ts', 'test/cluster.test.ts']
-/** The other files that start shops. The longest ones begin first, so that the processor is busy until the end. */
-const shopFiles = [
-  'test/deploy-machine.test.ts',
-  'infra/test/deploy.test.ts',
-  'test/up.test.ts',
-  'test/package.test.ts',
-  'test/postgres.test.ts',
-  'test/two-machines.test.ts',
-  'test/container.test.ts',
-  'test/upgrade.test.ts',
-  'test/storefront.test.ts',
+/** The files that judge how fast a shop is. No other file may run at the same time. */
+const measuringFiles = (isSoak: boolean) => ['test/cluster.test.ts', ...(isSoak ? ['test/bench.test.ts'] : [])]
+/** The slowest files. They begin first, in this order, so that all processors are busy until the end. `--unit` leaves them out. */
+const slowFiles = [
+  /^test\/deploy-/,
+  /^infra\/test\/deploy/,
+  /^test\/(up|package|postgres|\w+-machines|container|upgrade|storefront|bench|cluster)\.test/,
 ]
+/** Long files that `--unit` runs, too. They begin next. */
+const longFiles = /^(test\/(page|simulation)|packages\/lab|apps\/order\/test\/\w+-log)/
 const fileTimeoutSeconds = 600
 const soakTimeoutSeconds = 7200
 
@@ -49,20 +45,20 @@ export const testCommand = defineCommand({
       env: args.soak ? { ...env, BAZAAR_SOAK: '1' } : env,
       timeoutSeconds: args.soak ? soakTimeoutSeconds : fileTimeoutSeconds,
     }
-    const files = testFiles(withInfra).filter(file => file.includes(wanted))
+    const isSlow = (file: string) => slowFiles.some(kind => kind.test(file))
+    const files = testFiles(withInfra).filter(file => file.includes(wanted) && !(args.unit && isSlow(file)))
     if (files.length === 0) throw new CommandLineError(`no test file has ${JSON.stringify(wanted)} in its path`)
     const runsOf = (names: readonly string[]) => names.map(file => () => runTestFile(file, options))
-    const chosen = (names: readonly string[]) => (args.unit ? [] : names.filter(file => files.includes(file)))
-    const others = files.filter(file => ![...measuringFiles, ...shopFiles].includes(file))
-    const together = [...chosen(shopFiles), ...others]
+    const alone = files.filter(file => measuringFiles(args.soak).includes(file))
+    const together = new Set([...slowFiles, longFiles, /./].flatMap(kind => files.filter(file => kind.test(file))))
     const results = [
       ...(await runAll(wanted === '' ? checks(withInfra, env) : [], availableParallelism())),
-      ...(await runAll(runsOf(together), availableParallelism())),
-      ...(await runAll(runsOf(chosen(measuringFiles)), 1)),
+      ...(await runAll(runsOf([...together].filter(file => !alone.includes(file))), availableParallelism())),
+      ...(await runAll(runsOf(alone), 1)),
     ]
-    const sum = (field: 'passed' | 'failed') => results.reduce((sum, result) => sum + result[field], 0)
-    console.log(`\n${sum('passed')} passed, ${sum('failed')} failed`)
-    process.exitCode = sum('failed') === 0 ? exitStatus.ok : exitStatus.failed
+    const failed = results.flatMap(({ failures }) => failures).length
+    console.log(`\n${results.reduce((sum, { passed }) => sum + passed, 0)} passed, ${failed} failed`)
+    process.exitCode = failed === 0 ? exitStatus.ok : exitStatus.failed
   },
 })
 
