@@ -35,14 +35,10 @@ function checked(context: Deployment['context']): Settings {
   }
 }
 
-export async function machineOf({ cloud, settings }: Deployment): Promise<DeployedMachine> {
-  const machine = await cloud.machine(settings.stackName)
-  if (machine === null) throw new DeployError(nothingThere(settings, cloud.region))
+export async function machineOf({ cloud, settings: { stackName } }: Deployment): Promise<DeployedMachine> {
+  const machine = await cloud.machine(stackName)
+  if (machine === null) throw new DeployError(`there is no machine of ${stackName} in ${cloud.region}: bazaar deploy makes one`)
   return machine
-}
-
-export function nothingThere({ stackName }: Settings, region: string): string {
-  return `there is no machine of ${stackName} in ${region}: bazaar deploy makes one`
 }
 
 /** The CDK's context file. Our settings are saved in it too, so that `cdk deploy` and `cdk diff` use them. */

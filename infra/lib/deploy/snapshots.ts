@@ -35,10 +35,8 @@ export async function untilComplete(cloud: Cloud, id: string, everyMs = pollMs, 
     if (state === 'error') throw new DeployError(`${id} failed: ${reason}`)
     if (progress !== shown) console.log(`  ${progress} copied`)
     shown = progress
-    if (performance.now() > deadline) {
-      const minutes = limitMs / 60_000
-      throw new DeployError(`${id} is not complete after ${minutes} minutes; AWS goes on with it, and shows its state`)
-    }
+    if (performance.now() > deadline)
+      throw new DeployError(`${id} is not complete after ${limitMs / 60_000} minutes; AWS goes on with it, and shows its state`)
     await sleep(everyMs)
   }
 }

@@ -1,16 +1,12 @@
 import { runBazaar } from './cdk.ts'
-import { type Deployment, machineOf, nothingThere } from './deployment.ts'
+import { type Deployment, machineOf } from './deployment.ts'
 import { DeployError } from './error.ts'
 import { answerOf, clusterAt, type Process } from './shop.ts'
 
-export async function status({ cloud, settings }: Deployment): Promise<number> {
-  const { stackName } = settings
-  const [machine, volumes] = await Promise.all([cloud.machine(stackName), cloud.dataVolumes(stackName)])
+export async function status(deployment: Deployment): Promise<number> {
+  const volumes = await deployment.cloud.dataVolumes(deployment.settings.stackName)
   for (const { id, state, sizeGiB, zone } of volumes) console.log(`volume   ${id} ${state}, ${sizeGiB} GiB in ${zone}`)
-  if (machine === null) {
-    console.log(nothingThere(settings, cloud.region))
-    return 1
-  }
+  const machine = await machineOf(deployment)
   const { id, state, type, zone, imageId, launchTime, commit } = machine
   const since = launchTime?.toISOString() ?? 'unknown'
   console.log(`machine  ${id} ${state}, ${type} in ${zone}, ${imageId}, since ${since}`)

@@ -97,11 +97,7 @@ export function readArguments<Definitions extends ArgumentDefinitions>(
   definitions: Definitions,
   words: readonly string[],
 ): ArgumentValues<Definitions> {
-  const named = Object.entries(definitions).map(([name, definition]) => ({
-    name,
-    definition,
-    option: optionName(name),
-  }))
+  const named = Object.entries(definitions).map(([name, definition]) => ({ name, definition, option: optionName(name) }))
   const options = named.flatMap(({ option, definition }) => (isWord(definition) ? [] : [[option, definition]]))
   const { values, positionals, tokens } = parse(Object.fromEntries(options) as ParseArgsOptionsConfig, words)
   const given = tokens.flatMap(token => (token.kind === 'option' ? token.name : []))

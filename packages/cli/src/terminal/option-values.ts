@@ -104,12 +104,9 @@ export function outputOption(option: string, file: string | undefined): string |
 
 /** Writes a result to a file, or to standard output if `file` is `-`. With `mode` 0o600, only the user can read a new file. */
 export function writeOutput(file: string, content: string | Uint8Array, mode = 0o666): void {
-  if (file === '-') {
-    process.stdout.write(content)
-    return
-  }
   try {
-    writeFileSync(file, content, { mode })
+    if (file === '-') process.stdout.write(content)
+    else writeFileSync(file, content, { mode })
   } catch (error) {
     notWritten(file, error)
   }

@@ -13,48 +13,33 @@ export interface ProgressBar {
 const barWidth = 28
 /** The shortest time between two drawings of the bar. */
 const redrawMs = 100
-
-export function progressOn(stream: NodeJS.WriteStream, terminal: string | undefined = process.env.TERM): ProgressBar {
-  if (!hasBars(stream, terminal)) return { stage() {}, time() {}, step() {}, clear() {} }
-  const write = (text: string) => stream.write(text)
-  return terminalProgress(write, () => stream.columns)
-}
+const clock = (): number => performance.now()
 
 export const progress = progressOn(process.stderr)
 
+export function progressOn(stream: NodeJS.WriteStream, terminal: string | undefined = process.env.TERM): ProgressBar {
+  if (!hasBars(stream, terminal)) return { stage() {}, time() {}, step() {}, clear() {} }
+  return terminalProgress(stream.write.bind(stream), () => stream.columns)
+}
+
 /** A bar that is drawn again and again on the same line of a terminal. `columns` is the width of the terminal. */
-export function terminalProgress(
-  write: (text: string) => void,
-  columns: () => number,
-  now: () => number = () => performance.now(),
-): ProgressBar {
-  let label = ''
-  let total: number | null = null
-  let done = 0
-  /** When the present part of the work began, if it is measured in seconds. Null if it is measured in steps. */
-  let startedAt: number | null = null
+export function terminalProgress(write: (text: string) => void, columns: () => number, now = clock): ProgressBar {
+  /** The present part of the work. `startedAt` is null if it is measured in steps, not in seconds. */
+  let part = { label: '', total: null as number | null, steps: 0, startedAt: null as number | null }
   let drawnAt = Number.NEGATIVE_INFINITY
-  const draw = (): void => {
-    // After an interruption, the bar is not drawn, because nobody would remove it.
-    if (isInterrupted()) return
+  const draw = (next: typeof part): void => {
+    part = next
     drawnAt = now()
-    if (startedAt !== null) done = (now() - startedAt) / 1000
-    // A bar that is wider than the terminal would take two lines, and the next bar would replace only one.
-    write(`\r\x1b[2K${progressLine(label, done, total).slice(0, columns() - 1)}`)
-  }
-  const begin = (nextLabel: string, nextTotal: number | null, beganAt: number | null): void => {
-    label = nextLabel
-    total = nextTotal
-    startedAt = beganAt
-    done = 0
-    draw()
+    const done = part.startedAt === null ? part.steps : (drawnAt - part.startedAt) / 1000
+    // After an interruption, nobody would remove the bar. A bar that is wider than the terminal would leave its first line behind.
+    if (!isInterrupted()) write(`\r\x1b[2K${progressLine(part.label, done, part.total).slice(0, columns() - 1)}`)
   }
   return {
-    stage: (nextLabel, nextTotal) => begin(nextLabel, nextTotal, null),
-    time: (nextLabel, seconds) => begin(nextLabel, seconds, now()),
+    stage: (label, total) => draw({ label, total, steps: 0, startedAt: null }),
+    time: (label, total) => draw({ label, total, steps: 0, startedAt: now() }),
     step(count = 1) {
-      done += count
-      if (done === total || now() - drawnAt >= redrawMs) draw()
+      part.steps += count
+      if (part.steps === part.total || now() - drawnAt >= redrawMs) draw(part)
     },
     clear: () => write('\r\x1b[2K'),
   }
