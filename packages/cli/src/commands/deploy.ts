@@ -40,6 +40,7 @@ export const checkCommand = defineCommand({
       const isWritten = token !== null && product !== undefined
       if (isWritten) await shop.putProduct(product.name, product.price, token, { timeoutMs })
       console.log(`ready, with ${products.length} products${isWritten ? ', and takes changes' : ''}`)
+      process.exitCode = exitStatus.ok
     } catch (error) {
       console.error(`bazaar: ${url}: ${(error as Error).message}`)
       process.exitCode = exitStatus.failed
