@@ -39,11 +39,11 @@ jobs:
           sudo podman build --format docker --file Containerfile --tag bazaar \
             --label "org.opencontainers.image.version=${GITHUB_REF_NAME#v}" \
             --label "org.opencontainers.image.source=$GITHUB_SERVER_URL/$GITHUB_REPOSITORY" .
-          sudo podman save bazaar | gzip --fast >"$RUNNER_TEMP/release/image.tar.gz"
+          sudo podman save --output "$RUNNER_TEMP/release/image.tar" bazaar && sudo chown "$USER" "$RUNNER_TEMP/release/image.tar"
       - name: Install the package, order, and kill
         run: sudo env "PATH=$PATH" "PACKAGE_FILE=$(echo "$RUNNER_TEMP"/release/*.tgz)" ./bin/bazaar test test/package.test.ts
       - name: Run the image, order, and kill
-        run: sudo env "PATH=$PATH" "IMAGE_FILE=$RUNNER_TEMP/release/image.tar.gz" ./bin/bazaar test test/container.test.ts
+        run: sudo env "PATH=$PATH" "IMAGE_FILE=$RUNNER_TEMP/release/image.tar" ./bin/bazaar test test/container.test.ts
       - uses: actions/upload-artifact@v4
         with:
           name: release
@@ -67,7 +67,7 @@ jobs:
       - name: Publish the image
         run: |
           image=ghcr.io/${GITHUB_REPOSITORY,,}:${GITHUB_REF_NAME#v}
-          docker load --input image.tar.gz
+          docker load --input image.tar
           docker tag localhost/bazaar "$image"
           docker login ghcr.io --username "$GITHUB_ACTOR" --password-stdin <<<"$GH_TOKEN"
           docker push "$image"
