@@ -11,8 +11,8 @@ const source = join(import.meta.dirname, '../packages/page/src')
 const translated = /packages[\\/](page[\\/]src|products[\\/]dist)[\\/].*\.(tsx?|js)$/
 export const languages = readdirSync(join(source, 'languages')).map(file => file.replace('.json', ''))
 
-/** A call with its sentence, and with its end where there are no values. */
-const calls = /(?<!function )\bsay\((?:\s*(?:'([^'\\\n]*)'|"([^"\\\n]*)")(,?\s*\))?)?/g
+/** A call of `say`, or of `phrase` in packages/products, with its sentence, and with its end where there are no values. */
+const calls = /(?<!function )\b(say|phrase)\((?:\s*(?:'([^'\\\n]*)'|"([^"\\\n]*)")(,?\s*\))?)?/g
 
 const marksOf = text => text.match(/\{\w+\}|<\/?\w+>/g) ?? []
 
@@ -36,13 +36,13 @@ export function translatorTo(language) {
     return forms
   }
 
-  const translate = (single, double, end = '') => {
+  const translate = (name, single, double, end = '') => {
     const english = single ?? double
-    if (english === undefined) throw new Error('say() takes a plain string, without a backslash')
+    if (english === undefined) throw new Error(`${name}() takes a plain string, without a backslash`)
     const { other, ...more } = formsOf(english)
-    if (Object.keys(more).length > 0) return `say(${JSON.stringify({ other, ...more })}${end}`
+    if (Object.keys(more).length > 0) return `${name}(${JSON.stringify({ other, ...more })}${end}`
     const text = JSON.stringify(other)
-    return end === '' || other.includes('</') ? `say(${text}${end}` : text
+    return end === '' || other.includes('</') ? `${name}(${text}${end}` : text
   }
 
   return {
@@ -54,7 +54,7 @@ export function translatorTo(language) {
           const errors = []
           const contents = readFileSync(path, 'utf8').replace(calls, (_call, ...found) => {
             try {
-              return translate(...found.slice(0, 3))
+              return translate(...found.slice(0, 4))
             } catch ({ message }) {
               errors.push({ text: message, location: { file: path } })
               return ''

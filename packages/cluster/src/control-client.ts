@@ -7,7 +7,7 @@ import { controlSocket, controlSocketOf, replicaFolders } from './data-folder.ts
 import { ClusterError, type ControlError } from './errors.ts'
 import { commandFor } from './shell.ts'
 import { readyTimeoutOf, startPatience, statOf } from './start-patience.ts'
-import { ask, type SupervisorStatus } from './status.ts'
+import { askProcess, type SupervisorStatus } from './status.ts'
 
 /** A starting process is considered hung if it uses no CPU time for this long. */
 const idleMsMax = 5000
@@ -66,11 +66,13 @@ export async function inTurn(data: string, work: () => Promise<void>): Promise<v
 }
 
 async function send(data: string, socket: string, method: 'GET' | 'POST', path: string): Promise<unknown> {
-  const { status, body } = await ask(socketPath(data, socket), path, { method, timeoutMs: actionTimeoutMs }).catch(error => {
-    // Only these errors mean that no process listens, and not that the supervisor is slow.
-    if (!['ENOENT', 'ENOTDIR', 'ECONNREFUSED'].includes(error.cause?.code)) throw error
-    throw new ClusterError('NOT_RUNNING', `nothing runs on ${data}; start it with: ${commandFor(data, 'up')}`)
-  })
+  const { status, body } = await askProcess(socketPath(data, socket), path, { method, timeoutMs: actionTimeoutMs }).catch(
+    error => {
+      // Only these errors mean that no process listens, and not that the supervisor is slow.
+      if (!['ENOENT', 'ENOTDIR', 'ECONNREFUSED'].includes(error.cause?.code)) throw error
+      throw new ClusterError('NOT_RUNNING', `nothing runs on ${data}; start it with: ${commandFor(data, 'up')}`)
+    },
+  )
   if (status === 200) return body
   const { reason = 'INTERNAL', message = 'nothing' } = (body as { error?: ControlError } | null)?.error ?? {}
   if (reason === 'INTERNAL')

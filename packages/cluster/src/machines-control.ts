@@ -4,14 +4,14 @@ import { actThrough } from './control-client.ts'
 import { controlSocketOf } from './data-folder.ts'
 import { ClusterError, unknownProcess } from './errors.ts'
 import type { ListedMachine, Machines } from './machines.ts'
-import { ask, type ProcessStatus, type SupervisorStatus, statusOfProcess, statusTimeoutMs } from './status.ts'
+import { askProcess, type ProcessStatus, type SupervisorStatus, statusOfProcess, statusTimeoutMs } from './status.ts'
 import { namesOn } from './topology.ts'
 
 /** Controls the processes of all machines through their supervisors. `troubles` says why a machine is not connected. */
 export function processesOfAll(data: string, { own, all }: Machines, troubles: ReadonlyMap<string, string>): ProcessGroup {
   const names = all.flatMap(({ number }) => namesOn(number))
   const processesOn = async ({ name: machine, number }: ListedMachine): Promise<ProcessStatus[]> => {
-    const request = ask(socketPath(data, controlSocketOf(number)), '/status', { timeoutMs: 2 * statusTimeoutMs })
+    const request = askProcess(socketPath(data, controlSocketOf(number)), '/status', { timeoutMs: 2 * statusTimeoutMs })
     const told = (await request.catch(() => null))?.body as Partial<SupervisorStatus> | undefined
     const silent = namesOn(number).map(name => statusOfProcess(data, { name, pid: null, state: 'down' }))
     return (told?.processes ?? (await Promise.all(silent))).map(process => ({ ...process, machine }))

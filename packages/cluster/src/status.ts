@@ -65,7 +65,7 @@ export async function statusOfProcess(
 
 /** The answer of a process to `GET /status`; null if there is none. Catalogs and front-ends send only some of these members. */
 async function askStatus(data: string, name: string): Promise<Partial<OrderStatus> | null> {
-  const request = ask(socketPath(data, name), '/status', { timeoutMs: statusTimeoutMs })
+  const request = askProcess(socketPath(data, name), '/status', { timeoutMs: statusTimeoutMs })
   const answer = await request.catch(() => null)
   return answer?.status === 200 ? (answer.body as Partial<OrderStatus>) : null
 }
@@ -78,14 +78,14 @@ export interface Question {
 }
 
 /** Sends one request on a new connection. If the process is dead, no other request has to wait behind this one. */
-export async function ask(target: string, path: string, { method = 'GET', timeoutMs, token }: Question): Promise<Answer> {
+export async function askProcess(target: string, path: string, { method = 'GET', timeoutMs, token }: Question): Promise<Answer> {
   const requester = new Requester(target, 1)
   const headers: Record<string, string> = token === undefined ? {} : { authorization: `Bearer ${token}` }
   return requester.send(method, path, undefined, { timeoutMs, headers }).finally(() => requester.close())
 }
 
 export async function isWell(target: string, path: string, timeoutMs: number): Promise<boolean> {
-  const answer = await ask(target, path, { timeoutMs }).catch(() => null)
+  const answer = await askProcess(target, path, { timeoutMs }).catch(() => null)
   return answer?.status === 200
 }
 
@@ -96,7 +96,7 @@ export interface Readiness {
 }
 
 export async function readinessOf(url: string, timeoutMs: number, token: string): Promise<Readiness> {
-  const answer = await ask(url, '/ready', { timeoutMs, token }).catch(() => null)
+  const answer = await askProcess(url, '/ready', { timeoutMs, token }).catch(() => null)
   if (answer?.status === 200) return { state: 'ready', message: null }
   const error = BazaarError.from(answer?.body)
   return { state: error?.reason === 'STANDBY' ? 'standing by' : 'not ready', message: error?.message ?? null }

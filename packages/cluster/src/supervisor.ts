@@ -14,6 +14,7 @@ export interface SupervisorOptions {
   onOutput?: (chunk: Buffer) => void
 }
 
+/** Starts and stops the processes of a shop, and restarts processes that die. */
 export class Supervisor {
   readonly processes: readonly ManagedProcess[]
   readonly #logs: readonly ProcessOutput[]

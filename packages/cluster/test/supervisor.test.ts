@@ -30,7 +30,7 @@ import { adminTokenOf } from '../src/data-folder.ts'
 import { healthyAfterMs, type Notice, restartDelayMs } from '../src/managed-process.ts'
 import { logBytesMax, ProcessOutput } from '../src/process-output.ts'
 import { readyTimeoutOf } from '../src/start-patience.ts'
-import { ask, isWell } from '../src/status.ts'
+import { askProcess, isWell } from '../src/status.ts'
 import { Supervisor } from '../src/supervisor.ts'
 import { defaultSettings, type ProcessSpec, topology } from '../src/topology.ts'
 
@@ -487,7 +487,7 @@ t.test('the control socket', async t => {
   const unforeseen = await client.start('order-1').catch((error: Error) => error)
   t.match(unforeseen, { name: 'Error', message: /answered 500 to POST \/processes\/order-1\/start and said: boom$/ })
   const path = socketPath(data, 'supervisor')
-  const malformed = await ask(path, '/processes/%/resume', { method: 'POST', timeoutMs: 1000 })
+  const malformed = await askProcess(path, '/processes/%/resume', { method: 'POST', timeoutMs: 1000 })
   t.match(malformed, { status: 404, body: { error: { code: 404, reason: 'UNKNOWN_PROCESS', message: /called "%":/ } } })
 
   for (const [method, route] of [
@@ -497,7 +497,7 @@ t.test('the control socket', async t => {
     ['GET', '//'],
   ] as const) {
     const refused = { status: 404, body: { error: { code: 404, reason: 'ROUTE_NOT_FOUND', message: `no ${route}` } } }
-    t.match(await ask(path, route, { method, timeoutMs: 1000 }), refused, `${method} ${route}`)
+    t.match(await askProcess(path, route, { method, timeoutMs: 1000 }), refused, `${method} ${route}`)
   }
   t.equal(calls.length, 3, 'which does nothing')
 

@@ -72,6 +72,7 @@ function isServed(path: string): Promise<boolean> {
 /** The longest path of a unix socket: one byte less than `sun_path`, which has 108 bytes on Linux (unix(7)) and 104 on macOS. */
 export const socketPathBytesMax = process.platform === 'linux' ? 107 : 103
 
+/** Thrown if the data folder's path is too long for a Unix socket. */
 export class SocketPathError extends Error {
   override readonly name = 'SocketPathError'
 }

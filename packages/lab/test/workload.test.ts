@@ -15,7 +15,7 @@ import t, { type Test } from 'tap'
 import { eventually } from '../../../test/patience.ts'
 import { measureNetwork } from '../src/bench/experiment/venue.ts'
 import { cpuTimeMs, familyTimeMs, tickMs, watchDisturbance } from '../src/bench/machine.ts'
-import { bodyOf, Meter, measuredServer, Turns } from '../src/bench/meter.ts'
+import { bodyOf, Meter, measuredServer, Rounds } from '../src/bench/meter.ts'
 import { withCleanUp } from '../src/workload/clean-up.ts'
 import { closedPace, type ExperimentOptions, openPace, runExperiment as run } from '../src/workload/experiment.ts'
 import { type HttpAnswer, HttpConnection } from '../src/workload/http-connection.ts'
@@ -489,7 +489,7 @@ t.test('what is measured in turns warms up first, and then each has the same tim
     measured: () => ({ count: log.length }),
   })
   const measureInTurns = async (meters: object[], seconds: number) => {
-    const turns = new Turns()
+    const turns = new Rounds()
     const figures = meters.map(meter => turns.add(meter as Meter))
     await turns.measure(seconds)
     t.ok(

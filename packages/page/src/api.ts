@@ -60,7 +60,7 @@ export async function refusalOf(ask: () => Promise<unknown>): Promise<ShopRefusa
   }
 }
 
-export const sleep = (ms: number): Promise<void> => new Promise(resolve => setTimeout(resolve, ms))
+export const delay = (ms: number): Promise<void> => new Promise(resolve => setTimeout(resolve, ms))
 
 export const call = <T>(path: string): Promise<T> => ask('GET', path)
 
@@ -81,7 +81,7 @@ export async function callAll<T>(path: string, from: string | number = ''): Prom
 export function readEvery(everyMs: number, read: () => unknown): () => void {
   let isOver = false
   const repeat = async () => {
-    while (!isOver) await Promise.allSettled([document.hidden || read(), sleep(everyMs)])
+    while (!isOver) await Promise.allSettled([document.hidden || read(), delay(everyMs)])
   }
   void repeat()
   return () => {
@@ -99,7 +99,7 @@ export async function ask<T>(method: string, path: string, options: AskOptions =
     const answer = await attempt<T>(method, path, options)
     if (!(answer instanceof ShopRefusal)) return answer
     if (!isWorthRepeating(answer) || performance.now() > deadline) throw answer
-    await sleep(Math.min(pause, pauseMaxMs))
+    await delay(Math.min(pause, pauseMaxMs))
   }
 }
 

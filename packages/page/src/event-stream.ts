@@ -1,5 +1,5 @@
 import { type EventSourceMessage, EventSourceParserStream } from 'eventsource-parser/stream'
-import { authorization, besidePage, noteSign, sleep } from './api.ts'
+import { authorization, besidePage, delay, noteSign } from './api.ts'
 
 /** How long a stream may be silent before it counts as dead, in ms: the front-end sends something every 10 s. */
 const silenceMaxMs = 25_000
@@ -58,7 +58,7 @@ async function follow(path: string, follower: Follower, stopped: AbortSignal): P
     clearTimeout(silence)
     close()
     if (!stopped.aborted) follower.onClose?.()
-    await sleep(pause)
+    await delay(pause)
   }
 }
 

@@ -1,6 +1,6 @@
 import type { OrderDetails } from '@bazaar/contract'
 import { effect, signal } from '@preact/signals'
-import { attempt, isWorthRepeating, newKey, ShopRefusal, sleep } from './api.ts'
+import { attempt, delay, isWorthRepeating, newKey, ShopRefusal } from './api.ts'
 import { facts } from './live.ts'
 import { say } from './say.ts'
 import { ofTab, storageKeyOf, token } from './storage.ts'
@@ -111,7 +111,7 @@ async function outcomeOf<T>(change: SentChange): Promise<T> {
     if (!change.isInDoubt && ageMs > patienceMs) throw answer
     if (isSignedOut && nameNow() === change.by) change.token = token.value
     if (change.isInDoubt) note({ change, state: isSignedOut ? 'signed out' : ageMs > silentMs ? 'silent' : 'doubt' })
-    await sleep(pause)
+    await delay(pause)
   }
 }
 

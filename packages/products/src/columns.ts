@@ -1,6 +1,6 @@
 import { type FileProduct, shown } from './draft.ts'
 import { type Exporter, exporterTables, type Field, fields, ownWords, plainWord } from './exporters.ts'
-import { fieldNames, say } from './say.ts'
+import { fieldNames, phrase } from './phrase.ts'
 
 /** The meanings an owner can give a column, as in `--column "Art. no.=SKU"`. With `not used`, the shop ignores the column. */
 export const columnMeanings = {
@@ -95,7 +95,7 @@ export function readHeadings(row: readonly string[], toldColumns: ToldColumns, r
       const [one, other] = found
       if (one !== undefined && other !== undefined && !several.includes(field)) {
         const given = { one: shown(row[one]), other: shown(row[other]), field: nameOfField(field) }
-        const reason = say('the columns {one} and {other} could both be the {field}', given)
+        const reason = phrase('the columns {one} and {other} could both be the {field}', given)
         throw new Error(`${reason}: ${howToTell(String(row[other]), 'not used')}`)
       }
       take(field, found)
@@ -107,11 +107,11 @@ export function readHeadings(row: readonly string[], toldColumns: ToldColumns, r
 }
 
 export function nameOfField(field: Field | null): string {
-  return field === null ? say('not used') : ((fieldNames as Partial<Record<Field, string>>)[field] ?? field)
+  return field === null ? phrase('not used') : ((fieldNames as Partial<Record<Field, string>>)[field] ?? field)
 }
 
 export function howToTell(heading: string, meaning: ColumnMeaning): string {
-  return say('say on the page what each column is, or add --column {option}', { option: shown(`${heading}=${meaning}`) })
+  return phrase('say on the page what each column is, or add --column {option}', { option: shown(`${heading}=${meaning}`) })
 }
 
 export function describeColumns(row: readonly string[], columns: Columns, rows: readonly string[][]): FileColumn[] {

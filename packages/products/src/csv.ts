@@ -1,5 +1,5 @@
 import type { DecimalMark } from './amount.ts'
-import { say } from './say.ts'
+import { phrase } from './phrase.ts'
 
 export interface Sheet {
   /** All rows, including the empty ones, so that each row has the same number as in a spreadsheet. */
@@ -25,8 +25,8 @@ function* parseCsv(text: string, separator: string): Generator<string[]> {
   for (let number = 1; cell.lastIndex < text.length || row.length > 0; ) {
     const [, quoted, quotedEnd, plain = '', plainEnd] = cell.exec(text) as RegExpExecArray
     if (plain.startsWith('"') && plain.split('"').length % 2 === 0) {
-      const cure = say('a value in quotes ends with a quotation mark, and has two for each one that belongs to the value')
-      throw new Error(say('row {number}: a quotation mark is missing or too many: {cure}', { number, cure }))
+      const cure = phrase('a value in quotes ends with a quotation mark, and has two for each one that belongs to the value')
+      throw new Error(phrase('row {number}: a quotation mark is missing or too many: {cure}', { number, cure }))
     }
     row.push((quoted?.replaceAll('""', '"') ?? plain).trim())
     if ((quotedEnd ?? plainEnd) === separator) continue

@@ -1,6 +1,6 @@
 import { nameLengthMax, namePattern, priceMax, quantityMax } from '@bazaar/contract/limits'
 import { productName, unfitCharacter } from '@bazaar/contract/product-name'
-import { fieldNames, say } from './say.ts'
+import { fieldNames, phrase } from './phrase.ts'
 
 /** A product as the file has it, before it is checked. */
 export interface Draft {
@@ -52,7 +52,7 @@ export function checkProducts(drafts: readonly Draft[], decimals: number): { pro
     ]
     const earlier = places.get(product.name)
     if (earlier !== undefined && product.name !== '')
-      found.push(say('{name} stands in {earlier} already: remove one', { name: shown(product.name), earlier }))
+      found.push(phrase('{name} stands in {earlier} already: remove one', { name: shown(product.name), earlier }))
     else places.set(product.name, place)
     const wrong = found.filter(mistake => mistake !== null)
     for (const mistake of wrong) mistakes.push(`${place}: ${mistake}`)
@@ -66,27 +66,27 @@ function mistakeIn(value: unknown, mistake: () => string | null): string | null 
 }
 
 function textMistake(field: string, written: unknown, text: string): string | null {
-  if (written === undefined || written === '') return say('the {field} is missing', { field })
-  if (text.includes('\ufffd')) return say('the {field} {text} has lost a letter, where the � is', { field, text: shown(text) })
+  if (written === undefined || written === '') return phrase('the {field} is missing', { field })
+  if (text.includes('\ufffd')) return phrase('the {field} {text} has lost a letter, where the � is', { field, text: shown(text) })
   if (wholeName.test(text)) return null
   const given = { field, max: nameLengthMax, got: shown(written) }
-  return say('the {field} must be 1..{max} characters without control characters, got {got}', given)
+  return phrase('the {field} must be 1..{max} characters without control characters, got {got}', given)
 }
 
-const decimalWords = [say('no decimals'), say('one decimal'), say('two decimals'), say('three decimals')]
+const decimalWords = [phrase('no decimals'), phrase('one decimal'), phrase('two decimals'), phrase('three decimals')]
 
 function priceMistake(price: unknown, decimals: number): string | null {
-  if (price === undefined) return say('the {field} is missing', { field: fieldNames.price })
+  if (price === undefined) return phrase('the {field} is missing', { field: fieldNames.price })
   // The `toFixed` comparison rejects a price with more decimals than the currency has.
   const isPrice = typeof price === 'number' && price >= 0 && price <= priceMax && Number(price.toFixed(decimals)) === price
   const given = { max: priceMax, decimals: decimalWords[decimals], got: shown(price) }
-  return isPrice ? null : say('the price must be a number 0..{max} with at most {decimals}, got {got}', given)
+  return isPrice ? null : phrase('the price must be a number 0..{max} with at most {decimals}, got {got}', given)
 }
 
 function countMistake(field: string, count: unknown, min: number): string | null {
   const isCount = Number.isInteger(count) && (count as number) >= min && (count as number) <= quantityMax
   if (count === undefined || isCount) return null
-  return say('the {field} must be a whole number {min}..{max}, got {got}', { field, min, max: quantityMax, got: shown(count) })
+  return phrase('the {field} must be a whole number {min}..{max}, got {got}', { field, min, max: quantityMax, got: shown(count) })
 }
 
 /** How many mistakes or products one message shows. */
@@ -97,7 +97,7 @@ const valueLengthMax = 60
 /** Returns a text with one line for each mistake. After `shownMax` mistakes, it only says how many more there are. */
 export function belowEachOther(mistakes: readonly string[]): string {
   const more = mistakes.length - shownMax
-  return [...mistakes.slice(0, shownMax), ...(more > 0 ? [say('and {more} more', { more })] : [])].join('\n  ')
+  return [...mistakes.slice(0, shownMax), ...(more > 0 ? [phrase('and {more} more', { more })] : [])].join('\n  ')
 }
 
 /** Formats a value as shortened JSON for a message. Escapes control characters, which a terminal would interpret. */
@@ -120,7 +120,7 @@ function textOf(value: unknown): string {
 /** Joins the first ten items with commas, and adds "and N more" for the rest. */
 export function listed(things: readonly string[]): string {
   const more = things.length - shownMax
-  return things.slice(0, shownMax).join(', ') + (more > 0 ? ` ${say('and {more} more', { more })}` : '')
+  return things.slice(0, shownMax).join(', ') + (more > 0 ? ` ${phrase('and {more} more', { more })}` : '')
 }
 
 export type Remark = readonly [kind: string, thing: string]

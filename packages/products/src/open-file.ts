@@ -1,7 +1,7 @@
 import { type UnzipFileInfo, unzipSync, zipSync } from 'fflate'
 import readWorkbook from 'read-excel-file/universal'
 import { csvSheets, type Sheet } from './csv.ts'
-import { say } from './say.ts'
+import { phrase } from './phrase.ts'
 
 /** The largest size of an unpacked workbook. A list of 100,000 products with many columns is smaller. */
 const unpackedBytesMax = 256 * 1024 * 1024
@@ -41,9 +41,9 @@ export interface OpenedFile {
 export async function openProductFile(bytes: Uint8Array, fileName: string, decimals = 2): Promise<OpenedFile> {
   const start = String.fromCharCode(...bytes.subarray(0, 4))
   if (start === 'PK\x03\x04') return { sheets: await workbookSheets(bytes, decimals), list: null, isGuessed: false }
-  if (start === '\xd0\xcf\x11\xe0') throw new Error(say('it is a workbook of Excel before 2007: save it as .xlsx'))
+  if (start === '\xd0\xcf\x11\xe0') throw new Error(phrase('it is a workbook of Excel before 2007: save it as .xlsx'))
   const { text, isGuessed } = decodeText(bytes)
-  if (text.trim() === '') throw new Error(say('it is empty'))
+  if (text.trim() === '') throw new Error(phrase('it is empty'))
   const isJSON = /\.json$/i.test(fileName) || /^\s*[[{]/.test(text)
   return isJSON ? { sheets: [], list: parseJSON(text), isGuessed } : { sheets: csvSheets(text), list: null, isGuessed }
 }
@@ -67,7 +67,7 @@ function decodeText(bytes: Uint8Array): { text: string; isGuessed: boolean } {
     const line = text.split(/\r\n|\r|\n/).findIndex(line => implausible.some(pattern => pattern.test(line)))
     if (line === -1) return { text, isGuessed: true }
     throw new Error(
-      say('line {line} has letters that are not UTF-8: save it as UTF-8, in Excel as "CSV UTF-8"', { line: line + 1 }),
+      phrase('line {line} has letters that are not UTF-8: save it as UTF-8, in Excel as "CSV UTF-8"', { line: line + 1 }),
     )
   }
 }
@@ -97,7 +97,7 @@ async function workbookSheets(bytes: Uint8Array, decimals: number): Promise<Shee
       priceAt: (row, column) => textOf(rounded(data[row]?.[column], decimals)),
     }))
   } catch (error) {
-    throw new Error(say('its workbook cannot be read: {why}: save it once more, or as CSV', { why: (error as Error).message }))
+    throw new Error(phrase('its workbook cannot be read: {why}: save it once more, or as CSV', { why: (error as Error).message }))
   }
 }
 
@@ -107,7 +107,7 @@ function unpack(bytes: Uint8Array): Record<string, Uint8Array> {
   const filter = ({ name, originalSize }: UnzipFileInfo) => {
     if (!/\.(?:xml|rels)$/i.test(name)) return false
     size += originalSize
-    if (size > unpackedBytesMax) throw new Error(say('it unpacks to more than {max} MiB', { max: unpackedBytesMax / 2 ** 20 }))
+    if (size > unpackedBytesMax) throw new Error(phrase('it unpacks to more than {max} MiB', { max: unpackedBytesMax / 2 ** 20 }))
     return true
   }
   const parts: Record<string, Uint8Array> = unzipSync(bytes, { filter })
@@ -126,8 +126,8 @@ function filledRows(sheet: Uint8Array): Uint8Array {
     rows = Math.max(rows, Number(row))
     columns = Math.max(columns, column)
   }
-  if (rows * columns > cellsMax) throw new Error(say('a cell stands far from all others, at {last}: delete it', { last }))
-  if (rows > rowsMax) throw new Error(say('it has {rows} rows, and may have {rowsMax}', { rows, rowsMax }))
+  if (rows * columns > cellsMax) throw new Error(phrase('a cell stands far from all others, at {last}: delete it', { last }))
+  if (rows > rowsMax) throw new Error(phrase('it has {rows} rows, and may have {rowsMax}', { rows, rowsMax }))
   return new TextEncoder().encode(text)
 }
 

@@ -3,8 +3,8 @@ import { listedProductsMax } from '@bazaar/contract/limits'
 import { type FileColumn, type RememberedColumns, type ToldColumns, UnreadableProducts } from './columns.ts'
 import { belowEachOther, checkProducts, type Draft, type FileProduct, shown } from './draft.ts'
 import type { OpenedFile } from './open-file.ts'
+import { phrase } from './phrase.ts'
 import { isForOtherShop } from './product-sheet.ts'
-import { say } from './say.ts'
 import { findTable } from './table.ts'
 import { draftsOf } from './table-drafts.ts'
 
@@ -37,7 +37,7 @@ export function readProducts({ sheets, list, isGuessed }: OpenedFile, options: R
     const table = sheets.length === 0 ? null : findTable(sheets, told, remembered)
     columns = table?.fileColumns ?? []
     const { drafts, remarks } = table === null ? { drafts: listDrafts(list), remarks: [] } : draftsOf(table, today, decimals)
-    if (drafts.length === 0) throw new Error(say('it has no products'))
+    if (drafts.length === 0) throw new Error(phrase('it has no products'))
     const { products: others, mistakes } = checkProducts(drafts, decimals)
     if (mistakes.length > 0) {
       throw new UnreadableProducts(belowEachOther(mistakes), { columns, others, rows: drafts.length - others.length })
@@ -45,7 +45,7 @@ export function readProducts({ sheets, list, isGuessed }: OpenedFile, options: R
     const accented = others.map(({ name, title = name }) => title).find(text => /[^\0-\x7f]/.test(text))
     if (isGuessed && accented !== undefined) {
       const title = shown(accented)
-      remarks.push(say('read as windows-1252, so that one is {title}: if that is wrong, save the file as UTF-8', { title }))
+      remarks.push(phrase('read as windows-1252, so that one is {title}: if that is wrong, save the file as UTF-8', { title }))
     }
     const has = (field: 'title' | 'quantity' | 'available') => (table?.columns[field].length ?? 1) > 0
     const isPriceList = !has('title') && !has('quantity') && !has('available')
@@ -58,16 +58,17 @@ export function readProducts({ sheets, list, isGuessed }: OpenedFile, options: R
 
 function listDrafts(list: unknown): Draft[] {
   const example = '[{"name":"Tux","price":25.99,"quantity":3}]'
-  if (!Array.isArray(list)) throw new Error(say('it must be a list such as {example}, got {got}', { example, got: shown(list) }))
+  if (!Array.isArray(list))
+    throw new Error(phrase('it must be a list such as {example}, got {got}', { example, got: shown(list) }))
   if (list.length > listedProductsMax) {
-    throw new Error(say('it has {all} products, and a shop takes {max}', { all: list.length, max: listedProductsMax }))
+    throw new Error(phrase('it has {all} products, and a shop takes {max}', { all: list.length, max: listedProductsMax }))
   }
   return list.map((item: unknown, at): Draft => {
     const fields: Record<string, unknown> = typeof item === 'object' ? { ...item } : {}
     const { name, title, price, quantity, perCustomer, ...others } = fields
     const [other] = Object.keys(others)
     const fault =
-      other === undefined ? null : say('{other} is none of name, title, price, quantity, perCustomer', { other: shown(other) })
-    return { place: say('product {number}', { number: at + 1 }), fault, name, title, price, quantity, perCustomer }
+      other === undefined ? null : phrase('{other} is none of name, title, price, quantity, perCustomer', { other: shown(other) })
+    return { place: phrase('product {number}', { number: at + 1 }), fault, name, title, price, quantity, perCustomer }
   })
 }

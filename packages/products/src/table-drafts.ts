@@ -2,7 +2,7 @@ import { listedProductsMax } from '@bazaar/contract/limits'
 import { type DecimalMark, readAmount } from './amount.ts'
 import { howToTell } from './columns.ts'
 import { type Draft, type Remark, remarkLines, shown, Unreadable } from './draft.ts'
-import { fieldNames, say } from './say.ts'
+import { fieldNames, phrase } from './phrase.ts'
 import type { ProductRow, ProductTable } from './table.ts'
 
 /** Matches the name of a totals row at the end of a table, in several languages. */
@@ -25,7 +25,7 @@ const shortened = /^\d(?:[.,]\d+)?E\+?\d+$/i
 export function draftsOf(table: ProductTable, today: string, decimals: number): { drafts: Draft[]; remarks: string[] } {
   const { columns, fileColumns, told } = table
   const unused = fileColumns.filter(({ meaning }) => meaning === 'not used')
-  const remarks = unused.map(({ heading }): Remark => [say('not used'), shown(heading)])
+  const remarks = unused.map(({ heading }): Remark => [phrase('not used'), shown(heading)])
   const leftOut: Remark[] = []
   const products = productsOf(table, leftOut)
   const fileMark = decimalMarkOf(products)
@@ -36,13 +36,13 @@ export function draftsOf(table: ProductTable, today: string, decimals: number): 
     const hasChoices = row.all('choices').some(text => text !== '')
     const sku = hasChoices ? '' : row.text('sku')
     const name = sku || title
-    if (hasChoices) remarks.push([say('one product, since the file has no stock for each of its variations'), shown(name)])
-    const cure = say('make its column wider, or format it as text, and save the file again')
-    const lost = () => say('the number {sku} has lost its last digits: {cure}', { sku: shown(sku), cure })
+    if (hasChoices) remarks.push([phrase('one product, since the file has no stock for each of its variations'), shown(name)])
+    const cure = phrase('make its column wider, or format it as text, and save the file again')
+    const lost = () => phrase('the number {sku} has lost its last digits: {cure}', { sku: shown(sku), cure })
     const price = priceOf(row)
     const limit = row.text('perCustomer')
     return {
-      place: say('row {row}', { row: row.row }),
+      place: phrase('row {row}', { row: row.row }),
       fault: row.fault,
       name: shortened.test(sku) ? new Unreadable(lost()) : name,
       title: sku === '' || title === sku || title === '' ? undefined : title,
@@ -60,17 +60,17 @@ export function draftsOf(table: ProductTable, today: string, decimals: number): 
     if (sale === '' || offer === 0 || (regular !== '' && offer >= price)) return inOneCurrency(row, regular)
     if (columns.saleStarts.length + columns.saleEnds.length === 0 && !told.has('salePrice')) {
       const heading = fileColumns.find(({ meaning }) => meaning === 'sale price')?.heading ?? ''
-      const reason = say('the column {heading} has prices of a sale, and none is known to have its days', {
+      const reason = phrase('the column {heading} has prices of a sale, and none is known to have its days', {
         heading: shown(heading),
       })
-      throw new Error(say('{reason}: {cure} if the sale is on', { reason, cure: howToTell(heading, 'sale price') }))
+      throw new Error(phrase('{reason}: {cure} if the sale is on', { reason, cure: howToTell(heading, 'sale price') }))
     }
     const [starts = '', ends = row.text('saleEnds')] = row.text('saleStarts').split(/\/(?=\d{4}-)/)
     const day = [starts, ends].find(date => date !== '' && !/^\d{4}-\d\d-\d\d/.test(date))
     if (day !== undefined)
-      return new Unreadable(say('the day {day} of its sale must be written as {today}', { day: shown(day), today }))
+      return new Unreadable(phrase('the day {day} of its sale must be written as {today}', { day: shown(day), today }))
     if (starts.slice(0, 10) > today || (ends !== '' && ends.slice(0, 10) < today)) return inOneCurrency(row, regular)
-    remarks.push([say('their price is that of a sale'), shown(row.text('title') || row.text('sku'))])
+    remarks.push([phrase('their price is that of a sale'), shown(row.text('title') || row.text('sku'))])
     return inOneCurrency(row, sale)
   }
 
@@ -80,7 +80,7 @@ export function draftsOf(table: ProductTable, today: string, decimals: number): 
     currency ||= sign
     if (sign === '' || sign === currency) return text
     return new Unreadable(
-      say('the price {price} is not in {currency}, as others are: a shop has one currency', { price: shown(text), currency }),
+      phrase('the price {price} is not in {currency}, as others are: a shop has one currency', { price: shown(text), currency }),
     )
   }
 
@@ -94,34 +94,34 @@ export function draftsOf(table: ProductTable, today: string, decimals: number): 
       // An empty quantity is an error in a hand-made list. In another shop's export it is fine, unless Shopify tracks the stock.
       const isExport = [columns.available, columns.group, columns.variant, columns.type].some(each => each.length > 0)
       if (!isExport || available === 'shopify')
-        return new Unreadable(say('the {field} is missing', { field: fieldNames.quantity }))
-      remarks.push([say('without a stock in the file'), shown(name)])
+        return new Unreadable(phrase('the {field} is missing', { field: fieldNames.quantity }))
+      remarks.push([phrase('without a stock in the file'), shown(name)])
       return undefined
     }
     if (texts.includes('parent')) {
-      return new Unreadable(say('its stock is shared with other variations of the product: give each its own'))
+      return new Unreadable(phrase('its stock is shared with other variations of the product: give each its own'))
     }
     const units = texts.map(text => numberOf('quantity', text))
     const unreadable = units.find(value => value instanceof Unreadable)
     if (unreadable !== undefined) return unreadable
     const sum = (units as number[]).reduce((sum, value) => sum + value, 0)
     if (sum >= 0) return sum
-    remarks.push([say('more of them were ordered than were there, so they begin with none'), shown(name)])
+    remarks.push([phrase('more of them were ordered than were there, so they begin with none'), shown(name)])
     return 0
   }
 
   function numberOf(field: 'price' | 'quantity' | 'perCustomer', text: string): number | Unreadable {
     const given = { field: fieldNames[field], text: shown(text) }
-    if (text === '') return new Unreadable(say('the {field} is missing', given))
+    if (text === '') return new Unreadable(phrase('the {field} is missing', given))
     const amount = readAmount(text, fileMark)
     if (amount === null || (field !== 'price' && amount.currency !== '')) {
-      return new Unreadable(say('the {field} {text} is not a number', given))
+      return new Unreadable(phrase('the {field} {text} is not a number', given))
     }
     const cure =
-      field === 'price' ? say('write it with two decimals, such as 1234.00') : say('write it in digits alone, such as 1234')
+      field === 'price' ? phrase('write it with two decimals, such as 1234.00') : phrase('write it in digits alone, such as 1234')
     // In a currency with three decimals, such as the dinar, the separator in `1.275` is a decimal point.
     if (amount.value === null && field === 'price' && decimals === 3) return Number(text.replace(',', '.').replace(/[^\d.]/g, ''))
-    return amount.value ?? new Unreadable(say('the {field} {text} can be read in two ways: {cure}', { ...given, cure }))
+    return amount.value ?? new Unreadable(phrase('the {field} {text} can be read in two ways: {cure}', { ...given, cure }))
   }
 }
 
@@ -141,18 +141,18 @@ function productsOf({ rows, columns }: ProductTable, leftOut: Remark[]): { row: 
     const title = titleOf(row, first)
     const published = row.all('published').map((text, at) => text || first.all('published')[at])
     if (published.some(isUnpublished) || yes.test(row.text('archived'))) {
-      leftOut.push([say('left out, since they are not for sale there'), shown(row.text('sku') || title)])
+      leftOut.push([phrase('left out, since they are not for sale there'), shown(row.text('sku') || title)])
       continue
     }
     const isEnabled = row.text('enabled') !== '0'
     if (isEnabled === Number(row.text('quantity')) > 0) isEnabledKnown = true
     found.push({ row, title, isEnabled })
     if (found.length > listedProductsMax)
-      throw new Error(say('it has more than {max} products, which is what a shop takes', { max: listedProductsMax }))
+      throw new Error(phrase('it has more than {max} products, which is what a shop takes', { max: listedProductsMax }))
   }
   if (columns.enabled.length === 0 || !isEnabledKnown) return found
   for (const { row, title, isEnabled } of found)
-    if (!isEnabled) leftOut.push([say('left out, since they are not for sale there'), shown(row.text('sku') || title)])
+    if (!isEnabled) leftOut.push([phrase('left out, since they are not for sale there'), shown(row.text('sku') || title)])
   return found.filter(({ isEnabled }) => isEnabled)
 }
 
@@ -188,6 +188,6 @@ function withoutSum(drafts: readonly Draft[]): Draft[] {
     return Math.abs(sum - Number(last[field])) < 0.005
   }
   if (!isSum('price') && !isSum('quantity')) return [...drafts]
-  const name = new Unreadable(say('{name} seems to be the sum of the rows above it: remove it', { name: shown(last.name) }))
+  const name = new Unreadable(phrase('{name} seems to be the sum of the rows above it: remove it', { name: shown(last.name) }))
   return [...drafts.slice(0, -1), { ...last, name }]
 }

@@ -13,7 +13,7 @@ import {
 import { fromText, type Sheet, withoutHTMLSigns } from './csv.ts'
 import { listed, shown } from './draft.ts'
 import type { Field } from './exporters.ts'
-import { fieldNames, say } from './say.ts'
+import { fieldNames, phrase } from './phrase.ts'
 
 /** How many rows are searched for the headings. Above them, a table may have a title and a date. */
 const rowsAboveMax = 100
@@ -38,7 +38,7 @@ export interface ProductRow {
 /** Finds the first table with names and prices. If there is none, throws an error that says what the closest table lacks. */
 export function findTable(sheets: readonly Sheet[], told: ToldColumns, remembered: RememberedColumns): ProductTable {
   let refusal: unknown = null
-  const none = say('no row has the headings of a table of products: name, price and quantity')
+  const none = phrase('no row has the headings of a table of products: name, price and quantity')
   let nearest = { score: 0, error: new UnreadableProducts(none, {}) }
   for (const sheet of sheets) {
     try {
@@ -58,7 +58,7 @@ export function findTable(sheets: readonly Sheet[], told: ToldColumns, remembere
         const unused = fileColumns.filter(({ meaning }) => meaning === 'not used').map(({ heading }) => heading)
         const given = { row: at + 1, field: fieldNames[missing], unused: listed(unused.map(shown)) }
         const cure = howToTell(unused[0] ?? '', missing)
-        const message = say('row {row}: none of its columns is known to be the {field}: {unused}; {cure}', { ...given, cure })
+        const message = phrase('row {row}: none of its columns is known to be the {field}: {unused}; {cure}', { ...given, cure })
         nearest = { score, error: new UnreadableProducts(message, { columns: fileColumns }) }
       }
     } catch (error) {
@@ -96,14 +96,14 @@ function* rowsOf(
     const all = (field: Field) => headings.columns[field].map(column => withoutHTMLSigns(fromText(cellOf(field, column) ?? '')))
     const row = { row: index + 1, fault: null, all, text: (field: Field) => all(field)[0] ?? '' }
     if (index < headings.at) {
-      if (isProduct(row)) yield { ...row, fault: say('it stands above the headings of row {row}', { row: headings.at + 1 }) }
+      if (isProduct(row)) yield { ...row, fault: phrase('it stands above the headings of row {row}', { row: headings.at + 1 }) }
       continue
     }
     // Finds a value in a column without a heading. This happens when an unquoted comma splits a value and shifts the rest.
     const stray = cells.find((cell, column) => cell !== '' && (headings.texts[column] ?? '') === '')
     const quotes =
-      separator === null ? '' : say(', or write a value that has {separator} in it in quotes', { separator: shown(separator) })
-    const fault = say('{stray} has no heading above it: give the column one', { stray: shown(stray) }) + quotes
+      separator === null ? '' : phrase(', or write a value that has {separator} in it in quotes', { separator: shown(separator) })
+    const fault = phrase('{stray} has no heading above it: give the column one', { stray: shown(stray) }) + quotes
     yield stray === undefined ? row : { ...row, fault }
   }
 }

@@ -1,5 +1,5 @@
 /** The functions that settle a waiting caller's promise. */
-export interface Caller<Answer> {
+export interface Waiter<Answer> {
   readonly resolve: (answer: Answer) => void
   readonly reject: (error: Error) => void
 }
@@ -7,17 +7,17 @@ export interface Caller<Answer> {
 /** The pending calls of `propose` and `barrier`. Each call resolves once the log entries that it waits for are applied. */
 export class WaitingCallers {
   /** The proposals whose entries are in the leader's log, oldest first, each with the index of its first and its last entry. */
-  readonly #proposals: { caller: Caller<number>; first: number; last: number }[] = []
+  readonly #proposals: { caller: Waiter<number>; first: number; last: number }[] = []
   /** Pending reads by id. Each waits until entry `index` is applied; `index` is Infinity until the leader is confirmed. */
-  readonly #reads = new Map<number, { caller: Caller<void>; index: number }>()
+  readonly #reads = new Map<number, { caller: Waiter<void>; index: number }>()
   #lastReadId = 0
 
-  addProposal(caller: Caller<number>, first: number, last: number): void {
+  addProposal(caller: Waiter<number>, first: number, last: number): void {
     this.#proposals.push({ caller, first, last })
   }
 
   /** Returns the id of the new read. */
-  addRead(caller: Caller<void>): number {
+  addRead(caller: Waiter<void>): number {
     this.#reads.set(++this.#lastReadId, { caller, index: Number.POSITIVE_INFINITY })
     return this.#lastReadId
   }

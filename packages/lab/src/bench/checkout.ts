@@ -4,7 +4,7 @@ import { withCleanUp } from '../workload/clean-up.ts'
 import type { HttpConnection } from '../workload/http-connection.ts'
 import { opened } from '../workload/own-cluster.ts'
 import { Recorder } from '../workload/statistics.ts'
-import { bodyOf, startMeasuredShop, Turns } from './meter.ts'
+import { bodyOf, Rounds, startMeasuredShop } from './meter.ts'
 import { type Report, reportOf, timesTable } from './report.ts'
 
 const connections = 64
@@ -28,7 +28,7 @@ export function runCheckout(seconds: number): Promise<Report> {
       hold.record(heldAt - startedAt)
       pay.record(performance.now() - heldAt)
     }
-    const turns = new Turns()
+    const turns = new Rounds()
     const plain = turns.add(shop.orders(connections, products))
     const both = turns.add(shop.load(connections, checkOut))
     await turns.measure(seconds, [hold, pay])

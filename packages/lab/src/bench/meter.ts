@@ -64,7 +64,7 @@ const sliceMsMax = 1000
 const warmUpMsMax = 2000
 
 /** Runs several benchmark loads in short alternating time slices, so that a slow moment of the machine affects all alike. */
-export class Turns {
+export class Rounds {
   readonly #figures = new Map<Meter, Measured>()
 
   /** Registers a load. Returns an object that `measure` later fills with the load's results. */
@@ -126,11 +126,11 @@ export async function startMeasuredShop(options: TestShop, cleanUp: CleanUp) {
   const pids = (await cluster.status()).processes.flatMap(({ pid }) => pid ?? [])
   const checkout = httpCheckout(cluster.url, cluster.adminToken)
   const products = (await checkout.products()).map(({ name }) => name)
-  const countOrders = async () => (await statusOf(cluster, await cluster.leader())).orders
+  const countOrders = async () => (await replicaStatus(cluster, await cluster.leader())).orders
   return { ...measuredServer(cluster.url, pids), cluster, checkout, products, countOrders }
 }
 
-export function statusOf(cluster: Cluster, name: string): Promise<OrderStatus> {
+export function replicaStatus(cluster: Cluster, name: string): Promise<OrderStatus> {
   const replica = new OrderClient(socketPath(cluster.data, name))
   return replica.status().finally(() => replica.close())
 }

@@ -8,7 +8,7 @@ import { outerUrl, ownUrl } from '../live.ts'
 import { close } from '../route.ts'
 import { say } from '../say.ts'
 import { Choice, type Fields, Form } from '../ui/form.tsx'
-import { Button, Notice, TextField } from '../ui/parts.tsx'
+import { Banner, Button, TextField } from '../ui/parts.tsx'
 import { QrCode } from '../ui/qr-code.tsx'
 import { Panel } from '../ui/work.tsx'
 
@@ -103,7 +103,7 @@ export function Copy({ text, children }: { text: string; children?: ComponentChi
 }
 
 export const OnlyHere = () => (
-  <Notice more={say('Only this computer reaches the shop. Start it with <code>--host 0.0.0.0</code>, and others do, too.')} />
+  <Banner more={say('Only this computer reaches the shop. Start it with <code>--host 0.0.0.0</code>, and others do, too.')} />
 )
 
 function ShownOnce({ name, text, isLink }: Key) {
@@ -153,7 +153,7 @@ export function TokenPanel({ token: { name, lastUsed, isPerson } }: { token: Nam
       <Form class="cut" onSend={() => remove(path, 'TOKEN_NOT_FOUND').then(close)}>
         {isRemoving ? (
           <>
-            <Notice head={say('Remove {name}?', { name })} more={<span class="quiet">{outcome}</span>} />
+            <Banner head={say('Remove {name}?', { name })} more={<span class="quiet">{outcome}</span>} />
             <div class="row">
               <Button type="submit" class="main" label={say('Remove {name}', { name })} />
               <Button onClick={() => setRemoving(false)} label={say('Keep it')} />

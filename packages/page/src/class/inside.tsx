@@ -3,7 +3,7 @@ import { signal } from '@preact/signals'
 import type { ComponentChildren } from 'preact'
 import { attempt, ShopRefusal } from '../api.ts'
 import { Button } from '../ui/parts.tsx'
-import { letterOf, titleOf } from './lesson.ts'
+import { letterOf, shownTitle } from './lesson.ts'
 
 /** What the page that the teacher projects shows of the replicas: nothing, their orders, or a step of the last election. */
 export const looksAt = signal<'nothing' | 'orders' | number>('nothing')
@@ -37,7 +37,7 @@ export function Inside({ state: { leader, replicas, recent } }: { state: ClassSt
               .filter(({ number }) => number <= orders)
               .map(({ number, name }) => (
                 <li key={number} class={number > safe ? 'written' : ''}>
-                  {number} · {titleOf(name)}
+                  {number} · {shownTitle(name)}
                 </li>
               ))}
           </ol>

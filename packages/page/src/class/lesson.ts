@@ -6,7 +6,7 @@ import { ofBrowser, setIn, token } from '../storage.ts'
 
 export const lesson = signal<ClassState | null>(null)
 export const goods = signal<ReadonlyMap<string, Product>>(new Map())
-export const titleOf = (name: string): string => goods.value.get(name)?.title ?? name
+export const shownTitle = (name: string): string => goods.value.get(name)?.title ?? name
 export const isInSight = signal(false)
 
 /**

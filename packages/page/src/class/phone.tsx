@@ -1,7 +1,19 @@
 import { useEffect, useState } from 'preact/hooks'
 import { attempt } from '../api.ts'
 import { Button } from '../ui/parts.tsx'
-import { buyOne, faultIn, goods, isChecking, isInSight, lastCheck, lesson, letterOf, memory, noSale, titleOf } from './lesson.ts'
+import {
+  buyOne,
+  faultIn,
+  goods,
+  isChecking,
+  isInSight,
+  lastCheck,
+  lesson,
+  letterOf,
+  memory,
+  noSale,
+  shownTitle,
+} from './lesson.ts'
 
 /** After how many ms without an answer the phone says that nobody knows yet whether the order went through */
 const patienceMs = 700
@@ -47,7 +59,7 @@ function Shelf({ without }: { without?: string }) {
         .filter(({ name }) => name !== without)
         .map(({ name, quantity }) => (
           <Button key={name} disabled={quantity === 0} onClick={() => buyOne(name)}>
-            {titleOf(name)} <span>{quantity} left</span>
+            {shownTitle(name)} <span>{quantity} left</span>
           </Button>
         ))}
     </div>
@@ -60,12 +72,12 @@ function Asking({ name }: { name: string }) {
     const timer = setTimeout(() => setLong(true), patienceMs)
     return () => clearTimeout(timer)
   }, [])
-  if (!isLong) return <h1>One {titleOf(name)}…</h1>
+  if (!isLong) return <h1>One {shownTitle(name)}…</h1>
   return (
     <>
       <h1>We do not know yet whether this went through.</h1>
       <p>Asking…</p>
-      <p class="quiet">You need not tap again. However often we ask, you get one {titleOf(name)}.</p>
+      <p class="quiet">You need not tap again. However often we ask, you get one {shownTitle(name)}.</p>
     </>
   )
 }
@@ -90,18 +102,18 @@ function Safe({ onChoose }: { onChoose: () => void }) {
         <>
           <h1 class="safe">Order {number} is safe.</h1>
           <p>
-            One {titleOf(name)}. {proofOf(number)}
+            One {shownTitle(name)}. {proofOf(number)}
           </p>
         </>
       )}
       <Button class="main" disabled={left === 0} onClick={() => void buyOne(name)}>
-        Buy another {titleOf(name)} <span>{left} left</span>
+        Buy another {shownTitle(name)} <span>{left} left</span>
       </Button>
       <Button onClick={onChoose} label="Buy something else" />
       <ul>
         {orders.slice(0, listedMax).map(order => (
           <li key={order.number}>
-            Order {order.number}, {titleOf(order.name)} {state}
+            Order {order.number}, {shownTitle(order.name)} {state}
           </li>
         ))}
         {others > 0 && (
@@ -144,7 +156,7 @@ function Turn() {
 
 const Refused = ({ name, isSoldOut }: { name: string; isSoldOut: boolean }) => (
   <>
-    <h1>{isSoldOut ? `The last ${titleOf(name)} is sold.` : 'The shop said no.'}</h1>
+    <h1>{isSoldOut ? `The last ${shownTitle(name)} is sold.` : 'The shop said no.'}</h1>
     <p>{isSoldOut && 'Somebody was faster. '}Nothing was ordered for you.</p>
     <Shelf without={name} />
   </>

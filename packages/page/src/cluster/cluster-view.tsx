@@ -2,7 +2,7 @@ import type { ClusterStatus } from '@bazaar/client'
 import { useEffect } from 'preact/hooks'
 import { facts, hasOnlySamples, isOwner } from '../live.ts'
 import { say } from '../say.ts'
-import { Button, Notice, Top } from '../ui/parts.tsx'
+import { Banner, Button, Top } from '../ui/parts.tsx'
 import { count, duration } from '../words.ts'
 import { lastFault, refused, type SeenFault } from './faults.ts'
 import { isLoading, startLoad, stopLoad } from './load.ts'
@@ -32,7 +32,7 @@ export function ClusterView() {
           )}
         </p>
       )}
-      {refused.value && <Notice isAlert more={refused.value} />}
+      {refused.value && <Banner isAlert more={refused.value} />}
       <Processes seen={seen} />
       {hasOnlySamples.value && <Figures />}
     </>

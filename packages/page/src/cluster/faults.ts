@@ -1,5 +1,5 @@
 import { signal } from '@preact/signals'
-import { ask, attempt, refusalOf, sleep } from '../api.ts'
+import { ask, attempt, delay, refusalOf } from '../api.ts'
 import { setIn } from '../storage.ts'
 import { areAnsweredSince, isLoading, readBack, seen } from './load.ts'
 import { isOpen, lookAtStates, sight, states } from './observer.ts'
@@ -57,7 +57,7 @@ async function send(process: string, action: FaultAction): Promise<void> {
 async function follow(fault: SeenFault, doneMs: number): Promise<void> {
   const lostBefore = seen.lost
   const isBack = () => isOpen.value && (sight.value?.leader ?? null) !== null && areAnsweredSince(doneMs)
-  while (performance.now() - fault.atMs < watchedMs || !isBack()) await sleep(watchEveryMs)
+  while (performance.now() - fault.atMs < watchedMs || !isBack()) await delay(watchEveryMs)
   const { longestWaitMs } = seen
   const tell = (lost: number | null) => {
     const noticed = fault.noticed && { longestWaitMs, lost }
@@ -65,6 +65,6 @@ async function follow(fault: SeenFault, doneMs: number): Promise<void> {
   }
   tell(null)
   if (fault.noticed === null) return
-  while (await refusalOf(readBack)) await sleep(watchedMs)
+  while (await refusalOf(readBack)) await delay(watchedMs)
   tell(seen.lost - lostBefore)
 }

@@ -1,6 +1,6 @@
 import type { OrderDetails } from '@bazaar/contract'
 import { signal } from '@preact/signals'
-import { ask, callAll, newKey, refusalOf, sleep } from '../api.ts'
+import { ask, callAll, delay, newKey, refusalOf } from '../api.ts'
 import { products } from '../live.ts'
 
 /** How many clients of the test load buy at a time. A browser has six connections to a shop, and the page needs some. */
@@ -43,7 +43,7 @@ async function shop(client: number): Promise<void> {
     const [most] = [...products.value.values()].sort((one, other) => other.quantity - one.quantity)
     const isSold = most !== undefined && (await order(client, most.name, 'buy'))
     if (isSold) await order(client, most.name, 'sell')
-    else await sleep(pauseMs)
+    else await delay(pauseMs)
     if (unread.size >= unreadMax) await readBack()
   }
   answeredMs[client] = Number.POSITIVE_INFINITY

@@ -3,7 +3,7 @@ import { useEffect, useState } from 'preact/hooks'
 import { call, refusalOf, together } from '../api.ts'
 import { countriesIn } from '../online/countries.ts'
 import { say } from '../say.ts'
-import { Notice } from '../ui/parts.tsx'
+import { Banner } from '../ui/parts.tsx'
 import { dayName, dayOfShop, money } from '../words.ts'
 import { isOfStore } from './order.ts'
 
@@ -87,25 +87,25 @@ export function CustomerOf({ order }: { order: OrderDetails }) {
         </>
       )}
       {withdrawn !== undefined && order.state !== 'cancelled' && (
-        <Notice
+        <Banner
           head={say('The customer has withdrawn from the contract: {day}.', { day: dayName(dayOfShop(withdrawn)) })}
           more={afterWithdrawal}
         />
       )}
       {dispute !== undefined && (
-        <Notice
+        <Banner
           head={say('The customer’s bank takes the money back: {reason}.', { reason: dispute })}
           more={say('Answer at Stripe, and send nothing until that is settled.')}
         />
       )}
       {took !== undefined && (
-        <Notice
+        <Banner
           head={say('Stripe took {took}, and the order costs {total}.', { took, total: money(order.total) })}
           more={say('Compare the payment at Stripe, and give back what is too much.')}
         />
       )}
       {mail !== 'sent' && (
-        <Notice
+        <Banner
           head={say('The customer has no confirmation: {why}.', { why: mail })}
           more={say('Write to him yourself, and look at the account for e-mails in Online.')}
         />

@@ -8,7 +8,7 @@ import { taken, typedPrice } from '../products/edits.tsx'
 import { linkTo, route } from '../route.ts'
 import { say } from '../say.ts'
 import { type Fields, Form, RefusalNote } from '../ui/form.tsx'
-import { Button, Go, Lines, Notice, TextField } from '../ui/parts.tsx'
+import { Banner, Button, Go, Lines, TextField } from '../ui/parts.tsx'
 import { useAction } from '../ui/requests.ts'
 import { Panel } from '../ui/work.tsx'
 import { count, money, plain } from '../words.ts'
@@ -150,7 +150,7 @@ function GiveBack({ order, owed }: { order: OrderDetails; owed: number }) {
   const { payment } = order.data ?? {}
   const paid = payment === undefined ? '' : paidBy(payment)
   const how = isOfStore(order) ? say('Stripe pays it to the customer at once.') : `${paid} ${moneyIsElsewhere}`
-  return <Notice head={say('Give back {sum}.', { sum: money(owed) })} more={how} />
+  return <Banner head={say('Give back {sum}.', { sum: money(owed) })} more={how} />
 }
 
 /** Members of `data` that the panel does not list, because `CustomerOf` says them in words or only programs need them */

@@ -1,6 +1,6 @@
 import type { OrderDetails } from '@bazaar/contract'
 import { computed, signal } from '@preact/signals'
-import { call, callAll, type Part, refusalOf, sleep, together } from '../api.ts'
+import { call, callAll, delay, type Part, refusalOf, together } from '../api.ts'
 import { followEvents } from '../event-stream.ts'
 import { type OrderWord, owedOf, placeOf, questionOf, stateOf, unitsOf } from './order.ts'
 
@@ -121,7 +121,7 @@ export async function find(change: Partial<Query>, isTyping = false): Promise<vo
   query.value = wanted
   isLooking.value = true
   found.value = numbersOf([...orders.peek().values()].filter(fitting(wanted))).slice(0, pageLength)
-  if (isTyping) await sleep(pauseMs)
+  if (isTyping) await delay(pauseMs)
   if (wanted === query.peek()) await show()
 }
 

@@ -5,7 +5,7 @@ import { titleOf } from '../live.ts'
 import { linkTo } from '../route.ts'
 import { say } from '../say.ts'
 import { RefusalNote } from '../ui/form.tsx'
-import { Button, Done, Go, Notice } from '../ui/parts.tsx'
+import { Banner, Button, Done, Go } from '../ui/parts.tsx'
 import { useAction } from '../ui/requests.ts'
 import { useScanner } from '../ui/scanner.ts'
 import { count } from '../words.ts'
@@ -70,7 +70,7 @@ export function PackOne() {
 export const Missing = () =>
   [...missing.value].map(name => {
     const found = <Button class="bare" onClick={() => packing.findAgain(name)} label={say('It is there again')} />
-    return <Notice key={name} head={say('{product} is missing.', { product: titleOf(name) })} more={found} />
+    return <Banner key={name} head={say('{product} is missing.', { product: titleOf(name) })} more={found} />
   })
 
 /** Warnings for the packer: do not send the order, leave out a returned product, or a product is missing on the shelf */
@@ -91,7 +91,7 @@ export function LeftOut({ order }: { order: OrderDetails }) {
 export function Unmarked() {
   const given = { count: changed.value.length, numbers: changed.value.join(', ') }
   const head = say('{count} orders were not marked: {numbers}.', given)
-  return given.count > 0 && <Notice isAlert head={head} more={say('Look at them again.')} />
+  return given.count > 0 && <Banner isAlert head={head} more={say('Look at them again.')} />
 }
 
 function Packing({ order }: { order: OrderDetails }) {

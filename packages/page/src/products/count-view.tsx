@@ -8,7 +8,7 @@ import { go, linkTo } from '../route.ts'
 import { say } from '../say.ts'
 import { keptSignal, ofBrowser, setIn } from '../storage.ts'
 import { reasonsOf } from '../ui/form.tsx'
-import { Button, Go, Input, Lines, Notice, Search, Top, useFirst, WorkTable } from '../ui/parts.tsx'
+import { Banner, Button, Go, Input, Lines, Search, Top, useFirst, WorkTable } from '../ui/parts.tsx'
 import { useAction } from '../ui/requests.ts'
 import { useScanner } from '../ui/scanner.ts'
 import { count, plain, signed } from '../words.ts'
@@ -182,7 +182,7 @@ export function DifferencesView() {
         <Go to={linkTo('products', 'count')} label={say('Go on counting')} />
       </Top>
       {problems.map(problem => (
-        <Notice key={problem} isAlert head={say('Not saved.')} more={problem} />
+        <Banner key={problem} isAlert head={say('Not saved.')} more={problem} />
       ))}
       {wrong.length > 0 && (
         <Lines

@@ -17,7 +17,7 @@ import { go, linkTo, route } from '../route.ts'
 import { say } from '../say.ts'
 import { keptSignal, ofBrowser } from '../storage.ts'
 import { Choice, type Fields, Form, RefusalNote } from '../ui/form.tsx'
-import { Button, Go, Lines, Notice, Top } from '../ui/parts.tsx'
+import { Banner, Button, Go, Lines, Top } from '../ui/parts.tsx'
 import { useAction } from '../ui/requests.ts'
 import { count, decimals, plain, signed } from '../words.ts'
 import { countsOf, pathOf, saveCount, taken, typedPrice, typedUnits } from './edits.tsx'
@@ -206,7 +206,7 @@ function FileView({ file }: { file: Brought }) {
         <p>{say('These rows are left out. Correct them in the file, and drop it here again. Nothing is then done twice.')}</p>
       )}
       {[...problems, ...remarks].map(problem => (
-        <Notice key={problem} more={problem} />
+        <Banner key={problem} more={problem} />
       ))}
       <ColumnsTold columns={columns} file={file} />
       {changes.length > 0 && <Changes changes={changes} />}

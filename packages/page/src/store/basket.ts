@@ -1,5 +1,5 @@
 import { computed, signal } from '@preact/signals'
-import { attempt, isWorthRepeating, newKey, ShopRefusal, sleep } from '../api.ts'
+import { attempt, delay, isWorthRepeating, newKey, ShopRefusal } from '../api.ts'
 import { say } from '../say.ts'
 import { keptSignal, ofBrowser, storageKeyOf } from '../storage.ts'
 import { type Delivery, type Piece, pieces, readPieces, readStore, storeFacts } from './goods.ts'
@@ -112,7 +112,7 @@ async function openPage() {
     if (!(answer instanceof ShopRefusal)) return answer.data
     const isOver = isNo(answer) || answer.reason === 'TOO_MANY_REQUESTS' || performance.now() > deadline
     if (isOver) throw answer
-    await sleep(500 + 1000 * Math.random())
+    await delay(500 + 1000 * Math.random())
   }
 }
 

@@ -1,6 +1,6 @@
 import type { Extra, OrderDetails } from '@bazaar/contract'
 import { signal } from '@preact/signals'
-import { refusalOf, sleep } from '../api.ts'
+import { delay, refusalOf } from '../api.ts'
 import { dateLanguage, say } from '../say.ts'
 import { Go } from '../ui/parts.tsx'
 import { forgetPage, storeAddress, wish } from './basket.ts'
@@ -39,7 +39,7 @@ export async function followOrder(page: string): Promise<void> {
   while (!isUnknown.value) {
     isUnknown.value = !document.hidden && (await refusalOf(read))?.reason === 'ORDER_NOT_FOUND'
     const isWaiting = bought.value === null || (bought.value.state === 'unpaid' && !bought.value.isSlow)
-    await sleep(isWaiting ? pauses.unpaid : pauses.later)
+    await delay(isWaiting ? pauses.unpaid : pauses.later)
   }
 }
 

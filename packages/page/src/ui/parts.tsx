@@ -47,7 +47,7 @@ export const Top = ({ head, why, isNews = false, children }: TopProps) => (
 )
 
 /** Something that the user has to act on. Screen readers read an alert aloud as soon as it appears. */
-export const Notice = ({ head, more, isAlert }: Contents<'head' | 'more'> & { isAlert?: boolean }) => (
+export const Banner = ({ head, more, isAlert }: Contents<'head' | 'more'> & { isAlert?: boolean }) => (
   <p class="refused" role={isAlert ? 'alert' : undefined}>
     {head && <b>{head}</b>} {more}
   </p>

@@ -2,7 +2,7 @@ import { formatCount, formatMs, plural, progress, roundDeep, type Table, textTab
 import { type CleanUp, withCleanUp } from '../../workload/clean-up.ts'
 import { startServer } from '../baseline/bare-process.ts'
 import { describeMachine, machineLine, watchDisturbance } from '../machine.ts'
-import { type Measured, type MeasuredServer, startMeasuredShop, Turns } from '../meter.ts'
+import { type Measured, type MeasuredServer, Rounds, startMeasuredShop } from '../meter.ts'
 import { type Report, reportOf } from '../report.ts'
 import { PostgresServer } from './postgres-server.ts'
 
@@ -39,7 +39,7 @@ export function runAgainst(seconds: number) {
     const onPostgres = await startMeasuredShop({ database: single.url }, cleanUp)
     const usual = await startUsual(single, bazaar.products, cleanUp)
     const usualOnTwo = await startUsual(primary, bazaar.products, cleanUp)
-    const turns = new Turns()
+    const turns = new Rounds()
     const measured = loads.map(load => {
       const on = (server: MeasuredServer) => turns.add(server.orders(load.connections, bazaar.products.slice(0, load.products)))
       const onPools = (pools: typeof usual) =>

@@ -9,7 +9,7 @@ import { httpCheckout, orderOne, productPath } from '../../workload/shopper.ts'
 import type { BenchOptions } from '../bench-options.ts'
 import { type GrowthResult, growthFailures, growthFigures, growthParts } from '../growth/growth.ts'
 import { describeMachine, disturbanceNote, isDisturbed, machineLine, watchDisturbance } from '../machine.ts'
-import { bodyOf, type MeasuredServer, type MeasuredShop, Meter, measuredServer, startMeasuredShop, Turns } from '../meter.ts'
+import { bodyOf, type MeasuredServer, type MeasuredShop, Meter, measuredServer, Rounds, startMeasuredShop } from '../meter.ts'
 import { type Report, reportOf, timesTable } from '../report.ts'
 import { openRing } from './bare-parts.ts'
 import { startServer } from './bare-process.ts'
@@ -29,7 +29,7 @@ export function runLimits({ seconds, seed }: BenchOptions) {
     const bazaar = await startMeasuredShop({}, cleanUp)
     const bare = await startServer('baseline/bare-server', [], cleanUp)
     const chain = await startChain(bazaar.cluster.data, cleanUp)
-    const turns = new Turns()
+    const turns = new Rounds()
     const paths = bazaar.products.slice(0, cachedProducts).map(productPath)
     let sent = 0
     const lookups = (server: MeasuredServer) =>
@@ -92,7 +92,7 @@ const repeatedTogether = 101
 const line = Buffer.alloc(200, 'x')
 
 /** Adds benchmarks that call the leader directly or only write to its disk, to find out where an order's time goes. */
-async function probeLeader({ cluster, products, nextKey, ordered }: MeasuredShop, turns: Turns, cleanUp: CleanUp) {
+async function probeLeader({ cluster, products, nextKey, ordered }: MeasuredShop, turns: Rounds, cleanUp: CleanUp) {
   const leader = new OrderClient(socketPath(cluster.data, await cluster.leader()))
   cleanUp.add(() => leader.close())
   const probe = (work: () => unknown) => turns.add(new Meter([work]))

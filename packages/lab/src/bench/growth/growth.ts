@@ -7,7 +7,7 @@ import { startOwnCluster, untilDone } from '../../workload/own-cluster.ts'
 import { seededRandom } from '../../workload/seeded-random.ts'
 import type { BenchOptions } from '../bench-options.ts'
 import { disturbanceNote, isDisturbed, watchDisturbance } from '../machine.ts'
-import { bodyOf, type MeasuredShop, type Meter, measuredServer, startMeasuredShop, statusOf, Turns } from '../meter.ts'
+import { bodyOf, type MeasuredShop, type Meter, measuredServer, Rounds, replicaStatus, startMeasuredShop } from '../meter.ts'
 import { timesTable } from '../report.ts'
 
 export type GrowthResult = Awaited<ReturnType<typeof runGrowth>>
@@ -22,7 +22,7 @@ export function runGrowth({ preload: stored, seconds, seed }: BenchOptions) {
     const many = await startMeasuredShop({ preload: stored }, cleanUp)
     const none = await startMeasuredShop({}, cleanUp)
     const disturbance = watchDisturbance()
-    const turns = new Turns()
+    const turns = new Rounds()
     const orders = (shop: MeasuredShop) => turns.add(shop.orders(connections, shop.products))
     const order = { none: orders(none), many: orders(many) }
     const query = { none: turns.add(await queriesOn(none, 0, seed)), many: turns.add(await queriesOn(many, stored, seed)) }
@@ -75,7 +75,7 @@ const sliceMs = 50
 
 export async function measureRestart(cluster: Cluster, name: string): Promise<number> {
   progress.stage('a replica restarts', null)
-  const before = await statusOf(cluster, name)
+  const before = await replicaStatus(cluster, name)
   const startedAt = performance.now()
   await cluster.kill(name)
   await untilDone(() => missing(cluster, name, before.appliedIndex), restartTimeoutMs, restartPollMs)
@@ -87,7 +87,7 @@ export async function measureCatchUp(cluster: Cluster, name: string, load: Meter
   progress.stage('an empty replica copies all orders', null)
   await cluster.kill(name, { keepDown: true })
   rmSync(join(cluster.data, name), { recursive: true })
-  const { orders, lastIndex } = await statusOf(cluster, await cluster.leader())
+  const { orders, lastIndex } = await replicaStatus(cluster, await cluster.leader())
   const startedAt = performance.now()
   await cluster.start(name)
   await untilDone(() => load.slice(sliceMs).then(() => missing(cluster, name, lastIndex)), catchUpTimeoutMs, 0)
@@ -100,7 +100,7 @@ export async function measureCatchUp(cluster: Cluster, name: string, load: Meter
 }
 
 async function missing(cluster: Cluster, name: string, index: number): Promise<string | null> {
-  const applied = (await statusOf(cluster, name).catch(() => null))?.appliedIndex
+  const applied = (await replicaStatus(cluster, name).catch(() => null))?.appliedIndex
   return applied !== undefined && applied >= index ? null : `the replica is at index ${applied ?? 'unknown'} of ${index}`
 }
 

@@ -1,0 +1,21 @@
+/**
+ * Fills the `{name}` placeholders of a message for the owner. `sentence` must be a string literal, because the build of the web
+ * page replaces it with its translation. The command line prints it in English.
+ */
+export function phrase(sentence: string, values: Readonly<Record<string, unknown>> = {}): string {
+  return sentence.replaceAll(/\{(\w+)\}/g, (_, name) => String(values[name]))
+}
+
+/** The names of the product fields as they appear in messages. */
+export const fieldNames = {
+  name: phrase('name'),
+  sku: phrase('SKU'),
+  title: phrase('title'),
+  price: phrase('price'),
+  quantity: phrase('quantity'),
+  perCustomer: phrase('limit per customer'),
+  salePrice: phrase('sale price'),
+  saleStarts: phrase('first day of the sale'),
+  saleEnds: phrase('last day of the sale'),
+  variant: phrase('variant'),
+}
