@@ -112,7 +112,7 @@ export interface OrderFact {
  */
 const formatMarks: Readonly<Record<number, Pick<FormatFact, 'release' | 'key'>>> = {
   4: { release: '7007e95', key: 4 },
-  5: { key: null },
+  5: { release: '1bbf48c9', key: null },
 }
 
 /** The log entry that begins a new format of the log. From format 3 on, it also has the shop's time zone as an IANA name. */
