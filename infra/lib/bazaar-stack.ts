@@ -21,12 +21,12 @@ export class BazaarStack extends cdk.Stack {
       synthesizer: new cdk.LegacyStackSynthesizer(),
       env: settings.environment ?? undefined,
     })
-    // A missing repository is an error only with an AWS account. Without one, the template gets a `Repository` parameter.
+    // Deploying needs the URL of a git repository. Without an AWS account, a template parameter stands in for a missing URL.
     if (settings.repository === '' && settings.environment !== null) cdk.Annotations.of(this).addError(noRepository)
     const asked = { description: 'The address that the machine clones', allowedPattern: "https?://[^\\s'@]+" }
     const repository = settings.repository || new cdk.CfnParameter(this, 'Repository', asked).valueAsString
-    // A hash of the boot script, for the name of the wait condition. CloudFormation waits for the machine's success signal only
-    // if the wait condition is new, so each new script needs a new name.
+    // CloudFormation waits for the machine to report success only if its WaitCondition resource has a new name. So that name
+    // includes this hash of the boot script, which changes with the commit.
     const digest = createHash('sha256')
       .update(userData(settings, ofGeneration('', settings)))
       .digest('hex')
@@ -60,7 +60,7 @@ export class BazaarStack extends cdk.Stack {
     output('InstanceId', 'The machine', machine.instance.ref)
     output('DataVolumeId', 'The volume with the orders, which outlives the stack', volume.id)
     output('Commit', 'What runs', settings.commit)
-    // The next deployment reads these outputs (`continuationOf`).
+    // The next deployment reads the following stack outputs, to learn this deployment's settings.
     const { database, variables, generation, dataVolume } = settings
     if (database !== null) output('Database', 'The parameter with the address of the database that has the orders', database)
     if (variables.BAZAAR_ORDERS !== undefined) output('Orders', 'Who may order', variables.BAZAAR_ORDERS)

@@ -12,7 +12,7 @@ const anywhere = '0.0.0.0/0'
 /** `userData` is the script that the machine runs at its start. A new script makes AWS restart the machine, not replace it. */
 type MachineProps = Settings & { userData: string }
 
-/** Appends the machine's generation to a resource name, so that replacing a lost machine creates a new resource. */
+/** Gives a resource a new name ("Data2") after a lost machine is replaced, so that CloudFormation creates the resource again. */
 export const ofGeneration = (name: string, { generation }: Settings): string => (generation === 1 ? name : name + generation)
 
 /**
@@ -49,7 +49,8 @@ export class Machine extends Construct {
     )
     const target = { instanceId: this.instance.ref }
     this.address = new ec2.CfnEIP(this, 'Address', { domain: 'vpc', ...(props.database === null && target) })
-    // A separate resource attaches the IP address, so that a rollback does not try to attach it to a deleted machine.
+    // With a database, a lost machine can be replaced. A separate resource then attaches the IP address, so that rolling back
+    // a failed deployment does not try to attach the address to the lost machine.
     if (props.database !== null)
       new ec2.CfnEIPAssociation(this, ofGeneration('Association', props), {
         ...target,

@@ -9,9 +9,9 @@ type Surroundings = GitCheckout & Record<'account' | 'region', string | undefine
 const httpPort = 80
 const port = { ...shopSettings.port, help: `public port (${httpPort})`, usual: httpPort }
 const { cache, replicas, restock, orders, rateLimit, currency, cors, stock, timeZone } = shopSettings
-/** Settings that the shop on the machine gets as options of `bazaar deploy units`. */
+/** The settings that are passed to the shop on the machine as command-line options. */
 const asOptions = { port, cache, replicas, restock }
-/** Settings passed to the shop as environment variables, not options, because older commits ignore unknown variables. */
+/** The settings passed as environment variables, because an older shop ignores unknown variables but rejects unknown options. */
 const asVariables = { orders, rateLimit, currency, cors, stock, timeZone }
 const ofShop = { ...asOptions, ...asVariables }
 
@@ -114,9 +114,8 @@ export function settingsFrom(context: (key: string) => unknown, surroundings: Su
     cache,
     replicas,
     restock: read('restock'),
-    /** The other settings of the shop that somebody has chosen, as environment variables such as BAZAAR_CURRENCY. */
+    /** The environment variables for the shop, such as BAZAAR_CURRENCY. Includes only the settings that the user has given. */
     variables: Object.fromEntries(chosen.map(key => [variableName(key), String(read(key))])),
-    /** The IAM instance profile of the machine, needed for example for Session Manager. Null for none. */
     instanceProfile,
     /** The key pair that may log in with ssh, and the addresses from which it may. Null if nobody may log in. */
     ssh: keyPair === null || from === null ? null : { keyPair, from },

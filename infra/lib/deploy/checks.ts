@@ -21,7 +21,7 @@ export const checksOfWho: Record<string, Check> = {
   commit: async subject => checkCommit(await repositoryOf(subject), subject.settings.commit),
 }
 
-/** The checks that the machine can run this commit and AWS has what the machine needs. A check may rely on those before it. */
+/** Checks to run before a deployment: can the machine run this commit, and is the AWS account ready? Their order matters. */
 export const checksOfPlace: Record<string, Check> = {
   orders: checkOrders,
   'log format': async subject => {
@@ -73,7 +73,7 @@ async function checkInstanceType({ cloud, settings: { instanceType } }: Subject)
   throw new DeployError(`${cloud.region} does not offer ${instanceType}: try --instance-type t3.micro, or another --region`)
 }
 
-/** Checks that the account's quota allows one more Elastic IP. The quota for instances is not checked: EC2 does not report it. */
+/** Checks that the AWS account's quota allows one more Elastic IP address. */
 async function checkQuota({ cloud, settings, machine }: Subject): Promise<string> {
   if (machine !== null || (await cloud.outputs(settings.stackName)).Url !== undefined) return 'the stack has its address'
   const { AccountAttributes = [] } = await cloud.client.send(new ec2.DescribeAccountAttributesCommand({}))

@@ -77,7 +77,7 @@ export class Cloud {
       plainUrl,
       url: domain === '' ? plainUrl : `https://${domain}`,
       commit: tag('bazaar:commit'),
-      /** The id of the volume with the orders. */
+      /** The id of the EBS volume that stores the orders. */
       volume: instance.BlockDeviceMappings?.find(({ DeviceName }) => DeviceName === dataDevice)?.Ebs?.VolumeId ?? null,
     }
   }
@@ -121,7 +121,7 @@ export class Cloud {
     return VolumeId
   }
 
-  /** Returns the machine's console output. `isLatest` is false if EC2 only has the output from around the last start or stop. */
+  /** Returns the machine's console output. If `isLatest` is false, it covers only the minutes after the last start or stop. */
   async console({ id, state, type }: DeployedMachine) {
     const described = new ec2.DescribeInstanceTypesCommand({ InstanceTypes: [type as ec2._InstanceType] })
     const { InstanceTypes = [] } = state === 'running' ? await this.client.send(described) : {}

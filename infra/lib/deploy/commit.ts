@@ -25,7 +25,7 @@ export async function checkCommit(repository: Repository, commit: string): Promi
   return `${commit.slice(0, 12)} is in ${repository.address}`
 }
 
-/** Returns the newest log format that a commit can read. Fetches the commit with only the credentials that the machine has. */
+/** Fetches a commit, as the deployed machine would, and returns the newest version of the order log's format that it reads. */
 async function formatOfCommit(repository: Repository, commit: string): Promise<number> {
   const folder = mkdtempSync(join(tmpdir(), 'bazaar-fetch-'))
   try {
@@ -78,7 +78,7 @@ function withoutKeys(home: string): NodeJS.ProcessEnv {
   return { ...Object.fromEntries(kept), HOME: home, GIT_CONFIG_NOSYSTEM: '1', ...nobodyToAsk }
 }
 
-/** Checks that the new commit can read the shop's log format. If the shop is down, assumes its old commit's newest format. */
+/** Throws if the commit to deploy is too old to read the file format of the shop's existing order log. */
 export async function checkLogFormat(repository: Repository, commit: string, machine: DeployedMachine) {
   const { replicas } = await clusterAt(machine.plainUrl)
   const formats = replicas.filter(({ role }) => role !== 'down').map(({ format = firstFormat }) => format)

@@ -18,7 +18,7 @@ export async function continuationOf(given: Settings, cloud: Cloud): Promise<Set
       `${given.stackName} has its orders ${place}: say --database ${option} (cdk: -c database=${option}). To move the orders, run bazaar backup and bazaar restore, destroy the stack, and deploy it again`,
     )
   }
-  // Carries over who may order (BAZAAR_ORDERS), so that a restricted shop stays restricted even if its disk is lost.
+  // Keeps the last deployment's setting for who may place orders, so that a private shop does not become public by accident.
   const variables = { ...(Orders && { BAZAAR_ORDERS: Orders }), ...given.variables }
   const settings = { ...given, variables, generation: Number(Generation) }
   if ((await cloud.machine(given.stackName, InstanceId)) !== null) {

@@ -28,7 +28,7 @@ export async function deploy(given: Deployment, wanted: 'any' | 'existing', ask:
   saveSettings(deployment.context, ...(machine === null ? [newestImage] : []))
   console.log('deploying; the machine is done when its shop is open, which takes it five to ten minutes the first time')
   const { commit, repository } = settings
-  // An existing machine keeps its image, because another image would replace the machine.
+  // An existing machine keeps its Ubuntu image (AMI), because CloudFormation would replace the machine if the image changed.
   const image = machine === null ? {} : { ami: machine.imageId }
   const context = { ...deployment.context, commit, repository, ...image }
   const command = ['deploy', '--method', 'direct', '--require-approval', 'never', '--progress', 'events']
@@ -46,7 +46,7 @@ export async function deploy(given: Deployment, wanted: 'any' | 'existing', ask:
   return status
 }
 
-/** Chooses the instance type, unless somebody has chosen it. An existing machine keeps its type. */
+/** Picks an EC2 instance type if the user gave none: the existing machine's type, or else a default. */
 async function withType(given: Deployment, machine: DeployedMachine | null, ask: typeof askPerson) {
   const { cloud, settings, context } = given
   if (context.instanceType !== undefined) return given

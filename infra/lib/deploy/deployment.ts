@@ -46,10 +46,10 @@ const file = fileURLToPath(new URL('../../cdk.context.json', import.meta.url))
 
 /** Matches the saved settings that name an existing volume. They are removed when the volume is deleted. */
 export const takenVolume = /^(dataVolume|zone)$/
-/** Matches the context key of the cached Ubuntu image id. A new machine needs a fresh id: Ubuntu withdraws old images. */
+/** Matches the Ubuntu image id's key in cdk.context.json. A new machine needs a fresh id, as Ubuntu withdraws old images. */
 export const newestImage = /^ami:/
 
-/** Saves all settings except the commit for later commands. Removes saved keys that match a pattern in `forgotten`. */
+/** Saves the settings (but not the commit) so that later commands reuse them. Deletes the keys that match `forgotten`. */
 export function saveSettings({ commit: _, ...kept }: Deployment['context'], ...forgotten: RegExp[]): void {
   const all = Object.entries({ ...readAll(), ...kept }).filter(([key]) => !forgotten.some(keys => keys.test(key)))
   writeFileSync(file, `${JSON.stringify(Object.fromEntries(all), null, 2)}\n`)

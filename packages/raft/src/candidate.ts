@@ -2,7 +2,7 @@ import type { Member, RoleHandler, Transitions } from './member.ts'
 import type { MemberId, Message } from './types.ts'
 import { quorumSize } from './voting.ts'
 
-/** Ticks between pre-vote retries after the leader disconnects. Short, because the others may notice just a moment later. */
+/** Ticks between pre-vote retries after the leader disconnects. Short: the others refuse only until they notice it too. */
 export const hintRetryTicks = 2
 /** How many quick pre-vote retries a candidate makes before it falls back to the normal election timeout. */
 export const hintRetriesMax = 5
@@ -84,7 +84,8 @@ export class Candidate implements RoleHandler {
     this.#member.enterTerm(this.#member.term + 1)
     this.#member.voteFor(this.#member.id)
     this.#member.timer.restart()
-    // Members that retry for long may stand together and split the vote. The next election then follows after a tenth of the time.
+    // Candidates that retry quickly may start elections at the same moment and split the vote. So the election timeout is cut
+    // to about a tenth, to start the next election sooner.
     const { hintRetries, electionTicks } = this.#member.options
     if (hintRetries !== undefined && this.#retriesLeft > 0) this.#member.timer.remaining -= Math.floor(0.9 * electionTicks)
     this.#ask()

@@ -109,7 +109,7 @@ export class Leader implements RoleHandler {
     this.#send(follower, 0)
   }
 
-  /** When a follower disconnects, sends pending entries to all followers at once: a majority may now need the others. */
+  /** Called when a follower disconnects. Sends all unsent entries now, so that the remaining followers can form a majority. */
   closed(): void {
     for (const follower of this.#followers) this.#replicate(follower)
   }
@@ -155,9 +155,8 @@ export class Leader implements RoleHandler {
   }
 
   /**
-   * Whether this follower is among the most up-to-date followers that, with the leader, form a majority. Higher ids win ties.
-   * Only these followers get each entry at once. The others get entries with the next heartbeat, which saves a tenth of the CPU
-   * time per order (the "thrifty" mode of Egalitarian Paxos, SOSP '13). A follower that stalls falls behind and is replaced.
+   * Whether this follower gets new entries at once. To save CPU time, only as many followers as a majority needs do: those with
+   * the most entries. The others wait for the next heartbeat (the "thrifty" mode of Egalitarian Paxos, SOSP '13).
    */
   #isNear({ matchIndex, member }: Progress): boolean {
     const ahead = this.#followers.filter(
@@ -207,7 +206,7 @@ export class Leader implements RoleHandler {
     this.#confirmReads()
   }
 
-  /** Confirms waiting reads by a round of heartbeats that a majority must answer. Only one such round runs at a time. */
+  /** Before reads are answered, checks that this member still leads: sends heartbeats, which a majority must answer. */
   #confirmReads(): void {
     if (this.#reads.idle) return
     if (this.#reads.startRound(this.#round + 1)) {
@@ -229,7 +228,6 @@ interface Round {
   readonly round: number
   /** The commit index when this heartbeat round started. The round's reads may be answered once that entry is applied. */
   readonly index: number
-  /** The ids of the reads that this round confirms. */
   readonly ids: readonly number[]
 }
 
@@ -254,7 +252,7 @@ export class Reads {
     this.#waiting.push(id)
   }
 
-  /** Assigns the waiting reads to a new heartbeat round. Returns false if no round is needed or none may start yet. */
+  /** Groups the waiting reads, so that one round of heartbeats confirms them all. Returns false if no round was started. */
   startRound(round: number): boolean {
     const { commitIndex, log, term } = this.#member
     if (this.#current !== null || this.#waiting.length === 0 || log.termAt(commitIndex) !== term) return false
@@ -263,7 +261,7 @@ export class Reads {
     return true
   }
 
-  /** Releases the reads of the current heartbeat round if a majority has answered it. `echoed` is the newest such round. */
+  /** Lets the pending reads proceed once their heartbeat is answered. A majority has answered all heartbeats up to `echoed`. */
   confirm(echoed: number): boolean {
     if (this.#current === null || echoed < this.#current.round) return false
     for (const id of this.#current.ids) this.#member.confirmRead(id, this.#current.index)

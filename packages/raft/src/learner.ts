@@ -11,16 +11,14 @@ export interface Promotion {
 }
 
 /**
- * A member that may have lost its vote, its term or confirmed entries, for example because its disk was replaced. It neither
- * votes nor stands for election until that can do no harm (after "Protocol-Aware Recovery", FAST '18). But it confirms the
- * entries that it stores, and they count for a majority.
+ * A member that may have lost its stored state, for example because its disk was replaced. It stores and acknowledges entries
+ * like a follower, but takes no part in elections until it has recovered ("Protocol-Aware Recovery", FAST '18):
  *
- * - A learner that does not know its term first asks all other members for their terms, and takes the newest. Before that, it
- *   accepts no entries. Otherwise, an old leader could commit entries with its help although there is a new leader. Michael et
- *   al., "Recovering Shared Objects Without Stable Storage" (DISC 2017), show such errors in other protocols.
- * - A learner votes again when it has all entries that the current leader has committed. In this leader's term, it votes for
- *   nobody else.
- * - If all logs are empty and no member has ever been in a term, the cluster is new, and the learner votes at once.
+ * 1. If it has lost its term, it asks all other members for theirs and takes the highest. Until then it accepts no entries,
+ *    because it could help a deposed leader to commit them (Michael et al., DISC 2017).
+ * 2. It copies all entries that the leader has committed. Then it may vote again.
+ *
+ * In a new cluster, where all logs are empty and all terms are 0, there is nothing to recover, and it may vote at once.
  */
 export class Learner extends LedRole implements RoleHandler {
   readonly #promotion: Promotion
@@ -109,7 +107,7 @@ export class Learner extends LedRole implements RoleHandler {
     this.member.send({ type: 'preVoteRequest', from, to, term: term + 1, lastIndex, lastTerm })
   }
 
-  /** Lets this member vote again. Its vote in the current term may be forgotten, so `vote` is recorded to rule out a new vote. */
+  /** Lets this member vote again. It may have voted in this term and forgotten, so it records `vote` to prevent a second vote. */
   #startVoting(vote: MemberId): void {
     this.member.startVoting()
     if (this.member.term > 0 && this.member.vote === null) this.member.voteFor(vote)
@@ -145,7 +143,7 @@ export class Census {
     // Pre-vote requests and granted pre-votes carry the sender's term plus 1 (Raft thesis, section 9.6).
     const ahead = type === 'preVoteRequest' || (type === 'preVoteResponse' && message.granted)
     this.#terms.set(from, Math.max(this.#terms.get(from) ?? 0, ahead ? message.term - 1 : message.term))
-    // Tracks which members have an empty log. An append response does not show that; an append request implies entries.
+    // Tracks which members have an empty log. Only vote messages report the log's length; a leader's log is never empty.
     if (type === 'appendResponse') return
     if (type !== 'appendRequest' && message.lastIndex === 0) this.#empty.add(from)
     else this.#empty.delete(from)

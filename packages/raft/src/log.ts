@@ -37,7 +37,7 @@ export class Log {
     return lastTerm > this.lastTerm || (lastTerm === this.lastTerm && lastIndex >= this.lastIndex)
   }
 
-  /** The highest index, at most `limit`, whose entry is from this term or an earlier one; 0 if there is none. */
+  /** Finds the last entry whose term is at most `term` and whose index is at most `limit`. Returns its index, or 0. */
   lastIndexWithin(term: number, limit: number): number {
     const newer = this.#runs.find(run => run.term > term)
     return Math.min(newer === undefined ? this.lastIndex : newer.from - 1, limit)

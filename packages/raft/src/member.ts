@@ -13,7 +13,7 @@ export interface Transitions {
   follow(): void
 }
 
-/** The behavior of one role, such as leader. It gets only messages of the current term, and responses to its pre-votes. */
+/** The behavior of one Raft role, such as leader or follower. The caller filters out messages from old terms. */
 export interface RoleHandler {
   readonly leader: MemberId | null
   /** True while the member knows of a live leader. It then refuses to vote for others (Raft thesis, sections 4.2.3 and 6.2). */

@@ -60,7 +60,7 @@ export class Progress {
     while (this.#inFlight.length > 0 && (this.#inFlight[0] ?? 0) <= this.matchIndex) this.#inFlight.shift()
   }
 
-  /** Restarts the search for the last entry that both logs share, at `index`. Responses from before `round` become stale. */
+  /** Makes the leader resend the entries after `index`, and ignore the follower's responses to the requests sent so far. */
   setBack(index: number, round: number): void {
     this.#probing = true
     this.#probeSent = false

@@ -104,7 +104,8 @@ export class Raft {
     assert(message.to === id && others.includes(message.from), `a message goes from a member to ${id}`, message)
     const learner = this.#role instanceof Learner ? this.#role : null
     if (learner === null || learner.recollect(message)) this.#checkTerm(message)
-    // A member that has lost its term refuses pre-votes, but still responds, because the others need its log length.
+    // A member that does not know the current term yet rejects a pre-vote instead of ignoring it. The response carries its log
+    // length, and a new cluster starts only when the members know that all logs are empty.
     else if (message.type === 'preVoteRequest') answerPreVote(this.#member, message, true)
     learner?.graduate()
   }
@@ -118,7 +119,7 @@ export class Raft {
     }
     // A member that hears from a leader ignores candidates, even those of a newer term (Raft thesis, section 4.2.3).
     if (type === 'voteRequest' && this.#role.settled && term >= this.#member.term) return
-    // Whether the sender is really in the message's term. A granted pre-vote carries a future term that nobody is in yet.
+    // Whether `term` is the sender's real term. A granted pre-vote instead carries the term that the candidate wants to start.
     const entered = type !== 'preVoteResponse' || !message.granted
     if (entered && term > this.#member.term) this.#enterTerm(term)
     if (type === 'voteRequest') {

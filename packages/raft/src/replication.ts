@@ -127,8 +127,8 @@ export abstract class LedRole {
 }
 
 /**
- * Rejects an append request. `conflictIndex` is the last index at which the two logs may match. For a request of an older term,
- * pass 0 as `round`: if the sender becomes leader again, it could mistake this rejection for the response to a new request.
+ * Rejects an append request. `conflictIndex` is the last index at which the two logs may match. `round` tells the leader which
+ * request is answered. Pass 0 for a request from an old term, so that a re-elected leader cannot match it to a new request.
  */
 export function refuseAppend(member: Member, request: AppendRequest, conflictIndex: number, round: number): void {
   const { id: from, term, log } = member

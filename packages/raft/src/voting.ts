@@ -12,9 +12,8 @@ export function answerVote(member: Member, request: VoteRequest): boolean {
 }
 
 /**
- * Answers a pre-vote: says whether the candidate would get this member's vote, without giving the vote (Raft thesis, section
- * 9.6). The answer is no if `settled` is true, for example because this member has a leader. A refusal has this member's own
- * term, so that a candidate with an older term learns the newer one.
+ * Answers a pre-vote: says whether the candidate would get this member's vote, without giving the vote (Raft thesis, 9.6).
+ * `settled` forces a no, for example because this member still has a leader.
  */
 export function answerPreVote(member: Member, request: VoteRequest, settled: boolean): void {
   const { id, voting, log } = member
@@ -29,11 +28,7 @@ export function quorumSize(members: number): number {
   return Math.floor(members / 2) + 1
 }
 
-/**
- * The highest value that a majority of the members has reached. `values` has one number for each member, such as the last index
- * on its disk (Raft paper, section 5.3), the last round that it has answered (Raft thesis, section 6.4), or the tick at which it
- * was last heard (Raft thesis, section 6.2).
- */
+/** The highest value that a majority has reached, given one value per member. For the log indexes [9, 7, 4] it is 7. */
 export function majorityValue(values: readonly number[]): number {
   const size = quorumSize(values.length)
   let best = Number.NEGATIVE_INFINITY

@@ -90,7 +90,7 @@ function describeRange({ minimum, maximum }: Rule, otherwise: string): string {
   return maximum === undefined ? otherwise : `at most ${maximum}`
 }
 
-/** Formats a value for an error message as shortened JSON. Numbers skip JSON, which would turn Infinity into null. */
+/** Formats a value for an error message as shortened JSON. Numbers use `String`, because JSON turns Infinity into null. */
 function show(value: unknown): string {
   return cut(typeof value === 'number' ? String(value) : jsonOf(value))
 }

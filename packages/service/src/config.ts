@@ -12,7 +12,7 @@ export const commonEnvironment = {
   BAZAAR_NAME: Type.String({ pattern: '^[a-z]+-[1-9][0-9]?$', description: 'a name such as order-1' }),
   BAZAAR_DATA: Type.String({ pattern: '^/', description: 'an absolute path' }),
   BAZAAR_REPLICAS: Type.Integer({ minimum: 1, maximum: replicasMax, default: 3 }),
-  /** 1 if each replica runs on a machine of its own. The number in a process's name is then the number of its machine. */
+  /** 1 if each replica runs on a machine of its own. The process `order-2` then runs on machine 2. */
   BAZAAR_ON_MACHINES: Type.Integer({ minimum: 0, maximum: 1, default: 0 }),
   /** If this is 1, the process stops when its standard input closes, which happens when the process that started it is gone. */
   BAZAAR_SUPERVISED: Type.Integer({ minimum: 0, maximum: 1, default: 0 }),

@@ -7,13 +7,9 @@ export class CorruptFileError extends Error {
 }
 
 /**
- * A lowdb `Adapter` for a small JSON file that survives a power cut.
- *
- * It writes one text at a time. When several calls of `write` wait, it writes the data of the last one, and all of them resolve.
- *
- * After a failed write the old file is intact. If the disk was full (`isDiskFull`), the caller may try again later. After any other
- * error nobody knows what is on disk, so every later write fails too, and the caller should crash (see "Can Applications Recover
- * from fsync Failures?", ATC '20).
+ * A small JSON file that survives a power cut, as an adapter for the lowdb library. Of several waiting writes, only the last is
+ * written. After a full disk, the caller may retry. After any other write error, the state of the disk is unknown, so all later
+ * writes fail and the caller should crash ("Can Applications Recover from fsync Failures?", ATC '20).
  */
 export class DurableJSONFile<T> implements Adapter<T> {
   readonly #path: string
@@ -53,7 +49,7 @@ export class DurableJSONFile<T> implements Adapter<T> {
   async #replace(): Promise<void> {
     if (this.#failure !== null) throw this.#failure.error
     const text = this.#text
-    // Release the text early, because it can be large (100,000 products).
+    // Clears the field so that the JSON text, which can be large, is freed after the write.
     this.#text = ''
     try {
       await replaceFile(this.#path, text, undefined, this.#disk)

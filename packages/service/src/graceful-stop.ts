@@ -24,7 +24,7 @@ export class GracefulStop {
     else this.#held.push(carryOut)
   }
 
-  /** Adds shutdown hooks that close each connection after its last response. Node alone closes only those already idle. */
+  /** Adds shutdown hooks that close each connection after its last response. Node itself would close only idle connections. */
   follow(service: Pick<FastifyInstance, 'server' | 'addHook'>, turns: Turns): void {
     const { server } = service
     let sweep: NodeJS.Timeout | undefined
@@ -34,8 +34,8 @@ export class GracefulStop {
       const isPublic = typeof server.address() === 'object'
       if (isPublic && (await openConnections(server)) > 0) {
         await eventLoopTurns(lastRequestsMs)
-        // Queues new requests, so that their clients wait instead of reconnecting. Closing the port would reset any connection
-        // that has not been accepted yet.
+        // Delays responses until the port is closed. Otherwise clients would reconnect with their next request just as the port
+        // closes, and those new connections would be reset.
         this.#held = []
         await eventLoopTurns(heldMs)
       }

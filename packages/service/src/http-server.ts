@@ -51,7 +51,7 @@ export function createHTTPServer(options: HTTPServerOptions): Server {
   const listener: RequestListener = (request, response) => {
     const { socket } = request
     if (socket.destroyed || closing.has(socket)) return
-    // Too many pipelined requests close the connection. No error is sent: it would pass for an earlier request's response.
+    // Drops a connection with too many pipelined requests. An error response would be mistaken for an earlier request's response.
     if (!unanswered.add(request, response)) return void socket.destroy()
     turns.begin(request, response)
     const error = hostError(request, admitsHost)
@@ -93,7 +93,7 @@ function isHost(name: string): boolean {
 /** Closes the connection after this request's response, and ignores later requests on it (RFC 9112, 9.6). */
 export function refuseWhatFollows({ socket }: IncomingMessage): void {
   closing.add(socket)
-  // Replaces Node's way of closing, which resets the connection, so that a client that is still sending gets the response.
+  // Node would reset the connection, and a client that is still sending would lose the response. This closes it gently.
   socket.destroySoon = () => endAndLinger(socket)
 }
 

@@ -12,7 +12,7 @@ import { Turns } from './turns.ts'
 
 /** How long a client may take to send a whole request, in ms. */
 export const usualRequestTimeoutMs = 10_000
-/** How many times per request timeout Node looks for expired requests. Node's default of every 30 s is too rare. */
+/** How often Node checks for timed-out requests: this many times within one timeout period. Its default is only every 30 s. */
 const timeoutChecks = 10
 /** The idle timeout of a connection during a request. It must exceed the 10 s that an order may take. */
 export const connectionTimeoutMs = 30_000

@@ -7,7 +7,7 @@ import type { Service } from './service.ts'
 /** How long a process may take to stop, in ms. After that it exits with status 1. */
 export const gracefulStopMaxMs = 5_000
 
-/** How many new connections may wait to be accepted. Linux allows at most 4,096. Further clients try again after a second. */
+/** How many new connections may wait to be accepted. This is the most that Linux allows by default. */
 const backlog = 4096
 const firstInherited = 3
 

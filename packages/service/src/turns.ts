@@ -7,9 +7,9 @@ const crowdMin = 256
 const wokenTogether = 16
 /** How many paused connections are resumed per event loop turn while new clients are connecting. Low, to favour new clients. */
 const wokenBesideNewcomers = 4
-/** When load is measured, a new connection counts as this many requests, because more are usually waiting to be accepted. */
+/** A new connection adds as much to the measured load as this many requests, because other connections often queue behind it. */
 const requestsPerNewcomer = 32
-/** The longest pause of a connection. After it, the connection is read even under overload, so that its client gets an error. */
+/** How long an overloaded server may pause a connection. Then it reads the next request, so that the client can get an error. */
 const restMaxMs = 2000
 const lookMs = 5
 
@@ -90,7 +90,7 @@ export class Turns {
   }
 }
 
-/** Resumes up to `count` paused connections, oldest first. Only those paused by the time `before` are resumed. */
+/** Resumes up to `count` paused connections, oldest first. Skips connections that were paused after the time `before`. */
 function wake(resting: Resting, count: number, before = Number.POSITIVE_INFINITY): void {
   let left = count
   for (const [socket, since] of resting) {
