@@ -64,7 +64,7 @@ export const delay = (ms: number): Promise<void> => new Promise(resolve => setTi
 
 export const call = <T>(path: string): Promise<T> => ask('GET', path)
 
-/** A part of a long list. `next` is the place where the next part begins; null after the last part. */
+/** One page of a paginated list. `next` is the cursor for the following page; null on the last page. */
 export type Part<Item, Place = number | string> = { data: Item[]; next: Place | null }
 
 export async function callAll<T>(path: string, from: string | number = ''): Promise<T[]> {
@@ -91,7 +91,7 @@ export function readEvery(everyMs: number, read: () => unknown): () => void {
 
 type AskOptions = AttemptOptions & { patienceMs?: number; pauseMaxMs?: number }
 
-/** Repeats a request until the shop answers, or `patienceMs` are over. Throws the shop's refusal. */
+/** Retries a request until the shop answers or `patienceMs` has passed. Throws a `ShopRefusal` if the request fails. */
 export async function ask<T>(method: string, path: string, options: AskOptions = {}): Promise<T> {
   const { patienceMs = usualPatienceMs, pauseMaxMs = usualPauseMaxMs } = options
   const deadline = performance.now() + patienceMs
@@ -145,7 +145,7 @@ export async function attempt<T>(method: string, path: string, options: AttemptO
   }
 }
 
-/** The address of a path relative to the page, because a proxy may have the shop at `https://example.com/shop/` */
+/** Makes a path relative to this page, because a proxy may serve the shop under a prefix such as `/shop/`. */
 export const besidePage = (path: string): string => `.${path}`
 
 export const authorization = (as: string | null = token.value): Record<string, string> =>
@@ -160,7 +160,7 @@ export function newKey(prefix = 'page'): string {
 export const isWorthRepeating = ({ reason, status }: ShopRefusal): boolean =>
   reason === 'UNREACHABLE' || status >= 500 || reason === 'TOO_MANY_REQUESTS'
 
-/** How many requests `together` sends at a time. A browser opens six connections to a shop, and other pages need some. */
+/** The most parallel requests in a batch. Browsers allow only six connections per host, and other tabs need some too. */
 const togetherMax = 4
 
 export async function together<Item>(items: readonly Item[], action: (item: Item) => Promise<unknown>): Promise<void> {

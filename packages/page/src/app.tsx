@@ -73,7 +73,7 @@ export function App() {
   )
 }
 
-/** Whether the navigation links to a view. The cluster view is linked only while all products are samples. */
+/** Whether a view appears in the navigation. The cluster view appears only while the shop has just its sample products. */
 const isShown = (view: ViewName): boolean => view !== 'start' && mayEnter(view) && (view !== 'cluster' || hasOnlySamples.value)
 
 function Me() {

@@ -19,7 +19,7 @@ async function chooseZone(timeZone: string): Promise<void> {
   isChoosing.value = false
 }
 
-/** Asks the shop to correct its wrong dates, then reloads the page. The shop refuses if its clock shows another day. */
+/** Asks the shop to correct timestamps that a wrong clock wrote, then reloads. Refused unless both clocks agree on the day. */
 async function setRight(): Promise<void> {
   await send(say('Dates set right'), 'PUT', '/clock', { today: dayOf(Date.now(), zone.value) })
   location.reload()

@@ -14,9 +14,9 @@ interface Follower {
 }
 
 /**
- * Follows server-sent events until the returned function is called, and connects again after each broken connection. A hidden
- * page closes its connection, because a browser has only six for all tabs of a shop. This does not use the browser's
- * `EventSource`, which cannot send a token.
+ * Follows server-sent events, reconnecting as needed, until the returned function is called.
+ * A hidden tab disconnects, because browsers allow only six connections per host.
+ * The browser's own `EventSource` is not used, because it cannot send a token.
  */
 export function followEvents(path: string, follower: Follower): () => void {
   let running = new AbortController()
@@ -64,7 +64,7 @@ async function follow(path: string, follower: Follower, stopped: AbortSignal): P
 
 async function connect(path: string, signal: AbortSignal, onComment: () => void) {
   const first = await fetch(besidePage(path), { headers: authorization(), signal })
-  // If the token is no longer valid, the page follows the events as a stranger. The next other request tells the user.
+  // If the token is no longer valid, connects again without a token. The next API request reports the sign-out to the user.
   const { ok, status, body } = first.status === 401 ? await fetch(besidePage(path), { signal }) : first
   if (!ok || body === null) throw new Error(`answered ${status}`)
   const text = body.pipeThrough(new TextDecoderStream() as ReadableWritablePair<string, Uint8Array<ArrayBuffer>>)

@@ -45,7 +45,7 @@ export const zone = computed<Zone>(() => JSON.parse(zoneText.value))
 export const datedUntil = computed(() => replica.value?.datedUntil)
 export const today = computed(() => dayOf(now.value, zone.value))
 
-/** The sample products that a new shop starts with, as far as they are still on sale */
+/** Those of a new shop's sample products that are still on sale */
 export const samples = computed(() =>
   [...products.value.values()].filter(({ name, title }) => title === undefined && facts.value?.samples.includes(name)),
 )

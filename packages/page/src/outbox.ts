@@ -10,7 +10,7 @@ const storageKey = storageKeyOf('outbox')
 const slowMs = 1000
 /** After how many ms the page says that the shop does not answer */
 const silentMs = 30_000
-/** How long the page repeats a change, in ms. Later, nobody may want it any more, so the page only asks if it was made. */
+/** How long a change is retried, in ms. After that it may be unwanted, so the page only checks whether it was applied. */
 const sentAgainMs = 10 * 60_000
 /** How long the shop remembers the idempotency key of a change, in ms */
 const rememberedMs = 24 * 60 * 60_000
@@ -28,7 +28,7 @@ export interface SentChange {
   path: string
   body?: unknown
   ifMatch?: string | undefined
-  /** The token that sends the change. Only a token with the same name (`by`) can replace it: a key belongs to its sender. */
+  /** The API token to send. After a new sign-in, it is replaced only by a token of the same user, whose name is in `by`. */
   token: string | null
   by: string | null
   /** The change in words, such as `3 Kite removed` */
@@ -63,7 +63,7 @@ export function send<T>(what: string, method: SentChange['method'], path: string
   return follow<T>({ method, path, body, ifMatch, what, ...known })
 }
 
-/** After a reload of the page, goes on with changes that have no outcome yet. From now on, keeps such changes in the tab. */
+/** Resumes the changes that were still unanswered when the page was reloaded, and keeps saving such changes in the tab. */
 export function resumeOutbox(): void {
   const changes: SentChange[] = JSON.parse(ofTab.getItem(storageKey) ?? '[]')
   effect(() => {
@@ -98,7 +98,7 @@ async function outcomeOf<T>(change: SentChange): Promise<T> {
   for (let pause = firstPauseMs; ; pause = Math.min(pauseMaxMs, pause * 2)) {
     const ageMs = Date.now() - sinceMs
     const isLookedUp = ageMs > sentAgainMs
-    // A list of products cannot be looked up: the shop stores a key for each product, and none for the list.
+    // A bulk product update cannot be checked later, because the shop stores no idempotency key for the request as a whole.
     if (ageMs > rememberedMs || (isLookedUp && path === '/products')) throw new ShopRefusal('TOO_LATE', '')
     const answer = isLookedUp ? await lookUp<T>(change) : await attempt<T>(method, path, { body, key, ifMatch, as: change.token })
     if (!(answer instanceof ShopRefusal)) return answer
@@ -117,7 +117,10 @@ async function outcomeOf<T>(change: SentChange): Promise<T> {
 
 const nameNow = (): string | null => facts.value?.by ?? null
 
-/** Asks whether the shop has made a change, by sending its key for a product that does not exist. `KEY_REUSED` means yes. */
+/**
+ * Finds out whether the shop applied a change, without applying it now. Sends the change's idempotency key in a
+ * dummy request for a nonexistent product: the error `KEY_REUSED` then means that the change was applied.
+ */
 async function lookUp<T>({ path, key, token }: SentChange): Promise<T | ShopRefusal> {
   const [where, body] = path.startsWith('/orders')
     ? ['/orders', { name: key, quantity: 1 }]
@@ -130,7 +133,7 @@ async function lookUp<T>({ path, key, token }: SentChange): Promise<T | ShopRefu
   return { data: found instanceof ShopRefusal ? {} : (found.data[0] ?? {}) } as T
 }
 
-/** Passes on the outcome of a change. The user reads a message about it only if the outcome was in doubt. */
+/** Reports a change's outcome to all listeners. The user gets a message only if an earlier attempt went unanswered. */
 function settle(known: Note, answer: unknown): void {
   for (const listener of whenKnown) listener(known.change, answer)
   if (known.change.isInDoubt) note(known)

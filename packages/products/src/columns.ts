@@ -28,7 +28,7 @@ export function withTold(remembered: RememberedColumns, told: ToldColumns): Reme
 
 export interface FileColumn {
   heading: string
-  /** How the import uses the column. `understood` means a column that it recognises but the owner cannot assign by hand. */
+  /** How the import uses the column. `understood`: it is used, but in a way that the owner cannot select by hand. */
   meaning: ColumnMeaning | 'understood'
   /** The first value in the column. */
   example: string
@@ -86,7 +86,7 @@ export function readHeadings(row: readonly string[], toldColumns: ToldColumns, r
     const found = [...free].filter(column => isNamed(words[column] ?? '', word))
     if (field !== '-' && !settled.has(field)) take(field, found)
   }
-  // Each heading in full and without its brackets. The full form is tried first, so that `Price (tax incl.)` is recognised.
+  // Two spellings of each heading: in full, and without text in brackets. The full spelling is matched first.
   const spellings = [words, row.map(bareWord)]
   for (const field of fields) {
     for (const line of ownWords[field]) {
@@ -135,7 +135,10 @@ function isNamed(heading: string, word: string): boolean {
   return word.endsWith('…') ? heading.startsWith(word.slice(0, -1)) : heading === word
 }
 
-/** Returns the unassigned columns with the heading `word`. `a+b` matches column `a` only if the file also has a column `b`. */
+/**
+ * Returns the unassigned columns whose heading is `word`.
+ * A word such as `name+title` matches the column `name`, but only if the file also has a column `title`.
+ */
 function columnsNamed(word: string, spellings: readonly string[][], free: ReadonlySet<number>): number[] {
   const [name, beside] = word.split('+')
   if (beside !== undefined && !spellings.some(headings => headings.includes(beside))) return []

@@ -37,8 +37,8 @@ function* parseCsv(text: string, separator: string): Generator<string[]> {
 }
 
 /**
- * Writes CSV for spreadsheets: UTF-8 with a byte order mark, and CRLF. With a decimal comma, cells are separated by semicolons.
- * Any text that a spreadsheet might split into two cells is quoted, because the second cell could become a formula.
+ * Writes CSV for spreadsheets: UTF-8 with a byte order mark, CRLF, and semicolons as separators if numbers use a comma.
+ * Quotes any text that a spreadsheet might split into two cells, because the second cell could then run as a formula.
  */
 export function csvText(rows: readonly (readonly (string | number)[])[], decimalMark: DecimalMark = '.'): string {
   const quoted = (text: string) =>
@@ -60,10 +60,10 @@ const mistaken = [
   new RegExp(`^(?=.*\\d)(?:\\d{1,4}[\\s./-]*)?(?:${months})\\.?(?:[\\s./,-]*\\d{1,4}){0,2}$`, 'i'),
   /^(?:true|false)$/i,
 ]
-/** Texts that begin like a month, such as `Marbles`. Earlier releases exported them with an apostrophe, which imports remove. */
+/** Texts that start like a month, such as `Marbles`. Old releases put an apostrophe before them, so imports must remove it. */
 const likeMonth = /^(?:\d{1,4}[\s./-]*)?(?:jan|feb|mar|apr|may|jun|jul|aug|sep|oct|nov|dec)[a-z]*\.?(?:[\s./,-]*\d{1,4}){0,2}$/i
 
-/** Writes an apostrophe before a text that a spreadsheet would otherwise run as a formula, or change. */
+/** Prefixes an apostrophe to a text that a spreadsheet would otherwise run as a formula or turn into a number or date. */
 export function asText(text: string): string {
   return mistaken.some(pattern => pattern.test(text)) || fromText(text) !== text ? `'${text}` : text
 }

@@ -94,7 +94,6 @@ const shownMax = 10
 /** How many characters of a value a message shows. */
 const valueLengthMax = 60
 
-/** Returns a text with one line for each mistake. After `shownMax` mistakes, it only says how many more there are. */
 export function belowEachOther(mistakes: readonly string[]): string {
   const more = mistakes.length - shownMax
   return [...mistakes.slice(0, shownMax), ...(more > 0 ? [phrase('and {more} more', { more })] : [])].join('\n  ')
@@ -102,7 +101,6 @@ export function belowEachOther(mistakes: readonly string[]): string {
 
 /** Formats a value as shortened JSON for a message. Escapes control characters, which a terminal would interpret. */
 export function shown(value: unknown): string {
-  // JSON does not escape all control characters.
   const text = textOf(value).replace(unfitCharacter, found => `\\u${found.charCodeAt(0).toString(16).padStart(4, '0')}`)
   return text.length <= valueLengthMax ? text : `${text.slice(0, valueLengthMax)}…`
 }
@@ -117,7 +115,6 @@ function textOf(value: unknown): string {
   }
 }
 
-/** Joins the first ten items with commas, and adds "and N more" for the rest. */
 export function listed(things: readonly string[]): string {
   const more = things.length - shownMax
   return things.slice(0, shownMax).join(', ') + (more > 0 ? ` ${phrase('and {more} more', { more })}` : '')

@@ -1,7 +1,7 @@
 /**
- * The column headings in the product exports of WooCommerce, PrestaShop, Shopify, Square, Etsy and Google Merchant Center. Each
- * table starts with Bazaar's field names; each further line has the program's own headings in one language. A line applies only
- * if the file has its first heading. `#` is any number, `…` any further text, `-` an unused column.
+ * The column headings that other shop programs, such as WooCommerce and Shopify, use in product exports: one table each.
+ * A table's first row has Bazaar's field names (`-` for unused). Each further row has the headings in one language.
+ * In a heading, `#` matches any number and `…` any text. A row is used only if the file has the row's first heading.
  */
 const exporters = `
 price             | type | sku           | title  | published      | saleStarts                            | saleEnds                              | available     | quantity   | salePrice         | attribute
@@ -56,8 +56,8 @@ export function plainWord(heading: string): string {
 }
 
 /**
- * The headings that people use in hand-made product lists, for each field, normalised and in seven languages. Earlier fields and
- * earlier lines take priority. `a+b` matches column `a` only if the file also has a column `b`.
+ * For each product field, the headings that people use in hand-made lists, in seven languages. Earlier entries win.
+ * An entry such as `name+title` matches the column `name`, but only if the file also has a column `title`.
  */
 export const ownWords = {
   choices: [],

@@ -12,7 +12,7 @@ export type SheetReader = (typeof sheetReaders)[number]
 
 const skuOf = ({ name, sku = name }: ShopProduct) => withHTMLSigns(sku)
 const titleOf = ({ name, title = name }: ShopProduct) => withHTMLSigns(title)
-/** All units on the shelf, including reserved and paid ones. Exports for other shop systems use `freeOf` instead. */
+/** All units on the shelf, including those that are reserved, or sold but not yet packed. */
 const shelfOf = ({ quantity, onShelf = quantity }: ShopProduct) => onShelf
 const freeOf = ({ quantity }: ShopProduct) => quantity
 
@@ -46,7 +46,7 @@ function ownColumns(products: readonly ShopProduct[]): Column[] {
   ]
 }
 
-/** Shopify recognises a product by its handle, which consists of letters, digits and dashes. */
+/** The columns of a Shopify export. Shopify identifies each product by a unique "handle" of letters, digits and dashes. */
 function shopifyColumns(products: readonly ShopProduct[]): Column[] {
   const handles = new Map<ShopProduct, string>()
   const taken = new Set<string>()
@@ -94,7 +94,7 @@ export function wallClock(zone: Zone): (time: string) => string {
   return time => write(Date.parse(time))
 }
 
-/** The most CSV columns for extra charges, and for `data` fields. Some shops use a new title per order, such as a coupon code. */
+/** Limits the optional columns of the payments CSV. Otherwise each coupon code, for example, could add its own column. */
 const addedColumnsMax = 100
 
 /**

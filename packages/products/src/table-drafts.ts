@@ -129,7 +129,8 @@ export function draftsOf(table: ProductTable, today: string, decimals: number): 
 function productsOf({ rows, columns }: ProductTable, leftOut: Remark[]): { row: ProductRow; title: string }[] {
   const found: { row: ProductRow; title: string; isEnabled: boolean }[] = []
   const firstOfGroup = new Map<string, ProductRow>()
-  // Old PrestaShop exports have a sold-out flag in the column `enabled`. So the column is used only if some row rules that out.
+  // Old PrestaShop exports misuse the column `enabled` as a sold-out flag.
+  // So the column is trusted only once a row shows that it does not just follow the stock.
   let isEnabledKnown = false
   for (const row of rows) {
     const group = row.text('group')

@@ -31,7 +31,7 @@ export interface ProductRow {
   fault: string | null
   /** Returns the row's values in all columns of a field, for example in one for the size and one for the colour. */
   all(field: Field): string[]
-  /** Returns the row's value in the first column of a field; an empty text if the field has no column. */
+  /** Returns the row's value for a field such as `price`, or '' if the table has no column for that field. */
   text(field: Field): string
 }
 

@@ -31,7 +31,7 @@ export async function readAccess(): Promise<void> {
   access.value = { tokens, sessions }
 }
 
-/** Removes a token or a session. The refusal `gone` is no error: an earlier request may have done it, and its answer was lost. */
+/** Deletes a token or session. The error code `gone` is ignored, because it only means that it is already deleted. */
 export async function remove(path: string, gone: string): Promise<void> {
   const answer = await attempt('DELETE', path)
   if (answer instanceof ShopRefusal && answer.reason !== gone) throw answer
@@ -41,7 +41,7 @@ export async function remove(path: string, gone: string): Promise<void> {
 /** How long the old secret of a program stays valid after a renewal, in seconds */
 const changeOverSeconds = 24 * 60 * 60
 
-/** What lets somebody in: for a person, a link that works once, and for a program, a secret */
+/** A credential to hand out: a one-time sign-in link for a person, or a secret for a program */
 type Key = { name: string | null; text: string; isLink: boolean }
 
 /** Makes a link or a secret. The request is not repeated, because each request would make another link or secret. */
@@ -83,7 +83,7 @@ export function Newcomer({ isPerson }: { isPerson: boolean }) {
   )
 }
 
-/** A text with a button that copies it. Browsers allow this only with HTTPS, or if the shop runs on the same machine. */
+/** A text with a Copy button. The button is hidden on plain HTTP (except localhost), where browsers offer no clipboard. */
 export function Copy({ text, children }: { text: string; children?: ComponentChildren }) {
   const [copied, setCopied] = useState('')
   const copy = () => navigator.clipboard.writeText(text).then(() => setCopied(text))

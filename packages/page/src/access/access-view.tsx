@@ -11,7 +11,6 @@ import { access, type NamedToken, Newcomer, readAccess, remove, TokenPanel } fro
 /** If a program has not used its token for this many days, the date of its last use is shown in bold. */
 const unusedDays = 60
 
-/** The view that shows who may use the shop: people sign in with a link, and each program has a secret. */
 export function AccessView() {
   useEffect(() => void readAccess(), [])
   const { at } = route.value

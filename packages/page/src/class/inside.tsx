@@ -5,7 +5,7 @@ import { attempt, ShopRefusal } from '../api.ts'
 import { Button } from '../ui/parts.tsx'
 import { letterOf, shownTitle } from './lesson.ts'
 
-/** What the page that the teacher projects shows of the replicas: nothing, their orders, or a step of the last election. */
+/** What the teacher's projected page shows about the replicas. A number selects a step of the last leader election. */
 export const looksAt = signal<'nothing' | 'orders' | number>('nothing')
 
 type ReplicasProps = Pick<ClassState, 'replicas' | 'leader'> & { children: (replica: ClassReplica) => ComponentChildren }
@@ -67,7 +67,7 @@ export async function readElection(state: ClassState): Promise<void> {
   steps.value = answer instanceof ShopRefusal ? [] : stepsOf(answer.data, state)
 }
 
-/** The last election, step by step. Of the first round, in which replicas only ask who would vote, only refusals are shown. */
+/** Describes the last leader election step by step, for the class. Returns no steps unless the current leader won it. */
 function stepsOf(ballots: Readonly<Record<string, readonly Ballot[]>>, { leader, replicas, faults }: ClassState): Step[] {
   const all = Object.entries(ballots).flatMap(([voter, list]) => list.map(ballot => ({ voter, ...ballot })))
   const votes = all.filter(({ granted, isFirstRound }) => granted && !isFirstRound)

@@ -10,8 +10,8 @@ export const shownTitle = (name: string): string => goods.value.get(name)?.title
 export const isInSight = signal(false)
 
 /**
- * Follows what happens in the class for as long as the page is open. Calls `onDoubt` whenever orders that were safe might be
- * gone: after each fault, and when the connection to the shop is back.
+ * Follows the classroom demo's events for as long as the page is open.
+ * Calls `onDoubt` after each killed or paused process and each reconnect, so the caller can check for lost orders.
  */
 export function followLesson(onDoubt: () => void = () => {}): void {
   followEvents('/events?after=0', {
@@ -69,7 +69,7 @@ const remembered = (): Memory => JSON.parse(ofBrowser.getItem(storageKey) ?? 'nu
 export const memory = signal<Memory>(remembered())
 /** Why the last tap bought nothing: the product, and whether it was sold out. Null if the last tap did not fail. */
 export const noSale = signal<{ name: string; isSoldOut: boolean } | null>(null)
-/** The last check whether the shop has all orders: the newest order then, the time, and the last fault before the check */
+/** The last check for lost orders: the newest order number it covered, its time, and the last fault before it */
 export const lastCheck = signal<{ newest: number; atMs: number; fault: string | null } | null>(null)
 export const isChecking = signal(false)
 
@@ -83,7 +83,7 @@ addEventListener('storage', ({ key }) => {
   if (key === storageKey) memory.value = remembered()
 })
 
-/** Gets the number of this customer. If the phone was in another class before, it forgets the orders of that class. */
+/** Joins the classroom demo and gets this phone's customer number. Forgets any orders from an earlier class. */
 export async function join(): Promise<void> {
   token.value = memory.value.pass
   const { customer, pass, isNew } = await patiently<Memory & { isNew: boolean }>('/class/customers', {})

@@ -21,7 +21,7 @@ const listedMax = 4
 
 const times = new Intl.DateTimeFormat('en-GB', { timeStyle: 'medium' })
 
-/** The page on the phones of a class, which shows one thing at a time */
+/** The page that students see on their phones in the classroom demo */
 export function Phone() {
   const { customer, orders, pending } = memory.value
   // When the customer has bought something, the phone shows the order until he wants to choose another product.
@@ -138,7 +138,7 @@ function Turn() {
   const [isSent, setSent] = useState(false)
   const kill = async (name: string) => {
     setSent(true)
-    // Ignores the answer. If somebody else was faster, the next message about the class shows it.
+    // The response is ignored: the event stream reports which replica was killed, even if another student was faster.
     await attempt('POST', '/class/kills', { body: { name } })
   }
   return (

@@ -61,7 +61,7 @@ function Figures() {
 /** How long the page reports the last fault, in ms. A fault is a process that was killed or paused here. */
 const toldMs = 30_000
 
-/** A headline, its end in green, and the sentence below it */
+/** A status report: `head` is the headline, `safe` is appended to it in green, and `why` is the sentence below. */
 type Story = { head: string; safe?: string; why: string }
 
 /** Says in words what happens in the shop, and why. Reports only what this page has seen, and predicts nothing. */
@@ -103,7 +103,7 @@ const doneIn = ({ process, done }: SeenFault): string =>
 function told(fault: SeenFault, leader: string): Story {
   const { process, wasLeader, isOver, noticed } = fault
   const was = doneIn(fault)
-  // Does not name the leader yet, because the page may have read the name before the fault.
+  // Until the shop has recovered, the leader is not named, because `leader` may date from before the fault.
   if (!isOver) return { head: was, why: say('It is watched how long clients wait until all of them are answered again.') }
   const leads = leader === process ? say('It leads again.') : say('{leader} leads.', { leader })
   const next = wasLeader && leader !== process ? say('{leader} leads now.', { leader }) : `${was} ${leads}`

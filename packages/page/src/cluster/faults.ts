@@ -6,7 +6,7 @@ import { isOpen, lookAtStates, sight, states } from './observer.ts'
 
 export type FaultAction = 'kill' | 'pause' | 'resume' | 'start'
 
-/** How long the page watches the clients after a process was killed or paused, at least, in ms */
+/** The minimum time for which the test clients are observed after a process was killed or paused, in ms */
 const watchedMs = 1500
 const watchEveryMs = 50
 

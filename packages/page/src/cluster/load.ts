@@ -15,7 +15,7 @@ const keyPrefix = 'load'
 export const isOfLoad = ({ key }: Pick<OrderDetails, 'key'>): boolean => key?.startsWith(`${keyPrefix}-`) === true
 
 export const isLoading = signal(false)
-/** The counts of all clients together. They are no signal, because updating the page for each order would slow clients down. */
+/** The totals of all load test clients. Not a signal, because re-rendering after each order would slow the test down. */
 export const seen = { acknowledged: 0, readBack: 0, lost: 0, longestWaitMs: 0 }
 /** For each client, when it sent the last request that was answered, on the clock of `performance.now()` */
 let answeredMs: number[] = []
@@ -62,7 +62,7 @@ async function order(client: number, name: string, type: 'buy' | 'sell'): Promis
   return refusal === null
 }
 
-/** Asks the shop for all confirmed orders that are not checked yet. An order that is missing, or has another key, is lost. */
+/** Checks that the shop still has the orders it confirmed. An order counts as lost if it is missing or its key differs. */
 export function readBack(): Promise<void> {
   // A second check waits for the end of the first one, so that no order is counted twice.
   reading = reading.then(readUnread, readUnread)

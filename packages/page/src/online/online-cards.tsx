@@ -119,7 +119,7 @@ export function Closing({ store: { state } }: Card) {
   )
 }
 
-/** In a restored shop, asks whether the original is gone. If both ran, the copy would refund the original's customers. */
+/** In a shop restored from a backup, asks if the original shop has stopped. Until confirmed, older orders get no refunds. */
 export const OldShop = () => (
   <Form class="card" onSend={() => change({ oldIsGone: true })}>
     <h2>{say('This shop is a copy. Is the old one gone?')}</h2>

@@ -108,7 +108,7 @@ const meaning: { [Name in Field]?: (typed: Typed[Name]) => unknown } = {
 const refusal = (why: string) => new ShopRefusal('INVALID', why)
 
 export const isFilled = (row: object): boolean => Object.values(row).some(text => text.trim() !== '')
-/** Removes empty rows from the end. Other empty rows stay in their places while somebody types. */
+/** Removes empty rows from the end of a form's list. Empty rows in the middle stay, so that rows do not jump during typing. */
 export const filled = <Row extends object>(rows: readonly Row[]): readonly Row[] =>
   rows.slice(0, rows.findLastIndex(isFilled) + 1)
 

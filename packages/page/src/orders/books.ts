@@ -13,7 +13,7 @@ export type Books = Sales & { isFinal: boolean }
 /** A range of days, both ends included, each written as `2026-12-21` */
 export type Span = readonly [from: string, to: string]
 
-/** Polling intervals for the sales figures, in ms. They are long, because the shop has to add up its log each time. */
+/** How often the sales figures are polled, in ms: `busy` while orders are changing, `quiet` otherwise */
 const pauses = { busy: 2000, quiet: 60_000 }
 
 const known = signal<ReadonlyMap<string, Books>>(new Map())

@@ -15,12 +15,12 @@ interface Customer {
   address: Partial<Record<'line1' | 'line2' | 'postal_code' | 'city' | 'state' | 'country', string | null>> | null
 }
 
-/** How many customers are read before the page shows them. Each time, the browser draws all packing sheets again. */
+/** Customers are fetched in batches of this size, because each batch re-renders all packing sheets. */
 const drawnTogether = 20
 
 /**
- * Reads from Stripe who placed these orders, and forgets the customers when the view closes. Only Stripe stores their addresses,
- * so that they can be deleted. `missing` is the number of customers that the page has not got from Stripe.
+ * Fetches the customers of these orders from Stripe, because the shop itself stores no addresses.
+ * The result's `missing` is the number of customers that are not fetched yet, or could not be fetched.
  */
 export function useCustomers(orders: readonly OrderDetails[]) {
   const [customers, setCustomers] = useState<ReadonlyMap<number, Customer>>(new Map())

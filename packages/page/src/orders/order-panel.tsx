@@ -56,7 +56,7 @@ function Steps({ order }: { order: OrderDetails }) {
     })
   const [state, isStore, isOvertaken] = [stateOf(order), isOfStore(order), refusal?.reason === 'CHANGED']
   const change = (wanted: OrderChange) => attempt(() => changeSeen(seen, wanted))
-  /** Pays back money that the store took. For other payments, notes that the user has given money back. */
+  /** Refunds an online store order through Stripe. For other orders, only records that the money was handed back. */
   const giveBack = (sum: number, cancel = false) => {
     const total = moneyOf([refunded, sum])
     return isStore ? attempt(() => payBack(seen, { total, cancel })) : change({ refunded: total })
@@ -153,7 +153,7 @@ function GiveBack({ order, owed }: { order: OrderDetails; owed: number }) {
   return <Banner head={say('Give back {sum}.', { sum: money(owed) })} more={how} />
 }
 
-/** Members of `data` that the panel does not list, because `CustomerOf` says them in words or only programs need them */
+/** Fields of an online order's `data` that the panel hides, because they are internal or are shown elsewhere */
 const ofStore = ['page', 'payment', 'withdrawn', 'dispute', 'took', 'mail']
 
 function Carried({ order }: { order: OrderDetails }) {

@@ -21,7 +21,7 @@ export function stateOf({ state, packed }: OrderDetails): OrderWord {
   return state === 'held' ? 'unpaid' : state === 'expired' ? 'late' : 'cancelled'
 }
 
-/** The index of the log entry that last changed the order. The newer one of two versions has the larger index. */
+/** An order's version as a number: the index of the log entry that last changed the order. Higher means newer. */
 export const placeOf = ({ version }: OrderDetails): number => Number(/\d+/.exec(version ?? '')?.[0] ?? 0)
 
 /** The refund still due to the customer. `more` is the price of further units that are being returned now. */
@@ -106,7 +106,7 @@ export function questionOf(text: string) {
   return { number, searches: isKey ? [...found, `key=${encodeURIComponent(rest)}`] : found, fits }
 }
 
-/** Takes a day such as `yesterday` from the beginning or the end of a search text. */
+/** Splits a search text into a day at its start or end, such as `yesterday`, and the remaining text. */
 function takeDay(text: string, today: Date): { day: string | null; rest: string } {
   const month = `(?:${months.flat().join('|')})\\.?`
   const words = [...nearDays, ...weekdays].flat().join('|')
@@ -126,12 +126,11 @@ function dayIn(word: string, today: Date): string | null {
   if (weekday >= 0) return before((today.getUTCDay() - weekday + 7) % 7)
   const named = months.findIndex(names => names.some(name => word.split(/[\s.,]+/).includes(name)))
   const numbers = (word.match(/\d+/g) ?? []).map(Number)
-  // `named` is below 0 if the text has no month name. The date is then all numbers, such as `24.12.`
   const [date = 0, year] = named < 0 ? [numbers[0], numbers[2]] : numbers
   const month = named < 0 ? (numbers[1] ?? 0) - 1 : named
   const day = new Date(Date.UTC(year ?? today.getUTCFullYear(), month, date))
   if (day.getUTCDate() !== date || day.getUTCMonth() !== month) return null
-  // Without a year, the date is the last one that is not in the future.
+  // A date typed without a year means its most recent occurrence, which may be last year.
   if (year === undefined && day > today) day.setUTCFullYear(day.getUTCFullYear() - 1)
   return dayAt(day)
 }

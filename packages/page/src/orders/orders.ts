@@ -17,7 +17,6 @@ const end = Number.MAX_SAFE_INTEGER
 /** How many orders the page keeps before it forgets those that no view shows */
 const knownMax = 10_000
 
-/** The orders that the page knows, by number */
 export const orders = signal<ReadonlyMap<number, OrderDetails>>(new Map())
 const isToPack = (order: OrderDetails): boolean => order.state === 'placed' && order.packed === false && unitsOf(order) > 0
 const isUnpaid = ({ state }: OrderDetails): boolean => state === 'held'
@@ -36,9 +35,8 @@ type Query = { text: string; state: OrderWord | 'all' }
 export const query = signal<Query>({ text: '', state: 'all' })
 /** Numbers of the orders in the list, the newest first; null before the first answer. New orders wait in `newer`. */
 export const found = signal<readonly number[] | null>(null)
-/** True while the page waits for the answer to a search */
 export const isLooking = signal(false)
-/** The next part of the list has the orders with numbers below this one. Null if there are no older orders. */
+/** The cursor for loading older orders: those with a number below this one. Null if there are no older orders. */
 export const next = signal<number | null>(null)
 /** Numbers of new orders that fit the search. They wait until the user asks for them, so that the list does not move. */
 export const newer = signal<ReadonlySet<number>>(new Set())
@@ -47,7 +45,7 @@ export const newer = signal<ReadonlySet<number>>(new Set())
 export function followOrders(read = readAll): () => void {
   const changed: OrderDetails[] = []
   const timer = setInterval(() => changed.length > 0 && hear(changed.splice(0)), drawnEveryMs)
-  // Reads the orders at once, because the events take a moment to begin.
+  // Loads the orders right away, without waiting for the event stream to connect.
   void read()
   const stop = followEvents('/events?orders', {
     onOpen: read,
@@ -68,11 +66,11 @@ const readWith = (filter: string): Promise<OrderDetails[]> => callAll(`/orders?$
 export const readToPack = (): Promise<void> => readWith('packed=false').then(told => refresh(toPack.peek(), told))
 export const readOwed = (): Promise<void> => readWith('owed=true').then(told => refresh(owed.peek(), told))
 
-/** Reads only the newest unpaid orders. The others may be left out, because their time to pay is soon over. */
+/** Fetches the newest unpaid orders, as many as fit in one response. */
 const readUnpaid = (): Promise<void> =>
   call<Page>(`/orders?state=held&before=${end}&limit=${togetherMax}`).then(({ data }) => refresh(unpaid.peek(), data))
 
-/** Updates the orders in one state. Orders in `known` but not in `told` have left the state, so they are read again. */
+/** Updates a list such as the unpaid orders from a fresh response (`told`). Refetches the orders that have left the list. */
 async function refresh(known: readonly OrderDetails[], told: readonly OrderDetails[]): Promise<void> {
   const kept = new Set(told.map(({ number }) => number))
   takeIn(told)
@@ -86,7 +84,7 @@ export async function readOrder(number: number): Promise<OrderDetails> {
   return data
 }
 
-/** Takes in orders, unless the page has a newer version of them. */
+/** Adds orders to the page's cache, unless the cache already has a newer version of them. */
 export function takeIn(told: readonly OrderDetails[]): void {
   const all = new Map(orders.peek())
   for (const order of told) {
@@ -115,7 +113,7 @@ function fitting({ text, state }: Query): (order: OrderDetails) => boolean {
   return order => (state === 'all' || stateOf(order) === state) && fits(order)
 }
 
-/** Searches the orders of this page at once, and those of the shop when the user stops typing. */
+/** Searches the cached orders immediately, then queries the server once the user stops typing. */
 export async function find(change: Partial<Query>, isTyping = false): Promise<void> {
   const wanted = { ...query.peek(), ...change }
   query.value = wanted
@@ -145,7 +143,7 @@ const numbersOf = (list: readonly OrderDetails[]): readonly number[] =>
 
 type Page = Part<OrderDetails, number>
 
-/** Reads a part of the results of all queries. It goes back only as far as each query has read, so that no order is missing. */
+/** Fetches one page of search results. A search text may need several API queries, whose results are merged here. */
 async function readPage({ text, state }: Query, before: number, length: number): Promise<Page> {
   const { number, searches } = questionOf(text)
   const isFirst = before === end

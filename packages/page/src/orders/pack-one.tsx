@@ -21,7 +21,7 @@ const ticksMax = 12
 /** Up to this many units of a product are scanned one by one. If there are more, one scan counts for all. */
 const scannedMax = 100
 
-/** The products of an order. `ticks` are the keys by which `done` knows the ticked units. */
+/** The products of an order to pack. `ticks` has an id for each unit, under which the packer ticks that unit off. */
 const ticksOf = (order: OrderDetails) =>
   keptOf(order).map(({ name, units }) => ({
     name,
@@ -40,7 +40,7 @@ export function PackOne() {
   const last = packed.value.at(-1)
   useSignalEffect(() => {
     if (begun.value === null && free.value.length > 0) void packing.takeNext()
-    // After a reload, the page has to read the order again if it was packed or cancelled meanwhile.
+    // After a reload, the order being packed may be missing from the cache, if it was packed or cancelled meanwhile.
     else if (begun.value !== null && !orders.value.has(begun.value)) void readOrder(begun.value)
   })
   useEffect(() => leaveUntouched, [])

@@ -92,7 +92,7 @@ export const free = computed(() => {
 
 let isTaking = false
 
-/** Begins with the next free order, after the shop has confirmed that no other packer has it. */
+/** Starts packing the next available order, once the shop confirms that no other packer has claimed it. */
 export async function takeNext(): Promise<void> {
   if (isTaking) return
   isTaking = true

@@ -40,7 +40,7 @@ function differenceOf({ text, seen }: Count): number | null {
 
 const note = (name: string, next: Count | null): void => setIn(counted, name, next)
 
-/** The sum of the differences that others have found in this product after `since`. The stock already includes them. */
+/** The net stock correction from stocktakes of this product that were saved after the time `since` */
 async function countedSince(name: string, since: string): Promise<number> {
   let sum = 0
   for (let before = ''; ; ) {
@@ -52,7 +52,7 @@ async function countedSince(name: string, since: string): Promise<number> {
   }
 }
 
-/** The view for counting. It shows the expected number only after the user has typed a count, so that he does not copy it. */
+/** The stocktaking view. It hides the expected number until a count is typed, so that the user cannot just copy it. */
 export function CountView() {
   useEffect(followShelves, [])
   const [sought, setSought] = useState('')
@@ -96,7 +96,7 @@ function Row({ product }: { product: Product }) {
   const { name, quantity, onShelf = quantity } = product
   const known = counted.value.get(name)
   const [isTyping, setTyping] = useState(false)
-  /** Stores the count with each digit, because a phone may load the page again at any time. */
+  /** Stores the typed count on every keystroke, because a phone may reload the page at any time. */
   const type = (text: string) => {
     setTyping(true)
     note(name, text === '' ? null : { text, seen: onShelf, since: new Date(now.peek()).toISOString() })

@@ -52,7 +52,7 @@ const said = signal<ReadonlyMap<string, Said>>(new Map())
 
 export const pathOf = (name: string): string => `/products/${encodeURIComponent(name)}`
 
-/** Saves how many units were counted. `seen` is the number that the shop expected: the stock changes by the difference. */
+/** Saves a stocktake. The stock changes by `counted` minus `seen`, where `seen` is the number that the shop expected. */
 export function saveCount({ name, ...body }: { name: string; counted: number; seen: number }): Promise<{ data: Product }> {
   const what = say('{units} {product} counted', { units: count(body.counted), product: titleOf(name) })
   return send(what, 'POST', `${pathOf(name)}/stock`, body)
@@ -214,7 +214,7 @@ function unlessCode(text: string, value: number, number: string): Typed {
 
 /** Reads a price as people write it, in the same way as a product file: `25,99`, `1.299,00 €`, `$ 3.50`. */
 export function typedPrice(text: string): Typed {
-  // Three digits after a separator depend on the currency: 1,234 yen has a thousands separator, 1.234 dinars has decimals.
+  // The currency decides how to read a separator before three digits: 1,234 yen is 1234, but 1.234 dinars is about 1.2.
   const written = decimals() === 3 && text.at(-4) === decimalMark ? `${text}0` : text
   const amount = readAmount(written, decimals() === 0 ? decimalMark : null)
   if (amount === null || (amount.value ?? 0) < 0)

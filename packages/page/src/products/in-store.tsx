@@ -8,7 +8,6 @@ import { Button } from '../ui/parts.tsx'
 import { useAction } from '../ui/requests.ts'
 import { pathOf } from './edits.tsx'
 
-/** The longest side of a picture in the store, in pixels. */
 const sideMax = 1200
 
 type Shown = Pick<Piece, 'name' | 'text' | 'picture'>

@@ -42,7 +42,7 @@ async function bring(files: FileList | null | undefined): Promise<void> {
   go(linkTo('start', 'file'))
 }
 
-/** The products in a file. If the file has mistakes, these are in `remarks`, and `unreadable` rows are left out. */
+/** Parses a product file. Rows with mistakes are skipped, described in `remarks`, and counted in `unreadable`. */
 function read({ opened, told }: Brought) {
   try {
     if (opened instanceof Error) throw opened
@@ -152,7 +152,7 @@ function TypeThree() {
 
 /** Puts products on sale, and removes the samples if that is wanted. Returns what the shop refused. */
 async function openWith(source: string, changes: readonly Change[], isWithoutSamples: boolean): Promise<string[]> {
-  // A new product with the name of a removed sample does not take over the stock of the sample.
+  // A new product with the same name as a removed sample product must not inherit the sample's stock.
   const none = new Set(isWithoutSamples ? samples.peek().map(({ name }) => name) : [])
   const counts = await countsOf(changes.map(each => (none.has(each.name) ? { quantity: 0, ...each } : each)))
   const problems = await carryOut(source, changes)
@@ -285,7 +285,7 @@ function Changes({ changes }: { changes: readonly Change[] }) {
   )
 }
 
-/** Sends the changes in several requests, each with its own key, so that a repeat changes nothing. Returns what was refused. */
+/** Sends product changes in batches that are safe to retry. Returns messages about the changes that the shop refused. */
 async function carryOut(source: string, changes: readonly Change[]): Promise<string[]> {
   const problems: string[] = []
   for (let from = 0; from < changes.length; from += togetherMax) {

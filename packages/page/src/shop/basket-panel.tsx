@@ -90,7 +90,7 @@ function Basket() {
 /** The choices for how long the shop keeps an unpaid order, in days */
 const keptDays = [1, 7, 14, 30]
 
-/** The basket's action buttons. If stock is short, they offer to take what is left. */
+/** The basket's action buttons. If there is too little stock, they offer to order only the remaining units. */
 function Next({ total }: { total: number }) {
   const short = refusal.value?.details.short ?? []
   const [first] = short

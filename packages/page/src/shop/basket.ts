@@ -43,7 +43,7 @@ export function takeWhatIsThere(): void {
   refusal.value = null
 }
 
-/** Orders everything in the basket at the prices on the page. If a product is short or has a new price, orders nothing. */
+/** Orders the basket at the displayed prices. Orders nothing if a product lacks stock or its price has changed. */
 async function order(more?: Partial<BasketRequest>): Promise<OrderDetails> {
   const all = Array.from(basket.value, ([name, quantity]) => ({ name, quantity, price: products.value.get(name)?.price }))
   // Without the options in `more`, sends a simple one-product order, which needs no token.

@@ -4,9 +4,9 @@ import { say } from '../say.ts'
 import { keptSignal, ofBrowser, storageKeyOf } from '../storage.ts'
 import { type Delivery, type Piece, pieces, readPieces, readStore, storeFacts } from './goods.ts'
 
-/** How long the page keeps asking for a payment page, in ms. With thousands of customers, the last ones wait for a minute. */
+/** How long the request for a Stripe payment page is retried, in ms. In a rush, a customer may have to wait a minute. */
 const orderPatienceMs = 90_000
-/** How long an unanswered order is sent again with the same key, in ms. Later, the shop no longer keeps its units. */
+/** How long an unanswered order is resent with the same idempotency key, in ms. After that, it is sent as a new order. */
 const sentMaxMs = 10 * 60_000
 /** After this many ms, the page tells a waiting customer that it is his turn soon. */
 const slowAfterMs = 1_500
@@ -17,7 +17,7 @@ type Units = Readonly<Record<string, number>>
 interface Wish {
   readonly units: Units
   readonly delivery?: string
-  /** The id of the payment page that the customer has left. `kept` are the units that the shop still keeps for him. */
+  /** The id of a Stripe payment page that the customer left without paying. `kept` has the units still reserved for him. */
   readonly page?: string
   readonly kept?: Units
   /** The order that was sent and has no answer yet. A repeat has the same key, so that it stays one order. */
@@ -30,7 +30,7 @@ function note(change: Partial<Wish>): void {
   wish.value = { ...wish.value, ...change }
 }
 
-/** Forgets a payment page that is closed, and the units that the shop kept for it. */
+/** Forgets a closed Stripe payment page, and the units that were reserved for that payment. */
 export const forgetPage = (): void => note({ page: undefined, kept: undefined, sent: undefined })
 
 /** A message that the customer has to read before he can go on */
@@ -38,7 +38,7 @@ export const trouble = signal('')
 const priceChanged = say('A price has just changed. Please look at the total again.')
 export const orderStep = signal<'none' | 'asking' | 'waiting'>('none')
 
-/** How many units this customer can have, including those that the shop already keeps for him */
+/** How many units this customer can order, including those already reserved for him */
 export const available = ({ name, quantity }: Piece): number => quantity + (wish.value.kept?.[name] ?? 0)
 
 export function want(changes: Units): void {
@@ -55,7 +55,7 @@ export const basketLines = computed(() =>
     return piece === undefined ? [] : [{ piece, wanted, quantity: Math.min(wanted, available(piece)) }]
   }),
 )
-/** Lines with more units than are left, because somebody else has bought some */
+/** The basket items of which the customer wants more units than are still available */
 export const shortLines = computed(() => basketLines.value.filter(({ wanted, quantity }) => quantity < wanted))
 export const goodsSum = computed(() => basketLines.value.reduce((sum, { piece, quantity }) => sum + quantity * piece.price, 0))
 export const way = computed((): Delivery | undefined => {
@@ -64,7 +64,7 @@ export const way = computed((): Delivery | undefined => {
 })
 export const basketSum = computed(() => goodsSum.value + (way.value?.price ?? 0))
 
-/** The address of the store. With the id of a payment page, the address of the order that was paid there. */
+/** The URL of the online store. Given the id of a Stripe payment page, the URL that shows the order paid there. */
 export function storeAddress(page?: string): string {
   const url = new URL(location.href)
   url.searchParams.delete('paid')
@@ -73,7 +73,6 @@ export function storeAddress(page?: string): string {
   return url.href
 }
 
-/** Orders what is in the basket, and goes to the page where it is paid. */
 export async function order(): Promise<void> {
   if (orderStep.value !== 'none') return
   orderStep.value = 'asking'
@@ -116,7 +115,7 @@ async function openPage() {
   }
 }
 
-/** Whether the shop has certainly made no order. */
+/** Whether this error proves that no order was created. After a timeout, for example, an order may exist. */
 const isNo = (refusal: ShopRefusal): boolean => refusal.reason === 'PAYMENT_DOWN' || !isWorthRepeating(refusal)
 
 const reasons: Readonly<Record<string, string>> = {
@@ -139,7 +138,7 @@ async function refused(refusal: ShopRefusal): Promise<void> {
   }
   for (const { name, price } of details.prices ?? []) change(name, { price })
   for (const { name, stock } of details.short ?? []) {
-    // `stock` includes the units that the shop already keeps for this customer.
+    // `stock` includes the units that are already reserved for this customer.
     kept[name] = Math.min(kept[name] ?? 0, stock)
     change(name, { quantity: stock - kept[name] })
   }

@@ -43,7 +43,7 @@ export async function followOrder(page: string): Promise<void> {
   }
 }
 
-/** If the customer has left a payment page but has paid there after all, shows him his order. */
+/** Shows the customer his order if he has paid after all on a Stripe payment page that he seemed to have abandoned. */
 export async function lookBack(): Promise<void> {
   const { page } = wish.value
   if (page === undefined) return

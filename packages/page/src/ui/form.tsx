@@ -101,7 +101,6 @@ export function reasonsOf({ reason, status, message, details }: ShopRefusal): re
   if (reasons.length > 0) return reasons
   if (left !== undefined)
     return [say('This customer may have {left} more of {product}.', { left: count(left), product: titleOf(name) })]
-  // Refusals with status 0 come from this page, and their messages are written for the user.
   const other =
     status >= 500
       ? say('The shop cannot take this at the moment. Try it again.')

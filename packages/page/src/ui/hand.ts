@@ -23,13 +23,13 @@ export function guardClicks(): void {
   }
   const point = (event: PointerEvent) => {
     const isMoved = Math.hypot(event.clientX - x, event.clientY - y) > restPx
-    // Small moves do not update the stored position, so that they can add up to a real move.
+    // The stored position changes only on a real move. That way, many tiny moves eventually add up to a real one.
     if (isMoved) [x, y] = [event.clientX, event.clientY]
     look(isMoved)
   }
   addEventListener('pointermove', point, true)
   addEventListener('pointerdown', point, true)
-  // Checks the button under the pointer at most once per frame, because each check is as slow as a redraw.
+  // After the page changes, checks whether a new button is under the pointer. This is slow, so it runs once per frame at most.
   let isDrawn = true
   new MutationObserver(() => {
     if (!isDrawn) return

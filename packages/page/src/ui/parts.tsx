@@ -31,7 +31,7 @@ export const TextField = ({ label, class: place, ...input }: InputProps & Conten
   </label>
 )
 
-/** Optional props with these names, each for something that the component shows */
+/** Optional props with the given names, each holding content to render */
 export type Contents<Name extends string> = Partial<Record<Name, ComponentChildren>>
 type TopProps = Contents<'head' | 'why' | 'children'> & { isNews?: boolean }
 
@@ -56,7 +56,7 @@ export const Banner = ({ head, more, isAlert }: Contents<'head' | 'more'> & { is
 /** How many rows a list shows at first, and how many `Show more` adds */
 const pageLength = 100
 
-/** Returns the first rows of a long list, and a button that shows more. Another `search` begins with few rows again. */
+/** Returns the first rows of a long list, and a "Show more" button. The list collapses again when `search` changes. */
 export function useFirst<Row>(rows: readonly Row[], search = ''): [shown: readonly Row[], more: ComponentChildren] {
   const [shown, setShown] = useState(pageLength)
   useEffect(() => setShown(pageLength), [search])
@@ -64,7 +64,6 @@ export function useFirst<Row>(rows: readonly Row[], search = ''): [shown: readon
   return [rows.slice(0, shown), rows.length > shown && <Button onClick={() => setShown(shown + pageLength)} label={label} />]
 }
 
-/** Tells what the user has just done, with a button that undoes it. */
 export const Done = ({ onUndo, children }: { onUndo: () => unknown; children: ComponentChildren }) => (
   <p class="refused done" role="status">
     {children} <Button class="bare" onClick={onUndo} label={say('Undo')} />
@@ -83,7 +82,6 @@ export const Search = ({ label, children, ...input }: SearchProps) => (
 
 type StepperProps = { class: string; product: string; units: number; max?: number; onSet: (units: number) => void }
 
-/** The units of a product in a basket, between buttons for one less and one more */
 export const Stepper = ({ class: kind, product, units, max = Infinity, onSet }: StepperProps) => (
   <span class={kind}>
     <Button aria-label={say('One {product} less', { product })} onClick={() => onSet(units - 1)} label="−" />

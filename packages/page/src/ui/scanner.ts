@@ -9,7 +9,7 @@ const strokeMs = 50
 export function useScanner(onScan: (name: string | undefined, code: string) => void): void {
   const told = useRef(onScan)
   told.current = onScan
-  // `useEffect` would begin to listen only after the view is drawn, and the next code may come before that.
+  // Not `useEffect`: it would add the key listener only after painting, and so could miss a scan.
   useLayoutEffect(() => {
     let [code, before, lastMs] = ['', '', 0]
     const listen = (event: KeyboardEvent) => {

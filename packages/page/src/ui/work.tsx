@@ -7,7 +7,7 @@ import { Button, type Contents } from './parts.tsx'
 /** Whether the next panel that opens takes the focus: true after a click or Enter, false when browsing with arrow keys. */
 let isEntering = false
 
-/** A list, with the panel of the open row or a hint beside it. If there is neither, the list has the full width. */
+/** Lays out a list with a side panel, which shows the open row or a hint. Without either, the list takes the full width. */
 export function Work({ label, hint, panel, children }: { label: string } & Contents<'hint' | 'panel' | 'children'>) {
   const place = useRef<HTMLDivElement>(null)
   const { at } = route.value
