@@ -12,7 +12,10 @@ export interface CatalogProduct extends Product {
   isOffSale?: boolean
 }
 
-/** A product's public fields; `inside` adds those for staff. Null unless the product's `isOffSale` equals `offSale`. */
+/**
+ * Returns a product's public fields, plus the fields for staff if `inside` is true.
+ * Returns null for a product that is off sale. With `offSale`, it returns null for a product that is on sale instead.
+ */
 export function shownProduct(product: CatalogProduct, inside: boolean, offSale = false): Product | null {
   const { name, title, price, quantity, perCustomer, held, toPack = 0, sku, isOffSale = false } = product
   if (isOffSale !== offSale) return null
@@ -20,7 +23,7 @@ export function shownProduct(product: CatalogProduct, inside: boolean, offSale =
   return inside ? { ...shown, onShelf: quantity + held + toPack, sku } : shown
 }
 
-/** The price and title that a product last got from the owner's or the sample product list, at log index `index`. */
+/** The price and title that a product last got from an imported product list. `index` is the log index of that import. */
 export interface Listing {
   /** The price on the list. Somebody may have changed the product's price since then. */
   price: number
@@ -35,8 +38,8 @@ export interface Listing {
 export const seedPurpose = 'seed'
 
 /**
- * The idempotency key prefix of commands that set a price from the owner's product list. It includes the log index of the list's
- * previous change, so that going back to an earlier price is not mistaken for a retry.
+ * The idempotency key prefix of commands that import a price from the owner's product list. It includes the log index of the
+ * product's previous import, so that a price that goes from 5 to 6 and back to 5 is not mistaken for a retry.
  */
 export function listPurpose(before: Listing | null): string {
   return `list:${before?.index ?? 0}`
@@ -47,7 +50,7 @@ export function titlePurpose(before: Listing): string {
   return `title:${before.index}`
 }
 
-/** Returns the price and title that a product has from a product list after this log entry. Manual edits do not change them. */
+/** Returns the price and title that this log entry imports from a product list. For a manual edit, returns `before`. */
 export function listingOf(entry: LogEntry & { type: 'product' }, before: Listing | null): Listing | null {
   const { index, price, key } = entry
   const title = entry.title ?? before?.title
@@ -65,7 +68,7 @@ export function areDefault(products: Pick<ReadonlyMap<string, Product>, 'size' |
 export class NamedItems<Item extends { readonly name: string; readonly place: number; readonly title?: string }> {
   readonly #items: Item[] = []
   readonly #byName = new Map<string, Item>()
-  /** Maps a normalized name (see `productName`) to the first item that is stored under another spelling of that name. */
+  /** Finds items whose stored name is not normalized. The key is the normalized name (see `productName`). */
   readonly #byUsualName = new Map<string, Item>()
   readonly titles = new Titles<Item>()
 

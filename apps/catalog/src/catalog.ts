@@ -48,13 +48,13 @@ export class Catalog {
     return { index: this.products.appliedIndex, data: this.products.product(name, inside) }
   }
 
-  /** All products, as JSON text. Throws as `lookUp` does. */
+  /** Returns all products as JSON text. First waits for the log to reach `index`; throws `NO_QUORUM` on timeout. */
   async list(index: number, inside = false): Promise<Reading<string>> {
     await this.#reached(index)
     return { index: this.products.appliedIndex, data: this.products.listJSON(inside) }
   }
 
-  /** A page of the products, in the sequence in which they were added. Throws as `lookUp` does. */
+  /** Returns one batch of the paginated product list, oldest product first. Throws `NO_QUORUM` on timeout. */
   async page(index: number, ...asked: Parameters<Products['page']>): Promise<{ index: number } & ProductPage> {
     await this.#reached(index)
     const page = this.products.page(...asked)

@@ -4,7 +4,7 @@ import { BazaarError, type Clock, type Command, type CommandResult, expectFailur
 
 /** How long to wait for a leader. An election takes less time. */
 export const leaderSearchMaxMs = 2_000
-/** The timeout of one request to the leader. It is longer than for orders, because no customer is waiting. */
+/** The timeout of one request to the leader. It can be generous, because no customer waits for a catalog's commands. */
 const attemptTimeoutMs = 2_000
 /** How many times `execute` tries to send the commands before it throws. Its callers try again later anyway. */
 const attemptsMax = 3

@@ -37,8 +37,8 @@ export interface RestockParts {
 }
 
 /**
- * Restocks sold-out products every `intervalMs`, and returns a function that stops the timer. Each command's idempotency key
- * includes the log index of the product's last change, so several catalogs together restock it only once.
+ * Restocks sold-out products every `intervalMs`, and returns a function that stops the timer. If several catalogs restock the
+ * same product, they send the same idempotency key, so the product is restocked only once.
  */
 export function restockRegularly({ catalog, commands, clock, intervalMs, levelOf }: RestockParts): () => void {
   let isUnderWay = false

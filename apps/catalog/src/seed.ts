@@ -43,7 +43,7 @@ interface ListParts {
   commands: Pick<Commands, 'execute'>
   clock: Clock
   products: readonly FirstProduct[]
-  /** The prefix of the commands' idempotency keys. In the log, it distinguishes the owner's products from the samples. */
+  /** The prefix of the commands' idempotency keys. It shows in the log whether a product is the owner's or a sample. */
   purpose?: string
 }
 
@@ -95,7 +95,7 @@ export class Seed extends ListWork {
   }
 }
 
-/** Builds the command that adds a product. Uses the type `put` only for extra fields, because older releases do not know it. */
+/** Builds the command that adds a product. Older releases do not know the type `put`, so `product` is used if it suffices. */
 function newProduct({ name, price, quantity, ...others }: FirstProduct, key: string): Command {
   const type = Object.keys(others).length === 0 ? 'product' : 'put'
   return { type, key, name, price, quantity, ...others }
@@ -150,7 +150,7 @@ interface ListLine {
   product: Readonly<CatalogProduct> | null
 }
 
-/** Pairs each row of the product list with a shop product: by name or SKU, or else by title (old lists used titles as names). */
+/** Finds the shop's product for each row of the owner's product list. Matches by name or SKU first, and then by title. */
 function matched(list: readonly FirstProduct[], products: Products): ListLine[] {
   const byName = new Map<string, Readonly<CatalogProduct>>()
   const bySku = new Map<string, Readonly<CatalogProduct>>()

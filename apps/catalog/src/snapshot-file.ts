@@ -3,7 +3,7 @@ import { type Clock, type DocumentDisk, documentDisk, every } from '@bazaar/cont
 import { CorruptFileError, DurableJSONFile, isDiskFull } from '@bazaar/service'
 import type { Products, Snapshot } from './products.ts'
 
-/** The shortest interval between writes of `catalog.json`. It grows with the number of products, to stay at 1% of a CPU. */
+/** The shortest interval between writes of `catalog.json`. Large shops wait longer, so that writing takes about 1% of a CPU. */
 const snapshotIntervalMs = 5_000
 const intervalMsEach = 0.3
 

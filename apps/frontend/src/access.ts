@@ -29,7 +29,7 @@ export interface Caller {
   readonly visitor?: Visitor
 }
 
-/** A browser in which somebody has signed in with a link. It has a secret of its own, and the rights of a token. */
+/** The session of a browser that has signed in with a link. It has its own secret, but gets its rights from an API token. */
 export interface StoredSession {
   readonly id: string
   readonly digest: string
@@ -39,16 +39,16 @@ export interface StoredSession {
   readonly name: string | null
   readonly since: number
   readonly device?: string
-  /** True for the teacher's projected page in a classroom demo. That page may kill replicas, but has no other rights. */
+  /** True for the session of the teacher's screen in a classroom demo. It may kill replicas, but has no other rights. */
   readonly isWall?: true
   endedAt?: number
 }
 
 export interface Openness {
   readonly ordersNeedToken?: boolean
-  /** True if the shop sells the owner's products instead of the samples. Returning units then needs a token. */
+  /** True if the shop sells the owner's products instead of the samples. Selling goods back to the shop then needs a token. */
   readonly hasOwnProducts?: boolean
-  /** True in a classroom demo. Customers without a token then order one unit at a time, and cannot return units. */
+  /** True in a classroom demo. Customers without a token can then buy only one unit per order, and cannot sell goods back. */
   readonly isOfClass?: boolean
 }
 
@@ -69,7 +69,7 @@ export class Access {
   /** Loads the tokens from the data folder into this object. */
   read: () => Promise<void> = async () => {}
   readonly #reading = new SharedCall(() => this.read())
-  /** Whether the shop has an online store. Orders outside its checkout then need a token, so that nobody skips the payment. */
+  /** Whether the shop has a storefront with payments. Ordering through the API then needs a token, so nobody skips paying. */
   sellsInStore: () => boolean = () => false
   visitorWith: (pass: string) => Visitor | null = () => null
 

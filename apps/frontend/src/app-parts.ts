@@ -18,7 +18,7 @@ export interface FrontendSettings {
   priceDecimals: number
   /** The currency's code (ISO 4217), or '' if the shop has set none. */
   currency: string
-  /** The socket of the supervisor, which can kill processes; null if the shop's page may not do this. */
+  /** The socket of the supervisor, through which the web UI kills processes; null if the web UI may not kill any. */
   supervisorSocket: string | null
   /** Returns the URL that students open on their phones in a classroom demo; null in other shops. */
   phonesUrl: (() => string) | null

@@ -52,7 +52,7 @@ export function buildPublicApp(parts: AppParts): Service {
     checkoutRoutes(app, parts, parts.services)
   }
   pageRoutes(app, parts)
-  // `/` shows the online store if there is one, or else the shop's page. A classroom demo has its own page there.
+  // `/` shows the customers' storefront if there is one, or else the admin UI. A classroom demo serves its own page at `/`.
   if (phonesUrl === null) servePage(app, '/', () => (parts.services?.store.exists ? 'store' : 'page'), storeHead(parts.services))
   servePage(app, '/shop', () => 'page')
   if (supervisorSocket !== null) {

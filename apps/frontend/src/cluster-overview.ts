@@ -27,7 +27,7 @@ export class ClusterOverview {
     this.#parts = parts
   }
 
-  /** The body of `GET /cluster`. Takes at most `clusterStatusTimeoutMs`, even if no process answers. */
+  /** Returns the status of all processes, for `GET /cluster`. Waits at most `clusterStatusTimeoutMs` for their answers. */
   status(): Promise<ClusterStatus> {
     this.#asking ??= this.#ask().finally(() => {
       this.#asking = null

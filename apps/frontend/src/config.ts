@@ -6,9 +6,9 @@ const Environment = Type.Object({
   ...commonEnvironment,
   /** How many listening sockets were inherited from the parent, from file descriptor 3 on. They replace host and port. */
   BAZAAR_INHERITED_SOCKETS: Type.Integer({ minimum: 0, default: 0 }),
-  /** 1 if the shop sells the owner's products instead of the samples. Returning units then needs a token. */
+  /** 1 if the shop sells the owner's products instead of the samples. Selling goods back to the shop then needs a token. */
   BAZAAR_OWN_PRODUCTS: Type.Integer({ minimum: 0, maximum: 1, default: 0 }),
-  /** The name of the supervisor's socket; empty if the shop's page may not kill processes. */
+  /** The name of the supervisor's socket, through which the web UI kills processes; empty if the web UI may not kill any. */
   BAZAAR_SUPERVISOR: Type.String({ default: '' }),
   /** 1 for a classroom demo, in which students take part with their phones and may kill replicas. */
   BAZAAR_CLASS: Type.Integer({ minimum: 0, maximum: 1, default: 0 }),

@@ -9,7 +9,7 @@ export const unreadBytesMax = 256 * 1024
 export const heartbeatMs = 10_000
 /** Product changes are sent to clients at most this often. Clients need only the latest state, not every step. */
 const publishMs = 200
-/** The most bytes of events that are sent in one round, to all clients together. The rest waits for the next round. */
+/** The most bytes of events in one broadcast, summed over all clients. The remaining events wait for the next broadcast. */
 const publishBytesMax = 1.6 * 1024 * 1024
 
 const eventLength = 128
@@ -173,12 +173,15 @@ function drained(sink: EventSink): Promise<void> {
   })
 }
 
-/** A client at most this many log entries behind gets its own query. Others share a cached list of all products. */
+/**
+ * A reconnecting client that has missed at most this many log entries gets its changes from a query of its own.
+ * Clients that are further behind are all served from one cached list of all products.
+ */
 const nearEntriesMax = 2000
 /** The size of the chunks in which missed events are written, in characters. */
 const textLengthMax = 64 * 1024
 
-/** Missed events up to the log index `index`, in chunks. `last` is the log index of a chunk's last event. */
+/** The events that a client has missed, up to log index `index`. Each chunk in `texts` ends at the log index `last`. */
 interface Missed {
   readonly index: number
   readonly texts: { bytes: Buffer; last: number }[]
@@ -225,7 +228,7 @@ class MissedEvents {
   }
 }
 
-/** Formats a server-sent event. A client resumes after `id`, so `id` must not skip a change that is still unsent. */
+/** Formats a server-sent event. A client that reconnects resumes after `id`, so `id` must be lower than any unsent change's. */
 function eventOf({ name, index, ...state }: Change, id: number): string {
   return `id: ${id}\nevent: product\ndata: ${JSON.stringify({ name, index, ...state })}\n\n`
 }

@@ -6,7 +6,7 @@ const askMs = 250
 /** How often the front-end checks whether the shop's database has lost log entries. */
 const watchMs = 1000
 
-/** Maps log indexes to positions, the event ids that clients see. Positions skip ahead where the log has lost entries. */
+/** Maps log indexes to the event ids that clients see ("positions"). The two differ after a restore from a backup. */
 export class KnownPositions extends Positions {
   readonly #replicas: Replicas<'status'>
   readonly #clock: Clock

@@ -55,7 +55,6 @@ await runMain(async () => {
   await frontend.run()
 })
 
-/** Makes a client for each process of a kind: `order-1`, `order-2` … */
 function named<T>(kind: string, first: number, count: number, connect: (name: string) => T): Map<string, T> {
   const names = Array.from({ length: count }, (_, at) => `${kind}-${first + at}`)
   return new Map(names.map(name => [name, connect(name)]))

@@ -4,7 +4,7 @@ import type { Metrics } from '@bazaar/service'
 import type { ClusterOverview } from './cluster-overview.ts'
 import type { Certificate } from './guard/certificate.ts'
 
-/** The timeout for a process's metrics, well below the 10 s of Prometheus. A process that misses it is reported as down. */
+/** How long to wait for a process's metrics before reporting it as down. Prometheus itself gives up after 10 s. */
 const metricsTimeoutMs = 1000
 
 export interface MetricsSource {
@@ -13,7 +13,7 @@ export interface MetricsSource {
 
 const beginOfSample = /^([^#\s{][^\s{]*)(?:\{(.*)\})? (?=\S+$)/
 
-/** Merges the metrics of all processes into one text, labelled by process. Shop-wide metrics get the process name `own`. */
+/** Merges the Prometheus metrics of all processes into one text, with a label for the process on each sample. */
 export async function mergedMetrics(
   processes: ReadonlyMap<string, MetricsSource>,
   cluster: ClusterOverview,

@@ -17,7 +17,7 @@ export function standbyError(): BazaarError {
   return new BazaarError('STANDBY', 'this shop is on standby: another machine with the same database is selling')
 }
 
-/** The error to fail with at once if this machine is a standby or is cut off; null if waiting for a leader makes sense. */
+/** Returns an error if waiting for a leader is pointless, because this machine is only a backup or is cut off from the others. */
 export function reasonNotToWait(leader: KnownLeader): BazaarError | null {
   return leader.isElsewhere ? standbyError() : leader.cutOff
 }

@@ -45,7 +45,7 @@ export class SupervisorClient {
 
 type Named = { Params: { name: string; action: string } }
 
-/** The routes with which the page kills, pauses and starts processes. Only trial shops and classroom demos have them. */
+/** Adds the routes with which the web UI kills, pauses and starts processes. Only trial shops and classroom demos have them. */
 export function processRoutes(app: Service, supervisor: SupervisorClient): void {
   /** Refuses requests from pages of other websites, even if these pages know the owner's token. */
   const preValidation = async ({ headers: { origin, host } }: FastifyRequest) => {
@@ -61,9 +61,9 @@ export function processRoutes(app: Service, supervisor: SupervisorClient): void 
 
   app.post<Named>('/page/processes/:name/:action', options, async ({ params: { name, action } }) => {
     const isFrontend = name.startsWith('frontend')
-    // A front-end must not be paused from the page, because the page could then not reach it to resume it.
+    // The web UI must not pause a front-end, because the request to resume it would have to go through that front-end.
     if (isFrontend && action !== 'kill') throw new BazaarError('WRONG_STATE', `${name} can be killed, but not ${action}d here`)
-    // A killed process stays down, so that people see the effect. Only a front-end restarts, because the page needs it.
+    // A killed process stays down, so that people see the effect. Only a front-end restarts, because it serves the web UI.
     return { data: await supervisor.act(name, action, { keepDown: action === 'kill' && !isFrontend }) }
   })
 }

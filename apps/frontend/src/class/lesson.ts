@@ -33,7 +33,7 @@ export class Lesson {
   readonly #parts: LessonParts
   readonly #readers = new Tally<Visitor | undefined>()
   readonly #lost = new Set<number>()
-  /** The numbers of the orders that students' phones have checked for loss since a replica was last killed or paused. */
+  /** The numbers of the orders that students' phones have looked up since the last replica outage, to see that none is lost. */
   readonly #asked = new Set<number>()
   #known: Known = { leader: null, isInDatabase: false, replicas: [], orders: 0 }
   /** The last known leader, kept during elections. It is used to decide whether a killed replica was the leader. */
@@ -61,7 +61,6 @@ export class Lesson {
     return this.#parts.notes.data.customers
   }
 
-  /** Registers a browser that has opened the event stream. */
   enter(visitor: Visitor | undefined, stream: EventEmitter): void {
     // Forgets the last state sent, so that the next poll sends the state again and the new subscriber gets it.
     this.#told = ''
@@ -83,7 +82,7 @@ export class Lesson {
     this.#last = { customer, name, number }
   }
 
-  /** Records which orders a phone has checked, and which of them the shop no longer has (`gone`). */
+  /** Records the `orders` that a student's phone has looked up. `gone` has the numbers of those that the shop has lost. */
   checked(orders: readonly { number: number }[], gone: readonly number[]): void {
     for (const { number } of orders) this.#asked.add(number)
     const [fault] = this.#faults
@@ -151,7 +150,7 @@ export class Lesson {
         return { name, isUp: true, orders: status.orders }
       }),
     }
-    // Updates the open faults, unless this poll started before the newest fault and so has stale results.
+    // Updates the replica outages that are not over yet. Skipped if this poll began before the latest outage, as it is stale.
     for (const fault of beganMs > this.#faultAtMs ? this.#faults : []) {
       if (fault.isOver) continue
       fault.leader = leader
@@ -163,7 +162,7 @@ export class Lesson {
 
   #noticed(name: string, how: ClassFault['how'], by: ClassFault['by']): void {
     const known = this.#faults.find(fault => fault.name === name && !fault.isOver)
-    // A kill is reported twice, by `kill` and by the polling, in either order. The second report only adds who did it.
+    // Both the `kill` method and the polling report a killed replica. The second report only fills in who killed it.
     if (known !== undefined) {
       known.by ??= by
       return

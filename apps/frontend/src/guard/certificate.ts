@@ -4,13 +4,13 @@ import type { Server } from 'node:https'
 import { type KeyPairFiles, readKeyPair } from '@bazaar/contract'
 import type { Service } from '@bazaar/service'
 
-/** How often the files are checked, in ms. The file system sends no event when the target of a link changes. */
+/** How often the TLS certificate files are polled, in ms. Watching them would miss a change to the target of a symlink. */
 const lookMs = 1000
 
 export interface Certificate {
   /** The certificate that new connections get. */
   served: X509Certificate
-  /** Why the files cannot be used; null if they have the served certificate and its key. */
+  /** Why the certificate and key files on disk cannot be used; null if they are fine. */
   trouble: string | null
 }
 

@@ -16,7 +16,7 @@ const roundingMs = 0.001
 /** Limits how many requests each client may send in a second. It needs only one number for each client (GCRA, ITU-T I.371). */
 export class RateLimit {
   readonly #intervalMs: number
-  /** For each client, the time at which its requests so far would end if they were evenly spaced at the allowed rate. */
+  /** For each client, the time until which it has used up its allowance. Each accepted request adds `#intervalMs`. */
   readonly #even = new LRUCache<string, number>({ max: clientsMax })
 
   constructor(perSecond: number) {
@@ -36,7 +36,7 @@ export class RateLimit {
   }
 }
 
-/** Adds a rate limit per address. Callers with a token are exempt, because one web shop server may send all the orders. */
+/** Adds a rate limit per IP address. Callers with a token are exempt, because they may be servers that order for many people. */
 export function limitRate(app: Service, perSecond: number, access: Access): void {
   const limit = new RateLimit(perSecond)
   app.addHook('onRequest', (request, _reply, done) => {

@@ -21,7 +21,7 @@ const colons = /:/g
 export function readAllAsJSON(app: Service): void {
   refuseLooseJSON(app)
   app.addHook('onRequest', (request, _reply, done) => {
-    // A GET request has no body to read. Node parses its headers only when they are used, so returning here saves time.
+    // Skips GET requests, which have no body. This saves time, because Node builds `request.headers` only on first use.
     if (request.method === 'GET') return done()
     const { headers } = request
     const type = headers['content-type']

@@ -8,8 +8,8 @@ const ownName = /^([^.]+|.*\.(localhost|local|test|internal))$/
 const ipAddress = /^(\d+(\.\d+){3}|\[.*\])$/
 
 /**
- * Returns a check of the `Host` header on loopback connections, against DNS rebinding (an attacker's domain that resolves to
- * 127.0.0.1). A `Host` with another port than the server's has come through a proxy, and is allowed.
+ * Returns a function that checks the `Host` header of loopback connections. This blocks DNS rebinding, where an attacker's
+ * domain resolves to 127.0.0.1. A `Host` whose port differs from the server's is allowed, because it has come through a proxy.
  *
  * @param origins other origins whose pages may use the shop, or `*` for all
  */

@@ -11,10 +11,10 @@ export const timeOfChange = ({ updatedAt }: OrderEvent): number => (updatedAt ==
 
 /** Posts a webhook, signed as standardwebhooks.com specifies, and returns the HTTP status. Follows no redirect. */
 export async function postChange(hook: Hook, data: OrderEvent, clock: Clock, signal: AbortSignal): Promise<number> {
-  // Resolve the host name for each message, because it may have been pointed at an internal address since it was added.
+  // Resolves the host name before each delivery, because its DNS record may have been changed to an internal address.
   const { all, inside } = await addressesOf(hook.url)
   if (inside !== undefined && !hook.mayBeInside) throw new Error(`${inside} is in this machine's own network`)
-  // The message id includes the time, because after a restore from a backup another change may reuse the same log position.
+  // The id includes the time to stay unique: after a restore from a backup, a new change may get an old change's position.
   const id = `msg_${data.position}_${timeOfChange(data).toString(36)}`
   const seconds = Math.floor(Date.now() / 1000)
   const body = JSON.stringify({ type: 'order.changed', timestamp: data.updatedAt, data })

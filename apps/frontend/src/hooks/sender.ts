@@ -26,7 +26,7 @@ interface HookSenderParts {
 /** Delivers each order change to each webhook, in sequence and at least once. A slow webhook does not delay the others. */
 export class HookSender {
   readonly #parts: HookSenderParts
-  /** The running webhooks, by their `edition` field. Their delivery progress may be ahead of what is saved in the file. */
+  /** The webhooks that are being delivered to, by an id that changes whenever the owner adds or resumes the webhook. */
   readonly #running = new Map<string, { hook: Hook; end: AbortController }>()
   readonly #saving: SharedCall<void>
   #ledAt = Number.NEGATIVE_INFINITY
@@ -80,8 +80,8 @@ export class HookSender {
   }
 
   /**
-   * Finds the log index at which a webhook resumes. After a restore from a backup, the last delivered change may be missing from
-   * the log. The webhook then resumes where the backup ended or, if that is unknown, at the time of that change.
+   * Finds the log index at which a webhook resumes, normally that of the last delivered change. If a restore from a backup has
+   * lost that change, the webhook resumes at the end of the backup. If that end is unknown, it resumes at the lost change's time.
    */
   async #placeOf({ url, after, afterAt }: Hook, signal: AbortSignal): Promise<{ index: number; sinceMs: number }> {
     const { orderEvents, positions, leading, warn } = this.#parts

@@ -36,7 +36,6 @@ export class Catalogs {
 
   /** Calls `ask` with one catalog after another until one responds. Throws NO_QUORUM if none does before `deadline`. */
   async read<T>(ask: (catalog: CatalogReads, options: { timeoutMs: number }) => Promise<T>, deadline: number): Promise<T> {
-    // `quickAttempts` lets every catalog be tried once before the retries start to pause.
     const patience = { clock: this.#clock, deadline, quickAttempts: this.#catalogs.length }
     const answer = await askUntil(patience, () => {
       this.#refuseIfCutOff()

@@ -11,7 +11,7 @@ const ofAddressMax = 8
 
 /** Tracks downloads of the product list. If they use too much memory, the downloads of the oldest list are aborted. */
 export class ListsUnderWay {
-  /** For each list, the responses that are still sending it. The oldest list comes first. */
+  /** For each version of the product list, oldest first, the HTTP responses that are still sending it. */
   readonly #readers = new Map<Buffer, Set<ServerResponse>>()
   readonly #ofAddresses = new Tally<string>()
   #bytes = 0

@@ -3,7 +3,7 @@ import { type Accepted, BazaarError, type Clock, type Command, type CommandResul
 import { isTransient, reasonNotToWait, retryPauses } from '../retry.ts'
 import { earlyMin, Gathering } from './gathering.ts'
 
-/** The most order lines in one request to the leader. That many take about 1 MiB in the log. */
+/** The most line items of orders in one request to the leader. That many take about 1 MiB in the log. */
 const linesPerRequestMax = 2048
 /** The most commands in one request to the leader. Larger requests would make clients wait longer. */
 export const commandsTogetherMax = 256
@@ -73,9 +73,8 @@ export class CommandSender {
 
   /**
    * Makes the leader carry out the command exactly once, even if the command has to be sent several times.
-   *
-   * @throws BazaarError the leader's refusal; OVERLOADED if too many commands wait; NO_QUORUM after `orderDeadlineMs`; STANDBY if
-   * another machine sells
+   * Throws the leader's error if it rejects the command, OVERLOADED if the queue is full, NO_QUORUM on timeout, and STANDBY if
+   * this machine is only a backup for another one.
    */
   submit(command: Command): Promise<Accepted> {
     return new Promise((resolve, reject) => {
@@ -104,7 +103,8 @@ export class CommandSender {
       isUnderWay = false
       this.#sendWaiting()
     }
-    // If many commands wait, the next request leaves now, so that the leader has work while these clients are answered.
+    // When the leader responds and many commands are queued, sends the next batch before passing the results to the clients.
+    // That way the leader is not idle in the meantime.
     let unanswered = await this.#attempt(commands, () => {
       if (this.#waiting.length > earlyMin) sendNext()
     })
@@ -138,7 +138,7 @@ export class CommandSender {
       return live.filter((waiting, at) => !this.#answered(waiting, results[at], name))
     } catch (error) {
       leader.failed(name, error)
-      // Retry a resent command on OVERLOADED: that error means "nothing happened", but an earlier attempt may have worked.
+      // OVERLOADED would tell the client that nothing happened. An earlier attempt may have succeeded, so a resend is retried.
       const isOverload = error instanceof BazaarError && error.reason === 'OVERLOADED'
       if (isTransient(error) || (again && isOverload)) return live
       for (const waiting of live) this.#refuse(waiting, error)
@@ -185,7 +185,7 @@ function countTogether(waiting: readonly Waiting[]): number {
   let lines = 0
   const end = waiting.findIndex(({ command }, place) => {
     lines += linesIn(command)
-    // End the request after a `clock` command, so that later commands go into a new batch and see the corrected time.
+    // A `clock` command corrects the shop's time. It ends the batch, so that the commands after it get the corrected time.
     if (waiting[place - 1]?.command.type === 'clock') return true
     return place === commandsTogetherMax || (place > 0 && lines > linesPerRequestMax)
   })

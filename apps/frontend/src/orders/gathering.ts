@@ -1,21 +1,21 @@
 import type { Clock, Timer } from '@bazaar/contract'
 
-/** How long a batch waits for more commands: `gatherMs`, or `gatherMsEach` per expected command if that is longer. */
+/** A batch waits at most `gatherMs` for more commands. A large batch may wait longer: `gatherMsEach` per expected command. */
 const gatherMs = 2
 const gatherMsEach = 0.1
 /** If more commands than this are expected, the batch is sent without waiting. */
 const gatherCommandsMax = 64
-/** From this many expected commands on, a batch waits for only half of them, so that leader and front-end work in parallel. */
+/** A batch that expects at least this many commands is sent when half full, so that leader and front-end work in parallel. */
 const halvesMin = 16
 /** If more commands than this are queued, the next batch is sent before the previous batch's clients get their responses. */
 export const earlyMin = 12
-/** After waiting for more commands in vain, the next 1, 2, 4 … batches are sent without waiting, up to this many. */
+/** The most batches in a row that are sent without waiting for more commands, after such a wait has timed out. */
 const skipsMax = 64
 
 /**
- * Delays a batch of commands briefly so that it fills up. Clients often order again right after a response, so a batch waits for
- * as many commands as were just answered. Otherwise the replicas would store twice as many batches of half the size. A single
- * client never waits. With five clients, throughput rises by a third.
+ * Delays a batch of commands briefly so that it fills up, because fewer and larger batches are cheaper to store. Clients often
+ * order again right after a response, so a batch waits for one new command from each client that has just been answered.
+ * With five clients, this raises throughput by a third. A single client never waits.
  */
 export class Gathering {
   readonly #clock: Clock

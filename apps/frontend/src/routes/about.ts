@@ -2,7 +2,7 @@ import type { FastifySchema, RouteOptions } from 'fastify'
 import type { TSchema } from 'typebox'
 import type { PublicReason } from '../openapi/errors.ts'
 
-/** The right that a route needs. `… where closed` applies only if the shop requires a token for orders. */
+/** The permission that a route needs. Values that end in `where closed` apply only in shops that require a token to order. */
 export type Need = 'nothing' | 'orders where closed' | 'orders or stock where closed' | 'orders' | 'stock' | 'read' | 'owner'
 
 interface OfThePage {

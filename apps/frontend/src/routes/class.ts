@@ -13,7 +13,7 @@ import type { SupervisorClient } from '../supervisor.ts'
 import { about } from './about.ts'
 import { servePage } from './page.ts'
 
-/** How many orders a phone may check in one request. */
+/** How many orders a student's phone may look up in one request, to verify that the shop has lost none. */
 const heldMax = 500
 
 const Text = Type.String({ maxLength: 200 })

@@ -17,7 +17,6 @@ export function docsRoutes(app: Service): void {
     // HEAD routes are not described, because Fastify adds one for each GET route.
     if ('id' in operation && route.method !== 'HEAD') described.push({ ...route, operation })
   })
-  // The OpenAPI document and the viewer's script are cached as buffers, which all requests share.
   let text: Buffer | undefined
   let viewer: Buffer | undefined
   app.get(

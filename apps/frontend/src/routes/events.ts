@@ -14,7 +14,10 @@ import { about } from './about.ts'
 
 /** How often the cluster status is polled while `GET /events` has subscribers. */
 export const clusterPollMs = 500
-/** The most concurrent requests for order events, counted separately for streams and pages. Each makes a replica read its log. */
+/**
+ * The most clients that may stream order events at once, because each makes a replica read its log.
+ * The same limit applies separately to clients that fetch the events as paginated JSON.
+ */
 const orderReadersMax = 16
 const usualPage = 100
 const pageMaxMs = 10_000
@@ -132,7 +135,10 @@ export function eventRoutes(app: Service, { events, orderEvents, cluster, access
   })
 }
 
-/** Whether the client wants JSON instead of a stream. JSON next to a wildcard is ignored: some libraries always send both. */
+/**
+ * Whether the `Accept` header asks for JSON instead of an event stream.
+ * JSON together with a wildcard does not count, because some HTTP libraries send that by default.
+ */
 function wantsPage(accept = ''): boolean {
   return /application\/json/i.test(accept) && !/(text\/event-stream|\*\/\*) *(,|$)/i.test(accept)
 }

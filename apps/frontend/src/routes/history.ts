@@ -24,7 +24,7 @@ const usualPage = 50
 const paymentsMax = 200_000
 /** How many kinds of extra charges, such as shipping, the sales report lists by title. The rest are summed up. */
 const titlesShown = 50
-/** The most titles of extra charges that are tracked while summing. Some shops use a new title for each order. */
+/** The most distinct titles of extra charges, such as "Shipping", that the sales report keeps in memory while it adds them up. */
 const titlesMax = 10_000
 
 const HistoryQuery = Type.Object({

@@ -25,7 +25,7 @@ import { askedSpan } from './history.ts'
 import { checkPrice } from './products.ts'
 
 const usualPage = 100
-/** A single-product order with any of these fields is handled as a basket, like an order of several products. */
+/** The fields that only the multi-product order format supports. A single-product order with any of them is converted to it. */
 const carried = ['hold', 'packed', 'reference', 'customer', 'data'] as const
 const printable = /^[\x20-\x7e]{1,1000}$/
 
@@ -188,7 +188,7 @@ export function orderRoutes(
         const why = since === undefined ? '' : `; orders that were finished before ${since} were put away`
         throw new BazaarError('ORDER_NOT_FOUND', `${number}: no such order${why}`)
       }
-      // Order numbers can be guessed, so anything but a plain single-product order needs a token to be read.
+      // Order numbers can be guessed, so reading an order needs a token. Only simple single-product orders are public.
       if ('state' in order && order.plain === undefined) access.need('orders', request, reply)
       return 'state' in order && withKey ? versioned(reply, order) : { data: shown(order, withKey) }
     },
@@ -264,7 +264,6 @@ const together = {
   data: [],
 } satisfies Partial<Record<keyof OrderChange, readonly (keyof OrderChange)[]>>
 
-/** Throws BazaarError INVALID if the request asks for no change, or for changes that need two requests. */
 function checkChange(change: OrderChange): void {
   const names = Object.keys(together) as (keyof typeof together)[]
   const [first, ...others] = names.filter(name => change[name] !== undefined)

@@ -12,10 +12,10 @@ import { about } from './about.ts'
 
 const pageMaxAgeSeconds = 60
 
-/** How long the cluster status is cached. Each open page polls it several times a second. */
+/** How long the cluster status is cached. Each browser tab with the admin UI polls it several times a second. */
 const sightMaxAgeMs = 150
 
-/** How many variants of the store's page are cached. Each URL under which the shop is reached has its own. */
+/** How many variants of the storefront's HTML are cached. The HTML contains the shop's URL, and a shop may have several. */
 const headsMax = 20
 
 const open = about({ needs: 'nothing' })
@@ -44,7 +44,7 @@ export function servePage(app: Service, url: string, named: () => PageName, head
       vary: 'accept, accept-encoding, accept-language',
       'x-content-type-options': 'nosniff',
     })
-    // The classroom pages omit this header, because they use plain HTTP, where browsers only warn about it.
+    // Only the admin UI gets this header. The classroom pages are served over plain HTTP, where it causes a browser warning.
     if (name === 'page') reply.header('cross-origin-opener-policy', 'same-origin')
     if (known?.includes(files.etag)) return reply.code(304).send()
     // Encodings with a weight, such as `gzip;q=0.5`, are ignored. Browsers send no weights.

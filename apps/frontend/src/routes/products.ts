@@ -24,7 +24,7 @@ import { about } from './about.ts'
 /** The content type for responses that are serialized already, which Fastify would otherwise send as text/plain. */
 const jsonType = 'application/json; charset=utf-8'
 const productsPerPage = 100
-/** The largest page of the product list. Pages are not cached, so they must be short. */
+/** The most products in one paginated response. These responses are not cached, so they must be short. */
 const productsPerPageMax = 1000
 const cacheStatus = 'cache-status'
 const hit = 'bazaar; hit'
@@ -210,7 +210,10 @@ async function insider(cache: Cache, name: string, reply: FastifyReply): Promise
   return { data }
 }
 
-/** Turns a request into a stock change. A stocktake adds `counted - seen`, so sales made during the count are kept. */
+/**
+ * Turns a request into a stock change. In a stocktake, `counted` is the number of units on the shelf, and `seen` is the number
+ * that the shop showed when counting began. Only the difference is applied, so that sales during the count are not undone.
+ */
 function stockChange({ quantity, counted, seen, reason }: StockRequest) {
   if (quantity !== undefined && counted === undefined && seen === undefined) return { quantity, reason }
   if (quantity !== undefined || counted === undefined || seen === undefined) {
@@ -272,7 +275,7 @@ export function productListRoutes(app: Service, { commands, underKey, priceDecim
   )
 }
 
-/** Builds the command that creates or changes a product. A price-only change uses the older type `product`, for old leaders. */
+/** Builds the command that creates or changes a product. For a price alone it uses `product`, which older releases know too. */
 function putCommand({ name: typed, ...wanted }: NamedProductRequest, key: string, decimals: number): Command {
   const name = storedName(typed)
   const { price, title, sku, ...others } = wanted

@@ -69,7 +69,7 @@ export function storeRoutes(app: Service, { cache, access, priceDecimals, machin
       }),
     },
     async ({ body }) => {
-      // Refuse a payment key on several machines: the others would not know of the store, and would take unpaid orders.
+      // Refuses a Stripe key if the shop runs on several machines. The others would lack the key, and would take unpaid orders.
       if (body.key !== undefined && machine !== undefined)
         throw new BazaarError('INVALID', 'key cannot be used: a shop that runs with --machines has no store')
       for (const { price, countries } of body.delivery ?? []) {
@@ -89,7 +89,6 @@ export function storeRoutes(app: Service, { cache, access, priceDecimals, machin
     },
   )
 
-  /** The cached product list for customers, plain and compressed. */
   let list: { madeAt: number; json: Buffer; zipped: Buffer } | null = null
   const lists = new SharedCall(async () => {
     const { data } = JSON.parse((await cache.list()).toString()) as { data: Product[] }

@@ -16,7 +16,7 @@ const waitMaxMs = 25_000
 const unpaidOfClientMax = 12
 /** The most customers whose payment pages are being opened at the same time. Further customers are asked to try again later. */
 const openingsMax = 5_000
-/** The size of the cache from payment page id to order number. It saves a request to Stripe when a paid order is shown. */
+/** How many Stripe payment page ids are cached with their order numbers. A hit saves a request to Stripe. */
 const numbersMax = 10_000
 /** Stripe's error codes for a total that is too small or too large. */
 const wrongSums = ['amount_too_small', 'amount_too_large']
@@ -28,14 +28,14 @@ export interface CheckoutRequest {
   readonly delivery?: string
   /** The URL of the storefront, to which Stripe redirects the customer afterwards. */
   readonly home: string
-  /** The id of the payment page that the customer has left without paying. The new order replaces the order of that page. */
+  /** If the customer left an earlier Stripe payment page without paying, its id. The new order replaces that unpaid order. */
   readonly instead?: string
   /** The customer's IP address; '' if it does not identify the customer, as behind a proxy. */
   readonly client: string
   readonly language: PageRequest['locale']
 }
 
-/** A customer's legal withdrawal from a purchase. Either `page` (Stripe's page id) or `number` and `email` find the order. */
+/** A customer's legal withdrawal from a purchase. It names the order by Stripe's payment page id, or by number and e-mail. */
 export interface Withdrawal {
   readonly page?: string
   readonly number?: number
@@ -166,7 +166,7 @@ export class Checkout {
     })
     if (page.url === null) throw overBefore(order)
     const now = Date.now()
-    // When a retry reuses the payment page, the deadline counts from the order's creation. So retries do not extend it.
+    // The time to pay starts now. For a retried request it starts at the order's creation, so that retries cannot extend it.
     const from = order.data?.page === undefined ? now : order.created
     Object.assign(entry, { page: page.id, until: from + payMinutes * 60_000, askAt: now + askEveryMs })
     this.#numbers.set(page.id, number)
@@ -179,7 +179,7 @@ export class Checkout {
     const known = this.#numbers.has(id) ? null : await stripe.page(id, true).catch(unlessMissing)
     const isOurs = this.#numbers.has(id) || (known !== null && this.#parts.payments.numberIn(known.metadata) !== null)
     const page = isOurs ? await stripe.closePage(id, true) : null
-    // The old page is unpaid, so its order can be replaced. That order keeps its reservation until the new order is sent.
+    // The customer has not paid on the old payment page. Returns its order's number, so that the new order can replace it.
     if (page?.status !== 'complete') return this.#parts.payments.numberIn(page?.metadata ?? null)
     const order = await this.#parts.payments.settle(page)
     if (order === null || !wasPaid(order)) return null
@@ -191,7 +191,7 @@ export class Checkout {
     if (order.data?.page !== undefined) return stripe.page(order.data.page, true)
     const wanted = this.#requestFor(order, request, countries)
     const page = await stripe.openPage(wanted, hash('sha256', `${wanted.metadata.shop} ${order.key}`))
-    // Saves the page's id before the customer gets its URL. So even after a crash, nobody can pay on a page unknown to the shop.
+    // Saves the Stripe page's id in the order before the customer gets its URL, so that the shop finds the payment after a crash.
     await this.#parts.orders.change(order.number, { data: { page: page.id }, ifState: 'held' }, 'page')
     return page
   }
@@ -223,7 +223,6 @@ export class Checkout {
   }
 }
 
-/** The error for a customer who repeats a request after the order was paid or cancelled, or has expired. */
 function overBefore(order: LoggedOrder): BazaarError {
   if (wasPaid(order)) return new BazaarError('ALREADY_PAID', `order ${order.number} is paid already`)
   const why = `the time to pay order ${order.number} is over: order again, with a new Idempotency-Key`

@@ -76,7 +76,6 @@ export class Letters {
     }
   }
 
-  /** The texts and amounts for an e-mail about an order, in the customer's language. */
   #about(order: LoggedOrder, page: PaymentPage) {
     const { name, pages, hasVAT } = this.#parts.store.settings
     const { currency } = this.#parts.store

@@ -12,7 +12,7 @@ import type { Cache } from '../lookups/cache.ts'
 import type { CommandSender } from '../orders/command-sender.ts'
 import type { OrderQueries } from '../orders/queries.ts'
 
-/** The prefix of the idempotency keys of storefront orders. The space keeps them apart from the keys of API clients. */
+/** The prefix of the idempotency keys of storefront orders. API clients' keys may not contain a space, so they never collide. */
 const keyStart = 'store '
 const ordersPerPage = 500
 
@@ -32,7 +32,6 @@ export interface ShopParts {
   readonly cache: Cache
 }
 
-/** Creates, finds and changes the orders that customers place in the storefront. */
 export class StoreOrders {
   readonly #shop: ShopParts
 

@@ -26,7 +26,7 @@ export interface Unpaid {
   /** The customer's network address, to limit the unpaid orders from one address; '' if the limit does not apply. */
   readonly client: string
   readonly lines: LoggedOrder['lines']
-  /** True once this shop is known to have opened the payment page. Only then may the shop close the page. */
+  /** True if this shop opened the Stripe payment page, and not another shop on the same account. Only then may it close it. */
   isOurs: boolean
 }
 
@@ -84,7 +84,7 @@ export class Payments {
     }
     if (page.status === 'expired') return this.#end(order)
     if (page.status !== 'complete') return order
-    // A page from a Stripe event has only the payment's id. Fetches the full page to see whether the payment was refunded.
+    // Stripe's events do not say whether the payment has been refunded, so the full payment page is fetched to find out.
     const current = typeof page.payment_intent === 'string' ? await this.stripe.page(page.id) : page
     if (current.payment_status === 'unpaid') return hasFailed ? this.#end(order) : this.#wait(order, current)
     const charge = chargeOf(current)
@@ -123,7 +123,7 @@ export class Payments {
       return null
     } catch (error) {
       if (!isRefusal(error)) throw error
-      // Somebody at the shop was faster, and has marked the order as paid or cancelled it.
+      // A staff member has marked the order as paid or cancelled it in the meantime.
       const now = await orders.find(number)
       return now?.state === 'placed' ? now : null
     }
@@ -210,8 +210,8 @@ export class Payments {
   }
 
   /**
-   * Requests a refund from Stripe, with retries. A failed attempt may still have refunded, so each attempt calls `missing` for
-   * the amount still due. Each attempt has a new idempotency key, because Stripe would replay the failure for the old key.
+   * Requests a refund from Stripe, with retries. Money may have been refunded despite an error, so each attempt first calls
+   * `missing` to get the amount still due. It uses a new idempotency key, because Stripe repeats its error for the old key.
    */
   async #refund(missing: () => Promise<{ payment: string; amount: number | null; key: string } | null>): Promise<void> {
     const mark = this.#parts.store.secrets?.marks[0]

@@ -54,7 +54,7 @@ export class Pictures {
     return this.#readFile(fileOf(product))
   }
 
-  /** The picture that was stored last. After a restart it may be any picture, until a new one is stored. */
+  /** Returns the most recently uploaded picture. The upload order is lost in a restart, so it may then be any picture. */
   async newest(): Promise<Picture | null> {
     const last = [...this.#versions.keys()].at(-1)
     return last === undefined ? null : this.#readFile(last)

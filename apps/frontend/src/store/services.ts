@@ -6,7 +6,6 @@ import { Pictures } from './pictures.ts'
 import { Store } from './store.ts'
 import { StoreUpkeep } from './upkeep.ts'
 
-/** The parts of the store that keep their data in the data folder. */
 export interface OpenStore {
   readonly store: Store
   readonly pictures: Pictures

@@ -12,9 +12,9 @@ interface Secrets {
   key: string
   since: string
   account: string | null
-  /** The random shop ids whose Stripe payments this shop may handle. New payment pages are tagged with the first id. */
+  /** Random ids that mark Stripe payments as this shop's, since shops may share a Stripe account. New payments get the first. */
   marks: string[]
-  /** The inode of the data folder. If the folder now has another inode, it is a copy. */
+  /** The inode of the data folder when this file was written. A different inode shows that the folder has been copied. */
   folder: number
   mail: MailAccount | null
 }
@@ -70,7 +70,7 @@ export class Store {
     return this.settings.marks.length > 0
   }
 
-  /** Whether this data folder was copied from another shop that may still run, so that both have the same older orders. */
+  /** Whether this data folder is a copy of another shop's. That shop may still be running, with the same old orders. */
   get isCopy(): boolean {
     const own = this.secrets?.marks ?? []
     return this.settings.marks.some(mark => !own.includes(mark))
@@ -133,7 +133,7 @@ export class Store {
     }
   }
 
-  /** Saves the secrets and reconnects to Stripe. First generates a random shop id if `marks` is empty. */
+  /** Saves the secrets and reconnects to Stripe. If the shop has no id yet to tag its payments with (`marks`), generates one. */
   async #begin(secrets: Secrets): Promise<void> {
     const marks = secrets.marks.length > 0 ? secrets.marks : [randomBytes(9).toString('base64url')]
     await this.#save({ marks: [...new Set([...this.settings.marks, ...marks])] })

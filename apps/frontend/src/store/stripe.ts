@@ -117,7 +117,6 @@ export class StripeError extends BazaarError {
     return this.status === 429 || this.status === 409
   }
 
-  /** True if Stripe rejected a refund because the payment is already fully refunded. */
   get isRefunded(): boolean {
     return this.stripeCode === 'charge_already_refunded'
   }
@@ -168,7 +167,8 @@ export class Stripe {
       try {
         return await this.#ask('POST', 'checkout/sessions', { fields, key: `${key}.${attempt}`, isUrgent: true })
       } catch (error) {
-        // Retries only a server error or an idempotency conflict, and with a new key: Stripe would fail again for the old key.
+        // Retries only after a server error or an idempotency key conflict. Each attempt has a new key, because Stripe would
+        // repeat its error for the old key.
         const isOver = attempt === openAttemptsMax || !(error instanceof StripeError)
         if (isOver || !(error.isDoubtful || /idempoten/i.test(error.message))) throw error
       }
@@ -200,7 +200,7 @@ export class Stripe {
     await this.#ask('POST', 'refunds', { fields, key })
   }
 
-  /** One page of Stripe's events, newest first. `since` is in Unix seconds; `after` is the last event id of the previous page. */
+  /** Fetches a batch of Stripe's events, newest first. `since` is in Unix seconds; `after` is the previous batch's last id. */
   async events(types: readonly string[], since: number, after?: string): Promise<StripeEvent[]> {
     const query = new URLSearchParams({ limit: String(eventsPerPage), 'created[gte]': String(since) })
     for (const type of types) query.append('types[]', type)
@@ -292,12 +292,10 @@ function formOf(value: object, name = ''): [string, string][] {
   })
 }
 
-/** The id of the payment that a page or a charge belongs to. */
 export function paymentOf({ payment_intent: payment }: Pick<PaymentPage | Charge, 'payment_intent'>): string | null {
   return typeof payment === 'string' ? payment : (payment?.id ?? null)
 }
 
-/** The payment of a page; null if the page has none, or if Stripe has sent only the payment's id. */
 export function intentOf({ payment_intent: payment }: PaymentPage): PaymentIntent | null {
   return typeof payment === 'string' ? null : payment
 }

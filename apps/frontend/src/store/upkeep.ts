@@ -97,7 +97,7 @@ export class StoreUpkeep {
   /** Polls Stripe for each unpaid order whose next check is due, and closes the payment pages that are past their deadline. */
   async #look(): Promise<void> {
     const now = Date.now()
-    // A check scheduled over an hour ahead means that the clock has been set back, so that check is due now, too.
+    // No check is ever scheduled more than an hour ahead. If one is, the system clock was set back, so it is treated as due.
     const isDue = ({ until, askAt }: Unpaid): boolean =>
       Math.min(until, askAt) <= now || (Number.isFinite(askAt) && askAt > now + slowAskEveryMs)
     const due = [...this.#parts.payments.unpaid].filter(([, unpaid]) => isDue(unpaid))
@@ -123,7 +123,7 @@ export class StoreUpkeep {
           order = await payments.settle(page)
         }
         if (order?.state === 'held') {
-          // The order is not paid yet. If its page is complete, the customer pays by bank debit, which takes some days.
+          // A checkout that is complete but unpaid is a bank debit, which takes days. So it gets no deadline and rarer polls.
           if (page.status === 'complete') Object.assign(unpaid, { until: Number.POSITIVE_INFINITY, askAt: now + slowAskEveryMs })
           return
         }
