@@ -3,7 +3,7 @@ import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { CommandLineError } from './terminal/command.ts'
 
-/** The top folder of the project or the installed package. This file is three folders below it, and so is its built version. */
+/** The root folder of the project or the installed package. The same relative path works from the source and from the build. */
 export const root = fileURLToPath(new URL('../../..', import.meta.url))
 
 /** True in a git clone of the project, which has sources and tests. False in the installed package. */

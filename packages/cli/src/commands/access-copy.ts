@@ -4,7 +4,7 @@ import { gunzipSync, gzipSync } from 'node:zlib'
 import { keptOrders } from '@bazaar/cluster'
 import { readTokens, replaceFile, tokenFile } from '@bazaar/contract'
 
-/** The access settings in a backup. They are stored in its last line, where older releases ignore unknown fields. */
+/** Who may use the shop, as saved in a backup. Saved in the backup's last line, where older releases ignore unknown fields. */
 export interface CopiedAccess {
   /** True if only customers with a token may order. */
   readonly isClosed: boolean
@@ -22,7 +22,7 @@ export async function accessOf(data: string): Promise<CopiedAccess> {
   }
 }
 
-/** Restores who may order, and the tokens unless the folder already has some. Returns messages for the owner. */
+/** Restores whether ordering needs a token. Also restores the tokens, unless the folder has some. Returns messages to print. */
 export async function restoreAccess(access: CopiedAccess | undefined, data: string): Promise<string[]> {
   const isStoreLost = access?.hasStore === true && !existsSync(join(data, 'store'))
   const orders = await keptOrders(data, access?.isClosed || isStoreLost ? 'token' : null)

@@ -34,7 +34,7 @@ export const backupCommand = defineCommand({
   async run({ args }) {
     const file = outputOption('file', args.file) as string
     const data = enterDataFolder(args.data)
-    // The number of replicas is not on file if the shop uses a database, so count the replicas' folders instead.
+    // A shop that uses a database does not save its number of replicas. In that case, counts the replicas' folders.
     const names = namesOf('order', notedReplicasOf(data) ?? replicaFolders(data).length)
     if (names.length === 0) throw new ClusterError('NOT_RUNNING', `there is no shop in ${data}`)
     setPriority(lowPriority)

@@ -114,7 +114,7 @@ export async function restartAll(cluster: Control, machine?: string): Promise<vo
 }
 
 async function restart(cluster: Control, name: string): Promise<void> {
-  // A front-end whose TLS certificate and key do not match keeps running, but would not start again.
+  // Refuses to restart a front-end that reports a problem: with a bad TLS certificate, for example, it would not start again.
   const { trouble } = (await cluster.status()).processes.find(process => process.name === name) ?? {}
   if (trouble && serviceOf(name) === 'frontend') throw new ClusterError('WRONG_STATE', `${name} was not restarted: ${trouble}`)
   const restarted = await cluster.restart(name)

@@ -42,7 +42,7 @@ export class CopiedLog {
   /** When the last order was placed, in ms since 1970; 0 if the log does not say it. */
   lastOrderAt = 0
   format = 1
-  /** The offset from log indexes to the event positions that clients see. 0 unless the shop was restored from a backup. */
+  /** Add this to a log index to get the entry's position in the event stream. 0 unless the shop was restored from a backup. */
   ahead = 0
 
   constructor(end = Number.POSITIVE_INFINITY) {
@@ -136,8 +136,8 @@ export async function readCopy(file: string, log: CopiedLog, write: (lines: Buff
 }
 
 /**
- * The log lines to append after a restore, so that the next order gets the number `wanted`. If `wanted` is null, some numbers
- * are skipped, except for a backup from an old release: that release must still be able to read the log.
+ * The log entries to append to a restored log, so that the next order gets the number `wanted`. The default skips some numbers,
+ * because customers may have received them after the backup. Old releases cannot read such a gap, so their backups get none.
  */
 export function linesAfterCopy(log: CopiedLog, seal: CopySeal, wanted: number | null): { lines: Buffer; nextOrder: number } {
   const { lastIndex, lastTerm, lastOrder, format, ahead } = log

@@ -9,9 +9,9 @@ import { unitsCommand } from './deploy-machine/units.ts'
 import { installPart } from './install.ts'
 
 const waitMaxMs = 3_600_000
-/** How long a request may take. The front-end itself tries for up to 10 s. */
+/** The timeout of a request to the shop. It is longer than the shop's own timeout of 10 s. */
 const timeoutMs = 15_000
-/** How fast a shop reads its log on the slowest machine, a t2.micro without CPU credits: half of what a tenth of a core does. */
+/** A low estimate of how fast a starting shop reads its log, even on a throttled t2.micro. Used to extend the start timeout. */
 const logBytesPerMs = 1000
 
 export const checkCommand = defineCommand({
@@ -22,20 +22,20 @@ export const checkCommand = defineCommand({
   },
   async run({ args: { url, wait } }) {
     const waitMs = durationOption('wait', wait, waitMaxMs)
-    // The data folder comes as a variable. The machine may return to an older commit, which would refuse a new option.
+    // An environment variable and not an option, because after a rollback the older code would reject an unknown option.
     const data = process.env.BAZAAR_DATA
     const token = data === undefined ? null : await adminTokenOf(data)
     const logBytes = () => (data === undefined ? 0 : (statSync(logFileOf(data, 'order-1'), { throwIfNoEntry: false })?.size ?? 0))
     const shop = new FrontendClient(url)
     try {
-      // The time is worked out again after each wait, because the log grows while a new machine fetches it from a database.
+      // Waits for the shop, longer for a larger log. Recomputes the timeout, because the log may still be downloading.
       for (let givenMs = 0, neededMs = waitMs; (await until(() => shop.ready(), neededMs - givenMs)) === null; ) {
         givenMs = neededMs
         neededMs = Math.min(waitMs + Math.floor(logBytes() / logBytesPerMs), waitMaxMs)
         if (neededMs <= givenMs) throw new Error(`not ready after ${givenMs / 1000} s (GET ${url}/ready)`)
       }
       const products = await shop.products({ timeoutMs })
-      // Sets a price to its present value, to see whether the shop can store it. Older releases accepted more than two decimals.
+      // Tests a write by saving a price unchanged. Skips old prices with over two decimals, which the shop would now reject.
       const product = products.find(({ price }) => Number(price.toFixed(2)) === price)
       const isWritten = token !== null && product !== undefined
       if (isWritten) await shop.putProduct(product.name, product.price, token, { timeoutMs })
@@ -50,7 +50,7 @@ export const checkCommand = defineCommand({
   },
 })
 
-/** Runs a command of `bazaar deploy`. A machine in AWS runs `units` and `check` itself, without the tools for AWS. */
+/** Runs a subcommand of `bazaar deploy`. `units` and `check` run on the deployed server, so they must not need the AWS tools. */
 export async function runDeploy(words: readonly string[]): Promise<number> {
   if (words[0] === 'units') return runCommand(unitsCommand, words.slice(1))
   if (words[0] === 'check') return runCommand(checkCommand, words.slice(1))

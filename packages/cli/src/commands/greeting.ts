@@ -84,7 +84,7 @@ async function linkCode({ url, adminToken }: Cluster, { wall = false } = {}): Pr
   return (answer.body as { data: { code: string } }).data.code
 }
 
-/** Returns a formatter for process events such as crashes. It returns null for a process that keeps crashing. */
+/** Returns a function that turns an event, such as a crash, into a message. Repeated crashes of one process give null. */
 export function noticeLines(): (notice: Notice, nowMs: number) => string | null {
   const deaths = new Map<string, { count: number; lastMs: number }>()
   const deathsOf = (name: string, nowMs: number) => {

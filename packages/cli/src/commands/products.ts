@@ -71,7 +71,6 @@ export const productsCommand = defineCommand({
       if (changes > 0 && !args.yes && !(await isWanted(changes))) return console.log('nothing was changed')
       await rememberColumns(shop.data, told)
       if (changes === 0) return console.log('nothing to change')
-      // Reads the version of the shop's log format; null if no replica answers.
       const format = () => logFormatOf(shop.status).catch(() => null)
       const before = await format()
       const refused = await carryOut(plan, shop)
@@ -122,7 +121,7 @@ async function isWanted(changes: number): Promise<boolean> {
 const productsMax = 300
 const togetherMax = 32
 
-/** How often to try a change that gets a 503, as it does until the shop has switched to a newer log format. */
+/** The most attempts at a product update that gets status 503. The shop responds so while it upgrades its log format. */
 const attemptsMax = 60
 const pauseMs = 500
 

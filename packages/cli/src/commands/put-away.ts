@@ -55,8 +55,8 @@ async function* entriesIn(file: string, times?: Times): AsyncIterable<LogEntry> 
 }
 
 /**
- * Finds where the log's old part (before `start`) ends, and which old orders must be kept: those still open or changed later.
- * Throws if a dropped order counts towards a per-customer limit, because that customer could then buy the product again.
+ * Finds the last log entry before the time `start`, and the earlier orders to keep: those still open or changed since.
+ * Throws if dropping an order would let its customer exceed a product's per-customer limit.
  */
 async function oldPartOf(entries: AsyncIterable<LogEntry>, start: number): Promise<{ old: OldPart; kept: Set<number> }> {
   const old = { lastIndex: 0, lastOrder: 0, position: 0, at: 0 }
@@ -91,7 +91,7 @@ async function oldPartOf(entries: AsyncIterable<LogEntry>, start: number): Promi
 const isOpen = (order: OrderFact): boolean =>
   order.state === 'held' || isToPack(order) || (wasPaid(order) && refundDueOf(order) > 0)
 
-/** Builds the shortened log. Dropped orders leave gaps in the order numbers, and plain stock changes take their place. */
+/** Builds a log without the old finished orders. Entries that only adjust the stock replace them, so the stock stays right. */
 class ShortLog {
   readonly lines: string[] = []
   readonly #day: string
@@ -102,7 +102,7 @@ class ShortLog {
   readonly #unwritten = new Map<string, number>()
   /** Maps the index of a kept entry in the old log to its index in the new log. */
   readonly #moved = new Map<number, number>()
-  /** The offset added to event positions. It is 0 unless the rewritten part of the log became longer than the original. */
+  /** How far the positions in the event stream are shifted. 0 unless rewriting the old entries increased their number. */
   #later = 0
 
   constructor(day: string, old: OldPart) {

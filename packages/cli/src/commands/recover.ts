@@ -38,7 +38,7 @@ function replicasFor(data: string, given: string | undefined): number {
   return replicas
 }
 
-/** Copies the newest surviving log to every replica of a stopped shop, and lets all vote again. Returns the exit status. */
+/** Repairs a stopped shop by copying the newest surviving log to every replica. Returns the exit status. */
 export async function runRecovery(data: string, replicas: number, { acceptLoss = false, quiet = false }): Promise<number> {
   const words = [data, String(replicas), ...(acceptLoss ? ['--accept-loss'] : [])]
   const program = join(root, 'apps/order/dist/recover-shop.js')

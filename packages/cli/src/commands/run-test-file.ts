@@ -28,10 +28,10 @@ export interface TestFileOptions {
   timeoutSeconds: number
 }
 
-/** After this part of the time, the library tap ends the test and says what it waits for. It cannot end an endless loop. */
+/** The test library tap times out at 90 % of our own timeout, so that it can report what hangs before the process is killed. */
 const tapTimeoutRatio = 0.9
 
-/** Runs a test file without `tap run`, which needs 0.5 s more. Leaving a process or a temporary file behind counts as failure. */
+/** Runs a test file with plain Node, 0.5 s faster than `tap run`. A leftover process or temporary file fails the test. */
 export async function runTestFile(file: string, options: TestFileOptions): Promise<FileResult> {
   const { cwd, env, timeoutSeconds } = options
   const result: FileResult = { file, passed: 0, failed: 0, skipped: [], failures: [], ms: 0 }
@@ -64,7 +64,7 @@ export async function runTestFile(file: string, options: TestFileOptions): Promi
   return result
 }
 
-/** A failure in the format of the test library tap. The lines of source code are left out, because the stack names the line. */
+/** Formats a failed assertion as TAP text. Omits the source code excerpt, because the stack trace already points there. */
 function textOf(failure: Result): string {
   const { at, source, ...diag } = failure.diag ?? {}
   return Parser.stringify([['assert', { ...failure, name: failure.fullname, diag }]]).trim()
@@ -74,17 +74,16 @@ function textOf(failure: Result): string {
 const endTimeoutMs = 5000
 const lookMs = 20
 
-/** Kills the processes that have this folder as `TMPDIR`, and deletes the folder. Describes each process and file that it found. */
+/** Kills the processes whose `TMPDIR` is `folder`, and deletes the folder. Returns a list of the leftover processes and files. */
 async function removeLeftovers(folder: string): Promise<string[]> {
-  // Only Linux shows the environment of processes, so other systems find none.
+  // Finds the processes whose `TMPDIR` is `folder`. Works only on Linux; elsewhere the list is empty.
   const search = () => globSync('[0-9]*', { cwd: '/proc' }).filter(pid => read(pid, 'environ').includes(`TMPDIR=${folder}`))
-  // A process that has just started shows no environment yet, so two searches in a row must find none.
+  // Waits for the test's processes to exit. Searches twice, because one search can miss a process that is just starting.
   await until(async () => search().length === 0 && (await sleep(lookMs).then(search)).length === 0, endTimeoutMs)
   const left = readdirSync(folder).map(name => join(folder, name))
   const pids = search()
   for (const pid of pids) left.push(`process ${pid}: ${read(pid, 'cmdline').replaceAll('\0', ' ').trim()}`)
   if (pids.length > 0) spawnSync('sh', ['-c', `kill -KILL ${pids.join(' ')}`])
-  // This fails if a file system is still mounted in the folder.
   await rm(folder, { recursive: true, force: true, maxRetries: 5 }).catch(({ message }: Error) => left.push(message))
   return left
 }

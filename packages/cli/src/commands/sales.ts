@@ -66,7 +66,7 @@ async function paymentsOf({ from, to }: { from: string; to: string }, { client }
   return found
 }
 
-/** Shipping, discounts and other things that customers paid beside the products. Shops of older releases have none. */
+/** The amounts in a sales report that are not for products, such as shipping and discounts. Older releases report none. */
 function extrasOf({ extras = [], otherExtras = 0 }: Partial<Sales>): Sales['extras'] {
   return otherExtras === 0 ? extras : [...extras, { title: 'other extras', total: otherExtras }]
 }

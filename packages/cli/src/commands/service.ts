@@ -34,7 +34,7 @@ export const serviceCommand = defineCommand({
     if (args.print) return void process.stdout.write(text)
     if (!existsSync('/run/systemd/system')) throw new CommandLineError('this machine does not run systemd')
     execFileSync('install', ['--directory', '--mode=700', `--owner=${user}`, data])
-    // Existing files may belong to root or to another user who restored or ran the shop before.
+    // Makes the service's user the owner of the shop's files, which root or another user may have created.
     if (replicaFolders(data).length > 0) execFileSync('chown', ['-R', `${user}:`, `${data}/`])
     // Only root may read the settings, because they may contain the password of a database.
     if (!existsSync(settings)) writeFileSync(settings, '', { mode: 0o600 })
@@ -74,7 +74,7 @@ export function renewUnit(data: string): void {
   if (lost.length > 0) console.error(`bazaar: that drops ${lost.join(', ')}; keep your settings with: sudo systemctl edit bazaar`)
 }
 
-/** The systemd service whose main process this is; null if systemd has not started the process. */
+/** The name of the systemd service whose main process is `pid`; null if systemd did not start that process. */
 export function unitOf(pid: number): string | null {
   const group = `/proc/${pid}/cgroup`
   const [unit] = (existsSync(group) && /[^/\n]+\.service$/m.exec(readFileSync(group, 'utf8'))) || []
@@ -90,7 +90,7 @@ function lastingNode(): string {
   return folders.map(folder => join(folder, 'node')).find(isThis) ?? process.execPath
 }
 
-/** Quotes a text for a systemd unit, in which `%` also has a special meaning. */
+/** Quotes a value for a systemd unit file. Doubles each `%`, which systemd would otherwise read as a placeholder. */
 const quoted = (text: string): string => `"${text.replace(/["\\]/g, '\\$&').replaceAll('%', '%%')}"`
 
 function unitText({ user, data, host, port }: Record<'user' | 'data' | 'host', string> & { port: number }): string {

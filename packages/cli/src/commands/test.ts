@@ -9,15 +9,15 @@ import { installPart } from './install.ts'
 import { type FileResult, runTestFile, type TestFileOptions } from './run-test-file.ts'
 
 const bin = join(root, 'node_modules/.bin')
-/** The files that judge how fast a shop is. No other file may run at the same time. */
+/** The test files that measure the shop's speed. They run alone, so that other tests do not slow them down. */
 const measuringFiles = (isSoak: boolean) => ['test/cluster.test.ts', ...(isSoak ? ['test/bench.test.ts'] : [])]
-/** The slowest files. They begin first, in this order, so that all processors are busy until the end. `--unit` leaves them out. */
+/** The slowest test files. They start first, so that no CPU idles at the end of the run. `bazaar test --unit` skips them. */
 const slowFiles = [
   /^test\/deploy-/,
   /^infra\/test\/deploy/,
   /^test\/(up|package|postgres|\w+-machines|container|upgrade|storefront|bench|cluster)\.test/,
 ]
-/** Long files that `--unit` runs, too. They begin next. */
+/** Test files that are fairly slow, so they start before the quick ones. `bazaar test --unit` includes them. */
 const longFiles = /^(test\/(page|simulation)|packages\/lab|apps\/order\/test\/\w+-log)/
 const fileTimeoutSeconds = 600
 const soakTimeoutSeconds = 7200
@@ -78,7 +78,7 @@ function hasInfra(): boolean {
   }
 }
 
-/** The checks of style, dead code and the types of `infra`. `bin/bazaar` has checked the types of all other sources before. */
+/** The static checks: lint, dead code, and a type check of `infra`. The build has already type-checked the other sources. */
 function checks(withInfra: boolean, env: NodeJS.ProcessEnv): Run[] {
   const programs = [
     ...(withInfra ? [['types of infra', 'tsc', '-p', 'infra'] as const] : []),

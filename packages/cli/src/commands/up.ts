@@ -46,7 +46,7 @@ export const upCommand = defineCommand({
   async run({ args }) {
     checkVariables(Object.keys(process.env))
     const options = upOptions(args, process.env.ADMIN_TOKEN ?? '')
-    // Other users must not open the shop's files and sockets. The shop's processes inherit this.
+    // Keeps other users out of the files and sockets that the shop creates. Child processes inherit the umask.
     process.umask(0o077)
     if (options.isOfClass) checkClassFolder(options.data)
     if (args.detach) return startDetached(await prepareDataFolder(options.data))

@@ -30,7 +30,7 @@ export const upgradeCommand = defineCommand({
       return
     }
     refuseOlder(await logFormatOf(status), newestFormat, 'this version')
-    // No process is called `-`, so this restarts nothing. It only shows whether the running release can restart processes.
+    // Tests whether the running release supports `restart`. No process is named `-`, so nothing is restarted.
     const reason = await cluster.restart('-').catch(error => (error as ClusterError).reason)
     if (reason === 'OLDER_RELEASE') {
       process.exitCode = await startAnew(status, args.close)

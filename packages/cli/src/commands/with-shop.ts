@@ -24,7 +24,7 @@ export async function withShop(folder: string, use: (shop: OwnShop) => Promise<v
   await use({ client: new BazaarClient(requester), requester, status, data }).finally(() => requester.close())
 }
 
-/** The time zone of the shop. The shop's days begin at midnight in this zone, even if this command runs in another one. */
+/** Fetches the shop's time zone, which may differ from that of the machine running this command. */
 export async function zoneOf({ client }: OwnShop): Promise<Zone> {
   const zone = await until(async () => {
     const { replicas } = await client.cluster()

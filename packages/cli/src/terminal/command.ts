@@ -3,20 +3,20 @@ import { optionName, readSettings, type Setting, type SettingValues, variableNam
 
 export const exitStatus = { ok: 0, failed: 1, usage: 2 } as const
 
-/** The person at the terminal has made a mistake in the command. The message says what is wrong, and shows the value. */
+/** A usage error, such as an unknown option or an invalid value. Its message is meant for the user. */
 export class CommandLineError extends Error {
   override readonly name = 'CommandLineError'
 }
 
-/** An error's message for the terminal. Control characters become codes: text from another server could clear the screen. */
+/** An error's message, safe to print. Escapes control characters, with which a server's response could clear the screen. */
 export function errorText(error: unknown): string {
   const text = (error instanceof Error && error.message) || String(error)
   return text.replace(/[^\P{Cc}\n\t]/gu, character => `\\x${character.charCodeAt(0).toString(16).padStart(2, '0')}`)
 }
 
 /**
- * An option of a command, or a word without dashes (`positional`), such as `order-1` in `bazaar kill order-1`. If the command
- * line does not have the option, its value comes from the environment variable `variable`.
+ * Defines a command-line argument: an option such as `--port`, or a positional argument such as `order-1`.
+ * `variable` names an environment variable that supplies the value if the option is not given.
  */
 export type ArgumentDefinition = { description: string } & (
   | { type: 'positional'; optional?: true }
@@ -53,7 +53,7 @@ export function settingValues<Name extends string, Settings extends Readonly<Rec
   )
 }
 
-/** The values of a command's arguments. `--keep-old` is `keepOld`, as in the definitions. */
+/** The parsed values of a command's arguments, with names in camel case: `--keep-old` becomes `keepOld`. */
 export type ArgumentValues<Definitions extends ArgumentDefinitions> = {
   [Name in keyof Definitions]: Definitions[Name] extends { type: 'boolean' }
     ? boolean
@@ -69,11 +69,11 @@ export type ArgumentValues<Definitions extends ArgumentDefinitions> = {
 export interface CommandDefinition<Definitions extends ArgumentDefinitions = ArgumentDefinitions> {
   meta: { name: string; description: string }
   args: Definitions
-  /** Runs the command. If the command fails without an error, it sets `process.exitCode`. */
+  /** Runs the command. To report a failure, it either throws or sets `process.exitCode`. */
   run(context: { args: ArgumentValues<Definitions> }): Promise<void> | void
 }
 
-/** Returns the command unchanged. Through this call, the compiler knows the types of the values that `run` gets. */
+/** Returns the command unchanged. It exists only so that TypeScript infers the types of the command's arguments. */
 export function defineCommand<const Definitions extends ArgumentDefinitions>(
   command: CommandDefinition<Definitions>,
 ): CommandDefinition<Definitions> {
@@ -92,7 +92,7 @@ export async function runCommand<Definitions extends ArgumentDefinitions>(
   return Number(process.exitCode ?? exitStatus.ok)
 }
 
-/** Throws a `CommandLineError` for every word that the command does not know, because a typing mistake must not start a shop. */
+/** Parses a command line. Throws a `CommandLineError` for an unknown argument, so that a typo is never silently ignored. */
 export function readArguments<Definitions extends ArgumentDefinitions>(
   definitions: Definitions,
   words: readonly string[],
@@ -152,7 +152,7 @@ export function helpOf<Definitions extends ArgumentDefinitions>(command: Command
   return `${meta.description}\n\nUsage: ${call}\n\n${helpTable(rows)}`.trimEnd()
 }
 
-/** Two columns of text. The second one is wrapped between words. */
+/** Lays out help text in two columns, and word-wraps the right column. */
 export function helpTable(rows: readonly (readonly [string, string])[]): string {
   const width = Math.max(0, ...rows.map(([left]) => left.length))
   const indent = ' '.repeat(width + 4)

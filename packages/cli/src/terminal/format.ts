@@ -1,6 +1,6 @@
 import { unfitCharacter } from '@bazaar/contract'
 
-/** A time in ms with three digits or more, such as `0.312`, `4.57`, `83.1` or `1240`; `–` for null. */
+/** Formats milliseconds with at least three digits, such as `0.312`, `4.57` or `1240`. Null becomes a dash. */
 export function formatMs(milliseconds: number | null): string {
   if (milliseconds === null) return '–'
   // Rounds before choosing the number of decimals, so that 9.996 becomes `10.0` and not `10.00`.

@@ -1,4 +1,4 @@
-/** The parts of the command line for the packages that define `bazaar bench`, `chaos` and `deploy`. */
+/** Terminal helpers, exported for the packages that implement `bazaar bench`, `bazaar chaos` and `bazaar deploy`. */
 export * from '../root.ts'
 export * from './child-process.ts'
 export * from './command.ts'

@@ -1,6 +1,6 @@
 import { exitStatus } from './command.ts'
 
-/** Whether `nohup` has started the command, which then goes on without its terminal. `bin/bazaar` sets this variable. */
+/** True if the command runs under `nohup`, so it must survive a closed terminal. The launcher `bin/bazaar` sets the variable. */
 const outlivesTerminal = (process.env.BAZAAR_NOHUP ?? '') !== ''
 // Child processes must not inherit this variable: they should exit when the terminal closes.
 delete process.env.BAZAAR_NOHUP

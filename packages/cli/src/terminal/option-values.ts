@@ -15,7 +15,7 @@ export const dataOption = {
 } as const
 
 export function dataFolder(given: string): string {
-  // In a shell script, `--data "$FOLDER"` is empty if the variable has no value.
+  // Rejects an empty path, which a script passes by accident if `$FOLDER` in `--data "$FOLDER"` is unset.
   if (given === '') throw new CommandLineError('--data must be a folder, got ""')
   return resolve(given)
 }
@@ -26,7 +26,7 @@ export function enterDataFolder(path: string): string {
   try {
     process.chdir(data)
   } catch {
-    // If there is no such folder, the command will say so.
+    // A missing folder is ignored here; the command reports it later.
   }
   return data
 }
@@ -83,8 +83,8 @@ export function refuseMeaningless<Option extends string>(
 }
 
 /**
- * Checks before a long command that its result can be written. Does not open the file, because the reader of a pipe would stop
- * when it is closed again. Returns the absolute path, `-` for standard output, or null if the option is missing.
+ * Checks early that an output file is writable. Returns its absolute path, `-` for standard output, or null if none is given.
+ * The file is not opened, because opening and closing a named pipe would make the pipe's reader exit.
  */
 export function outputOption(option: string, file: string | undefined): string | null {
   if (file === undefined) return null

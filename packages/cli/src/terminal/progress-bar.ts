@@ -5,13 +5,11 @@ export interface ProgressBar {
   stage(label: string, total: number | null): void
   /** Begins a part of the work that takes a known time. */
   time(label: string, seconds: number): void
-  /** Reports that one more step is done, or `count` more steps. */
   step(count?: number): void
   clear(): void
 }
 
 const barWidth = 28
-/** The shortest time between two drawings of the bar. */
 const redrawMs = 100
 const clock = (): number => performance.now()
 
@@ -24,14 +22,15 @@ export function progressOn(stream: NodeJS.WriteStream, terminal: string | undefi
 
 /** A bar that is drawn again and again on the same line of a terminal. `columns` is the width of the terminal. */
 export function terminalProgress(write: (text: string) => void, columns: () => number, now = clock): ProgressBar {
-  /** The present part of the work. `startedAt` is null if it is measured in steps, not in seconds. */
+  /** The current stage of the work. `startedAt` is set only if progress is measured in seconds rather than steps. */
   let part = { label: '', total: null as number | null, steps: 0, startedAt: null as number | null }
   let drawnAt = Number.NEGATIVE_INFINITY
   const draw = (next: typeof part): void => {
     part = next
     drawnAt = now()
     const done = part.startedAt === null ? part.steps : (drawnAt - part.startedAt) / 1000
-    // After an interruption, nobody would remove the bar. A bar that is wider than the terminal would leave its first line behind.
+    // Draws nothing after Ctrl-C, because the bar would stay on screen.
+    // Cuts the bar to the terminal's width, because a bar that wraps cannot be erased.
     if (!isInterrupted()) write(`\r\x1b[2K${progressLine(part.label, done, part.total).slice(0, columns() - 1)}`)
   }
   return {

@@ -11,7 +11,7 @@ import {
   refuseMeaningless,
 } from '@bazaar/cli/terminal'
 
-/** Whether the measured shop's cache is on. `deployed` means unknown, because the shop was already running (--url). */
+/** Whether the benchmarked shop's cache is on. `deployed` stands for an existing shop (--url), whose setting is unknown. */
 export type CacheMode = 'on' | 'off' | 'deployed'
 
 export type BenchOptions = ReturnType<typeof parseBenchOptions>

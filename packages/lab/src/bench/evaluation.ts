@@ -18,7 +18,7 @@ import { benchmarkPlot, failoverPlot } from './plots.ts'
 import { replacementReport, runReplacement } from './replacement.ts'
 import { writePlot } from './report.ts'
 
-/** Scales the work with `--seconds`: each second adds this many iterations per client, and this many kills of the leader. */
+/** The work for each second of `--seconds`: benchmark iterations per client, and kills of the leader in the failover test. */
 const perSecond = { iterations: 200, kills: 20 }
 const stored = { usual: 1_000_000, large: 10_000_000 }
 const replacementLookups = 70

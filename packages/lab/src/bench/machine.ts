@@ -56,7 +56,7 @@ function timesOf(daemons: readonly number[]): { total: number; others: number } 
   }
 }
 
-/** The unit in which /proc gives processor time: hundredths of a second, whatever the kernel's own tick is. */
+/** The length of a tick, the unit of CPU times in /proc. It is 10 ms regardless of the kernel's timer frequency. */
 export const tickMs = 10
 
 const sumOfTicks = (times: readonly string[]): number => times.reduce((sum, ticks) => sum + Number(ticks) * tickMs, 0)

@@ -58,7 +58,7 @@ export class Meter {
 
 /** Benchmark loads run in alternating time slices. Each load gets at least this many slices. */
 const roundsMin = 10
-/** The longest time slice of one load, in ms. The other loads' connections are idle meanwhile, and must not time out. */
+/** Benchmark loads take turns. This is the longest turn in ms, short enough that the waiting loads' connections stay open. */
 const sliceMsMax = 1000
 /** The longest warm-up of a benchmark load, in ms. It gives V8 time to compile the code. */
 const warmUpMsMax = 2000
@@ -74,7 +74,7 @@ export class Rounds {
     return figures
   }
 
-  /** Warms all loads up, then measures each for `seconds`. The extra `recorders` are reset after the warm-up, too. */
+  /** Warms all loads up, then measures each for `seconds`. `recorders` are the caller's histograms, cleared after the warm-up. */
   async measure(seconds: number, recorders: readonly Recorder[] = []): Promise<void> {
     const meters = [...this.#figures.keys()]
     const run = async (label: string, rounds: number, sliceMs: number): Promise<void> => {

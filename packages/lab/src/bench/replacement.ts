@@ -10,7 +10,7 @@ import { type Report, reportOf } from './report.ts'
 
 export interface ReplacementStep {
   name: string
-  /** Whether the cache had the product of a look-up (`hit`) or not (`miss`). An `order` also counts as a use of the product. */
+  /** What happened in this step: a look-up that was a cache `hit` or `miss`, or an `order` of the product. */
   event: 'hit' | 'miss' | 'order'
   /** The event that an ideal LRU (least recently used) cache would have had in this step. */
   expected: 'hit' | 'miss' | 'order'

@@ -35,7 +35,7 @@ export async function tell({ text, json, failures, csv, plot }: Report, files: F
 
 type Times = Summary & Partial<Measured>
 
-/** The columns of `timesTable`. A column that is empty in every row is left out. */
+/** The columns of a latency table: each has a heading and a function that formats its cell. */
 const figures: readonly (readonly [heading: string, cell: (times: Times) => string | null])[] = [
   ['n', ({ count }) => formatCount(count)],
   ['per second', ({ perSecond }) => (perSecond ? formatCount(perSecond) : null)],

@@ -20,13 +20,13 @@ export interface ChaosClientOptions {
 const retryForMs = 30_000
 const retryPauseMs = 25
 const quantityMax = 3
-/** The longest reservation of an unpaid order, in seconds. Short, because the test ends only when all have expired. */
+/** The longest time for which an unpaid order reserves stock. Short, because the test waits until all reservations expire. */
 const holdSecondsMax = 2
 /** How many of its recent orders a client keeps, to pay, return or cancel them later. */
 const ordersKept = 200
 /**
- * Error reasons that are valid responses, not failures. A check at the end of the test verifies that each was justified.
- * `INVALID` is for an order without a customer, if the product has a per-customer limit.
+ * The errors with which a healthy shop may refuse a request. They do not count as failures, but are verified after the test.
+ * `INVALID` occurs when an order names no customer although its product has a per-customer limit.
  */
 const refusals: readonly ErrorReason[] = ['OUT_OF_STOCK', 'PRODUCT_NOT_FOUND', 'WRONG_STATE', 'CUSTOMER_LIMIT', 'INVALID']
 /** The customers that orders are for. Several clients may order for the same customer. */

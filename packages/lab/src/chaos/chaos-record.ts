@@ -30,7 +30,7 @@ export class ChaosRecord {
   retried = 0
   readonly failures: string[] = []
 
-  /** A name for the current front-end process. It changes with each restart, so that each process is checked separately. */
+  /** A name for the current front-end process. It changes with each restart, because consistency is checked per process. */
   frontend(): string {
     return `frontend-1, start ${this.faults.filter(killsFrontend).length + 1}`
   }
@@ -49,7 +49,7 @@ export class ChaosRecord {
   }
 }
 
-/** Whether a fault kills the front-end. Only the first process in `names` is ever killed. */
+/** Whether a fault kills the front-end. If a fault hits two processes, `names[0]` is the killed one. */
 const killsFrontend = ({ fault, names }: InjectedFault): boolean => fault !== 'pause' && names[0] === 'frontend-1'
 
 type Answer = Pick<Acknowledged, 'invoked' | 'returned'>
@@ -69,10 +69,7 @@ export function stallsOf(faults: readonly InjectedFault[], answers: readonly Ans
   })
 }
 
-/**
- * For each kill of the leader, the failover time in ms: until the first response to an order that was sent after the kill. Null
- * if no such order was answered.
- */
+/** The failover times in ms: from each kill of the leader until a newly sent order is answered. Null if none was answered. */
 export function failoversOf(faults: readonly InjectedFault[], answers: readonly Answer[]): (number | null)[] {
   const byAnswer = answers.toSorted((a, b) => a.returned - b.returned)
   const kills = faults.filter(fault => fault.leaderKilled)

@@ -7,9 +7,10 @@ import { untilDone } from '../workload/own-cluster.ts'
 import type { Random } from '../workload/seeded-random.ts'
 
 /**
- * The faults. `kill`: a process gets SIGKILL, and starts again at once. `down`: the same, but it starts again after a while.
- * `pause`: a process gets SIGSTOP, and later SIGCONT. `both`: one process is down while another is paused. `eio`: the disk fails
- * the next fdatasync of a replica. `enospc`: the disk is full for all replicas for a while.
+ * The faults that the chaos test can inject:
+ * - `kill` and `down` kill a process. It restarts at once (`kill`) or after a while (`down`).
+ * - `pause` freezes a process for a while. `both` kills one process and freezes another.
+ * - `eio` makes a replica's next fdatasync fail. `enospc` simulates a full disk for all replicas.
  */
 export const faultKinds = ['kill', 'down', 'pause', 'both', 'eio', 'enospc'] as const
 export type FaultKind = (typeof faultKinds)[number]
@@ -26,7 +27,7 @@ const holdsMs: Record<FaultKind, Bounds> = {
   kill: [0, 0],
   down: [200, 2_000],
   pause: [100, 5_000],
-  // `both` kills one process and pauses another, which can stop all orders. So it must end before requests time out.
+  // Shorter than the request timeout, because this fault hits two processes at once and can block all orders.
   both: [100, 1_000],
   eio: [0, 0],
   enospc: [200, 2_000],
@@ -46,7 +47,7 @@ export function* faultPlan(faults: readonly FaultKind[], targets: readonly Fault
 
 export interface InjectedFault {
   fault: FaultKind
-  /** The kind of process that was hit. A disk error (`eio`) planned for a process that is no replica hits the `leader`. */
+  /** The kind of process that was actually hit, which may differ from the planned kind. */
   target: FaultTarget
   /** The names of the processes that the fault hit. If one was killed and another paused, the killed one comes first. */
   names: string[]
@@ -58,7 +59,7 @@ export interface InjectedFault {
 
 /** How long a process may take to answer again after a fault. */
 const recoveryTimeoutMs = 30_000
-/** How long a replica may take to exit after a failed fdatasync, in ms. The replica must exit, and not call fdatasync again. */
+/** A replica must exit after a failed fdatasync, instead of retrying. This is how long the test waits for that exit. */
 const crashTimeoutMs = 5_000
 const crashPollMs = 5
 const writes = ['write', 'writev', 'pwrite64', 'pwritev']
@@ -102,7 +103,7 @@ export function faultInjector(cluster: Cluster, names: readonly string[], random
   const answersAgain = (name: string): Promise<void> =>
     untilDone(async () => {
       const process = (await cluster.status()).processes.find(process => process.name === name)
-      // The process itself reports its memory, so `rssMiB` is null while it does not answer.
+      // `rssMiB` (memory use) comes from the process itself, so a value proves that the process responds.
       return process?.state === 'up' && process.rssMiB !== null ? null : `${name} is ${process?.state ?? 'gone'}`
     }, recoveryTimeoutMs)
 

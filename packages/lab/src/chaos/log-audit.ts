@@ -27,8 +27,8 @@ const examplesMax = 10
 /** Checks that a log obeys the shop's rules and has every order that was confirmed to a client. Also returns the stock. */
 export function auditLog(entries: readonly LogEntry[], acknowledged: readonly Acknowledged[]) {
   /**
-   * `lost`: confirmed orders that are missing from the log. `wrong`: orders that differ in the log, and entries that break a
-   * rule. `duplicated`: idempotency keys or order numbers that were used twice.
+   * Counts of problems. `lost`: a confirmed order is not in the log. `duplicated`: an idempotency key or order number is reused.
+   * `wrong`: a log entry breaks the shop's rules, or differs from the confirmation that the client got.
    */
   const counts = { lost: 0, wrong: 0, duplicated: 0 }
   const examples: string[] = []
@@ -56,10 +56,10 @@ export function auditLog(entries: readonly LogEntry[], acknowledged: readonly Ac
   return { ...counts, stock, examples }
 }
 
-/** An order from the log or from a response. The log's field `plain` and the response's `type` both say buy or sell. */
+/** An order from the log or from a response. "Buy or sell" is stored as `plain` in the log and as `type` in a response. */
 type Identified = Pick<OrderRecord, 'number' | 'lines' | 'plain'> & Pick<OrderDetails, 'type'>
 
-/** An order's immutable fields as JSON, for comparing. A basket's lines are left out, because they can change until payment. */
+/** An order's immutable fields as JSON, for comparing. Omits the items of a basket order, which can change until payment. */
 function identity({ number, lines, plain, type = plain }: Identified, key: string): string {
   const bought = type !== undefined ? lines.map(({ name, quantity, price }) => ({ name, quantity, price })) : undefined
   return JSON.stringify({ number, key, lines: bought })

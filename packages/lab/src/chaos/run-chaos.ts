@@ -22,7 +22,7 @@ const stock = 100
 const perCustomer = 5
 /** For how many ms the clients go on after the last fault, to show that the shop works again. */
 const lastWordsMs = 500
-/** The ids of separate random sequences from one seed: for the faults, for the processes they hit, and for each client. */
+/** One seed yields several random sequences. These ids select the sequence for the faults, their victims and the clients. */
 const streams = { plan: 0, victim: 1, firstClient: 2 }
 
 /** Runs the chaos test: injects faults while clients shop, waits for the shop to recover, then verifies every response. */

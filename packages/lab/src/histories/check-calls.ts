@@ -26,11 +26,11 @@ class Replay {
   readonly #shop = new ReplayedShop()
   readonly #sums = new LoggedShop()
   readonly #causes: Causes
-  /** The answered calls that have not been considered yet, sorted by start time, the latest first. */
+  /** The answered calls that the check has not reached yet, sorted by start time, the latest first. */
   readonly #later: AnsweredCall[]
   /** The calls that could come next in the serial order: each of them began before any of the others returned. */
   readonly #candidates = new Set<AnsweredCall>()
-  /** The calls that are already matched with the log, each with the log index whose state explains its response. */
+  /** Maps each verified call to the log index at which the shop would have given the same response. */
   readonly #places = new Map<AnsweredCall, number>()
 
   constructor(calls: readonly ShopCall[]) {
@@ -51,7 +51,7 @@ class Replay {
     return stuck === null ? { ok: true } : { ok: false, explanation: this.#explain(stuck, log) }
   }
 
-  /** Matches each candidate call with the current log index, if the shop's state at this index explains the call's response. */
+  /** Marks as verified each pending call whose response fits the shop's state at the current log index. */
   #placeCalls(): void {
     this.#addCandidates()
     // The loop also visits the candidates that `#addCandidates` adds to the set meanwhile.
@@ -85,7 +85,7 @@ class Replay {
     if (commands.length === 0) return `nobody asked for ${JSON.stringify(entry)}`
     const objections = commands.map(command => this.#shop.objection(entry, command))
     if (!objections.includes(null)) return `the log has ${JSON.stringify(entry)}, but by the rules it is ${objections[0]}`
-    // An unmatched call that returned before this entry was requested cannot be explained by later states: it is wrong.
+    // Reports a call that matched no state so far, although it returned before this log entry was even requested.
     const invoked = this.#causes.invoked(entry)
     const earlier = this.#firstToReturn()
     if (earlier === null || invoked <= earlier.returned) return null
@@ -103,7 +103,7 @@ class Replay {
   }
 }
 
-/** The leader's internal command that wrote this entry, such as the expiry of an order; null for all other entries. */
+/** The command behind an entry that the leader wrote on its own, such as an order's expiry. Null for all other entries. */
 function ownCommandOf(entry: LogEntry, format: number): OwnCommand | null {
   if (entry.type === 'format') return entry.version > format ? { type: 'format', version: entry.version } : { type: 'fence' }
   if (entry.type === 'restored' && entry.key === '') return { type: 'fence' }

@@ -99,7 +99,7 @@ function versionsOf(log: readonly LogEntry[], causes: Causes) {
   })
 }
 
-/** The log index of the oldest state that the look-up may have shown. States before `versions[from]` are too old. */
+/** The log index of the oldest product state that matches the look-up's response. The search starts at `versions[from]`. */
 function oldestShowing(versions: readonly Version[], from: number, { product, returned }: LookupOperation) {
   for (let at = from; at < versions.length; at++) {
     const { index, price, quantity, isOffSale, invoked } = versions[at] as Version

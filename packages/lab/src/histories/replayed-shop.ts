@@ -36,7 +36,7 @@ export class ReplayedShop {
     this.#ledger.apply(line)
   }
 
-  /** Checks a log entry against its command. Returns null if the entry is right, or else the expected result as text. */
+  /** Checks that `command` would produce this log entry. Returns null if so, or else the expected result as text. */
   objection(entry: LogEntry, command: Command | OwnCommand): string | null {
     const now = 'at' in entry ? (entry.at ?? 0) : 0
     const zone = ('zone' in entry && entry.zone) || 'UTC'
@@ -91,7 +91,7 @@ function textOf(entry: LogEntry & { readonly crc?: string }): string {
 
 const factOf = (text: string): unknown => JSON.parse(`{${text}}`)
 
-/** Whether the details that a client received match the logged order. The idempotency key is compared only if it was sent. */
+/** Whether the details that a client received match the logged order. Compares the idempotency key only if `details` has one. */
 function isShown(details: OrderDetails, order: LoggedOrder | undefined): boolean {
   if (order === undefined) return false
   const { number, state, created, until, key, lines, plain, extras, packed, refunded = 0 } = order

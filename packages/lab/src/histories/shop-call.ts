@@ -15,8 +15,8 @@ export interface ShopCall {
 }
 
 /**
- * The shop's response: one order (null if not found), a page of orders, `done` for a change, or the reason for a refusal. `index`
- * is the log index that the response reported, if any.
+ * The shop's response: an order (null if not found), a list of orders, a plain success (`done`), or the reason for a refusal.
+ * Some responses also report a position in the shop's log (`index`).
  */
 export type ShopOutcome =
   | { readonly order: OrderDetails | null; readonly index?: number }
@@ -24,7 +24,7 @@ export type ShopOutcome =
   | { readonly done: true; readonly index?: number }
   | ({ readonly refused: ErrorReason } & ErrorDetails)
 
-/** A look-up of one product and its answer. `product` is null if the shop has no such product. Times are from `ShopCall`'s clock. */
+/** A client's look-up of one product, with the response (null if not found). Timed with the same clock as all other calls. */
 export interface LookupOperation {
   readonly frontend: string
   readonly name: string

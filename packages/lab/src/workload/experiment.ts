@@ -165,7 +165,7 @@ export function openPace({ iterations, seconds }: Extent, startedAt: number, rat
       if (taken >= starts || performance.now() >= startedAt + seconds * 1000) return null
       const intended = intendedAt(taken++)
       const waitMs = intended - performance.now()
-      // The first iteration is never late, because no client is busy yet.
+      // Counts the iterations that start late because all clients were busy. That cannot apply to the very first iteration.
       if (taken > 1 && -waitMs > timerLatenessMs) late += 1
       if (waitMs <= 0) return intended
       await sleep(waitMs)

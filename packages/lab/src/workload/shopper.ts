@@ -42,7 +42,7 @@ export function httpCheckout(url: string, token?: string) {
     },
     setProduct: ({ key, type: _, name, ...product }: Command & { type: 'product' }) =>
       send<unknown>('PUT', productPath(name), product, key),
-    /** True once the shop accepts baskets and reservations. They need log format 2, which a new shop lacks at first. */
+    /** True once the shop accepts baskets and reservations. A new shop must first upgrade its log to format version 2. */
     async takesBaskets(): Promise<boolean> {
       const { replicas } = await send<ClusterStatus>('GET', '/cluster')
       return replicas.some(replica => replica.role === 'leader' && replica.format >= 2)
@@ -66,7 +66,7 @@ export const nullIf = (reason: BazaarError['reason']) => (error: unknown) => {
 export async function orderOne(shopper: Shopper, name: string, key: string): Promise<Order | null> {
   const asked = { name, quantity: 1, type: 'buy' } as const
   const order = await shopper.order(asked, key).catch(nullIf('OUT_OF_STOCK'))
-  // Checks that the confirmed order is the requested one. The later verification no longer knows the request.
+  // Checks that the shop confirmed the product, quantity and order type that were requested.
   if (order === null || describe(order) === describe(asked)) return order
   throw new Error(`asked for ${describe(asked)}, answered order ${order.number}: ${describe(order)}`)
 }

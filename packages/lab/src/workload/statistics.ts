@@ -11,7 +11,7 @@ export interface Summary {
   max: number | null
 }
 
-/** The fewest samples for a confidence interval, because its formula assumes that the mean is normally distributed. */
+/** No confidence interval is computed from fewer samples than this, because the normal approximation would be poor. */
 const ci95CountMin = 30
 /** The longest time that a histogram can hold: an hour. */
 const longestNs = 3_600_000_000_000

@@ -2,7 +2,7 @@ import { errorText, isInterrupted, plural, progress } from '@bazaar/cli/terminal
 import type { Order, Product } from '@bazaar/contract'
 import { nullIf, type Shopper } from './shopper.ts'
 
-/** An order to verify. For a basket, only the number is compared, because its lines may change until it is paid. */
+/** An order to verify. For a basket order, only the order number is compared, because its items may change until payment. */
 type ReadOrder = Pick<Order, 'number'> & Partial<Order>
 
 const examplesMax = 5

@@ -107,7 +107,7 @@ ReadWritePaths=${data}
 `
 }
 
-/** A unit's network rules: only the front-end and database clients get access, and never to the AWS metadata address. */
+/** A systemd unit's network rules. Only the front-end and database clients may use the network. AWS's metadata IP is blocked. */
 function networkOf(env: Record<string, string>): string {
   const port = env.BAZAAR_PORT
   if (port === undefined && !env.BAZAAR_DATABASE)

@@ -19,7 +19,7 @@ const loads = [
 
 /** The connection pool sizes to try for the PostgreSQL service that Bazaar is compared with. The best result is reported. */
 const poolSizes = [4, 10, 20]
-/** With fewer clients than this, only the largest connection pool is measured, because the clients cannot exhaust it. */
+/** With fewer clients than this, the benchmark saves time by trying only the largest database connection pool. */
 const fewCustomers = 8
 
 /**
@@ -61,7 +61,7 @@ export function runAgainst(seconds: number) {
   })
 }
 
-/** Starts the conventional order service that Bazaar is compared with: one process for each pool size, on shared tables. */
+/** Starts the PostgreSQL-based service that Bazaar is compared with, once for each size of connection pool. */
 export function startUsual(database: PostgresServer, names: readonly string[], cleanUp: CleanUp) {
   database.sql('CREATE DATABASE usual', 'postgres')
   database.sql(
@@ -86,7 +86,7 @@ export const usualNote =
 const loadName = ({ connections, products }: Load): string =>
   `${plural(connections, 'connection')}, ${products === 1 ? 'one hot product' : `${products} products`}`
 
-/** Bazaar's throughput as a multiple of the conventional service's. `bazaarOnTwo` compares with a database with a standby. */
+/** Bazaar's throughput divided by that of a conventional PostgreSQL service. In `bazaarOnTwo`, its database has a standby. */
 export const timesOf = ({ bazaar, onPostgres, usual, usualOnTwo }: Load) => ({
   bazaar: bazaar.perSecond / usual.perSecond,
   bazaarOnTwo: bazaar.perSecond / usualOnTwo.perSecond,
@@ -122,7 +122,7 @@ export function againstReport(result: AgainstResult): Report {
     ],
     disturbance,
     failures: orders.acknowledged === orders.counted ? [] : ['the shops have not taken each order once'],
-    // Leaves out the processor times, because they do not include the processor time of the database server.
+    // Omits the CPU times from the JSON. They would mislead, because the database server's CPU time is not measured.
     json: roundDeep(JSON.parse(JSON.stringify(json, (name, value) => (/cpuMs$/i.test(name) ? undefined : value)))),
   })
 }

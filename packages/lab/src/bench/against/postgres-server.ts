@@ -13,7 +13,7 @@ export function findPostgres(): string | null {
   return [...folders, ...(process.env.PATH ?? '').split(delimiter)].find(has => existsSync(join(has, 'initdb'))) ?? null
 }
 
-/** PostgreSQL refuses to run as root. So root runs it as the user postgres, and in /tmp, which that user can access. */
+/** PostgreSQL refuses to run as root. If we are root, it is started as the user `postgres`, with its data in /tmp. */
 const isRoot = process.getuid?.() === 0
 const asUser = isRoot ? ['runuser', '-u', 'postgres', '--'] : []
 const temporaryFolder = isRoot ? '/tmp' : tmpdir()

@@ -4,7 +4,7 @@ import { callLineBytesMax, LineSplitter, type OrderRequest } from '@bazaar/contr
 
 export type BareOrder = ReturnType<typeof bareOrder>
 
-/** The order response of the baseline servers that Bazaar is compared with. They have no catalog, so the price is fixed. */
+/** Builds an order response for the minimal servers that benchmarks compare Bazaar with. The price is a dummy. */
 export function bareOrder({ name, quantity, type = 'buy' }: OrderRequest, number: number) {
   return { number, name, type, quantity, price: 25.99, order_number: number, transaction_number: number }
 }

@@ -3,8 +3,8 @@ import type { OrderRequest } from '@bazaar/contract'
 import { announce, bareOrder, onLines, openRing } from './bare-parts.ts'
 
 /**
- * A minimal replica for benchmarks. It shows what it costs just to store each order in two processes. With NEXT, the follower's
- * socket, it is the leader: it numbers the orders, and responds once both processes have synced them.
+ * A minimal replica, to measure the bare cost of writing each order to disk in two processes, a leader and a follower.
+ * The leader is started with NEXT, the path of the follower's socket. It responds once both have synced the order.
  *
  * Usage: bare-replica.js SOCKET FILE [NEXT]
  */
@@ -14,7 +14,7 @@ const write = openRing(file)
 const follower = nextPath === undefined ? null : connect(nextPath)
 let number = 0
 
-/** The leader's work on a batch of orders (one line of JSON): stores and replicates it. Batches never overlap. */
+/** Numbers a batch of orders (`line`, a JSON array), stores it here and on the follower, then responds. One batch at a time. */
 function lead(line: string, peer: Socket, follower: Socket): void {
   const requests: OrderRequest[] = JSON.parse(line)
   const orders = `${JSON.stringify(requests.map(request => bareOrder(request, ++number)))}\n`

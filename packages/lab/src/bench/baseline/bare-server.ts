@@ -6,7 +6,7 @@ import { announce, type BareOrder, bareOrder, onLines } from './bare-parts.ts'
 
 /**
  * A minimal Fastify server, the baseline for `bazaar bench --limits`. It takes the same requests as Bazaar, but stores nothing.
- * With NEXT, the socket of a bare-replica.js, it forwards the orders to that process.
+ * If NEXT is given, it forwards the orders to the bare-replica.js process that listens on that socket.
  *
  * Usage: bare-server.js [NEXT]
  */

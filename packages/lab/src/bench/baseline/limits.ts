@@ -42,7 +42,7 @@ export function runLimits({ seconds, seed }: BenchOptions) {
     }
     const lookups50 = { bazaar: lookups(bazaar), bare: lookups(bare), chain: null }
     const loads = { lookups50, orders64: orders(64), order5: orders(5), order1: orders(1) }
-    // The baseline servers (`chain`) answer every look-up with the same product, Tux.
+    // The baseline (`chain`) knows only one product, named Tux, so its clients ask only for that product.
     const lookupAndOrder5 = {
       bazaar: turns.add(mixOn(bazaar, bazaar.products, seed)),
       chain: turns.add(mixOn(chain, ['Tux'], seed)),
@@ -86,7 +86,7 @@ function mixOn({ url, nextKey }: MeasuredServer, products: readonly string[], se
   return new Meter(workers)
 }
 
-/** The size of a batch of duplicate orders. Comparing its latency with a batch of one gives the leader's time per order. */
+/** How many copies of one order are sent in a batch, to measure how much time each additional order costs the leader. */
 const repeatedTogether = 101
 /** The payload of the disk benchmark, about as long as one order in the log. */
 const line = Buffer.alloc(200, 'x')
@@ -124,10 +124,7 @@ export const baselinesNote =
   'The bare Fastify has Bazaar’s requests and answers, but stores nothing. The bare chain passes each order to two more ' +
   'processes, which both sync it: Bazaar’s steps without log, stock, key or election.'
 
-/**
- * The report of `bazaar bench --limits`. In its JSON, `ratios` divides Bazaar's figures by those of a bare Fastify server, so
- * that machines can be compared. `judged` is false if other programs disturbed the measurement.
- */
+/** The report of `bazaar bench --limits`. It gives ratios to a minimal server, so that different machines can be compared. */
 export function limitsReport(limits: Limits, growth: GrowthResult | null): Report {
   const { seconds, machine, loads, lookupAndOrder5, disturbance } = limits
   const { acknowledged, counted } = limits.orders

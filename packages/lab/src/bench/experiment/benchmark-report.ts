@@ -4,10 +4,10 @@ import { machineLine } from '../machine.ts'
 import { type Report, reportOf, timesTable } from '../report.ts'
 import type { BenchmarkResult, BenchmarkRun } from './benchmark.ts'
 
-/** Mean latency of a look-up plus order in ms, by order probability, as measured in 2023 for Bazaar's predecessor. */
+/** Results of Bazaar's 2023 predecessor, for comparison. Maps the probability of ordering to the mean latency in ms. */
 export const originalReportMs: Readonly<Record<number, number>> = { 0: 45.98, 0.2: 57.47, 0.4: 77.91, 0.6: 90.48, 0.8: 111.17 }
 
-/** The share of a run's iterations that may fail or find no stock before the run is left out of comparisons. */
+/** A benchmark run is left out of comparisons if more than this share of its iterations fail or find the product sold out. */
 const lackMax = 0.01
 
 export function benchmarkReport(result: BenchmarkResult): Report {
@@ -101,7 +101,7 @@ function checkLines({ verified: { orders, mismatches, unread, examples }, warmUp
   return [...lines, `stock: ${units}`].join('\n')
 }
 
-/** The benchmark's result as JSON. Only measurements are rounded: rounding the user's options could turn a tiny p into 0. */
+/** The benchmark's result as JSON. Measurements are rounded, but options are not: a tiny order probability would become 0. */
 function jsonOf(result: BenchmarkResult): object {
   const { runs, network, machine, disturbance, ...rest } = result
   return {

@@ -16,7 +16,7 @@ const warmUpIterationsOwn = 20_000
 /** Warm-up iterations per client for a shop that was already running. Few, because it is warm and may be far away. */
 const warmUpIterationsDeployed = 200
 const warmUpSecondsMax = 10
-/** How long the shop may be silent before the benchmark gives up, in ms. `run` is long enough for the shop to restart. */
+/** How long the benchmark waits for a successful response before it gives up, in ms. The 30 s allow for a restart of the shop. */
 const silenceMaxMs = { warmUp: 1_000, run: 30_000 }
 
 /**
@@ -28,7 +28,7 @@ export function runBenchmark(options: BenchOptions, open = openVenue) {
   return withCleanUp(async cleanUp => {
     const visits = []
     for (const cache of cacheModes) visits.push(await visit(await open(cache, options, cleanUp), options, cleanUp))
-    // Watches for CPU load from other programs, unless --url is on this machine: that shop would itself count as such load.
+    // Watches for CPU load from other programs. Skipped if --url points to this machine, where the shop would look like one.
     const watch = url !== null && isOwnAddress(new URL(url).hostname) ? null : watchDisturbance()
     const runs: BenchmarkRun[] = []
     for (const p of probabilities) for (const { measure } of visits) runs.push(await measure(p))
@@ -39,7 +39,7 @@ export function runBenchmark(options: BenchOptions, open = openVenue) {
     return {
       url,
       runs: cacheModes.flatMap(mode => runs.filter(({ cache }) => cache === mode)),
-      /** The counts of the warm-up. Its times are not in the results, but its orders are verified, too. */
+      /** The counters of the warm-up phase, whose latencies are not reported. */
       warmUp: addUp(visits.map(({ warmUp }) => warmUp)),
       verified: addUp(checks.map(({ verified }) => verified)),
       /** The actual and the expected stock. Null with --url, because other customers may have ordered, too. */
@@ -55,7 +55,7 @@ export function runBenchmark(options: BenchOptions, open = openVenue) {
   })
 }
 
-/** Warms a shop up. Returns `measure`, which runs one order probability, and `check`, which verifies orders and stock. */
+/** Warms a shop up. Returns two functions: `measure` benchmarks the shop, and `check` verifies its orders and stock. */
 async function visit(venue: Venue, options: BenchOptions, cleanUp: CleanUp) {
   const { cache, shopper, shoppers, before, orders } = venue
   const { url, probabilities, clients, extent, seed } = options
@@ -97,7 +97,7 @@ async function visit(venue: Venue, options: BenchOptions, cleanUp: CleanUp) {
   return { ...venue, warmUp: { iterations, orders: order.count, errors, errorMessages }, measure, check }
 }
 
-/** Adds up objects of the same kind, field by field: adds numbers and joins lists. A sum is null if one of its parts is. */
+/** Merges objects field by field: numbers are added and lists are joined. A field that is null in any object stays null. */
 function addUp<Part extends object>(parts: readonly Part[]): Part {
   const add = (one: unknown, other: unknown) => {
     if (Array.isArray(one)) return one.concat(other)

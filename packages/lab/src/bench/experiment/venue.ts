@@ -14,7 +14,7 @@ import type { BenchOptions, CacheMode } from '../bench-options.ts'
 /** A shop under test, with the clients that are connected to it. Its field `before` has the products at the start. */
 export type Venue = Awaited<ReturnType<typeof openVenue>>
 
-/** The size of a test shop's product cache. It is below the shop's twelve products, so that evictions happen. */
+/** How many products a test shop's cache holds: fewer than the shop's twelve, so that evictions happen. */
 const cacheEntries = 10
 const connectionsTried = 9
 const connectTimeoutMs = 5_000
@@ -50,7 +50,7 @@ export async function borrowStock({ shopper, before, orders }: Venue, cleanUp: C
     const left = stockAfter(before, orders)
     for (const { name, quantity } of before) await change(name, quantity - (left.get(name) ?? 0))
   }
-  // On Ctrl-C, waits for the orders in flight before the stock is restored, because they still change it.
+  // On Ctrl-C, lets pending orders finish first. Otherwise they would change the stock after it has been restored.
   cleanUp.waitsForWork = true
   cleanUp.add(() => restore().catch(error => console.error(`bazaar: the stock is not as before: ${error.message}`)))
   try {

@@ -48,7 +48,7 @@ export function runLarge(stored: number) {
 
 /** Returns a benchmark load that reads random orders by their number. */
 async function queriesOn(shop: MeasuredShop, stored: number, seed: number): Promise<Meter> {
-  // Places some orders first, so that a new shop has several to read. Always reading the same order is 10 % faster.
+  // Places some orders first, so that even an empty shop has several. Rereading a single order would be unfairly fast.
   await shop.orders(connections, shop.products).slice(firstOrdersMs)
   const [random, asked] = [seededRandom(seed), Math.max(stored, shop.ordered())]
   return shop.load(connections, connection => bodyOf(connection, { method: 'GET', path: `/orders/${1 + random.below(asked)}` }))
@@ -56,7 +56,7 @@ async function queriesOn(shop: MeasuredShop, stored: number, seed: number): Prom
 
 const aFollower = async (cluster: Cluster): Promise<string> => ((await cluster.leader()) === 'order-1' ? 'order-2' : 'order-1')
 
-/** Memory in MiB of the largest replica and of the whole shop. Pages that processes share, such as Node's code, count once. */
+/** Memory in MiB of the largest replica and of the whole shop. Memory that processes share is counted only once. */
 async function memoryOf(cluster: Cluster) {
   const { processes } = await cluster.status()
   const replicas = processes.filter(({ name }) => name.startsWith('order-'))
@@ -111,12 +111,12 @@ function judged(what: string, value: number, better: 'above' | 'below', goal: nu
   return { what, value, goal, better, met, verdict: met ? 'met' : timesWorse <= 2 ? 'missed' : 'MISSED' }
 }
 
-/** The memory goals apply only up to this many stored orders, because each further order takes 12 bytes. */
+/** Memory use is checked against its target only up to this many stored orders, because it grows with each order. */
 const memoryOrdersMax = 1_000_000
-/** The catch-up goals apply only from this many stored orders on. With fewer, the replica's start takes most of the time. */
+/** A replica's catch-up speed is checked only with at least this many orders. With fewer, its start-up time dominates. */
 const catchUpOrdersMin = 100_000
 
-/** The figures that have a goal, by their names in the JSON. */
+/** Rates each measurement against its performance target. The keys are the field names in the JSON report. */
 export function growthFigures(result: GrowthResult | LargeResult): Record<string, ReturnType<typeof judged>> {
   const { stored, restartMs, memory } = result
   const ofSize = {
@@ -150,7 +150,7 @@ export function growthTable(result: GrowthResult): Table {
   return [[`<with ${plural(result.stored, 'order')} stored`, 'measured', '<goal'], rows]
 }
 
-/** A text for each figure that is far from its goal. There are none if other programs disturbed the measurement. */
+/** An error message for each measurement that misses its target by far. Empty if other programs disturbed the benchmark. */
 export function growthFailures(result: GrowthResult | LargeResult): string[] {
   const missed = Object.values(growthFigures(result)).filter(({ verdict }) => verdict === 'MISSED')
   const failures = missed.map(
