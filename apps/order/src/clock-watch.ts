@@ -27,7 +27,7 @@ export class ClockWatch {
     return latest > this.#wallClock() + jumpMinMs ? latest : undefined
   }
 
-  /** Checks the clock and returns a warning, if any. `wanted` is the value of `--time-zone` if that option has no effect. */
+  /** Returns a warning about the clock or time zone, if any. `wanted` is a `--time-zone` option that the shop has ignored. */
   look(wanted: string | undefined): string | undefined {
     const to = this.#wallClock()
     const from = this.#clock.now() + this.#offsetMs

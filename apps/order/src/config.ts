@@ -4,7 +4,6 @@ import Type from 'typebox'
 /** The URL of the shop's database, or '' if the orders are stored in files. */
 export const databaseConfig = (): string => process.env.BAZAAR_DATABASE ?? ''
 
-/** Reads a replica's settings from the environment. `database` is '' if the orders are stored in files. */
 export function orderConfig(variables: Readonly<Record<string, string | undefined>> = process.env) {
   const environment = readConfig(Type.Object({ ...commonEnvironment, BAZAAR_DATABASE: Type.String({ default: '' }) }), variables)
   const { BAZAAR_NAME: name, BAZAAR_DATA: data, BAZAAR_REPLICAS: replicas, BAZAAR_DATABASE: database } = environment

@@ -10,7 +10,7 @@ import type { LogPlace } from './log/replicated-log.ts'
 import { openRaftLog } from './raft-log/open-raft-log.ts'
 import { buildReplica } from './replica.ts'
 
-/** A machine with at most this much memory remembers fewer idempotency keys, because ten million take 160 MB in each replica. */
+/** A machine with at most this much RAM counts as small. Its replicas keep fewer idempotency keys, to save memory. */
 const littleBytes = 1.5 * 2 ** 30
 const clockLookMs = 1000
 

@@ -29,7 +29,7 @@ export interface ReplicaOptions {
   readonly Judges?: typeof Judge | undefined
 }
 
-/** How long a status request waits for the database to confirm the leader. Short, or callers would try another replica. */
+/** How long a status request waits for the database to confirm the leader. It is short, so that the caller does not time out. */
 export const confirmationMaxMs = 80
 
 export type Replica = Awaited<ReturnType<typeof buildReplica>>

@@ -5,11 +5,11 @@ import type { Ledger } from './shop/ledger.ts'
 
 /** The delay before the first check whether the log format can be upgraded. It doubles after each check. */
 const firstLookMs = 10
-/** The longest pause between checks for expired reservations, in case the clock is changed. Also the pause after an error. */
+/** The longest pause between two checks for expired reservations, and the pause after an error. */
 const lookMs = 400
 /** The most reservations that are expired in one batch. More would delay new orders. */
 const expiriesTogetherMax = 50
-/** The log format to which every shop upgrades, as it adds timestamps. Newer formats are used only once an entry needs them. */
+/** The log format to which every shop upgrades: the first with timestamps. Later formats are used only when needed. */
 export const usualFormat = 2
 
 export interface UpkeepParts {
@@ -41,8 +41,8 @@ export class Upkeep {
   }
 
   /**
-   * The command that applies `--time-zone`, or null. Each zone is applied only once, so that a restart does not undo the owner's
-   * later choice. A former standby does not override a zone that was already chosen.
+   * The command that applies `--time-zone`. Null if that was done before, so that a restart does not undo a later zone change.
+   * Also null if a zone is set and a replica on another machine has led the shop, so that a failover does not change the zone.
    */
   get zoneCommand(): Command | null {
     const { wantedZone: timeZone, ledger, sequencer } = this.#parts

@@ -71,7 +71,6 @@ export class LogFile {
     return this.#termRuns
   }
 
-  /** The term of the last entry; 0 if the log is empty. */
   get lastTerm(): number {
     return this.#termRuns.at(-1)?.term ?? 0
   }
@@ -87,12 +86,11 @@ export class LogFile {
   }
 
   /**
-   * Reads the log after a restart, and calls `onLine` for each valid line. Lost lines are restored from the ring, the write-ahead
-   * file. If a bad line cannot be restored, `syncedBytes`, the length that was synced before the restart, decides:
-   * - After that length, the bad line is a torn write from a crash, and the file is truncated there.
-   * - Before that length, the log is corrupt ("Protocol-Aware Recovery", FAST '18). So is a file shorter than that length.
-   * - If `syncedBytes` is null, or stale because the log has a newer term than `term`, the log counts as corrupt.
-   * @throws RotError with the offset of the corruption
+   * Reads the log after a restart, calls `onLine` for each valid line, and restores lost lines from the write-ahead file.
+   * An invalid end of the file is cut off if it was never synced, because a crash can leave a half-written line there.
+   * @param syncedBytes how much of the file was synced before the restart; if null (unknown), nothing may be cut off
+   * @param term the Raft term that was saved with `syncedBytes`; if the log has a newer term, `syncedBytes` counts as unknown
+   * @throws RotError if synced data is damaged or missing ("Protocol-Aware Recovery", FAST '18)
    */
   async recover(syncedBytes: number | null, onLine: (line: LineCursor) => void, term = Number.POSITIVE_INFINITY): Promise<void> {
     // A line that is cut off at the end of one chunk is read again at the start of the next chunk.
@@ -245,7 +243,7 @@ export class LogFile {
     return (this.#stretchOffsets[Math.floor((index - 1) / stretchEntries)] as number) + this.#offsets.at(index - 1)
   }
 
-  /** The last index of a batch that starts at entry `from`: `to`, or less if the batch would be too large. */
+  /** Caps a read of the entries `from` to `to` at the batch size limits. Returns the index of the last entry that fits. */
   reach(from: number, to: number): number {
     let last = Math.min(to, from + linesTogetherMax - 1)
     const end = this.offsetOf(from) + bytesTogetherMax

@@ -26,7 +26,7 @@ export interface LogStatus {
 
 /** Builds the state of the shop from the committed lines of the log. */
 export interface Fold {
-  /** The last order number, last event position and log format, as of the lines applied so far. */
+  /** Where the applied log ends: its last order number, its last position in the event stream, and its format version. */
   readonly end: LogEnd
   /** Applies the next committed line. Each line is passed once, in order. */
   apply(line: LineCursor): void
@@ -60,11 +60,10 @@ export interface LogPlace {
 export type OpenLog = (fold: Fold) => Promise<ReplicatedLog>
 
 /**
- * The interface between the order service and its storage: a log that several replicas agree on. `raft-log/` implements it with
- * Raft on local files, `postgres-log/` with PostgreSQL. Any other implementation has to pass `test/replicated-log-suite.ts`.
- *
- * The log stores facts: texts that say what has changed in the shop. The log does not look into them. A committed line is a fact
- * with its place in the log and a checksum. Every replica gets the same lines in the same order.
+ * The order service's storage: a log that has the same lines, in the same order, on every replica. Each line has an index, a
+ * checksum and a "fact": a text that says what has changed in the shop.
+ * `raft-log/` implements it with Raft on local files, `postgres-log/` with PostgreSQL. Any other implementation has to pass
+ * `test/replicated-log-suite.ts`.
  */
 export interface ReplicatedLog {
   /** True if the replicas share the log in a database; false if each replica stores the log in its own files. */
@@ -106,7 +105,7 @@ export interface ReplicatedLog {
 
   onLeadership: (leadership: Leadership) => void
 
-  /** The last index of a batch that starts at entry `from`: `to`, or less if that is too much for one call of `lines`. */
+  /** Caps a read of the entries `from` to `to` at the batch size limits. Returns the index of the last entry that fits. */
   reach(from: number, to: number): number
 
   /** The lines of the applied entries `from` to `to`. Limit `to` with `reach` first. The next call may reuse the buffer. */

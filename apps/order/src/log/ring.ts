@@ -3,7 +3,7 @@ import type { Disk, DiskFile } from './disk.ts'
 
 /** The size of the write-ahead file `log.ring`: enough for a fraction of a second of orders at full load. */
 export const ringBytes = 1 << 20
-/** The ring file is created only if the free disk space is this many times its size, because orders need the space more. */
+/** The write-ahead file is optional, so it is created only if the free disk space is at least this many times its size. */
 const roomMin = 64
 /** The chunk size for filling a new ring file with newlines. */
 const blankBytes = 1 << 16

@@ -30,7 +30,7 @@ export async function hasEntry(session: Session, copy: LogFile, index: number): 
 interface FetchOptions {
   readonly copy: LogFile
   readonly fold: Fold
-  /** Identifies this machine and data folder. Only one of the replicas that share them downloads the log from the database. */
+  /** Identifies this machine and data folder. Replicas with the same `place` share one download of the log. */
   readonly place: string
   /** The paths of the copies of the log that other replicas on this machine have, or will have. */
   readonly otherCopies: readonly string[]

@@ -6,7 +6,7 @@ import type { Fold } from '../log/replicated-log.ts'
 import { hasEntry } from './local-copy.ts'
 import type { Session } from './session.ts'
 
-/** The file that records the last order number and event position from before the database lost entries. */
+/** After the database has lost log entries, this file records the highest order number and event position already used. */
 const noteName = 'lost.json'
 
 /**

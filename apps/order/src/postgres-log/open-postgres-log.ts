@@ -39,7 +39,7 @@ export function openPostgresLog({ name, replicas, data, database, warn, fatal }:
       const session = await openSession()
       await fetchLog(session, { copy, fold, place, otherCopies })
       await views.renew(session)
-      // Opens a second session while the first is still open, to detect a pooler such as PgBouncer already at startup.
+      // Opens a second session while the first is still open. This reveals a connection pooler, which the shop cannot use.
       const second = await openSession().finally(() => session.end(new Error('done')))
       indexTimes(second).catch(({ message }: Error) => warn(`the index that sorts orders by time is not made yet: ${message}`))
     } catch (error) {

@@ -24,7 +24,7 @@ export const writeTimeoutMs = 1500
 export const leaseMs = 2000
 /** How often the leader checks whether the database's full disk has free space again. */
 const fullRetryMs = 500
-/** How often the leader checks which log formats the other replicas can read, and whether they have found lost entries. */
+/** How often the leader checks on the other replicas: which log formats can they read, and has any found that data was lost? */
 const askIntervalMs = 500
 const linesReadTogether = 8192
 
@@ -68,7 +68,7 @@ export class PostgresLog implements ReplicatedLog {
   appliedIndex: number
   /** The index of the last proposed entry, which may not be committed yet. */
   #lastIndex: number
-  /** The heartbeat write, not sent yet, that concurrent `barrier` calls share; null if there is none. */
+  /** The queued heartbeat that will confirm this replica as leader, or null. Concurrent `barrier` calls share it. */
   #barrier: Promise<void> | null = null
   /** When this replica sent its last successful write as the leader. */
   #confirmedAtMs = Number.NEGATIVE_INFINITY
@@ -263,7 +263,7 @@ export class PostgresLog implements ReplicatedLog {
     if (clock.now() - this.#askedAtMs < askIntervalMs) return
     this.formatsRead = Number((await session.query(statements.formats)).rows[0]?.[0])
     this.#askedAtMs = clock.now()
-    // Steps down if another replica has found lost entries, because only a new leader can skip the lost order numbers.
+    // If the database has lost orders, their numbers must be skipped. That happens at the start of a term, so step down.
     if ((await this.#options.lost.factsDue()).length > 0) session.end(new Error('another member knows of lost entries'))
   }
 
@@ -276,7 +276,7 @@ export class PostgresLog implements ReplicatedLog {
     const now = clock.now()
     const mark = `${term} ${beats} ${last}`
     if (mark !== this.#seen.mark) this.#seen = { mark, atMs: now }
-    // If the leader is gone, only a replica on its machine takes over at once, so that customers need not switch machines.
+    // A replica on the dead leader's machine takes over at once. Replicas on other machines wait for the lease to expire.
     const mayReplace = isGone === true && (leaderPlace === place || leaderPlace === '')
     if (mayReplace || now - this.#seen.atMs > leaseMs) return this.#stand(session, term)
     // Clears the "disk full" state: a follower appends nothing, so it would never notice that there is free space again.
@@ -308,7 +308,7 @@ export class PostgresLog implements ReplicatedLog {
       await session.query(statements.unlock, [term])
       return
     }
-    // Retries until the new term's first entry is stored. That entry takes the next index, so the old leader's writes fail.
+    // Retries until the new term's first entry is stored. It occupies the next log index, so the old leader's late writes fail.
     for (;;) {
       const found = (await session.query(statements.look)).rows[0]
       if (Number(found?.[0]) !== term) return
@@ -318,7 +318,7 @@ export class PostgresLog implements ReplicatedLog {
       const sentAtMs = clock.now()
       const count = await this.#append(session, term, entries).catch(async error => {
         if (isFull(error)) {
-          // Sends a heartbeat so that no other replica takes over: the database's disk would be just as full for a new leader.
+          // Keeps the lead with a heartbeat while the database's disk is full: another replica could not write either.
           await session.query(statements.beat, [term], writeTimeoutMs)
           await sleep(clock, fullRetryMs, this.#keeper.stopping)
         } else if (!isKeyTaken(error)) throw error

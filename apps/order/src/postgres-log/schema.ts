@@ -1,10 +1,9 @@
 /**
- * The tables:
- * - `bazaar_log` has the log, one entry a row. Its primary key keeps two leaders from writing the same index: the second one fails.
- *   `number` is the number of the entry's order, so that the views find an order without reading the whole log.
- * - `bazaar_leader` names the leader, in one row. The row changes several times a second, so its page is left nearly empty for new
- *   versions of the row.
- * - `bazaar_stock` has the stock of each product as it was after the entry in `bazaar_counted`. `Views` brings it up to date.
+ * SQL that creates the tables:
+ * - `bazaar_log`: one row per log entry. The primary key stops two leaders from writing the same index.
+ * - `bazaar_leader`: one row that names the leader. The low `fillfactor` makes its frequent updates cheap.
+ * - `bazaar_stock`: a cache of each product's stock, computed from the log.
+ * - `bazaar_counted`: the index of the last log entry that this cache includes.
  */
 const tables = `
 CREATE TABLE IF NOT EXISTS bazaar_log (
@@ -35,10 +34,10 @@ const json = jsonOf('line')
 
 /** SQL for a time that is stored in ms since 1970. A 0 becomes NULL. */
 const time = (ms: string): string => `to_timestamp(nullif(${ms}, 0) / 1000.0)`
-/** SQL that extracts a JSON field by text search, without parsing. No string value can match, because its quotes are escaped. */
+/** SQL that extracts a JSON field from a log line by text search, without parsing. Safe, as quotes inside strings are escaped. */
 const member = (name: string): string => `nullif(split_part(split_part(line, '"${name}":', 2), ',', 1), '')`
 const word = (name: string): string => `(trim('"' FROM ${member(name)}) COLLATE "default")`
-/** SQL for an order's creation time in ms. Matching the leading 1 skips any `created` in custom data, which is a string. */
+/** SQL for an order's creation time in ms. Such a number starts with 1, unlike a client's own text field named `created`. */
 const created = `('1' || nullif(split_part(split_part(line, '"created":1', 2), ',', 1), ''))`
 /** SQL for the column `created_at`. The index `bazaar_log_created` must use the same expression to speed up queries. */
 const createdAt = time(`(CASE ${word('type')} WHEN 'order' THEN ${created} ELSE ${member('at')} END)::bigint`)
@@ -48,7 +47,7 @@ const bareKey = (key: string): string => `regexp_replace(${key}, '^@[^ ]+ ', '')
 /** SQL for the client's name in a stored idempotency key: `checkout` in `@checkout cart-7`. */
 const callerIn = (key: string): string => `substring(${key} FROM '^@([^ ]+) ')`
 
-/** SQL for the last log entry of each order. `>=` acts as `=` here, but keeps PostgreSQL from scanning all orders. */
+/** SQL for the last log entry of each order. `>= max(index)` means the same as `=`, but gets a faster query plan. */
 const latest = `bazaar_log AS latest
 WHERE number IS NOT NULL AND index >= (SELECT max(index) FROM bazaar_log AS later WHERE later.number = latest.number)`
 
@@ -93,7 +92,7 @@ WHERE EXISTS (SELECT FROM counting)
 ON CONFLICT (name) DO UPDATE SET (price, quantity, on_sale, title, per_customer) =
   (excluded.price, excluded.quantity, excluded.on_sale, excluded.title, excluded.per_customer)`
 
-/** SQL for the history of all products. Stock drops when units are reserved, so their later sale shows a change of 0. */
+/** SQL for the stock history of all products. Reserving units lowers the stock, so paying for them later shows a change of 0. */
 const stockHistory = `
 SELECT name, ${time('at')} AS at, what, change, quantity, price, number, reason, ${callerIn('key')} AS by, index
 FROM (
@@ -162,7 +161,7 @@ WHERE item.quantity IS DISTINCT FROM 0`,
 
 /** The version of the views, stored as the SQL comment on each view's first column. A new version may only append columns. */
 const version = 3
-/** The SQL comment that marks a view as Bazaar's. Never change it: older releases replace a view that has another comment. */
+/** The text for `COMMENT ON VIEW`, by which Bazaar recognizes its own views. Older releases expect exactly this text. */
 const ownComment = 'Bazaar 1'
 
 /** SQL that is true if a view is missing or from an older release. It is false for a user's own view or table of that name. */
@@ -186,7 +185,7 @@ export const renewText = (name: keyof typeof views): string => `DO $$ BEGIN
   END IF;
 END $$`
 
-/** SQL that is true if a table or index is missing. Checked before creating them, because VACUUM can block that for hours. */
+/** SQL that is true if a table or index is missing. */
 export const isIncompleteText = "SELECT to_regclass('bazaar_stock') IS NULL OR to_regclass('bazaar_log_number') IS NULL"
 
 /** SQL that makes the missing tables. A lock lets only one replica do it at a time. */

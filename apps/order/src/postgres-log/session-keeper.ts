@@ -12,7 +12,6 @@ interface SessionKeeperOptions {
   readonly begin: (session: Session) => Promise<void>
   /** Called again and again after `begin`, until the session ends. */
   readonly turn: (session: Session) => Promise<void>
-  /** Called whenever a session has ended. */
   readonly onEnd: () => void
 }
 

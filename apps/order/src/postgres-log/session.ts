@@ -10,20 +10,19 @@ const answerTimeoutMs = 10_000
 const lockTimeoutMs = 1000
 
 /**
- * The settings of every session:
- * - A commit waits for the standby.
- * - `bazaar.mark` detects connection poolers: a new session that already has this setting is shared with other clients.
- * - Notices are off. A warning ends the session, and a server in another language makes notices hard to tell from warnings.
- * - TCP keepalives end a disconnected client's session after 5 s, which releases its locks.
- * - The provider's timeouts are off, because building an index may take an hour. Each query sets its own timeout instead.
- *   The names are looked up in `pg_settings`, because older versions of PostgreSQL lack some of them.
+ * SQL that sets up every database session:
+ * - Commits wait until the standby server has the data.
+ * - `bazaar.mark` is a marker. If a new connection already has it, a connection pooler is reusing sessions.
+ * - The server sends no mere notices, because `Session` treats such messages as warnings and disconnects.
+ * - With TCP keepalives, the server drops an unreachable client after 5 s and releases its locks.
+ * - Server-side timeouts are off, because building an index may take an hour. The client times out each query instead.
  */
 const settings = `SET synchronous_commit = on; SET bazaar.mark = 'set'; SET lock_timeout = ${lockTimeoutMs}; SET client_min_messages = warning;
 SET tcp_keepalives_idle = 2; SET tcp_keepalives_interval = 1; SET tcp_keepalives_count = 3;
 SELECT set_config(name, '0', false) FROM pg_settings
 WHERE name IN ('statement_timeout', 'transaction_timeout', 'idle_session_timeout', 'idle_in_transaction_session_timeout')`
 
-/** The PostgreSQL source file whose warnings are ignored: it warns on every write, months before transaction IDs run out. */
+/** Warnings from this PostgreSQL source file are ignored. They only say that transaction IDs will run out in some months. */
 const harmlessSource = 'varsup.c'
 
 type Row = readonly (string | boolean | null)[]
@@ -42,7 +41,6 @@ export class Session {
   #last: Promise<unknown> = Promise.resolve()
   /** Why the session ended; null while it is open. */
   #failure: Error | null = null
-  /** Called once, when the session has ended. */
   onEnd: (why: Error) => void = () => {}
 
   private constructor(client: pg.Client, timeline: number) {

@@ -1,7 +1,7 @@
 import { newestFormat } from '@bazaar/client/log-entry'
 import { countText, renewText, viewNames } from './schema.ts'
 
-/** SQL for the first key of this shop's advisory locks. It is the OID of one of its tables, as shops may share a database. */
+/** SQL for a number that identifies this shop in advisory locks, as shops may share a database: the OID of one of its tables. */
 const lockClass = `('bazaar_leader'::regclass::oid::bigint % 2147483647)::int`
 /** SQL for the two keys of the advisory lock that the leader holds: one for the shop, and one for the term. */
 const lockOf = (term: string): string => `${lockClass}, (${term} % 2147483647)::int`
@@ -37,7 +37,7 @@ const anyState = /^(?!E)[0-9A-Z]{5}$/
 
 /**
  * Creates a trigger that keeps a replica from becoming leader if it cannot read this log format.
- * It is needed for releases before 7007e95, which can miss the switch to a new format when they download the log in bulk.
+ * Some old releases need this, because they can fail to notice the new format themselves.
  */
 export const refuseOlderThan = (format: number): Statement => ({
   name: `refuse ${format}`,
@@ -95,7 +95,7 @@ FROM bazaar_leader WHERE id = 1`,
   /** Tries to take the advisory lock named `$1`, so that only one replica does a job, such as downloading the log. */
   lockReader: { name: 'reader', text: `SELECT pg_try_advisory_lock(${lockClass}, hashtext($1))` },
 
-  /** Reads the newest log format that all connected replicas support, from their `application_name`. The default is format 2. */
+  /** Reads the newest log format that all connected replicas support, from their `application_name` (default: 2). */
   formats: {
     name: 'formats',
     text: `SELECT min(coalesce(substring(application_name FROM '${readsFormat}([0-9]+)$')::int, 2)) FROM pg_stat_activity

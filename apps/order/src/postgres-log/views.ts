@@ -3,7 +3,7 @@ import { isIncompleteText, isUnsortedText, schema, sortText, viewNames } from '.
 import type { Session } from './session.ts'
 import { refuseOlderThan, statements } from './statements.ts'
 
-/** How many log entries the table `bazaar_stock` may lag behind. The view `stock` has to add these up on every query. */
+/** How many log entries the cache table `bazaar_stock` may lag behind. Every stock query must add up the missing entries. */
 const uncountedMax = 200
 /** How many log entries `bazaar_stock` may lag behind before the leader updates it. Usually a follower does so earlier. */
 const uncountedByLeaderMax = 4000
@@ -38,7 +38,7 @@ export class Views {
   #triedAtMs = Number.NEGATIVE_INFINITY
   /** The index of the last log entry that is included in `bazaar_stock`, as far as this replica knows. */
   #countedIndex = 0
-  /** The log format for which this replica last tried to make the database lock out older releases. */
+  /** The last log format passed to `refuseOlder`, which keeps releases that cannot read the format from becoming leader. */
   #guardedFormat = 2
   /** The last warning, kept so that the same warning is not printed twice in a row. */
   #complaint = ''

@@ -13,7 +13,7 @@ export class Ballots {
     this.#nameOf = nameOf
   }
 
-  /** This replica's last answers to vote requests, the newest at the end. */
+  /** This replica's recent responses to vote requests, oldest first. */
   get list(): readonly Ballot[] {
     return this.#list
   }

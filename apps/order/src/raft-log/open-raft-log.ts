@@ -24,7 +24,7 @@ export function openRaftLog({ id, replicas, data, isOnMachines, warn, fatal }: L
       warn,
     })
     const { random } = Math
-    // Machines notice a silent leader at different moments, so the first candidate keeps asking for votes for 0.8 s.
+    // Across machines, replicas notice a dead leader at different times. So a candidate asks for votes 40 more times (0.8 s).
     const hintRetries = isOnMachines ? 40 : undefined
     return new RaftLog({ id, members, nameOf, logFile, stateFile, transport, clock: systemClock, random, hintRetries, fatal })
   }

@@ -50,16 +50,16 @@ export async function recover(options: RecoveryOptions): Promise<{ logFile: LogF
   const { commitIndex, syncedBytes } = stateFile.state
   const file = await disk.open(logPath)
   let logFile = new LogFile(file, ring, options.recentSizes)
-  // False if the state file was lost and the term is not yet relearned from other replicas. Then `syncedBytes` is unreliable.
+  // Whether the state file has a real Raft term and vote. False for a new replica, or after the state file was lost.
   const knowsTerm = term > 0 && vote !== unknownVote
-  // Whether the state file is outdated. A new term is always saved there first, so the log cannot have a newer term.
+  // Whether the state file is outdated. Each term is saved there before it is used, so normally the log has no newer term.
   const isOld = () => knowsTerm && logFile.lastTerm > term
   let index = 0
   let isSetAside = false
   try {
     const onLine = (line: LineCursor) => {
       if (++index <= commitIndex) options.fold.apply(line)
-      // Checks uncommitted entries for a switch to a newer log format too, whose lines could be mistaken for corruption.
+      // Stops if even an uncommitted entry starts a log format too new for this release: later lines could look corrupt.
       else if (line.text.includes('"type":"format"')) refuseNewer(decode(line.text))
     }
     await logFile.recover(knowsTerm ? syncedBytes : null, onLine, term)
@@ -71,7 +71,8 @@ export async function recover(options: RecoveryOptions): Promise<{ logFile: LogF
     file.close()
     const isForgetful = !knowsTerm || isOld()
     const save = () => stateFile.save(lost(stateFile.state, logFile.lastTerm))
-    // The order matters: after a crash between saving the state and renaming the log, the next start must still find the damage.
+    // Normally the corrupt log is renamed first: `save` resets `syncedBytes`, which would hide the damage after a crash.
+    // But if the saved term is unreliable (`isForgetful`), the log's last term must be saved before the log is gone.
     if (isForgetful) await save()
     await disk.rename(logPath, aside)
     if (!isForgetful) await save()
@@ -92,8 +93,8 @@ export async function recover(options: RecoveryOptions): Promise<{ logFile: LogF
 }
 
 /**
- * The state to save for a replica whose log was lost. The term is at least 1, because term 0 would mark a new replica, which may
- * start a new cluster. `termBegun` is a term that is known to have started.
+ * The state to save for a replica whose log was lost: it may not vote. Its term is at least `termBegun`, and never 0, because a
+ * replica with term 0 counts as brand new and may start a new cluster.
  */
 function lost({ term }: State, termBegun = 0): Partial<State> {
   const nothing = { voting: false, syncedBytes: 0, commitIndex: 0 }
@@ -123,10 +124,7 @@ export interface State extends HardState {
   readonly commitIndex: number
 }
 
-/**
- * The content of `state.json`, with checksums. `replicas` is optional and has a separate checksum, so that older releases, which
- * do not know this field, can share the file format.
- */
+/** The content of `state.json`, with checksums. `replicas` has its own checksum, because older releases omit it from `crc`. */
 export type StoredState = State & { readonly crc: string; readonly replicas?: number; readonly replicasCrc?: string }
 
 /** The file `state.json`. It has a checksum, because a replica with a damaged vote could vote twice in one term. */

@@ -153,7 +153,6 @@ const numbersOf: ReadonlyMap<unknown, readonly string[]> = new Map(
   } satisfies Record<Message['type'], string[]>).map(([type, numbers]) => [type, [...ofEveryMessage, ...numbers]]),
 )
 
-/** The bytes of a message: its JSON line, then the log lines of its entries. */
 export function encode(message: Message, lines: Uint8Array): Buffer {
   const head = `${JSON.stringify({ ...message, bytes: lines.length })}\n`
   return Buffer.concat([Buffer.from(head, 'latin1'), lines])

@@ -16,7 +16,6 @@ export class WaitingCallers {
     this.#proposals.push({ caller, first, last })
   }
 
-  /** Returns the id of the new read. */
   addRead(caller: Waiter<void>): number {
     this.#reads.set(++this.#lastReadId, { caller, index: Number.POSITIVE_INFINITY })
     return this.#lastReadId

@@ -25,12 +25,10 @@ const upgrading =
 type CommandAnswer = Omit<Accepted, 'index'>
 
 /**
- * What the judge decides about a command:
- * - `accept`: `fact` becomes the next entry of the log. If `fact` needs a newer format of the log, the entry `begins` comes first
- *   and begins that format. `result` is the client's answer.
- * - `join`: this batch has accepted a command with the same key already. The command is judged again when the batch is applied.
- * - `confirm`, `refuse`: no entry is written. The answer may be sent only when it is certain that this replica still leads, and
- *   when the earlier entries of the batch are committed.
+ * The decision on a command:
+ * - `accept`: append `fact` to the log, and answer with `result`. `begins`, if set, is a format upgrade to append first.
+ * - `join`: an earlier command of this batch has the same idempotency key. Decide again after the batch is committed.
+ * - `confirm`, `refuse`: answer with success or an error once the batch is committed, without writing a log entry.
  */
 export type Ruling =
   | Acceptance
@@ -69,7 +67,7 @@ export class Batch {
     this.#lastIndex = ledger.appliedIndex
   }
 
-  /** The time to store in an entry about a product. Undefined while the log has format 1, which has no times. */
+  /** The timestamp for a log entry about a product. Undefined in the oldest log format (1), whose entries have no timestamps. */
   timeOf(fact: Fact): number | undefined {
     return Math.max(this.format, formatOf(fact)) >= 2 ? this.now : undefined
   }
@@ -150,8 +148,8 @@ export class Batch {
   }
 
   /**
-   * Writes an entry that makes older releases stop with an error, instead of opening the log and dropping what they do not know.
-   * In log format 3, this is a `restored` entry without effect; in later formats, a repeated `format` entry.
+   * Locks older releases out of the log, because they would drop data that they do not know. To do so, writes an entry that
+   * changes nothing, but makes those releases stop with an error.
    */
   fence(): Ruling {
     const { isFenced, format, positions } = this.ledger

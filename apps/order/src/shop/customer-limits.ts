@@ -4,11 +4,11 @@ import { customerMissing } from './refusals.ts'
 interface Limit {
   /** How many units each customer may have; null if the limit was removed. */
   perCustomer: number | null
-  /** The number of the first order after the product got its first limit. Units from earlier orders do not count. */
+  /** The first order number to which the purchase limit applies. Units from earlier orders do not count. */
   readonly firstOrder: number
   /** For each customer, the units reserved or bought, minus returns. A customer takes about 60 bytes of memory. */
   readonly units: Map<string, number>
-  /** For each order that predates the limit, the units added since. Only these are credited to the customer on a return. */
+  /** By order number, the units added to an order that predates the purchase limit. Only these units count toward the limit. */
   readonly older: Map<number, number>
 }
 
@@ -20,7 +20,7 @@ export class CustomerLimits {
     return this.#limits.get(name)?.perCustomer ?? null
   }
 
-  /** Whether the order is newer than the product's first limit. Then all its units count for the customer. */
+  /** Whether the order was created after the product first got a purchase limit, so that all its units count toward the limit. */
   isUnder(name: string, order: number): boolean {
     return order >= (this.#limits.get(name)?.firstOrder ?? Number.POSITIVE_INFINITY)
   }

@@ -30,8 +30,8 @@ export class HistoryReader {
   }
 
   /**
-   * Reads the last `count` changes of the product, newest first. To read older changes, pass `next` of an answer as `before`. The
-   * answer has fewer changes if too much of the log would have to be read. Null if there is no such product.
+   * Reads up to `count` changes of the product, newest first; null if there is no such product.
+   * `before` is the paging cursor: pass the `next` of the previous result to get older changes.
    */
   read(typed: string, count: number, before?: string): ProductChanges | null {
     const product = this.#ledger.product(this.#ledger.stock.nameOf(typed))

@@ -1,7 +1,7 @@
 import { type LoggedOrder, loggedOrderOf, versionOf } from '@bazaar/contract'
 import type { Ledger } from './ledger.ts'
 
-/** `If-Match` accepts an older version of an order if at most this many log entries followed, none of which changed it. */
+/** How many of an order's log entries are searched, newest first, for the version that an `If-Match` header names. */
 const idleEntriesMax = 100
 
 /** Whether `If-Match` is `*` (RFC 9110, 13.1.1), or names a version since which the order has not changed. */

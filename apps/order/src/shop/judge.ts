@@ -198,7 +198,7 @@ export class Judge {
       toPack: toPack.some(units => units !== 0) ? toPack : undefined,
       extras: extras.length > 0 ? extras : undefined,
     }
-    // Write `paid` and `broken` only from log format 3 on. Older releases, which read earlier formats, do not know them.
+    // The fields `paid` and `broken` were added in version 3 of the log format, so they are left out of older logs.
     if (Math.max(this.#batch.format, formatOf(fact)) >= 3) {
       if (paid !== 0 || order.state === 'placed' || step.state === 'cancelled') fact.paid = paid
       if (change?.restock === false) fact.broken = brokenUnits(order, step)
@@ -241,14 +241,14 @@ export class Judge {
 }
 
 /**
- * Whether a request without effect must still be logged, to record its idempotency key. Otherwise a late retry could undo a newer
- * change. State-only requests are not logged, because older releases would count a second sale.
+ * Whether a request that changes nothing must still be logged with its idempotency key, so that a late retry cannot undo a newer
+ * change. A request that only sets `state` is not logged, because older releases would read the entry as a second sale.
  */
 function mayBeUndone({ state }: LoggedOrder, { lines, extras, packed, data }: OrderChange): boolean {
   return data !== undefined || ((lines ?? extras ?? packed) !== undefined && state !== 'cancelled')
 }
 
-/** How many units of each line come back without going into the stock, because they are broken. */
+/** For each order line, how many units the customer returns broken. These units are not restocked. */
 function brokenUnits({ state, lines }: LoggedOrder, step: OrderStep): number[] {
   if (state === 'expired') return lines.map(() => 0)
   return lines.map(({ quantity, returned }, at) => {

@@ -128,7 +128,7 @@ function renew(order: LoggedOrder, change: OrderChange, sizes: readonly LineRequ
 
 const unitsHeld = (order: Pick<LoggedOrder, 'state' | 'lines'>) => (order.state === 'held' ? unitsOf(order) : 0)
 
-/** How many units of a line are out of the stock while the order is in this state. */
+/** How many units of an order line are out of the stock while the order is in this state. */
 function unitsOut(state: OrderState, line: OrderLine | undefined): number {
   return line !== undefined && hasUnits(state) ? line.quantity - line.returned : 0
 }
@@ -179,7 +179,7 @@ export function checkData(data: OrderData): void {
   if (bytes > dataBytesMax) throw new BazaarError('INVALID', `data must have at most ${dataBytesMax} bytes, got ${bytes}`)
 }
 
-/** Takes back units of a placed order. For each line, `asked` has the total returned, including earlier returns. */
+/** Records a customer's return. `asked` has, for each product, the total units returned so far, including earlier returns. */
 function takeBack(
   order: LoggedOrder,
   asked: readonly Pick<OrderLine, 'name' | 'returned'>[],

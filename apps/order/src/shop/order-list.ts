@@ -11,11 +11,11 @@ import {
 } from '@bazaar/contract'
 import type { Ledger } from './ledger.ts'
 
-/** The most orders scanned in memory for one page, so that a search with few hits does not delay other requests. */
+/** The most orders scanned in memory for one page of results, so that a search with few hits does not delay other requests. */
 const scannedMax = 200_000
-/** How many orders may be read from the log for one page. */
+/** How many orders may be read from the log for one page of results. */
 const readMax = 2_000
-/** How many lines the orders of a page may have together before the page ends early. */
+/** A page of results ends early once its orders have this many line items in total. */
 const linesPerPageMax = 5_000
 
 type PageQuestion = Extract<OrderQuestion, { limit: number }>
@@ -40,7 +40,7 @@ export function listOrders(ledger: Ledger, question: PageQuestion, zone: Zone): 
   return { orders, next: null }
 }
 
-/** The numbers of the orders that may belong on the page, sorted like the list. */
+/** The numbers of the orders that may match the query, in the order in which they are listed. */
 function* candidates(ledger: Ledger, question: PageQuestion): Iterable<number> {
   const { after = 0, before, reference, customer, packed } = question
   const isAscending = before === undefined

@@ -25,8 +25,8 @@ function namesIn(order: Command | LogEntry): string[] {
 }
 
 /**
- * Maps the product titles in a retried order (`asked`) to the product names in its log entry (`stored`). Older clients order by
- * title, and a title may change before the retry. A title that no longer matches gets the first unmatched name.
+ * For a retried order that names products by title (`asked`), finds the product names in the original log entry (`stored`).
+ * If a title has changed since the first attempt, it is paired with the first stored name that is still unmatched.
  */
 function productsByTitle(asked: readonly string[], stored: readonly string[], batch: Batch): Map<string, string> {
   const left = new Set(stored)

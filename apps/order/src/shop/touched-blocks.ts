@@ -2,14 +2,14 @@ import { SmallColumn } from '../columns.ts'
 
 /** How many successive entries of the log form a block. */
 export const blockEntries = 128
-/** The size of a block's Bloom filter: 8 bits per log entry. A product's 30-bit hash sets up to three of the bits. */
+/** The size of the Bloom filter that records which products occur in one block of log entries. */
 const filterBits = 1024
 
 const blockOf = (index: number): number => Math.floor(index / blockEntries)
 
 /**
- * An index that lets searches by product or time skip most of the log. For each block of entries, it has a Bloom filter of the
- * products and the latest time so far. It takes one byte per entry; about one block in 40 is a false positive.
+ * An index that lets searches by product or time skip most of the log. For each block of log entries, it stores a Bloom filter of
+ * the products in the block, and the latest timestamp so far. About one block in 40 is a false positive.
  */
 export class TouchedBlocks {
   readonly #filters = new SmallColumn(1)
@@ -33,12 +33,12 @@ export class TouchedBlocks {
     this.#latest[blockOf(index)] = latest
   }
 
-  /** Caps the times at `now` after a clock correction. A block time that is still too late only makes searches start earlier. */
+  /** Lowers the blocks' timestamps that lie in the future to `now`, after the clock was set back. */
   setBack(now: number): void {
     this.#latest.fill(now, blockOf(this.reaches(now)[0]))
   }
 
-  /** Finds the first block of the log that reaches this time. Returns its first index, and the latest time before the block. */
+  /** Finds the first log block with a timestamp of `ms` or later. Returns its first index, and the latest timestamp before it. */
   reaches(ms: number): [index: number, latest: number] {
     let [first, end] = [0, this.#latest.length]
     while (first < end) {

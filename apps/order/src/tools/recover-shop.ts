@@ -11,13 +11,12 @@ import { openReplicaFiles, type StateFile } from '../raft-log/recovery.ts'
 import { Ledger } from '../shop/ledger.ts'
 
 /**
- * `node recover-shop.js FOLDER REPLICAS [--accept-loss]` repairs a stopped shop in which too few replicas may vote to
- * elect a leader. Each replica gets the newest log that is left, and may vote again, in a new term.
+ * `node recover-shop.js FOLDER REPLICAS [--accept-loss]` repairs a stopped shop that cannot elect a leader, because too many
+ * replicas have lost data and may not vote. Each replica gets the newest surviving log and may vote again, in a new term.
+ * That is safe because no replica is running, so no leader relies on a forgotten vote.
  *
- * Usually, a replica that has lost its state must not simply vote again, because it may have voted for a leader that still counts
- * on that vote. Here no replica runs, so there is no such leader. If a majority of the logs is complete, the newest of them has
- * every confirmed order (section 5.4.3 of the Raft paper). Otherwise, orders may be lost, and the shop's owner must decide
- * whether to go on (`--accept-loss`).
+ * If most logs are complete, the newest has every confirmed order (Raft paper, section 5.4.3). Otherwise orders may be lost, and
+ * the repair needs `--accept-loss`.
  */
 
 /** The readable part of a log: all lines before the first damaged line. */
@@ -81,9 +80,8 @@ async function examine(data: string, name: string, replicas: number): Promise<Re
   const log = remainsIn(logPath, logFile)
   logFile.close()
   const { voting: votes, commitIndex } = stateFile.state
-  // A replica that lost its state file may not vote, but its log may be intact. A log fetched again from a leader would have a
-  // `commitIndex` above 0, so entries with a `commitIndex` of 0 are taken as the complete original. This is wrong only if the
-  // state file was lost while the log was still being fetched.
+  // A voting replica has a complete log. So does one that lost only its state file: it has entries, but `commitIndex` is 0.
+  // That guess is wrong only if the state file was lost while the replica was still fetching the log from a leader.
   const isWhole = votes || (commitIndex === 0 && log.lastIndex > 0)
   return { name, logPath, stateFile, votes, isWhole, log, newest: (await remainsAside(logPath)).reduce(newer, log) }
 }
@@ -117,7 +115,7 @@ async function recoverShop(data: string, names: readonly string[], acceptLoss: b
   for (const { logPath, log } of replicas) {
     if (isNewer(newest, log)) await replaceLog(logPath, newest, `${logPath}.replaced-${timestamp}`)
   }
-  // The catalogs' files may contain orders that are lost now. Without the files, the catalogs read the log again.
+  // Deletes the catalog services' saved state, which may include orders that are lost now. They rebuild it from the log.
   for (const folder of await readdir(data)) {
     if (/^catalog-\d+$/.test(folder)) await rm(join(data, folder, 'catalog.json'), { force: true })
   }
