@@ -7,7 +7,7 @@ const inside = /^(docker|br-|veth|virbr|vmnet|vboxnet|cni|podman|tun|tap|utun|wg
 const unassigned = /^169\.254\./
 const anyAddress = ['0.0.0.0', '::']
 
-/** The URLs at which other machines can reach a server, the most likely one first. Without a network, one for this machine. */
+/** The URLs at which other machines can reach a server, the most likely first. Without a network, returns a local URL. */
 export function networkUrls(host: string, port: number, isSecure: boolean): string[] {
   const found = anyAddress.includes(host) ? ownAddresses() : [host]
   const scheme = isSecure ? 'https' : 'http'

@@ -48,7 +48,6 @@ export interface OrderListQuery {
   customer?: string | undefined
   /** True to ignore capitals and accents when `reference` and `customer` are compared. */
   alike?: true | undefined
-  /** Only orders with this product. */
   product?: string | undefined
   /** Only orders since this day, such as `2026-12-20`, or since this time with its offset from UTC. `to` has the same form. */
   from?: string | undefined
@@ -78,7 +77,6 @@ export interface Sales {
   /** The 50 kinds of extras, such as shipping, for which customers paid most. `otherExtras` is the sum of the rest. */
   extras: ExtraSales[]
   otherExtras: number
-  /** Only there if the request asked for payments. */
   payments?: Payment[]
   currency: string | null
   from: string
@@ -87,7 +85,7 @@ export interface Sales {
 /** A product after a change. `isOffSale` tells that the shop has stopped selling it. */
 export type StockEvent = Product & { index: number; isOffSale?: boolean; position: number }
 
-/** What `BazaarClient.paid` can change in an order while it records the payment. */
+/** The fields of an order that `BazaarClient.paid` can update while it marks the order as paid. */
 export type PaidWith = Pick<OrderChange, 'lines' | 'extras' | 'data'>
 type Outcome = 'placed' | 'refund'
 
@@ -193,21 +191,21 @@ export class BazaarClient {
         return answerFor(order.state, order)
       } catch (error) {
         if (!isRefusal(error)) throw error
-        // The customer gets the money back, so the order must end as cancelled. If it stayed expired, the same message could come
-        // again and still sell the goods once they are back in stock.
+        // The order cannot be sold, so the customer gets a refund. Cancels the order if it has expired: otherwise a duplicate
+        // payment message could sell the refunded order later, once the goods are back in stock.
         const end = { state: 'cancelled', ifState: 'expired' } as const
         const state = await this.changeOrder(number, end, options, { key: randomUUID() }).then(
           () => 'cancelled' as const,
           (other: unknown) => (isRefusal(other) ? other.details.state : Promise.reject(other)),
         )
         if (state === 'placed' || state === 'cancelled') return answerFor(state)
-        // Somebody has reserved the order's goods again in the meantime, so the loop retries the payment.
+        // The order is neither sold nor cancelled, because somebody changed it at the same time. The loop tries again.
         if (attempt === paidAttemptsMax) throw error
       }
     }
   }
 
-  /** `GET /orders?…`: a page of the list of orders. */
+  /** `GET /orders`: lists the orders that match `query`. A long list is paginated: see `next` in the result. */
   orders(query: OrderListQuery = {}, token?: string | CallOptions, options?: CallOptions): Promise<OrderList> {
     return this.#body('/orders', query, token, options)
   }

@@ -14,11 +14,11 @@ interface Pending<Result> {
   resolve: (result: Result) => void
   reject: (error: Error) => void
   timer: NodeJS.Timeout
-  /** How many answers the connection had received when this call was sent. Shows at a timeout whether any came since. */
+  /** The connection's response count when this call was sent. If the count is unchanged at the timeout, the server hangs. */
   heard: number
 }
 
-/** Sends remote calls to a process, one line each, over one connection. Faster than HTTP: 0.076 ms a call instead of 0.184. */
+/** An RPC client that sends each call as a line of JSON over one connection. A call takes 0.076 ms; over HTTP, 0.184 ms. */
 export class CallChannel<Asked, Result> {
   readonly #requester: Requester
   readonly #kind: CallKind
@@ -113,7 +113,7 @@ export class CallChannel<Asked, Result> {
     return pending
   }
 
-  /** Fails only this call if other answers have arrived since it was sent. Otherwise the process hangs, and all calls fail. */
+  /** On a timeout, fails this call. If no response at all has arrived since it was sent, fails all pending calls too. */
   #timedOut(id: number, timeoutMs: number): void {
     const why = `no answer within ${timeoutMs} ms`
     if (this.#heard === this.#pending.get(id)?.heard) this.#fail(why)

@@ -25,7 +25,7 @@ export class CatalogClient {
     return { index: Number(read), data: text.slice(head.length, -1) }
   }
 
-  /** A page of the products on sale (with `offSale`: not on sale) that follow the name `after`. `next` is null at the end. */
+  /** Lists up to `limit` products, starting after the product named `after`. With `offSale`, lists those not on sale. */
   productsPage(
     page: { index: number; after?: string | undefined; limit: number; inside?: boolean; offSale?: boolean },
     options?: RequestOptions,
@@ -50,8 +50,8 @@ export class CatalogClient {
   }
 
   /**
-   * `GET /changes`: yields products when they change. The first line has an index of the log, after which the catalog reports
-   * every change. Later lines are changes, or empty to show that the catalog still works. Throws if no line comes for `idleMs`.
+   * `GET /changes`: streams product changes, after a first item that only has the log index at which the stream starts.
+   * Throws if the catalog sends nothing, not even a heartbeat, for `idleMs`.
    */
   async *changes(options?: { idleMs?: number; signal?: AbortSignal }): AsyncGenerator<readonly Change[]> {
     for await (const lines of await this.#requester.lines('/changes', options)) yield changesIn(lines)

@@ -10,7 +10,7 @@ export interface Hook {
   url: string
   /** The secret with which the shop signs the webhook's requests: `whsec_` and random bytes in base64. */
   secret: string
-  /** A random id that changes when the owner adds or resumes the webhook, so that the sender does not overwrite this edit. */
+  /** A random id, renewed when the owner resumes the webhook. A delivery loop with the old id can no longer save its progress. */
   edition: string
   /** True if the owner allows `url` to point to this machine or to a private network. */
   mayBeInside: boolean

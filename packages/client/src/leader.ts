@@ -6,17 +6,17 @@ const searchMs = 100
 /** The pauses between polls for the leader. They are short at first, because an election takes only about 150 ms. */
 const rolePolls = { firstMs: 5, maxMs: 100, share: 1 / 20 }
 const statusTimeoutMs = 250
-/** The pauses before all replicas are asked again for a leader. They get longer, because another machine may lead for months. */
+/** The pauses between polls while waiting for a leader. They grow, because the wait can be long. */
 const roundPauses = { firstMs: 10, maxMs: 200, share: 1 / 20 }
 
 type Peers<Status> = ReadonlyMap<string, { status(options: { timeoutMs: number }): Promise<Status> }>
 
-/** Caches which order replica is the leader. The search accepts only a replica's own claim: others may name a dead leader. */
+/** Finds and caches the leader among the order replicas. Trusts only a replica that says that it is the leader itself. */
 export class KnownLeader {
   readonly #replicas: Peers<OrderStatus>
   readonly #clock: Clock
   name: string | null = null
-  /** Whether the last search found that another machine with the same database leads. */
+  /** True if the leader runs on another machine that shares the PostgreSQL database with this one. */
   isElsewhere = false
   /** What is wrong with the shop's PostgreSQL database, as a replica has reported; null if nothing is. */
   trouble: string | null = null
@@ -66,7 +66,7 @@ export class KnownLeader {
     while (!over.aborted && this.#clock.now() < deadline) {
       const askedAt = this.#clock.now()
       if (await this.#leads(name)) {
-        // Even an answer that comes after the search has timed out is used, because on a busy machine all answers may be late.
+        // Accepts the answer even if the search has timed out meanwhile, because on a busy machine every answer may be late.
         if (askedAt >= this.#lostAt) this.name ??= name
         this.isElsewhere = false
         return
@@ -139,11 +139,10 @@ export function statusesOf<Status>(
 }
 
 /**
- * Returns an index of the log that includes all orders confirmed before the call; null if the signal aborts.
+ * Returns a log index that covers every order confirmed before this call; null if the signal aborts.
  *
- * This is ReadIndex (Raft thesis, 6.4). A new leader does not know at first which entries of earlier leaders are committed. So
- * this function notes the last entry that the leader has when a majority confirms that it leads, and waits until that entry is
- * committed.
+ * This is Raft's ReadIndex (thesis, 6.4). A new leader's commit index may be out of date, so this function waits until the
+ * leader has committed all entries that it had when it was first asked.
  */
 export async function confirmedIndex(replicas: Peers<OrderStatus>, clock: Clock, signal: AbortSignal): Promise<number | null> {
   const beganAtMs = clock.now()

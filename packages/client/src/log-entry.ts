@@ -1,9 +1,9 @@
 import type { Fact } from '@bazaar/contract'
 
-/** The newest log format that this release can read. `deploy` searches other commits for this line, so it must stay here. */
+/** The newest log format that this release can read. Do not move it: `deploy` reads it from this file in other git commits. */
 export const newestFormat = 5
 
-/** If the entry begins a format that this release cannot read, a sentence for the shop's owner; otherwise null. */
+/** An error message if this log entry switches the log to a format that is too new for this release; otherwise null. */
 export function tooNew(fact: Fact): string | null {
   if (fact.type !== 'format' || fact.version <= newestFormat) return null
   const needed = fact.release === undefined ? 'the newer release that wrote it' : `release ${fact.release} or a later one`

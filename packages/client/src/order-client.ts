@@ -4,7 +4,7 @@ import { CallChannel } from './call-channel.ts'
 import { Requester, requestTimeoutMs } from './request.ts'
 import type { RequestOptions } from './request-options.ts'
 
-/** A client for each order replica, by name (`order-1` …). Only the methods `Calls` are required, so fakes can be small. */
+/** A client for each order replica, by name. `Calls` names the methods that are needed, so that test fakes can be small. */
 export type Replicas<Calls extends keyof OrderClient> = ReadonlyMap<string, Pick<OrderClient, Calls>>
 
 /** Sends requests to one order replica. Throws a BazaarError if it refuses, a ConnectionError if it does not answer in time. */

@@ -36,7 +36,7 @@ export class PatientRequester extends Requester {
       } catch (error) {
         const pauseMs = pauseAfter(failures, pauses)
         if (!isPassing(error)) throw error
-        // Keeps the shop's last error to throw it at the end: it says more than the timeout of a last, short attempt.
+        // Remembers the last error response. If all retries fail, it is more useful to the caller than a timeout error.
         if (error instanceof BazaarError) refusal = error
         if (performance.now() + pauseMs >= deadline) throw refusal ?? error
         await sleep(pauseMs, undefined, options.signal && { signal: options.signal })

@@ -22,9 +22,8 @@ export interface ClientOptions {
 }
 
 export interface EventsOptions extends Pick<CallOptions, 'token' | 'headers'> {
-  /** Only events after this position come. 0 means all events, from the oldest on. Without `after`, only new events come. */
+  /** The `position` of the last event already seen; 0 replays all events. By default, only new events are sent. */
   after?: number | undefined
-  /** Ends the stream of events. */
   signal?: AbortSignal | undefined
 }
 

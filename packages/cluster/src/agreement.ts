@@ -8,7 +8,7 @@ import { refuseStart } from './errors.ts'
 import type { Machines } from './machines.ts'
 import type { ClusterSettings } from './topology.ts'
 
-/** How many bytes at the end of a log are hashed as its fingerprint. That is enough, because its lines contain random keys. */
+/** A log is identified by the hash of this many bytes at its end. These contain random keys, so they differ between shops. */
 const logEndBytes = 4096
 
 /** The handshake message between two machines of a shop. `run` is a random id that changes each time the sender starts. */
@@ -36,7 +36,7 @@ export function checkFolder(data: string, machines: Machines | null): void {
     refuseStart(`${data} has a store, which cannot run with --machines; to outlive its machine, it needs --database`)
 }
 
-/** Compares this machine with the others. Machines that differ must not work together, because they would be two shops. */
+/** Checks that the machines of a shop have the same settings and data. Machines that differ must not form a cluster. */
 export function agreementOf(data: string, machines: Machines, settings: ClusterSettings) {
   const run = randomUUID()
   /** For each machine whose settings matched ours, its `run` id at that time. The id changes when the machine restarts. */
@@ -62,7 +62,8 @@ export function agreementOf(data: string, machines: Machines, settings: ClusterS
     },
     /** How the other machine's setup differs, such as "has --currency EUR, but this machine has USD"; null if it matches. */
     async differenceTo(other: Greeting): Promise<string | null> {
-      // A machine is compared only once per start. Otherwise, renewing the owner's token could split the machines weeks later.
+      // Skips a machine that has already passed this check and has not restarted since. Otherwise, after the owner's token is
+      // renewed on one machine, the next reconnect would be refused.
       if (agreed.get(other.machine) === other.run) return null
       const { options, tokenDigest, origin } = await greeting()
       if (origin !== null && (other.origin ?? origin) !== origin) return 'has the orders of another shop in its data folder'

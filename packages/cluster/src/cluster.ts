@@ -38,7 +38,7 @@ export interface Cluster extends LocalControl {
   readonly adminToken: string
   /** Who may order. `open`: everybody. `token`: only customers with a token. */
   readonly orders: 'open' | 'token'
-  /** Why the shop did not sell right after its start, such as that it waits for its other machines. Null if it did sell. */
+  /** Why the shop could not take orders at startup, for example because other machines are down. Null if it could. */
   readonly standby: string | null
   readiness(): Promise<Readiness>
   pidOf(name: string): number | null
@@ -49,10 +49,9 @@ export interface Cluster extends LocalControl {
 }
 
 /**
- * Starts all processes of a shop. Resolves when the shop sells, or when `standby` says why it does not.
+ * Starts all processes of a shop. Resolves when the shop takes orders, or is on standby (see `standby` in the result).
  *
- * Throws `ALREADY_RUNNING`, `PORT_IN_USE`, `DATA_NOT_WRITABLE`, `OTHER_STORAGE`, `WRONG_MACHINES` or `TOKEN_UNUSABLE` before any
- * process has started. If the shop does not open, stops all processes and throws `NOT_READY` with their last messages.
+ * Throws a ClusterError if the start fails. No process is left running then.
  */
 export async function startCluster(options: ClusterOptions): Promise<Cluster> {
   const data = await prepareDataFolder(options.data)
@@ -98,7 +97,7 @@ async function launch(data: string, options: ClusterOptions, closers: (() => unk
     control = localControl(url, data, supervisor, processesOfAll(data, machines, links.troubles))
   }
   controlServer.serve(control)
-  // The port closes first, so that no new client waits for a front-end that will not come back.
+  // Cleanup runs in reverse order. The port closes first, so that new clients are refused instead of left waiting.
   closers.push(() => supervisor.stop(), publicPort.close)
   supervisor.start()
   if (options.onNotice) void watchLeader(supervisor, control, onNotice)
@@ -114,7 +113,7 @@ function onPublicPort(spec: ProcessSpec, { descriptors }: PublicPort): ProcessSp
   return { ...spec, descriptors, env: { ...spec.env, BAZAAR_INHERITED_SOCKETS: String(descriptors.length) } }
 }
 
-/** Returns null when the shop sells, or the reason when it stands by. Throws `NOT_READY` if neither happens in time. */
+/** Waits until the shop takes orders (returns null) or is on standby (returns the reason). Throws `NOT_READY` on a timeout. */
 async function untilOpen(
   { data, status, readiness }: Pick<Cluster, 'data' | 'status' | 'readiness'>,
   { processes }: Supervisor,
@@ -132,7 +131,7 @@ async function untilOpen(
     if (dying !== undefined) throw new ClusterError('NOT_READY', `${dying.name} keeps dying: ${reasonOf(dying)}`)
     if (processes.at(-1)?.state === 'up') told = await readiness()
     if (processes.some(({ state }) => state !== 'up')) startingAtMs = performance.now()
-    // In a shop on several machines, the start never times out: the other machines may come later and need this replica.
+    // With several machines, reports standby instead of failing: the other machines may start later and need this one.
     const waits = options.machine && told.state === 'not ready' && performance.now() - startingAtMs > machinesWaitMs
     if (waits) told = { state: 'standing by', message: told.message ?? 'the front-end does not answer' }
     return told.state !== 'not ready' || isOver(processes)
@@ -146,11 +145,11 @@ async function untilOpen(
   throw new ClusterError('NOT_READY', `not ready after ${seconds} s: ${reasons.join('; ')}`)
 }
 
-/** Advice for the owner if so many replicas have lost their vote that the others cannot elect a leader; otherwise null. */
+/** Recovery advice if most replicas are non-voting learners, so that no leader can be elected; otherwise null. */
 function adviceFor({ data, processes }: SupervisorStatus): string | null {
   const replicas = processes.filter(({ name }) => serviceOf(name) === 'order')
   const learners = replicas.filter(({ role }) => role === 'learner')
-  // A new shop needs no advice: at first no replica has a vote, and there are no orders to lose.
+  // A new shop needs no recovery advice: all its replicas start as non-voting learners with empty logs.
   const isNew = replicas.every(({ lastIndex }) => (lastIndex ?? 0) === 0)
   if (isNew || learners.length <= replicas.length / 2) return null
   return `too few have a vote to elect a leader; to open the shop with what is left: ${commandFor(data, 'recover')}`

@@ -68,7 +68,7 @@ export async function inTurn(data: string, work: () => Promise<void>): Promise<v
 async function send(data: string, socket: string, method: 'GET' | 'POST', path: string): Promise<unknown> {
   const { status, body } = await askProcess(socketPath(data, socket), path, { method, timeoutMs: actionTimeoutMs }).catch(
     error => {
-      // Only these errors mean that no process listens, and not that the supervisor is slow.
+      // These error codes mean that no supervisor is running. Any other error, such as a timeout, is rethrown.
       if (!['ENOENT', 'ENOTDIR', 'ECONNREFUSED'].includes(error.cause?.code)) throw error
       throw new ClusterError('NOT_RUNNING', `nothing runs on ${data}; start it with: ${commandFor(data, 'up')}`)
     },

@@ -9,15 +9,15 @@ import { ClusterError, type ControlError } from './errors.ts'
 const codeOf: Record<string, number> = { UNKNOWN_PROCESS: 404, WRONG_STATE: 409, NO_LEADER: 503, NOT_RUNNING: 503 }
 
 /**
- * Listens on the supervisor's socket (mode 0600) for `GET /status` and `POST /processes/NAME/ACTION`. With the action
- * `kill?hold`, the process is killed and not restarted. Throws `ALREADY_RUNNING` if another supervisor answers on the socket.
- * `GET /turn` is answered once all earlier callers of this route have closed their connections. Until `serve`, requests get a 503.
+ * Opens the supervisor's HTTP API on a unix socket. Throws `ALREADY_RUNNING` if another supervisor has the socket.
+ * The routes are `GET /status`, `POST /processes/NAME/ACTION` (`kill?hold` kills without a restart) and `GET /turn`.
  */
 export async function openControl(data: string, socket = controlSocket) {
   let control: Control | null = null
   let turns: Promise<unknown> = Promise.resolve()
   const server = createServer((request, response) => {
     if (request.url !== '/turn') return void answer(control, request, response)
+    // `GET /turn` is a lock: a caller has it from the response headers until it disconnects. Other callers queue.
     turns = Promise.allSettled([turns.then(() => response.flushHeaders()), once(response, 'close')])
   })
   if (!(await claimSocket(server, socketPath(data, socket)))) {

@@ -51,7 +51,7 @@ export function controlBy(status: Control['status'], act: Act): Control {
   }
 }
 
-/** The processes of this machine, or of all machines of a shop. `act` takes the name of a process, and not `leader`. */
+/** The processes of one machine, or of all machines of a shop. `act` needs a real process name, not the alias `leader`. */
 export interface ProcessGroup {
   status(): Promise<Pick<SupervisorStatus, 'processes' | 'machine' | 'machines'>>
   act: Act

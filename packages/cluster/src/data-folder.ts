@@ -48,8 +48,8 @@ async function makeFolder(path: string): Promise<void> {
 }
 
 /**
- * How many replicas the shop of this data folder has; null for a new folder. This number must never change. For example, at least
- * three of five replicas store each order. If only three were left, two would be a majority, and both might lack the order.
+ * How many replicas the shop in this data folder has; null for a new folder. The number must never change, because a majority
+ * of the new set of replicas might not include any replica that has a confirmed order.
  */
 export function replicasOf(data: string): number | null {
   if (existsSync(machineFile(data))) return notedReplicasOf(data)
@@ -121,7 +121,7 @@ export async function keptOrders(data: string, chosen: 'open' | 'token' | null):
   const path = join(data, 'orders-setting')
   const kept = existsSync(path) ? readFileSync(path, 'utf8').trim() : 'open'
   if (chosen !== null && chosen !== kept) await replaceFile(path, `${chosen}\n`)
-  // If the file is damaged, customers need a token, because that is the safer setting.
+  // If the stored setting is unreadable, falls back to `token`, the safer choice: only customers with a token may order.
   return chosen ?? (kept === 'open' ? 'open' : 'token')
 }
 

@@ -5,9 +5,9 @@ import type { Supervisor } from './supervisor.ts'
 
 /** How often to check for a new leader. The result is only shown to people, so half a second is fast enough. */
 const watchIntervalMs = 500
-/** After a process has changed its state, the leader is polled in each of this many intervals. */
+/** How many quick polls for the leader follow when a process starts, dies or is paused, since an election is likely then. */
 const attentiveIntervals = 20
-/** While no process changes its state, the leader is polled only every tenth interval, because polls wake idle processes. */
+/** While all processes are stable, only every tenth timer tick polls for the leader, because polls wake idle processes. */
 const quietIntervals = 10
 
 /** Reports the first leader, and later each new leader, until the shop closes. */

@@ -12,7 +12,7 @@ import type { Notice } from './managed-process.ts'
 /** TLS with a pre-shared key instead of certificates. Pre-shared keys work only with SHA-256 ciphers. */
 const tls = { minVersion: 'TLSv1.3', ciphers: 'TLS_AES_128_GCM_SHA256' } as const
 const pingMs = 100
-/** A machine is lost after this many missed pings. Unlike a timeout, a count does not run out while this process is paused. */
+/** Another machine is considered down after this many missed pings. A timeout would misfire if this process were paused. */
 const unansweredMax = 5
 /** The timeout for opening a connection between machines, and for the next ping on an incoming connection. */
 const silenceMaxMs = 1500
@@ -42,7 +42,7 @@ export class MachineLinks {
   readonly troubles = new Map<string, string>()
   readonly #parts: LinkParts
   readonly #closed = new AbortController()
-  /** For each connected machine, the random id of its current start. Reveals a second machine that uses the same name. */
+  /** The random id that each connected machine chose at startup. Used to detect two machines with the same name. */
   readonly #runs = new Map<string, string>()
   /** The incoming connection of each machine whose handshake was accepted. */
   readonly #callers = new Map<string, Http2Session>()
@@ -185,7 +185,7 @@ async function proxyFor(data: string, name: string, session: ClientHttp2Session)
   return server
 }
 
-/** Pipes a socket and an HTTP/2 stream into each other. Ends the stream instead of resetting it: HTTP/2 limits resets. */
+/** Pipes a socket and an HTTP/2 stream into each other. Never resets the stream, because HTTP/2 servers rate-limit resets. */
 function join(socket: Socket, stream: Http2Stream): void {
   socket.on('error', ignore).pipe(stream, { end: false })
   stream.on('error', ignore).pipe(socket, { end: false })

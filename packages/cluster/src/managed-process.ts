@@ -49,7 +49,7 @@ export class ManagedProcess {
   #stayDown = true
   #stopping = false
   #restarting = false
-  /** How many times in a row the process has died before it had answered for `healthyAfterMs`. */
+  /** How many times in a row the process has died soon after its start (see `healthyAfterMs`). */
   #youngDeaths = 0
   deaths = 0
   #wordsAtDeath = ''
@@ -79,7 +79,7 @@ export class ManagedProcess {
     return this.#stayDown || this.#stopping
   }
 
-  /** The last error in the output. After a restart, it is the old process's error until the new process writes something. */
+  /** The last error that the process printed. If it has printed nothing since a restart, its last error before the restart. */
   get lastWords(): string {
     const { lastWords } = this.#surroundings.log
     return lastWords === '' ? this.#wordsAtDeath : lastWords
@@ -97,7 +97,7 @@ export class ManagedProcess {
   async kill(keepDown: boolean): Promise<void> {
     if (keepDown && this.#restart !== null) return this.#cancelRestart()
     const child = this.#running()
-    // An earlier `kill` with `keepDown` may still wait for the process to end. This call must not undo it.
+    // Never resets the flag to false, because an earlier `kill` call that forbade a restart may still be in progress.
     this.#stayDown ||= keepDown
     this.#youngDeaths = 0
     const exit = once(child, 'close')

@@ -13,7 +13,7 @@ const logLineStart = '{"level":'
 /** How many characters of an unfinished log line are kept until the rest arrives. */
 const lineLengthMax = 1 << 16
 
-/** Writes the output of a process to a log file. A full file replaces `<path>.1`. While the disk is full, lines are lost. */
+/** Writes the output of a process to a log file, which is rotated to `<path>.1`. While the disk is full, output is dropped. */
 export class ProcessOutput {
   readonly path: string
   /** The last error in the output, or its last line if there is no error. At most `lastWordsLengthMax` characters. */

@@ -6,18 +6,18 @@ import { ClusterError } from './errors.ts'
 /** How many sockets share the port. After a crash, 10,000 clients may reconnect at once, but a socket's backlog holds 4,096. */
 const socketsPerAddress = 8
 
-/** The sockets of the shop's port. Every front-end inherits them, so new clients can wait while the front-end restarts. */
+/** The sockets of the shop's public port. They outlive the front-end process, so connections queue up while it restarts. */
 export interface PublicPort {
   readonly port: number
   readonly descriptors: readonly number[]
-  /** Closes the sockets in this process. The port stays open until the front-end ends, which has inherited the sockets. */
+  /** Closes the supervisor's copies of the sockets. The front-end has its own, so the port stays open until it exits. */
   close(): void
 }
 
 /** Opens `port`, or any free port if it is 0. Throws `PORT_IN_USE` if the port is taken or this user may not open it. */
 export async function openPublicPort(host: string, port: number): Promise<PublicPort> {
   try {
-    // The sockets below could share the port even with another shop. So this line first checks that the port is free.
+    // First checks that the port is free, because the later bind allows port sharing and would succeed on a used port.
     const free = await tryPort(host, port)
     const claim = await claimPort(free)
     const [first = host, ...others] = await addressesOf(host)

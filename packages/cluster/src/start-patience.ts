@@ -16,8 +16,8 @@ export function readyTimeoutOf(data: string, names: readonly string[]): number {
 }
 
 /**
- * Returns a function that says whether to give up on starting processes. It gives up if they use no CPU time for `idleMs`, or one
- * uses over twice `timeoutMs`. Once all answer, they get `timeoutMs` to find each other, and more on a slow machine.
+ * Returns a function that says whether the startup has timed out. While the processes load, that is after `idleMs` without any
+ * CPU use, or twice `timeoutMs` of CPU time. Once all are up, they get another `timeoutMs`, or more on a slow machine.
  */
 export function startPatience(timeoutMs: number, idleMs: number, processorMsOf = processorTimeOf) {
   const startedAtMs = performance.now()

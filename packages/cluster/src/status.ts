@@ -35,7 +35,7 @@ export interface SupervisorStatus {
   /** The name of the leading replica; null if there is none. If two say that they lead, the one with the higher term counts. */
   leader: string | null
   processes: ProcessStatus[]
-  /** Only in a shop on several machines: the name of this machine, and for each machine why there is no link to it. */
+  /** Only in a shop on several machines: this machine's name. In `machines`, `trouble` says why a machine is unreachable. */
   machine?: string
   machines?: { name: string; trouble: string | null }[]
 }
@@ -57,7 +57,7 @@ export async function statusOfProcess(
   const { name, pid, state } = known
   const told = state === 'up' ? await askStatus(data, name) : null
   const { role = null, term = null, lastIndex = null, commitIndex = null, appliedIndex = null, rssMiB = null } = told ?? {}
-  // Front-ends also report who leads, but this field is only for replicas, which follow a leader.
+  // Only replicas have a `role`. The leader that a front-end reports is ignored.
   const leader = role === null ? null : (told?.leader ?? null)
   const trouble = told?.trouble ?? (told?.diskFull ? 'its disk is full' : role === 'leader' ? (told?.clockWarning ?? null) : null)
   return { name, pid, state, role, leader, term, lastIndex, commitIndex, appliedIndex, rssMiB, trouble }
@@ -77,7 +77,7 @@ export interface Question {
   token?: string
 }
 
-/** Sends one request on a new connection. If the process is dead, no other request has to wait behind this one. */
+/** Sends one request to a process on a connection of its own, so that a request that hangs cannot block others. */
 export async function askProcess(target: string, path: string, { method = 'GET', timeoutMs, token }: Question): Promise<Answer> {
   const requester = new Requester(target, 1)
   const headers: Record<string, string> = token === undefined ? {} : { authorization: `Bearer ${token}` }

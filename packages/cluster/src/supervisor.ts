@@ -57,9 +57,8 @@ export class Supervisor {
 }
 
 /**
- * The program that starts Node, and its arguments. A paused process does not notice that its supervisor has died. With `setpriv
- * --pdeathsig CONT` (util-linux 2.33), the kernel then wakes up the process, so that it can stop. On systems without this option,
- * the process stays paused.
+ * The command that starts Node, wrapped in `setpriv --pdeathsig CONT` if available (util-linux 2.33). The kernel then resumes
+ * a paused child when the supervisor dies, so that the child can exit instead of staying paused for ever.
  */
 function runnerOf(node: string): readonly [string, ...string[]] {
   const wakeOnDeath = ['--pdeathsig', 'CONT', '--'] as const

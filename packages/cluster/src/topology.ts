@@ -14,9 +14,9 @@ import { controlSocket, listFile } from './data-folder.ts'
 export interface ClusterSettings extends Omit<SettingValues<typeof shopSettings>, 'products'> {
   /** The products that the owner has listed in a file, or null for the twelve example products. */
   products: readonly ListedProduct[] | null
-  /** Whether the owner may kill, pause and start processes on the page at `/`. */
+  /** Whether the shop's web page lets the owner kill, pause and start processes. */
   isTryout: boolean
-  /** Whether this is the practice shop of a class, where pupils may kill replicas with their phones. */
+  /** True for a classroom demo, in which pupils may kill replicas from their phones. */
   isOfClass: boolean
   /** The token that the owner has chosen. If it is empty, the shop uses the token in the data folder. */
   adminToken: string
@@ -41,9 +41,8 @@ export interface ProcessSpec {
 }
 
 /**
- * V8's memory limits in MiB. A small space for new objects saves 30 MB per process, and costs a few per cent of processor time.
- * The front-end gets a larger space, because its objects live until an order is answered. The limit for old objects makes V8 free
- * memory earlier: a replica that has just read its log then needs 50 MB less. The orders are not in this memory.
+ * V8's heap limits in MiB. A small young generation saves 30 MB per process; the front-end needs a larger one for its pending
+ * requests. The old generation's limit makes V8 collect earlier, which saves 50 MB. Orders are stored outside the heap.
  */
 const nodeOptions = (service: ServiceName): string =>
   `--max-semi-space-size=${service === 'frontend' ? 16 : 2} --max-old-space-size=192`

@@ -15,12 +15,12 @@ export interface LogEnd {
   readonly format: number
 }
 
-/** The number of the next order if the log may have lost its end. Customers may have numbers above `lastOrder`, so some are skipped. */
+/** The next order number after a data loss. Skips some numbers, because the lost orders may have used them. */
 export function numberAfterLoss(lastOrder: number): number {
   return Math.ceil((lastOrder + Math.max(gapMin, lastOrder / 10)) / gapUnit) * gapUnit + 1
 }
 
-/** The entries to append to a log that has lost its end, so that no order number and no position of an event is used twice. */
+/** The log entries to append after a data loss. They make order numbers and event ids jump ahead, so that none is reused. */
 export function factsAfterLoss(end: LogEnd, nextOrder: number): Fact[] {
   const position = (Math.floor(end.position / positionsUnit) + 1) * positionsUnit
   const restored: Fact = { type: 'restored', lastOrder: nextOrder - 1, position, key: `restored ${position}` }

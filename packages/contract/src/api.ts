@@ -8,7 +8,7 @@ export const linesMax = 100
 export const ordersPerPageMax = 1000
 export const holdSecondsMax = 30 * 24 * 60 * 60
 export const reasonLengthMax = 200
-/** How many texts a shop may store with an order (`data`), and how many bytes of JSON they may have together. */
+/** How many custom text fields (`data`) an order may have, and their maximum total size as JSON. */
 export const dataTextsMax = 20
 export const dataBytesMax = 2048
 export const extrasMax = 20
@@ -27,18 +27,16 @@ export const Price = Type.Number({ minimum: 0, maximum: priceMax })
 /** Whether the customer buys units from the shop, or gives units back (`sell`). */
 export const Side = Type.Union([Type.Literal('buy'), Type.Literal('sell')])
 
-/**
- * A product as clients see it. `title` is the text for people, if it differs from the name. `quantity` is how many units are for
- * sale. Only requests with a token get `onShelf` and `sku`. `onShelf` also counts units that are held for customers or not packed
- * yet. `sku` is the article number, and is missing if it is the same as the name.
- */
+/** A product as clients see it. `quantity` is how many units are for sale. `title` is the display name, if not `name`. */
 export const Product = strictObject({
   name: Name,
   title: Type.Optional(Name),
   price: Price,
   quantity: Type.Integer({ minimum: 0 }),
   perCustomer: Type.Optional(Quantity),
+  /** `quantity` plus the units that are reserved, or sold but not packed yet. Only for requests with a token. */
   onShelf: Type.Optional(Type.Integer({ minimum: 0 })),
+  /** The article number; missing if it equals the name. Only for requests with a token. */
   sku: Type.Optional(Name),
 })
 export type Product = Static<typeof Product>
@@ -46,7 +44,7 @@ export type Product = Static<typeof Product>
 /** How many seconds the shop keeps units for a customer who has not paid yet. */
 export const Hold = Type.Integer({ minimum: 1, maximum: holdSecondsMax })
 
-/** A code by which the shop can find an order: the shop's own number for the order, or the number of its customer. */
+/** An id that the owner attaches to an order to search for it later: an external order number or a customer number. */
 export const Code = Type.String({
   pattern: '^[^\\p{Cc}\\p{Cs}]{1,255}$',
   description: '1–255 characters without control characters',
@@ -79,7 +77,7 @@ const Extras = Type.Array(Extra, { maxItems: extrasMax })
 /** Whether a paid order is packed. `false` puts it on the list of orders to pack. Missing if the shop does not use this list. */
 const Packed = Type.Boolean()
 
-/** What a shop may store with an order. The log keeps this for ever, so use numbers and codes, and no names of people. */
+/** Optional fields that the owner attaches to an order. They can never be erased from the log, so avoid personal data. */
 const carried = {
   reference: Type.Optional(Code),
   customer: Type.Optional(Code),
@@ -128,29 +126,25 @@ const ChangedLine = strictObject({
   price: Type.Optional(Price),
 })
 
-/**
- * The body of `PATCH /orders/:number`: how the order should be after the change.
- * - `lines`: how many units of a product have come back in total (`returned`), or how many a held order should have (`quantity`)
- * - `restock`: false if returned units do not go into the stock
- * - `extras`: replaces all extras of a held order
- * - `refunded`: the money given back in total
- * - `data`: changes only the texts that it names
- * - `ifState`: the state that the order must have now, unless the order already is as requested
- */
+/** The body of `PATCH /orders/:number`. Fields that are left out do not change. `refunded` is the total so far. */
 export const OrderChange = strictObject({
   state: Type.Optional(Type.Union([Type.Literal('placed'), Type.Literal('cancelled')])),
   hold: Type.Optional(Hold),
+  /** For each product: the total of units `returned`, or the new `quantity` if the order is not paid yet. */
   lines: Type.Optional(Type.Array(ChangedLine, { minItems: 1, maxItems: linesMax })),
+  /** False if returned units should not go back into the stock. */
   restock: Type.Optional(Type.Boolean()),
+  /** Replaces all extra charges, such as shipping, of an order that is not paid yet. */
   extras: Type.Optional(Extras),
   refunded: Type.Optional(Price),
   packed: Type.Optional(Packed),
   data: Type.Optional(DataChange),
+  /** The change is refused unless the order has this state, or already is as requested. */
   ifState: Type.Optional(OrderState),
 })
 export type OrderChange = Static<typeof OrderChange>
 
-/** A change that has the member `Name`, and may also have the members `With` and `ifState`, but no others. */
+/** An order change that requires the field `Name`, allows the fields `With` and `ifState`, and forbids all others. */
 type Asking<Name extends keyof OrderChange, With extends keyof OrderChange = never> = Required<Pick<OrderChange, Name>> &
   Pick<OrderChange, With | 'ifState'> & { [Other in Exclude<keyof OrderChange, Name | With | 'ifState'>]?: never }
 type Fitting =
@@ -185,15 +179,11 @@ export const OrderLine = strictObject({
 })
 export type OrderLine = Static<typeof OrderLine>
 
-/**
- * An order in answers, lists and events. It has `name`, `type`, `quantity` and `price` only if it was placed for a single
- * product. `createdAt` is null for orders of early releases, which stored no dates. `total` is the price of lines and extras,
- * `refund` the price of the units that came back, and `refunded` the money given back. Only requests with a token get `version`,
- * `key`, `reference`, `customer` and `data`. Events about old orders may lack `paidAt`.
- */
+/** An order as clients see it. Only requests with a token get `version`, `key`, `reference`, `customer` and `data`. */
 export const OrderDetails = Type.Object({
   number: Type.Integer({ minimum: 1 }),
   state: OrderState,
+  /** Null for orders from early releases, which stored no dates. Events about old orders may also lack `paidAt`. */
   createdAt: Type.Union([Type.String(), Type.Null()]),
   expiresAt: Type.Union([Type.String(), Type.Null()]),
   paidAt: Type.Optional(Type.Union([Type.String(), Type.Null()])),
@@ -208,10 +198,12 @@ export const OrderDetails = Type.Object({
   lines: Type.Array(OrderLine),
   extras: Type.Optional(Extras),
   total: Type.Number({ minimum: 0 }),
+  /** The price of the returned units. `refunded` is how much money has actually been paid back. */
   refund: Type.Number({ minimum: 0 }),
   refunded: Type.Optional(Type.Number({ minimum: 0 })),
   packed: Type.Optional(Packed),
   currency: Type.Union([Type.String(), Type.Null()]),
+  /** This field and the next three are present only if the order was placed for a single product. */
   name: Type.Optional(Name),
   type: Type.Optional(Side),
   quantity: Type.Optional(Quantity),
@@ -222,7 +214,7 @@ export type OrderDetails = Static<typeof OrderDetails>
 /** How many units of a product each customer may have; null for no limit. */
 export const PerCustomer = Type.Union([Quantity, Type.Null()])
 const orNull = <Schema extends TSchema>(schema: Schema) => Type.Optional(Type.Union([schema, Type.Null()]))
-/** What to set in a product. A missing member stays as it is, null removes it. `quantity` is only the stock of a new product. */
+/** The fields of a product update. A missing field is kept, null removes it. `quantity` is used only for a new product. */
 const wanted = {
   price: Type.Optional(Price),
   title: orNull(Name),
@@ -248,8 +240,8 @@ export const Reason = Type.String({
 })
 const OnShelf = Type.Integer({ minimum: 0, maximum: Number.MAX_SAFE_INTEGER })
 /**
- * The body of `POST /products/:name/stock`: either `quantity`, the change of the stock, or the result of a count. `counted` is how
- * many units lay on the shelf, and `seen` is the product's `onShelf` when the count began.
+ * The body of `POST /products/:name/stock`. It has either `quantity`, the units to add, or the result of a stocktake:
+ * `counted` is how many units were found on the shelf, and `seen` is how many the shop showed when the stocktake began.
  */
 export const StockRequest = strictObject({
   quantity: Type.Optional(StockChange),

@@ -3,10 +3,9 @@ import { chmodSync, linkSync, renameSync, rmSync } from 'node:fs'
 import { connect, type Server } from 'node:net'
 import { dirname, join, relative } from 'node:path'
 
-/** How many times to try to listen. The first time fails if a dead process left its socket or several processes start at once. */
+/** How many times to try to listen on a unix socket. An attempt can fail on a dead process's leftover socket file. */
 const claimAttemptsMax = 5
 
-/** A counter that makes the temporary names in `clearSocket` unique. */
 let cleared = 0
 
 /** Makes the server listen at this path. Replaces the socket of a dead process, but returns false if a live one listens there. */

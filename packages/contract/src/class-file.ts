@@ -5,7 +5,7 @@ import { JSONFileSync } from 'lowdb/node'
 import { newToken } from './token-file.ts'
 
 export interface ClassNotes {
-  /** The key that signs what the pupils' phones store: their passes, and the receipts for their orders. */
+  /** In a classroom demo, the key that signs the login passes and order receipts that are stored on the pupils' phones. */
   secret: string
   customers: number
 }
@@ -31,7 +31,7 @@ export interface ClassState {
   url: string
   customers: number
   orders: number
-  /** How many confirmed orders the shop has lost. With its receipt, a phone proves that the shop had confirmed an order. */
+  /** How many confirmed orders the shop has lost, as proved by signed receipts on the phones of the pupils. */
   lost: number
   leader: string | null
   /** True if a database stores the orders. Replicas then do not vote, and have no logs of their own. */
@@ -58,11 +58,10 @@ export interface ClassFault {
   /** Who killed or paused the replica: a customer's number, `wall` for the teacher, or null for somebody outside the class. */
   by: number | 'wall' | null
   wasLeader: boolean
-  /** The replica that leads after the fault; null during the election. */
   leader: string | null
-  /** The longest time that a phone has waited for an answer about orders since the fault; null if no phone has asked. */
+  /** The longest response time that a pupil's phone has seen since a replica was killed or paused; null before any request. */
   waitMs: number | null
-  /** How many orders the phones have checked since the fault. */
+  /** How many orders the pupils' phones have looked up since a replica was killed or paused, to check that none is lost. */
   checked: number
   /** Whether all replicas run again. */
   isOver: boolean

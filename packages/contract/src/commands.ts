@@ -24,10 +24,7 @@ import type { ProductChanges, SalesPart } from './product-history.ts'
 
 export const commandsPerRequestMax = 1024
 
-/**
- * The idempotency key of a command (draft-ietf-httpapi-idempotency-key-header). It is the client's key, after the name of the
- * client's token (`keyOf`), or a key that the shop has made. The shop's own keys contain a space, so no client can send them.
- */
+/** The idempotency key of a command. Keys that the shop generates contain a space, so they never clash with a client's key. */
 const Key = Type.String({
   pattern: `^[\\x20-\\x7e]{1,${storedKeyLengthMax}}$`,
   description: `1–${storedKeyLengthMax} printable ASCII characters`,
@@ -37,7 +34,7 @@ const Key = Type.String({
 const Versions = Type.String({ pattern: '^[\\x20-\\x7e]{1,1000}$', description: 'versions of an order' })
 
 export const changesPerPageMax = 1000
-/** A paging cursor: a log index, a hyphen, and the stock (for a product's history) or the time (for sales) before that entry. */
+/** A pagination cursor, `INDEX-VALUE`: a log index, and the stock (product history) or time (sales) before that log entry. */
 const PageCursor = Type.String({
   pattern: '^[1-9][0-9]{0,15}-[0-9]{1,15}$',
   description: 'the next of the page before',
@@ -45,21 +42,9 @@ const PageCursor = Type.String({
 
 const OrderNumber = Type.Integer({ minimum: 1, maximum: Number.MAX_SAFE_INTEGER })
 
-/**
- * A request of a front-end or a catalog to the leader. If the same command comes again with the same key, the shop does not carry
- * it out again, but returns the same result. This holds for every replica.
- * - `buy`, `sell`: an order of one product. If `price` is given, it must be the current price.
- * - `order`: an order of several products, which is held for `hold` seconds or placed at once.
- * - `change`: changes the order `number`. With `ifMatch`, the order must still have one of these versions.
- * - `product`: makes a product or changes its price. With `quantity`, it only makes a new product with this stock.
- * - `put`: makes or changes a product. An existing product keeps its stock.
- * - `stock`: adds `quantity` units to the stock, or removes units if it is below 0. It may be 0 only after a count (`counted`).
- * - `withdraw`: stops the sale of a product.
- * - `restock`: sets the stock to `quantity` if the product is sold out.
- * - `clock`: chooses the shop's `timeZone`, or confirms that the leader's clock is right, which must have the date `today`.
- * - `seeded`: notes that all products with which the shop began are in the log.
- */
+/** A write request to the leader. A retry with the same `key` returns the same result and has no effect. */
 export const Command = Type.Union([
+  /** Orders one product. If `price` is given, it must be the current price. */
   strictObject({ type: Side, key: Key, name: Name, quantity: Quantity, price: Type.Optional(Price) }),
   strictObject({ type: Type.Literal('order'), key: Key, ...BasketRequest.properties }),
   strictObject({
@@ -69,6 +54,7 @@ export const Command = Type.Union([
     change: OrderChange,
     ifMatch: Type.Optional(Versions),
   }),
+  /** Creates a product or changes its price. With `quantity` (the initial stock), leaves an existing product alone. */
   strictObject({
     type: Type.Literal('product'),
     key: Key,
@@ -77,7 +63,9 @@ export const Command = Type.Union([
     quantity: Type.Optional(Type.Integer({ minimum: 0, maximum: quantityMax })),
     perCustomer: Type.Optional(PerCustomer),
   }),
+  /** Creates or updates a product. An existing product keeps its stock. */
   strictObject({ type: Type.Literal('put'), key: Key, ...NamedProductRequest.properties }),
+  /** Adds `quantity` units to the stock, or removes units if negative. 0 is allowed only for a stocktake (`counted`). */
   strictObject({
     type: Type.Literal('stock'),
     key: Key,
@@ -87,28 +75,29 @@ export const Command = Type.Union([
     reason: Type.Optional(Reason),
   }),
   strictObject({ type: Type.Literal('withdraw'), key: Key, name: Name }),
+  /** Sets a product's stock to `quantity`, but only if the product is sold out. */
   strictObject({ type: Type.Literal('restock'), key: Key, name: Name, quantity: Quantity }),
   strictObject({ type: Type.Literal('clock'), key: Key, timeZone: Type.String() }),
+  /** Confirms that the leader's clock is right. `today` must match the date on that clock. */
   strictObject({ type: Type.Literal('clock'), key: Key, today: Type.String() }),
+  /** Records that all of the shop's initial products have been created. */
   strictObject({ type: Type.Literal('seeded'), key: Key }),
 ])
 export type Command = Static<typeof Command>
 
-/**
- * The result of a command. `index` is the log index that a catalog must have applied to show the result. The other members are:
- * - after an order of one product: `order`, and the product's `stock` at this index, unless the command was a repetition
- * - after any other order, and after a change of an order: `record`
- * - after all these commands: perhaps `products`, the products whose stock has changed
- * - after a change of a product: `product`, or `gone` if the product is not on sale
- */
+/** The result of a command. `index` is the log index from which reads show the effect of the command. */
 export type CommandResult = Accepted | { error: ErrorBody['error'] }
 export type Accepted = {
   index: number
   order?: PlainOrder
+  /** After an order of one product: the product's remaining stock. Missing if the command was a retry. */
   stock?: number
+  /** The order, after a command that placed an order of several products or changed an order. */
   record?: LoggedOrder
+  /** The products whose stock the order has changed. */
   products?: readonly Product[]
   product?: Product
+  /** Set instead of `product` if the changed product is not on sale. */
   gone?: Product
   error?: undefined
 }
@@ -119,12 +108,7 @@ export interface PlainOrder extends Order {
   title?: string
 }
 
-/**
- * A read-only query for the leader. It asks for one of these:
- * - one order (`number` or `key`), or the history of an order (`historyOf`) or of a product (`changesOf`)
- * - the sales between two days, or a page of orders: upwards from the number `after`, or downwards from `before`
- * - the title, or null, of each product in `titlesOf`. Every replica answers this query, not only the leader.
- */
+/** A read-only query about orders, products or sales. Only the leader answers, except for `titlesOf`, which any replica can. */
 export const OrderQuestion = Type.Union([
   strictObject({ number: OrderNumber, withKey: Type.Boolean() }),
   strictObject({ key: Key }),
@@ -174,7 +158,7 @@ export interface OrderMoment {
   /** The name of the token that was used; missing for the owner's token. */
   by?: string
   hold?: number
-  /** The requested change. Missing if nobody requested one, because the order is new or its hold has ended. */
+  /** The change that a client requested. Missing if the entry creates the order, or records that its reservation expired. */
   change?: OrderChange
 }
 

@@ -5,10 +5,10 @@ import { setTimeout as sleep } from 'node:timers/promises'
 /** A marker file in the data folder. Its modification time is the time of the last `bazaar backup`. */
 export const lastCopyFile = 'last-copy'
 
-/** While the data folder has this file, the log keeps its format, so that the shop can go back to an older release. */
+/** While the data folder has this file, the log is not upgraded to a newer format, so that a rollback stays possible. */
 export const keepFormatFile = 'keep-format'
 
-/** The disk operations for small files. The simulator has its own, without a real disk. Errors have the system's `code`. */
+/** File operations for small files. Simulated tests replace them with a fake disk. Errors have a `code` such as `ENOENT`. */
 export interface DocumentDisk {
   read(path: string): Promise<string>
   /** Makes a file, and replaces a file that is already there. Resolves once the text is on disk. */
@@ -33,7 +33,7 @@ export const documentDisk: DocumentDisk = {
   remove: path => rm(path, { force: true }),
 }
 
-/** If root runs this, gives a new file to the owner of its folder, because the shop runs as this user. */
+/** When run as root, hands a new file over to the owner of its folder, because the shop runs as that user and must read it. */
 export async function giveToOwnerOfFolder(path: string): Promise<void> {
   if (process.getuid?.() !== 0) return
   const { uid, gid } = await stat(dirname(path))

@@ -4,15 +4,12 @@ const momentPattern = /^\d{4}-\d\d-\d\dT\d\d:\d\d(:\d\d(\.\d{1,3})?)?(Z|[+-]\d\d
 const formats = new Map<string, Intl.DateTimeFormat>()
 let known: string | undefined
 
-/**
- * A shop's time zone: an IANA name, or a zone that somebody has chosen in place of the zone `before`. `since` is the time of that
- * change, in ms since 1970. Earlier days stay as they were. The day of the change lasts until the new zone has a later date.
- */
+/** A shop's time zone: an IANA name or, if it was changed at the time `since` (in ms), the new and the old zone. */
 export type Zone = string | { readonly name: string; readonly since: number; readonly before: Zone }
 
 export const zoneName = (zone: Zone): string => (typeof zone === 'string' ? zone : zone.name)
 
-/** The time zone in which to show a time. After a switch westwards, the old zone is used until the new one's date catches up. */
+/** The time zone in which to show a time. If a change of zone would turn the date back, the old zone is used a while longer. */
 function zoneAt(ms: number, zone: Zone): string {
   if (typeof zone === 'string') return zone
   return ms >= zone.since && dayOf(ms, zone.name) === dayOf(ms, zone) ? zone.name : zoneAt(ms, zone.before)
@@ -84,7 +81,7 @@ export function isDayOrMoment(text: string): boolean {
   return !Number.isNaN(ms) && new Date(ms).toISOString().startsWith(day) && !Number.isNaN(Date.parse(text))
 }
 
-/** Converts two days or times to a range [start, end) in ms since 1970. A day `to` is included. A missing limit is infinite. */
+/** Converts `from` and `to` (dates or times) to a range [start, end) in ms. If `to` is a date, that whole day is included. */
 export function spanOf(from: string | undefined, to: string | undefined, zone: Zone): readonly [number, number] {
   const startOf = (text: string): number => (dayPattern.test(text) ? startOfDay(text, zone) : Date.parse(text))
   const start = from === undefined ? Number.NEGATIVE_INFINITY : startOf(from)

@@ -8,7 +8,7 @@ export interface ErrorBody {
 export interface ErrorDetails {
   /** With `OUT_OF_STOCK`: the products without enough stock, and how much stock they have. */
   short?: readonly { name: string; stock: number }[]
-  /** With `short`, if somebody wanted to remove more units than are in stock: how many other units are held for customers. */
+  /** With `OUT_OF_STOCK` after an attempt to reduce the stock: how many further units are reserved for customers. */
   held?: number
   /** With `PRICE_CHANGED`: the products whose price differs from the requested one, and their price now. */
   prices?: readonly { name: string; price: number }[]

@@ -1,4 +1,4 @@
-/** Everything that clients and services share. Services start faster with this package than with `client`, which loads undici. */
+/** Code that clients and services share. It is separate from the `client` package, whose HTTP library is slow to load. */
 export * from './after-loss.ts'
 export * from './api.ts'
 export * from './caller.ts'

@@ -4,7 +4,7 @@ export const priceMax = 1_000_000
 export const nameLengthMax = 255
 /** The pattern for names: no control characters, and no half of a surrogate pair, because UTF-8 cannot store such a half. */
 export const namePattern = `^[^\\p{Cc}\\p{Cs}]{1,${nameLengthMax}}$`
-/** How many products a shop or a list may have, on sale or not. Every process keeps all products in memory. */
+/** How many products a shop may have, on sale or not. There is a limit because every process keeps all products in memory. */
 export const listedProductsMax = 100_000
 export const callerNameLengthMax = 32
 /** Matches the names that a token may have. Names that differ only in upper and lower case count as the same. */

@@ -2,7 +2,7 @@ import Type, { type Static } from 'typebox'
 import { Name, Price, Quantity, strictObject } from './api.ts'
 import { quantityMax } from './limits.ts'
 
-/** A product in the file for `up --products`. Without `quantity`, it gets the usual stock. `sku` is missing if it is the name. */
+/** A product in the file given to `bazaar up --products`. Without `quantity`, it gets the default stock. */
 export const ListedProduct = strictObject({
   name: Name,
   price: Price,

@@ -1,30 +1,27 @@
 import type { Extra, Order, OrderChange, OrderData, OrderLine, OrderState } from './api.ts'
 
 /**
- * One line of the log, as in `log.jsonl` and `GET /log?after=N`. `crc` is the CRC-32 (IEEE, 8 hex digits) of all bytes before
- * `,"crc":`. Characters outside ASCII are escaped, so a line has as many bytes as characters.
- *
- * Format 1 has these types of entries:
+ * One entry of the shop's log, stored as a line of JSON in `log.jsonl`. The log format has a version, and each version adds to
+ * the one before. Version 1 has these entry types:
  * - `noop`: the first entry of a new leader
  * - `product`: a new product with its price and its stock (`quantity`, or 0), or a new price of an existing product
- * - `stock`: `quantity` units came into the stock.
+ * - `stock`: `quantity` units were added to the stock.
  * - `buy`, `sell`: an accepted order of one product
- * - `seeded`: all products with which the shop began are in the log.
+ * - `seeded`: all of the shop's initial products have been created.
  *
- * Format 2 adds the time `at` (in ms since 1970) to entries of products and orders. `stock` may have a `reason`, and a `quantity`
- * below 0. New types are:
- * - `order`: a new order with lines, or any change of an order
- * - `withdrawn`: the product is off sale until the next `product` entry.
+ * Version 2 adds timestamps (`at`, in ms since 1970), a `reason` and a negative `quantity` in `stock`, and these types:
+ * - `order`: a new order of several products, or any change of an order
+ * - `withdrawn`: the product is off sale until its next `product` entry.
  *
- * Format 3 allows long names of products, and changes of `data` and of the units in a held order. It also adds:
- * - `perCustomer`, `title` and `sku` in `product`; null removes a member.
- * - `reference`, `customer`, `data`, `dataAt` and `paid` in `order`, and `counted` in `stock`
- * - the type `restored`: the shop was restored from a copy, and all entries after the copy are lost. The next order gets a number
- *   above `lastOrder`, and readers of events see this entry at `position`. With `since`, orders before that day were put away.
+ * Version 3 allows long product names, and edits to an order's `data` and reserved quantities. It also adds:
+ * - the fields `perCustomer`, `title` and `sku` in `product`, where null removes the value
+ * - the fields `reference`, `customer`, `data`, `dataAt` and `paid` in `order`, and `counted` in `stock`
+ * - `restored`: the shop was restored from a backup. Order numbers continue above `lastOrder`, and event ids from `position`.
+ *   If `since` is set, orders that were finished before that day were dropped.
  *
- * Format 4 adds `extras`, `refunded`, `packed` and `toPack` to `order`, and payments that also change lines, extras or data.
+ * Version 4 adds the fields `extras`, `refunded`, `packed` and `toPack` in `order`, and lets a payment also edit the order.
  *
- * Format 5 adds `since` above 0 in `format`, and the type `clock`: the time `at` is right, and later times in earlier entries are not.
+ * Version 5 adds time zone changes (`since` in `format`) and `clock`, which corrects timestamps from a clock that ran ahead.
  */
 export type LogEntry = { index: number; term: number } & Fact
 export type Fact =
@@ -39,7 +36,7 @@ export type Fact =
   | { type: 'restored'; lastOrder: number; position: number; since?: string; key: string }
   | OrderFact
 
-/** Starts a new log format or, with `since`, changes the time zone. `chosenBy` is the idempotency key of the zone change. */
+/** A log entry that upgrades the log format, or changes the time zone at the time `since` (idempotency key: `chosenBy`). */
 interface FormatFact {
   type: 'format'
   version: number
@@ -63,7 +60,7 @@ export interface ProductFact {
   key: string
 }
 
-/** The whole order after a change. Times are in ms since 1970, or 0 for no time. `key` is '' if no command caused the change. */
+/** A log entry with the full state of an order after a change. Times are in ms since 1970; 0 means none. */
 export interface OrderFact {
   type: 'order'
   number: number
@@ -98,24 +95,25 @@ export interface OrderFact {
   refunded?: number
   /** Whether the order is packed for shipping; missing if the shop does not track packing. */
   packed?: boolean
-  /** For each line: how many units this entry adds to the units that are paid but not packed. */
+  /** For each order line: the change in the number of units that are paid but not packed yet. */
   toPack?: readonly number[]
-  /** When the order was paid. Missing before the payment, and in the entry of the payment itself, where `at` is this time. */
+  /** When the order was paid. Missing before the payment, and in the log entry of the payment itself, whose `at` has the time. */
   paid?: number
-  /** For each line: how many units came back with this entry, but did not go into the stock. Only from format 3 on. */
+  /** For each order line: how many units were returned with this entry, but not put back into the stock. */
   broken?: readonly number[]
 }
 
 /**
- * Extra fields of a `format` entry. `release` is the first release that can read the format. Releases up to 7007e95 ignore the
- * format version, so an invalid `key` makes them fail: a number stops those before 7007e95, and null stops 7007e95 too.
+ * Extra fields for the log entry that starts each format. `release` is the first release (a git commit) that can read it.
+ * Old releases ignore the format version, so `key` is invalid on purpose: it makes them fail rather than misread the log.
  */
 const formatMarks: Readonly<Record<number, Pick<FormatFact, 'release' | 'key'>>> = {
   4: { release: '7007e95', key: 4 },
+  /** A number as `key` stops only the releases before commit 7007e95. Null stops that release too. */
   5: { release: '1bbf48c9', key: null },
 }
 
-/** The log entry that begins a new format of the log. From format 3 on, it also has the shop's time zone as an IANA name. */
+/** Builds the log entry that upgrades the log to format `version`. Versions 3 and later also store the shop's time zone. */
 export function formatFact(version: number, shop: { readonly zone: string }): FormatFact {
   return { type: 'format', version, zone: version < 3 ? undefined : shop.zone, key: `format ${version}`, ...formatMarks[version] }
 }
@@ -125,7 +123,7 @@ export function keyIn(fact: Fact): string {
   return fact.type === 'noop' || fact.type === 'format' ? '' : fact.key
 }
 
-/** The oldest log format that can store this entry. Ignores the time `at` of `buy` and `sell`, which format 1 simply omits. */
+/** The oldest log format version that can store this entry. The timestamp of a `buy` or `sell` entry is not considered. */
 export function formatOf(fact: Fact): number {
   switch (fact.type) {
     case 'order':
@@ -200,7 +198,7 @@ export interface OrderRecord {
 export interface LoggedOrder extends OrderRecord {
   index: number
   updated: number
-  /** When the order was paid. Missing if only an earlier entry has this time, which can happen before format 3. */
+  /** When the order was paid. May be missing in logs of old releases, which did not repeat this time in later entries. */
   paid?: number
   data?: OrderData
   /** The index of the entry with the order's `data`, if the last entry does not have it. */
@@ -216,7 +214,7 @@ export function loggedOrderOf(entry: LogEntry): LoggedOrder | null {
   return { ...record, index, updated: at, paid: paidBy(entry), data, dataAt }
 }
 
-/** The version of an order for the header `ETag`. Includes a time, because after a restore another entry may have this index. */
+/** The `ETag` of an order: its last log index and time. The index alone could be reused after a restore from a backup. */
 export function versionOf({ index, updated }: Pick<LoggedOrder, 'index' | 'updated'>): string {
   return `"${index}-${updated.toString(36)}"`
 }
@@ -232,7 +230,7 @@ export function orderRecordOf(fact: Fact): OrderRecord | null {
   if (fact.type === 'order') {
     const { number, state, until, created, key, orderKey = key, plain, reference, customer } = fact
     const { extras, refunded, packed } = fact
-    // When an entry removes a product from a held order, it keeps the line with quantity 0, because the product's stock changes.
+    // Skips order lines with quantity 0. The log has such a line only to record that a removed product went back into stock.
     const lines = fact.lines.flatMap(({ name, quantity, price, returned }) =>
       quantity === 0 ? [] : { name, quantity, price, returned },
     )
@@ -245,14 +243,14 @@ export function orderRecordOf(fact: Fact): OrderRecord | null {
   return { number, state: 'placed', until: 0, created: at, key, lines, plain: type }
 }
 
-/** How many more units of one line's product are held for customers after this entry; below 0 if there are fewer. */
+/** By how many units a log entry changes the reserved stock of one product in an order. Negative if the reservation shrinks. */
 export function heldChangeOf(
   { state, held }: Pick<OrderFact, 'state' | 'held'>,
   line: { quantity: number; stock: number },
 ): number {
   if (state === 'held') return -line.stock
   if (held >= 0) return 0
-  // The customer may have paid for more or fewer units than were held. `line.stock` is the difference.
+  // The reservation ends. A customer may pay for another quantity than was reserved; `line.stock` is reserved minus paid.
   return state === 'placed' ? -line.quantity - line.stock : -line.quantity
 }
 

@@ -2,10 +2,7 @@ import type { Extra, OrderDetails, OrderLine } from './api.ts'
 
 const decimalsMax = 9
 
-/**
- * The price of all lines together. It counts in whole cents, or smaller units if a price has more decimals, because fractions give
- * wrong sums: 3 × 0.1 would not be 0.3. The result is exact up to 90,000,000,000,000.00.
- */
+/** The total price of order lines. Adds whole cents (or finer units if needed) to avoid floating-point errors. */
 export function sumOf<Line extends { price: number }>(lines: readonly Line[], unitsOf: (line: Line) => number): number {
   let scale = 100
   for (const { price } of lines) while (!isWhole(price, scale) && scale < 10 ** decimalsMax) scale *= 10
@@ -27,7 +24,7 @@ export function totalOf({ lines, extras = [] }: { lines: readonly OrderLine[]; e
 
 type Refundable = Pick<OrderDetails, 'state' | 'refunded'> & Parameters<typeof totalOf>[0]
 
-/** How much money the customer of a paid order should still get back. `more` is the price of units that he returns now. */
+/** The refund that is still owed for a paid order. `more` is the price of returned units that are not recorded yet. */
 export function refundDueOf(order: Refundable, more = 0): number {
   const due = order.state === 'cancelled' ? totalOf(order) : sumOf(order.lines, ({ returned }) => returned) + more
   return due === 0 ? 0 : Math.max(0, moneyOf([Math.min(due, totalOf(order)), -(order.refunded ?? 0)]))

@@ -1,4 +1,4 @@
-/** A jump in the event ids (positions), as after a restore: from the log entry `index` on, ids count from `position`. */
+/** A jump in the event ids after a restore from a backup: the log entry `index` gets the id `position`. */
 export interface PositionStep {
   readonly index: number
   readonly position: number
@@ -8,7 +8,7 @@ export interface PositionStep {
 
 /**
  * Maps log indexes to positions, the event ids that clients see. The two are equal until the shop is restored from a backup.
- * Then positions jump ahead, or clients that had seen events newer than the backup would miss the next events.
+ * After a restore, positions jump ahead, so that new events never reuse ids that clients have already seen.
  */
 export class Positions {
   readonly steps: PositionStep[]

@@ -1,12 +1,12 @@
 const example = 'postgres://user:password@host:5432/name'
-/** Splits an address into user and password, servers, and the rest. Fails if a `/ ? # @` in the password is not encoded. */
+/** Splits a PostgreSQL URL into credentials, hosts and the rest. Special characters in the password must be percent-encoded. */
 const form = /^(postgres(?:ql)?:\/\/(?:[^/?#]*@)?)([^/?#@]*)((?:\/[^?#@]*)?(?:\?\w+=[^#]*)?)$/
 const server = /^(\[[^\]]*\]|[^:]*)(:\d+)?$/
 const halfEncoded = /%(?![0-9a-f]{2})/i
 /** Matches user and password in a database URL, even if the password is not percent-encoded: it ends at the last `@`. */
 const typed = /^(postgres(?:ql)?:\/\/[^/?#@:]+:)(.+)(?=@[^@]*$)/
 
-/** Splits a URL with several hosts into one URL each, as node-postgres takes only one. Its errors never show the password. */
+/** Splits a URL with several hosts into one URL per host, for node-postgres. Error messages never include the password. */
 export function serversOf(url: string): string[] {
   const encoded = url.replace(typed, (_, user, password) => user + password.replace(/[/?#@]/g, encodeURIComponent))
   const [, start = '', hosts = '', end] = form.exec(url) ?? form.exec(encoded) ?? []

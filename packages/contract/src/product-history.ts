@@ -33,7 +33,7 @@ export interface Sale extends Pick<OrderLine, 'name' | 'price'> {
   returned: number
 }
 
-/** The sales in a part of the log. `next` is where the next part begins; null at the end of the requested time. */
+/** One batch of a paginated sales report. `next` is the cursor for the next batch, or null after the last. */
 export interface SalesPart extends ExtrasOfDays {
   sales: readonly Sale[]
   refunded: number
@@ -68,14 +68,11 @@ export type ProductSales = Static<typeof ProductSales>
 export const ExtraSales = Type.Object({ title: Type.String(), total: Type.Number() })
 export type ExtraSales = Static<typeof ExtraSales>
 
-/**
- * The money that a shop took and gave back within some days. `charged` is the price of the lines and extras that were paid on
- * these days. `refunded` is the money of the refunds that the shop heard of on these days. `extras` has the 50 titles with the
- * most money, and `otherExtras` is the sum of all other titles.
- */
+/** The money totals of a sales report for a range of days. `charged` is what customers paid, including extra charges. */
 export const moneyOfDays = {
   charged: Type.Number({ minimum: 0 }),
   refunded: Type.Number({ minimum: 0 }),
+  /** The 50 largest kinds of extra charges, such as shipping. `otherExtras` is the sum of the rest. */
   extras: Type.Array(ExtraSales),
   otherExtras: Type.Number(),
 }
@@ -85,7 +82,7 @@ export interface ExtrasOfDays {
   otherExtras: number
 }
 
-/** Adds up extras with the same title. Returns the `count` titles with the most money, and the sum of all others. */
+/** Sums extra charges, such as shipping, by title. Returns the `count` largest sums, and the total of the rest. */
 export function addedExtras(each: readonly ExtraSales[], count: number, others = 0): ExtrasOfDays {
   const titles = Map.groupBy(each, ({ title }) => title)
   const extras = Array.from(titles, ([title, those]) => ({ title, total: moneyOf(those.map(({ total }) => total)) }))

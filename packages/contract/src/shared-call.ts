@@ -1,4 +1,4 @@
-/** Merges concurrent calls of a function into one. Callers never join a running call, which may be stale, but share the next. */
+/** Runs an async function one call at a time. Everyone who asks during a call shares the next call, so no result is stale. */
 export class SharedCall<Result> {
   readonly #call: () => Promise<Result>
   #current: Promise<unknown> = Promise.resolve()

@@ -18,17 +18,17 @@ export interface OrderStatus {
   /** How many units are held for customers who have not paid yet, and how many have ever expired unpaid or come back. */
   units: { held: number; expired: number; returned: number }
   format: number
-  /** True in the first moments of a new shop, while its log cannot store the dates of orders yet. */
+  /** True just after a new shop has started, until its log is upgraded to the format that has timestamps. */
   isOpening?: true
-  /** The shop's time zone as an IANA name. Missing while the log has none: the machine's time zone counts then. */
+  /** The shop's time zone as an IANA name. If missing, the shop uses the machine's time zone. */
   zone?: string
   /** The current time zone together with the shop's earlier zones. Missing if nobody has chosen a zone. */
   chosenZone?: Zone
-  /** The latest time in the log, in ms since 1970, if the replica's clock has not reached it yet. */
+  /** Set only if the log has timestamps in the future: the latest of them, in ms since 1970. */
   datedUntil?: number
   /** What may be wrong with the clock or the time zone, and what to do. */
   clockWarning?: string
-  /** Only in a shop that was restored from a backup: the jumps by which event ids differ from log indexes. */
+  /** Event ids normally equal log indexes, but jump ahead after each restore from a backup. This field lists those jumps. */
   steps?: readonly PositionStep[]
   diskFull: boolean
   /** Only in a shop with PostgreSQL: whether the database has just confirmed that this replica leads. */
@@ -43,7 +43,7 @@ export interface Ballot {
   at: number
   term: number
   candidate: string
-  /** True for the first round, in which a candidate only asks who would vote for it. Without a majority, no election begins. */
+  /** True for a Raft pre-vote, in which a candidate only asks whether it would get the vote. */
   isFirstRound: boolean
   granted: boolean
   /** Why the vote was refused: the candidate's log lacks entries, there is a leader, or this replica has voted for another candidate. */
@@ -55,7 +55,7 @@ export interface CatalogStatus {
   appliedIndex: number
   products: number
   units: OrderStatus['units']
-  /** True when the catalog has read the whole log, and the log has the first products of the shop. */
+  /** True once the catalog has caught up with the log and the shop's initial products exist. */
   ready: boolean
   /** The replica whose log the catalog reads; null while it searches for one. */
   following: string | null

@@ -12,10 +12,11 @@ interface StepBack {
   readonly to: number
 }
 
-/** A `clock` log entry, which says that the true time is `at`. `steps` are the earlier backward jumps across `at`, by `from`. */
+/** A clock correction: the log entry `index` says that the true time is `at`. */
 interface Correction {
   readonly index: number
   readonly at: number
+  /** The earlier jumps of the clock from a time after `at` back to a time before it, sorted by `from`. */
   readonly steps: readonly StepBack[]
 }
 
@@ -26,7 +27,7 @@ interface Correction {
  * true time. Readers then replace each future time in earlier entries with the first correct time that follows it in the log.
  */
 export class Times {
-  /** The shop's time zone. Null in a log before format 3, which stores no zone. */
+  /** The shop's time zone. Null if the log has an old format, which stores no zone. */
   zone: Zone | null = null
   /** The time zone that each command has set, by the command's idempotency key. These keys never expire. */
   readonly zoneOfKey = new Map<string, string>()
@@ -86,7 +87,7 @@ export class Times {
   }
 }
 
-/** A copy of the zone in which every change that is dated after `at` is moved back to `at`. */
+/** Corrects the history of a time zone: any zone change dated later than `at` gets the date `at`. */
 function changedBy(at: number, zone: Zone): Zone {
   return typeof zone === 'string' ? zone : { ...zone, since: Math.min(zone.since, at), before: changedBy(at, zone.before) }
 }

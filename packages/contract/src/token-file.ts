@@ -16,7 +16,7 @@ export interface StoredToken {
   since: number
   /** The earlier token with this name, which was replaced. It still works until the time `until`. */
   old?: { digest: string; until: number }
-  /** True for somebody who was invited with a link. Nobody knows this token; the person's sessions have its rights. */
+  /** True for a person invited by link. The person signs in with a session, and this token only defines the session's rights. */
   isPerson?: true
 }
 
