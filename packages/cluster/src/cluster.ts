@@ -19,7 +19,7 @@ import { type ClusterSettings, defaultSettings, type ProcessSpec, serviceOf, top
 /** If a process dies this many times before the shop has opened, the start has failed. */
 const deathsBeforeReadyMax = 3
 export const probeTimeoutMs = 1000
-/** In a shop on several machines: how long a started machine waits for the shop to open before it reports "standing by". */
+/** With `--machines`: how long `up` waits for the other machines before it prints that it is still waiting for them. */
 const machinesWaitMs = 3000
 
 /** Settings that you leave out have their default values. The default of `port` is 0, which stands for any free port. */

@@ -38,7 +38,7 @@ export class ProcessOutput {
       if (this.#bytes > 0 && this.#bytes + chunk.length > logBytesMax) this.#rotate(this.#descriptor)
       this.#bytes += writeSync(this.#descriptor, chunk)
     } catch {
-      // On a full disk, the shop goes on without a log.
+      // If the disk is full, the process's output is dropped, so that the shop keeps running.
     }
   }
 

@@ -16,12 +16,14 @@ import type { Extra, Order, OrderChange, OrderData, OrderLine, OrderState } from
  * Version 3 allows long product names, and edits to an order's `data` and reserved quantities. It also adds:
  * - the fields `perCustomer`, `title` and `sku` in `product`, where null removes the value
  * - the fields `reference`, `customer`, `data`, `dataAt` and `paid` in `order`, and `counted` in `stock`
- * - `restored`: the shop was restored from a backup. Order numbers continue above `lastOrder`, and event ids from `position`.
+ * - `restored`: the shop was restored from a backup. Order numbers continue above `lastOrder`. Event ids continue at `position`.
  *   If `since` is set, orders that were finished before that day were dropped.
  *
  * Version 4 adds the fields `extras`, `refunded`, `packed` and `toPack` in `order`, and lets a payment also edit the order.
  *
- * Version 5 adds time zone changes (`since` in `format`) and `clock`, which corrects timestamps from a clock that ran ahead.
+ * Version 5 lets the time zone change, and adds the type `clock`, which corrects timestamps from a clock that ran ahead.
+ *
+ * An entry of the type `format` marks where a new version begins.
  */
 export type LogEntry = { index: number; term: number } & Fact
 export type Fact =
@@ -109,7 +111,7 @@ export interface OrderFact {
  */
 const formatMarks: Readonly<Record<number, Pick<FormatFact, 'release' | 'key'>>> = {
   4: { release: '7007e95', key: 4 },
-  /** A number as `key` stops only the releases before commit 7007e95. Null stops that release too. */
+  /** Release 7007e95 cannot read version 5. A `key` of null makes it fail with an error, so that it does not misread the log. */
   5: { release: '1bbf48c9', key: null },
 }
 
@@ -164,7 +166,7 @@ function isOfFormat4({ extras, refunded, packed, change = {} }: OrderFact): bool
   return isNew || (change.state !== undefined && (change.lines ?? change.data) !== undefined)
 }
 
-/** True for the entry that sells the order. An order has only one such entry, even if its payment was reported several times. */
+/** True for the entry with which an order first becomes paid. Reports of sales count each order at this one entry. */
 export function isSale({ state, before, change, paid }: OrderFact): boolean {
   return state === 'placed' && (before === undefined || (change?.state === 'placed' && paid === undefined))
 }

@@ -36,7 +36,7 @@ export class Leader implements RoleHandler {
     return this.#member.id
   }
 
-  /** Ticks until the leader next has work: sending entries, sending a heartbeat, or stepping down. */
+  /** The number of ticks until the leader next has work: sending entries, sending a heartbeat, or stepping down. */
   get ticksToDue(): number {
     if (this.#followers.some(follower => this.#countWaiting(follower) > 0 && this.#isUrgent(follower))) return 1
     return Math.min(this.#ticksToHeartbeat, this.#member.options.electionTicks - this.#ticksUnheard)

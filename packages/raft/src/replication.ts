@@ -128,7 +128,7 @@ export abstract class LedRole {
 
 /**
  * Rejects an append request. `conflictIndex` is the last index at which the two logs may match. `round` tells the leader which
- * request is answered. Pass 0 for a request from an old term, so that a re-elected leader cannot match it to a new request.
+ * request is answered. `round` must be 0 for a request from an old term, because a leader reuses round numbers in each term.
  */
 export function refuseAppend(member: Member, request: AppendRequest, conflictIndex: number, round: number): void {
   const { id: from, term, log } = member

@@ -12,7 +12,7 @@ import { Turns } from './turns.ts'
 
 /** How long a client may take to send a whole request, in ms. */
 export const usualRequestTimeoutMs = 10_000
-/** How often Node checks for timed-out requests: this many times within one timeout period. Its default is only every 30 s. */
+/** The number of checks for timed-out requests within one timeout. By default, Node would check only every 30 s. */
 const timeoutChecks = 10
 /** The idle timeout of a connection during a request. It must exceed the 10 s that an order may take. */
 export const connectionTimeoutMs = 30_000

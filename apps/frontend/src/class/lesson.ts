@@ -6,7 +6,7 @@ import { areInDatabase, type ClusterOverview } from '../cluster-overview.ts'
 import { Tally } from '../guard/tally.ts'
 import type { SupervisorClient } from '../supervisor.ts'
 
-/** How often the lesson checks the processes after a replica was killed or paused. An election takes about as long. */
+/** The polling interval for the processes' status after a replica was killed or paused, short enough to catch an election. */
 const lookMs = 100
 /** While all replicas are up, the processes are polled only at every fourth timer tick. */
 const quietLooks = 4

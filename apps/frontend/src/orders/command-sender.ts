@@ -138,7 +138,7 @@ export class CommandSender {
       return live.filter((waiting, at) => !this.#answered(waiting, results[at], name))
     } catch (error) {
       leader.failed(name, error)
-      // OVERLOADED would tell the client that nothing happened. An earlier attempt may have succeeded, so a resend is retried.
+      // From the second attempt on, OVERLOADED is retried, not passed to the client: the first attempt may have placed the order.
       const isOverload = error instanceof BazaarError && error.reason === 'OVERLOADED'
       if (isTransient(error) || (again && isOverload)) return live
       for (const waiting of live) this.#refuse(waiting, error)

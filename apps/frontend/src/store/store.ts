@@ -23,7 +23,7 @@ type StoreState = 'none' | 'closed' | 'soon' | 'open' | 'down'
 
 interface StoreOptions {
   readonly stripeUrl: string
-  /** The currency that the shop was started with, or ''. */
+  /** The value of the option `--currency`; '' if the option was not given. */
   readonly currency: string
 }
 

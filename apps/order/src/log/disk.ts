@@ -44,7 +44,7 @@ export interface DiskFile {
   syncInThread(): Promise<void>
   /** Cuts the file to this size. The cut is durable after the next `sync`. */
   truncate(size: number): void
-  /** Writes the file's bytes from `offset` on once more, so that the next `sync` certainly puts them on disk. */
+  /** Writes all bytes after `offset` again. After a failed sync, Linux may wrongly treat them as already written to disk. */
   rewrite(offset: number): void
   close(): void
 }

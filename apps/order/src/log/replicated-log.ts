@@ -40,7 +40,7 @@ export function refuseNewer(entry: LogEntry): void {
   if (why !== null) throw new ConfigError(why)
 }
 
-/** Which replica opens its log, and where the log is stored. */
+/** The settings for opening a replica's log. */
 export interface LogPlace {
   /** The replica's name: `order-` and its `id`, such as `order-1`. */
   readonly name: string

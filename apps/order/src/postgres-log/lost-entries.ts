@@ -18,7 +18,7 @@ export class LostEntries {
   readonly #allFolders: readonly string[]
   readonly #fold: Fold
 
-  /** `allFolders` are the folders of all replicas on this machine, because each may have recorded different lost entries. */
+  /** `allFolders` are the folders of all replicas on this machine. A new leader skips the numbers that any of them saw lost. */
   constructor(folder: string, allFolders: readonly string[], fold: Fold) {
     this.#folder = folder
     this.#allFolders = allFolders

@@ -69,7 +69,7 @@ WHERE (SELECT coalesce(max(index), 0) FROM bazaar_log) = $1::bigint - 1
   /** Appends the lines `$2`, the first with index `$1`, to a log that has no leader yet. */
   fill: { name: 'fill', text: insert('$2') },
 
-  /** The leader's heartbeat. It is a write, because only a commit proves that the database has not failed over to a standby. */
+  /** The leader's heartbeat. It writes, because a server that a standby has replaced still answers reads, but cannot commit. */
   beat: {
     name: 'beat',
     text: 'UPDATE bazaar_leader SET beat = beat + 1 WHERE id = 1 AND term = $1',

@@ -71,8 +71,8 @@ export async function recover(options: RecoveryOptions): Promise<{ logFile: LogF
     file.close()
     const isForgetful = !knowsTerm || isOld()
     const save = () => stateFile.save(lost(stateFile.state, logFile.lastTerm))
-    // Normally the corrupt log is renamed first: `save` resets `syncedBytes`, which would hide the damage after a crash.
-    // But if the saved term is unreliable (`isForgetful`), the log's last term must be saved before the log is gone.
+    // Usually the log is renamed before the state is saved, so that a crash in between cannot make the damaged log look valid.
+    // If the state has lost its term, it is saved first, because only the damaged log still knows the last term.
     if (isForgetful) await save()
     await disk.rename(logPath, aside)
     if (!isForgetful) await save()

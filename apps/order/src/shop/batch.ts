@@ -49,7 +49,7 @@ export class Batch {
   readonly #products = new Map<string, Readonly<Stocked>>()
   readonly #orders = new Map<number, LoggedOrder>()
   readonly customers: BatchCustomers
-  /** The format of the log after the entries that the batch has accepted so far. */
+  /** The version of the log format, including an upgrade that this batch has accepted. */
   format: number
   /** The number of products, including those off sale. */
   productCount: number
@@ -148,8 +148,9 @@ export class Batch {
   }
 
   /**
-   * Locks older releases out of the log, because they would drop data that they do not know. To do so, writes an entry that
-   * changes nothing, but makes those releases stop with an error.
+   * Locks older releases out of the log, because they would drop data that they do not know. Those releases never check the
+   * format, so this writes an entry that changes nothing but crashes them. For format 3, that is a `restored` entry, a type that
+   * they do not know. For later formats, it is a `format` entry whose `key` is not a string.
    */
   fence(): Ruling {
     const { isFenced, format, positions } = this.ledger

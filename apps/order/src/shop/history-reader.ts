@@ -108,7 +108,7 @@ function changeByOrder(entry: OrderFact, name: string): StockChange | null {
   if (line === undefined) return null
   const stockChange = (what: ProductChange['what']) => ({ what, order: number, change: line.stock })
   if (isSale(entry)) return stockChange('sold')
-  // An order's expiry is an entry without `change`. An entry with `change` is a client's later edit of the expired order.
+  // `change` is a client's request. If an entry of an expired order has none, the entry is the expiry itself.
   if (state === 'expired' && change === undefined) return stockChange('expired')
   if (change?.state === 'cancelled') return stockChange('cancelled')
   if (line.stock === 0) return null

@@ -176,7 +176,8 @@ export class Judge {
 
   /** Writes the log entry for a change to an order: its new state, and the client's `change` request, if any. */
   #step(order: LoggedOrder, step: OrderStep, { key, change }: { key: string; change?: OrderChange }): Ruling {
-    const { number, created, key: orderKey, plain, index: before, reference, customer, paid = 0 } = order
+    const { number, created, plain, reference, customer, paid = 0 } = order
+    // Each entry has the whole order. These four fields keep their old values unless the step sets them.
     const { data, extras = [], refunded, packed } = { ...order, ...step }
     const toPack = unitsToPack(order, { ...step, packed })
     const fact: OrderFact = {
@@ -186,8 +187,8 @@ export class Judge {
       ...step,
       key,
       created,
-      orderKey,
-      before,
+      orderKey: order.key,
+      before: order.index,
       change,
       plain,
       reference,
@@ -206,29 +207,29 @@ export class Judge {
     return this.#accept(fact, order)
   }
 
-  /** Accepts an order's entry and updates the stock, or refuses it if any product is short. `before` is null for a new order. */
-  #accept(fact: OrderFact, before: LoggedOrder | null = null): Ruling {
+  /** Accepts an order's entry and updates the stock, or refuses it if any product is short. `old` is null for a new order. */
+  #accept(fact: OrderFact, old: LoggedOrder | null = null): Ruling {
     const batch = this.#batch
     const moved = fact.lines.filter(line => line.stock !== 0 || fact.held !== 0)
     const products = moved.map(line => {
-      const { name, stock } = line
+      const { name, stock: added } = line
       const product = batch.product(name) as Stocked
       const held = product.held + heldChangeOf(fact, line)
-      return { ...product, name, quantity: product.quantity + stock, held, stock }
+      return { ...product, name, quantity: product.quantity + added, held, added }
     })
-    const short = products.flatMap(({ name, quantity, isOffSale, stock }) =>
-      stock < 0 && (quantity < 0 || isOffSale) ? { name, quantity: -stock, stock: isOffSale ? 0 : quantity - stock } : [],
+    const short = products.flatMap(({ name, quantity, isOffSale, added }) =>
+      added < 0 && (quantity < 0 || isOffSale) ? { name, quantity: -added, stock: isOffSale ? 0 : quantity - added } : [],
     )
     if (short.length > 0) throw outOfStock(short)
     batch.customers.check(fact)
-    const shown = products.filter(({ isOffSale, stock }) => !isOffSale && stock !== 0)
+    const shown = products.filter(({ isOffSale, added }) => !isOffSale && added !== 0)
     const answer = { products: shown.map(product => productOf(product.name, product)) }
     const { lines, extras } = fact.change ?? {}
-    const isGrowing = before === null || extras !== undefined || lines?.[0]?.quantity !== undefined
+    const isGrowing = old === null || extras !== undefined || lines?.[0]?.quantity !== undefined
     const ruling = batch.accept(fact, answer, isGrowing ? orderLengthMax : undefined)
     for (const product of products) batch.setProduct(product.name, product)
     batch.customers.count(fact)
-    ruling.result.record = batch.setOrder(fact, before)
+    ruling.result.record = batch.setOrder(fact, old)
     return ruling
   }
 

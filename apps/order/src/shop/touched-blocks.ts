@@ -20,7 +20,7 @@ export class TouchedBlocks {
     for (let bits = mark; bits !== 0; bits >>>= 10) this.#filters.set(blockOf(index) * filterBits + (bits % filterBits), 1)
   }
 
-  /** Whether the block that contains `index` may concern the product whose hash is `mark`. */
+  /** A Bloom filter test: false if no log entry in the same block as `index` changes the product whose hash is `mark`. */
   has(index: number, mark: number): boolean {
     for (let bits = mark; bits !== 0; bits >>>= 10) {
       if (this.#filters.at(blockOf(index) * filterBits + (bits % filterBits)) === 0) return false
@@ -33,7 +33,7 @@ export class TouchedBlocks {
     this.#latest[blockOf(index)] = latest
   }
 
-  /** Lowers the blocks' timestamps that lie in the future to `now`, after the clock was set back. */
+  /** After the clock was corrected, replaces each timestamp that is later than `now` with `now`. */
   setBack(now: number): void {
     this.#latest.fill(now, blockOf(this.reaches(now)[0]))
   }

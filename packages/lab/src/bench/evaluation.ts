@@ -36,7 +36,7 @@ async function measureAll(file: string, options: BenchOptions) {
     against: findPostgres() === null ? null : await runAgainst(seconds),
     limits: await runLimits(options),
     growth: await runGrowth({ ...options, preload: preload || stored.usual }),
-    /** The figures of a shop with ten million orders; null if the user asked for another number with --preload. */
+    /** The figures of a shop with ten million orders. They are skipped (null) if the user gave `--preload`. */
     large: preload === 0 ? await runLarge(stored.large) : null,
     failover: await runChaos(parseChaosOptions({ failover: String(Math.ceil(perSecond.kills * seconds)), seed: String(seed) })),
     replacement: await runReplacement(withIterations(replacementLookups)),

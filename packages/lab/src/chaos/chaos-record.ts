@@ -30,7 +30,7 @@ export class ChaosRecord {
   retried = 0
   readonly failures: string[] = []
 
-  /** A name for the current front-end process. It changes with each restart, because consistency is checked per process. */
+  /** Names the current front-end process. Look-ups must never go back in time within one process, so a restart gets a new name. */
   frontend(): string {
     return `frontend-1, start ${this.faults.filter(killsFrontend).length + 1}`
   }

@@ -103,7 +103,7 @@ class Replay {
   }
 }
 
-/** The command behind an entry that the leader wrote on its own, such as an order's expiry. Null for all other entries. */
+/** For an entry that no client requested, the internal command with which the leader wrote it. Null for all other entries. */
 function ownCommandOf(entry: LogEntry, format: number): OwnCommand | null {
   if (entry.type === 'format') return entry.version > format ? { type: 'format', version: entry.version } : { type: 'fence' }
   if (entry.type === 'restored' && entry.key === '') return { type: 'fence' }

@@ -30,7 +30,7 @@ export function owedOf(order: OrderDetails, more = 0): number {
   return order.state === 'placed' || order.paidAt || order.type === 'buy' ? refundDueOf(order, more) : 0
 }
 
-/** The ways to pay at the counter, by the text that an order has in `data.payment` */
+/** The label for each payment method at the counter. The keys are the values of an order's `data.payment`. */
 export const counterWays: ReadonlyMap<string, string> = new Map(Object.entries({ cash: say('In cash'), card: say('By card') }))
 
 /** The packer's name from `data.packer`, which looks like `anna 7f3a 14:05`: name, browser id, last heartbeat. */

@@ -68,7 +68,7 @@ export type Card = { title: string; sizes: { size: string; piece: Piece }[] }
 export const cards = computed((): Card[] => {
   const groups = new Map<string, Card['sizes']>()
   for (const piece of pieces.value.values()) {
-    // A product without a size gets a card of its own: the line break makes its group key unique.
+    // A product without a size gets a card of its own. Its group key starts with a line break, which no real title has.
     const [, title = `\n${piece.name}`, size = ''] = /^(.+)(?: - |, )(.+)$/.exec(nameOf(piece)) ?? []
     groups.set(title, [...(groups.get(title) ?? []), { size, piece }])
   }

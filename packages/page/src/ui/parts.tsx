@@ -31,7 +31,6 @@ export const TextField = ({ label, class: place, ...input }: InputProps & Conten
   </label>
 )
 
-/** Optional props with the given names, each holding content to render */
 export type Contents<Name extends string> = Partial<Record<Name, ComponentChildren>>
 type TopProps = Contents<'head' | 'why' | 'children'> & { isNews?: boolean }
 

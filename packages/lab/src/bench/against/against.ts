@@ -86,7 +86,7 @@ export const usualNote =
 const loadName = ({ connections, products }: Load): string =>
   `${plural(connections, 'connection')}, ${products === 1 ? 'one hot product' : `${products} products`}`
 
-/** Bazaar's throughput divided by that of a conventional PostgreSQL service. In `bazaarOnTwo`, its database has a standby. */
+/** Bazaar's throughput divided by that of a conventional service. `bazaarOnTwo` compares with that service on two databases. */
 export const timesOf = ({ bazaar, onPostgres, usual, usualOnTwo }: Load) => ({
   bazaar: bazaar.perSecond / usual.perSecond,
   bazaarOnTwo: bazaar.perSecond / usualOnTwo.perSecond,
