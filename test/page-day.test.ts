@@ -126,7 +126,11 @@ t.test('two phones with one token never show the same order, and one that is sil
   await late.getByRole('button', { name: 'Mug, red is missing' }).click()
   await first.getByText('Mug, red is missing.').first().waitFor()
   await first.getByRole('button', { name: 'It is there again' }).click()
-  t.equal(await orderOn(first), numbers[0])
+  // Both phones wait for an order, and either may be faster.
+  const shows = (page: Page, name: string) => page.getByRole('heading', { name, exact: true }).isVisible()
+  const isTakenBy = async (one: Page, other: Page) =>
+    (await shows(one, `Order ${numbers[0]}`)) && (await shows(other, 'Others pack the rest.'))
+  t.ok(await eventually('one has the order', async () => (await isTakenBy(first, late)) || isTakenBy(late, first)))
 })
 
 t.test('a phone that loads the page anew still has its order and its ticks', async t => {
