@@ -19,6 +19,7 @@ import { storeHead, storeRoutes } from './routes/store.ts'
 import { tokenRoutes } from './routes/tokens.ts'
 import { processRoutes, SupervisorClient } from './supervisor.ts'
 
+/** The most open client connections. Each one takes memory and a file descriptor. */
 export const publicConnectionsMax = 10_000
 
 export function buildPublicApp(parts: AppParts): Service {

@@ -4,6 +4,7 @@ import { roundTripMaxMs, sleep, socketPath, systemClock } from '@bazaar/contract
 import type { FrontendSettings } from './app-parts.ts'
 import { CutOffError } from './retry.ts'
 
+/** How often the links to the other machines are checked, so that a load balancer quickly learns of a cut-off machine. */
 const lookMs = 100
 /** If this machine reaches most replicas but finds no leader for this long, it assumes that it is cut off from the leader. */
 const leaderlessMaxMs = 1500

@@ -12,6 +12,7 @@ import { buildReplica } from './replica.ts'
 
 /** A machine with at most this much RAM counts as small. Its replicas keep fewer idempotency keys, to save memory. */
 const littleBytes = 1.5 * 2 ** 30
+/** How often the replica checks whether the system clock has jumped. */
 const clockLookMs = 1000
 
 /** The numeric log levels of the logging library pino. */

@@ -1,10 +1,12 @@
 import { BazaarError, type Clock, elsewhere, expectFailure, type OrderStatus, pauseBetweenPolls, sleep } from '@bazaar/contract'
 
+/** How long a replica may take to say whether it is the leader. It is short, because orders wait meanwhile. */
 export const roleTimeoutMs = 100
 /** How long one search for the leader lasts at most. A caller that can wait longer then begins another search. */
 const searchMs = 100
 /** The pauses between polls for the leader. They are short at first, because an election takes only about 150 ms. */
 const rolePolls = { firstMs: 5, maxMs: 100, share: 1 / 20 }
+/** How long a replica may take to report its status. After that, the search for the leader goes on without it. */
 const statusTimeoutMs = 250
 /** The pauses between polls while waiting for a leader. They grow, because the wait can be long. */
 const roundPauses = { firstMs: 10, maxMs: 200, share: 1 / 20 }

@@ -28,7 +28,9 @@ export interface Control {
 export const actions = ['kill', 'pause', 'resume', 'start', 'restart'] as const
 export type Action = (typeof actions)[number]
 
+/** How long a command such as `kill leader` waits for an election to produce a leader. */
 export const leaderWaitMs = 5000
+/** How long the supervisor waits for a started process to respond, before it reports a failure. */
 export const startTimeoutMs = 10_000
 /** How long the client waits for the answer to an action. The supervisor always answers before this time is up. */
 export const actionTimeoutMs = leaderWaitMs + killAfterMs + startTimeoutMs + 1000

@@ -11,6 +11,7 @@ import type { Notice } from './managed-process.ts'
 
 /** TLS with a pre-shared key instead of certificates. Pre-shared keys work only with SHA-256 ciphers. */
 const tls = { minVersion: 'TLSv1.3', ciphers: 'TLS_AES_128_GCM_SHA256' } as const
+/** The interval between pings. It is short, because an election can begin only once a machine counts as lost. */
 const pingMs = 100
 /** Another machine is considered down after this many missed pings. A timeout would misfire if this process were paused. */
 const unansweredMax = 5

@@ -4,6 +4,7 @@ import { machineIn, replicasMax } from '@bazaar/contract'
 import { refuseStart } from './errors.ts'
 import type { ClusterSettings } from './topology.ts'
 
+/** The fewest characters in a cluster key. A shorter key could be guessed. */
 const keyLengthMin = 32
 
 /** One machine of `--machines`. `number` counts from 1, and is part of its process names: machine 2 runs `order-2`. */

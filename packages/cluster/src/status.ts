@@ -4,6 +4,7 @@ import { ClusterError } from './errors.ts'
 import type { ProcessState } from './managed-process.ts'
 import { serviceOf } from './topology.ts'
 
+/** How long a process may take to report its status, so that `bazaar status` does not hang on a paused process. */
 export const statusTimeoutMs = 500
 
 /** One process as `bazaar status --json` shows it. The fields from `role` on are null while the process does not answer. */

@@ -1,7 +1,9 @@
 import Type, { type Static, type TProperties, type TSchema } from 'typebox'
 import { nameLengthMax, namePattern, priceMax, quantityMax } from './limits.ts'
 
+/** The longest idempotency key. Each key is stored in the log for ever. */
 export const keyLengthMax = 255
+/** The largest usual request body. An order fits even if all its characters are escaped. */
 export const bodyBytesMax = 16 * 1024
 /** How many lines (products) an order may have, and how many orders one page of a list may have. */
 export const linesMax = 100

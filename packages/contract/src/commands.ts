@@ -22,6 +22,7 @@ import { quantityMax } from './limits.ts'
 import type { LoggedOrder } from './log-entry.ts'
 import type { ProductChanges, SalesPart } from './product-history.ts'
 
+/** The most commands that a front-end sends to the leader in one request. Further commands wait for the next request. */
 export const commandsPerRequestMax = 1024
 
 /** The idempotency key of a command. Keys that the shop generates contain a space, so they never clash with a client's key. */
@@ -33,6 +34,7 @@ const Key = Type.String({
 /** The header `If-Match`: one or more versions of an order (`versionOf`), or `*`. */
 const Versions = Type.String({ pattern: '^[\\x20-\\x7e]{1,1000}$', description: 'versions of an order' })
 
+/** The most changes in one page of a product's history, so that a single request cannot block the leader for long. */
 export const changesPerPageMax = 1000
 /** A pagination cursor, `INDEX-VALUE`: a log index, and the stock (product history) or time (sales) before that log entry. */
 const PageCursor = Type.String({

@@ -5,6 +5,7 @@ import { quantityMax } from './limits.ts'
 import { priceDecimals } from './money.ts'
 import { serversOf } from './postgres-address.ts'
 
+/** The upper limits of some settings. They are exported, because other parts of the project check them as well. */
 export const replicasMax = 9
 export const catalogsMax = 9
 export const cacheEntriesMax = 1_000_000

@@ -2,6 +2,7 @@ import { BazaarError } from '@bazaar/contract'
 import { Ajv, type ValidateFunction } from 'ajv'
 import type { Static, TSchema } from 'typebox'
 
+/** The most characters of an invalid value that an error message repeats. */
 const shownCharactersMax = 80
 
 /** Options for Ajv, the JSON schema validator. The schemas themselves are not validated, so that processes start faster. */

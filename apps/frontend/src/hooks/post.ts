@@ -5,6 +5,7 @@ import type { OrderEvent } from '@bazaar/client'
 import { addressesOf, type Hook } from '@bazaar/client/hook-file'
 import type { Clock } from '@bazaar/contract'
 
+/** The timeout for a webhook delivery. Later changes wait behind a receiver that hangs, so the wait must end. */
 const answerMaxMs = 15_000
 
 export const timeOfChange = ({ updatedAt }: OrderEvent): number => (updatedAt === null ? 0 : Date.parse(updatedAt))

@@ -20,6 +20,7 @@ export const clusterPollMs = 500
  */
 const orderReadersMax = 16
 const usualPage = 100
+/** How long one JSON page of events may take to collect, so that the client gets a response before its own timeout. */
 const pageMaxMs = 10_000
 
 const streamHeaders = {

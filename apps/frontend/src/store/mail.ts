@@ -3,6 +3,7 @@ import { BazaarError } from '@bazaar/contract'
 import { createTransport, type Transporter } from 'nodemailer'
 import type { MailAccount } from './settings.ts'
 
+/** The timeout for the mail server. A server that hangs would otherwise block all later e-mails. */
 const answerMaxMs = 15_000
 const encryptedPort = 465
 const usualPort = 587

@@ -3,6 +3,7 @@ import pg from 'pg'
 import { type Statement, statements } from './statements.ts'
 import { type DatabaseError, pooler, readOnly, standby } from './troubles.ts'
 
+/** The timeout for connecting. It is short, because a failover waits until each server has answered or timed out. */
 const connectTimeoutMs = 1000
 /** How long a server may take to answer, unless the caller gives another limit. */
 const answerTimeoutMs = 10_000

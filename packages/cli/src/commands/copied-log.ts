@@ -28,6 +28,7 @@ export interface CopySeal {
 
 const sealHead = '{"copy":'
 
+/** Thrown if a line of the log is damaged, or is not the line that must come next. */
 export class BadLineError extends Error {}
 
 /** Validates log lines during a backup or restore, and keeps their hash and their counts. */

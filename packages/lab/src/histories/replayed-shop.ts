@@ -96,12 +96,12 @@ function isShown(details: OrderDetails, order: LoggedOrder | undefined): boolean
   if (order === undefined) return false
   const { number, state, created, until, key, lines, plain, extras, packed, refunded = 0 } = order
   const { name, quantity, price } = plain === undefined ? {} : (lines[0] as (typeof lines)[number])
-  const shown = {
-    ...{ name, type: plain, quantity, price },
-    ...{ number, state, createdAt: dateOf(created), expiresAt: dateOf(until), key: details.key && key },
-    ...{ lines, extras, total: totalOf(order), refunded, packed },
-  }
-  return Object.entries(shown).every(([name, value]) => isDeepStrictEqual(details[name as keyof OrderDetails], value))
+  const times = { createdAt: dateOf(created), expiresAt: dateOf(until) }
+  const money = { price, extras, total: totalOf(order), refunded }
+  const due = { number, state, name, type: plain, quantity, lines, packed, key: details.key && key, ...times, ...money }
+  // A line's title is the product's current title, which is no part of the order.
+  const got = { ...details, lines: details.lines.map(({ title: _, ...line }) => line) }
+  return Object.entries(due).every(([name, value]) => isDeepStrictEqual(got[name as keyof OrderDetails], value))
 }
 
 function dateOf(ms: number): string | null {
