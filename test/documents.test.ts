@@ -166,6 +166,7 @@ const notTyped: [command: RegExp, why: string][] = [
   [/BAZAAR_DATABASE=|--database /, 'the address names another host; test/postgres.test.ts has a database of its own'],
   [/hooks \w+ https:/, 'the address names another host; test/hooks.test.ts has a receiver of its own'],
   [/--machines /, 'it names other hosts; test/three-machines.test.ts has three of its own'],
+  [/all\.copy|\bbooks\b|up -d --port 0/, 'test/put-away.test.ts types them into a shop with old orders'],
   [/bazaar test\b/, 'it runs this test'],
   [
     /bazaar (bench|chaos)\b/,
