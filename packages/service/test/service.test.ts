@@ -284,7 +284,7 @@ t.test('the configuration is read by its schema', async t => {
   })
   const given = { BAZAAR_NAME: 'order-1', BAZAAR_DATA: '/data' }
   const config = readConfig(schema, { ...given, PORT: '80', NOTE: '', OTHER: 'x' })
-  t.strictSame(config, { ...given, BAZAAR_REPLICAS: 3, BAZAAR_SUPERVISED: 0, PORT: 80 })
+  t.strictSame(config, { ...given, BAZAAR_REPLICAS: 3, BAZAAR_ON_MACHINES: 0, BAZAAR_SUPERVISED: 0, PORT: 80 })
   t.ok(Object.isFrozen(config))
   const mistakes: [Record<string, string>, string][] = [
     [{ BAZAAR_DATA: '/data' }, 'BAZAAR_NAME is missing: it must be a name such as order-1'],
