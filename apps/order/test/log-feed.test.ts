@@ -5,9 +5,10 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { encodeFact, systemClock } from '@bazaar/contract'
 import t, { type Test } from 'tap'
+import { FakeClock } from '../../../packages/contract/test/fake-clock.ts'
 import { eventually } from '../../../test/patience.ts'
 import { realDisk } from '../src/log/disk.ts'
-import { LogFeed } from '../src/log/log-feed.ts'
+import { LogFeed, logHeartbeatMs } from '../src/log/log-feed.ts'
 import { entryOf, LogFile } from '../src/log/log-file.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'bazaar-feed-'))
@@ -99,5 +100,28 @@ t.test('a reader that takes no more is sent no more, not even a heartbeat, until
   t.strictSame(sent, ['1-1\n'])
   response.emit('drain')
   t.strictSame(sent, ['1-1\n', '2-3\n'])
+  feed.close()
+})
+
+t.test('the next reader gets new lines, though the last one left while lines were about to be sent', async t => {
+  const log = { appliedIndex: 0, reach: (_: number, to: number) => to, lines: (_: number, to: number) => Buffer.from(`${to}\n`) }
+  const clock = new FakeClock()
+  const feed = new LogFeed(log, clock)
+  const sent: string[] = []
+  const join = () => {
+    const response = Object.assign(new EventEmitter(), { write: (bytes: Buffer) => sent.push(String(bytes)), end: () => {} })
+    feed.add(response as unknown as ServerResponse, 0)
+    return response
+  }
+  const first = join()
+  await clock.advance(logHeartbeatMs - 0.5)
+  feed.advance()
+  first.emit('close')
+  await clock.advance(logHeartbeatMs)
+  join()
+  log.appliedIndex = 1
+  feed.advance()
+  await clock.advance(100)
+  t.strictSame(sent, ['1\n'])
   feed.close()
 })
