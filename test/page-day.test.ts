@@ -125,12 +125,11 @@ t.test('two phones with one token never show the same order, and one that is sil
   // What one does not find, nobody has to look for.
   await late.getByRole('button', { name: 'Mug, red is missing' }).click()
   await first.getByText('Mug, red is missing.').first().waitFor()
+  // Otherwise both phones would wait for the order, and either might be faster.
+  await late.getByRole('heading', { name: 'The rest has to wait.' }).waitFor()
+  await late.close()
   await first.getByRole('button', { name: 'It is there again' }).click()
-  // Both phones wait for an order, and either may be faster.
-  const shows = (page: Page, name: string) => page.getByRole('heading', { name, exact: true }).isVisible()
-  const isTakenBy = async (one: Page, other: Page) =>
-    (await shows(one, `Order ${numbers[0]}`)) && (await shows(other, 'Others pack the rest.'))
-  t.ok(await eventually('one has the order', async () => (await isTakenBy(first, late)) || isTakenBy(late, first)))
+  t.equal(await orderOn(first), numbers[0])
 })
 
 t.test('a phone that loads the page anew still has its order and its ticks', async t => {
