@@ -25,7 +25,7 @@ export function totalOf({ lines, extras = [] }: { lines: readonly OrderLine[]; e
 
 type Refundable = Pick<OrderDetails, 'state' | 'refunded'> & Parameters<typeof totalOf>[0]
 
-/** The refund that is still owed for a paid order. `more` is the price of returned units that are not recorded yet. */
+/** The refund still owed for a paid order. To preview a return before it is saved, pass the return's value as `more`. */
 export function refundDueOf(order: Refundable, more = 0): number {
   const due = order.state === 'cancelled' ? totalOf(order) : sumOf(order.lines, ({ returned }) => returned) + more
   return due === 0 ? 0 : Math.max(0, moneyOf([Math.min(due, totalOf(order)), -(order.refunded ?? 0)]))
@@ -35,7 +35,7 @@ function isWhole(price: number, scale: number): boolean {
   return Math.round(price * scale) / scale === price
 }
 
-/** The amount with two decimals, or with three if it has more than two, such as 29.90 euros or 1.125 dinars. */
+/** Formats an amount with two decimals (29.90 euros), or three if needed (1.125 dinars). */
 export function amountText(amount: number): string {
   const [, decimals = ''] = String(amount).split('.')
   return amount.toFixed(Math.max(2, Math.min(decimals.length, 3)))

@@ -2,7 +2,7 @@
 export interface PositionStep {
   readonly index: number
   readonly position: number
-  /** Set if `restore --since` caused the jump: orders that were finished before this day were dropped from the log. */
+  /** The cut-off date, if the backup was restored with `--since DATE`, which drops the orders finished before that date. */
   readonly since?: string
 }
 
@@ -21,7 +21,7 @@ export class Positions {
     if (since !== undefined || position !== this.of(index)) this.steps.push({ index, position, ...(since && { since }) })
   }
 
-  /** The day of `restore --since`: orders finished before it were dropped. Undefined if the shop has all its orders. */
+  /** The cut-off date that was given to `restore --since`: orders finished earlier are gone. Undefined if none were dropped. */
   get since(): string | undefined {
     return this.steps.findLast(({ since }) => since)?.since
   }
@@ -31,7 +31,7 @@ export class Positions {
     return step === undefined ? index : step.position + index - step.index
   }
 
-  /** The index of the last log entry whose position is at most `position`. */
+  /** Converts an event id (`position`) to a log index. An id that a restore skipped maps to the last entry before the gap. */
   indexAt(position: number): number {
     const at = this.steps.findLastIndex(step => step.position <= position)
     const step = this.steps[at]
@@ -39,7 +39,7 @@ export class Positions {
     return Math.min(index, (this.steps[at + 1]?.index ?? Number.POSITIVE_INFINITY) - 1)
   }
 
-  /** True if a log entry has this position, or will get it. False if the entry with this position was lost in a restore. */
+  /** Whether `position` is a valid event id, past or future. False for the ids that were skipped when a backup was restored. */
   has(position: number): boolean {
     return this.of(this.indexAt(position)) === position
   }

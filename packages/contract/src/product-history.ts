@@ -6,7 +6,7 @@ const words = ['stocked', 'counted', 'held', 'expired', 'sold', 'cancelled', 're
 
 /**
  * What one log entry did to a product. `change` is how many units it added to the stock, and `quantity` is the stock after it.
- * `by` is the name of the token that was used. `at` is null for early entries, which had no time. Units that are held for a
+ * `by` names the token that was used. `at` is null if an old release stored no timestamp. Units that are held for a
  * customer have already left the stock, so their later sale has a `change` of 0.
  */
 export const ProductChange = Type.Object({
@@ -41,7 +41,7 @@ export interface SalesPart extends ExtrasOfDays {
   next: string | null
 }
 
-/** A payment for an order or, if `amount` is below 0, a refund, for the bookkeeper. `lines` has all products of the order. */
+/** A row of the bookkeeping export: a payment, or a refund if `amount` is negative. `lines` has all products of the order. */
 export const Payment = Type.Object({
   at: Type.String(),
   order: Type.Integer({ minimum: 1 }),

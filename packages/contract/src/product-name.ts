@@ -16,7 +16,7 @@ const usual = /^[\x21-\x7e](?:[\x20-\x7e]*[\x21-\x7e])?$/
 export function productName(text: string): string {
   if (usual.test(text)) return text
   const visible = text.replace(invisible, '').replace(/\p{Z}/gu, ' ').normalize('NFC')
-  // Normalized again, because without the joiners an accent may now stand right behind its letter.
+  // Removing a zero-width joiner can put a combining accent next to its letter, so a second NFC pass has to merge the two.
   return visible.replace(idleJoiners, '').normalize('NFC').trim()
 }
 
@@ -26,7 +26,7 @@ export function folded(text: string): string {
   return ascii.test(small) ? small : small.normalize('NFKD').replaceAll(/\p{M}/gu, '').toLowerCase()
 }
 
-/** The last number in a code, because people search for `8812` to find `WEB-8812`. Undefined if the code is only a number. */
+/** Extracts `8812` from an order reference like `WEB-8812`, so that a search for the number finds it. Undefined for `8812`. */
 export const numberIn = (code: string): string | undefined => /\D(\d{3,})\D*$/.exec(code)?.[1]
 
 /** Characters that break a line, move a terminal's cursor or change the text direction. Customers' text may contain them. */
@@ -43,7 +43,7 @@ export class Titles<Item extends Titled> {
   /** The products on sale by title; null for a title that several products have. `find` fills this map when it needs it. */
   #items: Map<string, Item | null> | null = null
 
-  /** Empties the map of titles. Call this when a product is new, gets another title, or goes on or off sale. */
+  /** Invalidates the cached title index. Call this when a product is added, changes its title, or goes on or off sale. */
   forget(): void {
     this.#items = null
   }

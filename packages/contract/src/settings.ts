@@ -5,7 +5,7 @@ import { quantityMax } from './limits.ts'
 import { priceDecimals } from './money.ts'
 import { serversOf } from './postgres-address.ts'
 
-/** The upper limits of some settings. They are exported, because other parts of the project check them as well. */
+/** An upper bound for `--replicas`. Each further replica lengthens the worst-case leader election. */
 export const replicasMax = 9
 export const catalogsMax = 9
 export const cacheEntriesMax = 1_000_000
@@ -13,7 +13,7 @@ export const portMax = 65_535
 /** The largest rate limit that the owner can set: how many requests one IP address may send in a second. */
 export const rateLimitMax = 1_000_000
 export const restockMaxMs = 24 * 60 * 60 * 1000
-/** The longest time that a message between two machines of a shop may take there and back. A slower machine counts as lost. */
+/** The longest acceptable network round-trip time between a shop's machines. A slower machine is treated as down. */
 export const roundTripMaxMs = 250
 const itemsMax = 100
 
@@ -222,7 +222,7 @@ function file(help: string): Setting<string> {
   return setting('FILE', help, '', 'a file', fileOf)
 }
 
-/** Makes a path absolute, because the shop's processes run in another folder than the user: the data folder. */
+/** Makes a path absolute, because the shop's processes run in the data folder, not in the user's working directory. */
 function fileOf(words: string): string | undefined {
   return words === '' ? undefined : resolve(words)
 }

@@ -15,10 +15,10 @@ export interface OrderStatus {
   commitIndex: number
   appliedIndex: number
   orders: number
-  /** How many units are held for customers who have not paid yet, and how many have ever expired unpaid or come back. */
+  /** Counts of product units. `held`: reserved now. `expired`: were reserved, but never paid. `returned`: sent back. */
   units: { held: number; expired: number; returned: number }
   format: number
-  /** True just after a new shop has started, until its log is upgraded to the format that has timestamps. */
+  /** True while a new shop starts up: every log begins in the oldest format, and the leader has yet to upgrade it. */
   isOpening?: true
   /** The shop's time zone as an IANA name. If missing, the shop uses the machine's time zone. */
   zone?: string

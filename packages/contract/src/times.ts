@@ -16,7 +16,7 @@ interface StepBack {
 interface Correction {
   readonly index: number
   readonly at: number
-  /** The earlier jumps of the clock from a time after `at` back to a time before it, sorted by `from`. */
+  /** The backward clock jumps that crossed the true time, such as from 2030 to 2025 if `at` is in 2026. Sorted by `from`. */
   readonly steps: readonly StepBack[]
 }
 
@@ -24,12 +24,12 @@ interface Correction {
  * Tracks the shop's time zone and clock corrections from the log. All times are in ms since 1970.
  *
  * A clock that ran ahead leaves future times in the log, which cannot be edited. So the owner appends a `clock` entry with the
- * true time. Readers then replace each future time in earlier entries with the first correct time that follows it in the log.
+ * true time. Readers then use the next correct timestamp in the log: May 1, the year 2099, May 3 reads as May 1, May 3, May 3.
  */
 export class Times {
   /** The shop's time zone. Null if the log has an old format, which stores no zone. */
   zone: Zone | null = null
-  /** The time zone that each command has set, by the command's idempotency key. These keys never expire. */
+  /** Maps the idempotency key of each "set time zone" command to the zone it chose, so that a retry is recognized. */
   readonly zoneOfKey = new Map<string, string>()
   /** The latest time of an order or of a time zone change in the log; 0 if there is none. */
   latest = 0
@@ -67,7 +67,7 @@ export class Times {
     return index < (this.#corrections.at(-1)?.index ?? 0)
   }
 
-  /** Corrects a time from the log entry `index`, in case the clock was ahead when the entry was written. */
+  /** Returns the timestamp `written` of log entry `index`, moved back if the clock was running ahead when it was written. */
   rightTime(index: number, written: number): number {
     let ms = written
     for (const { index: place, at, steps } of this.#corrections) {
@@ -76,7 +76,7 @@ export class Times {
     return ms
   }
 
-  /** The log entry with corrected times. The expiry of an open reservation is left alone, because it belongs in the future. */
+  /** Moves an entry's timestamps back if the clock was ahead. An open reservation keeps its expiry, which is a future time. */
   corrected(entry: LogEntry): LogEntry {
     if (!this.isBeforeCorrection(entry.index) || !('at' in entry) || entry.at === undefined) return entry
     const right = (ms: number): number => this.rightTime(entry.index, ms)
@@ -87,7 +87,7 @@ export class Times {
   }
 }
 
-/** Corrects the history of a time zone: any zone change dated later than `at` gets the date `at`. */
+/** After the clock is set back to `at`, the shop's time zone changes may be dated in the future. Moves those dates to `at`. */
 function changedBy(at: number, zone: Zone): Zone {
   return typeof zone === 'string' ? zone : { ...zone, since: Math.min(zone.since, at), before: changedBy(at, zone.before) }
 }

@@ -14,9 +14,9 @@ export interface StoredToken {
   may: TokenRight[]
   digest: string
   since: number
-  /** The earlier token with this name, which was replaced. It still works until the time `until`. */
+  /** After a token is renewed: the hash of its previous secret, which stays valid until the time `until`. */
   old?: { digest: string; until: number }
-  /** True for a person invited by link. The person signs in with a session, and this token only defines the session's rights. */
+  /** True if this record holds the permissions of an invited person, who signs in by a link instead of sending this token. */
   isPerson?: true
 }
 

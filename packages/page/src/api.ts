@@ -16,7 +16,7 @@ const silentMs = 2000
 export const isSilent = signal(false)
 let silence: ReturnType<typeof setTimeout> | undefined
 
-/** Call this with false when a request is sent, and with true when it is answered. Sets `isSilent` if no answer comes. */
+/** Call with false on sending a request, and with true on any answer. Sets `isSilent` after `silentMs` without an answer. */
 export function noteSign(isAnswer: boolean): void {
   if (!isAnswer) {
     silence ??= setTimeout(() => {
@@ -31,10 +31,10 @@ export function noteSign(isAnswer: boolean): void {
 
 /** How many times the shop has answered that the token of this page is not valid */
 export const refusals = signal(0)
-/** When the owner ended the session of this page; null if the owner did not. */
+/** The time at which the shop's owner revoked this browser's session; null if it was not revoked. */
 export const endedAt = signal<string | null>(null)
 
-/** A refusal by the shop. If no answer came, `reason` is `UNREACHABLE`. */
+/** A failed API request. `reason` is the shop's error code, or `UNREACHABLE` if no answer came. */
 export class ShopRefusal extends Error {
   override readonly name = 'ShopRefusal'
   readonly reason: string
@@ -77,7 +77,7 @@ export async function callAll<T>(path: string, from: string | number = ''): Prom
   return all
 }
 
-/** Reads something now and every `everyMs` while the page is in sight, until the returned function is called. */
+/** Calls `read` now and every `everyMs`, but not while the tab is hidden. Returns a function that stops the polling. */
 export function readEvery(everyMs: number, read: () => unknown): () => void {
   let isOver = false
   const repeat = async () => {

@@ -73,7 +73,7 @@ export function App() {
   )
 }
 
-/** Whether a view appears in the navigation. The cluster view appears only while the shop has just its sample products. */
+/** Whether a view appears in the navigation. The cluster view is a demo, so it is hidden once the shop has real products. */
 const isShown = (view: ViewName): boolean => view !== 'start' && mayEnter(view) && (view !== 'cluster' || hasOnlySamples.value)
 
 function Me() {
@@ -126,7 +126,7 @@ function View() {
   )
 }
 
-/** The most unanswered changes that are listed by name */
+/** The notice about pending write requests names at most this many of them. */
 const namedMax = 5
 const justWait = say('You need not do anything. Nothing can be done twice.')
 

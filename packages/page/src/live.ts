@@ -8,7 +8,7 @@ import { followEvents } from './event-stream.ts'
 import { say } from './say.ts'
 import { keepToken, keptSignal, ofTab, token, tokenKey } from './storage.ts'
 
-/** What the page has to know of the shop before it can show anything. */
+/** The shop's settings and the user's permissions, from `GET /page/shop`. The page loads them before it shows anything. */
 interface ShopFacts {
   currency: string
   address: string
@@ -41,11 +41,11 @@ const replica = computed(() => {
 const zoneText = computed(() => JSON.stringify(replica.value?.chosenZone ?? replica.value?.zone ?? ownZone()))
 /** The shop's time zone, which decides when a day begins. Until it has loaded, this is the browser's time zone. */
 export const zone = computed<Zone>(() => JSON.parse(zoneText.value))
-/** The latest timestamp in the shop's records, in ms since 1970. Set only if it lies in the future. */
+/** If the shop's clock once ran ahead, records may be dated in the future. This is the latest such date, in ms since 1970. */
 export const datedUntil = computed(() => replica.value?.datedUntil)
 export const today = computed(() => dayOf(now.value, zone.value))
 
-/** Those of a new shop's sample products that are still on sale */
+/** The demo products that a new shop starts with, if still on sale. One that was given a title counts as a real product. */
 export const samples = computed(() =>
   [...products.value.values()].filter(({ name, title }) => title === undefined && facts.value?.samples.includes(name)),
 )
@@ -122,7 +122,7 @@ export async function enterWith({ code, key }: Invitation): Promise<void> {
   const sent = { key, body: { code, device }, as: null }
   const enter = () => ask<{ data: { token: string } }>('POST', '/sessions', sent)
   const refusal = await refusalOf(async () => keepToken((await enter()).data.token, true))
-  // A refused sign-in link is no error if this browser is already signed in: it may have used the link before.
+  // Throws if the shop is unreachable or the user is still signed out. A signed-in user may just have reopened a used link.
   if (refusal && (refusal.reason === 'UNREACHABLE' || token.peek() === null))
     throw refusal.status === 401 ? new ShopRefusal('UNREACHABLE', say('This link was used already, or is too old.')) : refusal
   invitation.value = null
@@ -200,14 +200,14 @@ export const titleOf = (name: string): string => products.value.get(name)?.title
 export const heldOf = (product: Product | undefined): number =>
   product?.onShelf === undefined ? 0 : product.onShelf - product.quantity
 
-/** The products to fetch again, because change events do not include the number of units on the shelf */
+/** The names of changed products that must be fetched again, because a change event lacks the field `onShelf`. */
 const stale = new Set<string>()
 /** The most product names that the shop accepts in one request */
 const askedTogetherMax = 100
 /** How often changed products are fetched again: often enough for somebody who is counting stock */
 const askedEveryMs = 1000
 
-/** Keeps the units on the shelf up to date, until the returned function is called. */
+/** Polls the physical stock count (`onShelf`) of products that changed. Returns a function that stops the polling. */
 export const followShelves = (): (() => void) =>
   readEvery(askedEveryMs, async () => {
     const names = [...stale].slice(0, askedTogetherMax)

@@ -10,7 +10,7 @@ import { guardClicks } from './ui/hand.ts'
 import { keepLanguage } from './ui/language.tsx'
 import { handleKey } from './ui/work.tsx'
 
-// Keeps refusals by the shop out of the browser's console. The page itself says when the shop does not answer.
+// Keeps failed API requests out of the browser's console. The page has its own notice for an unreachable shop.
 addEventListener('unhandledrejection', event => {
   if (event.reason instanceof ShopRefusal) event.preventDefault()
 })

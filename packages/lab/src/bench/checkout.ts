@@ -11,7 +11,7 @@ const connections = 64
 /** For how many seconds the shop reserves the units of an order that is not paid yet: longer than any measurement takes. */
 const holdSeconds = 3600
 
-/** Benchmarks one-step orders against two-step checkouts, in which a client reserves one unit and then pays for it. */
+/** Compares the speed of two ways to buy: ordering in one request, and reserving first and paying in a second request. */
 export function runCheckout(seconds: number): Promise<Report> {
   return withCleanUp(async cleanUp => {
     const { cluster, checkout, products, ...shop } = await startMeasuredShop({}, cleanUp)

@@ -18,7 +18,7 @@ import { benchmarkPlot, failoverPlot } from './plots.ts'
 import { replacementReport, runReplacement } from './replacement.ts'
 import { writePlot } from './report.ts'
 
-/** The work for each second of `--seconds`: benchmark iterations per client, and kills of the leader in the failover test. */
+/** Multiplied by `--seconds`, these give the benchmark's iterations per client and the failover test's number of leader kills. */
 const perSecond = { iterations: 200, kills: 20 }
 const stored = { usual: 1_000_000, large: 10_000_000 }
 const replacementLookups = 70

@@ -56,9 +56,9 @@ export class Meter {
   }
 }
 
-/** Benchmark loads run in alternating time slices. Each load gets at least this many slices. */
+/** The workloads being compared run in alternating time slices. Each workload gets at least this many slices. */
 const roundsMin = 10
-/** Benchmark loads take turns. This is the longest turn in ms, short enough that the waiting loads' connections stay open. */
+/** The longest time slice of one workload, in ms. Short, so that the other workloads' idle connections do not time out. */
 const sliceMsMax = 1000
 /** The longest warm-up of a benchmark load, in ms. It gives V8 time to compile the code. */
 const warmUpMsMax = 2000
@@ -67,7 +67,7 @@ const warmUpMsMax = 2000
 export class Rounds {
   readonly #figures = new Map<Meter, Measured>()
 
-  /** Registers a load. Returns an object that `measure` later fills with the load's results. */
+  /** Adds a workload to the comparison. Returns an object that `measure` later fills with the workload's results. */
   add(meter: Meter): Measured {
     const figures = meter.measured()
     this.#figures.set(meter, figures)
@@ -108,7 +108,6 @@ export function measuredServer(url: string, pids: readonly number[]) {
     const next = () => ({ method: 'POST', path: '/orders', json: bodies[ordered % bodies.length], key: nextKey() }) as const
     return load(connections, connection => bodyOf(connection, next()))
   }
-  /** `ordered` returns how many orders were sent. All of them succeed, because a failed order aborts the benchmark. */
   return { url, pids, load, orders, nextKey, ordered: () => ordered }
 }
 

@@ -12,7 +12,7 @@ export interface ReplacementStep {
   name: string
   /** What happened in this step: a look-up that was a cache `hit` or `miss`, or an `order` of the product. */
   event: 'hit' | 'miss' | 'order'
-  /** The event that an ideal LRU (least recently used) cache would have had in this step. */
+  /** What `event` would be if the shop's cache were an ideal LRU (least recently used) cache. */
   expected: 'hit' | 'miss' | 'order'
   /** The products that an LRU cache would hold after this step. The product that was used last comes first. */
   held: string[]
@@ -28,7 +28,7 @@ const orderProbability = 0.125
 export function runReplacement(options: BenchOptions): Promise<ReplacementResult> {
   return withCleanUp(async cleanUp => {
     const venue = await openVenue('on', options, cleanUp)
-    // A shop at --url gets orders only if its stock can be restored afterwards. Otherwise the client only looks products up.
+    // In an existing shop (--url), test orders are placed only if the stock can be restored afterwards.
     const mayBuy = options.url === null || (await borrowStock(venue, cleanUp)) !== null
     return watchReplacement(venue, options.extent.iterations, mayBuy ? orderProbability : 0, options.seed)
   })
@@ -101,7 +101,7 @@ export function replacementReport({ products, entriesMax, steps }: ReplacementRe
   })
 }
 
-/** A table with a row for each product and a column for each step, in blocks that fit a terminal. */
+/** Draws the cache over time: a row per product, a column per request. ● is a hit, ○ a miss, × an order, ─ still cached. */
 function picture(products: readonly string[], steps: readonly ReplacementStep[]): string[] {
   const labels = products.map(name => cut(name, nameLengthMax))
   const labelWidth = Math.max(...labels.map(textWidth))

@@ -21,7 +21,7 @@ export function reportOf({ parts, json, failures, disturbance = null }: Findings
   return { text, json: { ...json, passed: failures.length === 0 }, failures }
 }
 
-/** The output files of a report. The name `-` means standard output, in place of the report's text. */
+/** Where to write a report's files. With the name `-`, the JSON or CSV goes to stdout, and the text report is left out. */
 type Files = Partial<Record<'jsonFile' | 'csvFile' | 'plotFile', string | null>>
 
 export async function tell({ text, json, failures, csv, plot }: Report, files: Files): Promise<boolean> {

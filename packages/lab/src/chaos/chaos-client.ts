@@ -25,11 +25,10 @@ const holdSecondsMax = 2
 /** How many of its recent orders a client keeps, to pay, return or cancel them later. */
 const ordersKept = 200
 /**
- * The errors with which a healthy shop may refuse a request. They do not count as failures, but are verified after the test.
+ * The errors with which a healthy shop may refuse a request. After the test, the checker confirms each was justified.
  * `INVALID` occurs when an order names no customer although its product has a per-customer limit.
  */
 const refusals: readonly ErrorReason[] = ['OUT_OF_STOCK', 'PRODUCT_NOT_FOUND', 'WRONG_STATE', 'CUSTOMER_LIMIT', 'INVALID']
-/** The customers that orders are for. Several clients may order for the same customer. */
 const customers = ['ann', 'bob', 'eve']
 
 /**

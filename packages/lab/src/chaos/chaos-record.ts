@@ -30,7 +30,7 @@ export class ChaosRecord {
   retried = 0
   readonly failures: string[] = []
 
-  /** Names the current front-end process. Look-ups must never go back in time within one process, so a restart gets a new name. */
+  /** A name for the front-end that changes at each restart. The checker for stale reads only compares look-ups of one name. */
   frontend(): string {
     return `frontend-1, start ${this.faults.filter(killsFrontend).length + 1}`
   }
@@ -57,7 +57,7 @@ type Answer = Pick<Acknowledged, 'invoked' | 'returned'>
 /** How long after the end of a fault a slow response is still blamed on that fault, in ms. */
 const aftermathMs = 1_000
 
-/** For each fault, the longest time in ms without an answered order. Gaps that begin over 1 s after the fault are ignored. */
+/** For each fault, the longest gap between answered orders, in ms. A gap must start within `aftermathMs` of the fault's end. */
 export function stallsOf(faults: readonly InjectedFault[], answers: readonly Answer[], endedAt: number): number[] {
   const times = answers.map(answer => answer.returned).sort((a, b) => a - b)
   return faults.map(({ from, to }, which) => {
@@ -79,7 +79,7 @@ export function failoversOf(faults: readonly InjectedFault[], answers: readonly 
   })
 }
 
-/** The slowest look-up during each fault and the second after it, in ms; null if there was none. */
+/** For each fault, the latency in ms of the slowest look-up during the fault or within 1 s of its end; null if none ran. */
 export function slowestLookups(faults: readonly InjectedFault[], lookups: readonly Answer[]): (number | null)[] {
   return faults.map(({ from, to }) => {
     const felt = lookups.filter(({ invoked, returned }) => returned >= from && invoked <= to + aftermathMs)

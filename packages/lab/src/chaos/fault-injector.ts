@@ -27,7 +27,7 @@ const holdsMs: Record<FaultKind, Bounds> = {
   kill: [0, 0],
   down: [200, 2_000],
   pause: [100, 5_000],
-  // Shorter than the request timeout, because this fault hits two processes at once and can block all orders.
+  // Hitting two processes at once can block all orders, so this fault must end before the clients' requests time out.
   both: [100, 1_000],
   eio: [0, 0],
   enospc: [200, 2_000],

@@ -22,7 +22,7 @@ const stock = 100
 const perCustomer = 5
 /** For how many ms the clients go on after the last fault, to show that the shop works again. */
 const lastWordsMs = 500
-/** One seed yields several random sequences. These ids select the sequence for the faults, their victims and the clients. */
+/** Ids of independent random streams: one plans the faults, one picks their victims, and client n uses `firstClient + n`. */
 const streams = { plan: 0, victim: 1, firstClient: 2 }
 
 /** Runs the chaos test: injects faults while clients shop, waits for the shop to recover, then verifies every response. */

@@ -28,9 +28,9 @@ class Replay {
   readonly #causes: Causes
   /** The answered calls that the check has not reached yet, sorted by start time, the latest first. */
   readonly #later: AnsweredCall[]
-  /** The calls that could come next in the serial order: each of them began before any of the others returned. */
+  /** The API calls that may be checked next. A call waits until all calls that returned before it began have been checked. */
   readonly #candidates = new Set<AnsweredCall>()
-  /** Maps each verified call to the log index at which the shop would have given the same response. */
+  /** For each API call that passed the check: the log index at which the replayed shop gives the recorded response. */
   readonly #places = new Map<AnsweredCall, number>()
 
   constructor(calls: readonly ShopCall[]) {
@@ -51,7 +51,7 @@ class Replay {
     return stuck === null ? { ok: true } : { ok: false, explanation: this.#explain(stuck, log) }
   }
 
-  /** Marks as verified each pending call whose response fits the shop's state at the current log index. */
+  /** Ticks off each recorded API call whose response matches the shop's state, as replayed from the log so far. */
   #placeCalls(): void {
     this.#addCandidates()
     // The loop also visits the candidates that `#addCandidates` adds to the set meanwhile.
@@ -65,7 +65,7 @@ class Replay {
 
   #addCandidates(): void {
     for (let next = this.#later.at(-1); next !== undefined; next = this.#later.at(-1)) {
-      // Stops at a call that began after a candidate had returned. Calls with equal times count as concurrent.
+      // A call that began after an unchecked call returned must take effect later, so it waits. Equal times are concurrent.
       if (next.invoked > (this.#firstToReturn()?.returned ?? next.invoked)) return
       this.#candidates.add(next)
       this.#later.pop()
@@ -85,7 +85,8 @@ class Replay {
     if (commands.length === 0) return `nobody asked for ${JSON.stringify(entry)}`
     const objections = commands.map(command => this.#shop.objection(entry, command))
     if (!objections.includes(null)) return `the log has ${JSON.stringify(entry)}, but by the rules it is ${objections[0]}`
-    // Reports a call that matched no state so far, although it returned before this log entry was even requested.
+    // A response cannot depend on a request sent after it. So if an unexplained call returned before the request behind
+    // this log entry was sent, neither this entry nor a later one can explain it, and its response was wrong.
     const invoked = this.#causes.invoked(entry)
     const earlier = this.#firstToReturn()
     if (earlier === null || invoked <= earlier.returned) return null
@@ -103,7 +104,7 @@ class Replay {
   }
 }
 
-/** For an entry that no client requested, the internal command with which the leader wrote it. Null for all other entries. */
+/** Reconstructs the leader's own command, such as expiring a reservation, from its log entry. Null for other entries. */
 function ownCommandOf(entry: LogEntry, format: number): OwnCommand | null {
   if (entry.type === 'format') return entry.version > format ? { type: 'format', version: entry.version } : { type: 'fence' }
   if (entry.type === 'restored' && entry.key === '') return { type: 'fence' }

@@ -74,7 +74,7 @@ function describe({ frontend, name, invoked, returned, product }: LookupOperatio
 /** The state of a product after the log entry with this `index`. */
 interface Version extends LoggedProduct {
   readonly index: number
-  /** When the call that caused this state began; minus infinity if no call did. */
+  /** When the client sent the request that produced this version of the product; minus infinity if no request did. */
   readonly invoked: number
 }
 
@@ -99,7 +99,7 @@ function versionsOf(log: readonly LogEntry[], causes: Causes) {
   })
 }
 
-/** The log index of the oldest product state that matches the look-up's response. The search starts at `versions[from]`. */
+/** Searches one product's history (`versions`) for the first version that a look-up could have seen. Returns its log index. */
 function oldestShowing(versions: readonly Version[], from: number, { product, returned }: LookupOperation) {
   for (let at = from; at < versions.length; at++) {
     const { index, price, quantity, isOffSale, invoked } = versions[at] as Version

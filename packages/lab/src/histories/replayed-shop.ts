@@ -99,7 +99,7 @@ function isShown(details: OrderDetails, order: LoggedOrder | undefined): boolean
   const times = { createdAt: dateOf(created), expiresAt: dateOf(until) }
   const money = { price, extras, total: totalOf(order), refunded }
   const due = { number, state, name, type: plain, quantity, lines, packed, key: details.key && key, ...times, ...money }
-  // A line's title is the product's current title, which is no part of the order.
+  // The comparison ignores product titles, because a response shows the current title, which may have changed since the order.
   const got = { ...details, lines: details.lines.map(({ title: _, ...line }) => line) }
   return Object.entries(due).every(([name, value]) => isDeepStrictEqual(got[name as keyof OrderDetails], value))
 }

@@ -33,8 +33,8 @@ const errorPauseMs = 50
  * Runs the benchmark's workload, with one client for each of `shoppers`. In each iteration, a client looks up a random product.
  * If it is in stock, the client then orders one unit with probability `p`.
  *
- * The seed alone decides which products are picked. At a fixed rate, any free client takes the next iteration, so all clients
- * share one random sequence.
+ * The seed alone decides which products are picked. Each client has its own random sequence, unless `ratePerSecond` is set:
+ * then iterations go to whichever client is free, so the clients share one sequence.
  */
 export async function runExperiment(shoppers: readonly Shopper[], options: ExperimentOptions) {
   const { ratePerSecond, extent, seed } = options
@@ -165,7 +165,7 @@ export function openPace({ iterations, seconds }: Extent, startedAt: number, rat
       if (taken >= starts || performance.now() >= startedAt + seconds * 1000) return null
       const intended = intendedAt(taken++)
       const waitMs = intended - performance.now()
-      // Counts the iterations that start late because all clients were busy. That cannot apply to the very first iteration.
+      // Counts iterations that start late because all clients were busy. The first is skipped: no client can be busy yet.
       if (taken > 1 && -waitMs > timerLatenessMs) late += 1
       if (waitMs <= 0) return intended
       await sleep(waitMs)

@@ -12,7 +12,7 @@ import type { CheckoutClient } from './shopper.ts'
 /** Units of each product in a benchmark's test shop: more than it can ever sell. */
 const benchStock = 1_000_000
 
-/** `preload` is how many orders are stored before the shop opens. */
+/** The options of a test shop. `preload` is the number of orders to generate in its log before the test starts. */
 export type TestShop = Pick<ClusterOptions, 'stock' | 'cache' | 'database'> & { preload?: number }
 
 /** Starts a test shop, which never restocks. The clean-up stops the shop and deletes its temporary folder. */
@@ -64,7 +64,7 @@ export async function settle(cluster: Cluster, checkout: CheckoutClient): Promis
   return cluster.status()
 }
 
-/** Waits until a newly started shop accepts baskets and reservations, which it rejects at first. Throws after 30 s. */
+/** Waits until a new shop has upgraded its log format. Until then, it refuses multi-product orders and reservations. */
 export async function opened(checkout: CheckoutClient): Promise<void> {
   await untilDone(async () => ((await checkout.takesBaskets()) ? null : 'no baskets are taken'), settleTimeoutMs)
 }

@@ -14,7 +14,7 @@ export type CheckoutCommand = Command & { type: 'buy' | 'sell' | 'order' | 'chan
 
 export type CheckoutClient = ReturnType<typeof httpCheckout>
 
-/** The client methods that need no admin token. Benchmarks use only these, so that tests can pass in a fake shop. */
+/** The part of the API client that benchmarks use. None of these methods needs the admin token. */
 export type Shopper = Pick<CheckoutClient, 'products' | 'lookUp' | 'order' | 'findOrder' | 'cacheSize'>
 
 /**
@@ -66,7 +66,6 @@ export const nullIf = (reason: BazaarError['reason']) => (error: unknown) => {
 export async function orderOne(shopper: Shopper, name: string, key: string): Promise<Order | null> {
   const asked = { name, quantity: 1, type: 'buy' } as const
   const order = await shopper.order(asked, key).catch(nullIf('OUT_OF_STOCK'))
-  // Checks that the shop confirmed the product, quantity and order type that were requested.
   if (order === null || describe(order) === describe(asked)) return order
   throw new Error(`asked for ${describe(asked)}, answered order ${order.number}: ${describe(order)}`)
 }

@@ -5,7 +5,7 @@ import { attempt, ShopRefusal } from '../api.ts'
 import { Button } from '../ui/parts.tsx'
 import { letterOf, shownTitle } from './lesson.ts'
 
-/** What the teacher's projected page shows about the replicas. A number selects a step of the last leader election. */
+/** Which detail view the classroom demo shows on the projector. A number is a step in the replay of the last leader election. */
 export const looksAt = signal<'nothing' | 'orders' | number>('nothing')
 
 type ReplicasProps = Pick<ClassState, 'replicas' | 'leader'> & { children: (replica: ClassReplica) => ComponentChildren }

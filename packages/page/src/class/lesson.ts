@@ -67,13 +67,13 @@ const askedTogether = 500
 const nobody: Memory = { customer: 0, pass: '', orders: [], pending: null }
 const remembered = (): Memory => JSON.parse(ofBrowser.getItem(storageKey) ?? 'null') ?? nobody
 export const memory = signal<Memory>(remembered())
-/** Why the last tap bought nothing: the product, and whether it was sold out. Null if the last tap did not fail. */
+/** The product that the pupil just failed to buy, and whether it was sold out. Null if the last purchase did not fail. */
 export const noSale = signal<{ name: string; isSoldOut: boolean } | null>(null)
-/** The last check for lost orders: the newest order number it covered, its time, and the last fault before it */
+/** The last check that none of this pupil's orders was lost. `fault` describes the latest failure, such as “A was killed”. */
 export const lastCheck = signal<{ newest: number; atMs: number; fault: string | null } | null>(null)
 export const isChecking = signal(false)
 
-/** Changes what the phone remembers. Reads it from the browser first, because another tab may have bought something. */
+/** Updates the pupil's state in localStorage. Rereads the state first, because another tab may have bought something. */
 function remember(change: (known: Memory) => Partial<Memory>): void {
   const known = remembered()
   memory.value = { ...known, ...change(known) }

@@ -9,7 +9,7 @@ import { QrCode } from '../ui/qr-code.tsx'
 import { Election, Inside, looksAt, ReplicaCards, readElection, see } from './inside.tsx'
 import { isInSight, lesson, letterOf } from './lesson.ts'
 
-/** The shortest delay of orders after a fault that the page reports. Shorter delays are normal. */
+/** When a replica fails, the page reports how long orders were delayed. Delays below this many ms are normal and left out. */
 const noticedMs = 50
 const killsTold = 2
 
@@ -17,7 +17,7 @@ const killsTold = 2
 export function Wall() {
   const state = lesson.value
   const leader = state?.leader ?? null
-  /** The id of the last fault whose report the teacher has closed with “Go on” */
+  /** The page shows a report when a replica is killed. This is the id of the last report dismissed with “Go on”. */
   const [closed, close] = useState(0)
   useEffect(() => {
     if (leader !== null && lesson.value !== null) void readElection(lesson.value)
@@ -121,7 +121,7 @@ const seconds = (ms: number): string => `${(ms / 1000).toFixed(2)} s`
 
 const storageKey = 'bazaar-wall'
 
-/** Whether this page may kill replicas. `used` means no: another browser has already used the one-time link. */
+/** Whether this page may kill replicas: only with 'kill'. The value 'used' says that its one-time link was already spent. */
 const right = signal<'none' | 'kill' | 'used'>('none')
 
 /** Redeems the URL's one-time code for the right to kill replicas. Clears it from the URL, which the class can see. */
@@ -131,7 +131,7 @@ export async function enterWall(): Promise<void> {
   if (code !== undefined) {
     history.replaceState(null, '', location.pathname)
     const entered = ask<{ data: { pass: string } }>('POST', '/class/wall', { body: { code }, key: newKey(), as: null })
-    // The link works only once. If it is refused, keep the pass that this browser may have stored earlier.
+    // A one-time code is traded for an access token (`pass`). If that fails, as on a second visit, keep the stored token.
     pass = (await entered.catch(() => null))?.data.pass ?? pass
   }
   if (pass === null) right.value = code === undefined ? 'none' : 'used'

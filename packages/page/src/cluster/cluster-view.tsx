@@ -14,7 +14,7 @@ export function ClusterView() {
   const hasControl = facts.value?.hasControl === true
   const seen = sight.value
   if (seen === null) return <h1>{say('Looking at the processes…')}</h1>
-  // The test load places many orders, which stay in the books for ever. So only a shop without real products allows it.
+  // The load test's many orders stay in the order history for ever, so it is offered only in a shop without real products.
   const mayLoad = hasControl && hasOnlySamples.value
   const load = isLoading.value
     ? { onClick: stopLoad, label: say('Stop the load') }
@@ -61,10 +61,10 @@ function Figures() {
 /** How long the page reports the last fault, in ms. A fault is a process that was killed or paused here. */
 const toldMs = 30_000
 
-/** A status report: `head` is the headline, `safe` is appended to it in green, and `why` is the sentence below. */
+/** A status report: a headline, an optional green addition such as “0 orders lost.” (`safe`), and an explanation below. */
 type Story = { head: string; safe?: string; why: string }
 
-/** Says in words what happens in the shop, and why. Reports only what this page has seen, and predicts nothing. */
+/** Builds the status text about the leader, the replicas and the last killed or paused process, from observed facts only. */
 function storyOf({ leader, replicas, catalogs }: ClusterStatus, mayLoad: boolean): Story {
   const last = lastFault.value
   const fault = last !== null && (!last.isOver || performance.now() - last.atMs < toldMs) ? last : null
@@ -103,7 +103,7 @@ const doneIn = ({ process, done }: SeenFault): string =>
 function told(fault: SeenFault, leader: string): Story {
   const { process, wasLeader, isOver, noticed } = fault
   const was = doneIn(fault)
-  // Until the shop has recovered, the leader is not named, because `leader` may date from before the fault.
+  // During recovery the message omits who leads, because `leader` may be stale.
   if (!isOver) return { head: was, why: say('It is watched how long clients wait until all of them are answered again.') }
   const leads = leader === process ? say('It leads again.') : say('{leader} leads.', { leader })
   const next = wasLeader && leader !== process ? say('{leader} leads now.', { leader }) : `${was} ${leads}`

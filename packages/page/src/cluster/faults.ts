@@ -6,7 +6,7 @@ import { isOpen, lookAtStates, sight, states } from './observer.ts'
 
 export type FaultAction = 'kill' | 'pause' | 'resume' | 'start'
 
-/** The minimum time for which the test clients are observed after a process was killed or paused, in ms */
+/** After a process is killed or paused, the page measures the load test's response times for at least this many ms. */
 const watchedMs = 1500
 const watchEveryMs = 50
 

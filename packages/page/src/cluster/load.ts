@@ -5,9 +5,9 @@ import { products } from '../live.ts'
 
 /** How many clients of the test load buy at a time. A browser has six connections to a shop, and the page needs some. */
 const clients = 3
-/** After this many confirmed orders, the page checks that the shop still has them. */
+/** The load test reads its orders back to detect lost ones. It does so whenever this many are still unchecked. */
 const unreadMax = 20_000
-/** How long a client waits before it repeats a request, in ms. It is short, because it adds to the measured waiting time. */
+/** The pause before a failed request is retried, in ms. Short, because it inflates the outage time that the load test shows. */
 const askAgainMs = 20
 const pauseMs = 500
 /** The beginning of the idempotency keys of all test orders. The list of orders recognizes test orders by it. */
@@ -39,7 +39,6 @@ export async function stopLoad(): Promise<void> {
 /** Acts as one client: buys a unit and gives it back, again and again, so that the stock stays as it is. */
 async function shop(client: number): Promise<void> {
   while (isLoading.value) {
-    // Takes the product with the most units, so that no product sells out.
     const [most] = [...products.value.values()].sort((one, other) => other.quantity - one.quantity)
     const isSold = most !== undefined && (await order(client, most.name, 'buy'))
     if (isSold) await order(client, most.name, 'sell')
@@ -64,7 +63,6 @@ async function order(client: number, name: string, type: 'buy' | 'sell'): Promis
 
 /** Checks that the shop still has the orders it confirmed. An order counts as lost if it is missing or its key differs. */
 export function readBack(): Promise<void> {
-  // A second check waits for the end of the first one, so that no order is counted twice.
   reading = reading.then(readUnread, readUnread)
   return reading
 }

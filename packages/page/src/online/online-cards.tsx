@@ -16,10 +16,9 @@ const Secret = (field: { label: string; name: string; placeholder?: string; patt
   <TextField class="secret" spellcheck={false} required {...field} />
 )
 
-/** `now` describes the setting's current value; null if it is not set yet. */
 interface SettingProps extends Contents<'head' | 'now' | 'children'> {
   trouble: string | null | undefined
-  /** The label of the button that opens the form again */
+  /** The form collapses once the setting is saved. This is the label of the button that reopens it. */
   again: string
   onSend: (field: Fields) => Promise<void>
 }
@@ -119,7 +118,10 @@ export function Closing({ store: { state } }: Card) {
   )
 }
 
-/** In a shop restored from a backup, asks if the original shop has stopped. Until confirmed, older orders get no refunds. */
+/**
+ * After a restore from a backup, the original shop may still run. To avoid double refunds, this copy does not refund
+ * the original's orders until the owner confirms in this form that the original has stopped.
+ */
 export const OldShop = () => (
   <Form class="card" onSend={() => change({ oldIsGone: true })}>
     <h2>{say('This shop is a copy. Is the old one gone?')}</h2>
@@ -155,7 +157,7 @@ export function Website() {
   )
 }
 
-/** The HTML of a button for any website. After paying, customers come to the store and see their order. */
+/** The HTML of a Buy button that the owner can embed in another website. After paying, buyers land in the online store. */
 function buttonFor(address: string, name: string): string {
   const safe = name.replace(/[&"<]/g, sign => `&#${sign.charCodeAt(0)};`)
   return `<button data-buy="${safe}">${say('Buy')}</button>

@@ -34,13 +34,13 @@ export function OnlineView() {
   )
 }
 
-/** Writes the opening time in the time zone of this browser, in which it was typed. */
-const hours = new Intl.DateTimeFormat(dateLanguage, { dateStyle: 'full', timeStyle: 'short' })
+/** Formats the online store's launch date in the browser's time zone, because the owner entered it in that zone. */
+const launchFormat = new Intl.DateTimeFormat(dateLanguage, { dateStyle: 'full', timeStyle: 'short' })
 
 function headOf({ state, opens, stripe, isTest }: OwnersStore): { head: string; why: string } {
   const test = isTest ? say('This is a test: nobody pays. Type the real key to sell.') : ''
   const host = outerUrl.value?.replace(/^https?:\/\/|\/$/g, '') ?? say('this computer')
-  const time = hours.format(new Date(opens ?? 0))
+  const time = launchFormat.format(new Date(opens ?? 0))
   return {
     none: { head: say('Sell online.'), why: say('Fill this in, and customers can order and pay.') },
     closed: { head: say('The store is closed.'), why: say('Customers see it, and nobody can order.') },

@@ -91,7 +91,7 @@ export function type<Name extends Field>(name: Name, now: Typed[Name]): void {
   drafts.value = isSame(now, seen) ? others : { ...others, [name]: { now, seen } }
 }
 
-/** By field: a parser from typed text to the value that the API expects. It throws a `ShopRefusal` for unclear text. */
+/** For each form field, converts the user's input to the value that the API expects. Throws a `ShopRefusal` for bad input. */
 const meaning: { [Name in Field]?: (typed: Typed[Name]) => unknown } = {
   delivery: ways =>
     ways.filter(isFilled).map(({ title, text, countries, price }) => {
@@ -121,7 +121,7 @@ export async function saveDrafts(): Promise<void> {
   const there = shown(await readStore())
   const others = names.filter(name => !isSame(there[name], sent[name]?.seen))
   if (others.length > 0) {
-    // Somebody else changed these fields. Record the new values as seen, so that saving again overwrites them.
+    // Edit conflict: warn once. The other user's values become the baseline (`seen`), so a second save wins on purpose.
     const known = others.map(name => [name, { now: sent[name]?.now, seen: there[name] }])
     drafts.value = { ...sent, ...Object.fromEntries(known) }
     const fields = others.map(name => labels[name]).join(', ')

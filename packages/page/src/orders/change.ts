@@ -29,7 +29,7 @@ export async function payBack({ number, version }: OrderDetails, body: { total: 
   takeIn([(await ask<{ data: OrderDetails }>('POST', `/orders/${number}/refund`, { body })).data])
 }
 
-/** The verb for the new state of an order in the sentence “Order 7 was paid just now.” */
+/** For each order state, the words that fill the gap in “Order 7 was … just now.” */
 const made = {
   unpaid: say('held again'),
   paid: say('paid'),

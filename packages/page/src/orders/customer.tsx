@@ -15,7 +15,7 @@ interface Customer {
   address: Partial<Record<'line1' | 'line2' | 'postal_code' | 'city' | 'state' | 'country', string | null>> | null
 }
 
-/** Customers are fetched in batches of this size, because each batch re-renders all packing sheets. */
+/** How many customers are fetched between two renders. Re-rendering all packing sheets for each customer would be slow. */
 const drawnTogether = 20
 
 /**
@@ -68,7 +68,7 @@ export function Addressed({ customer }: { customer: Customer | undefined }) {
   )
 }
 
-/** The customer of an order, and what somebody has to act on, such as a withdrawal from the contract */
+/** Shows an order's customer and any alerts for the staff, such as the customer's request to cancel the purchase. */
 export function CustomerOf({ order }: { order: OrderDetails }) {
   const { customers, missing } = useCustomers([order])
   const customer = customers.get(order.number)

@@ -86,7 +86,7 @@ export const usualNote =
 const loadName = ({ connections, products }: Load): string =>
   `${plural(connections, 'connection')}, ${products === 1 ? 'one hot product' : `${products} products`}`
 
-/** Bazaar's throughput divided by that of a conventional service. `bazaarOnTwo` compares with that service on two databases. */
+/** Bazaar's throughput divided by a conventional PostgreSQL service's. For `bazaarOnTwo`, PostgreSQL has a standby server. */
 export const timesOf = ({ bazaar, onPostgres, usual, usualOnTwo }: Load) => ({
   bazaar: bazaar.perSecond / usual.perSecond,
   bazaarOnTwo: bazaar.perSecond / usualOnTwo.perSecond,

@@ -14,7 +14,7 @@ const write = openRing(file)
 const follower = nextPath === undefined ? null : connect(nextPath)
 let number = 0
 
-/** Numbers a batch of orders (`line`, a JSON array), stores it here and on the follower, then responds. One batch at a time. */
+/** Gives each order in a batch (`line`, a JSON array) a number, stores the batch here and on the follower, then responds. */
 function lead(line: string, peer: Socket, follower: Socket): void {
   const requests: OrderRequest[] = JSON.parse(line)
   const orders = `${JSON.stringify(requests.map(request => bareOrder(request, ++number)))}\n`

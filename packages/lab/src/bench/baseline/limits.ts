@@ -19,8 +19,9 @@ type Load = Limits['loads']['lookups50' | 'order1']
 
 /** How many products the look-ups ask for: so few that the cache holds them all. */
 const cachedProducts = 5
-/** How many clients look a product up and then, with `probability`, order it. */
+/** The number of concurrent clients in the benchmark that mixes look-ups and orders. */
 const shoppers = 5
+/** The chance that a client orders a product after looking it up. */
 const probability = 0.8
 
 /** Benchmarks Bazaar against two baselines: a server that stores nothing, and a chain of servers that only stores orders. */
@@ -42,7 +43,7 @@ export function runLimits({ seconds, seed }: BenchOptions) {
     }
     const lookups50 = { bazaar: lookups(bazaar), bare: lookups(bare), chain: null }
     const loads = { lookups50, orders64: orders(64), order5: orders(5), order1: orders(1) }
-    // The baseline (`chain`) knows only one product, named Tux, so its clients ask only for that product.
+    // `chain` is a minimal order server to compare Bazaar with. Its only product is Tux.
     const lookupAndOrder5 = {
       bazaar: turns.add(mixOn(bazaar, bazaar.products, seed)),
       chain: turns.add(mixOn(chain, ['Tux'], seed)),
@@ -86,7 +87,7 @@ function mixOn({ url, nextKey }: MeasuredServer, products: readonly string[], se
   return new Meter(workers)
 }
 
-/** How many copies of one order are sent in a batch, to measure how much time each additional order costs the leader. */
+/** The batch size for timing the leader's work per order: a batch of 101 is compared with a batch of 1. */
 const repeatedTogether = 101
 /** The payload of the disk benchmark, about as long as one order in the log. */
 const line = Buffer.alloc(200, 'x')
@@ -111,7 +112,7 @@ async function probeLeader({ cluster, products, nextKey, ordered }: MeasuredShop
     writeSync(log, line)
     fdatasyncSync(log)
   })
-  /** Splits an order's total latency (`order`) into parts: HTTP, front-end, call to the leader, rules, disk and replication. */
+  /** Splits an order's latency into HTTP, front-end, call to the leader (`hop`), validation (`judge`), disk and replication. */
   const divide = (order: number, publicHttp: number) => {
     const judge = (median(knownMany) - median(known)) / (repeatedTogether - 1)
     const [hop, disk, frontend] = [median(known) - judge, median(ring), order - publicHttp - median(direct)]
@@ -146,7 +147,7 @@ export function limitsReport(limits: Limits, growth: GrowthResult | null): Repor
     json: roundDeep({
       ratios: { ...ratiosToBare(limits), ...(growth && growthFigures(growth)) },
       ...limits,
-      // The two `lean…` fields are aliases, kept for programs that read the JSON of earlier releases.
+      // Earlier releases called `lookups50` and `orders64` by these `lean…` names. Scripts may still read them.
       loads: { ...loads, leanLookups50: lookups50, leanOrders64: loads.orders64 },
       lookupAndOrder5: lookupAndOrder5.bazaar,
       chain: { loads: ofOrders, lookupAndOrder5: lookupAndOrder5.chain },

@@ -16,7 +16,7 @@ const warmUpIterationsOwn = 20_000
 /** Warm-up iterations per client for a shop that was already running. Few, because it is warm and may be far away. */
 const warmUpIterationsDeployed = 200
 const warmUpSecondsMax = 10
-/** How long the benchmark waits for a successful response before it gives up, in ms. The 30 s allow for a restart of the shop. */
+/** The benchmark aborts after this many ms without a successful response. The limit for `run` lets the shop restart. */
 const silenceMaxMs = { warmUp: 1_000, run: 30_000 }
 
 /**
@@ -28,7 +28,7 @@ export function runBenchmark(options: BenchOptions, open = openVenue) {
   return withCleanUp(async cleanUp => {
     const visits = []
     for (const cache of cacheModes) visits.push(await visit(await open(cache, options, cleanUp), options, cleanUp))
-    // Watches for CPU load from other programs. Skipped if --url points to this machine, where the shop would look like one.
+    // Watches for CPU load from other programs. Skipped for a local --url, whose shop would itself count as another program.
     const watch = url !== null && isOwnAddress(new URL(url).hostname) ? null : watchDisturbance()
     const runs: BenchmarkRun[] = []
     for (const p of probabilities) for (const { measure } of visits) runs.push(await measure(p))

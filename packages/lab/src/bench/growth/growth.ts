@@ -30,7 +30,7 @@ export function runGrowth({ preload: stored, seconds, seed }: BenchOptions) {
     await none.cluster.stop()
     const { cluster, url, products } = many
     const restartMs = await measureRestart(cluster, await aFollower(cluster))
-    // The empty list of pids turns CPU measurement off, because the replica's process is killed and replaced here.
+    // `measuredServer` gets no process ids (`[]`), so it measures no CPU time: the replica restarts here and changes its id.
     const catchUp = await measureCatchUp(cluster, await aFollower(cluster), measuredServer(url, []).orders(connections, products))
     return { stored, order, query, restartMs, catchUp, memory: await memoryOf(cluster), disturbance: disturbance() }
   })
@@ -48,7 +48,7 @@ export function runLarge(stored: number) {
 
 /** Returns a benchmark load that reads random orders by their number. */
 async function queriesOn(shop: MeasuredShop, stored: number, seed: number): Promise<Meter> {
-  // Places some orders first, so that even an empty shop has several. Rereading a single order would be unfairly fast.
+  // The benchmark needs many different orders to read, even if none were preloaded. Rereading one would be unfairly fast.
   await shop.orders(connections, shop.products).slice(firstOrdersMs)
   const [random, asked] = [seededRandom(seed), Math.max(stored, shop.ordered())]
   return shop.load(connections, connection => bodyOf(connection, { method: 'GET', path: `/orders/${1 + random.below(asked)}` }))
