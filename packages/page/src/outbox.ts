@@ -12,9 +12,9 @@ const slowMs = 1000
 const silentMs = 30_000
 /** How long a change is retried, in ms. After that it may be unwanted, so the page only checks whether it was applied. */
 const sentAgainMs = 10 * 60_000
-/** How long the shop remembers the idempotency key of a change, in ms */
+/** How long the server remembers a write request's idempotency key, in ms. After that, the outcome cannot be looked up. */
 const rememberedMs = 24 * 60 * 60_000
-/** How long the page repeats a change that the shop has not even looked at, for example because it was too busy, in ms */
+/** How long the page retries a write request that the server rejects unprocessed, for example when overloaded, in ms */
 const patienceMs = 12_000
 const firstPauseMs = 50
 const pauseMaxMs = 2000
@@ -28,7 +28,7 @@ export interface SentChange {
   path: string
   body?: unknown
   ifMatch?: string | undefined
-  /** The API token to send. After a new sign-in, it is replaced only by a token of the same user, whose name is in `by`. */
+  /** The API token, and the name of its user. A retry takes a newer token only if the same user has signed in again. */
   token: string | null
   by: string | null
   /** The change in words, such as `3 Kite removed` */
@@ -38,7 +38,7 @@ export interface SentChange {
   isInDoubt: boolean
 }
 
-/** A message to the user about a change and its outcome. In the state `sent`, the page does not show it yet. */
+/** A notification about the status of a write request. The notification is hidden while `state` is `sent`. */
 export interface Note {
   change: SentChange
   state: 'sent' | 'slow' | 'doubt' | 'silent' | 'signed out' | 'done' | 'refused' | 'too late'
@@ -46,7 +46,7 @@ export interface Note {
   refusal?: ShopRefusal
 }
 
-/** The messages about changes, the newest last */
+/** The notifications that tell the user the status of write requests, newest last */
 export const notes = signal<readonly Note[]>([])
 /** Functions to call with the outcome of each change, even after a reload of the page. `answer` is null after a refusal. */
 export const whenKnown: ((change: SentChange, answer: unknown) => void)[] = []
@@ -57,13 +57,13 @@ export const isUnknown = ({ state }: Note): boolean => !['done', 'refused', 'too
 export const isAsking = (path: string): boolean =>
   notes.value.some(note => isUnknown(note) && (note.change.path === path || note.change.path.startsWith(`${path}/`)))
 
-/** Sends a change until its outcome is known, however long that takes. The shop makes it only once. @throws ShopRefusal */
+/** Sends a write request, and retries it under one idempotency key so that it is applied at most once. @throws ShopRefusal */
 export function send<T>(what: string, method: SentChange['method'], path: string, body?: unknown, ifMatch?: string): Promise<T> {
   const known = { key: newKey(), token: token.value, by: nameNow(), sinceMs: Date.now(), isInDoubt: false }
   return follow<T>({ method, path, body, ifMatch, what, ...known })
 }
 
-/** Resumes the changes that were still unanswered when the page was reloaded, and keeps saving such changes in the tab. */
+/** Resends the write requests that a page reload interrupted. From then on, saves pending requests in sessionStorage. */
 export function resumeOutbox(): void {
   const changes: SentChange[] = JSON.parse(ofTab.getItem(storageKey) ?? '[]')
   effect(() => {
@@ -98,12 +98,12 @@ async function outcomeOf<T>(change: SentChange): Promise<T> {
   for (let pause = firstPauseMs; ; pause = Math.min(pauseMaxMs, pause * 2)) {
     const ageMs = Date.now() - sinceMs
     const isLookedUp = ageMs > sentAgainMs
-    // A bulk product update cannot be checked later, because the shop stores no idempotency key for the request as a whole.
+    // Gives up if the server cannot tell whether it applied the request: the key has expired, or (bulk updates) is never stored.
     if (ageMs > rememberedMs || (isLookedUp && path === '/products')) throw new ShopRefusal('TOO_LATE', '')
     const answer = isLookedUp ? await lookUp<T>(change) : await attempt<T>(method, path, { body, key, ifMatch, as: change.token })
     if (!(answer instanceof ShopRefusal)) return answer
     const { reason, status } = answer
-    // With one of these reasons, the shop has not even looked at the request.
+    // These error codes mean that the server did not process this attempt, so the attempt certainly changed nothing.
     const isUnheard = ['TOO_MANY_REQUESTS', 'UPGRADING', 'STANDBY'].includes(reason)
     if (isWorthRepeating(answer) && !isUnheard) change.isInDoubt = true
     const isSignedOut = change.isInDoubt && (status === 401 || status === 403)
@@ -118,8 +118,8 @@ async function outcomeOf<T>(change: SentChange): Promise<T> {
 const nameNow = (): string | null => facts.value?.by ?? null
 
 /**
- * Finds out whether the shop applied a change, without applying it now. Sends the change's idempotency key in a
- * dummy request for a nonexistent product: the error `KEY_REUSED` then means that the change was applied.
+ * Asks whether the server has applied a write request, by reusing its idempotency key: the error `KEY_REUSED` means yes.
+ * The probe names a product that does not exist, so that the probe itself can never change anything.
  */
 async function lookUp<T>({ path, key, token }: SentChange): Promise<T | ShopRefusal> {
   const [where, body] = path.startsWith('/orders')
@@ -133,14 +133,14 @@ async function lookUp<T>({ path, key, token }: SentChange): Promise<T | ShopRefu
   return { data: found instanceof ShopRefusal ? {} : (found.data[0] ?? {}) } as T
 }
 
-/** Reports a change's outcome to all listeners. The user gets a message only if an earlier attempt went unanswered. */
+/** Tells the listeners a write request's outcome. Also notifies the user, if the page had shown the outcome as uncertain. */
 function settle(known: Note, answer: unknown): void {
   for (const listener of whenKnown) listener(known.change, answer)
   if (known.change.isInDoubt) note(known)
   else closeNote(known)
 }
 
-/** Adds a message about a change, in the place of an older message about the same change. */
+/** Shows a notification, replacing any earlier notification about the same request. */
 function note(next: Note): void {
   const at = notes.value.findIndex(({ change }) => change.key === next.change.key)
   const all = at < 0 ? [...notes.value, next] : notes.value.with(at, next)

@@ -23,14 +23,14 @@ export function linkTo(view: View, ...more: readonly (string | number)[]): strin
   return `#${[view, ...more].map(encodeURIComponent).join('/')}`
 }
 
-/** Opens a list row. Only the first row opened adds a history entry, so that Back always returns to the list. */
+/** Opens a list item's detail panel. Switching between items replaces the history entry, so Back returns to the list. */
 export function open(at: string): void {
   const { view, at: before } = route.value
   if (before === null) go(linkTo(view, at), 'pushState', view)
   else go(linkTo(view, at), 'replaceState', history.state)
 }
 
-/** Closes the open row. If the user came from the list, this works like “Back” in the browser. */
+/** Closes a list item's detail panel. If the user opened the panel from the list, this works like the browser's Back. */
 export function close(): void {
   const { view } = route.value
   if (history.state === view) history.back()

@@ -33,7 +33,7 @@ const withMinus = (number: string): string => number.replace('-', '−')
 /** Writes a sum in the shop's currency, or as a plain number if the shop has none. */
 export const money = (sum: number): string => withMinus(shopFormat().format(sum || 0))
 
-/** Writes a sum without its currency, for columns and fields. */
+/** Formats an amount of money without the currency symbol, for table columns and input fields. */
 export function plain(sum: number): string {
   const parts = shopFormat().formatToParts(sum)
   return withMinus(parts.map(({ type, value }) => (type === 'currency' || type === 'literal' ? '' : value)).join(''))

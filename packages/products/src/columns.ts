@@ -28,7 +28,7 @@ export function withTold(remembered: RememberedColumns, told: ToldColumns): Reme
 
 export interface FileColumn {
   heading: string
-  /** How the import uses the column. `understood`: it is used, but in a way that the owner cannot select by hand. */
+  /** What the column is imported as. `understood` covers fields that the owner cannot assign by hand, such as the currency. */
   meaning: ColumnMeaning | 'understood'
   /** The first value in the column. */
   example: string
@@ -59,7 +59,7 @@ export interface Headings {
   told: ReadonlySet<Field>
 }
 
-/** The fields that may have several columns in a hand-made list. For other fields, two matching headings are an error. */
+/** The fields that may span several columns, such as a variant's size and colour. Other fields allow only one column. */
 const several: readonly Field[] = ['choices', 'variant', 'attribute', 'published']
 const currencies = new Set(Intl.supportedValuesOf('currency'))
 
@@ -136,8 +136,8 @@ function isNamed(heading: string, word: string): boolean {
 }
 
 /**
- * Returns the unassigned columns whose heading is `word`.
- * A word such as `name+title` matches the column `name`, but only if the file also has a column `title`.
+ * Finds the columns whose heading matches the pattern `word`, among those not yet mapped to a field (`free`).
+ * A pattern is a heading such as `price`, or a pair: `name+title` means "`name`, if the file also has a column `title`".
  */
 function columnsNamed(word: string, spellings: readonly string[][], free: ReadonlySet<number>): number[] {
   const [name, beside] = word.split('+')

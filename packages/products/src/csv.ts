@@ -60,7 +60,7 @@ const mistaken = [
   new RegExp(`^(?=.*\\d)(?:\\d{1,4}[\\s./-]*)?(?:${months})\\.?(?:[\\s./,-]*\\d{1,4}){0,2}$`, 'i'),
   /^(?:true|false)$/i,
 ]
-/** Texts that start like a month, such as `Marbles`. Old releases put an apostrophe before them, so imports must remove it. */
+/** Texts like `Marbles` that begin with a month (Mar). Old exports escaped them as if they were dates; imports undo that. */
 const likeMonth = /^(?:\d{1,4}[\s./-]*)?(?:jan|feb|mar|apr|may|jun|jul|aug|sep|oct|nov|dec)[a-z]*\.?(?:[\s./,-]*\d{1,4}){0,2}$/i
 
 /** Prefixes an apostrophe to a text that a spreadsheet would otherwise run as a formula or turn into a number or date. */
@@ -68,9 +68,9 @@ export function asText(text: string): string {
   return mistaken.some(pattern => pattern.test(text)) || fromText(text) !== text ? `'${text}` : text
 }
 
-/** Removes the apostrophe that `asText`, or the export of another shop, has written. */
+/** Removes the leading apostrophe that exports add to stop a spreadsheet from reading a cell as a formula, number or date. */
 export function fromText(cell: string): string {
-  // The text itself may begin with apostrophes. So only one is removed, and only if `asText` could have added it.
+  // `bare` only serves to test whether the cell was escaped. The result loses just one apostrophe; any others are real text.
   const bare = cell.replace(/^'+/, '')
   return bare !== cell && [...mistaken, likeMonth].some(pattern => pattern.test(bare)) ? cell.slice(1) : cell
 }

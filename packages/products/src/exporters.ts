@@ -1,7 +1,7 @@
 /**
- * The column headings that other shop programs, such as WooCommerce and Shopify, use in product exports: one table each.
- * A table's first row has Bazaar's field names (`-` for unused). Each further row has the headings in one language.
- * In a heading, `#` matches any number and `…` any text. A row is used only if the file has the row's first heading.
+ * The column headings in the product exports of other shop programs, such as Shopify. A blank line separates two programs.
+ * A program's first line has Bazaar's field names (`-` for an ignored column); each further line has one language's headings.
+ * A line applies to files that contain its first heading. In a heading, `#` matches any number and `…` any text.
  */
 const exporters = `
 price             | type | sku           | title  | published      | saleStarts                            | saleEnds                              | available     | quantity   | salePrice         | attribute
@@ -35,7 +35,7 @@ CURRENCY_CODE | TITLE | SKU | PRICE | QUANTITY | VARIATION # VALUES
 image link | id  | title | availability | price | sale price | sale price effective date
 `
 
-/** The export format of one shop program, such as Shopify, in one language: pairs of normalised heading and product field. */
+/** Maps the column headings of one shop program's export, such as Shopify's, to product fields. `-` means "ignore". */
 export type Exporter = readonly (readonly [word: string, field: Field | '-'])[]
 
 export const exporterTables: readonly Exporter[] = exporters
@@ -65,7 +65,7 @@ export const ownWords = {
     'sku variantsku artikelnummer artikelnr itemno itemnumber articleno articlenumber ugs defaultcode',
     'reference referenz referencia riferimento referentie internalreference internereferenz referenceinterne referenciainterna riferimentointerno',
     'artnr artno artikelcode ref refinterne refarticle codearticle codart codicearticolo',
-    // In the files that Bazaar exports, `name` is the article number if there is also a column `title`.
+    // This pattern means "the column `name`, if there is also a column `title`". Bazaar's own exports put the SKU there.
     'name+title',
   ],
   group: [],

@@ -83,8 +83,8 @@ export function planImport(
 }
 
 /**
- * Matches each product in the file with one in the shop, by name or SKU. If only one side has a SKU, matches by title, so that
- * adding SKUs to a file does not create duplicates.
+ * Pairs each product in the file with the same product in the shop. A product's `name` is its SKU, or its title if it has no SKU.
+ * Adding SKUs to a file thus changes the names, so titles are compared as a fallback, to avoid creating duplicates.
  */
 function matched(file: readonly FileProduct[], shop: readonly ShopProduct[]): Map<FileProduct, ShopProduct> {
   // Normalises the shop's names again, because an older release may have stored them in another form.

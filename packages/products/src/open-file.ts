@@ -24,7 +24,7 @@ const implausible = [
   /[¡-ÿ]{4}|ƒ\p{L}/u,
   // UTF-8 text that is wrongly read as windows-1252: `Füchsin` becomes `FÃ¼chsin`.
   /[ÂÃÐÑ](?![\0-\x7f\xc0-\xff])|â€/,
-  // Characters from bytes that have no meaning in windows-1252.
+  // Control characters. Real text has none of these, so they indicate a wrong encoding.
   /[\x80-\x9f]/,
 ]
 

@@ -11,11 +11,11 @@ import { draftsOf } from './table-drafts.ts'
 export interface ProductFile {
   products: FileProduct[]
   remarks: string[]
-  /** How the shop has read each column; empty for a JSON file. */
+  /** Which product field each column was mapped to; empty for a JSON file. */
   columns: FileColumn[]
-  /** Whether the file has only article numbers and prices, which is too little for a new product. */
+  /** True if the file has only SKUs and prices. Such a file can update prices, but cannot create products. */
   isPriceList: boolean
-  /** True if Bazaar exported this file for Shopify or WooCommerce. Its quantities then exclude reserved and sold units. */
+  /** True if Bazaar exported the file for Shopify or WooCommerce. Its quantities are the units for sale, not all on the shelf. */
   isForOtherShop: boolean
 }
 

@@ -98,8 +98,8 @@ export function wallClock(zone: Zone): (time: string) => string {
 const addedColumnsMax = 100
 
 /**
- * A CSV file for bookkeeping, with a row per payment or refund (negative). Each kind of extra charge and each `data` field of the
- * orders gets a column. Refunds leave the extra charges empty, so that these columns add up correctly.
+ * A CSV file for bookkeeping, with a row per payment or refund (negative). Each order `data` field and each extra charge, such as
+ * shipping, gets a column. Refund rows leave the charge columns empty, so that a column's sum does not count a charge twice.
  */
 export function paymentSheet(payments: readonly Payment[], zone: Zone, decimalMark?: DecimalMark): string {
   const clock = wallClock(zone)

@@ -9,7 +9,7 @@ import type { ProductRow, ProductTable } from './table.ts'
 const sumName = /^(?:grand )?(?:total|totaal|totale|sum|summe|gesamt|insgesamt|somme|suma|soma|somma)\b/i
 /** Matches the placeholder variant name that Shopify and Square give a product without variants. */
 const onlyVariant = /^(?:default title|regular)?$/i
-/** The types of WooCommerce's rows for a group of products. Customers cannot buy the group itself. */
+/** Values in WooCommerce's "Type" column that mark a parent row. Customers can buy only the parent's child products. */
 const groupType = /^(?:variable|grouped)\b/i
 /** Yes and no in files from other shop programs. They are in seven languages, because spreadsheets may translate them. */
 const yes = /^(?:1|y|yes|true|ja|wahr|oui|vrai|s[ií]|verdadero|vero|waar|sim|verdadeiro)$/i
@@ -91,7 +91,8 @@ export function draftsOf(table: ProductTable, today: string, decimals: number): 
       const available = row.text('available')
       if (soldOut.test(available) || no.test(available)) return 0
       if (columns.quantity.length + columns.available.length === 0) return undefined
-      // An empty quantity is an error in a hand-made list. In another shop's export it is fine, unless Shopify tracks the stock.
+      // In another shop's export, an empty quantity means that stock is not tracked. The empty cell is an error in a hand-made
+      // list, or if a Shopify export says that stock is tracked (its "Inventory tracker" column then holds `shopify`).
       const isExport = [columns.available, columns.group, columns.variant, columns.type].some(each => each.length > 0)
       if (!isExport || available === 'shopify')
         return new Unreadable(phrase('the {field} is missing', { field: fieldNames.quantity }))
@@ -129,8 +130,8 @@ export function draftsOf(table: ProductTable, today: string, decimals: number): 
 function productsOf({ rows, columns }: ProductTable, leftOut: Remark[]): { row: ProductRow; title: string }[] {
   const found: { row: ProductRow; title: string; isEnabled: boolean }[] = []
   const firstOfGroup = new Map<string, ProductRow>()
-  // Old PrestaShop exports misuse the column `enabled` as a sold-out flag.
-  // So the column is trusted only once a row shows that it does not just follow the stock.
+  // Old PrestaShop exports write 1 in the column `enabled` for "sold out". So the column is ignored unless some row rules
+  // out that meaning: an enabled product with stock, or a disabled product without stock.
   let isEnabledKnown = false
   for (const row of rows) {
     const group = row.text('group')

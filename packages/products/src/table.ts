@@ -27,7 +27,7 @@ export interface ProductTable extends Headings {
 export interface ProductRow {
   /** The number of the row in a spreadsheet. */
   row: number
-  /** What is wrong with the row as a whole, such as a value without a heading; null if nothing is. */
+  /** An error that concerns the whole row, such as a filled cell in a column that has no heading; otherwise null. */
   fault: string | null
   /** Returns the row's values in all columns of a field, for example in one for the size and one for the colour. */
   all(field: Field): string[]

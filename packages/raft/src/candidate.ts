@@ -2,7 +2,7 @@ import type { Member, RoleHandler, Transitions } from './member.ts'
 import type { MemberId, Message } from './types.ts'
 import { quorumSize } from './voting.ts'
 
-/** Ticks between pre-vote retries after the leader disconnects. Short: the others refuse only until they notice it too. */
+/** Ticks between pre-vote retries after the leader disconnects. Short, as the other members will soon notice the loss too. */
 export const hintRetryTicks = 2
 /** How many quick pre-vote retries a candidate makes before it falls back to the normal election timeout. */
 export const hintRetriesMax = 5
@@ -84,8 +84,8 @@ export class Candidate implements RoleHandler {
     this.#member.enterTerm(this.#member.term + 1)
     this.#member.voteFor(this.#member.id)
     this.#member.timer.restart()
-    // Candidates that retry quickly may start elections at the same moment and split the vote. So the election timeout is cut
-    // to about a tenth, to start the next election sooner.
+    // After a leader disconnects, several members may stand for election at once and split the vote. To recover from a split
+    // quickly, this election times out after about a tenth of the usual time.
     const { hintRetries, electionTicks } = this.#member.options
     if (hintRetries !== undefined && this.#retriesLeft > 0) this.#member.timer.remaining -= Math.floor(0.9 * electionTicks)
     this.#ask()

@@ -23,7 +23,6 @@ export class ElectionTimer {
     this.remaining = this.#baseTicks + Math.floor(random() * (jitterTicks + 1))
   }
 
-  /** Returns true when the time is up. */
   tick(): boolean {
     this.remaining -= 1
     return this.remaining <= 0

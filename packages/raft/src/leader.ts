@@ -7,16 +7,13 @@ const noEntries: readonly Entry[] = Object.freeze([])
 
 /** The leader role: replicates the log to the followers and commits entries (Raft paper, sections 5.3 and 5.4). */
 export class Leader implements RoleHandler {
-  /** Whether a live leader is known. Always true here: a leader that loses its majority steps down (Raft thesis, section 6.2). */
+  /** Whether this member knows of a live leader. Always true, because this member is the leader. */
   readonly settled = true
   readonly #member: Member
   readonly #transitions: Transitions
   readonly #followers: readonly Progress[]
   readonly #reads: Reads
-  /**
-   * A counter that each request carries and each response echoes, so that the leader can recognize stale responses.
-   * It goes up to confirm reads, after a follower rejects entries, and when a follower reconnects.
-   */
+  /** A counter that each request carries and each response echoes, so that the leader can recognize stale responses. */
   #round = 1
   #ticks = 0
   #ticksToHeartbeat: number
@@ -109,7 +106,7 @@ export class Leader implements RoleHandler {
     this.#send(follower, 0)
   }
 
-  /** Called when a follower disconnects. Sends all unsent entries now, so that the remaining followers can form a majority. */
+  /** Called when a follower disconnects. Sends the entries held back from other followers, whom a majority may now need. */
   closed(): void {
     for (const follower of this.#followers) this.#replicate(follower)
   }
@@ -155,8 +152,8 @@ export class Leader implements RoleHandler {
   }
 
   /**
-   * Whether this follower gets new entries at once. To save CPU time, only as many followers as a majority needs do: those with
-   * the most entries. The others wait for the next heartbeat (the "thrifty" mode of Egalitarian Paxos, SOSP '13).
+   * Whether this follower gets new entries at once. Only the most up-to-date followers do, just enough to form a majority.
+   * The others get the entries with the next heartbeat, which saves CPU time ("thrifty" mode of Egalitarian Paxos, SOSP '13).
    */
   #isNear({ matchIndex, member }: Progress): boolean {
     const ahead = this.#followers.filter(
@@ -226,7 +223,7 @@ export class Leader implements RoleHandler {
 
 interface Round {
   readonly round: number
-  /** The commit index when this heartbeat round started. The round's reads may be answered once that entry is applied. */
+  /** The commit index when this heartbeat round started. The read requests in `ids` must wait until that entry is applied. */
   readonly index: number
   readonly ids: readonly number[]
 }
@@ -261,7 +258,7 @@ export class Reads {
     return true
   }
 
-  /** Lets the pending reads proceed once their heartbeat is answered. A majority has answered all heartbeats up to `echoed`. */
+  /** `echoed` is the highest heartbeat round that a majority has answered. Returns true if that confirms the pending reads. */
   confirm(echoed: number): boolean {
     if (this.#current === null || echoed < this.#current.round) return false
     for (const id of this.#current.ids) this.#member.confirmRead(id, this.#current.index)

@@ -4,7 +4,7 @@ import type { MemberId, Message } from './types.ts'
 
 /** Callbacks for the two ways in which a learner (a non-voting member) becomes a voting member. */
 export interface Promotion {
-  /** Called when the learner has copied the leader's log. It goes on following this leader. */
+  /** Called when the learner has copied the leader's log. The member then becomes an ordinary follower of the same leader. */
   caughtUp(replication: Replication): void
   /** Called when the learner has found out that the cluster is new, so that there is nothing to copy. */
   founded(): void
@@ -92,14 +92,17 @@ export class Learner extends LedRole implements RoleHandler {
     return term === 0 && this.#census.highestTerm === 0 && this.#census.everyoneEmpty
   }
 
-  /** Enters the newest term that is known from the other members, from this member's stored state or from its log. */
+  /** Switches to the highest known term: the stored term, the last log entry's term, or a term reported by another member. */
   #recallTerm(): void {
     const { term: noted, knowsTerm, log } = this.member
     const term = Math.max(noted, this.#census.highestTerm, log.lastTerm)
     if (term > (knowsTerm ? noted : 0)) this.member.enterTerm(term)
   }
 
-  /** Asks another member for its term and last log index. Uses a pre-vote request, because the response has both numbers. */
+  /**
+   * Asks another member for its term and log length, which our pre-vote responses carry. A learner needs them only to
+   * recover its own term or, while its log is empty, to find out whether the cluster is new.
+   */
   #ask(to: MemberId): void {
     const { id: from, term, knowsTerm, log } = this.member
     if (knowsTerm && log.lastIndex > 0) return
@@ -107,7 +110,10 @@ export class Learner extends LedRole implements RoleHandler {
     this.member.send({ type: 'preVoteRequest', from, to, term: term + 1, lastIndex, lastTerm })
   }
 
-  /** Lets this member vote again. It may have voted in this term and forgotten, so it records `vote` to prevent a second vote. */
+  /**
+   * Lets this member vote again. A vote that it cast in the current term may have been lost with its disk. To rule out
+   * voting twice, it records a placeholder vote for `vote` (the leader, or itself).
+   */
   #startVoting(vote: MemberId): void {
     this.member.startVoting()
     if (this.member.term > 0 && this.member.vote === null) this.member.voteFor(vote)
@@ -124,7 +130,7 @@ export class Census {
     this.#others = others
   }
 
-  /** Whether every other member has sent a message. */
+  /** Whether the terms of all other members are known. */
   get complete(): boolean {
     return this.#terms.size === this.#others.length
   }
@@ -143,7 +149,8 @@ export class Census {
     // Pre-vote requests and granted pre-votes carry the sender's term plus 1 (Raft thesis, section 9.6).
     const ahead = type === 'preVoteRequest' || (type === 'preVoteResponse' && message.granted)
     this.#terms.set(from, Math.max(this.#terms.get(from) ?? 0, ahead ? message.term - 1 : message.term))
-    // Tracks which members have an empty log. Only vote messages report the log's length; a leader's log is never empty.
+    // An append response says nothing about whether the sender's log is empty. An append request comes from a leader,
+    // whose log is never empty. All other messages carry `lastIndex`.
     if (type === 'appendResponse') return
     if (type !== 'appendRequest' && message.lastIndex === 0) this.#empty.add(from)
     else this.#empty.delete(from)

@@ -26,7 +26,7 @@ export class Log {
     return this.#runs.at(-1)?.term ?? 0
   }
 
-  /** The term of the entry at `index`; 0 for index 0, null after the end of the log. */
+  /** The term of the entry at `index`. Returns 0 for index 0, and null for any other index outside the log. */
   termAt(index: number): number | null {
     if (index < 0 || index > this.lastIndex) return null
     return this.#runs.findLast(({ from }) => from <= index)?.term ?? 0
@@ -51,7 +51,6 @@ export class Log {
     if (entry.term > lastTerm) this.#runs.push({ from: entry.index, term: entry.term })
   }
 
-  /** Removes the entries from this index on. */
   truncate(from: number): void {
     assert(from >= 1 && from <= this.lastIndex, `a truncation starts within the log of ${this.lastIndex}`, from)
     this.lastIndex = from - 1

@@ -14,7 +14,7 @@ export class Progress {
   heardAt = 0
   /** The highest `round`, the leader's request counter, that this follower has echoed in a response. */
   round = 0
-  /** Responses with a lower `round` (the leader's request counter) are stale: the follower's log may have changed since. */
+  /** The first `round` (request counter) since this follower last reconnected or rejected entries. Older responses are stale. */
   #roundMin = 1
   /** How many entries the leader may still send to this follower in the current tick. */
   allowance: number
@@ -39,7 +39,6 @@ export class Progress {
     return this.#probing ? !this.#probeSent : this.#inFlight.length < this.#options.appendsInFlightMax
   }
 
-  /** False if a response with this `round`, the leader's request counter, is too old to describe the follower's log. */
   isCurrent(round: number): boolean {
     return round >= this.#roundMin
   }

@@ -104,8 +104,8 @@ export class Raft {
     assert(message.to === id && others.includes(message.from), `a message goes from a member to ${id}`, message)
     const learner = this.#role instanceof Learner ? this.#role : null
     if (learner === null || learner.recollect(message)) this.#checkTerm(message)
-    // A member that does not know the current term yet rejects a pre-vote instead of ignoring it. The response carries its log
-    // length, and a new cluster starts only when the members know that all logs are empty.
+    // A member that has not recovered its term yet must still answer pre-votes, with a rejection. Otherwise a new cluster could
+    // never start: the answers are how its members learn that all logs are empty.
     else if (message.type === 'preVoteRequest') answerPreVote(this.#member, message, true)
     learner?.graduate()
   }
@@ -117,7 +117,7 @@ export class Raft {
       answerPreVote(this.#member, message, this.#role.settled)
       return
     }
-    // A member that hears from a leader ignores candidates, even those of a newer term (Raft thesis, section 4.2.3).
+    // While a leader is alive, vote requests are ignored (Raft thesis, section 4.2.3). Those of an old term are rejected below.
     if (type === 'voteRequest' && this.#role.settled && term >= this.#member.term) return
     // Whether `term` is the sender's real term. A granted pre-vote instead carries the term that the candidate wants to start.
     const entered = type !== 'preVoteResponse' || !message.granted

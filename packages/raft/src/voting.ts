@@ -23,7 +23,6 @@ export function answerPreVote(member: Member, request: VoteRequest, settled: boo
   member.send({ type: 'preVoteResponse', from: id, to: request.from, term, granted, lastIndex: log.lastIndex })
 }
 
-/** How many members make a majority in a cluster of `members` members (Raft paper, section 5.2). */
 export function quorumSize(members: number): number {
   return Math.floor(members / 2) + 1
 }

@@ -3,9 +3,9 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import type { FastifyInstance } from 'fastify'
 import type { Turns } from './turns.ts'
 
-/** How long a stopping service keeps serving requests, with `Connection: close` on each response. */
+/** How long a stopping service keeps answering with `Connection: close`, so that keep-alive clients can leave cleanly. */
 const lastRequestsMs = 900
-/** How long a stopping service queues new requests just before it closes its port. It handles them once the port is closed. */
+/** How long a stopping service delays responses before it stops listening, so that no client is reconnecting at that moment. */
 const heldMs = 100
 /** How long clients that have just connected may take to send their first request after the port is closed. */
 const firstRequestsMs = 150
@@ -17,7 +17,7 @@ export class GracefulStop {
   /** The requests that are queued until the port has closed; null when requests are handled at once. */
   #held: (() => void)[] | null = null
 
-  /** Carries out a request at once or, if the port is about to close, as soon as it is closed. */
+  /** Handles a request. Just before shutdown, queues the request instead until the server stops accepting new connections. */
   begin(answer: ServerResponse, carryOut: () => void): void {
     if (this.#hasBegun) answer.setHeader('connection', 'close')
     if (this.#held === null) carryOut()
@@ -34,8 +34,8 @@ export class GracefulStop {
       const isPublic = typeof server.address() === 'object'
       if (isPublic && (await openConnections(server)) > 0) {
         await eventLoopTurns(lastRequestsMs)
-        // Delays responses until the port is closed. Otherwise clients would reconnect with their next request just as the port
-        // closes, and those new connections would be reset.
+        // During shutdown each response closes its connection, and the client then reconnects. A connection that arrives just as
+        // the port closes would be reset, so responses are held back until the port is closed.
         this.#held = []
         await eventLoopTurns(heldMs)
       }

@@ -141,7 +141,7 @@ function createSecureServer(options: ServerOptions, files: KeyPairFiles, listene
   const { createServer } = process.getBuiltinModule('node:https')
   const handshakeTimeout = options.requestTimeout ?? 0
   const server = createServer({ ...options, ...readKeyPair(files), handshakeTimeout }, listener)
-  // Disallows half-open connections, or a client that leaves during the TLS handshake would block the shutdown.
+  // Disallows half-open connections. Otherwise a client that leaves during the TLS handshake would block the shutdown.
   server.prependListener('connection', (socket: Socket) => {
     socket.allowHalfOpen = false
   })

@@ -62,7 +62,7 @@ async function listen(app: Service, where: Listen): Promise<void> {
 async function listenOnSocket(app: Service, socket: string): Promise<void> {
   if (!(await clearSocket(socket))) throw new Error(`${socket}: another process listens there`)
   await app.listen({ path: socket })
-  // Removes the execute bit, which has no meaning for a socket.
+  // The umask has already made the socket owner-only (0o700). This only drops the execute bit, which sockets do not use.
   await chmod(socket, 0o600)
 }
 
@@ -72,7 +72,7 @@ async function listenOnSocket(app: Service, socket: string): Promise<void> {
  */
 async function listenOnInherited(app: Service, count: number): Promise<void> {
   const { server } = app
-  // `host` is a dummy value that keeps Fastify from binding further addresses.
+  // `host` is a dummy. With its default, `localhost`, Fastify would also bind localhost's other addresses, such as ::1.
   await app.listen({ fd: firstInherited, host: '127.0.0.1' } as object)
   const others = Array.from({ length: count - 1 }, (_, at) => firstInherited + 1 + at)
   const acceptors = await Promise.all(others.map(fd => acceptFor(server, fd)))

@@ -3,13 +3,13 @@ import type { Socket } from 'node:net'
 
 /** With this many requests in one event loop turn, the server is busy, and pauses each connection after its response. */
 const crowdMin = 256
-/** How many paused connections are resumed in each event loop turn. */
+/** A busy server pauses connections to give the others a turn. This many are resumed in each event loop turn. */
 const wokenTogether = 16
 /** How many paused connections are resumed per event loop turn while new clients are connecting. Low, to favour new clients. */
 const wokenBesideNewcomers = 4
-/** A new connection adds as much to the measured load as this many requests, because other connections often queue behind it. */
+/** A new connection counts as this many requests towards `crowdMin`, because more clients are often waiting to be accepted. */
 const requestsPerNewcomer = 32
-/** How long an overloaded server may pause a connection. Then it reads the next request, so that the client can get an error. */
+/** How long an overloaded server may pause a connection. After that, an overload error is better than more waiting. */
 const restMaxMs = 2000
 const lookMs = 5
 
@@ -22,7 +22,7 @@ export class Turns {
   #hasNewcomers = false
   /** Connections without any request so far. Browsers open some in advance. */
   readonly #silent = new Set<Socket>()
-  /** The paused connections whose last request was a read (GET or HEAD). Those that last wrote are in `#writers`. */
+  /** Connections that are paused to give others a turn: `#readers` after a GET or HEAD, `#writers` after any other method. */
   readonly #readers: Resting = new Map()
   readonly #writers: Resting = new Map()
   #isWaking = false

@@ -143,7 +143,7 @@ function Owed() {
   )
 }
 
-/** A bar chart of one day's income per hour, next to the day `before`. If `before` is undefined, it charts a month by day. */
+/** A bar chart of a day's income per hour, compared with the payments in `before`. Without `before`: a month's income per day. */
 function Bars({ payments, before }: { payments: readonly Payment[]; before: readonly Payment[] | undefined }) {
   const isMonth = before === undefined
   const placeOf = ({ at }: Payment) => Number(isMonth ? dayOfShop(at).slice(8) : clockOf(at).slice(0, 2))

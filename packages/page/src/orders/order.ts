@@ -24,9 +24,9 @@ export function stateOf({ state, packed }: OrderDetails): OrderWord {
 /** An order's version as a number: the index of the log entry that last changed the order. Higher means newer. */
 export const placeOf = ({ version }: OrderDetails): number => Number(/\d+/.exec(version ?? '')?.[0] ?? 0)
 
-/** The refund still due to the customer. `more` is the price of further units that are being returned now. */
+/** The refund still due to the customer. `more` adds the price of units that are not yet recorded as returned. */
 export function owedOf(order: OrderDetails, more = 0): number {
-  // An order with the type `buy` was paid at once, even if an old release did not store when.
+  // Orders of the type `buy` are always paid, but those from old releases may lack `paidAt`.
   return order.state === 'placed' || order.paidAt || order.type === 'buy' ? refundDueOf(order, more) : 0
 }
 
@@ -42,7 +42,7 @@ export const extrasOf = ({ extras = [] }: OrderDetails): string => extras.map(({
 /** Whether an order was paid in the online store. Only such orders can be refunded automatically. */
 export const isOfStore = ({ data }: OrderDetails): boolean => data?.page !== undefined && data.payment !== undefined
 
-/** Why an order from the online store must not be sent, for example because the customer has withdrawn; empty if it may. */
+/** A warning not to ship an online order, for example because the customer has disputed the payment; '' if it may be shipped. */
 export function stopOf({ data = {} }: OrderDetails): string {
   if (data.withdrawn !== undefined) return say('The customer has withdrawn. Do not send it.')
   return data.dispute === undefined ? '' : say('The customer’s bank takes the money back. Do not send it.')
@@ -56,7 +56,7 @@ export const unitsOf = (order: OrderDetails): number => keptOf(order).reduce((su
 
 /** A search by product name finds the orders of at most this many products. */
 const productsMax = 6
-/** The names of the month or weekday of a date in small letters, in English and in the language of the page */
+/** A date's lowercase month or weekday names, in English and the page's language. They are matched against search text. */
 const namesOf = (date: number, ...forms: Intl.DateTimeFormatOptions[]): readonly string[] =>
   ['en', 'en-GB', language].flatMap(language =>
     forms.map(form => new Intl.DateTimeFormat(language, { ...form, timeZone: 'UTC' }).format(date).toLowerCase()),
@@ -93,7 +93,7 @@ export function questionOf(text: string) {
     `reference=${code}&alike`,
     ...named.map(({ name }) => `product=${encodeURIComponent(name)}`),
   ].map(search => (span === '' ? search : `${search}&${span}`))
-  // The search text may be an order's idempotency key, unless it also names a day.
+  // The search text may be an order's idempotency key, but not if it contains a date, as “mug yesterday” does.
   const isKey = day === null && /^[\x21-\x7e]{1,255}$/.test(rest)
   const whole = folded(rest)
   const fits = (order: OrderDetails) =>

@@ -38,7 +38,7 @@ export const found = signal<readonly number[] | null>(null)
 export const isLooking = signal(false)
 /** The cursor for loading older orders: those with a number below this one. Null if there are no older orders. */
 export const next = signal<number | null>(null)
-/** Numbers of new orders that fit the search. They wait until the user asks for them, so that the list does not move. */
+/** Numbers of new orders that match the search. They join the list only when the user clicks, so that rows do not jump. */
 export const newer = signal<ReadonlySet<number>>(new Set())
 
 /** Keeps the orders up to date, until the returned function is called. `read` reads the orders that the view begins with. */
@@ -70,10 +70,10 @@ export const readOwed = (): Promise<void> => readWith('owed=true').then(told => 
 const readUnpaid = (): Promise<void> =>
   call<Page>(`/orders?state=held&before=${end}&limit=${togetherMax}`).then(({ data }) => refresh(unpaid.peek(), data))
 
-/** Updates a list such as the unpaid orders from a fresh response (`told`). Refetches the orders that have left the list. */
-async function refresh(known: readonly OrderDetails[], told: readonly OrderDetails[]): Promise<void> {
-  const kept = new Set(told.map(({ number }) => number))
-  takeIn(told)
+/** Caches the `fresh` version of an order list. Orders that dropped out of the list are refetched to learn their new state. */
+async function refresh(known: readonly OrderDetails[], fresh: readonly OrderDetails[]): Promise<void> {
+  const kept = new Set(fresh.map(({ number }) => number))
+  takeIn(fresh)
   const others = known.filter(({ number }) => !kept.has(number))
   await together(others, ({ number }) => readOrder(number))
 }
@@ -123,7 +123,7 @@ export async function find(change: Partial<Query>, isTyping = false): Promise<vo
   if (wanted === query.peek()) await show()
 }
 
-/** Reads the list anew or, with `before`, adds older orders. Drops the answer if the user has begun another search meanwhile. */
+/** Loads the first page of search results or, given an order number as `before`, appends the page of older orders. */
 export async function show(before = end, length = pageLength): Promise<void> {
   const wanted = query.peek()
   let page = await readPage(wanted, before, length)

@@ -21,7 +21,7 @@ const ticksMax = 12
 /** Up to this many units of a product are scanned one by one. If there are more, one scan counts for all. */
 const scannedMax = 100
 
-/** The products of an order to pack. `ticks` has an id for each unit, under which the packer ticks that unit off. */
+/** The products to pack for an order. `ticks` holds one checkbox id per unit. */
 const ticksOf = (order: OrderDetails) =>
   keptOf(order).map(({ name, units }) => ({
     name,
@@ -40,7 +40,7 @@ export function PackOne() {
   const last = packed.value.at(-1)
   useSignalEffect(() => {
     if (begun.value === null && free.value.length > 0) void packing.takeNext()
-    // After a reload, the order being packed may be missing from the cache, if it was packed or cancelled meanwhile.
+    // A page reload does not fetch packed or cancelled orders, so the packer's current order may need its own request.
     else if (begun.value !== null && !orders.value.has(begun.value)) void readOrder(begun.value)
   })
   useEffect(() => leaveUntouched, [])
@@ -73,7 +73,6 @@ export const Missing = () =>
     return <Banner key={name} head={say('{product} is missing.', { product: titleOf(name) })} more={found} />
   })
 
-/** Warnings for the packer: do not send the order, leave out a returned product, or a product is missing on the shelf */
 export function LeftOut({ order }: { order: OrderDetails }) {
   const back = order.lines.filter(({ returned }) => returned > 0)
   const warnings = [

@@ -39,7 +39,7 @@ export function PackView() {
     return at === 'sheets' ? <Sheets orders={these} back={linkTo('pack')} /> : <Shelves orders={these} />
   }
   const isOne = at === 'one' || (phone.matches && at !== 'all')
-  // If an order is cancelled while somebody packs it, the view stays open, so that the packer reads about it.
+  // An empty queue is not enough to show "Everything is packed": the packer must still see an order that was just cancelled.
   const isOver = isOne ? begun.value === null : list.every(order => stateOf(order) === 'packed')
   if (toPack.value.length === 0 && isOver) {
     return (
@@ -192,7 +192,7 @@ function Parcel({ order }: { order: OrderDetails }) {
 
 /** How many products fit on a packing sheet, even if each title takes two rows */
 const linesMax = 10
-/** Up to this many units of a product have a box each on paper, to tick by hand. If there are more, one box stands for all. */
+/** The printed packing slip has one checkbox per unit, up to this many. A larger quantity gets a single checkbox. */
 const boxesMax = 12
 
 function sheetsOf(order: OrderDetails) {

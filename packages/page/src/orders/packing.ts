@@ -20,7 +20,7 @@ export const ticked = <Thing>(things: ReadonlySet<Thing>, thing: Thing, isOn: bo
 export const chosen = keptSignal<ReadonlySet<number>>('chosen', new Set())
 /** Numbers of the orders that the user has just marked as packed, so that he can undo it */
 export const packed = signal<readonly number[]>([])
-/** The orders marked as packed on this page. The list hides these, but keeps showing orders that others have packed. */
+/** The orders that this user has marked as packed. Only these vanish from the packing list; those packed by others stay. */
 export const markedHere = new Set<number>()
 /** Numbers of the orders that could not be marked as packed, mostly because somebody else had changed them */
 export const changed = signal<readonly number[]>([])

@@ -19,14 +19,14 @@ interface Count {
   text: string
   /** How many units the shop expected at the moment of the count. Units that are sold later do not count as missing. */
   seen: number
-  /** When the product last changed before the count */
+  /** The time of the product's last change before the user counted its stock */
   since: string
 }
 
 /** The counts that are not saved yet, by product */
 const counted = keptSignal<ReadonlyMap<string, Count>>('counted', new Map(), ofBrowser)
 
-/** Forgets a count once the shop has saved it, also if the page was loaded again meanwhile. */
+/** Removes a stocktake figure from browser storage once the server has saved it, even if the page was reloaded in between. */
 whenKnown.push(({ path, body }, answer) => {
   const name = [...counted.peek().keys()].find(name => path === `${pathOf(name)}/stock`)
   if (answer !== null && name !== undefined && 'counted' in (body as object)) note(name, null)
@@ -40,7 +40,7 @@ function differenceOf({ text, seen }: Count): number | null {
 
 const note = (name: string, next: Count | null): void => setIn(counted, name, next)
 
-/** The net stock correction from stocktakes of this product that were saved after the time `since` */
+/** How many units stocktakes have added to this product's stock after the time `since`; negative if they removed units */
 async function countedSince(name: string, since: string): Promise<number> {
   let sum = 0
   for (let before = ''; ; ) {

@@ -41,7 +41,7 @@ interface Said {
   text: string
   /** Undoes the change. Present only if the field was saved. */
   onUndo?: () => void
-  /** Buttons for dealing with an unsaved text: a click handler for each label */
+  /** Buttons to offer if the edit was not saved, such as "Forget it". Maps each label to its click handler. */
   choices?: Record<string, () => void>
 }
 
@@ -70,7 +70,7 @@ export async function countsOf(wanted: readonly { name: string; quantity?: numbe
   })
 }
 
-/** Removes the messages about saved fields. Texts that could not be saved stay, with the reason. */
+/** Clears the "Saved" notices beside the input fields. Error messages about unsaved edits stay. */
 export function forgetSaid(): void {
   said.value = new Map([...said.peek()].filter(([, { onUndo }]) => onUndo === undefined))
   // Offers to save or discard each text that was still unsaved when the page was reloaded.
@@ -180,7 +180,7 @@ export function goOn(input: HTMLInputElement): void {
   else next.select()
 }
 
-/** Shows the latest message about these fields of a product. A "not saved" message takes priority. */
+/** Shows the result of the last attempt to save any of these product fields. A failure takes priority over "Saved". */
 export function SaidOf({ name, fields, children }: { name: string; fields: readonly FieldName[]; children?: string }) {
   const all = [...said.value].filter(([key]) => fields.some(field => key === `${field} ${name}`)).map(([, what]) => what)
   const last = all.findLast(({ onUndo }) => onUndo === undefined) ?? all.at(-1)
@@ -202,7 +202,7 @@ export function SaidOf({ name, fields, children }: { name: string; fields: reado
 /** A parsed number, or an error message if the typed text is unclear */
 type Typed = number | string
 
-/** Returns `value`, or an error message if `text` looks like a scanned barcode or product code. */
+/** Catches a barcode or SKU scanned into a number field: returns an error message if `text` looks like one, else `value`. */
 function unlessCode(text: string, value: number, number: string): Typed {
   const name = text.length < 4 ? undefined : productWithCode(text)
   if (name === undefined)
@@ -214,7 +214,7 @@ function unlessCode(text: string, value: number, number: string): Typed {
 
 /** Reads a price as people write it, in the same way as a product file: `25,99`, `1.299,00 €`, `$ 3.50`. */
 export function typedPrice(text: string): Typed {
-  // The currency decides how to read a separator before three digits: 1,234 yen is 1234, but 1.234 dinars is about 1.2.
+  // `readAmount` finds 1.234 ambiguous (it could be 1234). For currencies with three decimals, 1.2340 removes the doubt.
   const written = decimals() === 3 && text.at(-4) === decimalMark ? `${text}0` : text
   const amount = readAmount(written, decimals() === 0 ? decimalMark : null)
   if (amount === null || (amount.value ?? 0) < 0)

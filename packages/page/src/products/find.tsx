@@ -30,7 +30,7 @@ export function productWithCode(code: string): string | undefined {
 
 const sizes = ['XXS', 'XS', 'S', 'M', 'L', 'XL', 'XXL', '2XL', 'XXXL', '3XL', '4XL', '5XL']
 
-/** Splits `Fox shirt, green, M` into title and size. Most products have no size. */
+/** Splits the clothing size off a title: `Fox shirt, green, M` gives `['Fox shirt, green', 'M']`. The size may be ''. */
 function sizeOf({ name, title = name }: Named): readonly [what: string, size: string] {
   const [, what = title, size = ''] = /^(.*\S)(?:,| -| \/|:) ?([\dX]{0,3}[SML])$/i.exec(title) ?? []
   return sizes.includes(size.toUpperCase()) ? [what, size] : [title, '']
@@ -38,7 +38,7 @@ function sizeOf({ name, title = name }: Named): readonly [what: string, size: st
 
 const titles = new Intl.Collator('en', { numeric: true })
 
-/** The names of products, sorted by title and then from the smallest to the largest size */
+/** Product names, sorted by title and then by clothing size (S, M, L) */
 function inOrder(products: Iterable<Named>): string[] {
   const keyed = Array.from(products, product => {
     const [what, size] = sizeOf(product)

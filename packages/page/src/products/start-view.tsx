@@ -63,7 +63,7 @@ export function handleDrop(event: DragEvent): void {
   if (event.type === 'drop') void bring(event.dataTransfer?.files)
 }
 
-/** The view that brings products into the shop, from a file or typed */
+/** The view for adding products, by importing a file or by typing them in */
 export function StartView() {
   const { at } = route.value
   if (at === 'open') {
@@ -150,7 +150,7 @@ function TypeThree() {
   )
 }
 
-/** Puts products on sale, and removes the samples if that is wanted. Returns what the shop refused. */
+/** Puts products on sale, and optionally removes the demo products. Returns an error message for each rejected product. */
 async function openWith(source: string, changes: readonly Change[], isWithoutSamples: boolean): Promise<string[]> {
   // A new product with the same name as a removed sample product must not inherit the sample's stock.
   const none = new Set(isWithoutSamples ? samples.peek().map(({ name }) => name) : [])

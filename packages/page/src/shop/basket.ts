@@ -46,7 +46,7 @@ export function takeWhatIsThere(): void {
 /** Orders the basket at the displayed prices. Orders nothing if a product lacks stock or its price has changed. */
 async function order(more?: Partial<BasketRequest>): Promise<OrderDetails> {
   const all = Array.from(basket.value, ([name, quantity]) => ({ name, quantity, price: products.value.get(name)?.price }))
-  // Without the options in `more`, sends a simple one-product order, which needs no token.
+  // The "Buy" button for visitors passes no `more`. Without an API token, the server accepts only one-product orders.
   const lines = more === undefined ? all.slice(0, 1) : all
   const body = more === undefined ? lines[0] : { ...more, lines }
   const what = say('{products} ordered', { products: wordsOf(lines) })
@@ -63,7 +63,7 @@ export const sell = (payment: 'cash' | 'card', change = 0): Promise<void> =>
     news.value = { head, why: change > 0 ? say('Give back {change}.', { change: money(change) }) : '' }
   })
 
-/** Reserves the basket for a customer who pays later, such as a telephone order. Once paid, the order waits to be packed. */
+/** Reserves the basket for a customer who pays later, as with an order by telephone. Once paid, the order can be packed. */
 export async function keepFor(reference: string, note: string, days: number): Promise<void> {
   const more = { ...(reference !== '' && { reference }), ...(note !== '' && { data: { note } }) }
   const { number, expiresAt } = await order({ hold: days * 86_400, packed: false, ...more })
@@ -108,7 +108,7 @@ whenKnown.push(({ method, path, body }, answer) => {
     const { lines = [body as OrderRequest], hold } = body as Partial<BasketRequest>
     // Removes only the ordered units. Units that were added to the basket during the request stay.
     refill(lines.map(({ name, quantity }) => [name, inBasket(name) - quantity]))
-    // Only short reservations are listed in this tab. Those that last days appear among the unpaid orders instead.
+    // Lists a short reservation beside the basket. Reservations that last days appear only in the orders view.
     if (hold === holdSeconds && order.number)
       heldHere.value = [order.number, ...heldHere.value.filter(isUnsettled)].slice(0, holdsKept)
   }
@@ -123,12 +123,12 @@ function tell(head: string, beganMs: number): void {
   news.value = { head, why: say('Two of three disks have it, so it counts. This took {time}.', { time }) }
 }
 
-/** Runs one action at a time, and shows the shop's refusal. */
+/** Runs a button's action, and shows the error if the server rejects it. Does nothing while an order request is pending. */
 async function acting(action: (beganMs: number) => Promise<unknown>): Promise<void> {
   if (isBusy.value) return
   refusal.value = null
   news.value = null
   refusal.value = await refusalOf(() => action(performance.now()))
-  // `CHANGED` means that somebody else has paid or released the order.
+  // `CHANGED` means that somebody else has paid or cancelled the reserved order, so the reservations are reloaded.
   if (refusal.value?.reason === 'CHANGED') await readHolds()
 }

@@ -8,7 +8,7 @@ import { type Delivery, type Piece, pieces, readPieces, readStore, storeFacts } 
 const orderPatienceMs = 90_000
 /** How long an unanswered order is resent with the same idempotency key, in ms. After that, it is sent as a new order. */
 const sentMaxMs = 10 * 60_000
-/** After this many ms, the page tells a waiting customer that it is his turn soon. */
+/** If the payment page takes longer than this many ms to open, the customer sees a message asking him to wait. */
 const slowAfterMs = 1_500
 
 type Units = Readonly<Record<string, number>>
@@ -20,7 +20,7 @@ interface Wish {
   /** The id of a Stripe payment page that the customer left without paying. `kept` has the units still reserved for him. */
   readonly page?: string
   readonly kept?: Units
-  /** The order that was sent and has no answer yet. A repeat has the same key, so that it stays one order. */
+  /** The checkout request that has no response yet. A retry reuses its idempotency key, so that no second order is made. */
   readonly sent?: { readonly key: string; readonly body: object; readonly at: number }
 }
 
@@ -64,7 +64,7 @@ export const way = computed((): Delivery | undefined => {
 })
 export const basketSum = computed(() => goodsSum.value + (way.value?.price ?? 0))
 
-/** The URL of the online store. Given the id of a Stripe payment page, the URL that shows the order paid there. */
+/** The online store's URL. With `page`, the id of a Stripe payment page, returns the URL of that order's confirmation. */
 export function storeAddress(page?: string): string {
   const url = new URL(location.href)
   url.searchParams.delete('paid')
@@ -97,7 +97,7 @@ export async function order(): Promise<void> {
 }
 
 async function openPage() {
-  // Reads the stored basket, because another tab may have sent the same order a moment ago.
+  // Reads browser storage directly: if another tab has just sent this order, its idempotency key must be reused.
   const { page: instead, sent: last } = JSON.parse(ofBrowser.getItem(storageKeyOf('store')) ?? '{}') as Partial<Wish>
   const lines = basketLines.value.map(({ piece: { name, price }, quantity }) => ({ name, quantity, price }))
   const body = { lines, delivery: way.value?.title, home: storeAddress(), instead }
@@ -138,7 +138,7 @@ async function refused(refusal: ShopRefusal): Promise<void> {
   }
   for (const { name, price } of details.prices ?? []) change(name, { price })
   for (const { name, stock } of details.short ?? []) {
-    // `stock` includes the units that are already reserved for this customer.
+    // Splits the reported `stock` into the units reserved for this customer (`kept`) and the rest, which anyone can buy.
     kept[name] = Math.min(kept[name] ?? 0, stock)
     change(name, { quantity: stock - kept[name] })
   }

@@ -112,7 +112,7 @@ function Left({ pieces }: { pieces: readonly Piece[] }) {
   return count < manyUnits ? <small class="safe">{say('{count} left', { count })}</small> : null
 }
 
-/** Shows that a size is sold out, and how many units are in unpaid baskets and may become available again. */
+/** The "Sold out" notice for a product or one of its sizes. Mentions units in unpaid baskets, which may become available. */
 function SoldOut({ size, piece }: { size: string; piece: Piece }) {
   const { inBaskets: count } = piece
   if (available(piece) > 0 || (size !== '' && count === 0)) return null

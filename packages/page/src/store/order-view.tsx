@@ -22,7 +22,7 @@ interface Bought extends Pick<OrderDetails, 'number' | 'total'> {
 
 export const bought = signal<Bought | null>(null)
 const isUnknown = signal(false)
-/** True if the customer has paid too late: others had already bought the pieces, so he gets his money back. */
+/** True if the customer paid after his reservation had expired and the goods were sold, so that he was refunded. */
 const isLate = signal(false)
 
 const readOrder = async (page: string): Promise<Bought> => (await askShop<{ data: Bought }>(`/checkout/${page}`)).data
@@ -43,7 +43,7 @@ export async function followOrder(page: string): Promise<void> {
   }
 }
 
-/** Shows the customer his order if he has paid after all on a Stripe payment page that he seemed to have abandoned. */
+/** Checks the Stripe checkout that the customer last left. If he did pay there, redirects to the order confirmation. */
 export async function lookBack(): Promise<void> {
   const { page } = wish.value
   if (page === undefined) return

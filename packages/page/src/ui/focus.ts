@@ -8,7 +8,7 @@ export function keepFocus(): void {
   addEventListener('focusin', event => {
     path = event.composedPath().filter(each => each instanceof HTMLElement)
   })
-  // After a click elsewhere, the focus must not return to its old place.
+  // A click clears the remembered element, so that the focus is not pulled back from where the user clicked.
   addEventListener('pointerdown', () => {
     path = []
   })

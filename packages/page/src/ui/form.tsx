@@ -13,7 +13,7 @@ interface FormProps {
   onSend: (fields: Fields) => Promise<unknown>
   /** Whether the typed texts stay after they were sent. */
   isKept?: boolean
-  /** An id, such as `stock Kite`, under which unsent input is stored so that it survives a page reload. */
+  /** A storage key that is unique to this form. If given, unsent input is saved under the key and survives a page reload. */
   about?: string
   children: ComponentChildren
 }

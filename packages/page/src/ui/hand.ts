@@ -1,4 +1,4 @@
-/** How long a button that appears under the pointer ignores clicks, which were meant for the button it replaced. */
+/** After appearing under the pointer, a button ignores clicks for this many ms: they were probably aimed at its predecessor. */
 const newMs = 600
 /** How far the pointer may move and still count as resting, in pixels. A hand moves a little between two quick clicks. */
 const restPx = 12
@@ -10,7 +10,7 @@ export function guardClicks(): void {
   let said = ''
   const look = (isMoved: boolean) => {
     const button = document.elementFromPoint(x, y)?.closest('button, .link') ?? null
-    // Compares labels without their digits, because a button is still the same if only a number on it changes.
+    // A button with a changed label counts as new and is briefly disabled. Digits are ignored, so a counter may change freely.
     const says = (button?.ariaLabel ?? button?.textContent ?? '').replaceAll(/\d/g, '')
     const isOther = button !== was || says !== said
     was = button
@@ -23,13 +23,13 @@ export function guardClicks(): void {
   }
   const point = (event: PointerEvent) => {
     const isMoved = Math.hypot(event.clientX - x, event.clientY - y) > restPx
-    // The stored position changes only on a real move. That way, many tiny moves eventually add up to a real one.
+    // Updates the position only after a move beyond `restPx`, so that a slow drift also adds up to a move.
     if (isMoved) [x, y] = [event.clientX, event.clientY]
     look(isMoved)
   }
   addEventListener('pointermove', point, true)
   addEventListener('pointerdown', point, true)
-  // After the page changes, checks whether a new button is under the pointer. This is slow, so it runs once per frame at most.
+  // A DOM change may put a new button under the pointer. Checking for that is slow, so it happens at most once per frame.
   let isDrawn = true
   new MutationObserver(() => {
     if (!isDrawn) return

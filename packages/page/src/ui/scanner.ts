@@ -33,7 +33,7 @@ export function useScanner(onScan: (name: string | undefined, code: string) => v
       }
       told.current(name, code)
       code = ''
-      // The next key begins a new code, however soon it comes.
+      // Fast keystrokes are grouped into one barcode. Resetting the time makes the next keystroke start a new barcode.
       lastMs = 0
     }
     addEventListener('keydown', listen, true)

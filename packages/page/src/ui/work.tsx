@@ -4,10 +4,10 @@ import { close, linkTo, open, route } from '../route.ts'
 import { say } from '../say.ts'
 import { Button, type Contents } from './parts.tsx'
 
-/** Whether the next panel that opens takes the focus: true after a click or Enter, false when browsing with arrow keys. */
+/** Whether to focus the side panel when it next opens: true after a click or Enter, false when browsing with arrow keys. */
 let isEntering = false
 
-/** Lays out a list with a side panel, which shows the open row or a hint. Without either, the list takes the full width. */
+/** A list with a side panel. The panel shows the selected row's details or, if no row is selected, an optional hint. */
 export function Work({ label, hint, panel, children }: { label: string } & Contents<'hint' | 'panel' | 'children'>) {
   const place = useRef<HTMLDivElement>(null)
   const { at } = route.value
