@@ -31,8 +31,8 @@ async function withLastDeployment(settings: Settings): Promise<Settings> {
   const { account, region } = settings.environment
   const cloud = await Cloud.in(region)
   if ((await cloud.account().catch(() => null)) === account) return continuationOf(settings, cloud)
-  // The credentials are missing or for another account (as with `cdk --profile`), so the last deployment cannot be read.
-  // A shop without a database may be deployed anyway.
+  // The credentials are missing or for another account (as with `cdk --profile`), so the last deployment cannot be read. Refuse
+  // if a database is configured: without that check, the shop might switch databases and leave its orders behind.
   if (settings.database === null) return settings
   throw new Error(`cannot look at the machines of the account ${account}: instead of --profile, set AWS_PROFILE`)
 }

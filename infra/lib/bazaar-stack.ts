@@ -21,12 +21,12 @@ export class BazaarStack extends cdk.Stack {
       synthesizer: new cdk.LegacyStackSynthesizer(),
       env: settings.environment ?? undefined,
     })
-    // Deploying needs the URL of a git repository. Without an AWS account, a template parameter stands in for a missing URL.
+    // Deploying needs a git URL. When only a template is generated (no `environment`), the URL can be a template parameter.
     if (settings.repository === '' && settings.environment !== null) cdk.Annotations.of(this).addError(noRepository)
     const asked = { description: 'The address that the machine clones', allowedPattern: "https?://[^\\s'@]+" }
     const repository = settings.repository || new cdk.CfnParameter(this, 'Repository', asked).valueAsString
-    // CloudFormation waits for the machine to report success only if its WaitCondition resource has a new name. So that name
-    // includes this hash of the boot script, which changes with the commit.
+    // A WaitCondition makes CloudFormation wait until the machine reports success, but runs only once per resource name. So its
+    // name includes this hash of the boot script, which changes with each commit.
     const digest = createHash('sha256')
       .update(userData(settings, ofGeneration('', settings)))
       .digest('hex')
@@ -37,7 +37,7 @@ export class BazaarStack extends cdk.Stack {
     const volume = new DataVolume(this, ofGeneration('Data', settings), machine.instance, settings.dataVolume)
     const wait = { handle: signal, timeout: String(openingTimeoutSeconds), count: 1 }
     const sale = new cdk.CfnWaitCondition(opening, `Sale${digest}`, wait)
-    // The wait condition's timeout starts only when the machine, its IP address and its volume exist.
+    // Start waiting for the machine's success report only when the machine, its IP address and its volume exist.
     for (const needed of [machine.instance, machine.address, volume.attachment]) sale.addResourceDependency(needed)
     // `bazaar deploy` finds the machine and the volume by these tags.
     const tags = { Name: settings.stackName, 'bazaar:stack': settings.stackName }

@@ -16,11 +16,10 @@ export interface ReplicaOptions {
   readonly keyLimits?: KeyLimits
   /** The clock for the orders' timestamps, in ms since 1970. */
   readonly wallClock: () => number
-  /** False while the log must keep its format, so that the shop can go back to an older release. */
+  /** Whether the log may switch to a newer format. False during a software upgrade that may still be rolled back. */
   readonly mayRaiseFormat: () => boolean
-  /** The default time zone for a log that has none yet. If omitted, the machine's zone is used. */
+  /** The time zone to use until the shop's zone is recorded in the log. Defaults to the machine's zone. */
   readonly zone?: string
-  /** The value of the option `--time-zone`. */
   readonly wantedZone?: string | undefined
   /** A 32-bit seed for hash functions. */
   readonly seed: number
@@ -82,7 +81,6 @@ export async function buildReplica(options: ReplicaOptions) {
     }
     return { name, ...log.status, term, leader, appliedIndex, ...shop, diskFull: !accepting, rssMiB: rssMiB() }
   }
-  /** The status, plus `confirmed` if the log is in a database: whether the database confirms this replica as leader. */
   const confirmedStatus = async (): Promise<OrderStatus> => {
     if (!log.isInDatabase) return status()
     const confirmed = log.status.role === 'leader' && (await isConfirmed(log, clock))

@@ -7,25 +7,23 @@ import type { Ledger } from './shop/ledger.ts'
 const firstLookMs = 10
 /** The longest pause between two checks for expired reservations, and the pause after an error. */
 const lookMs = 400
-/** The most reservations that are expired in one batch. More would delay new orders. */
+/** How many reservations one batch of commands may expire. More would delay new orders. */
 const expiriesTogetherMax = 50
-/** The log format to which every shop upgrades: the first with timestamps. Later formats are used only when needed. */
+/** Every shop upgrades its log to this format, which adds timestamps. A newer format is used only once a feature needs it. */
 export const usualFormat = 2
 
 export interface UpkeepParts {
   readonly ledger: Ledger
   readonly sequencer: Sequencer
   readonly clock: Clock
-  /** The clock for the orders' timestamps, in ms since 1970. */
   readonly wallClock: () => number
   readonly formats: Formats
-  /** The value of the option `--time-zone`. */
   readonly wantedZone?: string | undefined
 }
 
 /**
- * The leader's background work: it expires reservations, upgrades the log format, and locks older releases out of the log. These
- * commands queue with those of clients, so a payment that arrives before the expiry wins.
+ * The leader's background jobs: expiring reservations, upgrading the log format, and marking the log so that older releases
+ * refuse it. Each job is a command in the same queue as clients' commands, so an order that is paid first does not expire.
  */
 export class Upkeep {
   readonly #parts: UpkeepParts
@@ -41,8 +39,8 @@ export class Upkeep {
   }
 
   /**
-   * The command that applies `--time-zone`. Null if that was done before, so that a restart does not undo a later zone change.
-   * Also null if a zone is set and a replica on another machine has led the shop, so that a failover does not change the zone.
+   * The command that applies `--time-zone`, or null. Each value is applied only once, so that a restart does not undo a later
+   * change. Machines may have different values, so a replica that takes over from another machine keeps a zone already set.
    */
   get zoneCommand(): Command | null {
     const { wantedZone: timeZone, ledger, sequencer } = this.#parts
@@ -51,7 +49,7 @@ export class Upkeep {
     return ledger.times.zoneOfKey.has(key) ? null : { type: 'clock', key, timeZone }
   }
 
-  /** Schedules the next background work, at least `pauseMs` from now, if this replica leads and has any. */
+  /** Schedules the next background job, at least `pauseMs` from now, if this replica is the leader and a job is pending. */
   look(pauseMs = 0): void {
     const { sequencer, ledger, clock, wallClock } = this.#parts
     if (this.#timer !== null || this.#isBusy || this.#isStopped || !sequencer.isJudging) return

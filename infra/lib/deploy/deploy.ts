@@ -11,7 +11,7 @@ import { kept } from './destroy.ts'
 /** How long the shop may take to accept orders after CloudFormation has finished. Matches `opening_limit` in user-data.sh. */
 const openingLimit = '180s'
 
-/** Makes a machine that runs the commit, or restarts the existing machine with this commit. Returns the exit status. */
+/** Deploys the commit to the stack's EC2 instance, which is created if there is none. Returns the exit status. */
 export async function deploy(given: Deployment, wanted: 'any' | 'existing', ask: typeof askPerson): Promise<number> {
   const { cloud } = given
   console.log(`checking before ${given.settings.commit.slice(0, 12)} is deployed as ${given.settings.stackName}`)

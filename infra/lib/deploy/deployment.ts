@@ -44,9 +44,9 @@ export async function machineOf({ cloud, settings: { stackName } }: Deployment):
 /** The CDK's context file. Our settings are saved in it too, so that `cdk deploy` and `cdk diff` use them. */
 const file = fileURLToPath(new URL('../../cdk.context.json', import.meta.url))
 
-/** Matches the saved settings that name an existing volume. They are removed when the volume is deleted. */
+/** Matches the settings for a data volume's id and availability zone. Both are removed when the volume is deleted. */
 export const takenVolume = /^(dataVolume|zone)$/
-/** Matches the Ubuntu image id's key in cdk.context.json. A new machine needs a fresh id, as Ubuntu withdraws old images. */
+/** Matches the key under which the CDK caches the Ubuntu image id. Deleted for a new machine, as old images get withdrawn. */
 export const newestImage = /^ami:/
 
 /** Saves the settings (but not the commit) so that later commands reuse them. Deletes the keys that match `forgotten`. */

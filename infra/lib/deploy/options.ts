@@ -18,7 +18,6 @@ const commands = {
 const linesMax = 10_000
 
 const keys = Object.keys(contextKeys) as ContextKey[]
-/** The definition of a command-line option for a deployment setting. If the option is repeated, the last value wins. */
 const setting = { type: 'string', multiple: true, valueHint: 'VALUE', description: '' } as const
 const definitions = {
   ...(Object.fromEntries(keys.map(key => [key, setting])) as Record<ContextKey, typeof setting>),
@@ -39,7 +38,7 @@ export function readOptions(args: readonly string[]) {
   const words = isNamed ? others : [...args]
   const help = words.includes('--help') || words.includes('-h')
   const takesWord = command === 'update' || command === 'restore'
-  // The words after `bench` are options of `bazaar bench`, which reads them itself.
+  // `bazaar deploy bench` passes its arguments on to `bazaar bench`, so they are not parsed here.
   const own = help || command === 'bench' ? [] : words
   const { lines, withData, yes, ...given } = readArguments(takesWord ? { ...definitions, word } : definitions, own)
   const context = keys.flatMap(key => given[key]?.slice(-1).map(value => [key, value]) ?? [])

@@ -39,7 +39,8 @@ export function openPostgresLog({ name, replicas, data, database, warn, fatal }:
       const session = await openSession()
       await fetchLog(session, { copy, fold, place, otherCopies })
       await views.renew(session)
-      // Opens a second session while the first is still open. This reveals a connection pooler, which the shop cannot use.
+      // The shop cannot work behind a connection pooler. A pooler may give this second session the server connection of the first
+      // session; `Session.open` detects that and throws.
       const second = await openSession().finally(() => session.end(new Error('done')))
       indexTimes(second).catch(({ message }: Error) => warn(`the index that sorts orders by time is not made yet: ${message}`))
     } catch (error) {

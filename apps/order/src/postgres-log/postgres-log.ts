@@ -24,7 +24,7 @@ export const writeTimeoutMs = 1500
 export const leaseMs = 2000
 /** How often the leader checks whether the database's full disk has free space again. */
 const fullRetryMs = 500
-/** How often the leader checks on the other replicas: which log formats can they read, and has any found that data was lost? */
+/** How often the leader checks which log formats the other replicas can read, and whether the database has lost log entries. */
 const askIntervalMs = 500
 const linesReadTogether = 8192
 
@@ -34,7 +34,7 @@ export interface PostgresLogOptions {
   /** Identifies this machine and data folder. If the leader dies, a replica with the same `place` takes over without delay. */
   readonly place: string
   readonly openSession: () => Promise<Session>
-  /** The local file that caches the database's log. All its lines are applied already. */
+  /** The local file that caches the database's log. The caller must already have replayed the file into the shop's state. */
   readonly copy: LogFile
   readonly fold: Fold
   readonly lost: LostEntries
@@ -72,7 +72,7 @@ export class PostgresLog implements ReplicatedLog {
   #barrier: Promise<void> | null = null
   /** When this replica sent its last successful write as the leader. */
   #confirmedAtMs = Number.NEGATIVE_INFINITY
-  /** The leader's last observed activity, and when it was first seen. If it stays unchanged too long, this replica takes over. */
+  /** The leader's term, heartbeat count and last log index as one string, and the time at which that string last changed. */
   #seen = { mark: '', atMs: 0 }
   #newLinesAtMs = 0
   /** Set while the database's disk is full: the message to show, and the time of the last failed write. */
@@ -109,7 +109,7 @@ export class PostgresLog implements ReplicatedLog {
   }
 
   get status(): LogStatus {
-    // Reports the role `leader` only after a recent successful write: during a pause, another replica may have taken over.
+    // Report `leader` only after a recent successful write: while this process was frozen, another replica may have taken over.
     const isLeading = this.leadership.leading && clock.now() - this.#confirmedAtMs < leaseMs
     const role = isLeading ? 'leader' : 'follower'
     const trouble = this.#full?.trouble ?? this.#keeper.trouble ?? undefined
@@ -263,7 +263,7 @@ export class PostgresLog implements ReplicatedLog {
     if (clock.now() - this.#askedAtMs < askIntervalMs) return
     this.formatsRead = Number((await session.query(statements.formats)).rows[0]?.[0])
     this.#askedAtMs = clock.now()
-    // If the database has lost orders, their numbers must be skipped. That happens at the start of a term, so step down.
+    // The numbers of orders that the database has lost must be skipped. Only a new leader does that, so force an election.
     if ((await this.#options.lost.factsDue()).length > 0) session.end(new Error('another member knows of lost entries'))
   }
 
@@ -276,7 +276,7 @@ export class PostgresLog implements ReplicatedLog {
     const now = clock.now()
     const mark = `${term} ${beats} ${last}`
     if (mark !== this.#seen.mark) this.#seen = { mark, atMs: now }
-    // A replica on the dead leader's machine takes over at once. Replicas on other machines wait for the lease to expire.
+    // Take over at once if the leader's session is gone and the leader ran on this machine, or if no replica has led yet.
     const mayReplace = isGone === true && (leaderPlace === place || leaderPlace === '')
     if (mayReplace || now - this.#seen.atMs > leaseMs) return this.#stand(session, term)
     // Clears the "disk full" state: a follower appends nothing, so it would never notice that there is free space again.
@@ -296,7 +296,7 @@ export class PostgresLog implements ReplicatedLog {
     }
   }
 
-  /** Tries to become the leader of the term after `seen`. */
+  /** Tries to become the leader of the next term. `seen` is the current term's number. */
   async #stand(session: Session, seen: number): Promise<void> {
     const { name, place, copy, lost } = this.#options
     const term = seen + 1
@@ -308,7 +308,7 @@ export class PostgresLog implements ReplicatedLog {
       await session.query(statements.unlock, [term])
       return
     }
-    // Retries until the new term's first entry is stored. It occupies the next log index, so the old leader's late writes fail.
+    // Retry until the new term's first entry is stored. A late write by the old leader then fails on the duplicate log index.
     for (;;) {
       const found = (await session.query(statements.look)).rows[0]
       if (Number(found?.[0]) !== term) return
@@ -318,7 +318,7 @@ export class PostgresLog implements ReplicatedLog {
       const sentAtMs = clock.now()
       const count = await this.#append(session, term, entries).catch(async error => {
         if (isFull(error)) {
-          // Keeps the lead with a heartbeat while the database's disk is full: another replica could not write either.
+          // The database's disk is full. Stepping down would not help, so send a heartbeat and try again later.
           await session.query(statements.beat, [term], writeTimeoutMs)
           await sleep(clock, fullRetryMs, this.#keeper.stopping)
         } else if (!isKeyTaken(error)) throw error
@@ -334,7 +334,7 @@ export class PostgresLog implements ReplicatedLog {
     }
   }
 
-  /** Ends the session and throws if a write is stuck waiting for a standby server, because then no replica can become leader. */
+  /** Reports an unresponsive standby server as the reason why there is no leader, by ending the session with that error. */
   async #checkStandby(session: Session): Promise<void> {
     if ((await session.query(statements.waitsForStandby)).rows[0]?.[0] !== true) return
     session.end(standbyMissing)

@@ -27,17 +27,17 @@ CREATE TABLE IF NOT EXISTS bazaar_stock (
 
 /** Matches the JSON escapes that PostgreSQL rejects: NUL and unpaired surrogates. Older releases may have stored them. */
 const unreadable = String.raw`\\u0000|\\ud[89ab]..(?!\\ud[c-f])|(?<!\\ud[89ab]..)\\ud[c-f]..`
-/** SQL that turns a line of the log into JSON. Unreadable characters become `�`. */
+/** SQL that parses a log line as JSON. Unicode escapes that PostgreSQL would reject are replaced with `�` first. */
 const jsonOf = (line: string): string =>
   String.raw`(CASE strpos(${line}, '\u') WHEN 0 THEN ${line} ELSE regexp_replace(${line}, '${unreadable}', '\\ufffd', 'g') END)::json`
 const json = jsonOf('line')
 
 /** SQL for a time that is stored in ms since 1970. A 0 becomes NULL. */
 const time = (ms: string): string => `to_timestamp(nullif(${ms}, 0) / 1000.0)`
-/** SQL that extracts a JSON field from a log line by text search, without parsing. Safe, as quotes inside strings are escaped. */
+/** SQL that extracts a JSON field from a log line without parsing: the text between `"name":` and the next comma. */
 const member = (name: string): string => `nullif(split_part(split_part(line, '"${name}":', 2), ',', 1), '')`
 const word = (name: string): string => `(trim('"' FROM ${member(name)}) COLLATE "default")`
-/** SQL for an order's creation time in ms. Such a number starts with 1, unlike a client's own text field named `created`. */
+/** SQL for an order's creation time in ms. Searching for `"created":1` skips a client's own string field named `created`. */
 const created = `('1' || nullif(split_part(split_part(line, '"created":1', 2), ',', 1), ''))`
 /** SQL for the column `created_at`. The index `bazaar_log_created` must use the same expression to speed up queries. */
 const createdAt = time(`(CASE ${word('type')} WHEN 'order' THEN ${created} ELSE ${member('at')} END)::bigint`)
@@ -47,7 +47,7 @@ const bareKey = (key: string): string => `regexp_replace(${key}, '^@[^ ]+ ', '')
 /** SQL for the client's name in a stored idempotency key: `checkout` in `@checkout cart-7`. */
 const callerIn = (key: string): string => `substring(${key} FROM '^@([^ ]+) ')`
 
-/** SQL for the last log entry of each order. `>= max(index)` means the same as `=`, but gets a faster query plan. */
+/** SQL for the last log entry of each order. `index = max(index)` would find the same rows, but `>=` gets a faster plan. */
 const latest = `bazaar_log AS latest
 WHERE number IS NOT NULL AND index >= (SELECT max(index) FROM bazaar_log AS later WHERE later.number = latest.number)`
 
@@ -85,7 +85,7 @@ FROM (
   GROUP BY name
 ) AS new`
 
-/** SQL that applies the log entries `$1 + 1` to `$2` to `bazaar_stock`. Does nothing if another replica got there first. */
+/** SQL that updates `bazaar_stock` with log entries `$1 + 1` through `$2`. Does nothing if another replica was faster. */
 export const countText = `WITH counting AS (UPDATE bazaar_counted SET index = $2 WHERE index = $1 RETURNING index)
 INSERT INTO bazaar_stock ${counted('$1::bigint', '$2::bigint')} LEFT JOIN bazaar_stock AS known USING (name)
 WHERE EXISTS (SELECT FROM counting)

@@ -23,7 +23,7 @@ SET tcp_keepalives_idle = 2; SET tcp_keepalives_interval = 1; SET tcp_keepalives
 SELECT set_config(name, '0', false) FROM pg_settings
 WHERE name IN ('statement_timeout', 'transaction_timeout', 'idle_session_timeout', 'idle_in_transaction_session_timeout')`
 
-/** Warnings from this PostgreSQL source file are ignored. They only say that transaction IDs will run out in some months. */
+/** The PostgreSQL source file that warns of transaction ID wraparound. Such warnings do not affect a commit, so are ignored. */
 const harmlessSource = 'varsup.c'
 
 type Row = readonly (string | boolean | null)[]
@@ -172,7 +172,6 @@ export class Session {
         if (this.#failure !== null) return
         try {
           const result = await query()
-          // Drops the result if the session has ended meanwhile, for example because the database sent a warning with it.
           if (this.#failure === null) resolve(result)
         } catch (error) {
           if (mayFail?.test((error as DatabaseError).code ?? '') !== true) this.end(error as Error)

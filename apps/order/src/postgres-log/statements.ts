@@ -1,7 +1,7 @@
 import { newestFormat } from '@bazaar/client/log-entry'
 import { countText, renewText, viewNames } from './schema.ts'
 
-/** SQL for a number that identifies this shop in advisory locks, as shops may share a database: the OID of one of its tables. */
+/** SQL for the OID of the table `bazaar_leader`. It keeps apart the advisory locks of shops that share a database. */
 const lockClass = `('bazaar_leader'::regclass::oid::bigint % 2147483647)::int`
 /** SQL for the two keys of the advisory lock that the leader holds: one for the shop, and one for the term. */
 const lockOf = (term: string): string => `${lockClass}, (${term} % 2147483647)::int`
@@ -15,7 +15,7 @@ export const applicationName = (member: string): string => `${memberName(member)
 export interface Statement {
   readonly name: string
   readonly text: string
-  /** Matches the error codes (SQLSTATE) that do not end the session, because they prove that the statement has stored nothing. */
+  /** An error normally closes the connection, because the outcome is unknown. Errors whose SQLSTATE matches this do not. */
   readonly mayFail?: RegExp
 }
 
@@ -66,10 +66,10 @@ WHERE (SELECT coalesce(max(index), 0) FROM bazaar_log) = $1::bigint - 1
     mayFail: /^(23505|53100)$/,
   },
 
-  /** Appends the lines `$2`, the first with index `$1`, to a log that has no leader yet. */
+  /** Inserts the log lines `$2`, starting at index `$1`. Used to restore a backup, so it does not check who is the leader. */
   fill: { name: 'fill', text: insert('$2') },
 
-  /** The leader's heartbeat. It writes, because a server that a standby has replaced still answers reads, but cannot commit. */
+  /** The leader's heartbeat. It is a write, because after a database failover the old primary may still answer reads. */
   beat: {
     name: 'beat',
     text: 'UPDATE bazaar_leader SET beat = beat + 1 WHERE id = 1 AND term = $1',
@@ -92,10 +92,10 @@ FROM bazaar_leader WHERE id = 1`,
 ) AS next WHERE before < $3`,
   },
 
-  /** Tries to take the advisory lock named `$1`, so that only one replica does a job, such as downloading the log. */
+  /** Tries to take the advisory lock named `$1`, for example so that only one replica per machine downloads the log. */
   lockReader: { name: 'reader', text: `SELECT pg_try_advisory_lock(${lockClass}, hashtext($1))` },
 
-  /** Reads the newest log format that all connected replicas support, from their `application_name` (default: 2). */
+  /** Reads the newest log format that all connected replicas support. A replica that announces no format counts as format 2. */
   formats: {
     name: 'formats',
     text: `SELECT min(coalesce(substring(application_name FROM '${readsFormat}([0-9]+)$')::int, 2)) FROM pg_stat_activity
@@ -131,7 +131,7 @@ FROM pg_locks JOIN pg_stat_activity USING (pid)
 WHERE relation = to_regclass($1::text) AND granted AND pid <> pg_backend_pid()`,
   },
 
-  /** Reads the term and index of the last log entry. If the table does not exist yet, the error leaves the session open. */
+  /** Reads the term and index of the last log entry. Error 42P01 means that the table does not exist yet. */
   last: {
     name: 'last',
     text: `SELECT substring(line FROM '"term":([0-9]+)'), index FROM bazaar_log ORDER BY index DESC LIMIT 1`,

@@ -3,12 +3,11 @@ import { isIncompleteText, isUnsortedText, schema, sortText, viewNames } from '.
 import type { Session } from './session.ts'
 import { refuseOlderThan, statements } from './statements.ts'
 
-/** How many log entries the cache table `bazaar_stock` may lag behind. Every stock query must add up the missing entries. */
+/** How many log entries the cache table `bazaar_stock` may lag behind. Kept small, because a lag slows down stock queries. */
 const uncountedMax = 200
-/** How many log entries `bazaar_stock` may lag behind before the leader updates it. Usually a follower does so earlier. */
+/** Normally a follower updates the table `bazaar_stock`. The leader steps in when the table is this many log entries behind. */
 const uncountedByLeaderMax = 4000
-/** How many log entries one statement adds to `bazaar_stock`. */
-const countedTogether = 1000
+const entriesPerStockUpdate = 1000
 /** How long to wait before trying again to replace a view that somebody was reading. */
 const viewRetryMs = 5000
 /** How long the database may take to make an index. An hour is enough for hundreds of millions of orders. */
@@ -38,7 +37,6 @@ export class Views {
   #triedAtMs = Number.NEGATIVE_INFINITY
   /** The index of the last log entry that is included in `bazaar_stock`, as far as this replica knows. */
   #countedIndex = 0
-  /** The last log format passed to `refuseOlder`, which keeps releases that cannot read the format from becoming leader. */
   #guardedFormat = 2
   /** The last warning, kept so that the same warning is not printed twice in a row. */
   #complaint = ''
@@ -79,7 +77,7 @@ export class Views {
     const counted = Number((await session.query(statements.counted)).rows[0]?.[0])
     this.#countedIndex = counted
     if (lastIndex - counted <= most) return false
-    const counting = session.query(statements.count, [counted, Math.min(counted + countedTogether, lastIndex)])
+    const counting = session.query(statements.count, [counted, Math.min(counted + entriesPerStockUpdate, lastIndex)])
     await counting.catch(({ message }: Error) => {
       this.#countedIndex = lastIndex
       this.#complain(`the view "stock" gets slower, because new entries cannot be added up: ${message}`)

@@ -24,7 +24,8 @@ export function openRaftLog({ id, replicas, data, isOnMachines, warn, fatal }: L
       warn,
     })
     const { random } = Math
-    // Across machines, replicas notice a dead leader at different times. So a candidate asks for votes 40 more times (0.8 s).
+    // Replicas refuse to vote until they notice that the leader is dead. Across machines that takes longer, so a candidate
+    // repeats its request up to 40 times (0.8 s).
     const hintRetries = isOnMachines ? 40 : undefined
     return new RaftLog({ id, members, nameOf, logFile, stateFile, transport, clock: systemClock, random, hintRetries, fatal })
   }

@@ -17,7 +17,7 @@ export interface RecoveryOptions {
   readonly ringBytes?: number
   /** Overrides how much of the log is cached in memory. */
   readonly recentSizes?: RecentSizes
-  /** Reads and writes `state.json`. A write may resolve only once it is durable. */
+  /** Reads and writes `state.json`. A write must not resolve before the data is synced to disk. */
   readonly stateAdapter: Adapter<StoredState | null>
   /** The number of replicas in the shop, including this replica. It never changes. */
   readonly replicas: number
@@ -52,14 +52,14 @@ export async function recover(options: RecoveryOptions): Promise<{ logFile: LogF
   let logFile = new LogFile(file, ring, options.recentSizes)
   // Whether the state file has a real Raft term and vote. False for a new replica, or after the state file was lost.
   const knowsTerm = term > 0 && vote !== unknownVote
-  // Whether the state file is outdated. Each term is saved there before it is used, so normally the log has no newer term.
+  // A term is saved in the state file before it is used. So if the log has a newer term, the state file is outdated.
   const isOld = () => knowsTerm && logFile.lastTerm > term
   let index = 0
   let isSetAside = false
   try {
     const onLine = (line: LineCursor) => {
       if (++index <= commitIndex) options.fold.apply(line)
-      // Stops if even an uncommitted entry starts a log format too new for this release: later lines could look corrupt.
+      // Refuse to start if an uncommitted entry switches to a log format that this release cannot read.
       else if (line.text.includes('"type":"format"')) refuseNewer(decode(line.text))
     }
     await logFile.recover(knowsTerm ? syncedBytes : null, onLine, term)
@@ -71,8 +71,8 @@ export async function recover(options: RecoveryOptions): Promise<{ logFile: LogF
     file.close()
     const isForgetful = !knowsTerm || isOld()
     const save = () => stateFile.save(lost(stateFile.state, logFile.lastTerm))
-    // Usually the log is renamed before the state is saved, so that a crash in between cannot make the damaged log look valid.
-    // If the state has lost its term, it is saved first, because only the damaged log still knows the last term.
+    // The sequence matters if the process crashes here. Normally rename first, so that the damaged log cannot pass as valid. But
+    // if the state file lacks the latest term, first save that term from the log, which is its only record.
     if (isForgetful) await save()
     await disk.rename(logPath, aside)
     if (!isForgetful) await save()
@@ -93,12 +93,12 @@ export async function recover(options: RecoveryOptions): Promise<{ logFile: LogF
 }
 
 /**
- * The state to save for a replica whose log was lost: it may not vote. Its term is at least `termBegun`, and never 0, because a
- * replica with term 0 counts as brand new and may start a new cluster.
+ * The state to save for a replica whose log was lost: the replica may not vote. `lastLogTerm` is the last term in the lost log.
+ * The saved term is never 0, because a replica with term 0 counts as brand new and may start a new cluster.
  */
-function lost({ term }: State, termBegun = 0): Partial<State> {
+function lost({ term }: State, lastLogTerm = 0): Partial<State> {
   const nothing = { voting: false, syncedBytes: 0, commitIndex: 0 }
-  return term > 0 && term >= termBegun ? nothing : { ...nothing, term: Math.max(1, termBegun), vote: unknownVote }
+  return term > 0 && term >= lastLogTerm ? nothing : { ...nothing, term: Math.max(1, lastLogTerm), vote: unknownVote }
 }
 
 /** Opens the log and the state in a replica's folder, and makes the folder if it is missing. */
@@ -124,7 +124,7 @@ export interface State extends HardState {
   readonly commitIndex: number
 }
 
-/** The content of `state.json`, with checksums. `replicas` has its own checksum, because older releases omit it from `crc`. */
+/** `state.json` with checksums. The replica count has a separate checksum, so that older releases can still verify `crc`. */
 export type StoredState = State & { readonly crc: string; readonly replicas?: number; readonly replicasCrc?: string }
 
 /** The file `state.json`. It has a checksum, because a replica with a damaged vote could vote twice in one term. */
@@ -132,7 +132,6 @@ export class StateFile {
   readonly #low: Low<StoredState | null>
   readonly #replicas: number
   #state: State
-  /** The last state that was written to disk. */
   #written: State
 
   private constructor(low: Low<StoredState | null>, state: State, replicas: number) {
@@ -164,7 +163,6 @@ export class StateFile {
     return { file: new StateFile(low, found ? stateOf(low.data as StoredState) : unknownState, replicas), found }
   }
 
-  /** The state after the last call of `save`, even if the disk does not have it yet. */
   get state(): State {
     return this.#state
   }

@@ -16,7 +16,7 @@ export interface Transport {
   start(): Promise<void>
   /** Closes all connections. From then on no message is sent or received. */
   stop(): Promise<void>
-  /** Stops listening, so that another process can take the place of this replica. */
+  /** Closes the listening socket. That unlocks the replica's folder, so that the replica can be started again. */
   release(): Promise<void>
 }
 
@@ -31,7 +31,6 @@ export interface UnixTransportOptions {
   readonly id: MemberId
   readonly members: readonly MemberId[]
   readonly clock: Clock
-  /** The path of the socket on which this member listens. */
   readonly socketOf: (id: MemberId) => string
 }
 
@@ -164,7 +163,7 @@ export class MessageReader {
   /** The bytes received so far of a message that is not complete yet. */
   #chunks: Buffer[] = []
   #received = 0
-  /** The length of the incomplete message, or 0 if it is not known yet. `read` waits until that many bytes have come. */
+  /** The full length in bytes of the message that is being received; 0 if that is not known yet. */
   #needed = 0
 
   /** `linesBytesMax` is the most bytes that the log lines of one message may have. */

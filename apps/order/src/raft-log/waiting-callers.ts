@@ -1,4 +1,3 @@
-/** The functions that settle a waiting caller's promise. */
 export interface Waiter<Answer> {
   readonly resolve: (answer: Answer) => void
   readonly reject: (error: Error) => void

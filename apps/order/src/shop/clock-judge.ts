@@ -2,10 +2,10 @@ import { BazaarError, type Command, dayOf, formatFact, zoneName, zoneNamed, zone
 import type { Batch, Ruling } from './batch.ts'
 import { keyReused } from './refusals.ts'
 
-/** The most times that a shop's time zone can be changed. There is a limit because status responses list every change. */
+/** The maximum number of time zone changes in a shop. Limited because status responses list every change. */
 const zoneChoicesMax = 1000
 
-/** Decides on a command that sets the shop's time zone, or corrects log times that lie in the future. */
+/** Accepts or refuses a `clock` command. Such a command either sets the time zone or corrects timestamps in the future. */
 export function judgeClock(batch: Batch, command: Command & { type: 'clock' }): Ruling {
   const { key } = command
   const { latest, zoneOfKey } = batch.ledger.times
@@ -23,7 +23,7 @@ export function judgeClock(batch: Batch, command: Command & { type: 'clock' }): 
   if (zoneOfKey.get(key) === zone) return batch.confirm()
   if (zoneOfKey.has(key)) throw keyReused(key)
   if (zoneOfKey.size >= zoneChoicesMax) throw new BazaarError('INVALID', `timeZone can be set ${zoneChoicesMax} times at most`)
-  // A new shop's time zone applies from the very start (`since` is 0). A later start would need a newer log format.
+  // `since` is when the zone takes effect; 0 means always. Use 0 if possible, as older releases cannot read any other value.
   const isNewShop = latest === 0 && batch.nextOrder === batch.ledger.lastOrder + 1
   const since = isNewShop || zone === zoneName(batch.zone) ? 0 : Math.max(batch.now, latest + 1)
   const version = Math.max(batch.format, since === 0 ? 3 : 5)

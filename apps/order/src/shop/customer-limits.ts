@@ -6,9 +6,9 @@ interface Limit {
   perCustomer: number | null
   /** The first order number to which the purchase limit applies. Units from earlier orders do not count. */
   readonly firstOrder: number
-  /** For each customer, the units reserved or bought, minus returns. A customer takes about 60 bytes of memory. */
+  /** For each customer, the units reserved or bought, minus returns. Each map entry uses about 60 bytes. */
   readonly units: Map<string, number>
-  /** By order number, the units added to an order that predates the purchase limit. Only these units count toward the limit. */
+  /** For orders placed before the limit was set: the units added since then, by order number. The original units are exempt. */
   readonly older: Map<number, number>
 }
 
@@ -20,7 +20,7 @@ export class CustomerLimits {
     return this.#limits.get(name)?.perCustomer ?? null
   }
 
-  /** Whether the order was created after the product first got a purchase limit, so that all its units count toward the limit. */
+  /** Whether the product's purchase limit applies to this order in full. False for orders placed before the limit was set. */
   isUnder(name: string, order: number): boolean {
     return order >= (this.#limits.get(name)?.firstOrder ?? Number.POSITIVE_INFINITY)
   }
@@ -29,7 +29,7 @@ export class CustomerLimits {
     return this.#limits.get(name)?.units.get(customer) ?? 0
   }
 
-  /** Sets or removes the product's limit per customer. A first limit applies from the order number `nextOrder` on. */
+  /** Sets or removes a product's purchase limit. If the product never had a limit, orders before `nextOrder` are exempt. */
   set(name: string, perCustomer: number | null, nextOrder: number): void {
     const limit = this.#limits.get(name)
     if (limit !== undefined) limit.perCustomer = perCustomer
@@ -38,7 +38,7 @@ export class CustomerLimits {
     }
   }
 
-  /** Updates the customer's unit counts for a log entry. Broken units count as returned, although they are not restocked. */
+  /** Updates how much of each purchase limit the order's customer has used. Returns free up the limit, even damaged ones. */
   count({ customer, number, lines, broken }: OrderFact): void {
     if (customer === undefined) return
     for (const [at, { name, stock }] of lines.entries()) {
@@ -64,7 +64,7 @@ function add({ firstOrder, older, units }: Limit, order: number, customer: strin
 export class BatchCustomers {
   readonly #applied: CustomerLimits
   readonly #limits = new Map<string, number | null>()
-  /** How many units the batch has given to customers. The key is the product's name, a line feed and the customer. */
+  /** The units ordered by the commands that are not committed yet. The key is the product name, a line feed and the customer. */
   readonly #given = new Map<string, number>()
 
   constructor(applied: CustomerLimits) {
@@ -94,7 +94,7 @@ export class BatchCustomers {
     }
   }
 
-  /** Counts the units that an accepted entry gives to the customer or takes back. */
+  /** Updates how much of each purchase limit the customer has used, after an order or a return was accepted. */
   count({ customer, number, lines, broken }: OrderFact): void {
     for (const [at, { name, stock }] of lines.entries()) {
       const units = -stock - (broken?.[at] ?? 0)

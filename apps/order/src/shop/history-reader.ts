@@ -75,7 +75,7 @@ export class HistoryReader {
     return entries.reverse().map(entry => this.#ledger.times.corrected(entry))
   }
 
-  /** How the entry changed the product's stock or price, or whether it is on sale; null if the entry changed none of these. */
+  /** Describes what a log entry did to the product's stock, price or availability. Null if the entry changed none of these. */
   protected toldBy(entry: LogEntry, { name, since }: StoredProduct): StockChange | null {
     switch (entry.type) {
       case 'buy':
@@ -108,7 +108,7 @@ function changeByOrder(entry: OrderFact, name: string): StockChange | null {
   if (line === undefined) return null
   const stockChange = (what: ProductChange['what']) => ({ what, order: number, change: line.stock })
   if (isSale(entry)) return stockChange('sold')
-  // `change` is a client's request. If an entry of an expired order has none, the entry is the expiry itself.
+  // An expiry is logged without a `change` field, because no client asked for it.
   if (state === 'expired' && change === undefined) return stockChange('expired')
   if (change?.state === 'cancelled') return stockChange('cancelled')
   if (line.stock === 0) return null

@@ -1,10 +1,13 @@
 import { type LoggedOrder, loggedOrderOf, versionOf } from '@bazaar/contract'
 import type { Ledger } from './ledger.ts'
 
-/** How many of an order's log entries are searched, newest first, for the version that an `If-Match` header names. */
+/** How far back `isMatch` searches an order's log entries that raised its version but changed nothing. */
 const idleEntriesMax = 100
 
-/** Whether `If-Match` is `*` (RFC 9110, 13.1.1), or names a version since which the order has not changed. */
+/**
+ * Whether `If-Match` is `*` (RFC 9110, 13.1.1) or names the order's current version. An older version with the same content
+ * matches too, because a request that changes nothing can still raise the version.
+ */
 export function isMatch(ifMatch: string, order: LoggedOrder, ledger: Ledger): boolean {
   const versions = ifMatch.split(',').map(version => version.trim())
   if (versions.includes('*') || versions.includes(versionOf(order))) return true

@@ -24,7 +24,7 @@ import { productOf, type Stocked } from './stock-table.ts'
 /** The leader's internal commands: expire a reservation, upgrade the log format, and lock older releases out of the log. */
 export type OwnCommand = { type: 'expire'; number: number } | { type: 'format'; version: number } | { type: 'fence' }
 
-/** The size limit for an order's log entry: half a log line, because later entries repeat the order and add to it. */
+/** The size limit for an order's log entry. Half the maximum line length, as later entries repeat the order and add to it. */
 const orderLengthMax = logLineBytesMax / 2
 
 /**
@@ -177,7 +177,7 @@ export class Judge {
   /** Writes the log entry for a change to an order: its new state, and the client's `change` request, if any. */
   #step(order: LoggedOrder, step: OrderStep, { key, change }: { key: string; change?: OrderChange }): Ruling {
     const { number, created, plain, reference, customer, paid = 0 } = order
-    // Each entry has the whole order. These four fields keep their old values unless the step sets them.
+    // A log entry is a full snapshot of the order, so fields that this change does not set are copied from the old order.
     const { data, extras = [], refunded, packed } = { ...order, ...step }
     const toPack = unitsToPack(order, { ...step, packed })
     const fact: OrderFact = {
@@ -207,7 +207,7 @@ export class Judge {
     return this.#accept(fact, order)
   }
 
-  /** Accepts an order's entry and updates the stock, or refuses it if any product is short. `old` is null for a new order. */
+  /** Accepts a new or changed order and updates the stock. Throws if the stock is too low. `old` is null for a new order. */
   #accept(fact: OrderFact, old: LoggedOrder | null = null): Ruling {
     const batch = this.#batch
     const moved = fact.lines.filter(line => line.stock !== 0 || fact.held !== 0)
@@ -233,7 +233,7 @@ export class Judge {
     return ruling
   }
 
-  /** Computes the effect of a client's change on the order; `change` null means expiry. Returns null if there is no effect. */
+  /** Computes what a change does to the order; null if nothing. Without a `change`, expires the order's reservation if due. */
   protected stepOf(order: LoggedOrder, change: OrderChange | null): OrderStep | null {
     const batch = this.#batch
     if (change === null) return expireOrder(order, batch.now)
@@ -242,8 +242,9 @@ export class Judge {
 }
 
 /**
- * Whether a request that changes nothing must still be logged with its idempotency key, so that a late retry cannot undo a newer
- * change. A request that only sets `state` is not logged, because older releases would read the entry as a second sale.
+ * Whether a request that changes nothing must still be logged, to record its idempotency key. Example: a client sets a quantity
+ * of 2 to 2, and another client sets it to 3. Without the key, a late retry of the first request would set it back to 2. A
+ * redundant change of `state` is never logged, because older releases would read the entry as a second sale.
  */
 function mayBeUndone({ state }: LoggedOrder, { lines, extras, packed, data }: OrderChange): boolean {
   return data !== undefined || ((lines ?? extras ?? packed) !== undefined && state !== 'cancelled')
@@ -259,7 +260,7 @@ function brokenUnits({ state, lines }: LoggedOrder, step: OrderStep): number[] {
 
 type Packing = Pick<OrderStep, 'state' | 'lines' | 'packed'>
 
-/** For each order line, by how many units this change raises or lowers the amount left to pack. */
+/** For each order line, the units left to pack after `step` minus the units left to pack before. */
 function unitsToPack(order: LoggedOrder, step: Packing): number[] {
   const [before, now] = [Number(isToPack(order)), Number(isToPack(step))]
   return step.lines.map(({ quantity, returned }, at) => {

@@ -48,12 +48,12 @@ function stepOf(order: LoggedOrder, change: OrderChange, now: number, shelf: She
   if (change.hold !== undefined) return hold(order, now + change.hold * 1000)
   if (change.refunded !== undefined) return refund(order, change.refunded)
   if (change.packed !== undefined) return pack(order, change.packed)
-  const sizes = lines.flatMap(({ quantity, ...line }) => (quantity === undefined ? [] : { ...line, quantity }))
+  const quantities = lines.flatMap(({ quantity, ...line }) => (quantity === undefined ? [] : { ...line, quantity }))
   const returns = lines.flatMap(({ name, returned }) => (returned === undefined ? [] : { name, returned }))
-  if (sizes.length + returns.length !== lines.length || (sizes.length > 0 && returns.length > 0)) {
+  if (quantities.length + returns.length !== lines.length || (quantities.length > 0 && returns.length > 0)) {
     throw new BazaarError('INVALID', 'lines must all have quantity, or all have returned')
   }
-  return returns.length > 0 ? takeBack(order, returns, restock) : renew(order, change, sizes, shelf)
+  return returns.length > 0 ? takeBack(order, returns, restock) : editOrder(order, change, quantities, shelf)
 }
 
 /** Expires an order's reservation. Null if the order is no longer reserved, or its time is not up yet. */
@@ -85,12 +85,11 @@ function turned(order: LoggedOrder, state: OrderState, until = 0): OrderStep {
 /** Whether an order in this state keeps its units out of the stock. */
 const hasUnits = (state: OrderState): boolean => state === 'held' || state === 'placed'
 
-/** Edits an order's quantities, extra charges and data, and may mark it as paid. `sizes` has the new quantities. */
-function renew(order: LoggedOrder, change: OrderChange, sizes: readonly LineRequest[], shelf: Shelf): OrderStep | null {
+function editOrder(order: LoggedOrder, change: OrderChange, quantities: readonly LineRequest[], shelf: Shelf): OrderStep | null {
   const { number, extras: extrasBefore = [] } = order
   const { state = order.state, extras = extrasBefore } = change
   if (order.state === 'cancelled' && change.state !== undefined) throw wrongState(order, 'placed')
-  const wanted = new Map(addedUp(sizes, shelf.nameOf).map(line => [line.name, line]))
+  const wanted = new Map(addedUp(quantities, shelf.nameOf).map(line => [line.name, line]))
   const kept = order.lines.map(line => ({ ...line, quantity: wanted.get(line.name)?.quantity ?? line.quantity }))
   const added = [...wanted.values()].filter(line => {
     return line.quantity > 0 && !order.lines.some(({ name }) => name === line.name)
@@ -120,7 +119,6 @@ function renew(order: LoggedOrder, change: OrderChange, sizes: readonly LineRequ
       ...line,
       stock: unitsOut(order.state, order.lines[at]) - unitsOut(state, line),
     })),
-    // Include `extras` and `data` only if the change sets them. Otherwise the order keeps its old values.
     ...(change.extras !== undefined && { extras }),
     ...(change.data !== undefined && { data }),
   }

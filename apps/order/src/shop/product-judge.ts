@@ -10,7 +10,7 @@ export function judgeProduct(batch: Batch, command: ProductCommand): Ruling {
   switch (command.type) {
     case 'product': {
       const { type, name: _, ...wanted } = command
-      // A command with a quantity may only create a product. If the product exists already, the command changes nothing.
+      // A quantity is allowed only for a new product. If the product exists, a command with a quantity changes nothing.
       const exists = wanted.quantity !== undefined && batch.product(name) !== null
       return exists ? batch.confirmProduct(name) : set(batch, { type, name, ...wanted })
     }

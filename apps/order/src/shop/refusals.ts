@@ -23,7 +23,6 @@ export function priceChanged(lines: readonly { name: string; price: number }[]):
   return new BazaarError('PRICE_CHANGED', `${message}: nothing was taken`, undefined, { prices })
 }
 
-/** The product has a limit for each customer, but the order does not name its customer. */
 export function customerMissing(name: string, perCustomer: number): BazaarError {
   return new BazaarError('INVALID', `customer is missing: ${name} is sold to each customer ${perCustomer} times at most`)
 }

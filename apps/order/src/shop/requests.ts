@@ -25,8 +25,8 @@ function namesIn(order: Command | LogEntry): string[] {
 }
 
 /**
- * For a retried order that names products by title (`asked`), finds the product names in the original log entry (`stored`).
- * If a title has changed since the first attempt, it is paired with the first stored name that is still unmatched.
+ * Maps the display titles in a retried order (`asked`) to the product names logged for the first attempt (`stored`). A product
+ * may have got a new title in between, so a title that matches no logged product gets the first logged name that is left over.
  */
 function productsByTitle(asked: readonly string[], stored: readonly string[], batch: Batch): Map<string, string> {
   const left = new Set(stored)
@@ -62,8 +62,8 @@ export function requestOf(command: Command, nameOf: (typed: string) => string): 
 }
 
 /**
- * Reconstructs the normalized request that wrote this log entry. `again`, the retried command, fills in what the entry does not
- * record, such as whether the client sent a price.
+ * Reconstructs the request that wrote this log entry, to compare it with `again`, a retry with the same idempotency key. Details
+ * that the log does not record, such as whether the client sent a price, are taken from the retry.
  */
 export function requestIn(entry: Exclude<LogEntry, { type: 'noop' }>, again: Command): Request {
   if (entry.type === 'order') {

@@ -15,12 +15,12 @@ export class TouchedBlocks {
   readonly #filters = new SmallColumn(1)
   readonly #latest: number[] = []
 
-  /** Records that the log entry at `index` concerns a product. `mark` is the 30-bit hash of the product's name. */
+  /** Adds a product to the Bloom filter of the block with log entry `index`. Each 10 bits of the hash `mark` select one bit. */
   add(index: number, mark: number): void {
     for (let bits = mark; bits !== 0; bits >>>= 10) this.#filters.set(blockOf(index) * filterBits + (bits % filterBits), 1)
   }
 
-  /** A Bloom filter test: false if no log entry in the same block as `index` changes the product whose hash is `mark`. */
+  /** Whether the product with the hash `mark` may occur in the block of log entries that contains `index` (Bloom filter). */
   has(index: number, mark: number): boolean {
     for (let bits = mark; bits !== 0; bits >>>= 10) {
       if (this.#filters.at(blockOf(index) * filterBits + (bits % filterBits)) === 0) return false
@@ -28,7 +28,7 @@ export class TouchedBlocks {
     return true
   }
 
-  /** Notes the latest time in the log up to this entry, in ms since 1970. */
+  /** Stores the highest timestamp seen so far, in ms since 1970, for the block that contains log entry `index`. */
   stamp(index: number, latest: number): void {
     this.#latest[blockOf(index)] = latest
   }

@@ -48,7 +48,7 @@ async function run(session: Session): Promise<void> {
   })
 }
 
-/** An error after which the database has all orders, but its standby may lack some of them. */
+/** Thrown when the orders were committed, but the database's standby server has not confirmed them. */
 class StoredError extends Error {}
 
 let session: Session | null = null

@@ -33,10 +33,10 @@ interface Replica {
   readonly logPath: string
   readonly stateFile: StateFile
   readonly votes: boolean
-  /** Whether the log has every entry that this replica ever confirmed. */
+  /** Whether the log still has every entry that this replica acknowledged to a leader. */
   readonly isWhole: boolean
   readonly log: Remains
-  /** The newest of the replica's logs: the current log, or an older file that was set aside. */
+  /** The log that reaches furthest, by term and index, among the current log and the files set aside by earlier repairs. */
   readonly newest: Remains
 }
 
@@ -80,8 +80,8 @@ async function examine(data: string, name: string, replicas: number): Promise<Re
   const log = remainsIn(logPath, logFile)
   logFile.close()
   const { voting: votes, commitIndex } = stateFile.state
-  // A voting replica has a complete log. So does one that lost only its state file: it has entries, but `commitIndex` is 0.
-  // That guess is wrong only if the state file was lost while the replica was still fetching the log from a leader.
+  // A voting replica has a complete log. Entries with `commitIndex` 0 mean that only the state file was lost, so assume a
+  // complete log then too. The assumption fails only if the replica was still fetching the log from a leader at the time.
   const isWhole = votes || (commitIndex === 0 && log.lastIndex > 0)
   return { name, logPath, stateFile, votes, isWhole, log, newest: (await remainsAside(logPath)).reduce(newer, log) }
 }
@@ -172,7 +172,7 @@ function remainsIn(path: string, log: LogFile): Remains {
   return { path, lastIndex, lastTerm, orders: lastOrder(log) }
 }
 
-/** The readable parts of the older logs that a replica has kept under other names. Changes no file. */
+/** Reads the undamaged part of each log that an earlier repair renamed, such as `log.jsonl.corrupt-…`. Changes no file. */
 async function remainsAside(logPath: string): Promise<Remains[]> {
   const names = (await readdir(dirname(logPath))).filter(name => name.startsWith(`${basename(logPath)}.`)).sort()
   const remains: Remains[] = []
@@ -211,7 +211,7 @@ function lastOrder(log: LogFile): number {
   for (let index = log.lastIndex; index > 0; index--) {
     const entry = decode(log.read(index, index).toString('latin1'))
     if (entry.type === 'restored') return entry.lastOrder
-    // An entry with `before` changes an older order, so its number is not that of the newest order.
+    // Skip changes to existing orders, which have `before`: only an entry that creates an order has the highest number.
     if ('number' in entry && !('before' in entry)) return entry.number
   }
   return 0
