@@ -51,8 +51,8 @@ function lookupRoutes(app: Service, catalog: Catalog): void {
 
   app.get('/changes', { exposeHeadRoute: false }, (_request, reply) => {
     if (feed.full) throw new BazaarError('OVERLOADED', `${feedReadersMax} front-ends follow the changes already`)
-    // Until it has caught up, the catalog may hold a log index that the replicas have lost, as after a restore from a backup.
-    // A front-end that got this index would wait forever for the log to reach it.
+    // While starting, the catalog's saved state may be ahead of the log, for example if the log was restored from a backup.
+    // A front-end that got such a log index would wait forever for the log to reach it.
     if (!catalog.ready) throw new BazaarError('NO_QUORUM', 'the catalog is still catching up with the log')
     reply.hijack()
     const { raw } = reply

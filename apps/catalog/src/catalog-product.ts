@@ -7,14 +7,14 @@ export interface CatalogProduct extends Product {
   index: number
   held: number
   toPack?: number
-  /** The price and title from the owner's list or the sample list; null if somebody added the product by hand. */
+  /** The price and title as last imported from the owner's product file or the demo products; null if added by hand. */
   listed: Listing | null
   isOffSale?: boolean
 }
 
 /**
  * Returns a product's public fields, plus the fields for staff if `inside` is true.
- * Returns null for a product that is off sale. With `offSale`, it returns null for a product that is on sale instead.
+ * Returns null unless the product's `isOffSale` (removed from sale) equals the argument `offSale`.
  */
 export function shownProduct(product: CatalogProduct, inside: boolean, offSale = false): Product | null {
   const { name, title, price, quantity, perCustomer, held, toPack = 0, sku, isOffSale = false } = product
@@ -25,9 +25,8 @@ export function shownProduct(product: CatalogProduct, inside: boolean, offSale =
 
 /** The price and title that a product last got from an imported product list. `index` is the log index of that import. */
 export interface Listing {
-  /** The price on the list. Somebody may have changed the product's price since then. */
   price: number
-  /** The title on the list, if it differs from the name. */
+  /** The imported title, if it differs from the product's name. */
   title?: string
   index: number
   /** True if the price comes from the owner's own list, false if it comes from the twelve sample products. */
@@ -38,19 +37,19 @@ export interface Listing {
 export const seedPurpose = 'seed'
 
 /**
- * The idempotency key prefix of commands that import a price from the owner's product list. It includes the log index of the
- * product's previous import, so that a price that goes from 5 to 6 and back to 5 is not mistaken for a retry.
+ * The idempotency key prefix for importing a price. `before` is the product's previous import.
+ * Its log index gives each import a new key, so that a later price change is not mistaken for a retry.
  */
 export function listPurpose(before: Listing | null): string {
   return `list:${before?.index ?? 0}`
 }
 
-/** The idempotency key prefix of commands that set titles and SKUs from the owner's product list. */
+/** The idempotency key prefix for importing a title or SKU. The previous import's log index gives each import a new key. */
 export function titlePurpose(before: Listing): string {
   return `title:${before.index}`
 }
 
-/** Returns the price and title that this log entry imports from a product list. For a manual edit, returns `before`. */
+/** Returns a product's last imported price and title, given their values `before` this log entry. Manual edits don't count. */
 export function listingOf(entry: LogEntry & { type: 'product' }, before: Listing | null): Listing | null {
   const { index, price, key } = entry
   const title = entry.title ?? before?.title

@@ -27,7 +27,6 @@ export interface CatalogServiceParts {
   restockMs: number | undefined
 }
 
-/** Makes a catalog from its parts. The catalog connects to the replicas when `run` is called. */
 export async function buildCatalogService(parts: CatalogServiceParts) {
   const { name, data, replicas, clock, isOwners, stock, restockMs } = parts
   const initial = parts.products.map(each => ({ quantity: stock, ...each }))

@@ -54,7 +54,7 @@ export class Catalog {
     return { index: this.products.appliedIndex, data: this.products.listJSON(inside) }
   }
 
-  /** Returns one batch of the paginated product list, oldest product first. Throws `NO_QUORUM` on timeout. */
+  /** Waits until the log is applied up to `index`, then returns a page of products. Throws `NO_QUORUM` if the wait times out. */
   async page(index: number, ...asked: Parameters<Products['page']>): Promise<{ index: number } & ProductPage> {
     await this.#reached(index)
     const page = this.products.page(...asked)

@@ -25,7 +25,7 @@ const checkList = checkOf(Type.Array(ListedProduct, { maxItems: listedProductsMa
 
 type FirstProduct = ListedProduct & { quantity: number }
 
-/** Reads the owner's list, which `bazaar up` has written. Without a path, returns the sample products. Throws ConfigError. */
+/** Reads the shop's products from a JSON file. Without a path, returns the demo products. Throws ConfigError. */
 export async function readProductList(path: string | undefined): Promise<readonly ListedProduct[]> {
   if (path === undefined) return defaultProducts
   try {
@@ -43,7 +43,7 @@ interface ListParts {
   commands: Pick<Commands, 'execute'>
   clock: Clock
   products: readonly FirstProduct[]
-  /** The prefix of the commands' idempotency keys. It shows in the log whether a product is the owner's or a sample. */
+  /** The prefix of the idempotency keys: `seed` for demo products, `list:0` for the owner's. The log has no other such marker. */
   purpose?: string
 }
 
@@ -95,7 +95,7 @@ export class Seed extends ListWork {
   }
 }
 
-/** Builds the command that adds a product. Older releases do not know the type `put`, so `product` is used if it suffices. */
+/** Builds the command that adds a product. With only name, price and quantity, it has the type that older releases know too. */
 function newProduct({ name, price, quantity, ...others }: FirstProduct, key: string): Command {
   const type = Object.keys(others).length === 0 ? 'product' : 'put'
   return { type, key, name, price, quantity, ...others }
@@ -116,7 +116,7 @@ export class OwnerList extends ListWork {
   /** The names of new products that the leader has refused, because the shop is full. */
   readonly #refused = new Set<string>()
 
-  /** What the owner's product list has changed in the shop since startup; null until the whole list is applied. */
+  /** The changes made by importing the owner's product file at startup; null until the import has finished. */
   get changes(): ListChanges | null {
     if (!this.#applied || this.#changes === null || this.#refused.size === 0) return this.#applied ? this.#changes : null
     const added = this.#changes.added.filter(name => !this.#refused.has(name))

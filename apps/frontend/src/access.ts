@@ -66,7 +66,7 @@ export class Access {
   #ended: ReadonlyMap<string, number> = new Map()
   /** Called with the token's name for each request that uses a token other than the owner's. */
   onUse: (name: string) => void = () => {}
-  /** Loads the tokens from the data folder into this object. */
+  /** Loads the tokens from the data folder. This is a placeholder, which `sessions.ts` replaces at startup. */
   read: () => Promise<void> = async () => {}
   readonly #reading = new SharedCall(() => this.read())
   /** Whether the shop has a storefront with payments. Ordering through the API then needs a token, so nobody skips paying. */

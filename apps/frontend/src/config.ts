@@ -4,9 +4,9 @@ import Type from 'typebox'
 
 const Environment = Type.Object({
   ...commonEnvironment,
-  /** How many listening sockets were inherited from the parent, from file descriptor 3 on. They replace host and port. */
+  /** The number of listening sockets inherited from the parent, starting at file descriptor 3. Overrides host and port. */
   BAZAAR_INHERITED_SOCKETS: Type.Integer({ minimum: 0, default: 0 }),
-  /** 1 if the shop sells the owner's products instead of the samples. Selling goods back to the shop then needs a token. */
+  /** 1 for a real shop with the owner's products. Only in a demo shop (0) may visitors add stock by "selling" without a token. */
   BAZAAR_OWN_PRODUCTS: Type.Integer({ minimum: 0, maximum: 1, default: 0 }),
   /** The name of the supervisor's socket, through which the web UI kills processes; empty if the web UI may not kill any. */
   BAZAAR_SUPERVISOR: Type.String({ default: '' }),

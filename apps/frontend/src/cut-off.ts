@@ -6,7 +6,7 @@ import { CutOffError } from './retry.ts'
 
 /** How often the links to the other machines are checked, so that a load balancer quickly learns of a cut-off machine. */
 const lookMs = 100
-/** If this machine reaches most replicas but finds no leader for this long, it assumes that it is cut off from the leader. */
+/** How long to wait for an election while some replicas are unreachable. With still no leader, this machine counts as cut off. */
 const leaderlessMaxMs = 1500
 
 type Shop = FrontendSettings & { replicas: Replicas<'status'> }

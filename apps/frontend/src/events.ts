@@ -9,7 +9,7 @@ export const unreadBytesMax = 256 * 1024
 export const heartbeatMs = 10_000
 /** Product changes are sent to clients at most this often. Clients need only the latest state, not every step. */
 const publishMs = 200
-/** The most bytes of events in one broadcast, summed over all clients. The remaining events wait for the next broadcast. */
+/** The byte limit for one broadcast: size of the events times number of clients. Further events wait for the next broadcast. */
 const publishBytesMax = 1.6 * 1024 * 1024
 
 const eventLength = 128
@@ -64,7 +64,7 @@ export class Events implements FeedListener {
   /** Adds a subscriber and sends it the changes after the log index `after`, if given. Throws if no catalog answers. */
   async subscribe(sink: EventSink, after: number | null = null): Promise<void> {
     if (this.#isClosed) return sink.destroy()
-    // Infinity pauses live events for this subscriber while it catches up on the changes that it missed.
+    // The map holds the log index after which a subscriber gets live changes. Infinity blocks them while it catches up.
     this.#sinks.set(sink, Number.POSITIVE_INFINITY)
     sink.write('retry: 1000\n\n')
     if (after === null) {
@@ -106,7 +106,7 @@ export class Events implements FeedListener {
     this.#sinks.clear()
   }
 
-  /** Called when the change stream from a catalog connects. Fetches the changes that were missed while it was down. */
+  /** Called when the change feed from a catalog service connects, with its first message. Fetches the missed changes. */
   feedUp(first: Change): void {
     const last = this.#index
     this.feed(first)
@@ -174,14 +174,14 @@ function drained(sink: EventSink): Promise<void> {
 }
 
 /**
- * A reconnecting client that has missed at most this many log entries gets its changes from a query of its own.
+ * If a reconnecting client has missed at most this many log entries, only the products changed since then are fetched.
  * Clients that are further behind are all served from one cached list of all products.
  */
 const nearEntriesMax = 2000
 /** The size of the chunks in which missed events are written, in characters. */
 const textLengthMax = 64 * 1024
 
-/** The events that a client has missed, up to log index `index`. Each chunk in `texts` ends at the log index `last`. */
+/** The events that a client has missed, up to log index `index`, in chunks. A chunk's `last` is the index of its final event. */
 interface Missed {
   readonly index: number
   readonly texts: { bytes: Buffer; last: number }[]
@@ -228,7 +228,7 @@ class MissedEvents {
   }
 }
 
-/** Formats a server-sent event. A client that reconnects resumes after `id`, so `id` must be lower than any unsent change's. */
+/** Formats a server-sent event. Clients resume after `id`, so it must be below the log index of every change not yet sent. */
 function eventOf({ name, index, ...state }: Change, id: number): string {
   return `id: ${id}\nevent: product\ndata: ${JSON.stringify({ name, index, ...state })}\n\n`
 }

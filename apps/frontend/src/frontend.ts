@@ -34,7 +34,7 @@ export interface FrontendParts extends FrontendSettings {
 export interface Frontend {
   publicApp: Service
   internalApp: Service
-  /** Starts serving product look-ups and follows a catalog's changes until `stop`. Throws if the process must restart. */
+  /** Starts serving, and keeps the product cache up to date until `stop` is called. Throws if the process must restart. */
   run(): Promise<void>
   stop(): Promise<void>
 }

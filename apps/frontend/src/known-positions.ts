@@ -3,7 +3,7 @@ import { type Clock, type OrderStatus, Positions, sleep } from '@bazaar/contract
 
 /** The timeout for a status request to the replicas, and the pause before a retry. */
 const askMs = 250
-/** How often the front-end checks whether the shop's database has lost log entries. */
+/** How often to check whether a database failover or restore has lost log entries, which would make cached data wrong. */
 const watchMs = 1000
 
 /** Maps log indexes to the event ids that clients see ("positions"). The two differ after a restore from a backup. */

@@ -21,13 +21,13 @@ export class ClockWatch {
     this.#offsetMs = wallClock() - clock.now()
   }
 
-  /** The latest time in the log if that is in the future, in ms since 1970. */
+  /** The newest timestamp in the log, if it is ahead of this machine's clock; otherwise undefined. In ms since 1970. */
   get datedUntil(): number | undefined {
     const { latest } = this.#ledger.times
     return latest > this.#wallClock() + jumpMinMs ? latest : undefined
   }
 
-  /** Returns a warning about the clock or time zone, if any. `wanted` is a `--time-zone` option that the shop has ignored. */
+  /** Returns a warning if the clock looks wrong, or if `wanted` (the `--time-zone` option) differs from the stored zone. */
   look(wanted: string | undefined): string | undefined {
     const to = this.#wallClock()
     const from = this.#clock.now() + this.#offsetMs

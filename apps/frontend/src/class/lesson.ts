@@ -8,8 +8,8 @@ import type { SupervisorClient } from '../supervisor.ts'
 
 /** The polling interval for the processes' status after a replica was killed or paused, short enough to catch an election. */
 const lookMs = 100
-/** While all replicas are up, the processes are polled only at every fourth timer tick. */
-const quietLooks = 4
+/** While all replicas are up, their status is polled this many times less often than `lookMs` says. */
+const quietSlowdown = 4
 /** How long a killed replica stays down, so that everybody sees that two of three replicas are enough. */
 const downMs = 2500
 /** In the classroom game, students take turns at killing a replica. This is how long one turn lasts. */
@@ -33,7 +33,7 @@ export class Lesson {
   readonly #parts: LessonParts
   readonly #readers = new Tally<Visitor | undefined>()
   readonly #lost = new Set<number>()
-  /** The numbers of the orders that students' phones have looked up since the last replica outage, to see that none is lost. */
+  /** Students' phones check that their orders still exist. These are the order numbers checked since the last outage. */
   readonly #asked = new Set<number>()
   #known: Known = { leader: null, isInDatabase: false, replicas: [], orders: 0 }
   /** The last known leader, kept during elections. It is used to decide whether a killed replica was the leader. */
@@ -82,7 +82,7 @@ export class Lesson {
     this.#last = { customer, name, number }
   }
 
-  /** Records the `orders` that a student's phone has looked up. `gone` has the numbers of those that the shop has lost. */
+  /** Records a phone's check that its `orders` still exist. `gone` has the order numbers that the shop could not find. */
   checked(orders: readonly { number: number }[], gone: readonly number[]): void {
     for (const { number } of orders) this.#asked.add(number)
     const [fault] = this.#faults
@@ -96,7 +96,7 @@ export class Lesson {
     this.#tell()
   }
 
-  /** Kills a replica, and restarts it after `downMs`. Throws FORBIDDEN if a student tries this out of turn. */
+  /** Kills a replica and restarts it after `downMs`. Students take turns at this; any other student gets FORBIDDEN. */
   async kill(name: string, visitor: Visitor): Promise<void> {
     if (!/^order-\d$/.test(name)) throw new BazaarError('INVALID', `name must be that of a replica, got ${name}`)
     const challenge = this.#challenge
@@ -117,7 +117,7 @@ export class Lesson {
     let isLooking = false
     let looks = 0
     const timer = setInterval(async () => {
-      const isQuiet = this.#faults.every(({ isOver }) => isOver) && looks++ % quietLooks > 0
+      const isQuiet = this.#faults.every(({ isOver }) => isOver) && looks++ % quietSlowdown > 0
       if (isLooking || isQuiet || this.#readers.all === 0) return
       isLooking = true
       // Errors are ignored here, because the supervisor does not answer while it is stopping.
@@ -150,7 +150,7 @@ export class Lesson {
         return { name, isUp: true, orders: status.orders }
       }),
     }
-    // Updates the replica outages that are not over yet. Skipped if this poll began before the latest outage, as it is stale.
+    // Marks outages as over once all replicas are up and have a leader. A poll that began before the latest outage is ignored.
     for (const fault of beganMs > this.#faultAtMs ? this.#faults : []) {
       if (fault.isOver) continue
       fault.leader = leader

@@ -16,7 +16,7 @@ const roundingMs = 0.001
 /** Limits how many requests each client may send in a second. It needs only one number for each client (GCRA, ITU-T I.371). */
 export class RateLimit {
   readonly #intervalMs: number
-  /** For each client, the time until which it has used up its allowance. Each accepted request adds `#intervalMs`. */
+  /** A time for each client, which each accepted request moves on by `#intervalMs`. It may run at most a second ahead of now. */
   readonly #even = new LRUCache<string, number>({ max: clientsMax })
 
   constructor(perSecond: number) {

@@ -7,9 +7,9 @@ import type { TSchema } from 'typebox'
 import { aboutOf } from '../routes/about.ts'
 
 const jsonType = 'application/json'
-/** Matches the content type of JSON. Parameters after it, such as `charset`, have no meaning (RFC 8259, 11). */
+/** Matches the JSON content type. Parameters such as `charset` are allowed and ignored (RFC 8259, 11). */
 const isCalledJSON = /^application\/json *(;|$)/i
-/** Matches invisible Unicode text-direction characters, raw or JSON-escaped. They get into pasted text by accident. */
+/** Matches Unicode text-direction characters, raw or JSON-escaped. The first branch only steps over escaped backslashes. */
 const turns = /\\\\|\\u20(?:2[a-e]|6[6-9])|[\u202a-\u202e\u2066-\u2069]/gi
 const strings = /"(?:[^"\\]|\\.)*"/g
 const colons = /:/g

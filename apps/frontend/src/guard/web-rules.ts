@@ -9,7 +9,7 @@ const ipAddress = /^(\d+(\.\d+){3}|\[.*\])$/
 
 /**
  * Returns a function that checks the `Host` header of loopback connections. This blocks DNS rebinding, where an attacker's
- * domain resolves to 127.0.0.1. A `Host` whose port differs from the server's is allowed, because it has come through a proxy.
+ * domain resolves to 127.0.0.1. In that attack `Host` has this server's port, so a `Host` with another port (a proxy) is allowed.
  *
  * @param origins other origins whose pages may use the shop, or `*` for all
  */

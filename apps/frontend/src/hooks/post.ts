@@ -12,10 +12,10 @@ export const timeOfChange = ({ updatedAt }: OrderEvent): number => (updatedAt ==
 
 /** Posts a webhook, signed as standardwebhooks.com specifies, and returns the HTTP status. Follows no redirect. */
 export async function postChange(hook: Hook, data: OrderEvent, clock: Clock, signal: AbortSignal): Promise<number> {
-  // Resolves the host name before each delivery, because its DNS record may have been changed to an internal address.
+  // Keeps webhooks from reaching the private network (SSRF). Checked before each delivery, because DNS records can change.
   const { all, inside } = await addressesOf(hook.url)
   if (inside !== undefined && !hook.mayBeInside) throw new Error(`${inside} is in this machine's own network`)
-  // The id includes the time to stay unique: after a restore from a backup, a new change may get an old change's position.
+  // `position` is the event's sequence number. A restore from a backup may reuse it, so the time is added to keep the id unique.
   const id = `msg_${data.position}_${timeOfChange(data).toString(36)}`
   const seconds = Math.floor(Date.now() / 1000)
   const body = JSON.stringify({ type: 'order.changed', timestamp: data.updatedAt, data })

@@ -26,7 +26,7 @@ interface HookSenderParts {
 /** Delivers each order change to each webhook, in sequence and at least once. A slow webhook does not delay the others. */
 export class HookSender {
   readonly #parts: HookSenderParts
-  /** The webhooks that are being delivered to, by an id that changes whenever the owner adds or resumes the webhook. */
+  /** The active webhooks, keyed by `edition`: an id that changes whenever the owner adds or resumes a webhook. */
   readonly #running = new Map<string, { hook: Hook; end: AbortController }>()
   readonly #saving: SharedCall<void>
   #ledAt = Number.NEGATIVE_INFINITY
@@ -80,8 +80,8 @@ export class HookSender {
   }
 
   /**
-   * Finds the log index at which a webhook resumes, normally that of the last delivered change. If a restore from a backup has
-   * lost that change, the webhook resumes at the end of the backup. If that end is unknown, it resumes at the lost change's time.
+   * Finds where in the log a webhook resumes: normally after the last delivered change. If a restore has lost that change,
+   * returns the index where the backup ended or, if that is unknown, index 0 and `sinceMs`: older changes are skipped.
    */
   async #placeOf({ url, after, afterAt }: Hook, signal: AbortSignal): Promise<{ index: number; sinceMs: number }> {
     const { orderEvents, positions, leading, warn } = this.#parts

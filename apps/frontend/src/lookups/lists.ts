@@ -18,7 +18,7 @@ export class ListsUnderWay {
   #lastLength = 0
   #turn: Promise<void> = Promise.resolve()
 
-  /** Registers a download before its list is built. Throws OVERLOADED if the address already has too many downloads. */
+  /** Counts a download of the product list. Throws OVERLOADED if the client's IP address already has too many downloads. */
   begin(address: string, response: ServerResponse): void {
     const own = this.#ofAddresses.of(address)
     if (own >= ofAddressMax && this.#lastLength > longBytes)
@@ -26,7 +26,7 @@ export class ListsUnderWay {
     this.#ofAddresses.add(address, response)
   }
 
-  /** Records that `response` is sending `list`. Large lists are slow to write, so only one starts per event loop turn. */
+  /** Returns `list` once `response` may send it. Large lists are slow to write, so only one starts per event loop turn. */
   async sent(list: Buffer, response: ServerResponse): Promise<Buffer> {
     if (list.length > longBytes) {
       this.#turn = this.#turn.then(() => nextTurn())

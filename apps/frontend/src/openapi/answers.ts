@@ -87,7 +87,7 @@ const Cluster = Type.Object({
   frontend: Type.Object({ name: text, leader: textOrNull, cache: CacheState, rssMiB: count }),
 })
 
-/** The `data` of the event `product`. Without price and quantity, the product is off sale. */
+/** The payload of the server-sent event `product`. Price and quantity are omitted if the product is not for sale. */
 const ProductEvent = Type.Object({
   index: count,
   name: Name,

@@ -43,7 +43,7 @@ const pathParameters: Readonly<Record<string, TSchema>> = {
 const usualErrors: readonly PublicReason[] = ['INVALID', 'WRONG_HOST', 'TOO_MANY_REQUESTS', 'HEADERS_TOO_LARGE', 'INTERNAL']
 const bodyErrors: readonly PublicReason[] = ['BODY_TOO_LARGE', 'UNSUPPORTED_MEDIA_TYPE', 'NOT_IMPLEMENTED']
 
-/** The errors of requests about products and orders: `unavailable` if they only read, `written` if they change something. */
+/** Two lists of errors for the product and order routes: the first for reads, the second for writes. */
 const unavailable: readonly PublicReason[] = ['NO_QUORUM', 'OVERLOADED', 'STANDBY']
 const written: readonly PublicReason[] = ['KEY_REUSED', 'UPGRADING', ...unavailable]
 const aboutGoods = /^\/(products|stocks|orders|sales)\b/
@@ -118,7 +118,7 @@ function described({ method, url, operation, schema = {} }: DescribedRoute): obj
 }
 
 function parameter(name: string, place: 'query' | 'header', schema: TSchema): object {
-  // The schema's `title` becomes the description, because our schemas use `description` for a fragment of error messages.
+  // OpenAPI gets the schema's `title`. The schema's own `description` is text for validation errors ("must be …").
   const { title, ...rule } = withNames(schema) as { title?: string }
   return { name, in: place, description: title, schema: rule }
 }

@@ -103,8 +103,8 @@ export class CommandSender {
       isUnderWay = false
       this.#sendWaiting()
     }
-    // When the leader responds and many commands are queued, sends the next batch before passing the results to the clients.
-    // That way the leader is not idle in the meantime.
+    // The callback runs when the leader responds, before the clients get their results.
+    // If the queue is long, it sends the next batch right then, so that the leader is not idle.
     let unanswered = await this.#attempt(commands, () => {
       if (this.#waiting.length > earlyMin) sendNext()
     })
@@ -138,7 +138,7 @@ export class CommandSender {
       return live.filter((waiting, at) => !this.#answered(waiting, results[at], name))
     } catch (error) {
       leader.failed(name, error)
-      // From the second attempt on, OVERLOADED is retried, not passed to the client: the first attempt may have placed the order.
+      // After a retry, OVERLOADED would tell the client that nothing was ordered, though the first attempt may have worked.
       const isOverload = error instanceof BazaarError && error.reason === 'OVERLOADED'
       if (isTransient(error) || (again && isOverload)) return live
       for (const waiting of live) this.#refuse(waiting, error)

@@ -1,15 +1,15 @@
 import type { Clock, Timer } from '@bazaar/contract'
 
-/** A batch waits at most `gatherMs` for more commands. A large batch may wait longer: `gatherMsEach` per expected command. */
+/** The timeout for filling a batch is `gatherMsEach` times the target batch size, but at least `gatherMs`. */
 const gatherMs = 2
 const gatherMsEach = 0.1
-/** If more commands than this are expected, the batch is sent without waiting. */
+/** With more active clients than this, batches are large enough anyway, so they are not delayed. */
 const gatherCommandsMax = 64
-/** A batch that expects at least this many commands is sent when half full, so that leader and front-end work in parallel. */
+/** With at least this many active clients, a batch waits for only half of them, so that leader and front-end work in parallel. */
 const halvesMin = 16
-/** If more commands than this are queued, the next batch is sent before the previous batch's clients get their responses. */
+/** With a queue longer than this, the next batch is sent first and clients are answered second, to keep the leader busy. */
 export const earlyMin = 12
-/** The most batches in a row that are sent without waiting for more commands, after such a wait has timed out. */
+/** Backoff: after waiting for a batch to fill has timed out, the next 1, 2, 4, … batches are not delayed. This is the maximum. */
 const skipsMax = 64
 
 /**
@@ -30,7 +30,7 @@ export class Gathering {
     this.#onEnd = onEnd
   }
 
-  /** Starts waiting for the next batch to fill. `answered` commands have just finished, and `waiting` are queued. */
+  /** Starts waiting for a batch to fill. Expects the queued commands plus a new one from each client that was just answered. */
   begin(answered: number, waiting: number): void {
     const expected = answered + waiting
     if (this.#timer !== null || expected < 2 || expected > gatherCommandsMax) return

@@ -26,7 +26,7 @@ export interface OrderEventsParts {
   positions: Positions
 }
 
-/** The changes of orders in a part of the log, which ends at the index `last`. */
+/** The order events from one chunk of the log. `last` is the log index at which the chunk ends. */
 interface Part {
   changes: { entry: LogEntry; event: OrderEvent }[]
   last: number

@@ -2,7 +2,7 @@ import type { FastifySchema, RouteOptions } from 'fastify'
 import type { TSchema } from 'typebox'
 import type { PublicReason } from '../openapi/errors.ts'
 
-/** The permission that a route needs. Values that end in `where closed` apply only in shops that require a token to order. */
+/** The permission that a route needs. A `where closed` route is public unless the shop requires a token for ordering. */
 export type Need = 'nothing' | 'orders where closed' | 'orders or stock where closed' | 'orders' | 'stock' | 'read' | 'owner'
 
 interface OfThePage {
@@ -18,7 +18,7 @@ export interface Operation extends OfThePage {
   readonly headers?: Readonly<Record<string, TSchema>>
   /** The body's schema, for the documentation only. Set by routes that validate the body themselves for speed. */
   readonly body?: TSchema
-  /** Examples of bodies, each under a name that says what the request does. */
+  /** Example request bodies for the API docs, keyed by title. */
   readonly bodies?: Readonly<Record<string, unknown>>
   readonly answer: TSchema
   readonly answerType?: string

@@ -109,7 +109,7 @@ export function checkoutRoutes(app: Service, { guard }: Pick<AppParts, 'guard'>,
     },
   )
 
-  /** Rate limit for withdrawals from a purchase, to slow down guessing of order numbers and e-mail addresses. */
+  /** Cancelling a purchase takes only an order number and an e-mail address, so guessing is limited to one try per second. */
   const withdrawals = new RateLimit(1)
   app.post('/withdrawals', about({ schema: { body: Withdrawal }, needs: 'nothing' }), async request => {
     if (!withdrawals.admits(clientAt(request.ip), performance.now())) {

@@ -14,7 +14,7 @@ export function docsRoutes(app: Service): void {
   const described: DescribedRoute[] = []
   app.addHook('onRoute', route => {
     const operation = aboutOf(route)
-    // HEAD routes are not described, because Fastify adds one for each GET route.
+    // HEAD routes are left out of the OpenAPI document: they are only Fastify's automatic copies of the GET routes.
     if ('id' in operation && route.method !== 'HEAD') described.push({ ...route, operation })
   })
   let text: Buffer | undefined

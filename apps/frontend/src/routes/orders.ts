@@ -25,7 +25,7 @@ import { askedSpan } from './history.ts'
 import { checkPrice } from './products.ts'
 
 const usualPage = 100
-/** The fields that only the multi-product order format supports. A single-product order with any of them is converted to it. */
+/** Fields that the short single-product order format lacks. An order with such a field is converted to the full format. */
 const carried = ['hold', 'packed', 'reference', 'customer', 'data'] as const
 const printable = /^[\x20-\x7e]{1,1000}$/
 
@@ -188,7 +188,7 @@ export function orderRoutes(
         const why = since === undefined ? '' : `; orders that were finished before ${since} were put away`
         throw new BazaarError('ORDER_NOT_FOUND', `${number}: no such order${why}`)
       }
-      // Order numbers can be guessed, so reading an order needs a token. Only simple single-product orders are public.
+      // Order numbers can be guessed, so a token is needed, except for `plain` orders: one product, and no customer data.
       if ('state' in order && order.plain === undefined) access.need('orders', request, reply)
       return 'state' in order && withKey ? versioned(reply, order) : { data: shown(order, withKey) }
     },

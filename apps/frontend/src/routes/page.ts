@@ -15,16 +15,16 @@ const pageMaxAgeSeconds = 60
 /** How long the cluster status is cached. Each browser tab with the admin UI polls it several times a second. */
 const sightMaxAgeMs = 150
 
-/** How many variants of the storefront's HTML are cached. The HTML contains the shop's URL, and a shop may have several. */
-const headsMax = 20
+/** How many copies of the storefront's HTML are cached. There is one for each language and each URL that leads to the shop. */
+const cachedPagesMax = 20
 
 const open = about({ needs: 'nothing' })
 const samples = defaultProducts.map(({ name }) => name)
 
-/** Serves a page in the visitor's language. `headOf` returns the store's HTML tags for link previews. */
+/** Serves a page in the visitor's language. `headOf` returns the link preview tags, which only the storefront page gets. */
 export function servePage(app: Service, url: string, named: () => PageName, headOf?: (request: FastifyRequest) => string): void {
   const read = new Map<PageName, ReadonlyMap<string, PageFiles>>()
-  const heads = new LRUCache<string, PageFiles>({ max: headsMax })
+  const heads = new LRUCache<string, PageFiles>({ max: cachedPagesMax })
   app.get(url, open, (request, reply) => {
     const { accept = '*/*', 'accept-encoding': codings = '', 'if-none-match': known } = request.headers
     const { 'accept-language': languages = '' } = request.headers
@@ -44,7 +44,7 @@ export function servePage(app: Service, url: string, named: () => PageName, head
       vary: 'accept, accept-encoding, accept-language',
       'x-content-type-options': 'nosniff',
     })
-    // Only the admin UI gets this header. The classroom pages are served over plain HTTP, where it causes a browser warning.
+    // Isolates the admin UI (named 'page') from other sites' windows. Browsers warn about this header on plain-HTTP pages.
     if (name === 'page') reply.header('cross-origin-opener-policy', 'same-origin')
     if (known?.includes(files.etag)) return reply.code(304).send()
     // Encodings with a weight, such as `gzip;q=0.5`, are ignored. Browsers send no weights.

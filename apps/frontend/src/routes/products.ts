@@ -197,7 +197,7 @@ async function fetched(cache: Cache, name: string, reply: FastifyReply): Promise
   return json
 }
 
-/** The response to a product change. A product that was taken off sale comes in `gone` instead of `product`. */
+/** Builds the response to a product change. The leader's result has the product in `gone` if it was removed from sale. */
 function shown({ product, gone }: Accepted) {
   return { data: product ?? gone }
 }
@@ -275,7 +275,7 @@ export function productListRoutes(app: Service, { commands, underKey, priceDecim
   )
 }
 
-/** Builds the command that creates or changes a product. For a price alone it uses `product`, which older releases know too. */
+/** Builds the command that creates or changes a product. A mere price change uses a command type that old releases know. */
 function putCommand({ name: typed, ...wanted }: NamedProductRequest, key: string, decimals: number): Command {
   const name = storedName(typed)
   const { price, title, sku, ...others } = wanted

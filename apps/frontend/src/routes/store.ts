@@ -69,7 +69,7 @@ export function storeRoutes(app: Service, { cache, access, priceDecimals, machin
       }),
     },
     async ({ body }) => {
-      // Refuses a Stripe key if the shop runs on several machines. The others would lack the key, and would take unpaid orders.
+      // The Stripe key is saved on this machine only. The shop's other machines would go on accepting orders without payment.
       if (body.key !== undefined && machine !== undefined)
         throw new BazaarError('INVALID', 'key cannot be used: a shop that runs with --machines has no store')
       for (const { price, countries } of body.delivery ?? []) {

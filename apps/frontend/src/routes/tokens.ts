@@ -66,7 +66,6 @@ const ListedSession = Type.Object({
 const ofTokens = { needs: 'owner' } as const
 const isoOf = (ms: number): string => new Date(ms).toISOString()
 
-/** Adds the HTTP routes for managing API tokens and browser sessions. */
 export function tokenRoutes(app: Service, { data, access }: AppParts): void {
   const sessions = new Sessions(data)
   /** Awaits a change and reloads the tokens, so that the change is in effect before the client gets the response. */

@@ -4,7 +4,7 @@ import type { LoggedOrder } from '@bazaar/contract'
 const withoutMinor = new Set('BIF CLP DJF GNF JPY KMF KRW MGA PYG RWF VND VUV XAF XOF XPF'.split(' '))
 const withThousandths = new Set(['BHD', 'JOD', 'KWD', 'OMR', 'TND'])
 
-/** Converts an amount to the currency's smallest unit, such as cents. With three decimals, Stripe needs the last to be 0. */
+/** Converts an amount to minor units, such as cents. For currencies with three decimals, Stripe needs the last digit to be 0. */
 export function toMinorUnits(amount: number, currency: string): number {
   if (withoutMinor.has(currency)) return Math.round(amount)
   return withThousandths.has(currency) ? Math.round(amount * 100) * 10 : Math.round(amount * 100)

@@ -69,7 +69,7 @@ export class Checkout {
 
   /** Reserves the goods and opens a payment page. A retry gets the same page. @throws BazaarError such as OUT_OF_STOCK */
   async begin(request: CheckoutRequest): Promise<OpenedPage> {
-    // Identical requests share one payment page. A different basket with the same idempotency key is rejected later.
+    // The basket is part of the id, so that a request that reuses a key for another basket does not get the first payment page.
     const id = JSON.stringify([request.key, request.lines, request.delivery])
     let opening = this.#openings.get(id)
     if (opening === undefined) {
@@ -100,7 +100,7 @@ export class Checkout {
     return { order, isPaid: page.status === 'complete' && page.payment_status !== 'unpaid', isSlow }
   }
 
-  /** Fetches a customer's contact details from Stripe. The shop stores none, so that they can be deleted on request. */
+  /** Fetches a customer's contact details from Stripe. They are kept only there, because the shop's log cannot be erased. */
   async addressOf(number: number) {
     const id = (await this.#parts.orders.find(number))?.data?.page
     if (id === undefined) return null
@@ -166,20 +166,19 @@ export class Checkout {
     })
     if (page.url === null) throw overBefore(order)
     const now = Date.now()
-    // The time to pay starts now. For a retried request it starts at the order's creation, so that retries cannot extend it.
+    // The payment deadline counts from now or, on a retry, from the order's creation, so that retries cannot extend it.
     const from = order.data?.page === undefined ? now : order.created
     Object.assign(entry, { page: page.id, until: from + payMinutes * 60_000, askAt: now + askEveryMs })
     this.#numbers.set(page.id, number)
     return { page: page.id, url: page.url, number, total: totalOf(order) }
   }
 
-  /** Closes the payment page that the customer has left. Returns the number of the order to replace, or null if there is none. */
+  /** Closes an abandoned payment page. Returns the number of its unpaid order, which the new checkout replaces, or null. */
   async #leave(id: string): Promise<number | null> {
     const { stripe } = this.#parts.payments
     const known = this.#numbers.has(id) ? null : await stripe.page(id, true).catch(unlessMissing)
     const isOurs = this.#numbers.has(id) || (known !== null && this.#parts.payments.numberIn(known.metadata) !== null)
     const page = isOurs ? await stripe.closePage(id, true) : null
-    // The customer has not paid on the old payment page. Returns its order's number, so that the new order can replace it.
     if (page?.status !== 'complete') return this.#parts.payments.numberIn(page?.metadata ?? null)
     const order = await this.#parts.payments.settle(page)
     if (order === null || !wasPaid(order)) return null

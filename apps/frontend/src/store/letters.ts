@@ -23,7 +23,7 @@ interface LettersParts {
   readonly warn: (message: string) => void
 }
 
-/** Sends order confirmations and withdrawal receipts by e-mail. The customers' addresses come from Stripe. */
+/** E-mails customers to confirm an order, or the cancellation of a purchase. The addresses come from Stripe. */
 export class Letters {
   readonly #parts: LettersParts
   readonly #waiting = new Set<number>()

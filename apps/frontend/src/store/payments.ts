@@ -8,9 +8,9 @@ import { chargeOf, intentOf, type PaymentPage, paymentOf, type Stripe, StripeErr
 /** How often the shop polls Stripe for an unpaid order, in ms. This is the fallback if Stripe's payment event is missed. */
 export const askEveryMs = 60_000
 const refundAttemptsMax = 5
-/** How long goods stay reserved while a bank debit is pending, in seconds. A debit takes up to 14 working days. */
+/** A bank debit takes up to 14 working days to clear, so its goods get the longest possible reservation (30 days, in seconds). */
 const slowSeconds = holdSecondsMax
-/** A reservation longer than this (in ms) has already been extended for a bank debit. A normal one lasts about a day. */
+/** Tells normal reservations (about a day) from those already extended to wait for a slow bank debit. In ms. */
 const usualMaxMs = 2 * 24 * 60 * 60 * 1000
 /** The states of a payment at Stripe after its bank debit has failed. */
 const failed = ['requires_payment_method', 'canceled']
@@ -26,7 +26,7 @@ export interface Unpaid {
   /** The customer's network address, to limit the unpaid orders from one address; '' if the limit does not apply. */
   readonly client: string
   readonly lines: LoggedOrder['lines']
-  /** True if this shop opened the Stripe payment page, and not another shop on the same account. Only then may it close it. */
+  /** True if this shop opened the payment page. Shops may share a Stripe account, and each may close only its own pages. */
   isOurs: boolean
 }
 
@@ -64,7 +64,7 @@ export class Payments {
     })
   }
 
-  /** The order number in the metadata of a page or payment at Stripe; null if it belongs to another shop. */
+  /** Reads the order number from a Stripe object's metadata. Null if it comes from another shop on the same Stripe account. */
   numberIn(metadata: PaymentPage['metadata']): number | null {
     const { order, shop } = metadata ?? {}
     const isOurs = shop === undefined || this.#parts.store.isOurs(shop)
@@ -78,7 +78,7 @@ export class Payments {
     if (wasPaid(order)) {
       letters.confirm(order, page)
       const payment = paymentOf(page)
-      // If staff marked the order as paid by hand, it lacks Stripe's payment id. Saves the id, which a refund needs.
+      // If staff marked the order as paid and the customer also paid at Stripe, the payment id is not saved yet. Refunds need it.
       const isUnknown = payment !== null && page.payment_status === 'paid' && order.data.payment === undefined
       return isUnknown ? orders.change(number, { data: { payment } }, 'known') : order
     }
@@ -123,7 +123,7 @@ export class Payments {
       return null
     } catch (error) {
       if (!isRefusal(error)) throw error
-      // A staff member has marked the order as paid or cancelled it in the meantime.
+      // Staff have changed the order in the meantime: it is now either paid (state 'placed') or cancelled (returns null).
       const now = await orders.find(number)
       return now?.state === 'placed' ? now : null
     }
@@ -210,8 +210,8 @@ export class Payments {
   }
 
   /**
-   * Requests a refund from Stripe, with retries. Money may have been refunded despite an error, so each attempt first calls
-   * `missing` to get the amount still due. It uses a new idempotency key, because Stripe repeats its error for the old key.
+   * Requests a refund from Stripe, with retries. A failed request may still have refunded money, so `missing` is called each time
+   * for the amount still due. Each attempt has a new idempotency key, because Stripe would replay its error for the old key.
    */
   async #refund(missing: () => Promise<{ payment: string; amount: number | null; key: string } | null>): Promise<void> {
     const mark = this.#parts.store.secrets?.marks[0]

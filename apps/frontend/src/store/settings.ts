@@ -19,7 +19,7 @@ const Delivery = strictObject({
   price: Price,
 })
 
-/** The settings of the store that customers can see. */
+/** The storefront's public settings. */
 const shown = {
   name: line(100),
   text: text(500),
@@ -73,7 +73,6 @@ export type StoreChange = Static<typeof StoreChange>
 /** The storefront's settings. They go into backups, so secrets such as the Stripe key must not be stored here. */
 export interface StoreSettings extends Static<Type.TObject<typeof shown>> {
   isOpen: boolean
-  /** The description of each product, by the product's name. */
   texts: Record<string, string>
   /** The random ids of this shop and of the shops it was copied from. Each Stripe payment page is tagged with its shop's id. */
   marks: string[]

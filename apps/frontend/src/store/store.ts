@@ -12,7 +12,7 @@ interface Secrets {
   key: string
   since: string
   account: string | null
-  /** Random ids that mark Stripe payments as this shop's, since shops may share a Stripe account. New payments get the first. */
+  /** Random ids that tag this shop's Stripe payments. `marks[0]` is its own; any others come from shops that it has replaced. */
   marks: string[]
   /** The inode of the data folder when this file was written. A different inode shows that the folder has been copied. */
   folder: number
@@ -27,7 +27,7 @@ interface StoreOptions {
   readonly currency: string
 }
 
-/** The store in a data folder: the owner's settings, the secrets, and the connection to Stripe. */
+/** The online storefront's settings, secrets and connection to Stripe. */
 export class Store {
   readonly folder: string
   readonly #options: StoreOptions
@@ -65,12 +65,12 @@ export class Store {
     return this.#secrets.data
   }
 
-  /** Whether the storefront has ever been set up. If so, anonymous customers can order only through the storefront. */
+  /** Whether the storefront has ever been set up. Setting it up generates the first shop id in `marks`. */
   get exists(): boolean {
     return this.settings.marks.length > 0
   }
 
-  /** Whether this data folder is a copy of another shop's. That shop may still be running, with the same old orders. */
+  /** Whether the data folder was copied from another shop: the settings then list a shop id that the secrets do not have. */
   get isCopy(): boolean {
     const own = this.secrets?.marks ?? []
     return this.settings.marks.some(mark => !own.includes(mark))
@@ -95,7 +95,7 @@ export class Store {
 
   /** Changes the given settings and leaves the others. @throws BazaarError INVALID if Stripe refuses the key */
   async change({ key, mail, oldIsGone, ...settings }: StoreChange): Promise<void> {
-    // Saves the currency even if it came from a start-up option, because the next start may omit that option.
+    // Once set, by `--currency` or by an earlier change, the currency cannot be changed.
     const currency = this.currency || (settings.currency ?? '')
     if (settings.currency !== undefined && settings.currency !== currency)
       throw new BazaarError('INVALID', `currency must stay ${currency}, got ${settings.currency}`)
@@ -133,7 +133,7 @@ export class Store {
     }
   }
 
-  /** Saves the secrets and reconnects to Stripe. If the shop has no id yet to tag its payments with (`marks`), generates one. */
+  /** Saves the secrets and reconnects to Stripe. On first use, generates the random id that tags this shop's payments. */
   async #begin(secrets: Secrets): Promise<void> {
     const marks = secrets.marks.length > 0 ? secrets.marks : [randomBytes(9).toString('base64url')]
     await this.#save({ marks: [...new Set([...this.settings.marks, ...marks])] })

@@ -8,7 +8,7 @@ import { eventsPerPage, moneyEvents, pageEvents, paymentOf, type StripeEvent } f
 
 /** The pause between two polls of Stripe's events and of the unpaid orders, in ms. */
 const lookEveryMs = 2_000
-/** How often to search for unpaid orders that this process does not track yet, such as another machine's, in ms. */
+/** How often to search for unpaid orders that this process does not know yet, such as orders placed on another machine. */
 const searchEveryMs = 60_000
 /** How far back the shop looks for payments after a start, in ms. A payment page is open for a day at most. */
 const pageMaxMs = 25 * 60 * 60 * 1000
@@ -76,7 +76,7 @@ export class StoreUpkeep {
   async #search(): Promise<void> {
     if (performance.now() - this.#searchedAt < searchEveryMs) return
     const now = Date.now()
-    // The first search includes cancelled orders. A customer may have paid such an order just before a crash of the shop.
+    // The first search after startup includes cancelled orders: a crash may have hidden a late payment that must be refunded.
     const states = this.#hasSearched ? (['held', 'expired'] as const) : (['held', 'expired', 'cancelled'] as const)
     for (const state of states) {
       for await (const order of this.#parts.orders.inState(state, now - moneyMaxMs)) this.#found(order, now)

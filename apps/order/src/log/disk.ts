@@ -185,7 +185,7 @@ export class LogSync {
   readonly #file: DiskFile
   readonly #written: () => LogPoint
   #synced: LogPoint = { bytes: 0, index: 0 }
-  /** How far the log will be on disk once the running sync ends. */
+  /** The log position that the running fsync will make durable. */
   #goal: LogPoint = { bytes: 0, index: 0 }
   #underWay: Promise<void> | null = null
   #next: Promise<void> | null = null
@@ -214,7 +214,7 @@ export class LogSync {
     return this.#next
   }
 
-  /** Syncs everything written so far. Returns null if the sync finished synchronously, else a promise. */
+  /** Like `inThread`, but if no fsync is running and the disk is fast, syncs on the main thread and returns null. */
   soon(): Promise<void> | null {
     return this.#underWay === null ? this.#start(() => this.#file.sync()) : this.inThread()
   }

@@ -80,7 +80,7 @@ export class LogFile {
     return this.#sync.synced.bytes
   }
 
-  /** The index of the last entry that is synced in the log file itself. */
+  /** The index of the last entry that is synced in the log file. Later entries may be durable in the write-ahead file only. */
   get syncedIndex(): number {
     return this.#sync.synced.index
   }
@@ -105,7 +105,7 @@ export class LogFile {
     }
     const isForgotten = syncedBytes === null || this.lastTerm > term
     if (isForgotten && !ringHasAll) throw new RotError(`${bad}, and how much was synced is forgotten`)
-    // Overwrites the bad bytes with the restored lines. Truncating first could, after a crash, leave the file too short.
+    // Repairs the log in place from the write-ahead file. If it were truncated first, a crash could cut off synced data.
     const over = lost.subarray(0, this.#file.size - goodBytes)
     if (over.length > 0) this.#file.write(goodBytes, over)
     if (!ringHasAll) this.#file.truncate(goodBytes + lost.length)
@@ -191,7 +191,7 @@ export class LogFile {
     }
   }
 
-  /** Copies the lines just written to the write-ahead file. Returns false if it cannot: then the log file must be synced. */
+  /** Copies the log's newest lines into the write-ahead file. If that fails, returns false, and the log file must be synced. */
   #putInRing(lines: Buffer): boolean {
     const { size } = this.#file
     const start = size - lines.length

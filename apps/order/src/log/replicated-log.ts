@@ -4,7 +4,7 @@ import { ConfigError } from '@bazaar/service'
 
 /** The most log lines that are sent, written or applied at a time: about 60 KiB if the lines have the usual length. */
 export const linesTogetherMax = 400
-/** The most bytes of log lines that are sent, written or applied at a time. Only a single line may be longer. */
+/** The most bytes of log lines that are sent, written or applied at a time. A line larger than this is handled on its own. */
 export const bytesTogetherMax = 1 << 20
 
 /** Who leads the replicas, as far as this replica knows. */
@@ -15,7 +15,6 @@ export interface Leadership {
   readonly term: number
 }
 
-/** The part of a replica's status that describes its log. */
 export interface LogStatus {
   readonly role: OrderStatus['role']
   readonly lastIndex: number
@@ -24,9 +23,9 @@ export interface LogStatus {
   readonly trouble?: string
 }
 
-/** Builds the state of the shop from the committed lines of the log. */
+/** The state machine to which the committed lines of the log are applied. */
 export interface Fold {
-  /** Where the applied log ends: its last order number, its last position in the event stream, and its format version. */
+  /** The order number, event sequence number and log format version as of the last applied entry. */
   readonly end: LogEnd
   /** Applies the next committed line. Each line is passed once, in order. */
   apply(line: LineCursor): void
@@ -82,7 +81,7 @@ export interface ReplicatedLog {
   /** Joins the other replicas. Before this call no entry is committed, and no listener is called. */
   start(): Promise<void>
 
-  /** Leaves the other replicas. Resolves once all entries that this replica has acknowledged are durable. */
+  /** Disconnects from the other replicas. Resolves once all entries that this replica has acknowledged are durable. */
   stop(): Promise<void>
 
   /**
@@ -108,6 +107,6 @@ export interface ReplicatedLog {
   /** Caps a read of the entries `from` to `to` at the batch size limits. Returns the index of the last entry that fits. */
   reach(from: number, to: number): number
 
-  /** The lines of the applied entries `from` to `to`. Limit `to` with `reach` first. The next call may reuse the buffer. */
+  /** Reads a range of applied entries. Call `reach()` first to cap the range's size. The next call may reuse the buffer. */
   lines(from: number, to: number): Buffer
 }

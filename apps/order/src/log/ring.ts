@@ -3,9 +3,9 @@ import type { Disk, DiskFile } from './disk.ts'
 
 /** The size of the write-ahead file `log.ring`: enough for a fraction of a second of orders at full load. */
 export const ringBytes = 1 << 20
-/** The write-ahead file is optional, so it is created only if the free disk space is at least this many times its size. */
+/** The free disk space needed to create the optional write-ahead file, as a multiple of that file's size. */
 const roomMin = 64
-/** The chunk size for filling a new ring file with newlines. */
+/** The chunk size for filling a new write-ahead file to its full size, so that the file never has to grow later. */
 const blankBytes = 1 << 16
 
 /**

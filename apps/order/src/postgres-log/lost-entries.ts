@@ -6,7 +6,7 @@ import type { Fold } from '../log/replicated-log.ts'
 import { hasEntry } from './local-copy.ts'
 import type { Session } from './session.ts'
 
-/** After the database has lost log entries, this file records the highest order number and event position already used. */
+/** The name of the file that keeps the highest order number and event id in use when the database lost log entries. */
 const noteName = 'lost.json'
 
 /**
@@ -18,7 +18,7 @@ export class LostEntries {
   readonly #allFolders: readonly string[]
   readonly #fold: Fold
 
-  /** `allFolders` are the folders of all replicas on this machine. A new leader skips the numbers that any of them saw lost. */
+  /** `allFolders` are the data folders of all replicas on this machine. Any of these replicas may have recorded lost orders. */
   constructor(folder: string, allFolders: readonly string[], fold: Fold) {
     this.#folder = folder
     this.#allFolders = allFolders
@@ -43,17 +43,17 @@ export class LostEntries {
     return `the database no longer has the entries ${lost} to ${lastIndex}, which are now in ${path}; their order numbers are not used again`
   }
 
-  /** The entries that a new leader must append so that lost order numbers are not reused. Empty if there is nothing to skip. */
+  /** Returns log entries that move the order counter past the orders that the database has lost. Empty if none were lost. */
   async factsDue(): Promise<string[]> {
     const { end } = this.#fold
     const { lastOrder, position } = await this.#furthest(end)
     if (lastOrder === end.lastOrder && position === end.position) return []
-    // Skips extra order numbers as a safety margin, because the local copies may have missed the newest lost orders.
+    // Leaves a gap as a safety margin, because the database may have lost even newer orders that no replica had copied yet.
     const nextOrder = lastOrder === end.lastOrder ? lastOrder + 1 : numberAfterLoss(lastOrder)
     return factsAfterLoss({ ...end, position }, nextOrder).map(encodeFact)
   }
 
-  /** The highest order number and event position ever used, according to the current log and each replica's `lost.json`. */
+  /** The highest order number and event id ever issued, counting those that the database has lost. */
   async #furthest({ lastOrder, position }: LogEnd): Promise<Omit<LogEnd, 'format'>> {
     for (const folder of this.#allFolders) {
       const note = await readFile(join(folder, noteName), 'utf8')

@@ -14,7 +14,7 @@ export interface Letter {
   readonly text: string
 }
 
-/** The store's e-mails in one language. `foot` ends each e-mail with the seller's own pages, such as the terms of sale. */
+/** The storefront's e-mail templates in one language. `foot` is the footer, with texts such as the seller's terms of sale. */
 export interface LetterWords {
   confirmation(bill: Bill, foot: string): Letter
   receipt(bill: Bill, withdrawal: { name: string; at: string }, foot: string): Letter
