@@ -9,7 +9,7 @@ const rootGiB = 10
 const disk = { volumeType: 'gp3', encrypted: true }
 const anywhere = '0.0.0.0/0'
 
-/** `userData` is the script that the machine runs at its start. A new script makes AWS restart the machine, not replace it. */
+/** `userData` is the machine's boot script. Changing the script makes AWS restart the machine, but keeps its disks. */
 type MachineProps = Settings & { userData: string }
 
 /** Gives a resource a new name ("Data2") after a lost machine is replaced, so that CloudFormation creates the resource again. */
@@ -49,8 +49,8 @@ export class Machine extends Construct {
     )
     const target = { instanceId: this.instance.ref }
     this.address = new ec2.CfnEIP(this, 'Address', { domain: 'vpc', ...(props.database === null && target) })
-    // With a database, a lost machine can be replaced. A separate resource then attaches the IP address, so that rolling back
-    // a failed deployment does not try to attach the address to the lost machine.
+    // With a database, a lost machine can be replaced. Each replacement gets a new resource that attaches the IP address: if one
+    // resource were updated instead, rolling back a failed deployment would try to attach the address to the lost machine.
     if (props.database !== null)
       new ec2.CfnEIPAssociation(this, ofGeneration('Association', props), {
         ...target,
@@ -86,8 +86,8 @@ export class Machine extends Construct {
   }
 
   /**
-   * Returns the id of the newest Ubuntu 24.04 image. The CDK caches the id in cdk.context.json, because a new image would replace
-   * the machine. Without AWS credentials, the id becomes a template parameter.
+   * Returns the id of the newest Ubuntu 24.04 image, or a template parameter if there are no AWS credentials.
+   * The CDK caches the id in cdk.context.json, because a changed image id would make CloudFormation replace the machine.
    */
   #image(hasAccount: boolean): string {
     if (!hasAccount) {

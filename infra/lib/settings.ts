@@ -11,7 +11,7 @@ const port = { ...shopSettings.port, help: `public port (${httpPort})`, usual: h
 const { cache, replicas, restock, orders, rateLimit, currency, cors, stock, timeZone } = shopSettings
 /** The settings that are passed to the shop on the machine as command-line options. */
 const asOptions = { port, cache, replicas, restock }
-/** The settings passed as environment variables, because an older shop ignores unknown variables but rejects unknown options. */
+/** These settings are passed as environment variables, because the deployed commit may be too old to accept them as options. */
 const asVariables = { orders, rateLimit, currency, cors, stock, timeZone }
 const ofShop = { ...asOptions, ...asVariables }
 

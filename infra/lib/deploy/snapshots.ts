@@ -9,7 +9,7 @@ import { DeployError } from './error.ts'
 const completionMaxMs = 3_600_000
 const pollMs = 5_000
 
-/** Makes a snapshot of the volume with the orders while the shop sells, and says how to restore it. */
+/** Snapshots the data volume without stopping the shop, and prints how to restore the snapshot. */
 export async function backup(deployment: Deployment): Promise<number> {
   const { cloud, settings } = deployment
   const machine = await machineOf(deployment)

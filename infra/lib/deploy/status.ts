@@ -30,7 +30,6 @@ export async function logs(deployment: Deployment, lines: number): Promise<numbe
   const { text, isLatest } = await deployment.cloud.console(machine)
   const written = text.trimEnd()
   if (written !== '') console.log(written.split(/\r?\n/).slice(-lines).join('\n'))
-  // This message goes to standard error, because standard output may go to a file that should have only the lines of the log.
   if (!isLatest) {
     console.error(
       `bazaar: of a ${machine.type} that is ${machine.state}, EC2 shows only the minutes after its last start or stop, and those late; for the rest, run journalctl on the machine`,

@@ -82,14 +82,14 @@ export interface Sales {
   from: string
   to: string
 }
-/** A product after a change. `isOffSale` tells that the shop has stopped selling it. */
+/** A product after a change. `index` is the change's log index; `position` is the event id for resuming the stream. */
 export type StockEvent = Product & { index: number; isOffSale?: boolean; position: number }
 
 /** The fields of an order that `BazaarClient.paid` can update while it marks the order as paid. */
 export type PaidWith = Pick<OrderChange, 'lines' | 'extras' | 'data'>
 type Outcome = 'placed' | 'refund'
 
-/** How often `paid` tries to mark an order as paid. A retry is needed if somebody changes the order at the same time. */
+/** The maximum number of attempts in `paid`. An attempt can fail if somebody changes the order at the same time. */
 const paidAttemptsMax = 5
 
 type Given = string | CallOptions | undefined
@@ -144,7 +144,7 @@ export class BazaarClient {
     return this.#data<Order>('GET', `/orders/${number}`, undefined, options).catch(nullWhen('ORDER_NOT_FOUND'))
   }
 
-  /** `GET /orders/:number` for any order; null if there is none. */
+  /** `GET /orders/:number`; null if there is no such order. Unlike `getOrder`, this also suits orders of several products. */
   findOrder(number: number, options?: CallOptions): Promise<OrderDetails | null> {
     return this.#data<OrderDetails>('GET', `/orders/${number}`, undefined, options).catch(nullWhen('ORDER_NOT_FOUND'))
   }
@@ -156,7 +156,7 @@ export class BazaarClient {
     return this.#data<OrderDetails>('POST', '/orders', request, first, { key }, options)
   }
 
-  /** `PATCH /orders/:number`: changes an order. */
+  /** `PATCH /orders/:number`: pays, cancels or edits an order, or records a return. Resolves to the updated order. */
   changeOrder<Change extends OrderChange>(
     number: number,
     change: Change & FittingChange<Change>,
@@ -191,15 +191,14 @@ export class BazaarClient {
         return answerFor(order.state, order)
       } catch (error) {
         if (!isRefusal(error)) throw error
-        // The order cannot be sold, so the customer gets a refund. Cancels the order if it has expired: otherwise a duplicate
-        // payment message could sell the refunded order later, once the goods are back in stock.
+        // The shop refused the payment, so the customer gets a refund. An expired order can still be paid but a cancelled one
+        // cannot, so cancel it: a duplicate payment message must not revive the refunded order.
         const end = { state: 'cancelled', ifState: 'expired' } as const
         const state = await this.changeOrder(number, end, options, { key: randomUUID() }).then(
           () => 'cancelled' as const,
           (other: unknown) => (isRefusal(other) ? other.details.state : Promise.reject(other)),
         )
         if (state === 'placed' || state === 'cancelled') return answerFor(state)
-        // The order is neither sold nor cancelled, because somebody changed it at the same time. The loop tries again.
         if (attempt === paidAttemptsMax) throw error
       }
     }
@@ -210,7 +209,7 @@ export class BazaarClient {
     return this.#body('/orders', query, token, options)
   }
 
-  /** `PUT /products/:name`: makes or changes a product. */
+  /** `PUT /products/:name`: creates or updates a product. A number as `product` is short for `{ price }`. */
   putProduct(
     name: string,
     product: number | ProductRequest,

@@ -14,7 +14,7 @@ interface Pending<Result> {
   resolve: (result: Result) => void
   reject: (error: Error) => void
   timer: NodeJS.Timeout
-  /** The connection's response count when this call was sent. If the count is unchanged at the timeout, the server hangs. */
+  /** How many responses had arrived when this call was sent. If no more arrive before the timeout, the server counts as hung. */
   heard: number
 }
 
@@ -37,8 +37,8 @@ export class CallChannel<Asked, Result> {
   /**
    * Sends a call and returns its result.
    *
-   * @throws BazaarError the error that the process answered; ConnectionError if there was no answer within `timeoutMs`. If no
-   * other call got an answer in this time either, all calls under way fail.
+   * @throws BazaarError if the server answers with an error; ConnectionError after `timeoutMs`. If the connection was silent all
+   * that time, it counts as dead and all pending calls fail.
    */
   call(asked: Asked, timeoutMs: number = requestTimeoutMs): Promise<Result> {
     return new Promise((resolve, reject) => {

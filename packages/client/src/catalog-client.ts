@@ -50,7 +50,7 @@ export class CatalogClient {
   }
 
   /**
-   * `GET /changes`: streams product changes, after a first item that only has the log index at which the stream starts.
+   * `GET /changes`: streams product changes. The first item holds only the log index at which the stream starts.
    * Throws if the catalog sends nothing, not even a heartbeat, for `idleMs`.
    */
   async *changes(options?: { idleMs?: number; signal?: AbortSignal }): AsyncGenerator<readonly Change[]> {
@@ -58,7 +58,7 @@ export class CatalogClient {
   }
 
   /**
-   * `GET /list-changes`: what the owner's product file (`--products`) has changed since the catalog started.
+   * `GET /list-changes`: how the shop's products changed when the catalog applied the product file (`--products`).
    *
    * @throws BazaarError `NO_QUORUM` until these changes are made, `ROUTE_NOT_FOUND` if the shop has no such file
    */

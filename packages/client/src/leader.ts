@@ -2,13 +2,13 @@ import { BazaarError, type Clock, elsewhere, expectFailure, type OrderStatus, pa
 
 /** How long a replica may take to say whether it is the leader. It is short, because orders wait meanwhile. */
 export const roleTimeoutMs = 100
-/** How long one search for the leader lasts at most. A caller that can wait longer then begins another search. */
+/** The time limit of one search for the leader. After that, a caller with time left searches again. */
 const searchMs = 100
 /** The pauses between polls for the leader. They are short at first, because an election takes only about 150 ms. */
 const rolePolls = { firstMs: 5, maxMs: 100, share: 1 / 20 }
-/** How long a replica may take to report its status. After that, the search for the leader goes on without it. */
+/** The timeout for a replica's status. The search for the leader skips a replica that is slower. */
 const statusTimeoutMs = 250
-/** The pauses between polls while waiting for a leader. They grow, because the wait can be long. */
+/** The pauses between polls while waiting for a leader. Each pause is `share` of the time waited so far, within the bounds. */
 const roundPauses = { firstMs: 10, maxMs: 200, share: 1 / 20 }
 
 type Peers<Status> = ReadonlyMap<string, { status(options: { timeoutMs: number }): Promise<Status> }>
@@ -34,7 +34,7 @@ export class KnownLeader {
     this.#lostAt = clock.now()
   }
 
-  /** The leader's name. Waits for a leader until the clock shows `deadline`. Null if none is found or another machine leads. */
+  /** The leader's name; null if none is found by `deadline`. Also null while this machine is a standby (see `isElsewhere`). */
   async find(deadline: number): Promise<string | null> {
     while (this.name === null && this.#clock.now() < deadline && this.cutOff === null) {
       this.#search ??= this.#searchOnce().finally(() => {
@@ -68,7 +68,7 @@ export class KnownLeader {
     while (!over.aborted && this.#clock.now() < deadline) {
       const askedAt = this.#clock.now()
       if (await this.#leads(name)) {
-        // Accepts the answer even if the search has timed out meanwhile, because on a busy machine every answer may be late.
+        // Accepts even a slow answer, unless the question was sent before the last leader failed: that answer may be stale.
         if (askedAt >= this.#lostAt) this.name ??= name
         this.isElsewhere = false
         return

@@ -4,7 +4,7 @@ import { type Backoff, BazaarError, ConnectionError, linesOf, pauseAfter } from 
 import { type Answer, Requester, requestTimeoutMs } from './request.ts'
 import { type ClientOptions, type EventsOptions, optionsOf, type RequestOptions } from './request-options.ts'
 
-/** The timeout of one attempt. If the server process has died, another process may answer the retry. */
+/** The timeout of one attempt. It is short, so that there is still time to retry if a server process hangs. */
 const attemptMaxMs = 3_000
 const pauses: Backoff = { firstMs: 50, maxMs: 1_000 }
 

@@ -27,7 +27,6 @@ export interface EventsOptions extends Pick<CallOptions, 'token' | 'headers'> {
   signal?: AbortSignal | undefined
 }
 
-/** Merges a call's arguments into one options object. A string is a token. Header names are lower-cased to avoid duplicates. */
 export function optionsOf(...given: readonly (string | CallOptions | undefined)[]): RequestOptions {
   const options: Record<string, unknown> = {}
   const headers: Record<string, string> = {}

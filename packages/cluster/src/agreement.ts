@@ -8,7 +8,7 @@ import { refuseStart } from './errors.ts'
 import type { Machines } from './machines.ts'
 import type { ClusterSettings } from './topology.ts'
 
-/** A log is identified by the hash of this many bytes at its end. These contain random keys, so they differ between shops. */
+/** How many bytes at the end of a log are hashed for `origin`. They hold random idempotency keys, so no two shops match. */
 const logEndBytes = 4096
 
 /** The handshake message between two machines of a shop. `run` is a random id that changes each time the sender starts. */
@@ -18,7 +18,7 @@ export interface Greeting {
   /** The options of `up` that must be the same on all machines. */
   options: Record<string, string>
   tokenDigest: string
-  /** The fingerprint of the log that the shop had before it moved to several machines; `new` if it had none, null if unknown. */
+  /** Detects data of another shop. A hash of the log if the shop began on one machine, else `new`; null if not known yet. */
   origin: string | null
 }
 
@@ -62,8 +62,8 @@ export function agreementOf(data: string, machines: Machines, settings: ClusterS
     },
     /** How the other machine's setup differs, such as "has --currency EUR, but this machine has USD"; null if it matches. */
     async differenceTo(other: Greeting): Promise<string | null> {
-      // Skips a machine that has already passed this check and has not restarted since. Otherwise, after the owner's token is
-      // renewed on one machine, the next reconnect would be refused.
+      // The check below compares the machines' admin tokens. Skip it for a machine that has passed it and not restarted since, so
+      // that the two can still reconnect after the token is renewed on only one of them.
       if (agreed.get(other.machine) === other.run) return null
       const { options, tokenDigest, origin } = await greeting()
       if (origin !== null && (other.origin ?? origin) !== origin) return 'has the orders of another shop in its data folder'

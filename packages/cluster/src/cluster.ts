@@ -49,9 +49,8 @@ export interface Cluster extends LocalControl {
 }
 
 /**
- * Starts all processes of a shop. Resolves when the shop takes orders, or is on standby (see `standby` in the result).
- *
- * Throws a ClusterError if the start fails. No process is left running then.
+ * Starts all processes of a shop. Resolves when the shop takes orders, or when it is up but must wait for another machine
+ * (`standby` in the result). If the start fails, stops every process and throws a ClusterError.
  */
 export async function startCluster(options: ClusterOptions): Promise<Cluster> {
   const data = await prepareDataFolder(options.data)
@@ -131,7 +130,7 @@ async function untilOpen(
     if (dying !== undefined) throw new ClusterError('NOT_READY', `${dying.name} keeps dying: ${reasonOf(dying)}`)
     if (processes.at(-1)?.state === 'up') told = await readiness()
     if (processes.some(({ state }) => state !== 'up')) startingAtMs = performance.now()
-    // With several machines, reports standby instead of failing: the other machines may start later and need this one.
+    // If a shop on several machines is not ready in time, keep running: the other machines may start later and need this one.
     const waits = options.machine && told.state === 'not ready' && performance.now() - startingAtMs > machinesWaitMs
     if (waits) told = { state: 'standing by', message: told.message ?? 'the front-end does not answer' }
     return told.state !== 'not ready' || isOver(processes)
@@ -149,7 +148,7 @@ async function untilOpen(
 function adviceFor({ data, processes }: SupervisorStatus): string | null {
   const replicas = processes.filter(({ name }) => serviceOf(name) === 'order')
   const learners = replicas.filter(({ role }) => role === 'learner')
-  // A new shop needs no recovery advice: all its replicas start as non-voting learners with empty logs.
+  // Many learners normally mean lost data, but in a new shop all replicas start as learners, with empty logs.
   const isNew = replicas.every(({ lastIndex }) => (lastIndex ?? 0) === 0)
   if (isNew || learners.length <= replicas.length / 2) return null
   return `too few have a vote to elect a leader; to open the shop with what is left: ${commandFor(data, 'recover')}`

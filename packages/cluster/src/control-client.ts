@@ -26,13 +26,13 @@ export function connectCluster(path: string): Control {
     // Old releases do not report the supervisor's pid, so it is read from /proc as the parent of one of the shop's processes.
     return { ...told, pid: told.pid ?? Number(statOf(told.processes.find(({ pid }) => pid !== null)?.pid ?? null)[2]) }
   }
-  /** Keeps waiting for a starting process after the supervisor's 10 s timeout, because reading a long log can take longer. */
+  /** Keeps waiting after the supervisor's 10 s start timeout, because a replica may need longer to replay a large log. */
   const waitLonger = async (error: Error): Promise<string> => {
     const [, name] = /^(\S+) is starting \d+ ms after its start$/.exec(error.message) ?? []
     if (name === undefined) throw error
     const look = async () => (await status()).processes.find(process => process.name === name)
     const first = await look()
-    // The CPU time of a process on another machine is unknown here, so such a process is assumed to be busy, not hung.
+    // A process counts as hung if its CPU time stops growing. For a remote process, elapsed time stands in for CPU time.
     const beganAtMs = performance.now()
     const workOf = first?.machine === (await status()).machine ? undefined : () => performance.now() - beganAtMs
     const isOver = startPatience(readyTimeoutOf(data, replicaFolders(data)), idleMsMax, workOf)

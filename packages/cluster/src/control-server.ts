@@ -10,7 +10,7 @@ const codeOf: Record<string, number> = { UNKNOWN_PROCESS: 404, WRONG_STATE: 409,
 
 /**
  * Opens the supervisor's HTTP API on a unix socket. Throws `ALREADY_RUNNING` if another supervisor has the socket.
- * The routes are `GET /status`, `POST /processes/NAME/ACTION` (`kill?hold` kills without a restart) and `GET /turn`.
+ * Routes: `GET /status`, `POST /processes/NAME/ACTION` (`kill?hold` kills without a restart), `GET /turn` (takes a lock).
  */
 export async function openControl(data: string, socket = controlSocket) {
   let control: Control | null = null

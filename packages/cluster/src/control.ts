@@ -53,7 +53,6 @@ export function controlBy(status: Control['status'], act: Act): Control {
   }
 }
 
-/** The processes of one machine, or of all machines of a shop. `act` needs a real process name, not the alias `leader`. */
 export interface ProcessGroup {
   status(): Promise<Pick<SupervisorStatus, 'processes' | 'machine' | 'machines'>>
   act: Act
@@ -97,7 +96,6 @@ function processesOf(data: string, supervisor: Supervisor): ProcessGroup {
   }
 }
 
-/** Resumes a paused process. If the user has named the wrong process, the error says which one is paused. */
 function resume(process: ManagedProcess, all: readonly ManagedProcess[]): void {
   const paused = all.filter(({ state }) => state === 'paused').map(({ name }) => name)
   if (process.state === 'up' && paused.length > 0) {

@@ -17,7 +17,6 @@ import { ClusterError } from './errors.ts'
 export const controlSocket = 'supervisor'
 /** In a shop on several machines, the socket that controls only the processes of the machine with this number. */
 export const controlSocketOf = (machine: number): string => `${controlSocket}-${machine}`
-/** The path of the file that says which of a shop's machines the data folder belongs to. */
 export const machineFile = (data: string): string => join(data, 'machine.json')
 
 const replicaFolder = /^order-[1-9]$/
@@ -48,8 +47,8 @@ async function makeFolder(path: string): Promise<void> {
 }
 
 /**
- * How many replicas the shop in this data folder has; null for a new folder. The number must never change, because a majority
- * of the new set of replicas might not include any replica that has a confirmed order.
+ * How many replicas the shop in this data folder has; null for a new folder. Changing the number could lose confirmed orders,
+ * because replicas that lack those orders could then form a majority.
  */
 export function replicasOf(data: string): number | null {
   if (existsSync(machineFile(data))) return notedReplicasOf(data)
@@ -140,7 +139,7 @@ function readableToken(path: string): string {
     const descriptor = openSync(path, constants.O_RDONLY | constants.O_NOFOLLOW | constants.O_NONBLOCK)
     try {
       const { uid, gid } = statSync(dirname(path))
-      // The services run as the folder's owner. A file that root has made must go to this owner, so that they can read it.
+      // Root may have created the token file. Chown it to the folder's owner, because the shop's services run as that user.
       if (process.getuid?.() === 0) fchownSync(descriptor, uid, gid)
       const token = readFileSync(descriptor, 'utf8').trim()
       if (/^[\x21-\x7e]*$/.test(token)) return token

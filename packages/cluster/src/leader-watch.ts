@@ -3,9 +3,9 @@ import type { Control } from './control.ts'
 import type { Notice } from './managed-process.ts'
 import type { Supervisor } from './supervisor.ts'
 
-/** How often to check for a new leader. The result is only shown to people, so half a second is fast enough. */
+/** The interval between checks for a new leader. The result is used only for display, so half a second is fast enough. */
 const watchIntervalMs = 500
-/** How many quick polls for the leader follow when a process starts, dies or is paused, since an election is likely then. */
+/** The number of fast polls after a process starts, dies or is paused, because an election is likely then. */
 const attentiveIntervals = 20
 /** While all processes are stable, only every tenth timer tick polls for the leader, because polls wake idle processes. */
 const quietIntervals = 10

@@ -11,16 +11,16 @@ import type { Notice } from './managed-process.ts'
 
 /** TLS with a pre-shared key instead of certificates. Pre-shared keys work only with SHA-256 ciphers. */
 const tls = { minVersion: 'TLSv1.3', ciphers: 'TLS_AES_128_GCM_SHA256' } as const
-/** The interval between pings. It is short, because an election can begin only once a machine counts as lost. */
+/** The interval between pings. Missed pings reveal a dead leader, so a short interval makes failover fast. */
 const pingMs = 100
-/** Another machine is considered down after this many missed pings. A timeout would misfire if this process were paused. */
+/** Missed pings until a machine counts as down. Counting pings, not elapsed time, avoids false alarms if this process stalls. */
 const unansweredMax = 5
 /** The timeout for opening a connection between machines, and for the next ping on an incoming connection. */
 const silenceMaxMs = 1500
 const redialMs = 200
 /** How many incoming connections may be in the TLS handshake at once. Beyond that, the oldest one is closed. */
 const strangersMax = 64
-/** How many connections may be forwarded to one socket of another machine. HTTP/2 buffers at most 64 KiB for each. */
+/** The limit on connections forwarded to one remote socket. HTTP/2 buffers up to 64 KiB per connection, so 8 MiB in all. */
 const connectionsMax = 128
 
 /** The names of a machine's unix sockets that other machines may reach: two of its replica, and one of its supervisor. */
@@ -137,7 +137,7 @@ export class MachineLinks {
     }
   }
 
-  /** Does the handshake with a machine, then forwards connections to it while it answers. Returns why the link is down. */
+  /** Runs the link to a machine: handshakes, then proxies its unix sockets. Resolves with the reason when the link breaks. */
   async #call(machine: ListedMachine, session: ClientHttp2Session): Promise<string> {
     const { data, agreement } = this.#parts
     const signal = AbortSignal.timeout(silenceMaxMs)
@@ -163,7 +163,7 @@ export class MachineLinks {
     } finally {
       this.#runs.delete(machine.name)
       for (const server of servers) server.close()
-      // Closes the lost machine's incoming connection too, so that an election starts at once if the leader ran there.
+      // Close the lost machine's incoming connection too: replicas start an election as soon as their leader disconnects.
       this.#callers.get(machine.name)?.destroy()
     }
   }

@@ -161,7 +161,7 @@ export class ManagedProcess {
         detached: true,
       })
       this.#child = child
-      // If too many files are open, `spawn` returns a child without streams, which emits `close` with the error number.
+      // Hence the `?.` below: if too many files are open, `spawn` returns a child without stdin, stdout and stderr.
       child.stdin?.on('error', () => {})
       child.stdout?.on('data', (chunk: Buffer) => log.write(chunk))
       child.stderr?.on('data', (chunk: Buffer) => log.write(chunk))

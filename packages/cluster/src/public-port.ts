@@ -71,7 +71,7 @@ interface TcpHandle {
   close(): void
 }
 
-/** Binds a port without listening. Node 20 and 22 offer this only through an internal API, which is frozen in these versions. */
+/** Binds a port without listening. Node 20 and 22 need an internal API for this, which will not change in those versions. */
 function bindOnOldNode(host: string, port: number): Bound {
   const { binding } = process as unknown as {
     binding(name: 'tcp_wrap'): { TCP: new (type: number) => TcpHandle; constants: { SERVER: number } }

@@ -4,10 +4,10 @@ export function shellWord(text: string): string {
 }
 
 const called = process.env.BAZAAR_CALLED ?? 'bazaar'
-/** The command that started this program, for messages. In an npm project, a shell finds `bazaar` only through npx. */
+/** What users should type to run this program, for hints in messages. In an npm project, that takes `npx`. */
 export const bazaar = /node_modules\/\.bin\/bazaar$/.test(called) ? 'npx --no -- bazaar' : shellWord(called)
 
-/** A command about the shop in this data folder, such as `bazaar up --data ./data`, for people to copy. */
+/** Builds a command line with `--data` for the user to copy, such as `bazaar up --data ./data`. */
 export function commandFor(data: string, words: string): string {
   return `${bazaar} ${words} --data ${shellWord(data)}`
 }

@@ -9,15 +9,15 @@ const recoveryMsPerMiB = 200
 /** How many times longer than usual a start may take on a slow machine. */
 const slownessMax = 10
 
-/** How long the shop of a data folder may take to open after its processes have started, in ms. */
+/** How long the shop may take to become ready, in ms. Grows with the size of the log that the replicas must replay. */
 export function readyTimeoutOf(data: string, names: readonly string[]): number {
   const sizes = names.map(name => statSync(logFileOf(data, name), { throwIfNoEntry: false })?.size ?? 0)
   return readyTimeoutMs + Math.ceil(Math.max(0, ...sizes) / 2 ** 20) * recoveryMsPerMiB
 }
 
 /**
- * Returns a function that says whether the startup has timed out. While the processes load, that is after `idleMs` without any
- * CPU use, or twice `timeoutMs` of CPU time. Once all are up, they get another `timeoutMs`, or more on a slow machine.
+ * Returns a function that says whether the startup has timed out. Loading processes time out if they use no CPU for `idleMs`, or
+ * too much CPU in total. Once all are up, the shop has `timeoutMs` to become ready, or longer on a slow machine.
  */
 export function startPatience(timeoutMs: number, idleMs: number, processorMsOf = processorTimeOf) {
   const startedAtMs = performance.now()

@@ -14,7 +14,7 @@ export interface ProcessStatus {
   state: ProcessState
   /** Null for catalogs and front-ends. Only order replicas have a role, a leader, a term, a last index and a commit index. */
   role: OrderStatus['role'] | null
-  /** The name of the leader that the replica follows; `elsewhere` if another machine with the same database leads. */
+  /** The name of the replica's leader, or the string 'elsewhere' if the leader is on another machine with the same database. */
   leader: string | null
   term: number | null
   lastIndex: number | null
@@ -90,7 +90,7 @@ export async function isWell(target: string, path: string, timeoutMs: number): P
   return answer?.status === 200
 }
 
-/** Whether a shop sells. If it does not, `message` says why; null if the reason is unknown. */
+/** Whether the shop can take orders, and if not, why. 'standing by' means that it waits for another machine. */
 export interface Readiness {
   state: 'ready' | 'standing by' | 'not ready'
   message: string | null

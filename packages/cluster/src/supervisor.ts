@@ -71,7 +71,7 @@ function runnerOf(node: string): readonly [string, ...string[]] {
  * left out, too. With `--inspect` in it, all processes would open the same port for the debugger.
  */
 function inheritedEnv(): NodeJS.ProcessEnv {
-  // `BAZAAR_STRIPE_URL` stays: with it, tests send the front-end to a server of their own instead of Stripe, the payment service.
+  // Child processes do inherit `BAZAAR_STRIPE_URL`, so that tests can point the front-end at a fake Stripe server.
   const isOurs = (name: string) =>
     (name.startsWith('BAZAAR_') && name !== 'BAZAAR_STRIPE_URL') || name === 'ADMIN_TOKEN' || name === 'NODE_OPTIONS'
   return Object.fromEntries(Object.entries(process.env).filter(([name]) => !isOurs(name)))

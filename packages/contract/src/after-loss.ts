@@ -1,9 +1,9 @@
 import { ownZone } from './days.ts'
 import { type Fact, formatFact } from './log-entry.ts'
 
-/** How many order numbers are skipped at least when the end of the log is lost, as after a restore from a backup. */
+/** The minimum number of order numbers to skip after a restore, because orders lost since the backup may have used them. */
 const gapMin = 1000
-/** After a data loss, the next order number is a multiple of this plus 1, such as 1101, so that people notice the gap. */
+/** After a data loss, the order number is rounded up to a multiple of this, so that people notice the gap: 1101, 1102, … */
 const gapUnit = 100
 /** After a data loss, event ids jump to the next multiple of this, far above any id that a client has seen. */
 const positionsUnit = 1e9

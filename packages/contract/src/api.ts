@@ -1,11 +1,11 @@
 import Type, { type Static, type TProperties, type TSchema } from 'typebox'
 import { nameLengthMax, namePattern, priceMax, quantityMax } from './limits.ts'
 
-/** The longest idempotency key. Each key is stored in the log for ever. */
+/** The maximum length of an idempotency key. Keys are limited because the log stores them for ever. */
 export const keyLengthMax = 255
-/** The largest usual request body. An order fits even if all its characters are escaped. */
+/** The default size limit for request bodies. An order fits even if all its characters are escaped. */
 export const bodyBytesMax = 16 * 1024
-/** How many lines (products) an order may have, and how many orders one page of a list may have. */
+/** The maximum number of lines (products) in one order. */
 export const linesMax = 100
 export const ordersPerPageMax = 1000
 export const holdSecondsMax = 30 * 24 * 60 * 60
@@ -29,16 +29,16 @@ export const Price = Type.Number({ minimum: 0, maximum: priceMax })
 /** Whether the customer buys units from the shop, or gives units back (`sell`). */
 export const Side = Type.Union([Type.Literal('buy'), Type.Literal('sell')])
 
-/** A product as clients see it. `quantity` is how many units are for sale. `title` is the display name, if not `name`. */
+/** A product as clients see it. `quantity` is the stock for sale. `title` is set only if the display name differs from `name`. */
 export const Product = strictObject({
   name: Name,
   title: Type.Optional(Name),
   price: Price,
   quantity: Type.Integer({ minimum: 0 }),
   perCustomer: Type.Optional(Quantity),
-  /** `quantity` plus the units that are reserved, or sold but not packed yet. Only for requests with a token. */
+  /** `quantity` plus the units that are reserved, or sold but not packed yet. Sent only to authenticated clients. */
   onShelf: Type.Optional(Type.Integer({ minimum: 0 })),
-  /** The article number; missing if it equals the name. Only for requests with a token. */
+  /** The article number; missing if it equals the name. Sent only to authenticated clients. */
   sku: Type.Optional(Name),
 })
 export type Product = Static<typeof Product>
@@ -76,7 +76,7 @@ export const Extra = strictObject({
 })
 export type Extra = Static<typeof Extra>
 const Extras = Type.Array(Extra, { maxItems: extrasMax })
-/** Whether a paid order is packed. `false` puts it on the list of orders to pack. Missing if the shop does not use this list. */
+/** Whether an order is packed for shipping. Paid orders with `false` appear on the list of orders to pack. */
 const Packed = Type.Boolean()
 
 /** Optional fields that the owner attaches to an order. They can never be erased from the log, so avoid personal data. */
@@ -132,7 +132,7 @@ const ChangedLine = strictObject({
 export const OrderChange = strictObject({
   state: Type.Optional(Type.Union([Type.Literal('placed'), Type.Literal('cancelled')])),
   hold: Type.Optional(Hold),
-  /** For each product: the total of units `returned`, or the new `quantity` if the order is not paid yet. */
+  /** In an unpaid order, sets each product's new `quantity`. In a paid order, sets how many units were `returned` in total. */
   lines: Type.Optional(Type.Array(ChangedLine, { minItems: 1, maxItems: linesMax })),
   /** False if returned units should not go back into the stock. */
   restock: Type.Optional(Type.Boolean()),
@@ -141,12 +141,12 @@ export const OrderChange = strictObject({
   refunded: Type.Optional(Price),
   packed: Type.Optional(Packed),
   data: Type.Optional(DataChange),
-  /** The change is refused unless the order has this state, or already is as requested. */
+  /** A precondition: the change is refused if the order is in another state, unless the change has already been applied. */
   ifState: Type.Optional(OrderState),
 })
 export type OrderChange = Static<typeof OrderChange>
 
-/** An order change that requires the field `Name`, allows the fields `With` and `ifState`, and forbids all others. */
+/** One valid combination of fields. `Asking<'lines', 'extras'>` requires `lines`, and allows only `extras` and `ifState` too. */
 type Asking<Name extends keyof OrderChange, With extends keyof OrderChange = never> = Required<Pick<OrderChange, Name>> &
   Pick<OrderChange, With | 'ifState'> & { [Other in Exclude<keyof OrderChange, Name | With | 'ifState'>]?: never }
 type Fitting =
@@ -158,7 +158,7 @@ type Fitting =
   | Asking<'refunded'>
   | Asking<'packed'>
   | Asking<'data'>
-/** Makes the compiler reject fields that cannot be combined in one order change. A plain `OrderChange` is checked at run time. */
+/** Rejects invalid combinations such as `{ hold, packed }` at compile time. A value typed just `OrderChange` always passes. */
 export type FittingChange<Change> = OrderChange extends Change ? unknown : Fitting
 
 /** An order of one product, as it was placed. `price` is the price of one unit at that time. */
@@ -171,7 +171,7 @@ export const Order = strictObject({
 })
 export type Order = Static<typeof Order>
 
-/** One product of an order, with today's `title` and the `price` of one unit when it was ordered. `returned` units came back. */
+/** One product in an order: its current title, its unit price at order time, and how many units the customer has `returned`. */
 export const OrderLine = strictObject({
   name: Name,
   title: Type.Optional(Name),
@@ -200,7 +200,7 @@ export const OrderDetails = Type.Object({
   lines: Type.Array(OrderLine),
   extras: Type.Optional(Extras),
   total: Type.Number({ minimum: 0 }),
-  /** The price of the returned units. `refunded` is how much money has actually been paid back. */
+  /** The money owed to the customer for returned units. The next field, `refunded`, is the money actually paid back. */
   refund: Type.Number({ minimum: 0 }),
   refunded: Type.Optional(Type.Number({ minimum: 0 })),
   packed: Type.Optional(Packed),

@@ -11,7 +11,7 @@ export function keyOf(by: string | undefined, key: string): string {
   return by === undefined ? key : `@${by} ${key}`
 }
 
-/** Splits a stored idempotency key into token name (`by`) and client's key. `by` is missing for the owner and without a token. */
+/** Reverses `keyOf`. `by` is the name of the caller's token; it is missing for the shop's owner and for anonymous callers. */
 export function callerOf(stored: string): { by?: string; key: string } {
   const [, by, key] = (stored.startsWith('@') && named.exec(stored)) || []
   return by === undefined || key === undefined ? { key: stored } : { by, key }

@@ -3,7 +3,7 @@ import { chmodSync, linkSync, renameSync, rmSync } from 'node:fs'
 import { connect, type Server } from 'node:net'
 import { dirname, join, relative } from 'node:path'
 
-/** How many times to try to listen on a unix socket. An attempt can fail on a dead process's leftover socket file. */
+/** The maximum number of attempts to listen on a unix socket. Between attempts, a dead process's socket file is removed. */
 const claimAttemptsMax = 5
 
 let cleared = 0
@@ -20,7 +20,7 @@ export async function claimSocket(server: Server, path: string): Promise<boolean
   return false
 }
 
-/** Removes the socket of a dead process. Returns false if a process listens there, even if it began only a moment ago. */
+/** Removes a dead process's socket; false if it is in use. Checks again after moving it aside, in case a server just took it. */
 export async function clearSocket(path: string): Promise<boolean> {
   if (await isServed(path)) return false
   cleared += 1

@@ -5,7 +5,7 @@ import { JSONFileSync } from 'lowdb/node'
 import { newToken } from './token-file.ts'
 
 export interface ClassNotes {
-  /** In a classroom demo, the key that signs the login passes and order receipts that are stored on the pupils' phones. */
+  /** In a classroom demo, the key that signs the pupils' login tokens and order receipts. */
   secret: string
   customers: number
 }
@@ -55,14 +55,14 @@ export interface ClassFault {
   id: number
   name: string
   how: 'killed' | 'paused'
-  /** Who killed or paused the replica: a customer's number, `wall` for the teacher, or null for somebody outside the class. */
+  /** Who caused the fault: a pupil's number, 'wall' for the teacher's wall display, or null for somebody outside the class. */
   by: number | 'wall' | null
   wasLeader: boolean
   leader: string | null
   /** The longest response time that a pupil's phone has seen since a replica was killed or paused; null before any request. */
   waitMs: number | null
-  /** How many orders the pupils' phones have looked up since a replica was killed or paused, to check that none is lost. */
+  /** How many orders the pupils' phones have re-checked since the fault, to show that none was lost. */
   checked: number
-  /** Whether all replicas run again. */
+  /** True once the fault has ended: all replicas are back up, and one of them leads. */
   isOver: boolean
 }

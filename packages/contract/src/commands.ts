@@ -34,9 +34,12 @@ const Key = Type.String({
 /** The header `If-Match`: one or more versions of an order (`versionOf`), or `*`. */
 const Versions = Type.String({ pattern: '^[\\x20-\\x7e]{1,1000}$', description: 'versions of an order' })
 
-/** The most changes in one page of a product's history, so that a single request cannot block the leader for long. */
+/** Limits the page size of a product's history, so that a single request cannot block the leader for long. */
 export const changesPerPageMax = 1000
-/** A pagination cursor, `INDEX-VALUE`: a log index, and the stock (product history) or time (sales) before that log entry. */
+/**
+ * A pagination cursor, `INDEX-VALUE`. INDEX is the log index at which the next page continues. VALUE is the stock at that point
+ * in a product's history, or a timestamp in a sales report.
+ */
 const PageCursor = Type.String({
   pattern: '^[1-9][0-9]{0,15}-[0-9]{1,15}$',
   description: 'the next of the page before',
@@ -46,7 +49,7 @@ const OrderNumber = Type.Integer({ minimum: 1, maximum: Number.MAX_SAFE_INTEGER 
 
 /** A write request to the leader. A retry with the same `key` returns the same result and has no effect. */
 export const Command = Type.Union([
-  /** Orders one product. If `price` is given, it must be the current price. */
+  /** Buys or sells units of one product. If `price` is given, it must be the current price. */
   strictObject({ type: Side, key: Key, name: Name, quantity: Quantity, price: Type.Optional(Price) }),
   strictObject({ type: Type.Literal('order'), key: Key, ...BasketRequest.properties }),
   strictObject({
@@ -56,7 +59,7 @@ export const Command = Type.Union([
     change: OrderChange,
     ifMatch: Type.Optional(Versions),
   }),
-  /** Creates a product or changes its price. With `quantity` (the initial stock), leaves an existing product alone. */
+  /** Without `quantity`, creates a product or changes its price. With `quantity` (the initial stock), only creates. */
   strictObject({
     type: Type.Literal('product'),
     key: Key,
@@ -67,7 +70,7 @@ export const Command = Type.Union([
   }),
   /** Creates or updates a product. An existing product keeps its stock. */
   strictObject({ type: Type.Literal('put'), key: Key, ...NamedProductRequest.properties }),
-  /** Adds `quantity` units to the stock, or removes units if negative. 0 is allowed only for a stocktake (`counted`). */
+  /** Adds `quantity` units to the stock, or removes units if negative. 0 records a stocktake that found no difference. */
   strictObject({
     type: Type.Literal('stock'),
     key: Key,
@@ -80,21 +83,21 @@ export const Command = Type.Union([
   /** Sets a product's stock to `quantity`, but only if the product is sold out. */
   strictObject({ type: Type.Literal('restock'), key: Key, name: Name, quantity: Quantity }),
   strictObject({ type: Type.Literal('clock'), key: Key, timeZone: Type.String() }),
-  /** Confirms that the leader's clock is right. `today` must match the date on that clock. */
+  /** The owner confirms today's date after the clock ran ahead. Timestamps that lie in the future are then moved back. */
   strictObject({ type: Type.Literal('clock'), key: Key, today: Type.String() }),
   /** Records that all of the shop's initial products have been created. */
   strictObject({ type: Type.Literal('seeded'), key: Key }),
 ])
 export type Command = Static<typeof Command>
 
-/** The result of a command. `index` is the log index from which reads show the effect of the command. */
+/** The result of a command. A read at log index `index` or later sees the command's effect. */
 export type CommandResult = Accepted | { error: ErrorBody['error'] }
 export type Accepted = {
   index: number
   order?: PlainOrder
   /** After an order of one product: the product's remaining stock. Missing if the command was a retry. */
   stock?: number
-  /** The order, after a command that placed an order of several products or changed an order. */
+  /** The order's new state. Set if the command changed an order, or placed an order of several products. */
   record?: LoggedOrder
   /** The products whose stock the order has changed. */
   products?: readonly Product[]
@@ -104,13 +107,13 @@ export type Accepted = {
   error?: undefined
 }
 
-/** An order of one product that was never changed. `at` is when it was placed, in ms since 1970; missing if the log lacks it. */
+/** A single-product order, unchanged since it was placed. `at` is that time in ms since 1970, if the log has it. */
 export interface PlainOrder extends Order {
   at?: number
   title?: string
 }
 
-/** A read-only query about orders, products or sales. Only the leader answers, except for `titlesOf`, which any replica can. */
+/** A read-only query about orders, products or sales. Needs the leader, but any replica can look up titles (`titlesOf`). */
 export const OrderQuestion = Type.Union([
   strictObject({ number: OrderNumber, withKey: Type.Boolean() }),
   strictObject({ key: Key }),
@@ -160,11 +163,11 @@ export interface OrderMoment {
   /** The name of the token that was used; missing for the owner's token. */
   by?: string
   hold?: number
-  /** The change that a client requested. Missing if the entry creates the order, or records that its reservation expired. */
+  /** The change that a client requested. Missing in the entries for a new order and for an expired reservation. */
   change?: OrderChange
 }
 
-/** The answer type for each kind of query, keyed by a field that only this kind of query has. */
+/** The answer type for each kind of query. For example, a query with the field `historyOf` returns `OrderMoment[]`. */
 interface Answers {
   number: PlainOrder | LoggedOrder | null
   key: LoggedOrder | null

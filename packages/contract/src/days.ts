@@ -4,12 +4,12 @@ const momentPattern = /^\d{4}-\d\d-\d\dT\d\d:\d\d(:\d\d(\.\d{1,3})?)?(Z|[+-]\d\d
 const formats = new Map<string, Intl.DateTimeFormat>()
 let known: string | undefined
 
-/** A shop's time zone: an IANA name or, if it was changed at the time `since` (in ms), the new and the old zone. */
+/** A shop's time zone, as an IANA name. After a change it is an object: `name` applies from `since` (ms), `before` until then. */
 export type Zone = string | { readonly name: string; readonly since: number; readonly before: Zone }
 
 export const zoneName = (zone: Zone): string => (typeof zone === 'string' ? zone : zone.name)
 
-/** The time zone in which to show a time. If a change of zone would turn the date back, the old zone is used a while longer. */
+/** The zone in which to show a time. After the shop switches zones, the old one applies until the new one reaches its date. */
 function zoneAt(ms: number, zone: Zone): string {
   if (typeof zone === 'string') return zone
   return ms >= zone.since && dayOf(ms, zone.name) === dayOf(ms, zone) ? zone.name : zoneAt(ms, zone.before)
@@ -45,7 +45,7 @@ export function zoneNamed(typed: string): string | undefined {
   }
 }
 
-/** The day to which a time belongs, such as `2026-12-24`. A later time never has an earlier day, even if the zone has changed. */
+/** The date of a timestamp, such as `2026-12-24`. Dates never go backwards when the shop changes its time zone. */
 export function dayOf(ms: number, zone: Zone): string {
   if (typeof zone !== 'string') {
     if (ms < zone.since) return dayOf(ms, zone.before)

@@ -6,9 +6,9 @@ export interface ErrorBody {
 }
 
 export interface ErrorDetails {
-  /** With `OUT_OF_STOCK`: the products without enough stock, and how much stock they have. */
+  /** With `OUT_OF_STOCK`: the products that ran short. `stock` does not include reserved units. */
   short?: readonly { name: string; stock: number }[]
-  /** With `OUT_OF_STOCK` after an attempt to reduce the stock: how many further units are reserved for customers. */
+  /** With `OUT_OF_STOCK` when reducing the stock: how many units are reserved for customers, and so cannot be removed. */
   held?: number
   /** With `PRICE_CHANGED`: the products whose price differs from the requested one, and their price now. */
   prices?: readonly { name: string; price: number }[]
@@ -17,7 +17,7 @@ export interface ErrorDetails {
   /** With `CUSTOMER_LIMIT`: how many more units of the product `name` the customer may have. */
   left?: number
   name?: string
-  /** With `UNAUTHORIZED`: when the owner ended the session of this request. */
+  /** With `UNAUTHORIZED`: the time at which the shop's owner ended the caller's session. */
   ended?: string
 }
 

@@ -17,9 +17,9 @@ export type ListedProduct = Static<typeof ListedProduct>
 export interface ListChanges {
   added: string[]
   repriced: { name: string; from: number; to: number }[]
-  /** Products that keep their price although the list has another one, because somebody has changed the price by hand. */
+  /** Products whose price was changed by hand. They keep that `price`, although the product file says `listed`. */
   overruled: { name: string; price: number; listed: number }[]
-  /** Products that were on an earlier list, but not on this one. The shop still sells them. */
+  /** Products that were removed from the owner's product file. The shop still sells them. */
   unlisted: string[]
   /** New products that were refused, because a shop has at most `listedProductsMax` products. Missing if there are none. */
   refused?: string[]

@@ -15,9 +15,10 @@ import type { Extra, Order, OrderChange, OrderData, OrderLine, OrderState } from
  *
  * Version 3 allows long product names, and edits to an order's `data` and reserved quantities. It also adds:
  * - the fields `perCustomer`, `title` and `sku` in `product`, where null removes the value
- * - the fields `reference`, `customer`, `data`, `dataAt` and `paid` in `order`, and `counted` in `stock`
- * - `restored`: the shop was restored from a backup. Order numbers continue above `lastOrder`. Event ids continue at `position`.
- *   If `since` is set, orders that were finished before that day were dropped.
+ * - the fields `reference`, `customer`, `data`, `dataAt` and `paid` in `order` (see `OrderFact`)
+ * - the field `counted` in `stock`: the number of units found in a stocktake
+ * - `restored`: the shop was restored from a backup. Order numbers continue above `lastOrder`, and the event stream's ids
+ *   from `position`. `since` is a date: orders finished before that date were dropped to shorten the log.
  *
  * Version 4 adds the fields `extras`, `refunded`, `packed` and `toPack` in `order`, and lets a payment also edit the order.
  *
@@ -38,7 +39,10 @@ export type Fact =
   | { type: 'restored'; lastOrder: number; position: number; since?: string; key: string }
   | OrderFact
 
-/** A log entry that upgrades the log format, or changes the time zone at the time `since` (idempotency key: `chosenBy`). */
+/**
+ * A log entry that upgrades the log format. The same entry type also records a change of the shop's time zone: `zone` applies
+ * from the time `since`, and `chosenBy` is the idempotency key of that request.
+ */
 interface FormatFact {
   type: 'format'
   version: number
@@ -49,7 +53,7 @@ interface FormatFact {
   chosenBy?: string
 }
 
-/** Sets the price and other members of a product. Missing members do not change. An existing product keeps its stock. */
+/** Creates or updates a product. Omitted fields keep their values. `quantity` is the initial stock, ignored in an update. */
 export interface ProductFact {
   type: 'product'
   name: string
@@ -70,7 +74,7 @@ export interface OrderFact {
   /** When the reservation of the units ends, or when it ended. */
   until: number
   at: number
-  /** How many units this entry adds to the shop's totals of held, expired and returned units. */
+  /** Changes to the shop's unit totals: reserved (`held`), freed by a lapsed reservation (`expired`), and sent back. */
   held: number
   expired: number
   returned: number
@@ -78,40 +82,40 @@ export interface OrderFact {
   /** `stock` is how many units this entry adds to the stock of the product. */
   lines: readonly (OrderLine & { stock: number })[]
   created: number
-  /** The idempotency key of the command that created the order. Missing if it is the same as `key`. */
+  /** The idempotency key of the command that created the order. Omitted if it equals this entry's own `key`. */
   orderKey?: string
-  /** `buy` or `sell` if the order was placed for a single product; otherwise missing. */
+  /** Set only if the order began as a `buy` or `sell` log entry (one product, paid at once): the type of that entry. */
   plain?: Order['type']
   /** The index of the previous log entry about this order; missing if the order is new. */
   before?: number
-  /** What the client requested: for a new order, how many seconds to reserve the units (`hold`); otherwise a `change`. */
+  /** For a new order: how many seconds the client asked to reserve the units. */
   hold?: number
   change?: OrderChange
   /** The shop owner's own order number and customer number, by which the order can be found. */
   reference?: string
   customer?: string
-  /** Texts stored with the order. Early releases wrote `dataAt` instead, the index of an earlier entry that has the texts. */
+  /** The client's custom key-value fields. Early releases wrote `dataAt` instead: the index of an earlier entry that has them. */
   data?: OrderData
   dataAt?: number
   extras?: readonly Extra[]
   refunded?: number
   /** Whether the order is packed for shipping; missing if the shop does not track packing. */
   packed?: boolean
-  /** For each order line: the change in the number of units that are paid but not packed yet. */
+  /** For each order line: how many units this entry adds to those waiting to be packed. Negative once they are packed. */
   toPack?: readonly number[]
-  /** When the order was paid. Missing before the payment, and in the log entry of the payment itself, whose `at` has the time. */
+  /** When the order was paid. Set only in entries after the payment; the payment's own entry has the time in `at`. */
   paid?: number
   /** For each order line: how many units were returned with this entry, but not put back into the stock. */
   broken?: readonly number[]
 }
 
 /**
- * Extra fields for the log entry that starts each format. `release` is the first release (a git commit) that can read it.
- * Old releases ignore the format version, so `key` is invalid on purpose: it makes them fail rather than misread the log.
+ * Extra fields for the log entry that switches to each format version. `release` is the first git commit to support the version.
+ * Older releases ignore the version but expect `key` to be a string, so another type makes them fail, not misread the log.
  */
 const formatMarks: Readonly<Record<number, Pick<FormatFact, 'release' | 'key'>>> = {
   4: { release: '7007e95', key: 4 },
-  /** Release 7007e95 cannot read version 5. A `key` of null makes it fail with an error, so that it does not misread the log. */
+  /** The release above accepts a number as `key`, so version 5 needs null to make that release fail. */
   5: { release: '1bbf48c9', key: null },
 }
 
@@ -125,7 +129,7 @@ export function keyIn(fact: Fact): string {
   return fact.type === 'noop' || fact.type === 'format' ? '' : fact.key
 }
 
-/** The oldest log format version that can store this entry. The timestamp of a `buy` or `sell` entry is not considered. */
+/** The oldest log format version that can store this entry. */
 export function formatOf(fact: Fact): number {
   switch (fact.type) {
     case 'order':
@@ -175,12 +179,12 @@ export function isToPack({ state, packed }: { state: OrderState; packed?: boolea
   return state === 'placed' && packed === false
 }
 
-/** Whether an order is or was paid. An order of a single product was paid at once, even if an old release stored no time. */
+/** Whether an order is or was paid. Single-product orders (`plain`) count as paid even without a payment time (`paid` is 0). */
 export function wasPaid({ state, paid, plain }: Pick<LoggedOrder, 'state' | 'paid' | 'plain'>): boolean {
   return state === 'placed' || (state === 'cancelled' && (paid !== 0 || plain !== undefined))
 }
 
-/** An order, without the members that only describe its last change. */
+/** The state of an order: an `OrderFact` without the fields that describe one change, such as `at` and `change`. */
 export interface OrderRecord {
   number: number
   state: OrderState
@@ -196,14 +200,14 @@ export interface OrderRecord {
   packed?: boolean
 }
 
-/** An order with the time and the index of its last entry. Times are in ms since 1970; 0 means no time. */
+/** An order with the log index and the time (`updated`) of its latest change. Times are in ms since 1970; 0 if there is none. */
 export interface LoggedOrder extends OrderRecord {
   index: number
   updated: number
-  /** When the order was paid. May be missing in logs of old releases, which did not repeat this time in later entries. */
+  /** When the order was paid. May be missing, because old releases recorded the time only in the payment's own log entry. */
   paid?: number
   data?: OrderData
-  /** The index of the entry with the order's `data`, if the last entry does not have it. */
+  /** The index of the earlier log entry that holds `data`, if the order's newest entry omits `data`. */
   dataAt?: number
 }
 
@@ -232,7 +236,7 @@ export function orderRecordOf(fact: Fact): OrderRecord | null {
   if (fact.type === 'order') {
     const { number, state, until, created, key, orderKey = key, plain, reference, customer } = fact
     const { extras, refunded, packed } = fact
-    // Skips order lines with quantity 0. The log has such a line only to record that a removed product went back into stock.
+    // Skips lines with quantity 0. Such a line only records that a product taken out of the order went back into stock.
     const lines = fact.lines.flatMap(({ name, quantity, price, returned }) =>
       quantity === 0 ? [] : { name, quantity, price, returned },
     )
@@ -252,11 +256,12 @@ export function heldChangeOf(
 ): number {
   if (state === 'held') return -line.stock
   if (held >= 0) return 0
-  // The reservation ends. A customer may pay for another quantity than was reserved; `line.stock` is reserved minus paid.
+  // The reservation ends, so all reserved units are released. On payment, these are the units bought (`line.quantity`) plus the
+  // reserved units that went back into stock (`line.stock`).
   return state === 'placed' ? -line.quantity - line.stock : -line.quantity
 }
 
-/** What an entry adds to the stock of existing products. A `product` entry that makes a new product is not included. */
+/** How a log entry changes the stock of each product. Returns [] for an entry that creates a product, even with initial stock. */
 export function stockChangesOf(fact: Fact): readonly { name: string; stock: number }[] {
   switch (fact.type) {
     case 'buy':

@@ -4,7 +4,7 @@ import { gunzipSync, gzipSync } from 'node:zlib'
 import { keptOrders } from '@bazaar/cluster'
 import { readTokens, replaceFile, tokenFile } from '@bazaar/contract'
 
-/** Who may use the shop, as saved in a backup. Saved in the backup's last line, where older releases ignore unknown fields. */
+/** The access settings and API tokens in a backup. They go in its last line, where older releases ignore unknown fields. */
 export interface CopiedAccess {
   /** True if only customers with a token may order. */
   readonly isClosed: boolean
@@ -22,7 +22,7 @@ export async function accessOf(data: string): Promise<CopiedAccess> {
   }
 }
 
-/** Restores whether ordering needs a token. Also restores the tokens, unless the folder has some. Returns messages to print. */
+/** Copies a backup's access settings into the data folder, but never overwrites existing tokens. Returns messages to print. */
 export async function restoreAccess(access: CopiedAccess | undefined, data: string): Promise<string[]> {
   const isStoreLost = access?.hasStore === true && !existsSync(join(data, 'store'))
   const orders = await keptOrders(data, access?.isClosed || isStoreLost ? 'token' : null)

@@ -63,7 +63,7 @@ const failuresMax = 10
 
 /** After this much CPU time the backup pauses, so that it does not slow down the shop. */
 const workMs = 5
-/** Each pause lasts this many times as long as the work before it. */
+/** To leave CPU time for the running shop, the backup sleeps this many times as long as it has just worked. */
 const restTimes = 4
 
 type Source = Pick<OrderClient, 'status' | 'log'>

@@ -31,7 +31,7 @@ const sealHead = '{"copy":'
 /** Thrown if a line of the log is damaged, or is not the line that must come next. */
 export class BadLineError extends Error {}
 
-/** Validates log lines during a backup or restore, and keeps their hash and their counts. */
+/** Validates log lines during a backup or restore. Also hashes the lines, and counts the entries and orders in them. */
 export class CopiedLog {
   readonly #hash = createHash('sha256')
   readonly #end: number
@@ -107,7 +107,7 @@ function readSeal(line: string): CopySeal | null {
   }
 }
 
-/** Reads a backup file, validates its lines with `log`, and passes them to `write`. Throws if the backup is damaged. */
+/** Reads a backup file and passes its log lines to `write`. `log` is the validator of the lines. Throws if one is damaged. */
 export async function readCopy(file: string, log: CopiedLog, write: (lines: Buffer) => Promise<void>): Promise<CopySeal> {
   const wrong = (why: string) =>
     new CommandLineError(`${file} ${log.lastIndex === 0 ? 'is no copy of a shop' : why}; nothing was restored`)
@@ -122,7 +122,7 @@ export async function readCopy(file: string, log: CopiedLog, write: (lines: Buff
       seal = readSeal(lines.toString('latin1', lastAt))
       const entries = seal === null ? lines : lines.subarray(0, lastAt)
       const taken = log.take(entries)
-      // `take` stopped at a damaged line. Calling it again on that line throws the error.
+      // `take` throws only if the damaged line comes first. If it stopped early, pass it the rest to get that error.
       if (taken.length < entries.length) log.take(entries.subarray(taken.length))
       await write(taken)
     }
@@ -137,8 +137,8 @@ export async function readCopy(file: string, log: CopiedLog, write: (lines: Buff
 }
 
 /**
- * The log entries to append to a restored log, so that the next order gets the number `wanted`. The default skips some numbers,
- * because customers may have received them after the backup. Old releases cannot read such a gap, so their backups get none.
+ * The entries to append to a restored log, so that the next order gets the number `wanted`. If `wanted` is null, skips the
+ * numbers that orders after the backup may have used, unless the backup is from an old release that cannot read such a gap.
  */
 export function linesAfterCopy(log: CopiedLog, seal: CopySeal, wanted: number | null): { lines: Buffer; nextOrder: number } {
   const { lastIndex, lastTerm, lastOrder, format, ahead } = log

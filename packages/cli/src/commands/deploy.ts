@@ -22,20 +22,20 @@ export const checkCommand = defineCommand({
   },
   async run({ args: { url, wait } }) {
     const waitMs = durationOption('wait', wait, waitMaxMs)
-    // An environment variable and not an option, because after a rollback the older code would reject an unknown option.
+    // The boot script passes the data folder in a variable, because it may call an older release that rejects new options.
     const data = process.env.BAZAAR_DATA
     const token = data === undefined ? null : await adminTokenOf(data)
     const logBytes = () => (data === undefined ? 0 : (statSync(logFileOf(data, 'order-1'), { throwIfNoEntry: false })?.size ?? 0))
     const shop = new FrontendClient(url)
     try {
-      // Waits for the shop, longer for a larger log. Recomputes the timeout, because the log may still be downloading.
+      // The shop replays its log at startup, so the timeout grows with the log, which may still be coming from the database.
       for (let givenMs = 0, neededMs = waitMs; (await until(() => shop.ready(), neededMs - givenMs)) === null; ) {
         givenMs = neededMs
         neededMs = Math.min(waitMs + Math.floor(logBytes() / logBytesPerMs), waitMaxMs)
         if (neededMs <= givenMs) throw new Error(`not ready after ${givenMs / 1000} s (GET ${url}/ready)`)
       }
       const products = await shop.products({ timeoutMs })
-      // Tests a write by saving a price unchanged. Skips old prices with over two decimals, which the shop would now reject.
+      // Checks that the shop accepts writes, by saving a price unchanged. Only a price with at most two decimals is valid.
       const product = products.find(({ price }) => Number(price.toFixed(2)) === price)
       const isWritten = token !== null && product !== undefined
       if (isWritten) await shop.putProduct(product.name, product.price, token, { timeoutMs })
@@ -50,7 +50,7 @@ export const checkCommand = defineCommand({
   },
 })
 
-/** Runs a subcommand of `bazaar deploy`. `units` and `check` run on the deployed server, so they must not need the AWS tools. */
+/** Runs `bazaar deploy`. The subcommands `units` (systemd) and `check` run on the server, so they must not need AWS tools. */
 export async function runDeploy(words: readonly string[]): Promise<number> {
   if (words[0] === 'units') return runCommand(unitsCommand, words.slice(1))
   if (words[0] === 'check') return runCommand(checkCommand, words.slice(1))

@@ -4,7 +4,7 @@ import { CommandLineError, defineCommand, flag, option } from '../terminal/comma
 import { choiceOption, dataOption, enterDataFolder, integerOption } from '../terminal/option-values.ts'
 import { withShop } from './with-shop.ts'
 
-/** The most webhooks a shop may have. Each webhook makes a replica read the log once more. */
+/** The maximum number of webhooks. Each webhook needs its own reader of the log, which costs a replica time. */
 const hooksMax = 16
 
 export const hooksCommand = defineCommand({

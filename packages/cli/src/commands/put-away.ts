@@ -21,15 +21,15 @@ import { CommandLineError } from '../terminal/index.ts'
 /** Orders younger than this stay in the log, because a client may still retry them with the same idempotency key. */
 const keysMs = 24 * 60 * 60 * 1000
 const linesTogether = 1000
-/** The types of old log entries that are dropped when the log is shortened, in addition to finished orders. */
-const summedUp = new Set(['noop', 'stock', 'restored'])
+/** Shortening the log drops finished orders, and also old entries of these types. */
+const droppedTypes = new Set(['noop', 'stock', 'restored'])
 
-/** The end of the log's old part, which is everything before the day given with `--since`. */
+/** Where the old part of the log ends: the last log index, order number, event id and time before the `--since` day. */
 type OldPart = Record<'lastIndex' | 'lastOrder' | 'position' | 'at', number>
 
 /**
- * Yields a backup's log without the orders that were finished before `day`. Entries from that day on keep their event
- * positions, so that clients of the event stream can resume.
+ * Yields a backup's log without the orders that were finished before `day`. Later entries keep their ids in the event stream, so
+ * that its clients can resume.
  */
 export async function* logSince(file: string, day: string): AsyncIterable<Buffer> {
   const times = new Times()
@@ -39,7 +39,7 @@ export async function* logSince(file: string, day: string): AsyncIterable<Buffer
   const { old, kept } = await oldPartOf(entriesIn(file, times), Math.min(start, Date.now() - keysMs))
   const log = new ShortLog(day, old)
   for await (const entry of entriesIn(file, times)) {
-    const isLeftOut = entry.index <= old.lastIndex && ('number' in entry ? !kept.has(entry.number) : summedUp.has(entry.type))
+    const isLeftOut = entry.index <= old.lastIndex && ('number' in entry ? !kept.has(entry.number) : droppedTypes.has(entry.type))
     if (isLeftOut) log.leaveOut(entry)
     else log.keep(entry)
     if (entry.index === old.lastIndex) log.endOldPart(entry.term, times.zone === null)
@@ -55,8 +55,8 @@ async function* entriesIn(file: string, times?: Times): AsyncIterable<LogEntry> 
 }
 
 /**
- * Finds the last log entry before the time `start`, and the earlier orders to keep: those still open or changed since.
- * Throws if dropping an order would let its customer exceed a product's per-customer limit.
+ * Plans which orders to drop from the log: finds the last entry before `start`, and the older orders that must stay because they
+ * are open or changed after `start`. Throws if dropping an order would let a customer exceed a per-customer limit.
  */
 async function oldPartOf(entries: AsyncIterable<LogEntry>, start: number): Promise<{ old: OldPart; kept: Set<number> }> {
   const old = { lastIndex: 0, lastOrder: 0, position: 0, at: 0 }
@@ -91,18 +91,18 @@ async function oldPartOf(entries: AsyncIterable<LogEntry>, start: number): Promi
 const isOpen = (order: OrderFact): boolean =>
   order.state === 'held' || isToPack(order) || (wasPaid(order) && refundDueOf(order) > 0)
 
-/** Builds a log without the old finished orders. Entries that only adjust the stock replace them, so the stock stays right. */
+/** Builds a log without the old finished orders. Writes stock adjustments in their place, so that the stock stays right. */
 class ShortLog {
   readonly lines: string[] = []
   readonly #day: string
   readonly #old: OldPart
   #index = 0
   #lastOrder = 0
-  /** By product: the net stock change of the dropped entries that is not yet written to the new log. */
+  /** For each product: the stock change from the entries passed to `leaveOut`, summed until `#writeStock` writes it. */
   readonly #unwritten = new Map<string, number>()
-  /** Maps the index of a kept entry in the old log to its index in the new log. */
+  /** Maps log indexes before shortening to log indexes after it, so that links between an order's entries can be updated. */
   readonly #moved = new Map<number, number>()
-  /** How far the positions in the event stream are shifted. 0 unless rewriting the old entries increased their number. */
+  /** Added to all later event ids. 0 unless the rewritten old part of the log has more entries than the original had. */
   #later = 0
 
   constructor(day: string, old: OldPart) {

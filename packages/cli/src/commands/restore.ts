@@ -57,7 +57,7 @@ export const restoreCommand = defineCommand({
     if (taken && isInFiles) throw new CommandLineError(`${data} has a shop already (${taken}): choose another folder`)
     try {
       const { access, report } = isInFiles ? await restoreToFolder(copy, data, replicas) : await restoreToDatabase(copy, database)
-      // If the log goes into a database, a data folder is needed only for access settings and the online store's files.
+      // If the log goes into a database, a data folder is needed only for tokens, the `--orders token` setting and store files.
       const isNeeded = isInFiles || access?.isClosed || access?.hasStore || access?.tokens || existsSync(fileBeside(copy.file))
       let start = commandFor('NEW-FOLDER', isNeeded ? 'up --orders token' : 'up')
       if (isNeeded && taken) report.push(`${data} has a shop: copy tokens.json and store/ into the new folder yourself`)
@@ -66,7 +66,7 @@ export const restoreCommand = defineCommand({
         report.push(...(await restoreStore(copy.file, data)), ...(await restoreAccess(access, data)))
         start = commandFor(data, 'up')
       }
-      // Recovery flushes the restored logs to disk, and lets each replica vote in leader elections.
+      // A restored replica has no Raft state yet, so it may not vote. `runRecovery` writes that state and syncs the logs.
       if (isInFiles && (await runRecovery(data, replicas, { quiet: true })) !== 0) process.exitCode = exitStatus.failed
       else console.log(`${report.join('\n')}\nstart the shop with: ${start}${isInFiles ? '' : ' --database URL'}`)
     } finally {
@@ -75,7 +75,7 @@ export const restoreCommand = defineCommand({
   },
 })
 
-/** After a restore as root, makes the shop's user the owner of the new files. `before` lists the folder's earlier files. */
+/** If run as root, chowns the restored files to the shop's Unix account. `before` lists the older files; null: a new folder. */
 function handOver(data: string, before: readonly string[] | null): void {
   if (process.getuid?.() !== 0 || !statSync(data, { throwIfNoEntry: false })?.isDirectory()) return
   const { uid, gid } = statSync(before === null ? dirname(data) : data)
@@ -133,7 +133,7 @@ async function restoreToDatabase(copy: Copy, database: string): Promise<Restored
   }
 }
 
-/** Streams the restored log to `write`. A damaged backup may be detected only after the last line was written. */
+/** Streams the restored log to `write`. A damaged backup can throw after the last line, so discard the output on an error. */
 async function writeLog({ file, nextOrder: wanted, since }: Copy, write: Write, place: string): Promise<Restored> {
   const whole = new CopiedLog()
   const seal = await readCopy(file, whole, since === undefined ? write : async () => {})

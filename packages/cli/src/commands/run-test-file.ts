@@ -13,7 +13,6 @@ export interface FileResult {
   /** How many assertions passed. */
   passed: number
   failed: number
-  /** The names of skipped tests, with the reason if there is one. */
   skipped: string[]
   /** A text for each failure, in the format of the test library tap. */
   failures: string[]

@@ -80,7 +80,7 @@ async function changeTo(version: string, status: SupervisorStatus): Promise<numb
     const readable = Number(/^export const newestFormat = (\d+)$/m.exec(source)?.[1] ?? 1)
     refuseOlder(await logFormatOf(status), readable, version)
     git('checkout', version, '--')
-    // Older releases have no `upgrade` command. Their build overwrites the code directly, so `restart` is enough.
+    // The checked-out version may be too old to have `upgrade`. Such a version builds in place, so `restart` loads its code.
     const command = files.includes(upgrade) ? 'upgrade' : 'restart'
     return await runProgram(join(root, 'bin/bazaar'), [command, '--data', data])
   } catch (error) {

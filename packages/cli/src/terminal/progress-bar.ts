@@ -3,7 +3,7 @@ import { hasBars, isInterrupted } from './interruption.ts'
 export interface ProgressBar {
   /** Begins a part of the work with `total` steps, or with an unknown number of steps (null). */
   stage(label: string, total: number | null): void
-  /** Begins a part of the work that takes a known time. */
+  /** Shows a bar that fills up over `seconds`. */
   time(label: string, seconds: number): void
   step(count?: number): void
   clear(): void
