@@ -44,13 +44,20 @@ t.test('a shop in the background is told apart from one that does not start', as
   t.match(await run(['help', 'backup']), { status: 0, stdout: /^Copies all orders/ })
 })
 
-t.test('every process is restarted while clients order, and none of them notices', async t => {
+t.test('every process is restarted while clients order, and none of them notices, though a replica was paused', async t => {
+  t.match(await run(['pause', 'leader']), { status: 0 })
   const { numbers, stop } = buyers(url, 10)
   const { status, stdout } = await run(['restart'])
   t.strictSame(await stop(), [])
   t.equal(status, 0)
   t.match(stdout, /^(order-\d restarted\n){3}catalog-1 restarted\nfrontend-1 restarted\n$/)
   t.equal(new Set(numbers).size, numbers.length, `${numbers.length} orders`)
+})
+
+t.test('a restart does not begin while a replica is down', async t => {
+  await run(['kill', 'order-3', '--hold'])
+  t.match(await run(['restart']), { status: 1, stdout: /^$/, stderr: /while order-3 is down: .*start order-3/ })
+  await run(['start', 'order-3'])
 })
 
 t.test('a copy that is made while the leader dies has every order that was acknowledged before', async t => {

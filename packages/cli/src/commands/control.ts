@@ -1,4 +1,5 @@
 import { spawnSync } from 'node:child_process'
+import { existsSync, readFileSync } from 'node:fs'
 import {
   type Action,
   ClusterError,
@@ -44,6 +45,10 @@ function signalCommand(action: Exclude<Action, 'kill'>, done: string, descriptio
   })
 }
 
+function refuse(why: string): never {
+  throw new ClusterError('WRONG_STATE', why)
+}
+
 export const stopMaxMs = 30_000
 
 export const downCommand = defineCommand({
@@ -57,9 +62,6 @@ export const downCommand = defineCommand({
 
 /** Stops a shop. Returns the systemd service that ran it, or null. Throws a `ClusterError` if the shop does not stop. */
 export async function stop({ pid, data }: SupervisorStatus): Promise<string | null> {
-  const refuse = (why: string): never => {
-    throw new ClusterError('WRONG_STATE', why)
-  }
   if (Number.isNaN(pid)) refuse(`stop the shop on ${data} with Ctrl-C, where it was started`)
   const unit = unitOf(pid)
   // If systemd runs the shop, systemd must also stop it. After a signal from this command, systemd would start the shop again.
@@ -71,9 +73,10 @@ export async function stop({ pid, data }: SupervisorStatus): Promise<string | nu
   return unit
 }
 
+/** A process that has exited, but whose parent has not collected it yet (state Z in /proc), does not count as running. */
 function isRunning(pid: number): boolean {
   try {
-    return process.kill(pid, 0)
+    return process.kill(pid, 0) && !(existsSync('/proc/self') && /\) Z /.test(readFileSync(`/proc/${pid}/stat`, 'latin1')))
   } catch {
     return false
   }
@@ -96,8 +99,8 @@ export const restartCommand = defineCommand({
 })
 
 /**
- * Restarts all processes, or those of one machine, one at a time. The leader is the last replica to restart, so that
- * there is only one election. Refuses while a machine is down, because a second outage would stop the shop.
+ * Restarts all processes, or those of one machine, one at a time. The leader is the last replica to restart, so that there is
+ * only one election. Refuses while a replica or a machine is down, because a second outage would stop the shop.
  */
 export async function restartAll(cluster: Control, machine?: string): Promise<void> {
   const restartEach = async () => {
@@ -106,17 +109,20 @@ export async function restartAll(cluster: Control, machine?: string): Promise<vo
     const chosen = processes.filter(process => machine === undefined || process.machine === machine)
     for (const { name } of chosen.toSorted((one, other) => order(one) - order(other))) await restart(cluster, name)
   }
-  const { data, machines } = await cluster.status()
-  if (machines === undefined) return restartEach()
-  const lost = machines.find(({ trouble }) => trouble !== null)
-  if (lost !== undefined) throw new ClusterError('WRONG_STATE', `nothing is restarted while machine ${lost.name} ${lost.trouble}`)
-  await inTurn(data, () => untilAllFollow(cluster).then(restartEach))
+  const { data, machines, processes } = await cluster.status()
+  const lost = machines?.find(({ trouble }) => trouble !== null)
+  if (lost !== undefined) refuse(`nothing is restarted while machine ${lost.name} ${lost.trouble}`)
+  const down = processes.find(({ name, state }) => serviceOf(name) === 'order' && state === 'down')?.name
+  if (down !== undefined) refuse(`nothing is restarted while ${down} is down: ${commandFor(data, `start ${down}`)}`)
+  for (const { name, state } of processes) if (state === 'paused') await cluster.resume(name)
+  if (machines === undefined) await restartEach()
+  else await inTurn(data, () => untilAllFollow(cluster).then(restartEach))
 }
 
 async function restart(cluster: Control, name: string): Promise<void> {
   // Refuses to restart a front-end that reports a problem: with a bad TLS certificate, for example, it would not start again.
   const { trouble } = (await cluster.status()).processes.find(process => process.name === name) ?? {}
-  if (trouble && serviceOf(name) === 'frontend') throw new ClusterError('WRONG_STATE', `${name} was not restarted: ${trouble}`)
+  if (trouble && serviceOf(name) === 'frontend') refuse(`${name} was not restarted: ${trouble}`)
   const restarted = await cluster.restart(name)
   await untilAllFollow(cluster)
   console.log(`${restarted} restarted`)
@@ -137,6 +143,6 @@ async function untilAllFollow(cluster: Control): Promise<void> {
     return status.leader !== null && behind === undefined
   }
   for (let before = 0; (await until(follow, catchUpMaxMs)) === null; before = copied) {
-    if (copied === before) throw new ClusterError('WRONG_STATE', `${missing} has not caught up within ${catchUpMaxMs / 1000} s`)
+    if (copied === before) refuse(`${missing} has not caught up within ${catchUpMaxMs / 1000} s`)
   }
 }
