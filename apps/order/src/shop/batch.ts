@@ -20,13 +20,13 @@ import { productOf, type Stocked } from './stock-table.ts'
 /** The most bytes of a log entry's content. The rest of the line is for the index, the term and the checksum. */
 const factLengthMax = logLineBytesMax - 100
 const upgrading =
-  'this shop is being upgraded: orders of one product are taken, and all else once every replica has the new version'
+  'this shop is being upgraded, or a replica is down: this request needs a newer log format, which every replica must agree to once'
 
 type CommandAnswer = Omit<Accepted, 'index'>
 
 /**
  * The decision on a command:
- * - `accept`: append `fact` to the log, and answer with `result`. `begins`, if set, is a format upgrade to append first.
+ * - `accept`: append `fact` to the log, and answer with `result`. If `fact` needs a newer log format, append `begins` first.
  * - `join`: an earlier command of this batch has the same idempotency key. Decide again after the batch is committed.
  * - `confirm`, `refuse`: answer with success or an error once the batch is committed, without writing a log entry.
  */
@@ -148,14 +148,14 @@ export class Batch {
   }
 
   /**
-   * Locks older releases out of the log, because they would drop data that they do not know. Those releases never check the
-   * format, so this writes an entry that changes nothing but crashes them. For format 3, that is a `restored` entry, a type that
-   * they do not know. For later formats, it is a `format` entry whose `key` is not a string.
+   * Writes a harmless entry that older releases cannot parse, so that they refuse to open this log. Without that entry they
+   * would ignore the log's format version, and drop the data that they do not know.
    */
   fence(): Ruling {
     const { isFenced, format, positions } = this.ledger
     if (isFenced || this.format !== format) return this.confirm()
     const position = positions.of(this.#lastIndex + 1)
+    // Releases before log format 3 stop at a `restored` entry. Later releases stop at a `format` entry with a number as its key.
     const skipsNothing: Fact = { type: 'restored', lastOrder: this.#lastOrder, position, key: '' }
     return this.accept(format === 3 ? skipsNothing : formatFact(format, { zone: zoneName(this.zone) }), {})
   }
@@ -179,9 +179,9 @@ export class Batch {
 
 /** What the leader must know before it upgrades the log's format. */
 export interface Formats {
-  /** Whether every replica, and any older release that may be started again, can read this format. */
+  /** Whether every replica can read this log format, and no deployment in progress may still roll back to an older release. */
   readonly mayBegin: (version: number) => boolean
-  /** The default time zone for a log that has none. Read it only when needed: Node then loads 17 MB of time zone data. */
+  /** The default time zone for a log that has none. This is a lazy getter, because Node loads 17 MB of time zone data for it. */
   readonly zone: string
 }
 
