@@ -1,8 +1,8 @@
 /**
- * Writes each service with all modules that it imports into one file. With 700 separate files, a process would start 0.2 s later.
+ * Writes each service and the command with all their modules into one file each. With 700 separate files, a process would start 0.2 s later.
  *
  * `--beside`: leaves the new files in `.bazaar/next`, and `bazaar upgrade` then replaces the old ones.
- * `--package`: also bundles the command and the client for the npm package, and makes all files smaller.
+ * `--package`: also bundles `bench` and `chaos` for the npm package, and makes all files smaller.
  */
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { createRequire } from 'node:module'
@@ -25,6 +25,15 @@ const { filename: __filename, dirname: __dirname } = import.meta`
 /** Optional packages of the PostgreSQL driver, which Bazaar does not use. */
 const neverLoaded = ['pg-cloudflare', 'pg-native']
 
+/** Loads Node's own modules with `require`. An `import` would also load all their lazy parts, such as `http.WebSocket`: 50 ms. */
+const requireBuiltins = {
+  name: 'require-builtins',
+  setup({ onResolve, onLoad }) {
+    onResolve({ filter: /^node:/ }, ({ path, kind }) => (kind === 'import-statement' ? { path, namespace: 'builtin' } : null))
+    onLoad({ filter: /./, namespace: 'builtin' }, ({ path }) => ({ contents: `module.exports = require('${path}')` }))
+  },
+}
+
 const options = {
   absWorkingDir: root,
   outdir: next,
@@ -34,6 +43,7 @@ const options = {
   target: 'node20',
   inject: ['bin/node-20.js'],
   external: neverLoaded,
+  plugins: [requireBuiltins],
   banner: { js: commonJS },
   logLevel: 'warning',
   metafile: true,
@@ -59,14 +69,14 @@ const laboratory = [
   'bench/baseline/bare-replica',
   'bench/against/usual-service',
 ].map(module => ({ in: `packages/lab/dist/${module}.js`, out: `packages/lab/bundle/${module}` }))
-const commands = [{ in: 'packages/cli/dist/main.js', out: 'packages/cli/bundle/main' }, ...laboratory]
+const command = { in: 'packages/cli/dist/main.js', out: 'packages/cli/bundle/main' }
 /** Large packages that only diagrams need. They are optional dependencies of the npm package. */
 const forDiagrams = ['@expo-google-fonts/inter', '@observablehq/plot', '@resvg/resvg-js', 'linkedom']
 
 rmSync(next, { recursive: true, force: true })
 const { metafile: ofPrograms } = await build({
   ...options,
-  entryPoints: [...services, ...tools, ...(isPackage ? commands : [])],
+  entryPoints: [...services, ...tools, command, ...(isPackage ? laboratory : [])],
   external: [...neverLoaded, ...forDiagrams],
   // In the npm package, code that several programs need is there only once, in files of its own.
   splitting: isPackage,

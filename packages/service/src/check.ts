@@ -5,29 +5,38 @@ import type { Static, TSchema } from 'typebox'
 /** The most characters of an invalid value that an error message repeats. */
 const shownCharactersMax = 80
 
-/** Options for Ajv, the JSON schema validator. The schemas themselves are not validated, so that processes start faster. */
-export const ajvOptions = {
-  coerceTypes: false,
-  removeAdditional: false,
+/** The JSON schema validator. It neither checks the schemas nor optimizes its generated code, so that processes start faster. */
+const ajv = new Ajv({
   useDefaults: true,
   verbose: true,
+  strict: false,
   validateSchema: false,
   meta: false,
-} as const
+  code: { optimize: false },
+})
 
 /**
  * Returns a validator for `schema`, which fills in defaults and returns the value, or throws BazaarError INVALID. `place` names
  * the whole value in error messages, such as `the environment`.
  */
 export function checkOf<T extends TSchema>(schema: T, place: string): (value: unknown) => Static<T> {
-  const validate: ValidateFunction = new Ajv({ ...ajvOptions, strict: false }).compile(schema)
+  const validate: ValidateFunction = ajv.compile(schema)
   return value => {
     if (!validate(value)) throw new BazaarError('INVALID', explainViolation(validate.errors as Violation[], place))
     return value as Static<T>
   }
 }
 
-export interface Violation {
+/** Returns a validator for a part of a request, such as `body`, in the form that Fastify needs. Compiles `schema` at first use. */
+export function requestCheckOf(schema: TSchema, place: string): (value: unknown) => true | { error: Error } {
+  let validate: ValidateFunction | undefined
+  return value => {
+    validate ??= ajv.compile(schema)
+    return validate(value) || { error: new Error(explainViolation(validate.errors as Violation[], place)) }
+  }
+}
+
+interface Violation {
   keyword: string
   /** The path to the wrong value, such as `/lines/0/name`; '' for the whole value. */
   instancePath: string
@@ -53,7 +62,7 @@ export interface Rule {
 }
 
 /** Turns schema errors into a message like `quantity must be 1..1000000, got "2"`. `place` names the whole value, like `body`. */
-export function explainViolation(violations: readonly Violation[], place: string): string {
+function explainViolation(violations: readonly Violation[], place: string): string {
   const violation = violations.at(-1)
   if (violation === undefined) return `${place} is not valid`
   const { keyword, instancePath, params, parentSchema = {}, data } = violation

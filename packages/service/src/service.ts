@@ -3,7 +3,7 @@ import { bodyBytesMax, type KeyPairFiles } from '@bazaar/contract'
 import type { TypeBoxTypeProvider } from '@fastify/type-provider-typebox'
 import fastify, { type FastifyBaseLogger, type FastifyInstance, LogController } from 'fastify'
 import { pino } from 'pino'
-import { ajvOptions, explainViolation, type Violation } from './check.ts'
+import { requestCheckOf } from './check.ts'
 import { UnansweredRequests } from './client-limits.ts'
 import { answerBrokenHTTP, answerError, answerUnknownRoute } from './error-handler.ts'
 import { GracefulStop } from './graceful-stop.ts'
@@ -45,7 +45,7 @@ export function buildService(options: ServiceOptions): Service {
   const idleMs = connectionTimeoutMs
   const timeouts = {
     requestTimeout: requestTimeoutMs,
-    // Equal to `requestTimeout`, because Node would apply a longer `headersTimeout` to the whole request.
+    // If `headersTimeout` were longer than `requestTimeout`, Node would use it in place of `requestTimeout`.
     headersTimeout: requestTimeoutMs,
     connectionsCheckingInterval: requestTimeoutMs / timeoutChecks,
     keepAliveTimeout: keepAliveTimeoutMs,
@@ -65,12 +65,11 @@ export function buildService(options: ServiceOptions): Service {
     return503OnClosing: false,
     // Some clients write a slash too many in a path, as in `//products` or `/orders/`.
     routerOptions: { maxParamLength: paramLengthMax, ignoreDuplicateSlashes: true, ignoreTrailingSlash: true },
-    ajv: { customOptions: ajvOptions },
-    schemaErrorFormatter: (violations, place) => new Error(explainViolation(violations as Violation[], place)),
     frameworkErrors: answerError,
     clientErrorHandler: (error, socket) => answerBrokenHTTP(error, socket, unanswered),
   }).withTypeProvider<TypeBoxTypeProvider>()
   service.log = log
+  service.setValidatorCompiler(({ schema, httpPart = 'request' }) => requestCheckOf(schema, httpPart))
   // Removes Fastify's parser for plain text, so that the shop answers a request with a body of the type text/plain with 415.
   service.removeContentTypeParser('text/plain')
   service.setErrorHandler(answerError)

@@ -17,7 +17,7 @@ const slowFiles = [
   /^infra\/test\/deploy/,
   /^test\/(up|package|postgres|\w+-machines|container|upgrade|storefront|bench|cluster)\.test/,
 ]
-/** Test files that are fairly slow, so they start before the quick ones. `bazaar test --unit` includes them. */
+/** Test files of medium length. They start after the slowest files, and before the quick ones. */
 const longFiles = /^(test\/(page|simulation)|packages\/lab|apps\/order\/test\/\w+-log)/
 const fileTimeoutSeconds = 600
 const soakTimeoutSeconds = 7200
@@ -53,7 +53,8 @@ export const testCommand = defineCommand({
     const together = new Set([...slowFiles, longFiles, /./].flatMap(kind => files.filter(file => kind.test(file))))
     const results = [
       ...(await runAll(wanted === '' ? checks(withInfra, env) : [], availableParallelism())),
-      ...(await runAll(runsOf([...together].filter(file => !alone.includes(file))), availableParallelism())),
+      // One file more than there are CPUs, because tests often wait for timers.
+      ...(await runAll(runsOf([...together].filter(file => !alone.includes(file))), availableParallelism() + 1)),
       ...(await runAll(runsOf(alone), 1)),
     ]
     const failed = results.flatMap(({ failures }) => failures).length
