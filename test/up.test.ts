@@ -1,6 +1,17 @@
 import { type ChildProcessByStdio, execFile, spawn, spawnSync } from 'node:child_process'
 import { once } from 'node:events'
-import { cpSync, existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync, symlinkSync, writeFileSync } from 'node:fs'
+import {
+  cpSync,
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  statSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs'
 import { createServer } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -138,6 +149,10 @@ t.test('a shop whose replicas lost their votes or their logs opens again with wh
 
   for (const name of ['order-1', 'order-3']) rmSync(shop(name), { recursive: true })
   t.match(await ends('recover', '--data', 'shop'), { status: 1, stderr: /has 5 orders.* 1 of 3 are known to be/ })
+  // A folder in the place of the copy makes the first attempt fail after it has repaired order-1.
+  mkdirSync(shop('order-3', 'incoming.jsonl'), { recursive: true })
+  t.match(await ends('recover', '--data', 'shop', '--accept-loss'), { status: 1 })
+  rmSync(shop('order-3', 'incoming.jsonl'), { recursive: true })
   t.match(await ends('recover', '--data', 'shop', '--accept-loss'), { status: 0 })
   const [recovered = ''] = logs()
   t.strictSame(logs(), [recovered, recovered, recovered])

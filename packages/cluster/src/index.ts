@@ -7,6 +7,7 @@ export {
   checkStorage,
   keptOrders,
   logFileOf,
+  machineFile,
   notedReplicasOf,
   prepareDataFolder,
   renewAdminToken,

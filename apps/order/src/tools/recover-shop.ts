@@ -112,9 +112,6 @@ async function recoverShop(data: string, names: readonly string[], acceptLoss: b
         `complete, and ${whole} of ${names.length} are known to be. To open the shop with the newest log, add --accept-loss`,
     )
   }
-  for (const { logPath, log } of replicas) {
-    if (isNewer(newest, log)) await replaceLog(logPath, newest, `${logPath}.replaced-${timestamp}`)
-  }
   // Deletes the catalog services' saved state, which may include orders that are lost now. They rebuild it from the log.
   for (const folder of await readdir(data)) {
     if (/^catalog-\d+$/.test(folder)) await rm(join(data, folder, 'catalog.json'), { force: true })
@@ -122,7 +119,9 @@ async function recoverShop(data: string, names: readonly string[], acceptLoss: b
   const term = termGap + Math.max(newest.lastTerm, ...replicas.map(({ stateFile }) => stateFile.state.term))
   const nextOrder = isMajority(whole) ? newest.orders + 1 : numberAfterLoss(newest.orders)
   const gap = isMajority(whole) ? '' : await linesAfterLoss(newest, term, nextOrder)
-  for (const { logPath } of replicas) await appendFile(logPath, gap, { flush: true })
+  // Each copy gets the skipped numbers before it takes effect. So they stay skipped if this program is killed and run again.
+  for (const { logPath, log } of replicas) if (isNewer(newest, log)) await replaceLog(logPath, newest, gap)
+  for (const { logPath, log } of replicas) if (!isNewer(newest, log)) await appendFile(logPath, gap, { flush: true })
   for (const { logPath, stateFile } of replicas) {
     await stateFile.save({ term, vote: null, voting: true, syncedBytes: (await stat(logPath)).size, commitIndex: 0 })
   }
@@ -191,19 +190,20 @@ function isNewer(one: Remains, other: Remains): boolean {
   return one.lastTerm > other.lastTerm || (one.lastTerm === other.lastTerm && one.lastIndex > other.lastIndex)
 }
 
-/** Replaces a replica's log by the good lines of another log, in one step. The old log is kept at `asidePath`. */
-async function replaceLog(logPath: string, { path }: Remains, asidePath: string): Promise<void> {
+/** Replaces a replica's log, in one step, by the good lines of another log plus `lastLines`. The old log is kept beside it. */
+async function replaceLog(logPath: string, { path }: Remains, lastLines: string): Promise<void> {
   const copyPath = join(dirname(logPath), 'incoming.jsonl')
   try {
     await copyFile(path, copyPath)
     const copy = new LogFile(await realDisk.open(copyPath))
     await copy.recover(0, () => {})
     copy.close()
+    await appendFile(copyPath, lastLines, { flush: true })
   } catch (error) {
     await rm(copyPath, { force: true })
     throw error
   }
-  if ((await stat(logPath)).size > 0) await link(logPath, asidePath)
+  if ((await stat(logPath)).size > 0) await link(logPath, `${logPath}.replaced-${timestamp}`)
   await realDisk.rename(copyPath, logPath)
 }
 

@@ -1,5 +1,6 @@
+import { existsSync } from 'node:fs'
 import { join } from 'node:path'
-import { commandFor, notedReplicasOf } from '@bazaar/cluster'
+import { commandFor, machineFile, notedReplicasOf } from '@bazaar/cluster'
 import { replicasMax } from '@bazaar/contract'
 import { root } from '../root.ts'
 import { runProgram } from '../terminal/child-process.ts'
@@ -20,6 +21,8 @@ export const recoverCommand = defineCommand({
   },
   async run({ args }) {
     const data = enterDataFolder(args.data)
+    if (existsSync(machineFile(data)))
+      throw new CommandLineError(`${data} is one of several machines, and the others may have newer orders: see docs/machines.md`)
     const status = await runRecovery(data, replicasFor(data, args.replicas), { acceptLoss: args.acceptLoss })
     if (status === exitStatus.ok) console.log(`start it with: ${commandFor(data, 'up')}`)
     process.exitCode = status === exitStatus.ok ? exitStatus.ok : exitStatus.failed
