@@ -87,6 +87,12 @@ t.test('beside the marked ways of PostgreSQL', { skip: postgresMissing }, async 
     await shop.up()
     t.equal(await buy(shop.url), 2204)
     t.equal(standby.sql('SELECT max(number) FROM orders'), '2202')
+    server.kill()
+    await eventually('the stale server is refused', async () =>
+      /a standby has replaced this server/.test(await shop.must('logs')),
+    )
+    server.start()
+    t.equal(await buy(shop.url), 2205, 'also while it was the only one that answered')
     await shop.must('down')
   })
 

@@ -27,6 +27,7 @@ export class LostEntries {
 
   /** Moves the entries that the database has lost from the local copy of the log to a `lost-*.jsonl` file. Returns a warning. */
   async setAside(session: Session, copy: LogFile): Promise<string> {
+    await replaceFile(join(this.#folder, noteName), JSON.stringify(await this.#furthest(this.#fold.end)))
     const { lastIndex } = copy
     let [kept, lost] = [0, lastIndex]
     while (lost - kept > 1) {
@@ -38,7 +39,6 @@ export class LostEntries {
     for (let from = lost; from <= lastIndex; from = copy.reach(from, lastIndex) + 1) {
       await appendFile(path, copy.read(from, copy.reach(from, lastIndex)), { mode: 0o600, flush: true })
     }
-    await replaceFile(join(this.#folder, noteName), JSON.stringify(await this.#furthest(this.#fold.end)))
     await copy.truncate(lost)
     return `the database no longer has the entries ${lost} to ${lastIndex}, which are now in ${path}; their order numbers are not used again`
   }

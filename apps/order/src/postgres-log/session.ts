@@ -197,7 +197,8 @@ async function newestOf(sessions: readonly Session[]): Promise<Session> {
     )
     ranked.sort((a, b) => b.term - a.term || b.index - a.index || b.session.timeline - a.session.timeline)
     newest = ranked[0]?.session as Session
-    newest.timeline = Math.max(...sessions.map(({ timeline }) => timeline))
+    // Ranks this server above the others, so that a stale server is refused even if it later is the only one that answers.
+    newest.timeline = Math.max(...sessions.map(other => other.timeline + (other === newest ? 0 : 1)))
     return newest
   } finally {
     for (const session of sessions) if (session !== newest) session.end(new Error('another server is newer'))

@@ -38,6 +38,7 @@ export class Views {
   /** The index of the last log entry that is included in `bazaar_stock`, as far as this replica knows. */
   #countedIndex = 0
   #guardedFormat = 2
+  #guardAgainAtMs = 0
   /** The last warning, kept so that the same warning is not printed twice in a row. */
   #complaint = ''
 
@@ -61,13 +62,16 @@ export class Views {
     }
   }
 
-  /** Keeps releases that cannot read this log format from becoming leader. If that fails, the next leader tries again. */
+  /** Keeps releases that cannot read this log format from becoming leader. If that fails, a later call tries again. */
   async refuseOlder(session: Session, format: number): Promise<void> {
-    if (format <= this.#guardedFormat) return
-    this.#guardedFormat = format
-    await session.query(refuseOlderThan(format)).catch(({ message }: Error) => {
-      this.#complain(`the database cannot refuse releases that are too old for the log: ${message}`)
-    })
+    if (format <= this.#guardedFormat || systemClock.now() < this.#guardAgainAtMs) return
+    try {
+      await session.query(refuseOlderThan(format))
+      this.#guardedFormat = format
+    } catch (error) {
+      this.#guardAgainAtMs = systemClock.now() + viewRetryMs
+      this.#complain(`the database cannot refuse releases that are too old for the log: ${(error as Error).message}`)
+    }
   }
 
   /** Applies a batch of log entries to the table `bazaar_stock` if the table lags too far behind. Returns true if it did lag. */
