@@ -1,4 +1,4 @@
-import { SmallColumn } from '../columns.ts'
+import { firstWhere, SmallColumn } from '../columns.ts'
 
 /** How many successive entries of the log form a block. */
 export const blockEntries = 128
@@ -40,12 +40,7 @@ export class TouchedBlocks {
 
   /** Finds the first log block with a timestamp of `ms` or later. Returns its first index, and the latest timestamp before it. */
   reaches(ms: number): [index: number, latest: number] {
-    let [first, end] = [0, this.#latest.length]
-    while (first < end) {
-      const middle = (first + end) >>> 1
-      if ((this.#latest[middle] as number) < ms) first = middle + 1
-      else end = middle
-    }
+    const first = firstWhere(this.#latest.length, block => (this.#latest[block] as number) >= ms)
     return [Math.max(1, first * blockEntries), this.#latest[first - 1] ?? 0]
   }
 }
