@@ -1,5 +1,5 @@
 import { randomBytes, randomInt } from 'node:crypto'
-import { readFileSync, writeFileSync } from 'node:fs'
+import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { tokensMax } from '@bazaar/contract'
 import t from 'tap'
@@ -43,6 +43,15 @@ t.test('a shop that is made from a copy is still closed, and its tokens work', a
     const here = { 'git checkout': ': git checkout', ' data/': ` ${shop.data}/` }
     await shop.follow('docs/upgrade.md', 'You can then go back only with the copy', here)
     t.strictSame(await Promise.all([null, checkout, renewed, owner].map(statusWith)), [401, 401, 200, 200])
+  })
+
+  await t.test("a copy whose store's file is cut off gives a closed shop without a store", async t => {
+    writeFileSync(join(shop.folder, 'before.copy.store'), '{"name":"pictures/0a","bytes":""}\n{"name":"settings.js')
+    t.match(
+      await shop.must('restore', 'before.copy', '--data', 'cut'),
+      /\.store cannot be used: .*orders need a token\ntokens work/s,
+    )
+    t.notMatch(readdirSync(join(shop.folder, 'cut')).join(), 'store')
   })
 
   await t.test('as many tokens as a shop can have fit into a copy', async t => {

@@ -8,7 +8,7 @@ import { isDayOrMoment, shopSettings } from '@bazaar/contract'
 import { root } from '../root.ts'
 import { CommandLineError, defineCommand, exitStatus, option, settingOptions, settingValues } from '../terminal/command.ts'
 import { dataFolder, dataOption, enterDataFolder, integerOption } from '../terminal/option-values.ts'
-import { type CopiedAccess, restoreAccess } from './access-copy.ts'
+import { type CopiedAccess, olderCopyNote, restoreAccess } from './access-copy.ts'
 import { type Write, writeWhole } from './backup.ts'
 import { CopiedLog, linesAfterCopy, readCopy } from './copied-log.ts'
 import { logSince } from './put-away.ts'
@@ -60,10 +60,11 @@ export const restoreCommand = defineCommand({
       // If the log goes into a database, a data folder is needed only for tokens, the `--orders token` setting and store files.
       const isNeeded = isInFiles || access?.isClosed || access?.hasStore || access?.tokens || existsSync(fileBeside(copy.file))
       let start = commandFor('NEW-FOLDER', isNeeded ? 'up --orders token' : 'up')
+      if (!isNeeded && access === undefined) report.push(olderCopyNote)
       if (isNeeded && taken) report.push(`${data} has a shop: copy tokens.json and store/ into the new folder yourself`)
       else if (isNeeded) {
         await prepareDataFolder(data)
-        report.push(...(await restoreStore(copy.file, data)), ...(await restoreAccess(access, data)))
+        report.push(...(await restoreStore(copy.file, data)), ...(await restoreAccess(access, copy.file, data)))
         start = commandFor(data, 'up')
       }
       // A restored replica has no Raft state yet, so it may not vote. `runRecovery` writes that state and syncs the logs.

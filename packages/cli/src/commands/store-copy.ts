@@ -1,5 +1,5 @@
 import { existsSync, readdirSync } from 'node:fs'
-import { mkdir, open, readFile, writeFile } from 'node:fs/promises'
+import { access, cp, mkdir, open, readFile, rm, writeFile } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 
 /** The online store's files that a backup includes: settings and pictures, but not the secret Stripe key. */
@@ -20,13 +20,20 @@ export async function* storeLines(data: string): AsyncIterable<string> {
 export async function restoreStore(copy: string, data: string): Promise<string[]> {
   const path = fileBeside(copy)
   if (!existsSync(path) || existsSync(join(data, 'store/settings.json'))) return []
-  const file = await open(path)
-  for await (const line of file.readLines()) {
-    const { name, bytes } = JSON.parse(line) as { name: string; bytes: string }
-    if (!copied.test(name)) throw new Error(`${path} has a file that belongs to no store: ${JSON.stringify(name)}`)
-    const to = join(data, 'store', name)
-    await mkdir(dirname(to), { recursive: true, mode: 0o700 })
-    await writeFile(to, Buffer.from(bytes, 'base64'), { mode: 0o600 })
+  const folder = join(data, 'store.restoring')
+  try {
+    for await (const line of (await open(path)).readLines()) {
+      const { name, bytes } = JSON.parse(line) as { name: string; bytes: string }
+      if (!copied.test(name)) throw new Error(`no store has a file ${JSON.stringify(name)}`)
+      await mkdir(dirname(join(folder, name)), { recursive: true, mode: 0o700 })
+      await writeFile(join(folder, name), Buffer.from(bytes, 'base64'), { mode: 0o600 })
+    }
+    await access(join(folder, 'settings.json'))
+    await cp(folder, join(data, 'store'), { recursive: true })
+    return ['the store opens again after its owner has typed the key of Stripe']
+  } catch (error) {
+    return [`${path} cannot be used: ${(error as Error).message}`]
+  } finally {
+    await rm(folder, { recursive: true, force: true })
   }
-  return ['the store opens again after its owner has typed the key of Stripe']
 }
