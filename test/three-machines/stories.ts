@@ -123,6 +123,8 @@ async function isRefusedAtOnce(t: Test, machine: Machine): Promise<void> {
   // `ask` gives up long before the 10 s for which a front-end waits for a leader.
   t.match(await machine.ask('POST', '/orders', { name: 'nothing', quantity: 1 }), refusal, 'an order is refused')
   t.match(await machine.ask('GET', '/orders/1'), refusal, 'and a question about an order')
+  const asCron = { ...asOwner(), accept: 'application/json' }
+  t.match(await machine.ask('GET', '/events?orders', undefined, asCron), { status: 503 }, 'nobody is told that there is no news')
   await eventually('the old stock is not shown', async () => (await machine.ask('GET', '/products/Tux')).status === 503)
 }
 
@@ -181,6 +183,7 @@ story('a machine is replaced by one with an empty folder, but not by one with th
   await b.kill()
   await eventually('a misses b', async () => (await statusAt(a)).machines?.[1]?.trouble ?? null)
   t.match(await a.run('restart'), { status: 1, text: /nothing is restarted while machine b / })
+  t.match(await b.run('recover', '--accept-loss'), { status: 2, text: /the others may have newer orders/ })
   rmSync(b.data, { recursive: true })
   cpSync(join(a.data, 'machine.json'), join(b.data, 'machine.json'))
   b.start()

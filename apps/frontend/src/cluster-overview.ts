@@ -27,6 +27,10 @@ export class ClusterOverview {
     this.#parts = parts
   }
 
+  get cutOff(): BazaarError | null {
+    return this.#parts.leader.cutOff
+  }
+
   /** Returns the status of all processes, for `GET /cluster`. Waits at most `clusterStatusTimeoutMs` for their answers. */
   status(): Promise<ClusterStatus> {
     this.#asking ??= this.#ask().finally(() => {
@@ -71,7 +75,7 @@ export class ClusterOverview {
   /** Why the shop cannot sell at the moment; null if it can. */
   async obstacle(): Promise<BazaarError | null> {
     const status = await this.status()
-    if (this.#parts.leader.cutOff !== null) return this.#parts.leader.cutOff
+    if (this.cutOff !== null) return this.cutOff
     const up = status.replicas.filter(replica => replica.role !== 'down')
     if (status.leader === null && up.some(({ leader }) => leader === elsewhere)) return standbyError()
     const obstacle = this.#obstacleIn(status, areInDatabase(up))

@@ -14,7 +14,7 @@ const tls = { minVersion: 'TLSv1.3', ciphers: 'TLS_AES_128_GCM_SHA256' } as cons
 /** The interval between pings. Missed pings reveal a dead leader, so a short interval makes failover fast. */
 const pingMs = 100
 /** Missed pings until a machine counts as down. Counting pings, not elapsed time, avoids false alarms if this process stalls. */
-const unansweredMax = 5
+const unansweredMax = 4
 /** The timeout for opening a connection between machines, and for the next ping on an incoming connection. */
 const silenceMaxMs = 1500
 const redialMs = 200

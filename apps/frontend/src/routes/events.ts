@@ -79,7 +79,7 @@ export function eventRoutes(app: Service, { events, orderEvents, cluster, access
     for (const [sink, isGood] of ofTokens) if (!isGood()) sink.destroy()
     if (events.subscribers === 0) return
     const status = await cluster.status()
-    const digest = JSON.stringify(status, ['leader', 'term', 'replicas', 'catalogs', 'name', 'role'])
+    const digest = JSON.stringify(status, ['leader', 'term', 'replicas', 'catalogs', 'name', 'role', 'zone', 'datedUntil'])
     if (digest !== known) events.publish('cluster', access.shown(status))
     known = digest
   }
@@ -187,6 +187,7 @@ function lostEvents(wanted: number, positions: Positions): string {
 }
 
 async function lastIndexOf(cluster: ClusterOverview): Promise<number> {
+  if (cluster.cutOff !== null) throw cluster.cutOff
   const indexes = (await cluster.status()).replicas.flatMap(replica => (replica.role === 'down' ? [] : replica.commitIndex))
   if (indexes.length === 0) throw new BazaarError('NO_QUORUM', 'no order replica answers')
   return Math.max(...indexes)
