@@ -8,8 +8,8 @@ import { postChange, timeOfChange } from './post.ts'
 /** How often to check whether the webhook file has changed and whether the leader is on this machine. */
 const lookMs = 500
 const pauses = { firstMs: 1000, maxMs: 30 * 60_000 }
-/** How long a failed delivery is retried before its webhook is stopped. */
-const repeatMaxMs = 3 * 24 * 60 * 60_000
+/** A webhook is stopped after this many failed attempts. That takes three days, not counting time in which nothing is sent. */
+const attemptsMax = 155
 /** The HTTP status with which a receiver unsubscribes. */
 const gone = 410
 
@@ -111,7 +111,7 @@ export class HookSender {
       }
       const reason = typeof answer === 'number' ? `answered ${answer}` : answer.message || String(answer.code)
       const { since = Date.now(), attempts = 0 } = hook.stuck ?? {}
-      const isStopped = answer === gone || Date.now() - since >= repeatMaxMs
+      const isStopped = answer === gone || attempts + 1 >= attemptsMax
       hook.stuck = { position: event.position, order: event.number, since, attempts: attempts + 1, reason, isStopped }
       // The message names only the host, because the rest of the URL may be a secret.
       warn(`the hook to ${new URL(hook.url).host} ${isStopped ? 'has stopped' : 'is stuck'}: ${reason}; see bazaar hooks`)
