@@ -33,6 +33,8 @@ async function withLastDeployment(settings: Settings): Promise<Settings> {
   if ((await cloud.account().catch(() => null)) === account) return continuationOf(settings, cloud)
   // The credentials are missing or for another account (as with `cdk --profile`), so the last deployment cannot be read. Refuse
   // if a database is configured: without that check, the shop might switch databases and leave its orders behind.
-  if (settings.database === null) return settings
-  throw new Error(`cannot look at the machines of the account ${account}: instead of --profile, set AWS_PROFILE`)
+  const blind = `cannot look at the machines of the account ${account}: instead of --profile, set AWS_PROFILE`
+  if (settings.database !== null) throw new Error(blind)
+  console.error(`infra: ${blind}. If this shop's machine was ever replaced, this deployment would open an EMPTY shop`)
+  return settings
 }

@@ -176,11 +176,8 @@ export class BazaarClient {
     options: CallOptions & { withOrder: true },
   ): Promise<{ outcome: Outcome; order: OrderDetails }>
   paid(number: number, more?: PaidWith, options?: CallOptions): Promise<Outcome>
-  async paid(
-    number: number,
-    more: PaidWith = {},
-    { withOrder, ...options }: CallOptions & { withOrder?: true } = {},
-  ): Promise<unknown> {
+  async paid(number: number, more: PaidWith = {}, given: string | (CallOptions & { withOrder?: true }) = {}): Promise<unknown> {
+    const { withOrder, ...options } = typeof given === 'string' ? { token: given } : given
     const answerFor = async (state: OrderState, order?: OrderDetails) => {
       const outcome = state === 'placed' ? 'placed' : 'refund'
       return withOrder ? { outcome, order: order ?? (await this.findOrder(number, options)) } : outcome

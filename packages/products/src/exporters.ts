@@ -91,7 +91,8 @@ export const ownWords = {
   ],
   available: ['availability'],
   quantity: [
-    'quantity qty stock instock onhand stocklevel stockquantity units menge anzahl bestand lager lagerbestand stuck stuckzahl quantite qte enstock cantidad existencias inventario quantita giacenza magazzino quantidade estoque aantal voorraad variantinventoryqty inventoryquantity quantityonhand qtyavailable quantiteenmain cantidadalamano verfugbaremenge vorhandenemenge',
+    'quantity qty stock instock onhand stocklevel stockquantity units menge anzahl bestand lager lagerbestand stuck stuckzahl quantite enstock cantidad existencias inventario quantita giacenza magazzino quantidade estoque aantal voorraad variantinventoryqty inventoryquantity quantityonhand qtyavailable quantiteenmain cantidadalamano verfugbaremenge vorhandenemenge',
+    'qte',
   ],
   title: [
     'name productname articlename itemname productnaam artikelnaam produktname artikelname naam nom nomduproduit nombre nome',
