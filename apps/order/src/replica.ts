@@ -21,7 +21,6 @@ export interface ReplicaOptions {
   /** The time zone to use until the shop's zone is recorded in the log. Defaults to the machine's zone. */
   readonly zone?: string
   readonly wantedZone?: string | undefined
-  /** A 32-bit seed for hash functions. */
   readonly seed: number
   readonly rssMiB: () => number
   /** Replaces `Judge`, which accepts or refuses commands. Simulations use this to plant bugs that they must then find. */

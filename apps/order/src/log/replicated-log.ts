@@ -9,7 +9,7 @@ export const bytesTogetherMax = 1 << 20
 
 /** Who leads the replicas, as far as this replica knows. */
 export interface Leadership {
-  /** True while this replica believes that it leads. Only `propose` and `barrier` prove that no other replica has taken over. */
+  /** True while this replica believes that it is the leader. Another replica may already have taken over. */
   readonly leading: boolean
   readonly leader: string | null
   readonly term: number
@@ -104,9 +104,9 @@ export interface ReplicatedLog {
 
   onLeadership: (leadership: Leadership) => void
 
-  /** Caps a read of the entries `from` to `to` at the batch size limits. Returns the index of the last entry that fits. */
+  /** Returns the last log index, at most `to`, that fits in one read starting at index `from`. */
   reach(from: number, to: number): number
 
-  /** Reads a range of applied entries. Call `reach()` first to cap the range's size. The next call may reuse the buffer. */
+  /** Reads applied entries. Get `to` from `reach()`, or the read may be too large. The next call may reuse the buffer. */
   lines(from: number, to: number): Buffer
 }

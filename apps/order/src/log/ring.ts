@@ -5,8 +5,7 @@ import type { Disk, DiskFile } from './disk.ts'
 export const ringBytes = 1 << 20
 /** The free disk space needed to create the optional write-ahead file, as a multiple of that file's size. */
 const roomMin = 64
-/** The chunk size for filling a new write-ahead file to its full size, so that the file never has to grow later. */
-const blankBytes = 1 << 16
+const prefillChunkBytes = 1 << 16
 
 /**
  * The write-ahead file `log.ring`, a ring buffer of fixed size: byte n of the log is stored at n modulo that size.
@@ -33,7 +32,7 @@ export class Ring {
     file.truncate(0)
     try {
       if ((await disk.room(path)) >= roomMin * bytes) {
-        while (file.size < bytes) file.append(blank(Math.min(blankBytes, bytes - file.size)))
+        while (file.size < bytes) file.append(blank(Math.min(prefillChunkBytes, bytes - file.size)))
         await file.sync()
         return new Ring(file, bytes)
       }
@@ -65,10 +64,7 @@ export class Ring {
     return Buffer.concat([older, this.#file.read(0, at)])
   }
 
-  /**
-   * Durably overwrites the lines between two log offsets with newlines. On some file systems even overwriting needs free space:
-   * if the disk is too full, the ring file is emptied and disabled instead.
-   */
+  /** Erases a byte range of the log from the write-ahead file. If the disk is too full even for that, disables the file. */
   async erase(from: number, to: number): Promise<void> {
     const length = Math.min(to - from, this.bytes)
     if (length <= 0) return

@@ -6,7 +6,7 @@ import type { Fold } from '../log/replicated-log.ts'
 import { hasEntry } from './local-copy.ts'
 import type { Session } from './session.ts'
 
-/** The name of the file that keeps the highest order number and event id in use when the database lost log entries. */
+/** If the database loses log entries, this file records the highest order number and event id issued before the loss. */
 const noteName = 'lost.json'
 
 /**
@@ -18,7 +18,6 @@ export class LostEntries {
   readonly #allFolders: readonly string[]
   readonly #fold: Fold
 
-  /** `allFolders` are the data folders of all replicas on this machine. Any of these replicas may have recorded lost orders. */
   constructor(folder: string, allFolders: readonly string[], fold: Fold) {
     this.#folder = folder
     this.#allFolders = allFolders

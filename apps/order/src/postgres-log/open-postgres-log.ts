@@ -39,8 +39,8 @@ export function openPostgresLog({ name, replicas, data, database, warn, fatal }:
       const session = await openSession()
       await fetchLog(session, { copy, fold, place, otherCopies })
       await views.renew(session)
-      // The shop cannot work behind a connection pooler. A pooler may give this second session the server connection of the first
-      // session; `Session.open` detects that and throws.
+      // Opening a second session also tests for a connection pooler that shares sessions, which the shop cannot use:
+      // the call throws if it gets the first session's server connection again.
       const second = await openSession().finally(() => session.end(new Error('done')))
       indexTimes(second).catch(({ message }: Error) => warn(`the index that sorts orders by time is not made yet: ${message}`))
     } catch (error) {

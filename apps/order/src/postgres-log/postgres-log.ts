@@ -72,7 +72,7 @@ export class PostgresLog implements ReplicatedLog {
   #barrier: Promise<void> | null = null
   /** When this replica sent its last successful write as the leader. */
   #confirmedAtMs = Number.NEGATIVE_INFINITY
-  /** The leader's term, heartbeat count and last log index as one string, and the time at which that string last changed. */
+  /** The leader's last sign of life, and when it was first seen. After `leaseMs` without a new sign, this replica takes over. */
   #seen = { mark: '', atMs: 0 }
   #newLinesAtMs = 0
   /** Set while the database's disk is full: the message to show, and the time of the last failed write. */
@@ -227,7 +227,7 @@ export class PostgresLog implements ReplicatedLog {
     this.onLeadership(leadership)
   }
 
-  /** Checks that the database has every entry of the local copy. If not, moves the lost entries to a file and restarts. */
+  /** If the database has lost entries that this replica still has, saves those entries to a file and restarts the process. */
   async #compare(session: Session): Promise<void> {
     const { copy, lost, warn, fatal } = this.#options
     const isOlder = session.timeline < this.#timeline
@@ -263,7 +263,8 @@ export class PostgresLog implements ReplicatedLog {
     if (clock.now() - this.#askedAtMs < askIntervalMs) return
     this.formatsRead = Number((await session.query(statements.formats)).rows[0]?.[0])
     this.#askedAtMs = clock.now()
-    // The numbers of orders that the database has lost must be skipped. Only a new leader does that, so force an election.
+    // If the database has lost orders, their order numbers must not be reused. Only a newly elected leader skips them,
+    // so end the database session to force an election.
     if ((await this.#options.lost.factsDue()).length > 0) session.end(new Error('another member knows of lost entries'))
   }
 
@@ -276,12 +277,11 @@ export class PostgresLog implements ReplicatedLog {
     const now = clock.now()
     const mark = `${term} ${beats} ${last}`
     if (mark !== this.#seen.mark) this.#seen = { mark, atMs: now }
-    // Take over at once if the leader's session is gone and the leader ran on this machine, or if no replica has led yet.
-    const mayReplace = isGone === true && (leaderPlace === place || leaderPlace === '')
-    if (mayReplace || now - this.#seen.atMs > leaseMs) return this.#stand(session, term)
-    // Clears the "disk full" state: a follower appends nothing, so it would never notice that there is free space again.
+    const hasNeverHadLeader = leaderPlace === ''
+    const mayTakeOverAtOnce = isGone === true && (leaderPlace === place || hasNeverHadLeader)
+    if (mayTakeOverAtOnce || now - this.#seen.atMs > leaseMs) return this.#stand(session, term)
+    // Forget a "disk full" error from this replica's time as leader: a follower makes no write that would clear the error.
     this.#full = null
-    // The leader to report: its name if it is on this machine; otherwise `elsewhere`, or null if its session is gone.
     const leader = leaderPlace === place ? `${name}` : isGone === true ? null : elsewhere
     this.#lead({ leading: false, leader, term })
   }
@@ -308,7 +308,8 @@ export class PostgresLog implements ReplicatedLog {
       await session.query(statements.unlock, [term])
       return
     }
-    // Retry until the new term's first entry is stored. A late write by the old leader then fails on the duplicate log index.
+    // Retry until this term's first entry is stored. That entry takes the log index that the old leader would write next,
+    // so a late write by the old leader fails.
     for (;;) {
       const found = (await session.query(statements.look)).rows[0]
       if (Number(found?.[0]) !== term) return
@@ -334,7 +335,7 @@ export class PostgresLog implements ReplicatedLog {
     }
   }
 
-  /** Reports an unresponsive standby server as the reason why there is no leader, by ending the session with that error. */
+  /** Throws and ends the database session if commits are stuck waiting for PostgreSQL's standby server. */
   async #checkStandby(session: Session): Promise<void> {
     if ((await session.query(statements.waitsForStandby)).rows[0]?.[0] !== true) return
     session.end(standbyMissing)

@@ -27,7 +27,7 @@ CREATE TABLE IF NOT EXISTS bazaar_stock (
 
 /** Matches the JSON escapes that PostgreSQL rejects: NUL and unpaired surrogates. Older releases may have stored them. */
 const unreadable = String.raw`\\u0000|\\ud[89ab]..(?!\\ud[c-f])|(?<!\\ud[89ab]..)\\ud[c-f]..`
-/** SQL that parses a log line as JSON. Unicode escapes that PostgreSQL would reject are replaced with `�` first. */
+/** SQL that parses a log line as JSON. Unicode escapes that PostgreSQL would reject are first replaced with U+FFFD. */
 const jsonOf = (line: string): string =>
   String.raw`(CASE strpos(${line}, '\u') WHEN 0 THEN ${line} ELSE regexp_replace(${line}, '${unreadable}', '\\ufffd', 'g') END)::json`
 const json = jsonOf('line')
@@ -37,14 +37,16 @@ const time = (ms: string): string => `to_timestamp(nullif(${ms}, 0) / 1000.0)`
 /** SQL that extracts a JSON field from a log line without parsing: the text between `"name":` and the next comma. */
 const member = (name: string): string => `nullif(split_part(split_part(line, '"${name}":', 2), ',', 1), '')`
 const word = (name: string): string => `(trim('"' FROM ${member(name)}) COLLATE "default")`
-/** SQL for an order's creation time in ms. Searching for `"created":1` skips a client's own string field named `created`. */
+/**
+ * SQL for an order's creation time in ms. The search includes the timestamp's first digit, 1, so that it cannot match
+ * a client's own field such as `"created":"today"`.
+ */
 const created = `('1' || nullif(split_part(split_part(line, '"created":1', 2), ',', 1), ''))`
 /** SQL for the column `created_at`. The index `bazaar_log_created` must use the same expression to speed up queries. */
 const createdAt = time(`(CASE ${word('type')} WHEN 'order' THEN ${created} ELSE ${member('at')} END)::bigint`)
 
 /** SQL that strips the client's name from a stored idempotency key: `@checkout cart-7` becomes `cart-7`. */
 const bareKey = (key: string): string => `regexp_replace(${key}, '^@[^ ]+ ', '')`
-/** SQL for the client's name in a stored idempotency key: `checkout` in `@checkout cart-7`. */
 const callerIn = (key: string): string => `substring(${key} FROM '^@([^ ]+) ')`
 
 /** SQL for the last log entry of each order. `index = max(index)` would find the same rows, but `>=` gets a faster plan. */
@@ -52,7 +54,7 @@ const latest = `bazaar_log AS latest
 WHERE number IS NOT NULL AND index >= (SELECT max(index) FROM bazaar_log AS later WHERE later.number = latest.number)`
 
 /**
- * SQL for the new state of each product that the log entries `after + 1` to `last` change.
+ * SQL for the new state of each product changed by the log entries from `after + 1` to `last`.
  * The caller must join the product's previous row from `bazaar_stock` as `known`.
  */
 const counted = (after: string, last: string): string => `
@@ -92,7 +94,6 @@ WHERE EXISTS (SELECT FROM counting)
 ON CONFLICT (name) DO UPDATE SET (price, quantity, on_sale, title, per_customer) =
   (excluded.price, excluded.quantity, excluded.on_sale, excluded.title, excluded.per_customer)`
 
-/** SQL for the stock history of all products. Reserving units lowers the stock, so paying for them later shows a change of 0. */
 const stockHistory = `
 SELECT name, ${time('at')} AS at, what, change, quantity, price, number, reason, ${callerIn('key')} AS by, index
 FROM (
@@ -159,7 +160,7 @@ WHERE item.quantity IS DISTINCT FROM 0`,
   stock_history: stockHistory,
 } as const
 
-/** The version of the views, stored as the SQL comment on each view's first column. A new version may only append columns. */
+/** Raise this version when a view changes. `CREATE OR REPLACE VIEW` can only add columns at the end, so keep the old ones. */
 const version = 3
 /** The text for `COMMENT ON VIEW`, by which Bazaar recognizes its own views. Older releases expect exactly this text. */
 const ownComment = 'Bazaar 1'

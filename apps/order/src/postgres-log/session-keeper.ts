@@ -10,7 +10,7 @@ interface SessionKeeperOptions {
   readonly warn: (message: string) => void
   /** Called once with each new session. */
   readonly begin: (session: Session) => Promise<void>
-  /** Called again and again after `begin`, until the session ends. */
+  /** Does one round of work. Called in a loop without any pause until the session ends, so it must do its own waiting. */
   readonly turn: (session: Session) => Promise<void>
   readonly onEnd: () => void
 }

@@ -13,8 +13,8 @@ const lockTimeoutMs = 1000
 /**
  * SQL that sets up every database session:
  * - Commits wait until the standby server has the data.
- * - `bazaar.mark` is a marker. If a new connection already has it, a connection pooler is reusing sessions.
- * - The server sends no mere notices, because `Session` treats such messages as warnings and disconnects.
+ * - `bazaar.mark` detects a connection pooler: a new connection already has this setting only if it is being reused.
+ * - NOTICE messages are turned off, because `Session` would disconnect on receiving one.
  * - With TCP keepalives, the server drops an unreachable client after 5 s and releases its locks.
  * - Server-side timeouts are off, because building an index may take an hour. The client times out each query instead.
  */
@@ -23,7 +23,7 @@ SET tcp_keepalives_idle = 2; SET tcp_keepalives_interval = 1; SET tcp_keepalives
 SELECT set_config(name, '0', false) FROM pg_settings
 WHERE name IN ('statement_timeout', 'transaction_timeout', 'idle_session_timeout', 'idle_in_transaction_session_timeout')`
 
-/** The PostgreSQL source file that warns of transaction ID wraparound. Such warnings do not affect a commit, so are ignored. */
+/** Each PostgreSQL warning names its C source file. This file's warnings (transaction ID wraparound) do not affect commits. */
 const harmlessSource = 'varsup.c'
 
 type Row = readonly (string | boolean | null)[]
@@ -183,7 +183,7 @@ export class Session {
   }
 }
 
-/** Returns the session to the server with the newest log, by term, then length, then timeline. Closes the other sessions. */
+/** Given one session per database server, picks the session whose server has the newest log, and closes the others. */
 async function newestOf(sessions: readonly Session[]): Promise<Session> {
   let newest: Session | undefined
   try {
@@ -197,7 +197,8 @@ async function newestOf(sessions: readonly Session[]): Promise<Session> {
     )
     ranked.sort((a, b) => b.term - a.term || b.index - a.index || b.session.timeline - a.session.timeline)
     newest = ranked[0]?.session as Session
-    // Ranks this server above the others, so that a stale server is refused even if it later is the only one that answers.
+    // Raise the chosen server's timeline (its failover count) above the others'. `PostgresLog` remembers the highest
+    // timeline, and later refuses a server that has a lower one and lacks entries.
     newest.timeline = Math.max(...sessions.map(other => other.timeline + (other === newest ? 0 : 1)))
     return newest
   } finally {

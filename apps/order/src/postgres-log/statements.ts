@@ -15,7 +15,7 @@ export const applicationName = (member: string): string => `${memberName(member)
 export interface Statement {
   readonly name: string
   readonly text: string
-  /** An error normally closes the connection, because the outcome is unknown. Errors whose SQLSTATE matches this do not. */
+  /** The SQLSTATE codes of errors that leave the connection open. Any other error closes the connection. */
   readonly mayFail?: RegExp
 }
 

@@ -27,7 +27,7 @@ export const isFull = (error: unknown): boolean => codeOf(error) === '53100'
 /** Whether the error reveals a connection pooler such as PgBouncer, which mixes up the state of different sessions. */
 const isPooler = (error: unknown): boolean => /^(POOLER|42P05|26000)$/.test(codeOf(error))
 
-/** Whether retrying is useless: the login or a permission is refused, the database is missing, or the server is a pooler. */
+/** True for errors that no retry can fix: login or permission denied, no such database, or a connection pooler in between. */
 export const isRefusal = (error: unknown): boolean => /^(28...|3D000|42501)$/.test(codeOf(error)) || isPooler(error)
 
 /** The message for the shop's owner when the database refuses the shop for good, such as for a wrong password. */

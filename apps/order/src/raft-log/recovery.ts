@@ -29,9 +29,8 @@ export interface RecoveryOptions {
 }
 
 /**
- * Opens a replica's log and state file, also after a crash. An unfinished line at the log's end was never acknowledged, and is
- * cut off. If a file is missing or corrupt, the replica may have forgotten votes or entries, so it stops voting until it has
- * caught up. Without the state file, any bad line counts as corruption.
+ * Opens a replica's log and state file, also after a crash. If a file is missing or corrupt, the replica may have forgotten
+ * votes or entries, so it stops voting until it has caught up.
  * @throws Error if the data belong to a shop with another number of replicas
  */
 export async function recover(options: RecoveryOptions): Promise<{ logFile: LogFile; stateFile: StateFile }> {
@@ -71,8 +70,8 @@ export async function recover(options: RecoveryOptions): Promise<{ logFile: LogF
     file.close()
     const isForgetful = !knowsTerm || isOld()
     const save = () => stateFile.save(lost(stateFile.state, logFile.lastTerm))
-    // The sequence matters if the process crashes here. Normally rename first, so that the damaged log cannot pass as valid. But
-    // if the state file lacks the latest term, first save that term from the log, which is its only record.
+    // Rename before saving, or a crash in between could let the damaged log pass as valid at the next start.
+    // Exception: if only the log has the latest Raft term, save first, or a crash in between would lose that term.
     if (isForgetful) await save()
     await disk.rename(logPath, aside)
     if (!isForgetful) await save()

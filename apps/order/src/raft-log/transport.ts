@@ -16,7 +16,7 @@ export interface Transport {
   start(): Promise<void>
   /** Closes all connections. From then on no message is sent or received. */
   stop(): Promise<void>
-  /** Closes the listening socket. That unlocks the replica's folder, so that the replica can be started again. */
+  /** Closes the listening socket, which also serves as the lock on the replica's data folder. */
   release(): Promise<void>
 }
 
@@ -166,7 +166,6 @@ export class MessageReader {
   /** The full length in bytes of the message that is being received; 0 if that is not known yet. */
   #needed = 0
 
-  /** `linesBytesMax` is the most bytes that the log lines of one message may have. */
   constructor(linesBytesMax = bytesTogetherMax) {
     this.#bytesMax = headBytesMax + linesBytesMax
   }

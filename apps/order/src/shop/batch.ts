@@ -107,7 +107,6 @@ export class Batch {
     return this.#orders.get(number) ?? this.ledger.record(number)
   }
 
-  /** Stores and returns the order after a log entry. `data` and `paid` carry over from `before` if the entry omits them. */
   setOrder(fact: OrderFact, before: LoggedOrder | null): LoggedOrder {
     const after = loggedOrderOf({ index: this.#lastIndex, term: 0, ...fact }) as LoggedOrder
     const order = { ...after, data: after.data ?? before?.data, paid: after.paid ?? before?.paid }
@@ -116,8 +115,8 @@ export class Batch {
   }
 
   /**
-   * Accepts `fact` as the content of the next log entry. Throws BazaarError UPGRADING if it needs a log format that some replica
-   * cannot read yet, and INVALID if it has more than `lengthMax` bytes.
+   * Adds a change (`fact`) to this batch as the next log entry. Throws BazaarError UPGRADING if some replica cannot read the
+   * entry's format yet, and INVALID if the entry has more than `lengthMax` bytes.
    */
   accept(fact: Fact, answer: CommandAnswer, lengthMax = factLengthMax): Acceptance {
     const text = encodeFact(fact)
@@ -155,12 +154,12 @@ export class Batch {
     const { isFenced, format, positions } = this.ledger
     if (isFenced || this.format !== format) return this.confirm()
     const position = positions.of(this.#lastIndex + 1)
-    // Releases before log format 3 stop at a `restored` entry. Later releases stop at a `format` entry with a number as its key.
+    // Pick an entry that makes older releases fail: those before format 3 do not know the type `restored`, and later ones
+    // cannot read the entry that `formatFact` builds for a newer format.
     const skipsNothing: Fact = { type: 'restored', lastOrder: this.#lastOrder, position, key: '' }
     return this.accept(format === 3 ? skipsNothing : formatFact(format, { zone: zoneName(this.zone) }), {})
   }
 
-  /** Answers with the order as it is now, including the changes of this batch. */
   confirmOrder(number: number): Ruling {
     const order = (this.#orders.get(number) ?? this.ledger.order(number)) as PlainOrder | LoggedOrder
     return this.confirm('state' in order ? { record: order } : { order })
@@ -179,7 +178,7 @@ export class Batch {
 
 /** What the leader must know before it upgrades the log's format. */
 export interface Formats {
-  /** Whether every replica can read this log format, and no deployment in progress may still roll back to an older release. */
+  /** True if the log may switch to this format: every replica can read it, and a rollback to an older release is ruled out. */
   readonly mayBegin: (version: number) => boolean
   /** The default time zone for a log that has none. This is a lazy getter, because Node loads 17 MB of time zone data for it. */
   readonly zone: string

@@ -23,7 +23,8 @@ export function judgeClock(batch: Batch, command: Command & { type: 'clock' }): 
   if (zoneOfKey.get(key) === zone) return batch.confirm()
   if (zoneOfKey.has(key)) throw keyReused(key)
   if (zoneOfKey.size >= zoneChoicesMax) throw new BazaarError('INVALID', `timeZone can be set ${zoneChoicesMax} times at most`)
-  // `since` is when the zone takes effect; 0 means always. Use 0 if possible, as older releases cannot read any other value.
+  // `since` is when the time zone takes effect. A new shop or an unchanged zone needs no such date and gets 0 ("always"),
+  // which older releases can read too.
   const isNewShop = latest === 0 && batch.nextOrder === batch.ledger.lastOrder + 1
   const since = isNewShop || zone === zoneName(batch.zone) ? 0 : Math.max(batch.now, latest + 1)
   const version = Math.max(batch.format, since === 0 ? 3 : 5)

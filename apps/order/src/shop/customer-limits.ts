@@ -6,13 +6,13 @@ interface Limit {
   perCustomer: number | null
   /** The first order number to which the purchase limit applies. Units from earlier orders do not count. */
   readonly firstOrder: number
-  /** For each customer, the units reserved or bought, minus returns. Each map entry uses about 60 bytes. */
+  /** For each customer, the units reserved or bought, minus returns. */
   readonly units: Map<string, number>
-  /** For orders placed before the limit was set: the units added since then, by order number. The original units are exempt. */
+  /** An order from before the purchase limit can be enlarged later. Only the added units count; here they are by order number. */
   readonly older: Map<number, number>
 }
 
-/** Products with a limit for each customer, and how many units each customer has. */
+/** Holds purchase limits such as "2 per customer", and counts the units that each customer has reserved or bought. */
 export class CustomerLimits {
   readonly #limits = new Map<string, Limit>()
 
@@ -20,7 +20,6 @@ export class CustomerLimits {
     return this.#limits.get(name)?.perCustomer ?? null
   }
 
-  /** Whether the product's purchase limit applies to this order in full. False for orders placed before the limit was set. */
   isUnder(name: string, order: number): boolean {
     return order >= (this.#limits.get(name)?.firstOrder ?? Number.POSITIVE_INFINITY)
   }
@@ -38,7 +37,7 @@ export class CustomerLimits {
     }
   }
 
-  /** Updates how much of each purchase limit the order's customer has used. Returns free up the limit, even damaged ones. */
+  /** Counts an order's units toward its customer's purchase limits. Returned goods no longer count, even if damaged. */
   count({ customer, number, lines, broken }: OrderFact): void {
     if (customer === undefined) return
     for (const [at, { name, stock }] of lines.entries()) {
@@ -60,7 +59,7 @@ function add({ firstOrder, older, units }: Limit, order: number, customer: strin
   else units.set(customer, sum)
 }
 
-/** The purchase limits and each customer's units during a batch: the applied log plus the commands accepted so far. */
+/** Like `CustomerLimits`, but also counts the commands of the current batch, which are not committed yet. */
 export class BatchCustomers {
   readonly #applied: CustomerLimits
   readonly #limits = new Map<string, number | null>()

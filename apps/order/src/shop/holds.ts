@@ -1,6 +1,6 @@
 import FlatQueue from 'flatqueue'
 
-/** Orders that are no longer reserved are purged from the queue only once the queue has at least this many entries. */
+/** The queue of reservation expiry times is cleared of stale entries only once it has at least this many entries. */
 const sweepMin = 1024
 
 /**
@@ -41,7 +41,6 @@ export class Holds {
     for (const number of this.takeDue(Number.MAX_VALUE, Number.POSITIVE_INFINITY)) this.add(number, 0)
   }
 
-  /** Removes orders that are no longer reserved, and duplicates. The earliest time is kept, so that no expiry is missed. */
   #sweep(): void {
     const earliest = new Map<number, number>()
     for (let until = this.nextUntil; Number.isFinite(until); until = this.nextUntil) {

@@ -1,7 +1,10 @@
 import { type LoggedOrder, loggedOrderOf, versionOf } from '@bazaar/contract'
 import type { Ledger } from './ledger.ts'
 
-/** How far back `isMatch` searches an order's log entries that raised its version but changed nothing. */
+/**
+ * A request that changes nothing can still raise an order's version number. `isMatch` looks back past at most this many
+ * such versions.
+ */
 const idleEntriesMax = 100
 
 /**

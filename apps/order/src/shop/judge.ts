@@ -90,7 +90,7 @@ export class Judge {
     }
   }
 
-  /** Decides on a single-product order (`buy`), or on goods that the shop buys back (`sell`). */
+  /** Accepts or refuses a trade in one product. The types are from the customer's side: `buy` from the shop, `sell` to it. */
   #plain({ type, key, name: typed, quantity, price: seen }: Command & { type: 'buy' | 'sell' }): Ruling {
     const batch = this.#batch
     const name = batch.orderedName(typed)
@@ -179,7 +179,7 @@ export class Judge {
     const { number, created, plain, reference, customer, paid = 0 } = order
     // A log entry is a full snapshot of the order, so fields that this change does not set are copied from the old order.
     const { data, extras = [], refunded, packed } = { ...order, ...step }
-    const toPack = unitsToPack(order, { ...step, packed })
+    const toPack = changeInUnitsToPack(order, { ...step, packed })
     const fact: OrderFact = {
       type: 'order',
       number,
@@ -233,7 +233,6 @@ export class Judge {
     return ruling
   }
 
-  /** Computes what a change does to the order; null if nothing. Without a `change`, expires the order's reservation if due. */
   protected stepOf(order: LoggedOrder, change: OrderChange | null): OrderStep | null {
     const batch = this.#batch
     if (change === null) return expireOrder(order, batch.now)
@@ -242,9 +241,9 @@ export class Judge {
 }
 
 /**
- * Whether a request that changes nothing must still be logged, to record its idempotency key. Example: a client sets a quantity
- * of 2 to 2, and another client sets it to 3. Without the key, a late retry of the first request would set it back to 2. A
- * redundant change of `state` is never logged, because older releases would read the entry as a second sale.
+ * Whether a request that changes nothing must still be logged, to record its idempotency key. Example: client A sets a quantity
+ * to 2, which it already is, and then client B sets it to 3. Without the key, a late retry by A would undo B's change.
+ * A repeated change of state ("pay" twice) is not logged, because older releases would count a second sale.
  */
 function mayBeUndone({ state }: LoggedOrder, { lines, extras, packed, data }: OrderChange): boolean {
   return data !== undefined || ((lines ?? extras ?? packed) !== undefined && state !== 'cancelled')
@@ -260,8 +259,7 @@ function brokenUnits({ state, lines }: LoggedOrder, step: OrderStep): number[] {
 
 type Packing = Pick<OrderStep, 'state' | 'lines' | 'packed'>
 
-/** For each order line, the units left to pack after `step` minus the units left to pack before. */
-function unitsToPack(order: LoggedOrder, step: Packing): number[] {
+function changeInUnitsToPack(order: LoggedOrder, step: Packing): number[] {
   const [before, now] = [Number(isToPack(order)), Number(isToPack(step))]
   return step.lines.map(({ quantity, returned }, at) => {
     const line = order.lines[at]

@@ -25,7 +25,7 @@ export type OrderStep = Pick<
   'state' | 'until' | 'held' | 'expired' | 'returned' | 'lines' | 'data' | 'extras' | 'refunded' | 'packed'
 >
 
-/** Looks up products and prices when the quantities in an order change. */
+/** Looks up the name and the current price of a product that a client adds to an existing order. */
 export interface Shelf {
   readonly nameOf: (typed: string) => string
   onSale(name: string): { readonly price: number }
@@ -138,7 +138,6 @@ function checkBasket(number: number, lines: readonly OrderLine[], extras: readon
   checkTotal(lines, extras)
 }
 
-/** @throws BazaarError INVALID if the discounts are larger than the sum of everything else */
 export function checkTotal(lines: readonly OrderLine[], extras: readonly Extra[]): void {
   const total = totalOf({ lines, extras })
   if (total < 0) throw new BazaarError('INVALID', `extras must not bring the total below 0, got ${total}`)

@@ -10,7 +10,7 @@ export function judgeProduct(batch: Batch, command: ProductCommand): Ruling {
   switch (command.type) {
     case 'product': {
       const { type, name: _, ...wanted } = command
-      // A quantity is allowed only for a new product. If the product exists, a command with a quantity changes nothing.
+      // With a quantity, the command means "create if missing", so an existing product is left as it is.
       const exists = wanted.quantity !== undefined && batch.product(name) !== null
       return exists ? batch.confirmProduct(name) : set(batch, { type, name, ...wanted })
     }

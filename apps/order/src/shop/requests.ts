@@ -25,8 +25,8 @@ function namesIn(order: Command | LogEntry): string[] {
 }
 
 /**
- * Maps the display titles in a retried order (`asked`) to the product names logged for the first attempt (`stored`). A product
- * may have got a new title in between, so a title that matches no logged product gets the first logged name that is left over.
+ * Maps the product titles in a retried order (`asked`) to the product names logged for the first attempt (`stored`).
+ * A title may have changed in between, so titles that match nothing are paired in order with the names that nothing matched.
  */
 function productsByTitle(asked: readonly string[], stored: readonly string[], batch: Batch): Map<string, string> {
   const left = new Set(stored)
@@ -62,8 +62,8 @@ export function requestOf(command: Command, nameOf: (typed: string) => string): 
 }
 
 /**
- * Reconstructs the request that wrote this log entry, to compare it with `again`, a retry with the same idempotency key. Details
- * that the log does not record, such as whether the client sent a price, are taken from the retry.
+ * Reconstructs the request that wrote this log entry, to compare it with a retry (`again`). Details that the log does not
+ * record are copied from the retry, so that they never count as a difference.
  */
 export function requestIn(entry: Exclude<LogEntry, { type: 'noop' }>, again: Command): Request {
   if (entry.type === 'order') {
