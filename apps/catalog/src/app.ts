@@ -51,8 +51,8 @@ function lookupRoutes(app: Service, catalog: Catalog): void {
 
   app.get('/changes', { exposeHeadRoute: false }, (_request, reply) => {
     if (feed.full) throw new BazaarError('OVERLOADED', `${feedReadersMax} front-ends follow the changes already`)
-    // While starting, the catalog's saved state may be ahead of the log, for example if the log was restored from a backup.
-    // A front-end that got such a log index would wait forever for the log to reach it.
+    // The feed tells front-ends the catalog's log index. During startup that index may be ahead of the log (say, the log
+    // was restored from a backup), and a front-end would wait forever for the log to reach it.
     if (!catalog.ready) throw new BazaarError('NO_QUORUM', 'the catalog is still catching up with the log')
     reply.hijack()
     const { raw } = reply

@@ -7,14 +7,14 @@ export interface CatalogProduct extends Product {
   index: number
   held: number
   toPack?: number
-  /** The price and title as last imported from the owner's product file or the demo products; null if added by hand. */
+  /** The price and title from the last import of a product list. Null if the product was only ever entered by hand. */
   listed: Listing | null
   isOffSale?: boolean
 }
 
 /**
- * Returns a product's public fields, plus the fields for staff if `inside` is true.
- * Returns null unless the product's `isOffSale` (removed from sale) equals the argument `offSale`.
+ * Returns a product as the API shows it; `inside` adds the fields that only staff may see.
+ * Products that were removed from sale are hidden (null). With `offSale`, all the other products are hidden instead.
  */
 export function shownProduct(product: CatalogProduct, inside: boolean, offSale = false): Product | null {
   const { name, title, price, quantity, perCustomer, held, toPack = 0, sku, isOffSale = false } = product
@@ -26,7 +26,6 @@ export function shownProduct(product: CatalogProduct, inside: boolean, offSale =
 /** The price and title that a product last got from an imported product list. `index` is the log index of that import. */
 export interface Listing {
   price: number
-  /** The imported title, if it differs from the product's name. */
   title?: string
   index: number
   /** True if the price comes from the owner's own list, false if it comes from the twelve sample products. */
@@ -37,19 +36,18 @@ export interface Listing {
 export const seedPurpose = 'seed'
 
 /**
- * The idempotency key prefix for importing a price. `before` is the product's previous import.
- * Its log index gives each import a new key, so that a later price change is not mistaken for a retry.
+ * The idempotency key prefix for importing a price from the owner's product file, such as `list:42`.
+ * 42 is the log index of the product's previous import, so that a new import is not mistaken for a retry of that import.
  */
 export function listPurpose(before: Listing | null): string {
   return `list:${before?.index ?? 0}`
 }
 
-/** The idempotency key prefix for importing a title or SKU. The previous import's log index gives each import a new key. */
 export function titlePurpose(before: Listing): string {
   return `title:${before.index}`
 }
 
-/** Returns a product's last imported price and title, given their values `before` this log entry. Manual edits don't count. */
+/** Applies a log entry to a product's `Listing`. The entry's idempotency key shows whether it is an import or a manual edit. */
 export function listingOf(entry: LogEntry & { type: 'product' }, before: Listing | null): Listing | null {
   const { index, price, key } = entry
   const title = entry.title ?? before?.title
@@ -63,7 +61,6 @@ export function areDefault(products: Pick<ReadonlyMap<string, Product>, 'size' |
   return products.size === defaultProducts.length && defaultProducts.every(isThere)
 }
 
-/** A collection of named items, in insertion order. `find` also accepts other spellings of a name. */
 export class NamedItems<Item extends { readonly name: string; readonly place: number; readonly title?: string }> {
   readonly #items: Item[] = []
   readonly #byName = new Map<string, Item>()

@@ -8,7 +8,7 @@ const Environment = Type.Object({
   BAZAAR_PRODUCTS: Type.Optional(Type.String()),
   /** The initial stock of products that have no quantity in the product list. Restocking also uses this number. */
   BAZAAR_STOCK: Type.Integer({ minimum: 0, maximum: quantityMax, default: 100 }),
-  /** If set, all sold-out products are restocked at this interval (0: never). By default only demo products are, every 10 s. */
+  /** How often sold-out products are restocked (0: never). If unset, only demo products are restocked, every 10 s. */
   BAZAAR_RESTOCK_MS: Type.Optional(Type.Integer({ minimum: 0, maximum: restockMaxMs })),
 })
 

@@ -43,7 +43,7 @@ interface ListParts {
   commands: Pick<Commands, 'execute'>
   clock: Clock
   products: readonly FirstProduct[]
-  /** The prefix of the idempotency keys: `seed` for demo products, `list:0` for the owner's. The log has no other such marker. */
+  /** The prefix of the commands' idempotency keys. In the log, only this prefix distinguishes demo products from real ones. */
   purpose?: string
 }
 
@@ -95,7 +95,7 @@ export class Seed extends ListWork {
   }
 }
 
-/** Builds the command that adds a product. With only name, price and quantity, it has the type that older releases know too. */
+/** Builds the command that adds a product. Prefers the old command type `product`, because older releases don't know `put`. */
 function newProduct({ name, price, quantity, ...others }: FirstProduct, key: string): Command {
   const type = Object.keys(others).length === 0 ? 'product' : 'put'
   return { type, key, name, price, quantity, ...others }

@@ -46,7 +46,7 @@ export interface StoredSession {
 
 export interface Openness {
   readonly ordersNeedToken?: boolean
-  /** True if the shop sells the owner's products instead of the samples. Selling goods back to the shop then needs a token. */
+  /** True in a real shop. False in a demo shop with sample products, where visitors may even add stock without a token. */
   readonly hasOwnProducts?: boolean
   /** True in a classroom demo. Customers without a token can then buy only one unit per order, and cannot sell goods back. */
   readonly isOfClass?: boolean

@@ -6,7 +6,6 @@ const Environment = Type.Object({
   ...commonEnvironment,
   /** The number of listening sockets inherited from the parent, starting at file descriptor 3. Overrides host and port. */
   BAZAAR_INHERITED_SOCKETS: Type.Integer({ minimum: 0, default: 0 }),
-  /** 1 for a real shop with the owner's products. Only in a demo shop (0) may visitors add stock by "selling" without a token. */
   BAZAAR_OWN_PRODUCTS: Type.Integer({ minimum: 0, maximum: 1, default: 0 }),
   /** The name of the supervisor's socket, through which the web UI kills processes; empty if the web UI may not kill any. */
   BAZAAR_SUPERVISOR: Type.String({ default: '' }),

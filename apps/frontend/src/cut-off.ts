@@ -4,9 +4,9 @@ import { roundTripMaxMs, sleep, socketPath, systemClock } from '@bazaar/contract
 import type { FrontendSettings } from './app-parts.ts'
 import { CutOffError } from './retry.ts'
 
-/** How often the links to the other machines are checked, so that a load balancer quickly learns of a cut-off machine. */
+/** How often to check that the shop's other machines are reachable. Short, so that a load balancer can fail over quickly. */
 const lookMs = 100
-/** How long to wait for an election while some replicas are unreachable. With still no leader, this machine counts as cut off. */
+/** If some replicas are unreachable and no leader is found for this long, this machine assumes a network partition. */
 const leaderlessMaxMs = 1500
 
 type Shop = FrontendSettings & { replicas: Replicas<'status'> }
@@ -15,7 +15,7 @@ type Shop = FrontendSettings & { replicas: Replicas<'status'> }
 export async function watchForCutOff({ data, machine, replicas }: Shop, leader: KnownLeader, signal: AbortSignal) {
   let ledAtMs = performance.now()
   while (!signal.aborted) {
-    // The socket of another machine's replica exists only while there is a link to that machine.
+    // A remote replica is reached through a local Unix socket, which exists only while its machine is connected.
     const lost = [...replicas.keys()].filter(name => name !== `order-${machine}` && !existsSync(socketPath(data, name)))
     const isMinority = lost.length > replicas.size / 2
     const isLed = lost.length === 0 || (!isMinority && (await askForLeader(replicas, roundTripMaxMs)).leader !== null)

@@ -64,7 +64,7 @@ export class Events implements FeedListener {
   /** Adds a subscriber and sends it the changes after the log index `after`, if given. Throws if no catalog answers. */
   async subscribe(sink: EventSink, after: number | null = null): Promise<void> {
     if (this.#isClosed) return sink.destroy()
-    // The map holds the log index after which a subscriber gets live changes. Infinity blocks them while it catches up.
+    // A subscriber gets live changes only above this log index, so Infinity means none until it has caught up.
     this.#sinks.set(sink, Number.POSITIVE_INFINITY)
     sink.write('retry: 1000\n\n')
     if (after === null) {
@@ -228,7 +228,7 @@ class MissedEvents {
   }
 }
 
-/** Formats a server-sent event. Clients resume after `id`, so it must be below the log index of every change not yet sent. */
+/** Formats a server-sent event. `id` is the log index after which a client resumes if it reconnects. */
 function eventOf({ name, index, ...state }: Change, id: number): string {
   return `id: ${id}\nevent: product\ndata: ${JSON.stringify({ name, index, ...state })}\n\n`
 }

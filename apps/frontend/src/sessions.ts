@@ -18,7 +18,7 @@ import type { Access, StoredSession } from './access.ts'
 /** How often the files of tokens and sessions are checked for changes, in ms. A removed token stops working within a second. */
 const lookMs = 500
 const sessionsMax = 1000
-/** How long an ended session stays on file, in ms, so that its user can be told when the owner signed them out. */
+/** How long an ended session is kept, in ms, so that the 401 response can say at what time the user was signed out. */
 const endedKeptMs = 30 * 24 * 60 * 60 * 1000
 
 interface Invitation extends Pick<StoredSession, 'digest' | 'of' | 'name' | 'isWall'> {

@@ -63,7 +63,7 @@ export function processRoutes(app: Service, supervisor: SupervisorClient): void 
     const isFrontend = name.startsWith('frontend')
     // The web UI must not pause a front-end, because the request to resume it would have to go through that front-end.
     if (isFrontend && action !== 'kill') throw new BazaarError('WRONG_STATE', `${name} can be killed, but not ${action}d here`)
-    // A killed process stays down, so that people see the effect. Only a front-end restarts, because it serves the web UI.
+    // For the demo, a process killed from the web UI stays down. The exception is a front-end, which serves that UI.
     return { data: await supervisor.act(name, action, { keepDown: action === 'kill' && !isFrontend }) }
   })
 }

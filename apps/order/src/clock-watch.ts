@@ -1,7 +1,7 @@
 import { type Clock, jumpMinMs, zoneName } from '@bazaar/contract'
 import type { Ledger } from './shop/ledger.ts'
 
-/** How long the warning about a forward jump of the clock is shown. */
+/** The warning about a forward clock jump expires after this time, because the new time may well be the correct one. */
 const jumpShownMs = 60 * 60 * 1000
 
 /** Warns when the machine's clock jumps or is behind the times in the log. Only a person can tell which time is right. */

@@ -6,9 +6,8 @@ import { areInDatabase, type ClusterOverview } from '../cluster-overview.ts'
 import { Tally } from '../guard/tally.ts'
 import type { SupervisorClient } from '../supervisor.ts'
 
-/** The polling interval for the processes' status after a replica was killed or paused, short enough to catch an election. */
+/** How often to poll the replicas after a kill or pause. A longer interval could miss the leader election. */
 const lookMs = 100
-/** While all replicas are up, their status is polled this many times less often than `lookMs` says. */
 const quietSlowdown = 4
 /** How long a killed replica stays down, so that everybody sees that two of three replicas are enough. */
 const downMs = 2500
@@ -90,7 +89,6 @@ export class Lesson {
     for (const number of gone) this.#lost.add(number)
   }
 
-  /** Begins or ends the game in which the phones take turns at killing replicas. */
   set isChallenge(isOn: boolean) {
     this.#challenge = isOn ? { kills: 0, turn: null } : null
     this.#tell()

@@ -16,22 +16,22 @@ const roundingMs = 0.001
 /** Limits how many requests each client may send in a second. It needs only one number for each client (GCRA, ITU-T I.371). */
 export class RateLimit {
   readonly #intervalMs: number
-  /** A time for each client, which each accepted request moves on by `#intervalMs`. It may run at most a second ahead of now. */
-  readonly #even = new LRUCache<string, number>({ max: clientsMax })
+  /** When each client will have its full budget back. Every accepted request adds `#intervalMs` to that time. */
+  readonly #refilledAt = new LRUCache<string, number>({ max: clientsMax })
 
   constructor(perSecond: number) {
     this.#intervalMs = windowMs / perSecond
   }
 
   get clients(): number {
-    return this.#even.size
+    return this.#refilledAt.size
   }
 
   /** Whether the client may send a request now. Refused requests do not count. */
   admits(client: string, nowMs: number): boolean {
-    const evenMs = Math.max(this.#even.get(client) ?? 0, nowMs) + this.#intervalMs
-    if (evenMs - nowMs > windowMs + roundingMs) return false
-    this.#even.set(client, evenMs)
+    const refilledAtMs = Math.max(this.#refilledAt.get(client) ?? 0, nowMs) + this.#intervalMs
+    if (refilledAtMs - nowMs > windowMs + roundingMs) return false
+    this.#refilledAt.set(client, refilledAtMs)
     return true
   }
 }

@@ -9,7 +9,10 @@ import { aboutOf } from '../routes/about.ts'
 const jsonType = 'application/json'
 /** Matches the JSON content type. Parameters such as `charset` are allowed and ignored (RFC 8259, 11). */
 const isCalledJSON = /^application\/json *(;|$)/i
-/** Matches Unicode text-direction characters, raw or JSON-escaped. The first branch only steps over escaped backslashes. */
+/**
+ * Matches Unicode text-direction characters, raw or JSON-escaped.
+ * Also matches an escaped backslash, so that the plain text `\\u202a` is not mistaken for such a character.
+ */
 const turns = /\\\\|\\u20(?:2[a-e]|6[6-9])|[\u202a-\u202e\u2066-\u2069]/gi
 const strings = /"(?:[^"\\]|\\.)*"/g
 const colons = /:/g

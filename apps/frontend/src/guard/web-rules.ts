@@ -8,8 +8,8 @@ const ownName = /^([^.]+|.*\.(localhost|local|test|internal))$/
 const ipAddress = /^(\d+(\.\d+){3}|\[.*\])$/
 
 /**
- * Returns a function that checks the `Host` header of loopback connections. This blocks DNS rebinding, where an attacker's
- * domain resolves to 127.0.0.1. In that attack `Host` has this server's port, so a `Host` with another port (a proxy) is allowed.
+ * Returns a check against DNS rebinding, where an attacker's domain resolves to 127.0.0.1. On loopback connections it refuses
+ * a `Host` header that has an unknown domain and this server's port. Any other port means a reverse proxy, and passes.
  *
  * @param origins other origins whose pages may use the shop, or `*` for all
  */

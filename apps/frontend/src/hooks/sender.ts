@@ -8,7 +8,7 @@ import { postChange, timeOfChange } from './post.ts'
 /** How often to check whether the webhook file has changed and whether the leader is on this machine. */
 const lookMs = 500
 const pauses = { firstMs: 1000, maxMs: 30 * 60_000 }
-/** A webhook is stopped after this many failed attempts. That takes three days, not counting time in which nothing is sent. */
+/** A webhook is stopped after this many failed attempts. With the pauses between them, that takes about three days. */
 const attemptsMax = 155
 /** The HTTP status with which a receiver unsubscribes. */
 const gone = 410
@@ -80,8 +80,8 @@ export class HookSender {
   }
 
   /**
-   * Finds where in the log a webhook resumes: normally after the last delivered change. If a restore has lost that change,
-   * returns the index where the backup ended or, if that is unknown, index 0 and `sinceMs`: older changes are skipped.
+   * Returns the log index after which a webhook resumes, normally that of the last change delivered to it.
+   * If a restore lost that change and the backup's end is unknown, resumes by time instead: `sinceMs` is the lost change's time.
    */
   async #placeOf({ url, after, afterAt }: Hook, signal: AbortSignal): Promise<{ index: number; sinceMs: number }> {
     const { orderEvents, positions, leading, warn } = this.#parts

@@ -19,7 +19,7 @@ export class Catalogs {
   readonly #clock: Clock
   readonly #limits: CatalogLimits
   #preferred = 0
-  /** Returns an error while this machine cannot reach the shop's other machines, because its catalog's stock is then stale. */
+  /** A hook that frontend.ts sets. It returns an error during a network partition, when the local catalog may be stale. */
   cutOff = (): BazaarError | null => null
 
   constructor(catalogs: readonly CatalogReads[], clock: Clock, limits?: Partial<CatalogLimits>) {

@@ -26,7 +26,7 @@ export class ListsUnderWay {
     this.#ofAddresses.add(address, response)
   }
 
-  /** Returns `list` once `response` may send it. Large lists are slow to write, so only one starts per event loop turn. */
+  /** Waits for this response's turn to write the product list. Large lists are slow, so they go out one per event loop turn. */
   async sent(list: Buffer, response: ServerResponse): Promise<Buffer> {
     if (list.length > longBytes) {
       this.#turn = this.#turn.then(() => nextTurn())

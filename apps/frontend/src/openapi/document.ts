@@ -43,9 +43,8 @@ const pathParameters: Readonly<Record<string, TSchema>> = {
 const usualErrors: readonly PublicReason[] = ['INVALID', 'WRONG_HOST', 'TOO_MANY_REQUESTS', 'HEADERS_TOO_LARGE', 'INTERNAL']
 const bodyErrors: readonly PublicReason[] = ['BODY_TOO_LARGE', 'UNSUPPORTED_MEDIA_TYPE', 'NOT_IMPLEMENTED']
 
-/** Two lists of errors for the product and order routes: the first for reads, the second for writes. */
-const unavailable: readonly PublicReason[] = ['NO_QUORUM', 'OVERLOADED', 'STANDBY']
-const written: readonly PublicReason[] = ['KEY_REUSED', 'UPGRADING', ...unavailable]
+const readErrors: readonly PublicReason[] = ['NO_QUORUM', 'OVERLOADED', 'STANDBY']
+const writeErrors: readonly PublicReason[] = ['KEY_REUSED', 'UPGRADING', ...readErrors]
 const aboutGoods = /^\/(products|stocks|orders|sales)\b/
 
 const description = `The stock and the orders of a shop. It never sells more than it has.
@@ -94,7 +93,7 @@ function described({ method, url, operation, schema = {} }: DescribedRoute): obj
   const isAboutGoods = aboutGoods.test(url)
   const [tag = 'shop'] = /^\/(tokens|sessions|invitations)\b/.test(url) ? ['tokens'] : (aboutGoods.exec(url)?.slice(1) ?? [])
   const headers = isAboutGoods && !isRead ? keyHeader : (operation.headers ?? {})
-  const errors = [...(operation.errors ?? []), ...(isAboutGoods ? (isRead ? unavailable : written) : [])]
+  const errors = [...(operation.errors ?? []), ...(isAboutGoods ? (isRead ? readErrors : writeErrors) : [])]
   const inPath = Array.from(url.matchAll(/:(\w+)/g), ([, name = '']) => [name, pathParameters[name]] as const)
   const query = (schema.querystring as Partial<TObject> | undefined)?.properties ?? {}
   const isForAll = needs === 'nothing' && !errors.includes('UNAUTHORIZED')
@@ -118,7 +117,7 @@ function described({ method, url, operation, schema = {} }: DescribedRoute): obj
 }
 
 function parameter(name: string, place: 'query' | 'header', schema: TSchema): object {
-  // OpenAPI gets the schema's `title`. The schema's own `description` is text for validation errors ("must be …").
+  // The parameter is described by the schema's `title`, because our schemas use `description` for error messages.
   const { title, ...rule } = withNames(schema) as { title?: string }
   return { name, in: place, description: title, schema: rule }
 }

@@ -20,7 +20,7 @@ export interface OrderLimits {
   orderDeadlineMs: number
   /** The timeout for one request to the leader. It detects a paused leader, whose connections stay open. */
   attemptTimeoutMs: number
-  /** The most concurrent requests to the leader. Orders that arrive at this limit are batched into the next request. */
+  /** How many requests to the leader may run at once. Further orders wait and are sent together in the next request. */
   requestsInFlightMax: number
   /** How many orders may be under way or waiting. More are refused with OVERLOADED. */
   ordersWaitingMax: number
@@ -138,7 +138,7 @@ export class CommandSender {
       return live.filter((waiting, at) => !this.#answered(waiting, results[at], name))
     } catch (error) {
       leader.failed(name, error)
-      // After a retry, OVERLOADED would tell the client that nothing was ordered, though the first attempt may have worked.
+      // Keep retrying if a retry gets OVERLOADED: that error means "nothing was ordered", but the first attempt may have worked.
       const isOverload = error instanceof BazaarError && error.reason === 'OVERLOADED'
       if (isTransient(error) || (again && isOverload)) return live
       for (const waiting of live) this.#refuse(waiting, error)

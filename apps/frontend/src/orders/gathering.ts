@@ -1,15 +1,21 @@
 import type { Clock, Timer } from '@bazaar/contract'
 
-/** The timeout for filling a batch is `gatherMsEach` times the target batch size, but at least `gatherMs`. */
+/** A batch of commands waits for more commands, because large batches are cheaper to store. This is the shortest timeout. */
 const gatherMs = 2
 const gatherMsEach = 0.1
-/** With more active clients than this, batches are large enough anyway, so they are not delayed. */
+/** A batch that is expected to have more commands than this is large enough, so it is sent without waiting for more. */
 const gatherCommandsMax = 64
-/** With at least this many active clients, a batch waits for only half of them, so that leader and front-end work in parallel. */
+/**
+ * From this many active clients on, a batch waits for the commands of only half of them.
+ * The halves then alternate: the leader stores one batch while the front-end collects the other.
+ */
 const halvesMin = 16
-/** With a queue longer than this, the next batch is sent first and clients are answered second, to keep the leader busy. */
+/**
+ * If more commands than this are queued when a batch completes, they are sent before that batch's clients are answered.
+ * This keeps the leader busy.
+ */
 export const earlyMin = 12
-/** Backoff: after waiting for a batch to fill has timed out, the next 1, 2, 4, … batches are not delayed. This is the maximum. */
+/** When a batch fails to fill in time, the next 1, 2, 4, … batches are sent without waiting. The doubling stops here. */
 const skipsMax = 64
 
 /**
@@ -30,7 +36,6 @@ export class Gathering {
     this.#onEnd = onEnd
   }
 
-  /** Starts waiting for a batch to fill. Expects the queued commands plus a new one from each client that was just answered. */
   begin(answered: number, waiting: number): void {
     const expected = answered + waiting
     if (this.#timer !== null || expected < 2 || expected > gatherCommandsMax) return

@@ -7,7 +7,7 @@ export type Need = 'nothing' | 'orders where closed' | 'orders or stock where cl
 
 interface OfThePage {
   readonly needs: Need
-  /** Whether the route also answers requests with an unknown token. */
+  /** If true, an invalid token is ignored instead of causing a 401. */
   readonly takesAnyToken?: boolean
 }
 
@@ -22,9 +22,7 @@ export interface Operation extends OfThePage {
   readonly bodies?: Readonly<Record<string, unknown>>
   readonly answer: TSchema
   readonly answerType?: string
-  /** The schema of the JSON response, for a route whose default `answerType` is not JSON. */
   readonly answerAsJSON?: TSchema
-  /** The errors specific to this route. List `UNAUTHORIZED` only if some of its requests need a token and others do not. */
   readonly errors?: readonly PublicReason[]
 }
 

@@ -109,7 +109,7 @@ export function checkoutRoutes(app: Service, { guard }: Pick<AppParts, 'guard'>,
     },
   )
 
-  /** Cancelling a purchase takes only an order number and an e-mail address, so guessing is limited to one try per second. */
+  /** An attacker could cancel a purchase by guessing its order number and e-mail, so each IP address gets one try a second. */
   const withdrawals = new RateLimit(1)
   app.post('/withdrawals', about({ schema: { body: Withdrawal }, needs: 'nothing' }), async request => {
     if (!withdrawals.admits(clientAt(request.ip), performance.now())) {

@@ -71,12 +71,11 @@ const aboutEvents = about({
 export function eventRoutes(app: Service, { events, orderEvents, cluster, access }: AppParts): void {
   const { positions } = events
   const places = new Tally<string | null>()
-  /** The streams of readers with a token, each with a function that tells whether the token still works. */
-  const ofTokens = new Map<ServerResponse, () => boolean>()
+  const tokenChecks = new Map<ServerResponse, () => boolean>()
   const readers = { stream: 0, page: 0 }
   let known = ''
   const poll = async () => {
-    for (const [sink, isGood] of ofTokens) if (!isGood()) sink.destroy()
+    for (const [sink, isGood] of tokenChecks) if (!isGood()) sink.destroy()
     if (events.subscribers === 0) return
     const status = await cluster.status()
     const digest = JSON.stringify(status, ['leader', 'term', 'replicas', 'catalogs', 'name', 'role', 'zone', 'datedUntil'])
@@ -100,8 +99,8 @@ export function eventRoutes(app: Service, { events, orderEvents, cluster, access
     const open = () => {
       reply.hijack()
       if (access.isSignedIn(request)) {
-        ofTokens.set(sink, () => (isAboutOrders ? access.may('orders', request) : access.isSignedIn(request)))
-        sink.once('close', () => ofTokens.delete(sink))
+        tokenChecks.set(sink, () => (isAboutOrders ? access.may('orders', request) : access.isSignedIn(request)))
+        sink.once('close', () => tokenChecks.delete(sink))
       }
       // The event stream never ends, so further requests pipelined on this connection are refused.
       refuseWhatFollows(request.raw)
@@ -127,7 +126,7 @@ export function eventRoutes(app: Service, { events, orderEvents, cluster, access
     }
     takePlace(places, access.callerOf(request).may.length > 0 ? null : clientAt(request.ip), sink)
     open()
-    // If the client's last event was lost in a restore from a backup, send all products again (from index 0).
+    // After a restore from a backup, the client may have seen changes that no longer exist. Index 0 resends every product.
     const after = wanted === null ? null : isLost ? 0 : positions.indexAt(wanted)
     events.subscribe(sink, after).catch(() => sink.destroy())
     // Forget the last cluster status, so that the next poll sends it to the new subscriber even if it is unchanged.

@@ -25,8 +25,7 @@ import { askedSpan } from './history.ts'
 import { checkPrice } from './products.ts'
 
 const usualPage = 100
-/** Fields that the short single-product order format lacks. An order with such a field is converted to the full format. */
-const carried = ['hold', 'packed', 'reference', 'customer', 'data'] as const
+const fullFormatFields = ['hold', 'packed', 'reference', 'customer', 'data'] as const
 const printable = /^[\x20-\x7e]{1,1000}$/
 
 const cursor = (minimum: number, title: string) =>
@@ -247,7 +246,7 @@ export function orderRoutes(
 function basketOf(body: unknown): BasketRequest | null {
   if (typeof body !== 'object' || body === null) return null
   if ('lines' in body) return checkBasket(body)
-  if (!carried.some(member => member in body)) return null
+  if (!fullFormatFields.some(member => member in body)) return null
   const { type = 'buy', name, quantity, price, ...rest } = checkOrder(body)
   if (type === 'buy') return { lines: [{ name, quantity, price }], ...rest }
   throw new BazaarError('INVALID', `${Object.keys(rest).join(' and ')} must be left out if type is "sell"`)

@@ -21,7 +21,6 @@ const cachedPagesMax = 20
 const open = about({ needs: 'nothing' })
 const samples = defaultProducts.map(({ name }) => name)
 
-/** Serves a page in the visitor's language. `headOf` returns the link preview tags, which only the storefront page gets. */
 export function servePage(app: Service, url: string, named: () => PageName, headOf?: (request: FastifyRequest) => string): void {
   const read = new Map<PageName, ReadonlyMap<string, PageFiles>>()
   const heads = new LRUCache<string, PageFiles>({ max: cachedPagesMax })
@@ -44,7 +43,7 @@ export function servePage(app: Service, url: string, named: () => PageName, head
       vary: 'accept, accept-encoding, accept-language',
       'x-content-type-options': 'nosniff',
     })
-    // Isolates the admin UI (named 'page') from other sites' windows. Browsers warn about this header on plain-HTTP pages.
+    // Only the admin UI ('page') gets this header, because it causes a browser warning if the page is served over plain HTTP.
     if (name === 'page') reply.header('cross-origin-opener-policy', 'same-origin')
     if (known?.includes(files.etag)) return reply.code(304).send()
     // Encodings with a weight, such as `gzip;q=0.5`, are ignored. Browsers send no weights.

@@ -197,7 +197,6 @@ async function fetched(cache: Cache, name: string, reply: FastifyReply): Promise
   return json
 }
 
-/** Builds the response to a product change. The leader's result has the product in `gone` if it was removed from sale. */
 function shown({ product, gone }: Accepted) {
   return { data: product ?? gone }
 }

@@ -69,7 +69,7 @@ export function storeRoutes(app: Service, { cache, access, priceDecimals, machin
       }),
     },
     async ({ body }) => {
-      // The Stripe key is saved on this machine only. The shop's other machines would go on accepting orders without payment.
+      // A shop on several machines refuses a Stripe key: only this machine would have it, so the others would take unpaid orders.
       if (body.key !== undefined && machine !== undefined)
         throw new BazaarError('INVALID', 'key cannot be used: a shop that runs with --machines has no store')
       for (const { price, countries } of body.delivery ?? []) {

@@ -173,7 +173,7 @@ export class Checkout {
     return { page: page.id, url: page.url, number, total: totalOf(order) }
   }
 
-  /** Closes an abandoned payment page. Returns the number of its unpaid order, which the new checkout replaces, or null. */
+  /** Closes the payment page of a customer's earlier checkout. Returns the number of its unpaid order, if there is one. */
   async #leave(id: string): Promise<number | null> {
     const { stripe } = this.#parts.payments
     const known = this.#numbers.has(id) ? null : await stripe.page(id, true).catch(unlessMissing)

@@ -26,7 +26,6 @@ export function connectTo({ host, port = usualPort, user = '', password = '' }: 
   })
 }
 
-/** Tries to sign in to the mail server. @throws BazaarError INVALID with the server's answer if that fails */
 export async function checkAccount(account: MailAccount): Promise<void> {
   const transporter = connectTo(account)
   try {

@@ -42,7 +42,8 @@ export class StoreOrders {
   /** Creates an unpaid order that reserves the goods. @throws BazaarError such as OUT_OF_STOCK */
   async hold({ key, lines, extras, holdSeconds: hold, instead }: Basket): Promise<LoggedOrder> {
     const products = await Promise.all(lines.map(({ name }) => this.#shop.cache.product(name)))
-    // A product with a per-customer limit needs a customer id. The storefront has no accounts, so each order gets a new id.
+    // A per-customer limit needs a customer id, but the storefront has no accounts.
+    // So a customer id is made up for each order, and the limit in effect applies per order.
     const isLimited = products.some(product => product?.perCustomer !== undefined)
     const customer = isLimited ? `${keyStart}${key}`.slice(0, 255) : undefined
     // Sends the old order's cancellation and the new order back to back, so that nobody else can buy the goods in between.

@@ -10,7 +10,7 @@ export const askEveryMs = 60_000
 const refundAttemptsMax = 5
 /** A bank debit takes up to 14 working days to clear, so its goods get the longest possible reservation (30 days, in seconds). */
 const slowSeconds = holdSecondsMax
-/** Tells normal reservations (about a day) from those already extended to wait for a slow bank debit. In ms. */
+/** A reservation longer than this (in ms) has already been extended to wait for a slow bank debit. */
 const usualMaxMs = 2 * 24 * 60 * 60 * 1000
 /** The states of a payment at Stripe after its bank debit has failed. */
 const failed = ['requires_payment_method', 'canceled']
@@ -123,7 +123,6 @@ export class Payments {
       return null
     } catch (error) {
       if (!isRefusal(error)) throw error
-      // Staff have changed the order in the meantime: it is now either paid (state 'placed') or cancelled (returns null).
       const now = await orders.find(number)
       return now?.state === 'placed' ? now : null
     }
@@ -210,13 +209,13 @@ export class Payments {
   }
 
   /**
-   * Requests a refund from Stripe, with retries. A failed request may still have refunded money, so `missing` is called each time
-   * for the amount still due. Each attempt has a new idempotency key, because Stripe would replay its error for the old key.
+   * Requests a refund from Stripe, with retries. A failed attempt may still have refunded money, so the amount is recomputed
+   * before each attempt. Each attempt has a new idempotency key, because Stripe would replay its error for the old key.
    */
-  async #refund(missing: () => Promise<{ payment: string; amount: number | null; key: string } | null>): Promise<void> {
+  async #refund(refundStillDue: () => Promise<{ payment: string; amount: number | null; key: string } | null>): Promise<void> {
     const mark = this.#parts.store.secrets?.marks[0]
     for (let attempt = 1; ; attempt++) {
-      const refund = await missing()
+      const refund = await refundStillDue()
       if (refund === null) return
       try {
         await this.stripe.giveBack(refund.payment, refund.amount, `${mark}-${refund.key}-${attempt}`)

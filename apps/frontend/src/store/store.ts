@@ -12,7 +12,10 @@ interface Secrets {
   key: string
   since: string
   account: string | null
-  /** Random ids that tag this shop's Stripe payments. `marks[0]` is its own; any others come from shops that it has replaced. */
+  /**
+   * Random ids that tag this shop's Stripe payments. New payments get `marks[0]`.
+   * A copy of a shop also takes over the original's ids once the owner confirms that the original is gone.
+   */
   marks: string[]
   /** The inode of the data folder when this file was written. A different inode shows that the folder has been copied. */
   folder: number
@@ -70,7 +73,7 @@ export class Store {
     return this.settings.marks.length > 0
   }
 
-  /** Whether the data folder was copied from another shop: the settings then list a shop id that the secrets do not have. */
+  /** Whether the data folder was copied from another shop. A copy keeps the original's `marks` in its settings only. */
   get isCopy(): boolean {
     const own = this.secrets?.marks ?? []
     return this.settings.marks.some(mark => !own.includes(mark))

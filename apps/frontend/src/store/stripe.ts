@@ -44,7 +44,6 @@ export interface PaymentPage {
   readonly status: string | null
   /** The address of the page; null once nobody can pay there any more. */
   readonly url: string | null
-  /** Where the customer is sent after the payment, with `{CHECKOUT_SESSION_ID}` for the id of the page. */
   readonly success_url?: string | null
   /** `paid`, `unpaid` or `no_payment_required`. */
   readonly payment_status: string
@@ -180,7 +179,7 @@ export class Stripe {
     return this.#ask('GET', `checkout/sessions/${id}?expand[]=payment_intent.latest_charge`, { isUrgent })
   }
 
-  /** Closes a payment page, so that nobody can pay there, and returns the page: `complete` if the customer paid before. */
+  /** Closes a payment page. The returned page has the status `complete` if the customer had already paid. */
   async closePage(id: string, isUrgent = false): Promise<PaymentPage> {
     try {
       return await this.#ask('POST', `checkout/sessions/${id}/expire`, { fields: {}, isUrgent })

@@ -76,7 +76,7 @@ export class StoreUpkeep {
   async #search(): Promise<void> {
     if (performance.now() - this.#searchedAt < searchEveryMs) return
     const now = Date.now()
-    // The first search after startup includes cancelled orders: a crash may have hidden a late payment that must be refunded.
+    // The first search includes cancelled orders: a customer may have paid for one while this process was down.
     const states = this.#hasSearched ? (['held', 'expired'] as const) : (['held', 'expired', 'cancelled'] as const)
     for (const state of states) {
       for await (const order of this.#parts.orders.inState(state, now - moneyMaxMs)) this.#found(order, now)
@@ -97,7 +97,7 @@ export class StoreUpkeep {
   /** Polls Stripe for each unpaid order whose next check is due, and closes the payment pages that are past their deadline. */
   async #look(): Promise<void> {
     const now = Date.now()
-    // No check is ever scheduled more than an hour ahead. If one is, the system clock was set back, so it is treated as due.
+    // An `askAt` further ahead than the longest polling interval means that the system clock was set back, so poll now.
     const isDue = ({ until, askAt }: Unpaid): boolean =>
       Math.min(until, askAt) <= now || (Number.isFinite(askAt) && askAt > now + slowAskEveryMs)
     const due = [...this.#parts.payments.unpaid].filter(([, unpaid]) => isDue(unpaid))

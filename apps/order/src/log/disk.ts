@@ -20,7 +20,7 @@ const fdatasyncInThread = promisify(fdatasync)
 
 /** The file operations that the log needs. Simulations pass a disk of their own, which forgets whatever was not synced. */
 export interface Disk {
-  /** Opens a file for reading and writing, or creates the file. Resolves once the file's name is durable. */
+  /** Opens or creates a file for reading and writing. Also syncs the directory, so that a new file survives a crash. */
   open(path: string): Promise<DiskFile>
   exists(path: string): Promise<boolean>
   /** Resolves once the new name is durable. */
@@ -34,7 +34,7 @@ export interface DiskFile {
   readonly size: number
   /** Appends to the page cache; `sync` makes it durable. If the disk is full, throws `ENOSPC` and leaves the file as it was. */
   append(bytes: Uint8Array): void
-  /** Overwrites bytes in the page cache. If the disk is full, throws `ENOSPC`, and some new bytes may be in the file. */
+  /** Writes at `offset`, without fsync. If the disk is full, throws `ENOSPC`, possibly after a partial write. */
   write(offset: number, bytes: Uint8Array): void
   /** Reads up to `length` bytes, synchronously. The returned buffer is reused by the next `read`. */
   read(offset: number, length: number): Buffer
@@ -204,7 +204,7 @@ export class LogSync {
     return this.#underWay !== null
   }
 
-  /** Syncs everything that is written by now, in a thread. After a failure the process must crash. */
+  /** Runs fsync in a background thread. If it fails, the caller must exit, because a failed fsync cannot be retried safely. */
   inThread(): Promise<void> {
     if (this.#underWay === null) return this.#start(() => this.#file.syncInThread()) as Promise<void>
     this.#next ??= this.#underWay.then(() => {
@@ -214,7 +214,7 @@ export class LogSync {
     return this.#next
   }
 
-  /** Like `inThread`, but if no fsync is running and the disk is fast, syncs on the main thread and returns null. */
+  /** Runs fsync on the main thread if the disk is fast and idle, otherwise in the background. Returns null if already done. */
   soon(): Promise<void> | null {
     return this.#underWay === null ? this.#start(() => this.#file.sync()) : this.inThread()
   }

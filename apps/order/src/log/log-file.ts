@@ -89,7 +89,7 @@ export class LogFile {
    * Reads the log after a restart, calls `onLine` for each valid line, and restores lost lines from the write-ahead file.
    * An invalid end of the file is cut off if it was never synced, because a crash can leave a half-written line there.
    * @param syncedBytes how much of the file was synced before the restart; if null (unknown), nothing may be cut off
-   * @param term the Raft term that was saved with `syncedBytes`; if the log has a newer term, `syncedBytes` counts as unknown
+   * @param term the Raft term in which `syncedBytes` was saved; a newer term in the log means that `syncedBytes` is outdated
    * @throws RotError if synced data is damaged or missing ("Protocol-Aware Recovery", FAST '18)
    */
   async recover(syncedBytes: number | null, onLine: (line: LineCursor) => void, term = Number.POSITIVE_INFINITY): Promise<void> {
@@ -105,7 +105,8 @@ export class LogFile {
     }
     const isForgotten = syncedBytes === null || this.lastTerm > term
     if (isForgotten && !ringHasAll) throw new RotError(`${bad}, and how much was synced is forgotten`)
-    // Repairs the log in place from the write-ahead file. If it were truncated first, a crash could cut off synced data.
+    // Overwrites the damaged end of the log with the copy from the write-ahead file.
+    // Truncating first and then appending would be unsafe: a crash in between could lose synced data.
     const over = lost.subarray(0, this.#file.size - goodBytes)
     if (over.length > 0) this.#file.write(goodBytes, over)
     if (!ringHasAll) this.#file.truncate(goodBytes + lost.length)
@@ -191,7 +192,7 @@ export class LogFile {
     }
   }
 
-  /** Copies the log's newest lines into the write-ahead file. If that fails, returns false, and the log file must be synced. */
+  /** Copies the newest lines into the write-ahead file (the ring). On false, the caller must sync the log file instead. */
   #putInRing(lines: Buffer): boolean {
     const { size } = this.#file
     const start = size - lines.length
