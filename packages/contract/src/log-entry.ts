@@ -17,8 +17,8 @@ import type { Extra, Order, OrderChange, OrderData, OrderLine, OrderState } from
  * - the fields `perCustomer`, `title` and `sku` in `product`, where null removes the value
  * - the fields `reference`, `customer`, `data`, `dataAt` and `paid` in `order` (see `OrderFact`)
  * - the field `counted` in `stock`: the number of units found in a stocktake
- * - `restored`: the shop was restored from a backup. Order numbers continue above `lastOrder`, and the event stream's ids
- *   from `position`. `since` is a date: orders finished before that date were dropped to shorten the log.
+ * - `restored`: the shop was restored from a backup. So that no id is used twice, order numbers resume after `lastOrder` and
+ *   event ids resume at `position`. If the restore left out old orders, `since` is the cut-off date.
  *
  * Version 4 adds the fields `extras`, `refunded`, `packed` and `toPack` in `order`, and lets a payment also edit the order.
  *
@@ -39,10 +39,7 @@ export type Fact =
   | { type: 'restored'; lastOrder: number; position: number; since?: string; key: string }
   | OrderFact
 
-/**
- * A log entry that upgrades the log format. The same entry type also records a change of the shop's time zone: `zone` applies
- * from the time `since`, and `chosenBy` is the idempotency key of that request.
- */
+/** A log entry that upgrades the log format, or sets the shop's time zone to `zone` from the time `since` on. */
 interface FormatFact {
   type: 'format'
   version: number
@@ -50,6 +47,7 @@ interface FormatFact {
   release?: string
   key: string | number | null
   since?: number
+  /** The idempotency key of the request that changed the time zone. */
   chosenBy?: string
 }
 
@@ -74,7 +72,7 @@ export interface OrderFact {
   /** When the reservation of the units ends, or when it ended. */
   until: number
   at: number
-  /** Changes to the shop's unit totals: reserved (`held`), freed by a lapsed reservation (`expired`), and sent back. */
+  /** What this entry adds to three shop-wide counters: units reserved, units whose reservation expired, and units returned. */
   held: number
   expired: number
   returned: number
@@ -94,14 +92,15 @@ export interface OrderFact {
   /** The shop owner's own order number and customer number, by which the order can be found. */
   reference?: string
   customer?: string
-  /** The client's custom key-value fields. Early releases wrote `dataAt` instead: the index of an earlier entry that has them. */
+  /** Custom key-value fields that the client attached to the order. */
   data?: OrderData
+  /** Written by early releases instead of `data`: the index of the earlier log entry that holds `data`. */
   dataAt?: number
   extras?: readonly Extra[]
   refunded?: number
   /** Whether the order is packed for shipping; missing if the shop does not track packing. */
   packed?: boolean
-  /** For each order line: how many units this entry adds to those waiting to be packed. Negative once they are packed. */
+  /** For each order line, the change in the number of units waiting to be packed: packing 2 units gives -2. */
   toPack?: readonly number[]
   /** When the order was paid. Set only in entries after the payment; the payment's own entry has the time in `at`. */
   paid?: number
@@ -110,12 +109,12 @@ export interface OrderFact {
 }
 
 /**
- * Extra fields for the log entry that switches to each format version. `release` is the first git commit to support the version.
- * Older releases ignore the version but expect `key` to be a string, so another type makes them fail, not misread the log.
+ * Fields that stop old releases from misreading a log in a newer format. Old releases do not check the format version,
+ * so `key` has the wrong type on purpose, which makes them fail. `release` is the first git commit that reads the format.
  */
 const formatMarks: Readonly<Record<number, Pick<FormatFact, 'release' | 'key'>>> = {
   4: { release: '7007e95', key: 4 },
-  /** The release above accepts a number as `key`, so version 5 needs null to make that release fail. */
+  /** Releases that read format 4 accept a number as `key`, so only null stops them from reading format 5. */
   5: { release: '1bbf48c9', key: null },
 }
 
@@ -200,7 +199,7 @@ export interface OrderRecord {
   packed?: boolean
 }
 
-/** An order with the log index and the time (`updated`) of its latest change. Times are in ms since 1970; 0 if there is none. */
+/** An order, plus the log index (`index`) and the time (`updated`, in ms since 1970) of its latest change. */
 export interface LoggedOrder extends OrderRecord {
   index: number
   updated: number
@@ -231,12 +230,11 @@ function paidBy(fact: OrderFact): number | undefined {
   return isSale(fact) ? fact.at : undefined
 }
 
-/** The whole order in an entry; null if the entry is not about an order. */
 export function orderRecordOf(fact: Fact): OrderRecord | null {
   if (fact.type === 'order') {
     const { number, state, until, created, key, orderKey = key, plain, reference, customer } = fact
     const { extras, refunded, packed } = fact
-    // Skips lines with quantity 0. Such a line only records that a product taken out of the order went back into stock.
+    // A product that was removed from the order is logged with quantity 0, to record that its units went back into stock.
     const lines = fact.lines.flatMap(({ name, quantity, price, returned }) =>
       quantity === 0 ? [] : { name, quantity, price, returned },
     )
@@ -256,8 +254,8 @@ export function heldChangeOf(
 ): number {
   if (state === 'held') return -line.stock
   if (held >= 0) return 0
-  // The reservation ends, so all reserved units are released. On payment, these are the units bought (`line.quantity`) plus the
-  // reserved units that went back into stock (`line.stock`).
+  // The whole reservation is released. An order is 'placed' once it is paid, and the customer may have paid for fewer units
+  // than were reserved. So the reservation was the units bought (`quantity`) plus the units put back into stock (`stock`).
   return state === 'placed' ? -line.quantity - line.stock : -line.quantity
 }
 

@@ -1,6 +1,6 @@
 import type { Extra, OrderDetails, OrderLine } from './api.ts'
 
-/** The most decimals that a stored price can have. Further digits would be rounding errors of floating-point numbers. */
+/** Sums of money are exact up to this many decimal places. A price with more, such as 1/3, is rounded. */
 const decimalsMax = 9
 
 /** The total price of order lines. Adds whole cents (or finer units if needed) to avoid floating-point errors. */

@@ -39,7 +39,7 @@ export class Positions {
     return Math.min(index, (this.steps[at + 1]?.index ?? Number.POSITIVE_INFINITY) - 1)
   }
 
-  /** Whether `position` is a valid event id, past or future. False for the ids that were skipped when a backup was restored. */
+  /** False if no event can ever have the id `position`, because the ids jumped over it when a backup was restored. */
   has(position: number): boolean {
     return this.of(this.indexAt(position)) === position
   }

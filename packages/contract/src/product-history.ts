@@ -82,11 +82,11 @@ export interface ExtrasOfDays {
   otherExtras: number
 }
 
-/** Sums extra charges, such as shipping, by title. Returns the `count` largest sums, and the total of the rest. */
-export function addedExtras(each: readonly ExtraSales[], count: number, others = 0): ExtrasOfDays {
+/** Sums extra charges, such as shipping, by title. Lists the `count` largest sums and adds the rest up in `otherExtras`. */
+export function addedExtras(each: readonly ExtraSales[], count: number, otherExtrasSoFar = 0): ExtrasOfDays {
   const titles = Map.groupBy(each, ({ title }) => title)
   const extras = Array.from(titles, ([title, those]) => ({ title, total: moneyOf(those.map(({ total }) => total)) }))
   extras.sort((one, other) => Math.abs(other.total) - Math.abs(one.total))
   const rest = extras.splice(count).map(({ total }) => total)
-  return { extras, otherExtras: moneyOf([others, ...rest]) }
+  return { extras, otherExtras: moneyOf([otherExtrasSoFar, ...rest]) }
 }

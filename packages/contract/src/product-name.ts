@@ -26,7 +26,7 @@ export function folded(text: string): string {
   return ascii.test(small) ? small : small.normalize('NFKD').replaceAll(/\p{M}/gu, '').toLowerCase()
 }
 
-/** Extracts `8812` from an order reference like `WEB-8812`, so that a search for the number finds it. Undefined for `8812`. */
+/** Extracts `8812` from an order reference like `WEB-8812`, so that a search for the number alone finds the order. */
 export const numberIn = (code: string): string | undefined => /\D(\d{3,})\D*$/.exec(code)?.[1]
 
 /** Characters that break a line, move a terminal's cursor or change the text direction. Customers' text may contain them. */
@@ -38,7 +38,7 @@ interface Titled {
   readonly isOffSale?: boolean | undefined
 }
 
-/** Finds a product by its title. Older programs order with the title, because products once had no other name. */
+/** Finds a product by its display title, for API clients that send the title instead of the product's unique `name`. */
 export class Titles<Item extends Titled> {
   /** The products on sale by title; null for a title that several products have. `find` fills this map when it needs it. */
   #items: Map<string, Item | null> | null = null

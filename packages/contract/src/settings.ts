@@ -106,7 +106,6 @@ export const shopSettings = {
     'a file',
     words => (words === 'none' ? words : fileOf(words)),
   ),
-  /** The time between two restocks, in ms. 0 means never. Null means that only the sample products are restocked. */
   restock: setting<number | null>(
     'TIME|off',
     'how often the shop restocks products that are sold out; without this option, it restocks only the twelve sample products, every 10s',

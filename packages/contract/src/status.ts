@@ -28,7 +28,7 @@ export interface OrderStatus {
   datedUntil?: number
   /** What may be wrong with the clock or the time zone, and what to do. */
   clockWarning?: string
-  /** Event ids normally equal log indexes, but jump ahead after each restore from a backup. This field lists those jumps. */
+  /** Where the ids of the shop's event stream skip ahead. A restore from a backup skips ids that clients may have seen. */
   steps?: readonly PositionStep[]
   diskFull: boolean
   /** Only in a shop with PostgreSQL: whether the database has just confirmed that this replica leads. */

@@ -3,7 +3,7 @@ import type { LogEntry } from './log-entry.ts'
 
 /** A time difference above this many ms means a wrong clock. Smaller differences are normal between machines. */
 export const jumpMinMs = 60_000
-/** How many backward jumps of the clock are remembered. */
+/** Limits the memory that a faulty clock can use up: beyond this many backward jumps, the oldest jump is forgotten. */
 const stepsBackMax = 1000
 
 /** A backward jump of the clock: a log entry with the time `from` is followed by one with the much earlier time `to`. */
@@ -16,15 +16,15 @@ interface StepBack {
 interface Correction {
   readonly index: number
   readonly at: number
-  /** The backward clock jumps that crossed the true time, such as from 2030 to 2025 if `at` is in 2026. Sorted by `from`. */
+  /** The earlier clock jumps that went from a time after `at` back to `at` or before. Sorted by `from`. */
   readonly steps: readonly StepBack[]
 }
 
 /**
  * Tracks the shop's time zone and clock corrections from the log. All times are in ms since 1970.
  *
- * A clock that ran ahead leaves future times in the log, which cannot be edited. So the owner appends a `clock` entry with the
- * true time. Readers then use the next correct timestamp in the log: May 1, the year 2099, May 3 reads as May 1, May 3, May 3.
+ * A clock that ran ahead leaves wrong timestamps in the log, which cannot be edited. So the owner appends a `clock` entry.
+ * From then on, each wrong timestamp is read as the next correct one: [2025, 2099, 2026] is read as [2025, 2026, 2026].
  */
 export class Times {
   /** The shop's time zone. Null if the log has an old format, which stores no zone. */
@@ -50,7 +50,7 @@ export class Times {
     const steps = this.#stepsBack.splice(0).filter(({ from, to }) => from > at && to <= at)
     this.#corrections.push({ index, at, steps: steps.sort((one, other) => one.from - other.from) })
     this.latest = Math.min(this.latest, at)
-    this.zone &&= changedBy(at, this.zone)
+    this.zone &&= withNoChangeLaterThan(at, this.zone)
   }
 
   #applyZone({ zone: name, since, chosenBy }: LogEntry & { type: 'format' }): void {
@@ -67,7 +67,7 @@ export class Times {
     return index < (this.#corrections.at(-1)?.index ?? 0)
   }
 
-  /** Returns the timestamp `written` of log entry `index`, moved back if the clock was running ahead when it was written. */
+  /** Corrects a timestamp from the log entry at `index`, if the clock was ahead when that entry was written. */
   rightTime(index: number, written: number): number {
     let ms = written
     for (const { index: place, at, steps } of this.#corrections) {
@@ -76,18 +76,18 @@ export class Times {
     return ms
   }
 
-  /** Moves an entry's timestamps back if the clock was ahead. An open reservation keeps its expiry, which is a future time. */
   corrected(entry: LogEntry): LogEntry {
     if (!this.isBeforeCorrection(entry.index) || !('at' in entry) || entry.at === undefined) return entry
     const right = (ms: number): number => this.rightTime(entry.index, ms)
     if (entry.type !== 'order') return { ...entry, at: right(entry.at) }
     const { at, created, paid, state, until } = entry
     const times = { at: right(at), created: right(created), paid: paid && right(paid) }
+    // The expiry of an open reservation lies in the future even with a correct clock, so it is left as it is.
     return { ...entry, ...times, until: state === 'held' ? until : right(until) }
   }
 }
 
-/** After the clock is set back to `at`, the shop's time zone changes may be dated in the future. Moves those dates to `at`. */
-function changedBy(at: number, zone: Zone): Zone {
-  return typeof zone === 'string' ? zone : { ...zone, since: Math.min(zone.since, at), before: changedBy(at, zone.before) }
+function withNoChangeLaterThan(at: number, zone: Zone): Zone {
+  if (typeof zone === 'string') return zone
+  return { ...zone, since: Math.min(zone.since, at), before: withNoChangeLaterThan(at, zone.before) }
 }

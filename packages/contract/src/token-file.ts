@@ -14,7 +14,7 @@ export interface StoredToken {
   may: TokenRight[]
   digest: string
   since: number
-  /** After a token is renewed: the hash of its previous secret, which stays valid until the time `until`. */
+  /** A renewed token's previous secret, which still works for a while: its hash and its expiry time. */
   old?: { digest: string; until: number }
   /** True if this record holds the permissions of an invited person, who signs in by a link instead of sending this token. */
   isPerson?: true

@@ -16,7 +16,7 @@ const silentMs = 2000
 export const isSilent = signal(false)
 let silence: ReturnType<typeof setTimeout> | undefined
 
-/** Call with false on sending a request, and with true on any answer. Sets `isSilent` after `silentMs` without an answer. */
+/** Detects that the server has stopped answering. Call this whenever a request is sent or an answer arrives. */
 export function noteSign(isAnswer: boolean): void {
   if (!isAnswer) {
     silence ??= setTimeout(() => {

@@ -19,7 +19,7 @@ async function chooseZone(timeZone: string): Promise<void> {
   isChoosing.value = false
 }
 
-/** Asks the shop to fix timestamps written while its clock was ahead. It refuses if its date now differs from the browser's. */
+/** Asks the shop to fix timestamps written while its clock was ahead. Sends today's date, to check that clock first. */
 async function setRight(): Promise<void> {
   await send(say('Dates set right'), 'PUT', '/clock', { today: dayOf(Date.now(), zone.value) })
   location.reload()

@@ -45,7 +45,7 @@ export const zone = computed<Zone>(() => JSON.parse(zoneText.value))
 export const datedUntil = computed(() => replica.value?.datedUntil)
 export const today = computed(() => dayOf(now.value, zone.value))
 
-/** The demo products that a new shop starts with, if still on sale. One that was given a title counts as a real product. */
+/** The demo products that a new shop starts with. Leaves out any that the owner has renamed by setting a title. */
 export const samples = computed(() =>
   [...products.value.values()].filter(({ name, title }) => title === undefined && facts.value?.samples.includes(name)),
 )
@@ -122,7 +122,7 @@ export async function enterWith({ code, key }: Invitation): Promise<void> {
   const sent = { key, body: { code, device }, as: null }
   const enter = () => ask<{ data: { token: string } }>('POST', '/sessions', sent)
   const refusal = await refusalOf(async () => keepToken((await enter()).data.token, true))
-  // Throws if the shop is unreachable or the user is still signed out. A signed-in user may just have reopened a used link.
+  // A sign-in link works only once. A user who is already signed in may open it again, so the shop's refusal is then ignored.
   if (refusal && (refusal.reason === 'UNREACHABLE' || token.peek() === null))
     throw refusal.status === 401 ? new ShopRefusal('UNREACHABLE', say('This link was used already, or is too old.')) : refusal
   invitation.value = null
@@ -200,7 +200,7 @@ export const titleOf = (name: string): string => products.value.get(name)?.title
 export const heldOf = (product: Product | undefined): number =>
   product?.onShelf === undefined ? 0 : product.onShelf - product.quantity
 
-/** The names of changed products that must be fetched again, because a change event lacks the field `onShelf`. */
+/** The names of changed products to fetch again, because change events never include the physical stock count (`onShelf`). */
 const stale = new Set<string>()
 /** The most product names that the shop accepts in one request */
 const askedTogetherMax = 100

@@ -18,7 +18,7 @@ import { benchmarkPlot, failoverPlot } from './plots.ts'
 import { replacementReport, runReplacement } from './replacement.ts'
 import { writePlot } from './report.ts'
 
-/** Multiplied by `--seconds`, these give the benchmark's iterations per client and the failover test's number of leader kills. */
+/** The evaluation grows with `--seconds`: each second adds 200 benchmark iterations per client and 20 kills of the leader. */
 const perSecond = { iterations: 200, kills: 20 }
 const stored = { usual: 1_000_000, large: 10_000_000 }
 const replacementLookups = 70

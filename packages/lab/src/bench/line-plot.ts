@@ -42,7 +42,7 @@ const fontFamily = 'Inter, system-ui, sans-serif'
 
 /** Draws the plot in light colors. In a browser, it turns dark if the reader prefers dark pages. */
 export function linePlotSvg(spec: LinePlot): string {
-  const widest = Math.max(0, ...(spec.xTicks ?? []))
+  const largestTick = Math.max(0, ...(spec.xTicks ?? []))
   const { document } = parseHTML('<!doctype html><html><body></body></html>')
   const svg = plot({
     document,
@@ -50,8 +50,7 @@ export function linePlotSvg(spec: LinePlot): string {
     width,
     height,
     ...margins,
-    // The x axis ends at the largest tick, even if no point is there because a run got no answers.
-    x: { inset: 12, nice: false, zero: true, domain: widest > 0 ? [0, widest] : undefined },
+    x: { inset: 12, nice: false, zero: true, domain: largestTick > 0 ? [0, largestTick] : undefined },
     y: { zero: true, nice: true },
     style: { fontFamily, fontSize: '12px' },
     marks: marksOf(spec),
@@ -65,7 +64,7 @@ export function linePlotSvg(spec: LinePlot): string {
     'aria-label': spec.title,
   }
   for (const [name, value] of Object.entries(attributes)) svg.setAttribute(name, value)
-  // Removes the style sheet that the library Plot adds. Most programs that show SVG files do not understand its CSS variables.
+  // Observable Plot's own style sheet uses CSS variables, which most SVG viewers do not support.
   svg.querySelector('style')?.remove()
   svg.insertAdjacentHTML('afterbegin', `${styleSheet()}${header(spec)}`)
   return `${svg.outerHTML}\n`

@@ -12,7 +12,7 @@ export interface ReplacementStep {
   name: string
   /** What happened in this step: a look-up that was a cache `hit` or `miss`, or an `order` of the product. */
   event: 'hit' | 'miss' | 'order'
-  /** What `event` would be if the shop's cache were an ideal LRU (least recently used) cache. */
+  /** What an ideal LRU (least recently used) cache predicts for this step. If the step is an order, simply 'order'. */
   expected: 'hit' | 'miss' | 'order'
   /** The products that an LRU cache would hold after this step. The product that was used last comes first. */
   held: string[]
@@ -22,7 +22,6 @@ export interface ReplacementStep {
 
 export type ReplacementResult = Awaited<ReturnType<typeof watchReplacement>>
 
-/** The probability that an order follows a look-up: high enough for the cache diagram to show a few orders. */
 const orderProbability = 0.125
 
 export function runReplacement(options: BenchOptions): Promise<ReplacementResult> {
@@ -34,7 +33,7 @@ export function runReplacement(options: BenchOptions): Promise<ReplacementResult
   })
 }
 
-/** Looks up each product once, then random products. Records each cache hit or miss beside what an LRU cache would do. */
+/** Fills the shop's cache, then looks up random products and compares each hit or miss with a simulated LRU cache. */
 export async function watchReplacement({ shopper, before, orders }: Venue, lookups: number, p: number, seed: number) {
   const entriesMax = (await shopper.cacheSize().catch(errorText)) ?? 'the answer does not say'
   if (typeof entriesMax !== 'number')

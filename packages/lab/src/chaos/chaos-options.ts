@@ -47,7 +47,6 @@ export function parseChaosOptions(given: Partial<ArgumentValues<typeof chaosArgu
     targets: listOption('target', target, faultTargets.length, item => choiceOption('target', item, faultTargets)),
     /** After how many kills of the leader the run ends; null if the run ends after `seconds`. */
     failovers,
-    /** `database` is the address of the database that keeps the orders, or '' for files. */
     ...settingValues({ database: shopSettings.database }, given),
     seed: given.seed === undefined ? randomInt(seedMax) : integerOption('seed', given.seed, 0, seedMax),
     jsonFile: outputOption('json', given.json),

@@ -30,7 +30,7 @@ export class ChaosRecord {
   retried = 0
   readonly failures: string[] = []
 
-  /** A name for the front-end that changes at each restart. The checker for stale reads only compares look-ups of one name. */
+  /** Identifies the current run of the front-end process. Look-ups are checked for stale reads only within one run. */
   frontend(): string {
     return `frontend-1, start ${this.faults.filter(killsFrontend).length + 1}`
   }
@@ -49,7 +49,6 @@ export class ChaosRecord {
   }
 }
 
-/** Whether a fault kills the front-end. If a fault hits two processes, `names[0]` is the killed one. */
 const killsFrontend = ({ fault, names }: InjectedFault): boolean => fault !== 'pause' && names[0] === 'frontend-1'
 
 type Answer = Pick<Acknowledged, 'invoked' | 'returned'>
@@ -57,7 +56,7 @@ type Answer = Pick<Acknowledged, 'invoked' | 'returned'>
 /** How long after the end of a fault a slow response is still blamed on that fault, in ms. */
 const aftermathMs = 1_000
 
-/** For each fault, the longest gap between answered orders, in ms. A gap must start within `aftermathMs` of the fault's end. */
+/** For each fault, the longest time in ms that no order was answered, during the fault or shortly after it. */
 export function stallsOf(faults: readonly InjectedFault[], answers: readonly Answer[], endedAt: number): number[] {
   const times = answers.map(answer => answer.returned).sort((a, b) => a - b)
   return faults.map(({ from, to }, which) => {

@@ -56,7 +56,6 @@ export function auditLog(entries: readonly LogEntry[], acknowledged: readonly Ac
   return { ...counts, stock, examples }
 }
 
-/** An order from the log or from a response. The field that holds 'buy' or 'sell' is named `plain` in the log, else `type`. */
 type Identified = Pick<OrderRecord, 'number' | 'lines' | 'plain'> & Pick<OrderDetails, 'type'>
 
 /** An order's immutable fields as JSON, for comparing. Omits the items of a basket order, which can change until payment. */

@@ -28,10 +28,9 @@ class Replay {
   readonly #causes: Causes
   /** The answered calls that the check has not reached yet, sorted by start time, the latest first. */
   readonly #later: AnsweredCall[]
-  /** The API calls that may be checked next. A call waits until all calls that returned before it began have been checked. */
+  /** The API calls that may be matched with the log next. If call A ended before call B began, A must be matched first. */
   readonly #candidates = new Set<AnsweredCall>()
-  /** For each API call that passed the check: the log index at which the replayed shop gives the recorded response. */
-  readonly #places = new Map<AnsweredCall, number>()
+  readonly #matchedLogIndexes = new Map<AnsweredCall, number>()
 
   constructor(calls: readonly ShopCall[]) {
     const answered = calls.filter((call): call is AnsweredCall => call.returned !== null)
@@ -40,32 +39,31 @@ class Replay {
   }
 
   run(log: readonly LogEntry[]): Verdict {
-    this.#placeCalls()
+    this.#matchCalls()
     for (const entry of log) {
       const wrong = this.#sums.apply(entry)?.text ?? this.#wrongWith(entry)
       if (wrong !== null) return { ok: false, explanation: wrong }
       this.#shop.apply(entry)
-      this.#placeCalls()
+      this.#matchCalls()
     }
     const stuck = this.#firstToReturn()
     return stuck === null ? { ok: true } : { ok: false, explanation: this.#explain(stuck, log) }
   }
 
-  /** Ticks off each recorded API call whose response matches the shop's state, as replayed from the log so far. */
-  #placeCalls(): void {
+  /** Matches API calls with the current log index, if the shop replayed up to that index gives the response they got. */
+  #matchCalls(): void {
     this.#addCandidates()
     // The loop also visits the candidates that `#addCandidates` adds to the set meanwhile.
     for (const call of this.#candidates) {
       if (!this.#shop.explains(call)) continue
       this.#candidates.delete(call)
-      this.#places.set(call, this.#shop.index)
+      this.#matchedLogIndexes.set(call, this.#shop.index)
       this.#addCandidates()
     }
   }
 
   #addCandidates(): void {
     for (let next = this.#later.at(-1); next !== undefined; next = this.#later.at(-1)) {
-      // A call that began after an unchecked call returned must take effect later, so it waits. Equal times are concurrent.
       if (next.invoked > (this.#firstToReturn()?.returned ?? next.invoked)) return
       this.#candidates.add(next)
       this.#later.pop()
@@ -85,8 +83,8 @@ class Replay {
     if (commands.length === 0) return `nobody asked for ${JSON.stringify(entry)}`
     const objections = commands.map(command => this.#shop.objection(entry, command))
     if (!objections.includes(null)) return `the log has ${JSON.stringify(entry)}, but by the rules it is ${objections[0]}`
-    // A response cannot depend on a request sent after it. So if an unexplained call returned before the request behind
-    // this log entry was sent, neither this entry nor a later one can explain it, and its response was wrong.
+    // A response cannot depend on a request that was sent later. So a call that had returned before this entry was requested
+    // must match an earlier point in the log. If such a call is still unmatched, its response was wrong.
     const invoked = this.#causes.invoked(entry)
     const earlier = this.#firstToReturn()
     if (earlier === null || invoked <= earlier.returned) return null
@@ -94,7 +92,7 @@ class Replay {
   }
 
   #explain(stuck: AnsweredCall, log: readonly LogEntry[]): string {
-    const before = [...this.#places].filter(([{ returned }]) => returned < stuck.invoked)
+    const before = [...this.#matchedLogIndexes].filter(([{ returned }]) => returned < stuck.invoked)
     const from = before.reduce((last, [, place]) => Math.max(last, place), 0)
     const about = log.slice(Math.max(0, from - 1)).filter(entry => concerns(entry, stuck))
     return [
@@ -104,14 +102,14 @@ class Replay {
   }
 }
 
-/** Reconstructs the leader's own command, such as expiring a reservation, from its log entry. Null for other entries. */
+/** If the leader wrote this entry without a client's request, say to expire a reservation, returns the command behind it. */
 function ownCommandOf(entry: LogEntry, format: number): OwnCommand | null {
   if (entry.type === 'format') return entry.version > format ? { type: 'format', version: entry.version } : { type: 'fence' }
   if (entry.type === 'restored' && entry.key === '') return { type: 'fence' }
   return entry.type === 'order' && entry.key === '' ? { type: 'expire', number: entry.number } : null
 }
 
-/** Whether a client caused the entry. A client's idempotency key, unlike an internal one, is not empty and has no space. */
+/** Whether a client caused the entry. The shop's internal idempotency keys are empty or contain a space. */
 function isOfClient(entry: LogEntry): boolean {
   return /^[^ ]+$/.test(keyIn(entry))
 }

@@ -15,10 +15,8 @@ interface Seen {
 }
 
 /**
- * Checks that the product look-ups through one front-end never go back in time, and show every change that this front-end has
- * confirmed (invariant I7 in `docs/design.md`).
- *
- * Each look-up is matched with the oldest state in `log` that it may have shown. A look-up that matches no state is wrong.
+ * Checks for stale reads (invariant I7 in `docs/design.md`). A product look-up must not return older data than the same
+ * front-end has already returned, or has confirmed to a writer.
  */
 export function checkLookups(log: readonly LogEntry[], lookups: readonly LookupOperation[], calls: readonly ShopCall[]): Verdict {
   const causes = new Causes(calls)

@@ -81,7 +81,7 @@ export class LoggedShop {
   }
 }
 
-/** How many units of a product an order has taken from the stock, bought or reserved. Negative for a `sell` order. */
+/** How many units of a product an order has taken from the stock. A `sell` order sells to the shop, so it counts negative. */
 function unitsKept(order: OrderRecord | undefined, name: string): number {
   const line = order?.lines.find(line => line.name === name)
   if (order === undefined || line === undefined) return 0

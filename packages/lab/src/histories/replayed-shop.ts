@@ -20,7 +20,6 @@ export class ReplayedShop {
   readonly #lines: Buffer[] = []
   readonly #ledger = new Ledger(index => this.#lines[index - 1] as Buffer, 0)
 
-  /** The index of the last entry that was applied; 0 before the first. */
   get index(): number {
     return this.#ledger.appliedIndex
   }

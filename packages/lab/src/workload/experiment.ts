@@ -51,7 +51,8 @@ export async function runExperiment(shoppers: readonly Shopper[], options: Exper
   const elapsedMs = Math.max(endedAt - startedAt, open?.plannedMs ?? 0)
   const { lookup, order, lookupAndOrder, counts, cache } = run
   const perSecond = ((lookup.count + order.count + counts.refused) * 1000) / elapsedMs
-  // Records the waiting time of iterations that never started. Otherwise a shop that hangs at the end would look fast.
+  // At a fixed request rate, a hanging shop leaves scheduled iterations unsent. Each counts as having waited from its
+  // scheduled time to the end of the run. Otherwise the hang would not show in the latencies.
   for (const intended of open === null || counts.givenUp ? [] : open.missedStarts()) {
     for (const recorder of [lookup, lookupAndOrder]) recorder.record(endedAt - intended)
     counts.missedStarts += 1
@@ -156,7 +157,6 @@ export function openPace({ iterations, seconds }: Extent, startedAt: number, rat
     plannedMs: Math.min(seconds * 1000, (starts * 1000) / ratePerSecond),
     /** How many iterations started later than planned, because every client was busy. */
     lateStarts: () => late,
-    /** The planned starts of the iterations that never started, because no client was free. */
     *missedStarts() {
       for (let start = taken; start < starts; start += 1) yield intendedAt(start)
     },
@@ -165,7 +165,6 @@ export function openPace({ iterations, seconds }: Extent, startedAt: number, rat
       if (taken >= starts || performance.now() >= startedAt + seconds * 1000) return null
       const intended = intendedAt(taken++)
       const waitMs = intended - performance.now()
-      // Counts iterations that start late because all clients were busy. The first is skipped: no client can be busy yet.
       if (taken > 1 && -waitMs > timerLatenessMs) late += 1
       if (waitMs <= 0) return intended
       await sleep(waitMs)

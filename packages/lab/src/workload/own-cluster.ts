@@ -40,7 +40,6 @@ async function fill(settings: ClusterOptions & { signal: AbortSignal }, orders: 
   settings.signal.addEventListener('abort', () => child.kill('SIGKILL'))
   const [status] = await once(child, 'exit')
   settings.signal.throwIfAborted()
-  // The program that stores the orders has already printed why it failed.
   if (status !== 0) throw new ClusterError('DATA_NOT_WRITABLE', `${orders} orders could not be stored`)
 }
 

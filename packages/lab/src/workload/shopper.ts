@@ -62,7 +62,6 @@ export const nullIf = (reason: BazaarError['reason']) => (error: unknown) => {
   throw error
 }
 
-/** Orders one unit. Returns null if the product is sold out. Throws if the shop answers with an order of something else. */
 export async function orderOne(shopper: Shopper, name: string, key: string): Promise<Order | null> {
   const asked = { name, quantity: 1, type: 'buy' } as const
   const order = await shopper.order(asked, key).catch(nullIf('OUT_OF_STOCK'))

@@ -56,7 +56,7 @@ export function see(what: typeof looksAt.value): void {
   looksAt.value = what
 }
 
-/** A step of an election. `said` is what each replica says, by its name. */
+/** One displayed step of a leader election. `said` maps a replica's name to its caption, such as “votes for A”. */
 type Step = { head: string; why: string; said: Readonly<Record<string, string>>; leader?: string }
 
 const steps = signal<readonly Step[]>([])
@@ -67,7 +67,7 @@ export async function readElection(state: ClassState): Promise<void> {
   steps.value = answer instanceof ShopRefusal ? [] : stepsOf(answer.data, state)
 }
 
-/** Describes the last leader election step by step, for the class. Returns no steps unless the current leader won it. */
+/** Describes the last leader election step by step, for students. Returns no steps unless the current leader won it. */
 function stepsOf(ballots: Readonly<Record<string, readonly Ballot[]>>, { leader, replicas, faults }: ClassState): Step[] {
   const all = Object.entries(ballots).flatMap(([voter, list]) => list.map(ballot => ({ voter, ...ballot })))
   const votes = all.filter(({ granted, isFirstRound }) => granted && !isFirstRound)

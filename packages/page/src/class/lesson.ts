@@ -67,9 +67,8 @@ const askedTogether = 500
 const nobody: Memory = { customer: 0, pass: '', orders: [], pending: null }
 const remembered = (): Memory => JSON.parse(ofBrowser.getItem(storageKey) ?? 'null') ?? nobody
 export const memory = signal<Memory>(remembered())
-/** The product that the pupil just failed to buy, and whether it was sold out. Null if the last purchase did not fail. */
 export const noSale = signal<{ name: string; isSoldOut: boolean } | null>(null)
-/** The last check that none of this pupil's orders was lost. `fault` describes the latest failure, such as “A was killed”. */
+/** The latest check for lost orders. `fault` tells the last replica outage before the check, such as “A was killed”. */
 export const lastCheck = signal<{ newest: number; atMs: number; fault: string | null } | null>(null)
 export const isChecking = signal(false)
 
@@ -108,7 +107,7 @@ export async function buyOne(name: string, key = newKey()): Promise<void> {
 
 let isInDoubt = false
 
-/** Asks the shop whether it still has every order of this phone. */
+/** Checks that the shop still has every order that the student placed from this browser. */
 export async function askAgain(): Promise<void> {
   isInDoubt = true
   if (isChecking.value) return

@@ -15,8 +15,7 @@ import {
   shownTitle,
 } from './lesson.ts'
 
-/** After how many ms without an answer the phone says that nobody knows yet whether the order went through */
-const patienceMs = 700
+const showOutcomeUnknownAfterMs = 700
 const listedMax = 4
 
 const times = new Intl.DateTimeFormat('en-GB', { timeStyle: 'medium' })
@@ -69,7 +68,7 @@ function Shelf({ without }: { without?: string }) {
 function Asking({ name }: { name: string }) {
   const [isLong, setLong] = useState(false)
   useEffect(() => {
-    const timer = setTimeout(() => setLong(true), patienceMs)
+    const timer = setTimeout(() => setLong(true), showOutcomeUnknownAfterMs)
     return () => clearTimeout(timer)
   }, [])
   if (!isLong) return <h1>One {shownTitle(name)}…</h1>

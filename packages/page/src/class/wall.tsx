@@ -121,10 +121,10 @@ const seconds = (ms: number): string => `${(ms / 1000).toFixed(2)} s`
 
 const storageKey = 'bazaar-wall'
 
-/** Whether this page may kill replicas: only with 'kill'. The value 'used' says that its one-time link was already spent. */
+/** 'kill': this page may kill replicas. 'used': it may not, because the one-time link that opened it was already used. */
 const right = signal<'none' | 'kill' | 'used'>('none')
 
-/** Redeems the URL's one-time code for the right to kill replicas. Clears it from the URL, which the class can see. */
+/** Signs in with the one-time code in the URL. Removes the code from the address bar, because students can see the screen. */
 export async function enterWall(): Promise<void> {
   const code = /^#code=(.+)$/.exec(location.hash)?.[1]
   let pass = ofBrowser.getItem(storageKey)

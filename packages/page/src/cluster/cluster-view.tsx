@@ -61,10 +61,9 @@ function Figures() {
 /** How long the page reports the last fault, in ms. A fault is a process that was killed or paused here. */
 const toldMs = 30_000
 
-/** A status report: a headline, an optional green addition such as “0 orders lost.” (`safe`), and an explanation below. */
+/** A status message. `head` is the headline, `safe` is good news such as “0 orders lost.”, and `why` is the explanation. */
 type Story = { head: string; safe?: string; why: string }
 
-/** Builds the status text about the leader, the replicas and the last killed or paused process, from observed facts only. */
 function storyOf({ leader, replicas, catalogs }: ClusterStatus, mayLoad: boolean): Story {
   const last = lastFault.value
   const fault = last !== null && (!last.isOver || performance.now() - last.atMs < toldMs) ? last : null

@@ -17,9 +17,9 @@ export const isOfLoad = ({ key }: Pick<OrderDetails, 'key'>): boolean => key?.st
 export const isLoading = signal(false)
 /** The totals of all load test clients. Not a signal, because re-rendering after each order would slow the test down. */
 export const seen = { acknowledged: 0, readBack: 0, lost: 0, longestWaitMs: 0 }
-/** For each client, when it sent the last request that was answered, on the clock of `performance.now()` */
-let answeredMs: number[] = []
-export const areAnsweredSince = (ms: number): boolean => answeredMs.every(each => each > ms)
+/** The send time of each client's latest answered request, from `performance.now()` */
+let sentAtMs: number[] = []
+export const areAnsweredSince = (ms: number): boolean => sentAtMs.every(each => each > ms)
 
 /** The idempotency keys of the confirmed orders that the page has not checked yet, by order number */
 const unread = new Map<number, string>()
@@ -27,8 +27,8 @@ let reading: Promise<void> = Promise.resolve()
 
 export function startLoad(): void {
   isLoading.value = true
-  answeredMs = Array.from({ length: clients }, () => 0)
-  for (const client of answeredMs.keys()) void shop(client)
+  sentAtMs = Array.from({ length: clients }, () => 0)
+  for (const client of sentAtMs.keys()) void shop(client)
 }
 
 export async function stopLoad(): Promise<void> {
@@ -45,7 +45,7 @@ async function shop(client: number): Promise<void> {
     else await delay(pauseMs)
     if (unread.size >= unreadMax) await readBack()
   }
-  answeredMs[client] = Number.POSITIVE_INFINITY
+  sentAtMs[client] = Number.POSITIVE_INFINITY
 }
 
 async function order(client: number, name: string, type: 'buy' | 'sell'): Promise<boolean> {
@@ -57,11 +57,11 @@ async function order(client: number, name: string, type: 'buy' | 'sell'): Promis
     seen.acknowledged++
   })
   seen.longestWaitMs = Math.max(seen.longestWaitMs, performance.now() - began)
-  answeredMs[client] = began
+  sentAtMs[client] = began
   return refusal === null
 }
 
-/** Checks that the shop still has the orders it confirmed. An order counts as lost if it is missing or its key differs. */
+/** Checks that the shop still has each order it confirmed, with the same order number and idempotency key. */
 export function readBack(): Promise<void> {
   reading = reading.then(readUnread, readUnread)
   return reading

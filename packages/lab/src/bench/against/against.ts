@@ -52,7 +52,7 @@ export function runAgainst(seconds: number) {
     const counted = (await bazaar.countOrders()) + (await onPostgres.countOrders())
     return {
       loads: measured.map(load => ({ ...load, usual: best(load.usual), usualOnTwo: best(load.usualOnTwo) })),
-      /** `acknowledged`: how many orders the two shops confirmed. `counted`: how many their leaders have stored. */
+      /** The orders confirmed to clients and the orders actually stored, summed over Bazaar on Raft and Bazaar on PostgreSQL. */
       orders: { acknowledged: bazaar.ordered() + onPostgres.ordered(), counted },
       machine: describeMachine(),
       seconds,
@@ -86,9 +86,10 @@ export const usualNote =
 const loadName = ({ connections, products }: Load): string =>
   `${plural(connections, 'connection')}, ${products === 1 ? 'one hot product' : `${products} products`}`
 
-/** Bazaar's throughput divided by a conventional PostgreSQL service's. For `bazaarOnTwo`, PostgreSQL has a standby server. */
+/** How many times faster Bazaar is than a conventional service built on PostgreSQL. */
 export const timesOf = ({ bazaar, onPostgres, usual, usualOnTwo }: Load) => ({
   bazaar: bazaar.perSecond / usual.perSecond,
+  /** Compares Bazaar with a PostgreSQL that runs on two servers: a primary and a synchronous standby. */
   bazaarOnTwo: bazaar.perSecond / usualOnTwo.perSecond,
   onPostgres: onPostgres.perSecond / usual.perSecond,
 })

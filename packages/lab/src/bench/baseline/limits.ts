@@ -24,7 +24,10 @@ const shoppers = 5
 /** The chance that a client orders a product after looking it up. */
 const probability = 0.8
 
-/** Benchmarks Bazaar against two baselines: a server that stores nothing, and a chain of servers that only stores orders. */
+/**
+ * Benchmarks Bazaar against two baselines. `bare` is an HTTP server that stores nothing. `chain` passes each order from an
+ * HTTP server to a leader and on to a follower, which write it to disk without any shop logic.
+ */
 export function runLimits({ seconds, seed }: BenchOptions) {
   return withCleanUp(async cleanUp => {
     const bazaar = await startMeasuredShop({}, cleanUp)
@@ -43,7 +46,6 @@ export function runLimits({ seconds, seed }: BenchOptions) {
     }
     const lookups50 = { bazaar: lookups(bazaar), bare: lookups(bare), chain: null }
     const loads = { lookups50, orders64: orders(64), order5: orders(5), order1: orders(1) }
-    // `chain` is a minimal order server to compare Bazaar with. Its only product is Tux.
     const lookupAndOrder5 = {
       bazaar: turns.add(mixOn(bazaar, bazaar.products, seed)),
       chain: turns.add(mixOn(chain, ['Tux'], seed)),
@@ -87,7 +89,7 @@ function mixOn({ url, nextKey }: MeasuredServer, products: readonly string[], se
   return new Meter(workers)
 }
 
-/** The batch size for timing the leader's work per order: a batch of 101 is compared with a batch of 1. */
+/** The leader's time per order is measured as (time for a batch of 101 - time for a batch of 1) / 100. */
 const repeatedTogether = 101
 /** The payload of the disk benchmark, about as long as one order in the log. */
 const line = Buffer.alloc(200, 'x')

@@ -101,7 +101,7 @@ function checkLines({ verified: { orders, mismatches, unread, examples }, warmUp
   return [...lines, `stock: ${units}`].join('\n')
 }
 
-/** The benchmark's result as JSON. Only measurements are rounded, because rounding could turn a tiny input such as `p` into 0. */
+/** The benchmark's result as JSON. Measurements are rounded, but inputs such as the order probability `p` stay exact. */
 function jsonOf(result: BenchmarkResult): object {
   const { runs, network, machine, disturbance, ...rest } = result
   return {

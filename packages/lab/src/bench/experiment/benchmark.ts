@@ -13,10 +13,10 @@ export type BenchmarkRun = Awaited<ReturnType<typeof runExperiment>> & { p: numb
 
 /** Warm-up iterations for a new test shop, in total. Until V8 has compiled the code, requests take twice as long. */
 const warmUpIterationsOwn = 20_000
-/** Warm-up iterations per client for a shop that was already running. Few, because it is warm and may be far away. */
+/** Warm-up iterations per client for a shop given with `--url`. That shop is already running, so it needs little warm-up. */
 const warmUpIterationsDeployed = 200
 const warmUpSecondsMax = 10
-/** The benchmark aborts after this many ms without a successful response. The limit for `run` lets the shop restart. */
+/** The benchmark aborts after this many ms without a successful response. 30 s is long enough to survive a shop restart. */
 const silenceMaxMs = { warmUp: 1_000, run: 30_000 }
 
 /**

@@ -11,7 +11,7 @@ import { type Summary, summarize } from '../../workload/statistics.ts'
 import { stockAfter } from '../../workload/verification.ts'
 import type { BenchOptions, CacheMode } from '../bench-options.ts'
 
-/** A shop under test and its connected clients. `before` is the product list as it was before the benchmark ran. */
+/** A shop under test: its connected clients, its products at the start, and the orders placed since. */
 export type Venue = Awaited<ReturnType<typeof openVenue>>
 
 /** How many products a test shop's cache holds: fewer than the shop's twelve, so that evictions happen. */
@@ -39,7 +39,7 @@ export async function openVenue(cache: CacheMode, { url: given, preload, clients
 
 /**
  * Adds stock to a running shop, so that the benchmark cannot sell it out. Returns a function that restores the original stock.
- * Returns null if the shop refuses: the benchmark is not signed in, so it may only restock a new shop's demo products.
+ * Returns null if the shop requires a token for restocking, because the benchmark has no token.
  */
 export async function borrowStock({ shopper, before, orders }: Venue, cleanUp: CleanUp) {
   const change = async (name: string, units: number): Promise<void> => {

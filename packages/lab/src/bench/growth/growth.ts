@@ -25,12 +25,11 @@ export function runGrowth({ preload: stored, seconds, seed }: BenchOptions) {
     const turns = new Rounds()
     const orders = (shop: MeasuredShop) => turns.add(shop.orders(connections, shop.products))
     const order = { none: orders(none), many: orders(many) }
-    const query = { none: turns.add(await queriesOn(none, 0, seed)), many: turns.add(await queriesOn(many, stored, seed)) }
+    const query = { none: turns.add(await orderReads(none, 0, seed)), many: turns.add(await orderReads(many, stored, seed)) }
     await turns.measure(seconds)
     await none.cluster.stop()
     const { cluster, url, products } = many
     const restartMs = await measureRestart(cluster, await aFollower(cluster))
-    // `measuredServer` gets no process ids (`[]`), so it measures no CPU time: the replica restarts here and changes its id.
     const catchUp = await measureCatchUp(cluster, await aFollower(cluster), measuredServer(url, []).orders(connections, products))
     return { stored, order, query, restartMs, catchUp, memory: await memoryOf(cluster), disturbance: disturbance() }
   })
@@ -46,8 +45,7 @@ export function runLarge(stored: number) {
   })
 }
 
-/** Returns a benchmark load that reads random orders by their number. */
-async function queriesOn(shop: MeasuredShop, stored: number, seed: number): Promise<Meter> {
+async function orderReads(shop: MeasuredShop, stored: number, seed: number): Promise<Meter> {
   // The benchmark needs many different orders to read, even if none were preloaded. Rereading one would be unfairly fast.
   await shop.orders(connections, shop.products).slice(firstOrdersMs)
   const [random, asked] = [seededRandom(seed), Math.max(stored, shop.ordered())]
