@@ -10,7 +10,7 @@ const storageKey = storageKeyOf('outbox')
 const slowMs = 1000
 /** After how many ms the page says that the shop does not answer */
 const silentMs = 30_000
-/** How long a change is retried, in ms. After that it may be unwanted, so the page only checks whether it was applied. */
+/** How long a write request is retried, in ms. Later, the user may no longer want the request to be carried out. */
 const sentAgainMs = 10 * 60_000
 /** How long the server remembers a write request's idempotency key, in ms. After that, the outcome cannot be looked up. */
 const rememberedMs = 24 * 60 * 60_000
@@ -28,7 +28,6 @@ export interface SentChange {
   path: string
   body?: unknown
   ifMatch?: string | undefined
-  /** The API token, and the name of its user. A retry takes a newer token only if the same user has signed in again. */
   token: string | null
   by: string | null
   /** The change in words, such as `3 Kite removed` */
@@ -98,7 +97,8 @@ async function outcomeOf<T>(change: SentChange): Promise<T> {
   for (let pause = firstPauseMs; ; pause = Math.min(pauseMaxMs, pause * 2)) {
     const ageMs = Date.now() - sinceMs
     const isLookedUp = ageMs > sentAgainMs
-    // Gives up if the server cannot tell whether it applied the request: the key has expired, or (bulk updates) is never stored.
+    // Gives up if the outcome cannot be looked up. The server forgets idempotency keys after a day,
+    // and stores none for bulk updates of products.
     if (ageMs > rememberedMs || (isLookedUp && path === '/products')) throw new ShopRefusal('TOO_LATE', '')
     const answer = isLookedUp ? await lookUp<T>(change) : await attempt<T>(method, path, { body, key, ifMatch, as: change.token })
     if (!(answer instanceof ShopRefusal)) return answer

@@ -16,7 +16,7 @@ interface Route {
 
 /** The current route, parsed from the URL's hash: `#orders/7` opens order 7. */
 export const route = signal<Route>({ view: 'shop', at: null, step: null })
-/** A placeholder in the route that opens the "new product" panel. No real product name contains a line break. */
+/** Stands in the route in place of a product name, to open the "new product" panel. No real name has a line break. */
 export const newItem = '\n'
 
 export function linkTo(view: View, ...more: readonly (string | number)[]): string {

@@ -12,7 +12,10 @@ export interface Amount extends Digits {
   currency: string
 }
 
-/** Parses an amount such as `1.234,50 €`, or returns null. `fileMark`, the file's decimal separator, helps with `1.234`. */
+/**
+ * Parses an amount such as `1.234,50 €`, or returns null.
+ * `fileMark` is the file's decimal separator, if known. It decides whether `1.234` means 1234 or a little over 1.
+ */
 export function readAmount(text: string, fileMark: DecimalMark | null): Amount | null {
   // NFKC turns full-width digits and no-break spaces into plain ones.
   const plain = text.normalize('NFKC').replaceAll('−', '-').replaceAll('’', "'").trim()

@@ -28,7 +28,7 @@ export function withTold(remembered: RememberedColumns, told: ToldColumns): Reme
 
 export interface FileColumn {
   heading: string
-  /** What the column is imported as. `understood` covers fields that the owner cannot assign by hand, such as the currency. */
+  /** What the column is imported as. `understood`: detected automatically as a field that the column chooser does not offer. */
   meaning: ColumnMeaning | 'understood'
   /** The first value in the column. */
   example: string
@@ -37,7 +37,7 @@ export interface FileColumn {
 /** Thrown if a product file has mistakes. The message has a line for each: the row, the value, and how to correct it. */
 export class UnreadableProducts extends Error {
   readonly columns: FileColumn[]
-  /** The products without a mistake. */
+  /** The products in the file that passed validation. */
   readonly others: FileProduct[]
   /** How many products have a mistake. */
   readonly rows: number
@@ -135,10 +135,7 @@ function isNamed(heading: string, word: string): boolean {
   return word.endsWith('…') ? heading.startsWith(word.slice(0, -1)) : heading === word
 }
 
-/**
- * Finds the columns whose heading matches the pattern `word`, among those not yet mapped to a field (`free`).
- * A pattern is a heading such as `price`, or a pair: `name+title` means "`name`, if the file also has a column `title`".
- */
+/** Returns the unassigned (`free`) columns that have the heading `word`. A `word` like "a+b" asks for "a" only if "b" exists. */
 function columnsNamed(word: string, spellings: readonly string[][], free: ReadonlySet<number>): number[] {
   const [name, beside] = word.split('+')
   if (beside !== undefined && !spellings.some(headings => headings.includes(beside))) return []

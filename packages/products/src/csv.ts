@@ -60,7 +60,7 @@ const mistaken = [
   new RegExp(`^(?=.*\\d)(?:\\d{1,4}[\\s./-]*)?(?:${months})\\.?(?:[\\s./,-]*\\d{1,4}){0,2}$`, 'i'),
   /^(?:true|false)$/i,
 ]
-/** Texts like `Marbles` that begin with a month (Mar). Old exports escaped them as if they were dates; imports undo that. */
+/** Old exports mistook texts like `Marbles` for dates (Mar) and prefixed an apostrophe. Imports use this to strip it. */
 const likeMonth = /^(?:\d{1,4}[\s./-]*)?(?:jan|feb|mar|apr|may|jun|jul|aug|sep|oct|nov|dec)[a-z]*\.?(?:[\s./,-]*\d{1,4}){0,2}$/i
 
 /** Prefixes an apostrophe to a text that a spreadsheet would otherwise run as a formula or turn into a number or date. */
@@ -70,9 +70,9 @@ export function asText(text: string): string {
 
 /** Removes the leading apostrophe that exports add to stop a spreadsheet from reading a cell as a formula, number or date. */
 export function fromText(cell: string): string {
-  // `bare` only serves to test whether the cell was escaped. The result loses just one apostrophe; any others are real text.
   const bare = cell.replace(/^'+/, '')
-  return bare !== cell && [...mistaken, likeMonth].some(pattern => pattern.test(bare)) ? cell.slice(1) : cell
+  const wasEscaped = bare !== cell && [...mistaken, likeMonth].some(pattern => pattern.test(bare))
+  return wasEscaped ? cell.slice(1) : cell
 }
 
 const signs: Record<string, string> = { amp: '&', lt: '<', gt: '>', quot: '"', apos: "'", nbsp: ' ' }

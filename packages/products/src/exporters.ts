@@ -1,7 +1,7 @@
 /**
- * The column headings in the product exports of other shop programs, such as Shopify. A blank line separates two programs.
- * A program's first line has Bazaar's field names (`-` for an ignored column); each further line has one language's headings.
- * A line applies to files that contain its first heading. In a heading, `#` matches any number and `…` any text.
+ * The column headings in the product exports of other shop systems, such as Shopify: one table per system.
+ * A table's first row has Bazaar's field names (`-` for an ignored column). Each other row has the headings in one language.
+ * A file is recognized by a row's first heading. In a heading, `#` matches any number and `…` any text.
  */
 const exporters = `
 price             | type | sku           | title  | published      | saleStarts                            | saleEnds                              | available     | quantity   | salePrice         | attribute
@@ -65,7 +65,7 @@ export const ownWords = {
     'sku variantsku artikelnummer artikelnr itemno itemnumber articleno articlenumber ugs defaultcode',
     'reference referenz referencia riferimento referentie internalreference internereferenz referenceinterne referenciainterna riferimentointerno',
     'artnr artno artikelcode ref refinterne refarticle codearticle codart codicearticolo',
-    // This pattern means "the column `name`, if there is also a column `title`". Bazaar's own exports put the SKU there.
+    // If a file has both `name` and `title`, as Bazaar's own exports do, the column `name` holds the SKU.
     'name+title',
   ],
   group: [],

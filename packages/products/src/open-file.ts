@@ -5,9 +5,9 @@ import { phrase } from './phrase.ts'
 
 /** The largest size of an unpacked workbook. A list of 100,000 products with many columns is smaller. */
 const unpackedBytesMax = 256 * 1024 * 1024
-/** The most cells of a sheet, counted up to its last row and column. Empty cells count, because they take memory, too. */
+/** The limit on a sheet's size, as rows times columns. Empty cells count, because they take memory, too. */
 const cellsMax = 20_000_000
-/** The most rows of a sheet. Reading more takes minutes. */
+/** Sheets with more rows are refused, because reading them would take minutes. */
 const rowsMax = 200_000
 /** Finds rows without a value in the XML of a sheet. A sheet has thousands of them if somebody has coloured whole columns. */
 const emptyRows = /<row [^>]*(?:\/>|>\s*(?:<c [^>]*\/>\s*)*<\/row>)/g

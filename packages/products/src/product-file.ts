@@ -15,7 +15,7 @@ export interface ProductFile {
   columns: FileColumn[]
   /** True if the file has only SKUs and prices. Such a file can update prices, but cannot create products. */
   isPriceList: boolean
-  /** True if Bazaar exported the file for Shopify or WooCommerce. Its quantities are the units for sale, not all on the shelf. */
+  /** True if Bazaar exported the file for Shopify or WooCommerce. Its quantities then exclude reserved units. */
   isForOtherShop: boolean
 }
 

@@ -94,7 +94,7 @@ export function wallClock(zone: Zone): (time: string) => string {
   return time => write(Date.parse(time))
 }
 
-/** Limits the optional columns of the payments CSV. Otherwise each coupon code, for example, could add its own column. */
+/** Limits the columns that the payments CSV adds. Each distinct discount title gets a column, and there may be thousands. */
 const addedColumnsMax = 100
 
 /**

@@ -91,11 +91,10 @@ export function draftsOf(table: ProductTable, today: string, decimals: number): 
       const available = row.text('available')
       if (soldOut.test(available) || no.test(available)) return 0
       if (columns.quantity.length + columns.available.length === 0) return undefined
-      // In another shop's export, an empty quantity means that stock is not tracked. The empty cell is an error in a hand-made
-      // list, or if a Shopify export says that stock is tracked (its "Inventory tracker" column then holds `shopify`).
+      // An empty quantity is an error, except in another shop's export, where it means that stock is not tracked.
       const isExport = [columns.available, columns.group, columns.variant, columns.type].some(each => each.length > 0)
-      if (!isExport || available === 'shopify')
-        return new Unreadable(phrase('the {field} is missing', { field: fieldNames.quantity }))
+      const isTrackedByShopify = available === 'shopify'
+      if (!isExport || isTrackedByShopify) return new Unreadable(phrase('the {field} is missing', { field: fieldNames.quantity }))
       remarks.push([phrase('without a stock in the file'), shown(name)])
       return undefined
     }
@@ -130,8 +129,8 @@ export function draftsOf(table: ProductTable, today: string, decimals: number): 
 function productsOf({ rows, columns }: ProductTable, leftOut: Remark[]): { row: ProductRow; title: string }[] {
   const found: { row: ProductRow; title: string; isEnabled: boolean }[] = []
   const firstOfGroup = new Map<string, ProductRow>()
-  // Old PrestaShop exports write 1 in the column `enabled` for "sold out". So the column is ignored unless some row rules
-  // out that meaning: an enabled product with stock, or a disabled product without stock.
+  // In old PrestaShop exports, 1 in the column `enabled` means "sold out". So the column is trusted only after a row
+  // shows the normal meaning, for example 1 for a product that is in stock.
   let isEnabledKnown = false
   for (const row of rows) {
     const group = row.text('group')

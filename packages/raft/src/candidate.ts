@@ -2,7 +2,7 @@ import type { Member, RoleHandler, Transitions } from './member.ts'
 import type { MemberId, Message } from './types.ts'
 import { quorumSize } from './voting.ts'
 
-/** Ticks between pre-vote retries after the leader disconnects. Short, as the other members will soon notice the loss too. */
+/** Ticks between pre-vote retries after the leader disconnects. Other members refuse until they notice the disconnect too. */
 export const hintRetryTicks = 2
 /** How many quick pre-vote retries a candidate makes before it falls back to the normal election timeout. */
 export const hintRetriesMax = 5

@@ -106,7 +106,10 @@ export class Leader implements RoleHandler {
     this.#send(follower, 0)
   }
 
-  /** Called when a follower disconnects. Sends the entries held back from other followers, whom a majority may now need. */
+  /**
+   * Called when a follower disconnects. Normally, followers that are not needed for a majority get new entries late.
+   * They may be needed now, so all followers get their entries at once.
+   */
   closed(): void {
     for (const follower of this.#followers) this.#replicate(follower)
   }

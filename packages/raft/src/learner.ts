@@ -35,7 +35,7 @@ export class Learner extends LedRole implements RoleHandler {
     return this.#ticksToCensus
   }
 
-  /** Records the sender's term, to help recover this member's lost term. Returns false while that term is still unknown. */
+  /** Records the sender's term. Returns whether this member knows its own term, which it may have lost with its disk. */
   recollect(message: Message): boolean {
     this.#census.note(message)
     if (this.member.knowsTerm) return true
@@ -50,7 +50,7 @@ export class Learner extends LedRole implements RoleHandler {
     if (leader !== null && this.replication.caughtUp) {
       this.#startVoting(leader)
       this.#promotion.caughtUp(this.replication)
-    } else if (this.#mayFound) {
+    } else if (this.#hasNothingToRecover) {
       this.#recallTerm()
       this.#startVoting(this.member.id)
       this.#promotion.founded()
@@ -85,8 +85,7 @@ export class Learner extends LedRole implements RoleHandler {
     if (member === this.replication.leader) this.replication.forgetLeader()
   }
 
-  /** Whether this member may vote without first copying a log: the cluster is new, or this is its only member. */
-  get #mayFound(): boolean {
+  get #hasNothingToRecover(): boolean {
     const { others, log, term } = this.member
     if (log.lastIndex > 0) return others.length === 0
     return term === 0 && this.#census.highestTerm === 0 && this.#census.everyoneEmpty
@@ -99,10 +98,7 @@ export class Learner extends LedRole implements RoleHandler {
     if (term > (knowsTerm ? noted : 0)) this.member.enterTerm(term)
   }
 
-  /**
-   * Asks another member for its term and log length, which our pre-vote responses carry. A learner needs them only to
-   * recover its own term or, while its log is empty, to find out whether the cluster is new.
-   */
+  /** Sends a pre-vote request only to learn the other member's term and log length from the response. */
   #ask(to: MemberId): void {
     const { id: from, term, knowsTerm, log } = this.member
     if (knowsTerm && log.lastIndex > 0) return
@@ -111,12 +107,12 @@ export class Learner extends LedRole implements RoleHandler {
   }
 
   /**
-   * Lets this member vote again. A vote that it cast in the current term may have been lost with its disk. To rule out
-   * voting twice, it records a placeholder vote for `vote` (the leader, or itself).
+   * Lets this member vote again. It may already have voted in this term and lost the record with its disk.
+   * To rule out a second vote, it pretends to have voted for `candidate`.
    */
-  #startVoting(vote: MemberId): void {
+  #startVoting(candidate: MemberId): void {
     this.member.startVoting()
-    if (this.member.term > 0 && this.member.vote === null) this.member.voteFor(vote)
+    if (this.member.term > 0 && this.member.vote === null) this.member.voteFor(candidate)
   }
 }
 

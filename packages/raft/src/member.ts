@@ -6,7 +6,7 @@ const nothing: readonly never[] = Object.freeze([])
 
 /** Changes a member's role to candidate, leader or follower (Raft paper, figure 4). */
 export interface Transitions {
-  /** Makes the member a candidate. `hinted` means that there is probably no leader, so pre-votes are retried faster. */
+  /** Makes the member a candidate. `hinted` is true if the leader's connection closed or the cluster is new. */
   campaign(hinted: boolean): void
   lead(): void
   /** Makes a leader or candidate a follower in the same term. */
@@ -61,7 +61,6 @@ export class Member {
     this.term = hardState.term
     this.vote = hardState.vote
     this.voting = hardState.voting
-    // The stored commit index may be after the end of this log, because a majority can commit entries without this member.
     this.commitIndex = Math.min(options.commitIndex, lastIndex)
     this.durableIndex = lastIndex
     // True if the member has lost its stored term. Only then may its log have entries of a newer term than `hardState.term`.

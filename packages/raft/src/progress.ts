@@ -14,7 +14,7 @@ export class Progress {
   heardAt = 0
   /** The highest `round`, the leader's request counter, that this follower has echoed in a response. */
   round = 0
-  /** The first `round` (request counter) since this follower last reconnected or rejected entries. Older responses are stale. */
+  /** Responses with a lower `round` are stale: they answer requests from before the follower's last reconnect or rejection. */
   #roundMin = 1
   /** How many entries the leader may still send to this follower in the current tick. */
   allowance: number

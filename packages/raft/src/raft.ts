@@ -104,8 +104,8 @@ export class Raft {
     assert(message.to === id && others.includes(message.from), `a message goes from a member to ${id}`, message)
     const learner = this.#role instanceof Learner ? this.#role : null
     if (learner === null || learner.recollect(message)) this.#checkTerm(message)
-    // A member that has not recovered its term yet must still answer pre-votes, with a rejection. Otherwise a new cluster could
-    // never start: the answers are how its members learn that all logs are empty.
+    // A member that does not know its term still answers pre-votes, with a rejection that carries its log length.
+    // The members of a new cluster need these answers to learn that all logs are empty.
     else if (message.type === 'preVoteRequest') answerPreVote(this.#member, message, true)
     learner?.graduate()
   }
@@ -119,7 +119,7 @@ export class Raft {
     }
     // While a leader is alive, vote requests are ignored (Raft thesis, section 4.2.3). Those of an old term are rejected below.
     if (type === 'voteRequest' && this.#role.settled && term >= this.#member.term) return
-    // Whether `term` is the sender's real term. A granted pre-vote instead carries the term that the candidate wants to start.
+    // A granted pre-vote carries only a proposed term, which this member must not adopt.
     const entered = type !== 'preVoteResponse' || !message.granted
     if (entered && term > this.#member.term) this.#enterTerm(term)
     if (type === 'voteRequest') {

@@ -127,8 +127,8 @@ export abstract class LedRole {
 }
 
 /**
- * Rejects an append request. `conflictIndex` is the last index at which the two logs may match. `round` echoes the request's
- * counter. Pass 0 for a request from an old term: counters restart each term, so the echo could pass for a current answer.
+ * Rejects an append request. `conflictIndex` is the last index at which the two logs may match.
+ * `round` must be 0 for a request from an old term, or the leader could mistake the rejection for a current response.
  */
 export function refuseAppend(member: Member, request: AppendRequest, conflictIndex: number, round: number): void {
   const { id: from, term, log } = member

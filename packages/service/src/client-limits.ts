@@ -8,7 +8,7 @@ const waitingMax = 128
 const waitingTogetherMax = 4096
 /** How long a client may stop reading a large response before it is disconnected, to free the response's memory. */
 const unreadMaxMs = 5000
-/** A response counts as large for `unreadMaxMs` if more than this many bytes of it are still buffered in this process. */
+/** The timeout `unreadMaxMs` applies only to responses with more than this many bytes still buffered. */
 const unreadBytesMin = 16 * 1024
 
 /** Tracks the pending requests of each connection, to limit HTTP pipelining. */
@@ -58,7 +58,7 @@ export class LimitedResponse<Request extends IncomingMessage = IncomingMessage> 
     const usualMs = socket.timeout ?? 0
     // An idle timeout: it restarts whenever the client reads something.
     socket.setTimeout(unreadMaxMs)
-    // Restores the old timeout after sending. The listener is prepended, or it would overwrite Node's keep-alive timeout.
+    // Restores the old timeout. Node sets its keep-alive timeout in its own 'finish' listener, so that listener must run last.
     return this.prependOnceListener('finish', () => socket.setTimeout(usualMs))
   }
 }

@@ -5,7 +5,7 @@ import type { Turns } from './turns.ts'
 
 /** How long a stopping service keeps answering with `Connection: close`, so that keep-alive clients can leave cleanly. */
 const lastRequestsMs = 900
-/** How long a stopping service delays responses before it stops listening, so that no client is reconnecting at that moment. */
+/** How long a stopping service holds back responses before it closes its port. Waiting clients open no new connections. */
 const heldMs = 100
 /** How long clients that have just connected may take to send their first request after the port is closed. */
 const firstRequestsMs = 150
@@ -14,7 +14,6 @@ const sweepIntervalMs = 10
 /** Stops a service without losing a request, even if the request is still on its way, or its client is just connecting. */
 export class GracefulStop {
   #hasBegun = false
-  /** The requests that are queued until the port has closed; null when requests are handled at once. */
   #held: (() => void)[] | null = null
 
   /** Handles a request. Just before shutdown, queues the request instead until the server stops accepting new connections. */
@@ -34,8 +33,8 @@ export class GracefulStop {
       const isPublic = typeof server.address() === 'object'
       if (isPublic && (await openConnections(server)) > 0) {
         await eventLoopTurns(lastRequestsMs)
-        // During shutdown each response closes its connection, and the client then reconnects. A connection that arrives just as
-        // the port closes would be reset, so responses are held back until the port is closed.
+        // A client that connects just as the port closes gets a connection reset. Clients reconnect after each response now,
+        // so delaying the responses keeps them from connecting at that moment.
         this.#held = []
         await eventLoopTurns(heldMs)
       }

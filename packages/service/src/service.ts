@@ -45,7 +45,7 @@ export function buildService(options: ServiceOptions): Service {
   const idleMs = connectionTimeoutMs
   const timeouts = {
     requestTimeout: requestTimeoutMs,
-    // If `headersTimeout` were longer than `requestTimeout`, Node would use it in place of `requestTimeout`.
+    // Both timeouts get the same value, because a longer `headersTimeout` would override `requestTimeout` in Node.
     headersTimeout: requestTimeoutMs,
     connectionsCheckingInterval: requestTimeoutMs / timeoutChecks,
     keepAliveTimeout: keepAliveTimeoutMs,

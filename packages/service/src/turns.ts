@@ -3,11 +3,11 @@ import type { Socket } from 'node:net'
 
 /** With this many requests in one event loop turn, the server is busy, and pauses each connection after its response. */
 const crowdMin = 256
-/** A busy server pauses connections to give the others a turn. This many are resumed in each event loop turn. */
+/** How many paused connections are resumed per event loop turn. */
 const wokenTogether = 16
 /** How many paused connections are resumed per event loop turn while new clients are connecting. Low, to favour new clients. */
 const wokenBesideNewcomers = 4
-/** A new connection counts as this many requests towards `crowdMin`, because more clients are often waiting to be accepted. */
+/** When measuring how busy the server is, a new connection counts as this many requests: more are often waiting behind it. */
 const requestsPerNewcomer = 32
 /** How long an overloaded server may pause a connection. After that, an overload error is better than more waiting. */
 const restMaxMs = 2000
@@ -22,9 +22,8 @@ export class Turns {
   #hasNewcomers = false
   /** Connections without any request so far. Browsers open some in advance. */
   readonly #silent = new Set<Socket>()
-  /** Connections that are paused to give others a turn: `#readers` after a GET or HEAD, `#writers` after any other method. */
-  readonly #readers: Resting = new Map()
-  readonly #writers: Resting = new Map()
+  readonly #pausedReaders: Resting = new Map()
+  readonly #pausedWriters: Resting = new Map()
   #isWaking = false
 
   constructor(hasRoom: () => boolean) {
@@ -42,14 +41,14 @@ export class Turns {
     this.#count(1)
     if (this.#silent.size > 0) this.#silent.delete(socket)
     const isReader = method === 'GET' || method === 'HEAD'
-    const resting = isReader ? this.#readers : this.#writers
+    const resting = isReader ? this.#pausedReaders : this.#pausedWriters
     if (resting.size === 0 && this.#begun < crowdMin && (isReader || this.#hasRoom())) return
     response.once('finish', () => this.#rest(socket, resting))
   }
 
   /** Resumes all paused connections, so that a stopping server can answer their last requests. */
   wakeAll(): void {
-    for (const resting of [this.#readers, this.#writers]) wake(resting, Number.POSITIVE_INFINITY)
+    for (const resting of [this.#pausedReaders, this.#pausedWriters]) wake(resting, Number.POSITIVE_INFINITY)
   }
 
   /** Closes the connections on which no request has come. Otherwise, Node would wait for them when the server stops. */
@@ -75,7 +74,7 @@ export class Turns {
 
   #wakeSoon(): void {
     this.#isWaking = true
-    if (this.#readers.size > 0 || this.#hasRoom()) setImmediate(this.#wake)
+    if (this.#pausedReaders.size > 0 || this.#hasRoom()) setImmediate(this.#wake)
     else setTimeout(this.#wake, lookMs)
   }
 
@@ -83,10 +82,10 @@ export class Turns {
     const longSince = performance.now() - restMaxMs
     const count = this.#hasNewcomers ? wokenBesideNewcomers : wokenTogether
     this.#hasNewcomers = false
-    wake(this.#readers, count)
-    wake(this.#writers, count, this.#hasRoom() ? Number.POSITIVE_INFINITY : longSince)
+    wake(this.#pausedReaders, count)
+    wake(this.#pausedWriters, count, this.#hasRoom() ? Number.POSITIVE_INFINITY : longSince)
     this.#isWaking = false
-    if (this.#readers.size + this.#writers.size > 0) this.#wakeSoon()
+    if (this.#pausedReaders.size + this.#pausedWriters.size > 0) this.#wakeSoon()
   }
 }
 

@@ -157,7 +157,6 @@ export function Website() {
   )
 }
 
-/** The HTML of a Buy button that the owner can embed in another website. After paying, buyers land in the online store. */
 function buttonFor(address: string, name: string): string {
   const safe = name.replace(/[&"<]/g, sign => `&#${sign.charCodeAt(0)};`)
   return `<button data-buy="${safe}">${say('Buy')}</button>

@@ -121,7 +121,7 @@ export async function saveDrafts(): Promise<void> {
   const there = shown(await readStore())
   const others = names.filter(name => !isSame(there[name], sent[name]?.seen))
   if (others.length > 0) {
-    // Edit conflict: warn once. The other user's values become the baseline (`seen`), so a second save wins on purpose.
+    // Another user has changed the same fields. Warns once: saving again overwrites that user's values.
     const known = others.map(name => [name, { now: sent[name]?.now, seen: there[name] }])
     drafts.value = { ...sent, ...Object.fromEntries(known) }
     const fields = others.map(name => labels[name]).join(', ')

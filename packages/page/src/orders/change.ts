@@ -25,7 +25,7 @@ function wordsFor({ state, packed, lines, refunded }: OrderChange, number: numbe
 /** Refunds through Stripe. `total` includes all earlier refunds. With `cancel`, the order is also cancelled. */
 export async function payBack({ number, version }: OrderDetails, body: { total: number; cancel: boolean }): Promise<void> {
   if ((await readOrder(number)).version !== version) throw new ShopRefusal('CHANGED', '')
-  // No idempotency key is needed: the request gives the total to refund, so a retry refunds nothing twice.
+  // Needs no idempotency key: `total` is cumulative, so a retry cannot refund twice.
   takeIn([(await ask<{ data: OrderDetails }>('POST', `/orders/${number}/refund`, { body })).data])
 }
 

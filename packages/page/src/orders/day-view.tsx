@@ -71,7 +71,7 @@ export function DayView() {
       {books && (
         <div class="split">
           <div>
-            <Bars payments={payments} before={month === null ? (earlier?.payments ?? []) : undefined} />
+            <Bars payments={payments} dayBefore={month === null ? (earlier?.payments ?? []) : undefined} />
             <Parts books={books} />
           </div>
           <aside>
@@ -116,7 +116,6 @@ function compared(books: Books, before: Books | null, day: string): string {
   return more < 0 ? say('{money} less than {when}.', difference) : say('{money} more than {when}.', difference)
 }
 
-/** The income by way of payment, so that somebody can check the cash in the till */
 function Ways({ payments }: { payments: readonly Payment[] }) {
   const wayOf = ({ payment = '' }: Payment) =>
     counterWays.get(payment) ?? (payment.startsWith('pi_') ? say('In the store') : say('In another way'))
@@ -143,15 +142,15 @@ function Owed() {
   )
 }
 
-/** A bar chart of a day's income per hour, compared with the payments in `before`. Without `before`: a month's income per day. */
-function Bars({ payments, before }: { payments: readonly Payment[]; before: readonly Payment[] | undefined }) {
-  const isMonth = before === undefined
+/** A bar chart of income: per hour for a day, or per day for a month. `dayBefore` is undefined for a month. */
+function Bars({ payments, dayBefore }: { payments: readonly Payment[]; dayBefore: readonly Payment[] | undefined }) {
+  const isMonth = dayBefore === undefined
   const placeOf = ({ at }: Payment) => Number(isMonth ? dayOfShop(at).slice(8) : clockOf(at).slice(0, 2))
   const charged = (list: readonly Payment[], place: number) =>
     sumOf(list, payment => payment.amount > 0 && placeOf(payment) === place)
   const bars = Array.from({ length: isMonth ? Number(today.value.slice(8)) : 24 }, (_, at) => {
     const place = isMonth ? at + 1 : at
-    return { place, now: charged(payments, place), earlier: charged(before ?? [], place) }
+    return { place, now: charged(payments, place), earlier: charged(dayBefore ?? [], place) }
   }).filter(({ place, now, earlier }) => isMonth || now + earlier > 0 || (place >= usualHours.from && place <= usualHours.to))
   const most = Math.max(1, ...bars.flatMap(({ now, earlier }) => [now, earlier]))
   const nameOf = (place: number) => (isMonth ? String(place) : `${place}:00`)

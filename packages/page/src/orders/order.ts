@@ -24,10 +24,10 @@ export function stateOf({ state, packed }: OrderDetails): OrderWord {
 /** An order's version as a number: the index of the log entry that last changed the order. Higher means newer. */
 export const placeOf = ({ version }: OrderDetails): number => Number(/\d+/.exec(version ?? '')?.[0] ?? 0)
 
-/** The refund still due to the customer. `more` adds the price of units that are not yet recorded as returned. */
-export function owedOf(order: OrderDetails, more = 0): number {
+/** The refund still due to the customer. `returningNow` is the price of the units in a return that is not saved yet. */
+export function owedOf(order: OrderDetails, returningNow = 0): number {
   // Orders of the type `buy` are always paid, but those from old releases may lack `paidAt`.
-  return order.state === 'placed' || order.paidAt || order.type === 'buy' ? refundDueOf(order, more) : 0
+  return order.state === 'placed' || order.paidAt || order.type === 'buy' ? refundDueOf(order, returningNow) : 0
 }
 
 /** The label for each payment method at the counter. The keys are the values of an order's `data.payment`. */
@@ -54,7 +54,6 @@ export const keptOf = ({ lines }: OrderDetails): readonly { name: string; units:
 
 export const unitsOf = (order: OrderDetails): number => keptOf(order).reduce((sum, { units }) => sum + units, 0)
 
-/** A search by product name finds the orders of at most this many products. */
 const productsMax = 6
 /** A date's lowercase month or weekday names, in English and the page's language. They are matched against search text. */
 const namesOf = (date: number, ...forms: Intl.DateTimeFormatOptions[]): readonly string[] =>
@@ -62,7 +61,7 @@ const namesOf = (date: number, ...forms: Intl.DateTimeFormatOptions[]): readonly
     forms.map(form => new Intl.DateTimeFormat(language, { ...form, timeZone: 'UTC' }).format(date).toLowerCase()),
   )
 const months = Array.from({ length: 12 }, (_, at) => namesOf(Date.UTC(2023, at), { month: 'long' }, { month: 'short' }))
-/** The weekday names that the search understands. No short forms, or a search for “sun hat” would mean Sunday. */
+/** Weekday names for the search. Abbreviations are left out, because “sun hat” must not be read as Sunday. */
 const weekdays = Array.from({ length: 7 }, (_, at) => namesOf(Date.UTC(2023, 0, at + 1), { weekday: 'long' }))
 const nearDays = [
   ['today', say('today')],
@@ -93,8 +92,7 @@ export function questionOf(text: string) {
     `reference=${code}&alike`,
     ...named.map(({ name }) => `product=${encodeURIComponent(name)}`),
   ].map(search => (span === '' ? search : `${search}&${span}`))
-  // The search text may be an order's idempotency key, but not if it contains a date, as “mug yesterday” does.
-  const isKey = day === null && /^[\x21-\x7e]{1,255}$/.test(rest)
+  const mayBeIdempotencyKey = day === null && /^[\x21-\x7e]{1,255}$/.test(rest)
   const whole = folded(rest)
   const fits = (order: OrderDetails) =>
     order.number === number ||
@@ -103,10 +101,10 @@ export function questionOf(text: string) {
         [order.customer, order.reference].some(code => code !== undefined && folded(code) === whole) ||
         numberIn(order.reference ?? '') === whole ||
         order.lines.some(({ name }) => isSought(titled(name)))))
-  return { number, searches: isKey ? [...found, `key=${encodeURIComponent(rest)}`] : found, fits }
+  return { number, searches: mayBeIdempotencyKey ? [...found, `key=${encodeURIComponent(rest)}`] : found, fits }
 }
 
-/** Splits a search text into a day at its start or end, such as `yesterday`, and the remaining text. */
+/** Takes a date off the start or end of a search text: “mug yesterday” gives yesterday's date and the rest, “mug”. */
 function takeDay(text: string, today: Date): { day: string | null; rest: string } {
   const month = `(?:${months.flat().join('|')})\\.?`
   const words = [...nearDays, ...weekdays].flat().join('|')

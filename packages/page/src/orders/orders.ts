@@ -41,7 +41,6 @@ export const next = signal<number | null>(null)
 /** Numbers of new orders that match the search. They join the list only when the user clicks, so that rows do not jump. */
 export const newer = signal<ReadonlySet<number>>(new Set())
 
-/** Keeps the orders up to date, until the returned function is called. `read` reads the orders that the view begins with. */
 export function followOrders(read = readAll): () => void {
   const changed: OrderDetails[] = []
   const timer = setInterval(() => changed.length > 0 && hear(changed.splice(0)), drawnEveryMs)

@@ -29,7 +29,6 @@ const ticksOf = (order: OrderDetails) =>
     ticks: Array.from({ length: units > scannedMax ? 1 : units }, (_, at) => `${order.number}/${at} ${name}`),
   }))
 
-/** If the packer leaves the view without having ticked anything, other packers may take the order. */
 function leaveUntouched(): void {
   const order = orders.peek().get(begun.peek() ?? 0)
   if (order && ticksOf(order).every(({ ticks }) => !ticks.some(tick => done.peek().has(tick)))) void packing.leave(order)
@@ -40,7 +39,7 @@ export function PackOne() {
   const last = packed.value.at(-1)
   useSignalEffect(() => {
     if (begun.value === null && free.value.length > 0) void packing.takeNext()
-    // A page reload does not fetch packed or cancelled orders, so the packer's current order may need its own request.
+    // The current order may have been packed or cancelled meanwhile. A page reload then does not load it with the others.
     else if (begun.value !== null && !orders.value.has(begun.value)) void readOrder(begun.value)
   })
   useEffect(() => leaveUntouched, [])

@@ -39,7 +39,7 @@ export function PackView() {
     return at === 'sheets' ? <Sheets orders={these} back={linkTo('pack')} /> : <Shelves orders={these} />
   }
   const isOne = at === 'one' || (phone.matches && at !== 'all')
-  // An empty queue is not enough to show "Everything is packed": the packer must still see an order that was just cancelled.
+  // An order that is cancelled during packing leaves `toPack`, but must stay on screen so that the packer notices.
   const isOver = isOne ? begun.value === null : list.every(order => stateOf(order) === 'packed')
   if (toPack.value.length === 0 && isOver) {
     return (

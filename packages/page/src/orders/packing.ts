@@ -9,10 +9,10 @@ import { changeSeen, sendChange } from './change.ts'
 import { keptOf, packerIn } from './order.ts'
 import { orders, readOrder, takeIn, toPack } from './orders.ts'
 
-/** If the packer of an order sends no heartbeat for this long, other packers may take the order. */
+/** If an employee's browser has not renewed its claim on an order for this long, other employees may pack the order. */
 const silentMs = 10 * 60_000
-/** The minimum time between a packer's heartbeats. It is long, because each heartbeat becomes a log entry. */
-const signedEveryMs = 3 * 60_000
+/** The minimum time between renewals of a claim (“I am still packing this order”). Each renewal costs a log entry. */
+const renewEveryMs = 3 * 60_000
 
 export const ticked = <Thing>(things: ReadonlySet<Thing>, thing: Thing, isOn: boolean): ReadonlySet<Thing> =>
   isOn ? new Set([...things, thing]) : new Set([...things].filter(each => each !== thing))
@@ -20,7 +20,10 @@ export const ticked = <Thing>(things: ReadonlySet<Thing>, thing: Thing, isOn: bo
 export const chosen = keptSignal<ReadonlySet<number>>('chosen', new Set())
 /** Numbers of the orders that the user has just marked as packed, so that he can undo it */
 export const packed = signal<readonly number[]>([])
-/** The orders that this user has marked as packed. Only these vanish from the packing list; those packed by others stay. */
+/**
+ * The orders that this user has marked as packed. They leave the packing list at once.
+ * Orders that others have packed stay until the list is reopened, so that rows do not move unexpectedly.
+ */
 export const markedHere = new Set<number>()
 /** Numbers of the orders that could not be marked as packed, mostly because somebody else had changed them */
 export const changed = signal<readonly number[]>([])
@@ -45,7 +48,7 @@ export async function mark(numbers: readonly number[], isPacked: boolean): Promi
   chosen.value = new Set(isPacked ? [] : marked)
 }
 
-/** The number of the order that is being packed in this browser, also if it is cancelled meanwhile */
+/** The number of the order being packed in this browser. It stays set even if the order is cancelled during packing. */
 export const begun = keptSignal<number | null>('begun', null, ofBrowser)
 /** The units that the packer has ticked, such as `214/0 Kite` for the first Kite of order 214 */
 export const done = keptSignal<ReadonlySet<string>>('ticks', new Set(), ofBrowser)
@@ -54,7 +57,7 @@ const later = keptSignal<readonly number[]>('later', [])
 /** The name of the packer who started the current order earlier and left it unfinished, if any */
 export const before = signal<string | undefined>(undefined)
 
-/** A random id for this browser, because two phones may be signed in with the same token */
+/** A random id for this browser. It tells apart two packers who are signed in under the same name. */
 const browser = keptSignal('browser', '', ofBrowser)
 browser.value ||= newKey().slice(-4)
 const ownName = (): string => `${facts.value?.by ?? 'owner'} ${browser.value}`
@@ -67,7 +70,7 @@ export const packerOf = (order: OrderDetails): string | undefined =>
 
 /** Marks the order as being packed here, or returns false if another packer was faster. */
 async function claim(order: OrderDetails): Promise<boolean> {
-  if (isOurs(order) && ageOf(order) < signedEveryMs) return true
+  if (isOurs(order) && ageOf(order) < renewEveryMs) return true
   const packer = `${ownName()} ${clockOf(now.value)}`
   const refusal = await refusalOf(() => changeSeen(order, { data: { packer } }))
   if (refusal === null) return true

@@ -19,7 +19,7 @@ interface Count {
   text: string
   /** How many units the shop expected at the moment of the count. Units that are sold later do not count as missing. */
   seen: number
-  /** The time of the product's last change before the user counted its stock */
+  /** The time at which `seen` was valid. Used to find stocktakes of this product that others have saved since. */
   since: string
 }
 
@@ -96,7 +96,7 @@ function Row({ product }: { product: Product }) {
   const { name, quantity, onShelf = quantity } = product
   const known = counted.value.get(name)
   const [isTyping, setTyping] = useState(false)
-  /** Stores the typed count on every keystroke, because a phone may reload the page at any time. */
+  /** Stores the entered stock quantity on every keystroke, because a phone may reload the page at any time. */
   const type = (text: string) => {
     setTyping(true)
     note(name, text === '' ? null : { text, seen: onShelf, since: new Date(now.peek()).toISOString() })

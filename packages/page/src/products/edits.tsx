@@ -172,7 +172,6 @@ export function Edit({ product, field }: { product: Product; field: FieldName })
   return <TextField label={labels[field]} class={field === 'title' ? 'all' : undefined} {...input} />
 }
 
-/** Goes to the same field of the next row, or out of the field in the last row. */
 export function goOn(input: HTMLInputElement): void {
   const all = [...document.querySelectorAll<HTMLInputElement>(`tbody input[data-field="${input.dataset.field}"]`)]
   const next = all[all.indexOf(input) + 1]
@@ -202,7 +201,7 @@ export function SaidOf({ name, fields, children }: { name: string; fields: reado
 /** A parsed number, or an error message if the typed text is unclear */
 type Typed = number | string
 
-/** Catches a barcode or SKU scanned into a number field: returns an error message if `text` looks like one, else `value`. */
+/** Guards a number field against accidental scans: returns an error message if `text` looks like a barcode or SKU. */
 function unlessCode(text: string, value: number, number: string): Typed {
   const name = text.length < 4 ? undefined : productWithCode(text)
   if (name === undefined)
@@ -212,7 +211,6 @@ function unlessCode(text: string, value: number, number: string): Typed {
   return say('{text} is the code of {product}. Write {number} if you mean a number.', { text, product: titleOf(name), number })
 }
 
-/** Reads a price as people write it, in the same way as a product file: `25,99`, `1.299,00 €`, `$ 3.50`. */
 export function typedPrice(text: string): Typed {
   // `readAmount` finds 1.234 ambiguous (it could be 1234). For currencies with three decimals, 1.2340 removes the doubt.
   const written = decimals() === 3 && text.at(-4) === decimalMark ? `${text}0` : text

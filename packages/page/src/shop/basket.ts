@@ -43,12 +43,12 @@ export function takeWhatIsThere(): void {
   refusal.value = null
 }
 
-/** Orders the basket at the displayed prices. Orders nothing if a product lacks stock or its price has changed. */
-async function order(more?: Partial<BasketRequest>): Promise<OrderDetails> {
+/** Places an order for the basket. The whole order fails if a product lacks stock or its price has changed. */
+async function order(options?: Partial<BasketRequest>): Promise<OrderDetails> {
   const all = Array.from(basket.value, ([name, quantity]) => ({ name, quantity, price: products.value.get(name)?.price }))
-  // The "Buy" button for visitors passes no `more`. Without an API token, the server accepts only one-product orders.
-  const lines = more === undefined ? all.slice(0, 1) : all
-  const body = more === undefined ? lines[0] : { ...more, lines }
+  // Visitors who are not signed in may order only one product at a time. Their "Buy" button passes no `options`.
+  const lines = options === undefined ? all.slice(0, 1) : all
+  const body = options === undefined ? lines[0] : { ...options, lines }
   const what = say('{products} ordered', { products: wordsOf(lines) })
   return (await send<{ data: OrderDetails }>(what, 'POST', '/orders', body)).data
 }
@@ -108,7 +108,6 @@ whenKnown.push(({ method, path, body }, answer) => {
     const { lines = [body as OrderRequest], hold } = body as Partial<BasketRequest>
     // Removes only the ordered units. Units that were added to the basket during the request stay.
     refill(lines.map(({ name, quantity }) => [name, inBasket(name) - quantity]))
-    // Lists a short reservation beside the basket. Reservations that last days appear only in the orders view.
     if (hold === holdSeconds && order.number)
       heldHere.value = [order.number, ...heldHere.value.filter(isUnsettled)].slice(0, holdsKept)
   }

@@ -13,12 +13,12 @@ const slowAfterMs = 1_500
 
 type Units = Readonly<Record<string, number>>
 
-/** The basket of a customer, and how far he is with his order. All tabs of his browser share it. */
 interface Wish {
   readonly units: Units
   readonly delivery?: string
-  /** The id of a Stripe payment page that the customer left without paying. `kept` has the units still reserved for him. */
+  /** The id of a Stripe payment page that the customer left without paying. */
   readonly page?: string
+  /** The units that are still reserved for that unpaid checkout. */
   readonly kept?: Units
   /** The checkout request that has no response yet. A retry reuses its idempotency key, so that no second order is made. */
   readonly sent?: { readonly key: string; readonly body: object; readonly at: number }

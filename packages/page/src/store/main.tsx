@@ -11,7 +11,7 @@ import { GoodsView } from './goods-view.tsx'
 import { followOrder, lookBack, OrderView } from './order-view.tsx'
 import { WithdrawView } from './withdraw-view.tsx'
 
-/** URL hashes that redirect to the owner's page. Old bookmarks and links from older CLI releases use the storefront's URL. */
+/** The owner's page used to be at the storefront's URL. Old links with these hashes are redirected to it. */
 const ofOwner = /^#(shop|pack|orders|day|products|online|access|people|cluster|state|start)\b|^#(code|token)=/
 
 /** The URL's hash: `basket`, `withdraw` or `page/Imprint`. Any other value shows the products. */

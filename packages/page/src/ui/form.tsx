@@ -11,7 +11,6 @@ interface FormProps {
   class?: string
   /** Sends the typed texts. If it throws a `ShopRefusal`, the form shows the refusal and keeps the texts. */
   onSend: (fields: Fields) => Promise<unknown>
-  /** Whether the typed texts stay after they were sent. */
   isKept?: boolean
   /** A storage key that is unique to this form. If given, unsent input is saved under the key and survives a page reload. */
   about?: string

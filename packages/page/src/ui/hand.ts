@@ -1,4 +1,4 @@
-/** After appearing under the pointer, a button ignores clicks for this many ms: they were probably aimed at its predecessor. */
+/** How long a button ignores clicks after it appears under the pointer, in ms. */
 const newMs = 600
 /** How far the pointer may move and still count as resting, in pixels. A hand moves a little between two quick clicks. */
 const restPx = 12
@@ -7,14 +7,13 @@ const restPx = 12
 export function guardClicks(): void {
   let [x, y] = [-1, -1]
   let was: Element | null = null
-  let said = ''
+  let lastLabel = ''
   const look = (isMoved: boolean) => {
     const button = document.elementFromPoint(x, y)?.closest('button, .link') ?? null
-    // A button with a changed label counts as new and is briefly disabled. Digits are ignored, so a counter may change freely.
-    const says = (button?.ariaLabel ?? button?.textContent ?? '').replaceAll(/\d/g, '')
-    const isOther = button !== was || says !== said
+    const labelWithoutDigits = (button?.ariaLabel ?? button?.textContent ?? '').replaceAll(/\d/g, '')
+    const isOther = button !== was || labelWithoutDigits !== lastLabel
     was = button
-    said = says
+    lastLabel = labelWithoutDigits
     if (button === null || isMoved || !isOther) return
     button.ariaDisabled = 'true'
     setTimeout(() => {
@@ -23,13 +22,12 @@ export function guardClicks(): void {
   }
   const point = (event: PointerEvent) => {
     const isMoved = Math.hypot(event.clientX - x, event.clientY - y) > restPx
-    // Updates the position only after a move beyond `restPx`, so that a slow drift also adds up to a move.
     if (isMoved) [x, y] = [event.clientX, event.clientY]
     look(isMoved)
   }
   addEventListener('pointermove', point, true)
   addEventListener('pointerdown', point, true)
-  // A DOM change may put a new button under the pointer. Checking for that is slow, so it happens at most once per frame.
+  // After DOM changes, checks which button is under the pointer. The check is slow, so it runs at most once per frame.
   let isDrawn = true
   new MutationObserver(() => {
     if (!isDrawn) return

@@ -23,7 +23,6 @@ export function useScanner(onScan: (name: string | undefined, code: string) => v
       }
       if (key !== 'Enter' || !isFast || code.length < codeLengthMin) return
       const name = productWithCode(code)
-      // An unknown code that is scanned into a search field stays there as the search text.
       if (name === undefined && field !== null && field.dataset.field === undefined) return
       event.preventDefault()
       event.stopImmediatePropagation()

@@ -30,7 +30,7 @@ export function Work({ label, hint, panel, children }: { label: string } & Conte
   )
 }
 
-/** The panel of an open row. Its title takes the focus, so that the next Tab leads to the first button of the panel. */
+/** The detail panel for the selected table row. Its title takes the focus, so that Tab leads to the panel's buttons. */
 export function Panel({ title, state, children }: { title: string } & Contents<'state' | 'children'>) {
   const heading = useRef<HTMLHeadingElement>(null)
   useEffect(() => {
@@ -81,7 +81,6 @@ export function enter(at: string): void {
 /** The elements that the arrow keys move between, one in each row */
 const places = ':is(tbody a[data-at], .goods .act button, .parcels .tick)'
 
-/** Handles the keys of all views: `/` goes to the search, arrows move through the list, Escape closes the panel. */
 export function handleKey(event: KeyboardEvent): void {
   const { key } = event
   const target = event.target as HTMLElement
