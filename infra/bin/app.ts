@@ -31,8 +31,8 @@ async function withLastDeployment(settings: Settings): Promise<Settings> {
   const { account, region } = settings.environment
   const cloud = await Cloud.in(region)
   if ((await cloud.account().catch(() => null)) === account) return continuationOf(settings, cloud)
-  // The credentials are missing or for another account (as with `cdk --profile`), so the last deployment cannot be read. Refuse
-  // if a database is configured: without that check, the shop might switch databases and leave its orders behind.
+  // Without credentials for this AWS account, we cannot see which database the last deployment used.
+  // So refuse to deploy with a database: it might be a different one, which lacks the shop's orders.
   const blind = `cannot look at the machines of the account ${account}: instead of --profile, set AWS_PROFILE`
   if (settings.database !== null) throw new Error(blind)
   console.error(`infra: ${blind}. If this shop's machine was ever replaced, this deployment would open an EMPTY shop`)

@@ -21,7 +21,6 @@ export class BazaarStack extends cdk.Stack {
       synthesizer: new cdk.LegacyStackSynthesizer(),
       env: settings.environment ?? undefined,
     })
-    // Deploying needs a git URL. When only a template is generated (no `environment`), the URL can be a template parameter.
     if (settings.repository === '' && settings.environment !== null) cdk.Annotations.of(this).addError(noRepository)
     const asked = { description: 'The address that the machine clones', allowedPattern: "https?://[^\\s'@]+" }
     const repository = settings.repository || new cdk.CfnParameter(this, 'Repository', asked).valueAsString

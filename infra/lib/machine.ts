@@ -49,8 +49,8 @@ export class Machine extends Construct {
     )
     const target = { instanceId: this.instance.ref }
     this.address = new ec2.CfnEIP(this, 'Address', { domain: 'vpc', ...(props.database === null && target) })
-    // With a database, a lost machine can be replaced. Each replacement gets a new resource that attaches the IP address: if one
-    // resource were updated instead, rolling back a failed deployment would try to attach the address to the lost machine.
+    // A shop with an external database can replace a lost machine. Each new machine gets its own CloudFormation resource for the
+    // IP address association. With a shared resource, a rollback would try to attach the address to the lost machine.
     if (props.database !== null)
       new ec2.CfnEIPAssociation(this, ofGeneration('Association', props), {
         ...target,

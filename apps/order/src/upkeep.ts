@@ -23,7 +23,7 @@ export interface UpkeepParts {
 
 /**
  * The leader's background jobs: expiring reservations, upgrading the log format, and marking the log so that older releases
- * refuse it. Each job is a command in the same queue as clients' commands, so an order that is paid first does not expire.
+ * refuse it. Jobs share the queue of clients' commands, so a payment that is queued before an expiry wins.
  */
 export class Upkeep {
   readonly #parts: UpkeepParts
@@ -39,8 +39,8 @@ export class Upkeep {
   }
 
   /**
-   * The command that applies `--time-zone`, or null. Each value is applied only once, so that a restart does not undo a later
-   * change. Machines may have different values, so a replica that takes over from another machine keeps a zone already set.
+   * The command that applies `--time-zone`, or null if that value was applied before: a restart must not undo the owner's later
+   * choice of zone. Also null after a failover from another machine, if the shop already has a zone.
    */
   get zoneCommand(): Command | null {
     const { wantedZone: timeZone, ledger, sequencer } = this.#parts

@@ -15,13 +15,11 @@ export interface Subject {
 /** A check returns its result in a few words, or throws a `DeployError` that says what to do. */
 type Check = (subject: Subject) => Promise<string>
 
-/** The checks that run first before a deployment, because the later checks need valid AWS credentials. */
 export const checksOfWho: Record<string, Check> = {
   credentials: ({ cloud }) => checkCredentials(cloud),
   commit: async subject => checkCommit(await repositoryOf(subject), subject.settings.commit),
 }
 
-/** Checks to run before a deployment: can the machine run this commit, and is the AWS account ready? Their order matters. */
 export const checksOfPlace: Record<string, Check> = {
   orders: checkOrders,
   'log format': async subject => {

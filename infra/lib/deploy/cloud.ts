@@ -121,7 +121,7 @@ export class Cloud {
     return VolumeId
   }
 
-  /** Returns the machine's console output. If `isLatest` is false, it covers only the minutes after the last start or stop. */
+  /** Returns the machine's console output, and whether it is up to date. AWS has live output only for running Nitro instances. */
   async console({ id, state, type }: DeployedMachine) {
     const described = new ec2.DescribeInstanceTypesCommand({ InstanceTypes: [type as ec2._InstanceType] })
     const { InstanceTypes = [] } = state === 'running' ? await this.client.send(described) : {}

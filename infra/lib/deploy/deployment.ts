@@ -44,9 +44,8 @@ export async function machineOf({ cloud, settings: { stackName } }: Deployment):
 /** The CDK's context file. Our settings are saved in it too, so that `cdk deploy` and `cdk diff` use them. */
 const file = fileURLToPath(new URL('../../cdk.context.json', import.meta.url))
 
-/** Matches the settings for a data volume's id and availability zone. Both are removed when the volume is deleted. */
 export const takenVolume = /^(dataVolume|zone)$/
-/** Matches the key under which the CDK caches the Ubuntu image id. Deleted for a new machine, as old images get withdrawn. */
+/** Matches the key of the cached Ubuntu image id. We clear that cache for a new machine, because old images get withdrawn. */
 export const newestImage = /^ami:/
 
 /** Saves the settings (but not the commit) so that later commands reuse them. Deletes the keys that match `forgotten`. */

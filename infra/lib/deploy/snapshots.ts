@@ -41,7 +41,6 @@ export async function untilComplete(cloud: Cloud, id: string, everyMs = pollMs, 
   }
 }
 
-/** Deploys a new machine with the orders of a snapshot. */
 export async function restore(deployment: Deployment, snapshot = 'none', ask: typeof askPerson): Promise<number> {
   if (!/^snap-[0-9a-f]{8,17}$/.test(snapshot)) {
     throw new CommandLineError(`restore needs the id of a snapshot, as deploy backup shows it, got ${snapshot}`)

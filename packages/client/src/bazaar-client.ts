@@ -49,7 +49,7 @@ export interface OrderListQuery {
   /** True to ignore capitals and accents when `reference` and `customer` are compared. */
   alike?: true | undefined
   product?: string | undefined
-  /** Only orders since this day, such as `2026-12-20`, or since this time with its offset from UTC. `to` has the same form. */
+  /** The period in which to list orders. `from` and `to` are each a date (`2026-12-20`) or an ISO timestamp with offset. */
   from?: string | undefined
   to?: string | undefined
   /** `false` lists only paid orders that are not packed yet, the oldest first. */
@@ -65,7 +65,7 @@ export interface OrderList {
   next: number | null
 }
 
-/** An order after a change. To read the events after this one, pass its `position` as `after`. */
+/** An event that carries an order's new state. `position` is the event id for resuming the stream. */
 export type OrderEvent = OrderDetails & { position: number }
 export interface Sales {
   data: ProductSales[]
@@ -89,7 +89,7 @@ export type StockEvent = Product & { index: number; isOffSale?: boolean; positio
 export type PaidWith = Pick<OrderChange, 'lines' | 'extras' | 'data'>
 type Outcome = 'placed' | 'refund'
 
-/** The maximum number of attempts in `paid`. An attempt can fail if somebody changes the order at the same time. */
+/** How often `BazaarClient.paid()` tries to mark an order as paid. An attempt can fail because of a concurrent change. */
 const paidAttemptsMax = 5
 
 type Given = string | CallOptions | undefined
@@ -167,8 +167,8 @@ export class BazaarClient {
   }
 
   /**
-   * Call this for every message that a payment has succeeded, even if the message comes twice or late. Marks the order as paid,
-   * and returns whether the customer gets the goods (`placed`) or the money back (`refund`). `withOrder` also returns the order.
+   * Marks an order as paid. Call it for every "payment succeeded" notification, even a duplicate or late one. Returns whether the
+   * customer gets the goods (`placed`) or the money back (`refund`).
    */
   paid(
     number: number,
@@ -188,8 +188,8 @@ export class BazaarClient {
         return answerFor(order.state, order)
       } catch (error) {
         if (!isRefusal(error)) throw error
-        // The shop refused the payment, so the customer gets a refund. An expired order can still be paid but a cancelled one
-        // cannot, so cancel it: a duplicate payment message must not revive the refunded order.
+        // The shop refused, for example because the order has expired and its goods are sold out. The customer gets a refund.
+        // Cancel the order if it has expired: otherwise a duplicate notification could still mark it as paid after a restock.
         const end = { state: 'cancelled', ifState: 'expired' } as const
         const state = await this.changeOrder(number, end, options, { key: randomUUID() }).then(
           () => 'cancelled' as const,

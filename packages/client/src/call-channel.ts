@@ -14,8 +14,7 @@ interface Pending<Result> {
   resolve: (result: Result) => void
   reject: (error: Error) => void
   timer: NodeJS.Timeout
-  /** How many responses had arrived when this call was sent. If no more arrive before the timeout, the server counts as hung. */
-  heard: number
+  responsesWhenSent: number
 }
 
 /** An RPC client that sends each call as a line of JSON over one connection. A call takes 0.076 ms; over HTTP, 0.184 ms. */
@@ -24,7 +23,7 @@ export class CallChannel<Asked, Result> {
   readonly #kind: CallKind
   readonly #pending = new Map<number, Pending<Result>>()
   #lastId = 0
-  #heard = 0
+  #responses = 0
   #socket: Duplex | null = null
   #opening: Promise<Duplex> | null = null
   #closed = false
@@ -45,7 +44,7 @@ export class CallChannel<Asked, Result> {
       if (this.#closed) return reject(this.#failure('closed'))
       const id = ++this.#lastId
       const timer = setTimeout(() => afterReading(() => this.#timedOut(id, timeoutMs)), timeoutMs)
-      this.#pending.set(id, { resolve, reject, timer, heard: this.#heard })
+      this.#pending.set(id, { resolve, reject, timer, responsesWhenSent: this.#responses })
       const line = `${JSON.stringify({ id, call: asked } satisfies CallLine<Asked>)}\n`
       if (this.#socket !== null) this.#socket.write(line)
       else this.#sendOnceOpen(line, id, timeoutMs)
@@ -100,7 +99,7 @@ export class CallChannel<Asked, Result> {
 
   #answer(answer: AnswerLine<Result>): void {
     const pending = this.#settle(answer.id)
-    this.#heard++
+    this.#responses++
     if (answer.error === undefined) pending?.resolve(answer.result)
     else pending?.reject(BazaarError.from(answer) ?? this.#failure(answer.error.message))
   }
@@ -116,7 +115,8 @@ export class CallChannel<Asked, Result> {
   /** On a timeout, fails this call. If no response at all has arrived since it was sent, fails all pending calls too. */
   #timedOut(id: number, timeoutMs: number): void {
     const why = `no answer within ${timeoutMs} ms`
-    if (this.#heard === this.#pending.get(id)?.heard) this.#fail(why)
+    // If no call on this connection got a response while this call waited, the server counts as hung.
+    if (this.#responses === this.#pending.get(id)?.responsesWhenSent) this.#fail(why)
     else this.#settle(id)?.reject(this.#failure(why))
   }
 

@@ -58,9 +58,9 @@ export class CatalogClient {
   }
 
   /**
-   * `GET /list-changes`: how the shop's products changed when the catalog applied the product file (`--products`).
+   * `GET /list-changes`: how the product file (`--products`) has changed the shop's products.
    *
-   * @throws BazaarError `NO_QUORUM` until these changes are made, `ROUTE_NOT_FOUND` if the shop has no such file
+   * @throws BazaarError `NO_QUORUM` while the file is still being applied, `ROUTE_NOT_FOUND` if the shop has no such file
    */
   listChanges(options?: RequestOptions): Promise<ListChanges> {
     return this.#requester.get('/list-changes', options)

@@ -34,7 +34,6 @@ export class KnownLeader {
     this.#lostAt = clock.now()
   }
 
-  /** The leader's name; null if none is found by `deadline`. Also null while this machine is a standby (see `isElsewhere`). */
   async find(deadline: number): Promise<string | null> {
     while (this.name === null && this.#clock.now() < deadline && this.cutOff === null) {
       this.#search ??= this.#searchOnce().finally(() => {
@@ -68,7 +67,7 @@ export class KnownLeader {
     while (!over.aborted && this.#clock.now() < deadline) {
       const askedAt = this.#clock.now()
       if (await this.#leads(name)) {
-        // Accepts even a slow answer, unless the question was sent before the last leader failed: that answer may be stale.
+        // Ignore the answer to a status request that was sent before the last leader failed: it may be stale.
         if (askedAt >= this.#lostAt) this.name ??= name
         this.isElsewhere = false
         return

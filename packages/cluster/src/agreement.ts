@@ -8,7 +8,7 @@ import { refuseStart } from './errors.ts'
 import type { Machines } from './machines.ts'
 import type { ClusterSettings } from './topology.ts'
 
-/** How many bytes at the end of a log are hashed for `origin`. They hold random idempotency keys, so no two shops match. */
+/** How many bytes at the end of a log are hashed to identify the shop. They contain random keys, so no two shops match. */
 const logEndBytes = 4096
 
 /** The handshake message between two machines of a shop. `run` is a random id that changes each time the sender starts. */
@@ -18,7 +18,7 @@ export interface Greeting {
   /** The options of `up` that must be the same on all machines. */
   options: Record<string, string>
   tokenDigest: string
-  /** Detects data of another shop. A hash of the log if the shop began on one machine, else `new`; null if not known yet. */
+  /** Identifies the shop: a hash of the log that it had before it moved to several machines, or `new`. Null if not known yet. */
   origin: string | null
 }
 
@@ -62,8 +62,8 @@ export function agreementOf(data: string, machines: Machines, settings: ClusterS
     },
     /** How the other machine's setup differs, such as "has --currency EUR, but this machine has USD"; null if it matches. */
     async differenceTo(other: Greeting): Promise<string | null> {
-      // The check below compares the machines' admin tokens. Skip it for a machine that has passed it and not restarted since, so
-      // that the two can still reconnect after the token is renewed on only one of them.
+      // The other machine passed the checks below and has not restarted since. Do not check it again:
+      // if the admin token was renewed on just one machine, the token check would prevent reconnecting.
       if (agreed.get(other.machine) === other.run) return null
       const { options, tokenDigest, origin } = await greeting()
       if (origin !== null && (other.origin ?? origin) !== origin) return 'has the orders of another shop in its data folder'

@@ -148,7 +148,7 @@ async function untilOpen(
 function adviceFor({ data, processes }: SupervisorStatus): string | null {
   const replicas = processes.filter(({ name }) => serviceOf(name) === 'order')
   const learners = replicas.filter(({ role }) => role === 'learner')
-  // Many learners normally mean lost data, but in a new shop all replicas start as learners, with empty logs.
+  // A replica that has lost its data becomes a learner. But all replicas of a new shop start as learners, too.
   const isNew = replicas.every(({ lastIndex }) => (lastIndex ?? 0) === 0)
   if (isNew || learners.length <= replicas.length / 2) return null
   return `too few have a vote to elect a leader; to open the shop with what is left: ${commandFor(data, 'recover')}`

@@ -32,7 +32,8 @@ export function connectCluster(path: string): Control {
     if (name === undefined) throw error
     const look = async () => (await status()).processes.find(process => process.name === name)
     const first = await look()
-    // A process counts as hung if its CPU time stops growing. For a remote process, elapsed time stands in for CPU time.
+    // A process counts as hung if its CPU time stops growing. We cannot read the CPU time of a process on another machine,
+    // so we use the elapsed time instead. Such a process is given up only at the overall time limit.
     const beganAtMs = performance.now()
     const workOf = first?.machine === (await status()).machine ? undefined : () => performance.now() - beganAtMs
     const isOver = startPatience(readyTimeoutOf(data, replicaFolders(data)), idleMsMax, workOf)

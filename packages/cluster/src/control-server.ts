@@ -8,16 +8,14 @@ import { ClusterError, type ControlError } from './errors.ts'
 
 const codeOf: Record<string, number> = { UNKNOWN_PROCESS: 404, WRONG_STATE: 409, NO_LEADER: 503, NOT_RUNNING: 503 }
 
-/**
- * Opens the supervisor's HTTP API on a unix socket. Throws `ALREADY_RUNNING` if another supervisor has the socket.
- * Routes: `GET /status`, `POST /processes/NAME/ACTION` (`kill?hold` kills without a restart), `GET /turn` (takes a lock).
- */
+/** Opens the supervisor's HTTP API on a unix socket. Throws `ALREADY_RUNNING` if another supervisor has the socket. */
 export async function openControl(data: string, socket = controlSocket) {
   let control: Control | null = null
   let turns: Promise<unknown> = Promise.resolve()
   const server = createServer((request, response) => {
     if (request.url !== '/turn') return void answer(control, request, response)
-    // `GET /turn` is a lock: a caller has it from the response headers until it disconnects. Other callers queue.
+    // `GET /turn` is a lock that lets only one command at a time restart processes. Callers wait in a queue.
+    // Sending the response headers grants the lock, and the caller releases it by disconnecting.
     turns = Promise.allSettled([turns.then(() => response.flushHeaders()), once(response, 'close')])
   })
   if (!(await claimSocket(server, socketPath(data, socket)))) {

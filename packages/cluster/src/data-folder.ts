@@ -55,7 +55,7 @@ export function replicasOf(data: string): number | null {
   const folders = replicaFolders(data)
   const isNew = !folders.some(name => existsSync(join(data, name, 'state.json')))
   // Old releases did not store the number of replicas, so it comes from the name of the last folder, such as `order-5`.
-  // The number is always odd: if the last folder is `order-4`, the folder `order-5` is missing.
+  // `| 1` rounds up to an odd number, because the count is always odd and the last folder may have been lost.
   return notedReplicasOf(data) ?? (isNew ? null : Number(folders.at(-1)?.slice(-1)) | 1)
 }
 

@@ -5,7 +5,7 @@ import type { Supervisor } from './supervisor.ts'
 
 /** The interval between checks for a new leader. The result is used only for display, so half a second is fast enough. */
 const watchIntervalMs = 500
-/** The number of fast polls after a process starts, dies or is paused, because an election is likely then. */
+/** After a process starts, dies or is paused, an election is likely. So the leader is polled on each of this many ticks. */
 const attentiveIntervals = 20
 /** While all processes are stable, only every tenth timer tick polls for the leader, because polls wake idle processes. */
 const quietIntervals = 10

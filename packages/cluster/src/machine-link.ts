@@ -13,9 +13,9 @@ import type { Notice } from './managed-process.ts'
 const tls = { minVersion: 'TLSv1.3', ciphers: 'TLS_AES_128_GCM_SHA256' } as const
 /** The interval between pings. Missed pings reveal a dead leader, so a short interval makes failover fast. */
 const pingMs = 100
-/** Missed pings until a machine counts as down. Counting pings, not elapsed time, avoids false alarms if this process stalls. */
+/** How many pings may go unanswered before a machine counts as down. A timer would raise false alarms if our process stalls. */
 const unansweredMax = 4
-/** The timeout for opening a connection between machines, and for the next ping on an incoming connection. */
+/** The timeout for connecting to a machine. An incoming connection is also closed if no ping arrives for this long. */
 const silenceMaxMs = 1500
 const redialMs = 200
 /** How many incoming connections may be in the TLS handshake at once. Beyond that, the oldest one is closed. */
@@ -23,7 +23,6 @@ const strangersMax = 64
 /** The limit on connections forwarded to one remote socket. HTTP/2 buffers up to 64 KiB per connection, so 8 MiB in all. */
 const connectionsMax = 128
 
-/** The names of a machine's unix sockets that other machines may reach: two of its replica, and one of its supervisor. */
 const socketsOf = ({ number }: ListedMachine): string[] => [`order-${number}`, `order-${number}.peer`, controlSocketOf(number)]
 const ignore = (): void => {}
 
@@ -137,7 +136,7 @@ export class MachineLinks {
     }
   }
 
-  /** Runs the link to a machine: handshakes, then proxies its unix sockets. Resolves with the reason when the link breaks. */
+  /** Connects to another machine and makes its unix sockets available locally. Resolves with the reason when the link breaks. */
   async #call(machine: ListedMachine, session: ClientHttp2Session): Promise<string> {
     const { data, agreement } = this.#parts
     const signal = AbortSignal.timeout(silenceMaxMs)
@@ -163,7 +162,7 @@ export class MachineLinks {
     } finally {
       this.#runs.delete(machine.name)
       for (const server of servers) server.close()
-      // Close the lost machine's incoming connection too: replicas start an election as soon as their leader disconnects.
+      // Also close the connection from the lost machine, so that an election starts at once if the leader ran there.
       this.#callers.get(machine.name)?.destroy()
     }
   }

@@ -16,7 +16,7 @@ export type Notice =
 
 /** How long a process may take to stop before the supervisor kills it. A process that stops normally may need 5 s. */
 export const killAfterMs = 6000
-/** If a process has answered for at least this long when it dies, it is restarted at once. */
+/** A process that was up for at least this long before it died is restarted without delay. */
 export const healthyAfterMs = 2000
 const restartPauses: Backoff = { firstMs: 100, maxMs: 5000 }
 
@@ -45,7 +45,6 @@ export class ManagedProcess {
   /** When the process first answered since its start (`performance.now()`); null if it has not answered yet. */
   #healthySince: number | null = null
   #restart: NodeJS.Timeout | null = null
-  /** True if the supervisor must not restart the process by itself. A call of `start` ends this. */
   #stayDown = true
   #stopping = false
   #restarting = false
@@ -97,7 +96,6 @@ export class ManagedProcess {
   async kill(keepDown: boolean): Promise<void> {
     if (keepDown && this.#restart !== null) return this.#cancelRestart()
     const child = this.#running()
-    // Never resets the flag to false, because an earlier `kill` call that forbade a restart may still be in progress.
     this.#stayDown ||= keepDown
     this.#youngDeaths = 0
     const exit = once(child, 'close')

@@ -71,7 +71,7 @@ interface TcpHandle {
   close(): void
 }
 
-/** Binds a port without listening. Node 20 and 22 need an internal API for this, which will not change in those versions. */
+/** Binds a port without listening, on Node 20 and 22. Using an internal API is safe here, as those versions are frozen. */
 function bindOnOldNode(host: string, port: number): Bound {
   const { binding } = process as unknown as {
     binding(name: 'tcp_wrap'): { TCP: new (type: number) => TcpHandle; constants: { SERVER: number } }

@@ -16,8 +16,9 @@ export function readyTimeoutOf(data: string, names: readonly string[]): number {
 }
 
 /**
- * Returns a function that says whether the startup has timed out. Loading processes time out if they use no CPU for `idleMs`, or
- * too much CPU in total. Once all are up, the shop has `timeoutMs` to become ready, or longer on a slow machine.
+ * Returns a function that says whether the startup has timed out. While processes are loading, the timeout is `idleMs` without
+ * CPU use; CPU time beyond twice `timeoutMs` does not count as progress. Once all are up, the shop has `timeoutMs` to become
+ * ready, or longer on a slow machine.
  */
 export function startPatience(timeoutMs: number, idleMs: number, processorMsOf = processorTimeOf) {
   const startedAtMs = performance.now()

@@ -14,7 +14,7 @@ export interface ProcessStatus {
   state: ProcessState
   /** Null for catalogs and front-ends. Only order replicas have a role, a leader, a term, a last index and a commit index. */
   role: OrderStatus['role'] | null
-  /** The name of the replica's leader, or the string 'elsewhere' if the leader is on another machine with the same database. */
+  /** The leader's name, or 'elsewhere' if the leader belongs to a separate installation that shares this shop's database. */
   leader: string | null
   term: number | null
   lastIndex: number | null

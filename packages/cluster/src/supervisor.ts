@@ -71,7 +71,7 @@ function runnerOf(node: string): readonly [string, ...string[]] {
  * left out, too. With `--inspect` in it, all processes would open the same port for the debugger.
  */
 function inheritedEnv(): NodeJS.ProcessEnv {
-  // Child processes do inherit `BAZAAR_STRIPE_URL`, so that tests can point the front-end at a fake Stripe server.
+  // `BAZAAR_STRIPE_URL` is the one `BAZAAR_*` variable that is passed on: tests use it to select a fake Stripe server.
   const isOurs = (name: string) =>
     (name.startsWith('BAZAAR_') && name !== 'BAZAAR_STRIPE_URL') || name === 'ADMIN_TOKEN' || name === 'NODE_OPTIONS'
   return Object.fromEntries(Object.entries(process.env).filter(([name]) => !isOurs(name)))

@@ -41,8 +41,8 @@ export interface ProcessSpec {
 }
 
 /**
- * V8's heap limits in MiB. A small young generation saves 30 MB per process; the front-end needs a larger one for its pending
- * requests. The old generation's limit makes V8 collect earlier, which saves 50 MB. Orders are stored outside the heap.
+ * V8's heap limits in MiB. Low limits make V8 collect garbage earlier, which saves up to 80 MB per process. 192 MiB is enough for
+ * any number of orders, because orders are stored outside the heap.
  */
 const nodeOptions = (service: ServiceName): string =>
   `--max-semi-space-size=${service === 'frontend' ? 16 : 2} --max-old-space-size=192`

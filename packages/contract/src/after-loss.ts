@@ -1,9 +1,9 @@
 import { ownZone } from './days.ts'
 import { type Fact, formatFact } from './log-entry.ts'
 
-/** The minimum number of order numbers to skip after a restore, because orders lost since the backup may have used them. */
+/** After a restore, skip at least this many order numbers, because orders lost since the backup may have used them. */
 const gapMin = 1000
-/** After a data loss, the order number is rounded up to a multiple of this, so that people notice the gap: 1101, 1102, … */
+/** The skipped numbers end at a multiple of this, so that people notice the gap: after order 42, the next order is 1101. */
 const gapUnit = 100
 /** After a data loss, event ids jump to the next multiple of this, far above any id that a client has seen. */
 const positionsUnit = 1e9

@@ -128,7 +128,7 @@ const ChangedLine = strictObject({
   price: Type.Optional(Price),
 })
 
-/** The body of `PATCH /orders/:number`. Fields that are left out do not change. `refunded` is the total so far. */
+/** The body of `PATCH /orders/:number`. Omitted fields do not change. `refunded` is a cumulative amount, not an increment. */
 export const OrderChange = strictObject({
   state: Type.Optional(Type.Union([Type.Literal('placed'), Type.Literal('cancelled')])),
   hold: Type.Optional(Hold),
@@ -146,7 +146,7 @@ export const OrderChange = strictObject({
 })
 export type OrderChange = Static<typeof OrderChange>
 
-/** One valid combination of fields. `Asking<'lines', 'extras'>` requires `lines`, and allows only `extras` and `ifState` too. */
+/** An `OrderChange` that must have the field `Name`, may have the fields `With` and `ifState`, and has no other fields. */
 type Asking<Name extends keyof OrderChange, With extends keyof OrderChange = never> = Required<Pick<OrderChange, Name>> &
   Pick<OrderChange, With | 'ifState'> & { [Other in Exclude<keyof OrderChange, Name | With | 'ifState'>]?: never }
 type Fitting =
@@ -158,7 +158,10 @@ type Fitting =
   | Asking<'refunded'>
   | Asking<'packed'>
   | Asking<'data'>
-/** Rejects invalid combinations such as `{ hold, packed }` at compile time. A value typed just `OrderChange` always passes. */
+/**
+ * Makes it a compile error to combine fields that the shop does not accept in one request, such as `hold` and `packed`. A value
+ * of the general type `OrderChange` passes, because the compiler cannot know which fields it has.
+ */
 export type FittingChange<Change> = OrderChange extends Change ? unknown : Fitting
 
 /** An order of one product, as it was placed. `price` is the price of one unit at that time. */

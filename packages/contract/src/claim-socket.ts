@@ -20,7 +20,7 @@ export async function claimSocket(server: Server, path: string): Promise<boolean
   return false
 }
 
-/** Removes a dead process's socket; false if it is in use. Checks again after moving it aside, in case a server just took it. */
+/** Removes the socket file of a dead process. Returns false if a server is listening on the socket. */
 export async function clearSocket(path: string): Promise<boolean> {
   if (await isServed(path)) return false
   cleared += 1
@@ -33,6 +33,7 @@ export async function clearSocket(path: string): Promise<boolean> {
     throw error
   }
   try {
+    // A server may have taken the socket between the first check and the rename. If so, put the socket file back.
     const isAlive = await isServed(aside)
     if (isAlive) linkSync(aside, path)
     return !isAlive

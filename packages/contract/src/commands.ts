@@ -59,7 +59,7 @@ export const Command = Type.Union([
     change: OrderChange,
     ifMatch: Type.Optional(Versions),
   }),
-  /** Without `quantity`, creates a product or changes its price. With `quantity` (the initial stock), only creates. */
+  /** Creates a product or changes its price. With `quantity` (the initial stock), an existing product is left unchanged. */
   strictObject({
     type: Type.Literal('product'),
     key: Key,
@@ -83,7 +83,7 @@ export const Command = Type.Union([
   /** Sets a product's stock to `quantity`, but only if the product is sold out. */
   strictObject({ type: Type.Literal('restock'), key: Key, name: Name, quantity: Quantity }),
   strictObject({ type: Type.Literal('clock'), key: Key, timeZone: Type.String() }),
-  /** The owner confirms today's date after the clock ran ahead. Timestamps that lie in the future are then moved back. */
+  /** The owner confirms today's date after a wrong server clock was fixed. Timestamps in the future are reset to now. */
   strictObject({ type: Type.Literal('clock'), key: Key, today: Type.String() }),
   /** Records that all of the shop's initial products have been created. */
   strictObject({ type: Type.Literal('seeded'), key: Key }),
@@ -107,13 +107,13 @@ export type Accepted = {
   error?: undefined
 }
 
-/** A single-product order, unchanged since it was placed. `at` is that time in ms since 1970, if the log has it. */
+/** A single-product order that has never been changed. `at` is when it was placed, in ms since 1970. */
 export interface PlainOrder extends Order {
   at?: number
   title?: string
 }
 
-/** A read-only query about orders, products or sales. Needs the leader, but any replica can look up titles (`titlesOf`). */
+/** A read-only query about orders, products or sales. Only the leader answers, except for the `titlesOf` query. */
 export const OrderQuestion = Type.Union([
   strictObject({ number: OrderNumber, withKey: Type.Boolean() }),
   strictObject({ key: Key }),

@@ -4,12 +4,15 @@ const momentPattern = /^\d{4}-\d\d-\d\dT\d\d:\d\d(:\d\d(\.\d{1,3})?)?(Z|[+-]\d\d
 const formats = new Map<string, Intl.DateTimeFormat>()
 let known: string | undefined
 
-/** A shop's time zone, as an IANA name. After a change it is an object: `name` applies from `since` (ms), `before` until then. */
+/** A shop's time zone: an IANA name, or an object with the new zone, the time of the switch (ms) and the previous zone. */
 export type Zone = string | { readonly name: string; readonly since: number; readonly before: Zone }
 
 export const zoneName = (zone: Zone): string => (typeof zone === 'string' ? zone : zone.name)
 
-/** The zone in which to show a time. After the shop switches zones, the old one applies until the new one reaches its date. */
+/**
+ * The zone in which to show a time. If a switch of zones would turn the date back to yesterday, the old zone stays in use until
+ * midnight in the new zone.
+ */
 function zoneAt(ms: number, zone: Zone): string {
   if (typeof zone === 'string') return zone
   return ms >= zone.since && dayOf(ms, zone.name) === dayOf(ms, zone) ? zone.name : zoneAt(ms, zone.before)
@@ -45,7 +48,7 @@ export function zoneNamed(typed: string): string | undefined {
   }
 }
 
-/** The date of a timestamp, such as `2026-12-24`. Dates never go backwards when the shop changes its time zone. */
+/** Returns a date such as `2026-12-24`. If a switch of zones would turn the date back, the date of the switch is kept. */
 export function dayOf(ms: number, zone: Zone): string {
   if (typeof zone !== 'string') {
     if (ms < zone.since) return dayOf(ms, zone.before)

@@ -10,7 +10,7 @@ import { makeTables, Views } from '../postgres-log/views.ts'
  */
 
 const batchBytes = 1 << 20
-/** The timeout of one SQL statement. It is long because the commit waits until the standby database has all lines. */
+/** The timeout of one SQL statement. It is long because COMMIT waits until the whole log has reached the standby database. */
 const batchTimeoutMs = 120_000
 
 async function run(session: Session): Promise<void> {

@@ -49,7 +49,7 @@ class UntouchedFile extends UnsyncedFile {
   override truncate(): void {}
 }
 
-/** How far the new Raft term jumps ahead. A lost disk may come back with a higher term, and no term may be used twice. */
+/** Recovery raises the Raft term by this much, to get past any term stored on a disk that is missing now but may return. */
 const termGap = 1_000_000
 
 const timestamp = new Date().toISOString().replaceAll(':', '')
@@ -80,8 +80,8 @@ async function examine(data: string, name: string, replicas: number): Promise<Re
   const log = remainsIn(logPath, logFile)
   logFile.close()
   const { voting: votes, commitIndex } = stateFile.state
-  // A voting replica has a complete log. Entries with `commitIndex` 0 mean that only the state file was lost, so assume a
-  // complete log then too. The assumption fails only if the replica was still fetching the log from a leader at the time.
+  // A voting replica has a complete log. If the log has entries although `commitIndex` is 0, the state file was lost.
+  // That log counts as complete too, which is wrong only if the replica was still catching up with a leader.
   const isWhole = votes || (commitIndex === 0 && log.lastIndex > 0)
   return { name, logPath, stateFile, votes, isWhole, log, newest: (await remainsAside(logPath)).reduce(newer, log) }
 }
@@ -119,7 +119,8 @@ async function recoverShop(data: string, names: readonly string[], acceptLoss: b
   const term = termGap + Math.max(newest.lastTerm, ...replicas.map(({ stateFile }) => stateFile.state.term))
   const nextOrder = isMajority(whole) ? newest.orders + 1 : numberAfterLoss(newest.orders)
   const gap = isMajority(whole) ? '' : await linesAfterLoss(newest, term, nextOrder)
-  // Each copy gets the skipped numbers before it takes effect. So they stay skipped if this program is killed and run again.
+  // `gap` holds the entries that skip the numbers of lost orders. A log is replaced together with `gap` in one step,
+  // so that the numbers stay skipped even if this program is killed and run again.
   for (const { logPath, log } of replicas) if (isNewer(newest, log)) await replaceLog(logPath, newest, gap)
   for (const { logPath, log } of replicas) if (!isNewer(newest, log)) await appendFile(logPath, gap, { flush: true })
   for (const { logPath, stateFile } of replicas) {

@@ -40,7 +40,7 @@ export class CopiedLog {
   orders = 0
   /** The highest order number. It may exceed the count of orders, because a restore skips numbers. */
   lastOrder = 0
-  /** When the last order was placed, in ms since 1970; 0 if the log does not say it. */
+  /** When the last order was placed, in ms since 1970; 0 if the log has no timestamps. */
   lastOrderAt = 0
   format = 1
   /** Add this to a log index to get the entry's position in the event stream. 0 unless the shop was restored from a backup. */
@@ -107,7 +107,6 @@ function readSeal(line: string): CopySeal | null {
   }
 }
 
-/** Reads a backup file and passes its log lines to `write`. `log` is the validator of the lines. Throws if one is damaged. */
 export async function readCopy(file: string, log: CopiedLog, write: (lines: Buffer) => Promise<void>): Promise<CopySeal> {
   const wrong = (why: string) =>
     new CommandLineError(`${file} ${log.lastIndex === 0 ? 'is no copy of a shop' : why}; nothing was restored`)
@@ -122,7 +121,7 @@ export async function readCopy(file: string, log: CopiedLog, write: (lines: Buff
       seal = readSeal(lines.toString('latin1', lastAt))
       const entries = seal === null ? lines : lines.subarray(0, lastAt)
       const taken = log.take(entries)
-      // `take` throws only if the damaged line comes first. If it stopped early, pass it the rest to get that error.
+      // `take` stopped before a damaged line. Calling it again, starting at that line, makes it throw the error.
       if (taken.length < entries.length) log.take(entries.subarray(taken.length))
       await write(taken)
     }
@@ -137,8 +136,8 @@ export async function readCopy(file: string, log: CopiedLog, write: (lines: Buff
 }
 
 /**
- * The entries to append to a restored log, so that the next order gets the number `wanted`. If `wanted` is null, skips the
- * numbers that orders after the backup may have used, unless the backup is from an old release that cannot read such a gap.
+ * Builds the entries to append to a restored log, so that the next order gets the number `wanted`. By default, the numbers that
+ * lost orders may have used are skipped. Backups without `madeAt` get no gap: their old release could not read it.
  */
 export function linesAfterCopy(log: CopiedLog, seal: CopySeal, wanted: number | null): { lines: Buffer; nextOrder: number } {
   const { lastIndex, lastTerm, lastOrder, format, ahead } = log

@@ -22,20 +22,20 @@ export const checkCommand = defineCommand({
   },
   async run({ args: { url, wait } }) {
     const waitMs = durationOption('wait', wait, waitMaxMs)
-    // The boot script passes the data folder in a variable, because it may call an older release that rejects new options.
+    // An environment variable instead of an option, because the boot script may run an older release that would reject `--data`.
     const data = process.env.BAZAAR_DATA
     const token = data === undefined ? null : await adminTokenOf(data)
     const logBytes = () => (data === undefined ? 0 : (statSync(logFileOf(data, 'order-1'), { throwIfNoEntry: false })?.size ?? 0))
     const shop = new FrontendClient(url)
     try {
-      // The shop replays its log at startup, so the timeout grows with the log, which may still be coming from the database.
+      // A longer log takes longer to replay. The log may still be downloading from the database, so recompute the timeout.
       for (let givenMs = 0, neededMs = waitMs; (await until(() => shop.ready(), neededMs - givenMs)) === null; ) {
         givenMs = neededMs
         neededMs = Math.min(waitMs + Math.floor(logBytes() / logBytesPerMs), waitMaxMs)
         if (neededMs <= givenMs) throw new Error(`not ready after ${givenMs / 1000} s (GET ${url}/ready)`)
       }
       const products = await shop.products({ timeoutMs })
-      // Checks that the shop accepts writes, by saving a price unchanged. Only a price with at most two decimals is valid.
+      // Tests a write by saving a product's price unchanged. The API rejects more than two decimals, so skip such prices.
       const product = products.find(({ price }) => Number(price.toFixed(2)) === price)
       const isWritten = token !== null && product !== undefined
       if (isWritten) await shop.putProduct(product.name, product.price, token, { timeoutMs })

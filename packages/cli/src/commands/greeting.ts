@@ -29,7 +29,7 @@ export async function greet(cluster: Cluster, options: Options): Promise<void> {
   console.log(`  stop:  ${unit === null ? stop : `systemctl stop ${unit}`}`)
 }
 
-/** For a shop on several machines: waits until the shop is ready, then prints the start-up message again. */
+/** A shop on several machines first prints only "waiting". This prints the full start-up message once the shop is ready. */
 export async function greetOnceOpen(cluster: Cluster, options: Options, signal: AbortSignal): Promise<void> {
   await until(async () => signal.aborted || (await cluster.readiness()).state === 'ready', Number.POSITIVE_INFINITY)
   // An error is only printed: a failed start-up message must not stop the shop.

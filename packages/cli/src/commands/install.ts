@@ -25,7 +25,6 @@ const parts = {
   test: { folder: 'tools/test', contents: 'the tools for tests' },
 }
 
-/** Installs the dependencies of a part, unless this was done with the same lockfile before. */
 export function installPart(part: keyof typeof parts): void {
   const { folder, contents } = parts[part]
   const lockfile = join(root, 'pnpm-lock.yaml')

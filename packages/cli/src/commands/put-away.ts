@@ -28,8 +28,8 @@ const droppedTypes = new Set(['noop', 'stock', 'restored'])
 type OldPart = Record<'lastIndex' | 'lastOrder' | 'position' | 'at', number>
 
 /**
- * Yields a backup's log without the orders that were finished before `day`. Later entries keep their ids in the event stream, so
- * that its clients can resume.
+ * Yields a backup's log without the orders that were finished before `day`. Entries from `day` on keep their event ids, so that
+ * subscribers to the event stream can resume.
  */
 export async function* logSince(file: string, day: string): AsyncIterable<Buffer> {
   const times = new Times()
@@ -55,8 +55,8 @@ async function* entriesIn(file: string, times?: Times): AsyncIterable<LogEntry> 
 }
 
 /**
- * Plans which orders to drop from the log: finds the last entry before `start`, and the older orders that must stay because they
- * are open or changed after `start`. Throws if dropping an order would let a customer exceed a per-customer limit.
+ * Finds the last log entry before the cut-off time `start`, and the older orders to keep because they are open or changed later.
+ * Throws if a dropped order counts towards a per-customer purchase limit, because its customer could then buy too much.
  */
 async function oldPartOf(entries: AsyncIterable<LogEntry>, start: number): Promise<{ old: OldPart; kept: Set<number> }> {
   const old = { lastIndex: 0, lastOrder: 0, position: 0, at: 0 }
@@ -98,12 +98,9 @@ class ShortLog {
   readonly #old: OldPart
   #index = 0
   #lastOrder = 0
-  /** For each product: the stock change from the entries passed to `leaveOut`, summed until `#writeStock` writes it. */
-  readonly #unwritten = new Map<string, number>()
-  /** Maps log indexes before shortening to log indexes after it, so that links between an order's entries can be updated. */
-  readonly #moved = new Map<number, number>()
-  /** Added to all later event ids. 0 unless the rewritten old part of the log has more entries than the original had. */
-  #later = 0
+  readonly #droppedStock = new Map<string, number>()
+  readonly #newIndexByOldIndex = new Map<number, number>()
+  #eventIdOffset = 0
 
   constructor(day: string, old: OldPart) {
     this.#day = day
@@ -111,7 +108,7 @@ class ShortLog {
   }
 
   leaveOut(entry: LogEntry): void {
-    for (const { name, stock } of stockChangesOf(entry)) this.#unwritten.set(name, (this.#unwritten.get(name) ?? 0) + stock)
+    for (const { name, stock } of stockChangesOf(entry)) this.#droppedStock.set(name, (this.#droppedStock.get(name) ?? 0) + stock)
   }
 
   keep({ index, term, crc: _, ...fact }: LogEntry & { crc?: string }): void {
@@ -120,25 +117,26 @@ class ShortLog {
       const lastOrder = fact.number - 1
       if (lastOrder > this.#lastOrder) this.#add(term, { type: 'restored', lastOrder, position: this.#index + 1, key: '' })
       this.#lastOrder = Math.max(this.#lastOrder, fact.number)
-      this.#moved.set(index, this.#index + 1)
+      this.#newIndexByOldIndex.set(index, this.#index + 1)
     }
-    const moved = (to?: number) => to && (this.#moved.get(to) ?? to + this.#index + 1 - index)
+    const moved = (to?: number) => to && (this.#newIndexByOldIndex.get(to) ?? to + this.#index + 1 - index)
     if (fact.type === 'order') Object.assign(fact, { before: moved(fact.before), dataAt: moved(fact.dataAt) })
-    if (fact.type === 'restored') fact.position += this.#later
+    if (fact.type === 'restored') fact.position += this.#eventIdOffset
     this.#add(term, fact)
   }
 
   endOldPart(term: number, needsFormat3: boolean): void {
     const { lastOrder, position, at } = this.#old
-    for (const name of this.#unwritten.keys()) this.#writeStock(term, name, at)
+    for (const name of this.#droppedStock.keys()) this.#writeStock(term, name, at)
     if (needsFormat3) this.#add(term, formatFact(3, { zone: ownZone() }))
-    this.#later = Math.max(0, this.#index + 1 - position)
-    this.#add(term, { type: 'restored', lastOrder, position: position + this.#later, since: this.#day, key: '' })
+    // The new log can have more entries than the original had up to here. Then shift the event ids, so that none repeats.
+    this.#eventIdOffset = Math.max(0, this.#index + 1 - position)
+    this.#add(term, { type: 'restored', lastOrder, position: position + this.#eventIdOffset, since: this.#day, key: '' })
   }
 
   #writeStock(term: number, name: string, at: number | undefined): void {
-    const quantity = this.#unwritten.get(name) ?? 0
-    this.#unwritten.delete(name)
+    const quantity = this.#droppedStock.get(name) ?? 0
+    this.#droppedStock.delete(name)
     if (quantity !== 0) this.#add(term, { type: 'stock', name, quantity, reason: `put away before ${this.#day}`, at, key: '' })
   }
 

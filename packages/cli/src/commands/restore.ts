@@ -57,7 +57,6 @@ export const restoreCommand = defineCommand({
     if (taken && isInFiles) throw new CommandLineError(`${data} has a shop already (${taken}): choose another folder`)
     try {
       const { access, report } = isInFiles ? await restoreToFolder(copy, data, replicas) : await restoreToDatabase(copy, database)
-      // If the log goes into a database, a data folder is needed only for tokens, the `--orders token` setting and store files.
       const isNeeded = isInFiles || access?.isClosed || access?.hasStore || access?.tokens || existsSync(fileBeside(copy.file))
       let start = commandFor('NEW-FOLDER', isNeeded ? 'up --orders token' : 'up')
       if (!isNeeded && access === undefined) report.push(olderCopyNote)
@@ -76,7 +75,7 @@ export const restoreCommand = defineCommand({
   },
 })
 
-/** If run as root, chowns the restored files to the shop's Unix account. `before` lists the older files; null: a new folder. */
+/** If run as root, chowns the restored files to the shop's Unix account. Files that existed `before` keep their owner. */
 function handOver(data: string, before: readonly string[] | null): void {
   if (process.getuid?.() !== 0 || !statSync(data, { throwIfNoEntry: false })?.isDirectory()) return
   const { uid, gid } = statSync(before === null ? dirname(data) : data)

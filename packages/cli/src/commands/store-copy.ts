@@ -5,7 +5,7 @@ import { dirname, join } from 'node:path'
 /** The online store's files that a backup includes: settings and pictures, but not the secret Stripe key. */
 const copied = /^(?:settings\.json|pictures\/[0-9a-f]+)$/
 
-/** The storefront's settings and pictures go into a second backup file, because old releases reject them in the main file. */
+/** The path of the storefront's backup. It is a separate file, so that old releases can still restore the main backup. */
 export const fileBeside = (copy: string): string => `${copy}.store`
 
 /** The content of the online store's backup file: one line for each of the store's files. */

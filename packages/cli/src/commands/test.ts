@@ -53,7 +53,6 @@ export const testCommand = defineCommand({
     const together = new Set([...slowFiles, longFiles, /./].flatMap(kind => files.filter(file => kind.test(file))))
     const results = [
       ...(await runAll(wanted === '' ? checks(withInfra, env) : [], availableParallelism())),
-      // One file more than there are CPUs, because tests often wait for timers.
       ...(await runAll(runsOf([...together].filter(file => !alone.includes(file))), availableParallelism() + 1)),
       ...(await runAll(runsOf(alone), 1)),
     ]

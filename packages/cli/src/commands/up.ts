@@ -62,7 +62,7 @@ export const upCommand = defineCommand({
 /** Environment variables that belong to other commands or programs, so `bazaar up` does not warn about them. */
 const othersVariables = /^BAZAAR_(?:URL|TOKEN|CALLED|SOAK|STRIPE_URL|SERVICE_\w+|PORT_\w+)$/
 
-/** Warns of unknown `BAZAAR_*` variables. Throws for a likely typo: a misspelt BAZAAR_ORDERS=token would let anybody order. */
+/** Warns of unknown `BAZAAR_*` variables. Throws for a likely typo, as an ignored access setting could leave the shop open. */
 export function checkVariables(names: readonly string[]): void {
   const known = [...Object.keys(shopSettings), 'data'].map(variableName)
   const unknown = names.filter(name => name.startsWith('BAZAAR_') && !known.includes(name) && !othersVariables.test(name))

@@ -80,7 +80,7 @@ async function changeTo(version: string, status: SupervisorStatus): Promise<numb
     const readable = Number(/^export const newestFormat = (\d+)$/m.exec(source)?.[1] ?? 1)
     refuseOlder(await logFormatOf(status), readable, version)
     git('checkout', version, '--')
-    // The checked-out version may be too old to have `upgrade`. Such a version builds in place, so `restart` loads its code.
+    // Old versions have no `upgrade` command. With those, `restart` is enough to load the checked-out code.
     const command = files.includes(upgrade) ? 'upgrade' : 'restart'
     return await runProgram(join(root, 'bin/bazaar'), [command, '--data', data])
   } catch (error) {
