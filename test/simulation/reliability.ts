@@ -144,6 +144,8 @@ ${chaos.length === 0 ? '' : realProcesses()}## Repeat it
 ./node_modules/.bin/node test/simulation/reliability.ts --seeds ${seeds} --chaos chaos.json    # writes this page
 \`\`\`
 
+With \`replay.ts\`, \`--shrink\` reduces a failing run to the faults it needs, and \`--bug NAME\` plants a mistake.
+
 ## Limits
 
 - **Runs are samples,** not a proof.
@@ -160,7 +162,7 @@ function realProcesses(): string {
   })
   return `## Real processes
 
-\`bazaar chaos\` kills processes (\`kill\`; \`down\` for longer), pauses them, or does \`both\`, and makes disks fail (\`eio\`) or fills them (\`enospc\`). It checks orders, stock, linearizability, and that the replicas' files are identical.
+\`bazaar chaos\` kills processes (\`kill\`; \`down\` for longer), pauses them, or does \`both\`, and makes disks fail (\`eio\`) or fills them (\`enospc\`). It checks orders, stock, linearizability, and that the replicas' files are identical. It cuts no connections: splits are simulated, and tried in \`test/three-machines.test.ts\`.
 
 ${markdownTable(['<seed', '<faults', 'requests', 'failed', 'orders', 'longest wait, ms', '<checks'], rows)}
 
