@@ -7,8 +7,10 @@ import type { Turns } from './turns.ts'
 const lastRequestsMs = 900
 /** How long a stopping service holds back responses before it closes its port. Waiting clients open no new connections. */
 const heldMs = 100
+/** How long idle connections stay open after the port is closed, because a request may be on its way. */
+const idleMs = 150
 /** How long clients that have just connected may take to send their first request after the port is closed. */
-const firstRequestsMs = 150
+const firstRequestsMs = 1000
 const sweepIntervalMs = 10
 
 /** Stops a service without losing a request, even if the request is still on its way, or its client is just connecting. */
@@ -39,15 +41,15 @@ export class GracefulStop {
         await eventLoopTurns(heldMs)
       }
       const closeIdle = server.closeIdleConnections.bind(server)
-      let turnsLeft = isPublic ? firstRequestsMs / sweepIntervalMs : 0
+      let closedMs = isPublic ? 0 : firstRequestsMs
       // Disables Node's own closing of idle connections, which would lose requests that are still in transit.
       if (isPublic) server.closeIdleConnections = () => {}
       sweep = setInterval(() => {
         if (server.listening) return
         this.#release()
-        if (--turnsLeft >= 0) return
-        closeIdle()
-        turns.closeSilent()
+        closedMs += sweepIntervalMs
+        if (closedMs > idleMs) closeIdle()
+        if (closedMs > firstRequestsMs) turns.closeSilent()
       }, sweepIntervalMs)
     })
     service.addHook('onClose', async () => clearInterval(sweep))
@@ -60,9 +62,10 @@ export class GracefulStop {
   }
 }
 
-/** Sleeps for at least `ms` in short steps, so that even a busy event loop gets many turns to read incoming requests. */
+/** Sleeps for `ms` in short steps, so that incoming requests are read in between. A busy process may take twice as long. */
 async function eventLoopTurns(ms: number): Promise<void> {
-  for (let passedMs = 0; passedMs < ms; passedMs += sweepIntervalMs) await sleep(sweepIntervalMs)
+  const latestMs = performance.now() + 2 * ms
+  for (let sleptMs = 0; sleptMs < ms && performance.now() < latestMs; sleptMs += sweepIntervalMs) await sleep(sweepIntervalMs)
 }
 
 function openConnections(server: Server): Promise<number> {
