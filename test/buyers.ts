@@ -1,3 +1,8 @@
+import { setTimeout as sleep } from 'node:timers/promises'
+
+/** A client's rest after each order. Without it, the clients would take all processor time from the tests beside them. */
+const restMs = process.env.BAZAAR_SOAK === '1' ? 0 : 40
+
 /** Buys one unit with a request that is sent once, and returns the order's number. Throws what the shop answered instead. */
 export async function buy(url: string): Promise<number> {
   const headers = { 'content-type': 'application/json' }
@@ -18,6 +23,7 @@ export function buyers(url: string, count: number) {
         number => numbers.push(number),
         error => failures.push(`${error} ${error.cause ?? ''}`),
       )
+      await sleep(restMs)
     }
   }
   const all = Promise.all(Array.from({ length: count }, client))

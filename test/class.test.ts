@@ -1,26 +1,21 @@
 import { execFile, spawn } from 'node:child_process'
-import { existsSync, mkdirSync, mkdtempSync, readdirSync, rmSync } from 'node:fs'
+import { mkdirSync, mkdtempSync, readdirSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
-import { delimiter, join } from 'node:path'
+import { join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { fileURLToPath } from 'node:url'
 import { promisify } from 'node:util'
 import { connectCluster } from '@bazaar/cluster'
 import { defaultProducts } from '@bazaar/contract'
 import axe from 'axe-core'
-import { chromium, type Page } from 'playwright-core'
+import type { Page } from 'playwright-core'
 import t from 'tap'
+import { launchBrowser } from './page-browser.ts'
 import { eventually } from './patience.ts'
 
 /** A class as it happens: `bazaar up --class`, a wall and a phone in a real browser, and thirty phones that only speak HTTP. */
-const executablePath = (process.env.PATH ?? '')
-  .split(delimiter)
-  .map(folder => join(folder, 'chromium'))
-  .find(path => existsSync(path))
-if (executablePath === undefined) {
-  t.pass('a class in a browser', { skip: 'no chromium on the PATH' })
-  process.exit()
-}
+// Browsers keep some functions from pages over plain HTTP, and take 127.0.0.1 for safer than it is for phones.
+const browser = await launchBrowser('--host-resolver-rules=MAP class.test 127.0.0.1')
 
 const isSoak = process.env.BAZAAR_SOAK !== undefined
 const bazaar = fileURLToPath(new URL('../bin/bazaar', import.meta.url))
@@ -58,13 +53,6 @@ async function post<T>(path: string, body: unknown, pass = '', key = crypto.rand
   return { status: response.status, data: ((await response.json()) as { data: T }).data }
 }
 
-/** Browsers keep some functions from pages over plain HTTP, and take 127.0.0.1 for safer than it is for phones. */
-const quiet = ['--disable-quic', '--no-first-run', '--disable-background-networking', '--disable-component-update']
-const browser = await chromium.launch({
-  executablePath,
-  args: ['--disable-gpu', '--disable-sync', ...quiet, '--host-resolver-rules=MAP class.test 127.0.0.1'],
-})
-t.teardown(() => browser.close())
 const complaints: string[] = []
 
 async function open(path: string, width: number, height: number): Promise<Page> {

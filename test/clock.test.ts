@@ -23,6 +23,7 @@ async function clockWasAhead(t: Test, shop: DatedShop): Promise<void> {
   await shop.ask('PATCH', '/orders/3', { data: { note: 'changed by the right clock' } })
   shop.setClock('2027-03-20T12:00Z')
   await shop.buy('new-hold', held)
+  t.match(await shop.must('status'), /times up to 2028-04-05T/, 'and each replica has seen this day')
   shop.setClock('2027-03-03T09:00Z')
   await shop.buy('next-day')
   t.same(await shop.books(...days, future), [[1], [], [], [2, 4, 6]], 'no program decides which clock is wrong')

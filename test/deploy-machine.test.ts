@@ -90,6 +90,9 @@ if (typeof base === 'string') {
   /** Each step builds on those before it. */
   const step = (name: string, scenario: (t: Test) => Promise<void>) =>
     t.test(name, t.passing() ? {} : { skip: 'a step before it failed' }, scenario)
+  /** Deployments that fail need four more boots and two more builds. */
+  const longStep: typeof step = (name, scenario) =>
+    process.env.BAZAAR_SOAK === '1' ? step(name, scenario) : t.test(name, { skip: 'needs --soak' }, scenario)
 
   const bought: Order[] = []
   const keptOrders = async () => Promise.all(bought.map(({ number }) => getOrder(number)))
@@ -177,6 +180,8 @@ if (typeof base === 'string') {
 
   let second = ''
   await step('another commit is put on the same machine, with every order, and with HTTPS', async t => {
+    // The first boot has tried a whole build.
+    await repository.addCompiled()
     second = await repository.append('README.md', '\n')
     const script = withKey(userData(second, encrypted), 'token', tokenRepository)
     await machine.stop()
@@ -206,9 +211,7 @@ if (typeof base === 'string') {
     t.match(checked, /^ready, with \d+ products$/m, 'as deploy finds out')
   }
 
-  await step('a commit that starts and does not sell leaves a log that the one before can read', async t => {
-    // Two whole builds have been tried by now.
-    await repository.addCompiled()
+  await longStep('a commit that starts and does not sell leaves a log that the one before can read', async t => {
     const oops = "if (process.argv.includes('check')) throw new Error('it does not sell')\n"
     const broken = userData(await repository.append('packages/cli/src/main.ts', oops), encrypted)
     const install = 'install -D -m 600 /dev/stdin /root/.ssh/authorized_keys'
@@ -220,18 +223,21 @@ if (typeof base === 'string') {
     t.ok(await isHeld())
   })
 
-  await step('a commit that does not build is reported with its step and last lines, and the one before sells on', async t => {
-    const script = userData(await repository.append('apps/order/src/main.ts', '\nconst = oops\n'), encrypted)
-    await machine.stop()
-    const signal: Signal = await machine.boot(script, bootMs)
-    t.equal(signal.Status, 'FAILURE')
-    t.match(signal.Reason, /^step build failed: /)
-    t.match(signal.Reason, /apps\/order\/src\/main\.ts.*error TS/)
-    t.same(await keptOrders(), bought)
-    bought.push(await buy())
-  })
+  await longStep(
+    'a commit that does not build is reported with its step and last lines, and the one before sells on',
+    async t => {
+      const script = userData(await repository.append('apps/order/src/main.ts', '\nconst = oops\n'), encrypted)
+      await machine.stop()
+      const signal: Signal = await machine.boot(script, bootMs)
+      t.equal(signal.Status, 'FAILURE')
+      t.match(signal.Reason, /^step build failed: /)
+      t.match(signal.Reason, /apps\/order\/src\/main\.ts.*error TS/)
+      t.same(await keptOrders(), bought)
+      bought.push(await buy())
+    },
+  )
 
-  await step('a deployment that is rolled back builds nothing again, has its port, and every order is there', async t => {
+  await longStep('a deployment that is rolled back builds nothing again, has its port, and every order is there', async t => {
     const script = userData(second)
     await machine.stop()
     shop = plainShop
@@ -241,7 +247,7 @@ if (typeof base === 'string') {
     await mayGetNewFormat()
   })
 
-  await step('a first deployment that fails leaves a volume that can be taken from the machine', async t => {
+  await longStep('a first deployment that fails leaves a volume that can be taken from the machine', async t => {
     await machine.inside('sh', '-c', 'rm /opt/bazaar/builds/*/.succeeded')
     await machine.stop()
     const signal = await machine.boot(userData(second).replace(' opening tidy)', ' opening false tidy)'), bootMs)

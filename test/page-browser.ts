@@ -4,10 +4,9 @@ import axe from 'axe-core'
 import { type Browser, type BrowserContextOptions, chromium, type Page } from 'playwright-core'
 import t, { type Test } from 'tap'
 
-/** A real browser for tests of the page. */
-const executablePath = (process.env.PATH ?? '')
-  .split(delimiter)
-  .map(folder => join(folder, 'chromium'))
+/** A real browser for tests of the page. Chromium's build without windows comes first, because it needs less processor time. */
+const executablePath = ['chromium-headless-shell', 'chromium']
+  .flatMap(name => (process.env.PATH ?? '').split(delimiter).map(folder => join(folder, name)))
   .find(path => existsSync(path))
 /** Without these it looks for its maker's hosts. */
 const quiet = ['--disable-quic', '--no-first-run', '--disable-background-networking', '--disable-component-update']
@@ -16,12 +15,12 @@ const quiet = ['--disable-quic', '--no-first-run', '--disable-background-network
 export const complaints: string[] = []
 
 /** Ends the test file where there is none. */
-export async function launchBrowser(): Promise<Browser> {
+export async function launchBrowser(...options: string[]): Promise<Browser> {
   if (executablePath === undefined) {
     t.pass('the page in a browser', { skip: 'no chromium on the PATH' })
     process.exit()
   }
-  const browser = await chromium.launch({ executablePath, args: ['--disable-gpu', '--disable-sync', ...quiet] })
+  const browser = await chromium.launch({ executablePath, args: ['--disable-gpu', '--disable-sync', ...quiet, ...options] })
   t.teardown(() => browser.close())
   return browser
 }

@@ -7,7 +7,7 @@ import { type Machine, machines } from './network.ts'
 
 const perMachine = 2
 /** The rest after each order, so that the test leaves the processors to the nine processes of the shop. */
-const restMs = 5
+const restMs = process.env.BAZAAR_SOAK === '1' ? 5 : 40
 
 /** Customers at all machines, who order and read orders, and note every call. Each repeats a failed order at the next machine. */
 export class Customers {
