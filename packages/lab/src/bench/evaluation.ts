@@ -164,7 +164,7 @@ function failoverText({ failoversMs, record, audit, readBack, sha256, orders, op
   const harmed = audit.lost + audit.wrong + audit.duplicated + readBack.mismatches + readBack.unread
   return (
     `The leader was killed ${plural(failoversMs.length, 'time')} while ${options.clients} clients shopped. The next order was ` +
-    `answered within ${formatMs(p50)} (median), ${formatMs(p99)} (p99) and ${formatMs(max)} (longest). ` +
+    `answered within ${formatMs(p50)} ms (median), ${formatMs(p99)} ms (p99) and ${formatMs(max)} ms (longest). ` +
     (unanswered === 0 ? '' : `After ${plural(unanswered, 'kill')} **no order** was answered any more. `) +
     `Of ${formatCount(record.requests)} requests ${record.failed} failed; of ${formatCount(record.acknowledged.length)} ` +
     `orders ${harmed} were lost, wrong or doubled. The history is ${orders.ok ? '' : '**not** '}linearizable, ` +
