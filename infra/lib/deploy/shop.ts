@@ -5,7 +5,6 @@ const answerTimeoutMs = 5_000
 /** A replica or catalog in the response to `GET /cluster`. Fields are missing if the process is down or runs an old release. */
 export type Process = { name: string; role: string; lag?: number } & Partial<Omit<OrderStatus & CatalogStatus, 'role'>>
 
-/** The shop's answer to a GET request; null if the shop has no address or does not answer. */
 export async function answerOf(url: string | null, path: string): Promise<Response | null> {
   return url === null ? null : fetch(url + path, { signal: AbortSignal.timeout(answerTimeoutMs) }).catch(() => null)
 }

@@ -3,7 +3,7 @@ import { type Fact, formatFact } from './log-entry.ts'
 
 /** After a restore, skip at least this many order numbers, because orders lost since the backup may have used them. */
 const gapMin = 1000
-/** The skipped numbers end at a multiple of this, so that people notice the gap: after order 42, the next order is 1101. */
+/** After a data loss, the skipped order numbers end at a multiple of this, so that people notice the gap. */
 const gapUnit = 100
 /** After a data loss, event ids jump to the next multiple of this, far above any id that a client has seen. */
 const positionsUnit = 1e9

@@ -77,7 +77,7 @@ export interface OrderFact {
   expired: number
   returned: number
   key: string
-  /** `stock` is how many units this entry adds to the stock of the product. */
+  /** `stock` is the change in the product's stock: -2 if this entry takes two units, 2 if it gives them back. */
   lines: readonly (OrderLine & { stock: number })[]
   created: number
   /** The idempotency key of the command that created the order. Omitted if it equals this entry's own `key`. */
@@ -118,7 +118,6 @@ const formatMarks: Readonly<Record<number, Pick<FormatFact, 'release' | 'key'>>>
   5: { release: '1bbf48c9', key: null },
 }
 
-/** Builds the log entry that upgrades the log to format `version`. Versions 3 and later also store the shop's time zone. */
 export function formatFact(version: number, shop: { readonly zone: string }): FormatFact {
   return { type: 'format', version, zone: version < 3 ? undefined : shop.zone, key: `format ${version}`, ...formatMarks[version] }
 }
@@ -206,7 +205,7 @@ export interface LoggedOrder extends OrderRecord {
   /** When the order was paid. May be missing, because old releases recorded the time only in the payment's own log entry. */
   paid?: number
   data?: OrderData
-  /** The index of the earlier log entry that holds `data`, if the order's newest entry omits `data`. */
+  /** Old releases wrote `data` only once for each order. This is the index of the log entry that has it. */
   dataAt?: number
 }
 

@@ -97,7 +97,7 @@ async function outcomeOf<T>(change: SentChange): Promise<T> {
   for (let pause = firstPauseMs; ; pause = Math.min(pauseMaxMs, pause * 2)) {
     const ageMs = Date.now() - sinceMs
     const isLookedUp = ageMs > sentAgainMs
-    // Gives up if the outcome cannot be looked up. The server forgets idempotency keys after a day,
+    // Gives up if the server cannot tell whether an earlier attempt worked. It forgets idempotency keys after a day,
     // and stores none for bulk updates of products.
     if (ageMs > rememberedMs || (isLookedUp && path === '/products')) throw new ShopRefusal('TOO_LATE', '')
     const answer = isLookedUp ? await lookUp<T>(change) : await attempt<T>(method, path, { body, key, ifMatch, as: change.token })

@@ -59,7 +59,7 @@ export function setIn<Key, Value>(map: Signal<ReadonlyMap<Key, Value>>, key: Key
   map.value = next
 }
 
-/** The token for API requests. A typed token is kept per tab; the token from a sign-in link is shared by all tabs. */
+/** The token for API requests. A token entered by hand is kept per browser tab; one from a sign-in link is shared by all tabs. */
 export const token = signal<string | null>(ofTab.getItem(tokenKey) ?? ofBrowser.getItem(tokenKey))
 
 export function keepToken(given: string | null, isSession = false): void {

@@ -6,7 +6,7 @@ import type { MemberId, Message } from './types.ts'
 /** Follows the leader, and starts an election when it hears from none (Raft paper, section 5.2; figure 2, "Followers"). */
 export class Follower extends LedRole implements RoleHandler {
   readonly #transitions: Transitions
-  /** True if the leader's connection has closed or the cluster is new. Failed elections are then retried faster. */
+  /** True if there is probably no leader: its connection has closed, or the cluster is new. Elections are then retried faster. */
   #hinted = false
 
   constructor(member: Member, transitions: Transitions, replication?: Replication) {

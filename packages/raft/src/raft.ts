@@ -104,8 +104,8 @@ export class Raft {
     assert(message.to === id && others.includes(message.from), `a message goes from a member to ${id}`, message)
     const learner = this.#role instanceof Learner ? this.#role : null
     if (learner === null || learner.recollect(message)) this.#checkTerm(message)
-    // A member that does not know its term still answers pre-votes, with a rejection that carries its log length.
-    // The members of a new cluster need these answers to learn that all logs are empty.
+    // A member without saved state must not vote, but its refusal tells how long its log is.
+    // If all logs turn out to be empty, the cluster is new, and its members may begin to vote.
     else if (message.type === 'preVoteRequest') answerPreVote(this.#member, message, true)
     learner?.graduate()
   }

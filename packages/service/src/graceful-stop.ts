@@ -18,7 +18,7 @@ export class GracefulStop {
   #hasBegun = false
   #held: (() => void)[] | null = null
 
-  /** Handles a request. Just before shutdown, queues the request instead until the server stops accepting new connections. */
+  /** Handles a request at once, or, if the port is just about to close, as soon as the port has closed. */
   begin(answer: ServerResponse, carryOut: () => void): void {
     if (this.#hasBegun) answer.setHeader('connection', 'close')
     if (this.#held === null) carryOut()

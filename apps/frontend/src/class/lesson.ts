@@ -94,7 +94,7 @@ export class Lesson {
     this.#tell()
   }
 
-  /** Kills a replica and restarts it after `downMs`. Students take turns at this; any other student gets FORBIDDEN. */
+  /** Kills a replica and restarts it after `downMs`. A student may do this only when it is his turn. */
   async kill(name: string, visitor: Visitor): Promise<void> {
     if (!/^order-\d$/.test(name)) throw new BazaarError('INVALID', `name must be that of a replica, got ${name}`)
     const challenge = this.#challenge

@@ -10,7 +10,7 @@ import { copyText, statements } from './statements.ts'
 export const linesFetchedMin = 20_000
 /** How many bytes are read at once from another replica's copy of the log: enough for the longest line. */
 const bytesTogether = 1 << 18
-/** At startup, one replica downloads the log from the database and the others copy its file. This is how often they poll it. */
+/** How often a starting replica checks on another replica that is downloading the log from the database for both. */
 const waitMs = 10
 
 /** Opens the local file that caches the database's log, and replays it. That is five times as fast as reading the database. */

@@ -197,8 +197,8 @@ async function newestOf(sessions: readonly Session[]): Promise<Session> {
     )
     ranked.sort((a, b) => b.term - a.term || b.index - a.index || b.session.timeline - a.session.timeline)
     newest = ranked[0]?.session as Session
-    // Raise the chosen server's timeline (its failover count) above the others'. `PostgresLog` remembers the highest
-    // timeline, and later refuses a server that has a lower one and lacks entries.
+    // Remembers this server as newer than the others. If it fails later and only an outdated server answers, the replica
+    // then refuses the outdated server instead of giving up the entries that are missing there.
     newest.timeline = Math.max(...sessions.map(other => other.timeline + (other === newest ? 0 : 1)))
     return newest
   } finally {

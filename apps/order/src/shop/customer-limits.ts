@@ -8,7 +8,7 @@ interface Limit {
   readonly firstOrder: number
   /** For each customer, the units reserved or bought, minus returns. */
   readonly units: Map<string, number>
-  /** An order from before the purchase limit can be enlarged later. Only the added units count; here they are by order number. */
+  /** By order number: the units added to an order that was placed before the limit was set. Only these added units count. */
   readonly older: Map<number, number>
 }
 

@@ -56,7 +56,6 @@ function stepOf(order: LoggedOrder, change: OrderChange, now: number, shelf: She
   return returns.length > 0 ? takeBack(order, returns, restock) : editOrder(order, change, quantities, shelf)
 }
 
-/** Expires an order's reservation. Null if the order is no longer reserved, or its time is not up yet. */
 export function expireOrder(order: LoggedOrder, now: number): OrderStep | null {
   if (order.state !== 'held' || order.until > now) return null
   return { ...turned(order, 'expired', order.until), expired: unitsOf(order) }

@@ -10,7 +10,6 @@ import { Parser, type Result } from 'tap-parser'
 
 export interface FileResult {
   file: string
-  /** How many assertions passed. */
   passed: number
   failed: number
   skipped: string[]

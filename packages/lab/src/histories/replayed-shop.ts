@@ -82,7 +82,6 @@ export class ReplayedShop {
   }
 }
 
-/** Encodes a log entry without its index, term and checksum. */
 function textOf(entry: LogEntry & { readonly crc?: string }): string {
   const { index: _, term: __, crc: ___, ...fact } = entry
   return encodeFact(fact)

@@ -7,7 +7,7 @@ import { products } from '../live.ts'
 const clients = 3
 /** The load test reads its orders back to detect lost ones. It does so whenever this many are still unchecked. */
 const unreadMax = 20_000
-/** The pause before a failed request is retried, in ms. Short, because it inflates the outage time that the load test shows. */
+/** The pause before a failed request is retried, in ms. A longer pause would inflate the outage that the load test shows. */
 const askAgainMs = 20
 const pauseMs = 500
 /** The beginning of the idempotency keys of all test orders. The list of orders recognizes test orders by it. */

@@ -58,7 +58,7 @@ function wordsFor({ state, hold, change }: OrderMoment, { type, data: carried }:
     lines.map(({ name, quantity = 0, returned = quantity }) => `${count(returned)} ${titleOf(name)}`).join(', ')
   if (change === undefined) {
     if (state === 'expired') return say('Not paid in time; for sale again')
-    // Online orders show no time to pay, because their Stripe payment page expires before the reservation ends.
+    // The deadline would mislead for an online order, because its Stripe payment page closes before the reservation ends.
     if (hold !== undefined && carried?.page !== undefined) return say('Ordered in the store')
     if (hold !== undefined) return say('Ordered, to be paid within {time}', { time: span(hold) })
     return type === 'sell' ? say('Given back') : say('Ordered and paid')

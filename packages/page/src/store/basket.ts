@@ -18,7 +18,7 @@ interface Wish {
   readonly delivery?: string
   /** The id of a Stripe payment page that the customer left without paying. */
   readonly page?: string
-  /** The units that are still reserved for that unpaid checkout. */
+  /** The units that are still reserved for the customer, who went to the payment page but has not paid. */
   readonly kept?: Units
   /** The checkout request that has no response yet. A retry reuses its idempotency key, so that no second order is made. */
   readonly sent?: { readonly key: string; readonly body: object; readonly at: number }

@@ -22,7 +22,7 @@ interface Bought extends Pick<OrderDetails, 'number' | 'total'> {
 
 export const bought = signal<Bought | null>(null)
 const isUnknown = signal(false)
-/** True if the customer paid after his reservation had expired and the goods were sold, so that he was refunded. */
+/** True if the customer paid so late that the goods had gone to somebody else, and got his money back. */
 const isLate = signal(false)
 
 const readOrder = async (page: string): Promise<Bought> => (await askShop<{ data: Bought }>(`/checkout/${page}`)).data
