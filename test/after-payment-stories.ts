@@ -93,7 +93,7 @@ interface Payment {
   refunded: number
 }
 
-const checkoutsADay = 667
+const checkoutsADay = process.env.BAZAAR_SOAK === '1' ? 667 : 200
 /** So many customers of each day hear from their bank only after midnight, when their holds have ended. */
 const lateADay = 30
 const titles = ['Code TEN', 'Shipping', 'Tax']

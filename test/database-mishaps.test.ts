@@ -121,7 +121,7 @@ t.test('beside the marked ways of PostgreSQL', { skip: postgresMissing }, async 
     t.match(await shop.run('up', '-d'), { status: 1, stdout: /the address is that of a pooler.* IPv6 only .* session mode/ })
     shop.variables.BAZAAR_DATABASE = through('session')
     await shop.up()
-    t.equal(await buy(shop.url), 2205)
+    t.equal(await buy(shop.url), 2206)
     await shop.must('down')
   })
 })

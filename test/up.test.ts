@@ -163,6 +163,7 @@ t.test('a shop whose replicas lost their votes or their logs opens again with wh
     'numbers are skipped',
   )
 
+  for (const kept of readdirSync(shop('order-2'))) if (kept.includes('replaced')) rmSync(shop('order-2', kept))
   // Bad from the third, the fourth and the fifth order on, in what was synced, and is on no ring.
   for (const [at, log] of logs().entries())
     writeFileSync(shop(replicas[at] as string, 'log.jsonl'), log.replace(`"number":${3 + at},`, `"number":${4 + at},`))

@@ -31,6 +31,8 @@ if (!hasMoto()) {
   t.teardown(() => aws.stop())
   const clone = new Repository(join(folder, 'clone'))
   await clone.create()
+  // test/deploy-machine.test.ts tries a whole build.
+  await clone.addCompiled()
   const infra = join(clone.folder, 'infra')
   const port = await freePort()
   const settings = ['--repository', `file://${repository}`, '--port', String(port)]
