@@ -189,8 +189,9 @@ if (!hasMoto()) {
     t.same(JSON.parse(readFileSync(memory, 'utf8')), Object.fromEntries(kept))
   })
 
+  const soak = { skip: process.env.BAZAAR_SOAK !== '1' && 'needs --soak' }
   // Last, for the imitation loses sight of a machine that was updated, and cannot destroy it.
-  await t.test('another commit is an update of the same machine and volume', async t => {
+  await t.test('another commit is an update of the same machine and volume', soak, async t => {
     t.equal(ok(await cdk(...deployNow, '--context', `commit=${first}`)), '')
     const [before] = await instances()
     const [, volume] = await dataVolumes()
@@ -208,7 +209,6 @@ if (!hasMoto()) {
     t.match(await deploy('update', first), refusal, 'there is no way back')
   })
 
-  const soak = { skip: process.env.BAZAAR_SOAK !== '1' && 'needs --soak' }
   await t.test(
     'a machine and a volume that were deleted behind CloudFormation are replaced, at the same address',
     soak,

@@ -619,7 +619,7 @@ t.test('what went wrong is told in the evaluation as it was', async t => {
   t.match(text, /^\| 0\.8 \| 1\.62±0\.010 \| – \| 111\.17 \|$/m, 'nor is there a figure of it')
   t.match(text, /Disturbed: other programs took 40 %/)
   t.match(text, /did \*\*not\*\* behave like an LRU/)
-  t.match(text, /killed 3 times .* 80\.0 \(longest\)\. After 1 kill \*\*no order\*\* was answered any more\./)
+  t.match(text, /killed 3 times .* 80\.0 ms \(longest\)\. After 1 kill \*\*no order\*\* was answered any more\./)
   t.match(text, /11111 were lost.* \*\*not\*\* linearizable.* \*\*different\*\*/)
 })
 

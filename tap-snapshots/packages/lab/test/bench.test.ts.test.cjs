@@ -101,7 +101,7 @@ With 10,000,000 orders, a replica restarts in 12.0 s and takes 220 MiB, the whol
 
 ## Failover
 
-The leader was killed 3 times while 5 clients shopped. The next order was answered within 60.0 (median), 80.0 (p99) and 80.0 (longest). Of 12,345 requests 0 failed; of 0 orders 0 were lost, wrong or doubled. The history is linearizable, and the replicas’ files are identical.
+The leader was killed 3 times while 5 clients shopped. The next order was answered within 60.0 ms (median), 80.0 ms (p99) and 80.0 ms (longest). Of 12,345 requests 0 failed; of 0 orders 0 were lost, wrong or doubled. The history is linearizable, and the replicas’ files are identical.
 
 ![Failover](pictures/failover.svg)
 
