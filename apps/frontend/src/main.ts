@@ -1,7 +1,7 @@
 import { randomUUID } from 'node:crypto'
 import { CatalogClient, networkUrls, OrderClient } from '@bazaar/client'
 import { priceDecimals, socketPath, systemClock } from '@bazaar/contract'
-import { ConfigError, runMain, startService } from '@bazaar/service'
+import { runMain, startService } from '@bazaar/service'
 import { Access } from './access.ts'
 import { frontendConfig } from './config.ts'
 import { buildFrontend } from './frontend.ts'
@@ -25,8 +25,6 @@ await runMain(async () => {
   const currency = store?.store.currency ?? config.currency
   access.sellsInStore = () => store?.store.exists === true
   const machine = config.BAZAAR_ON_MACHINES === 1 ? Number(config.BAZAAR_NAME.split('-')[1]) : undefined
-  if (machine !== undefined && store?.store.exists)
-    throw new ConfigError(`a shop with a store cannot run with --machines, and ${config.BAZAAR_DATA} has the folder store/`)
   const frontend = buildFrontend({
     name: config.BAZAAR_NAME,
     machine,
