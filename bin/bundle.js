@@ -1,5 +1,5 @@
 /**
- * Writes each service and the command with all their modules into one file each. With 700 separate files, a process would start 0.2 s later.
+ * Bundles each service, and the command, into one file. With 700 separate files, a process would start 0.2 s later.
  *
  * `--beside`: leaves the new files in `.bazaar/next`, and `bazaar upgrade` then replaces the old ones.
  * `--package`: also bundles `bench` and `chaos` for the npm package, and makes all files smaller.

@@ -17,5 +17,6 @@ export {
 export { ClusterError, type ClusterReason } from './errors.ts'
 export type { Notice, ProcessState } from './managed-process.ts'
 export { bazaar, commandFor, shellWord } from './shell.ts'
+export { statOf } from './start-patience.ts'
 export { logFormatOf, type ProcessStatus, type SupervisorStatus } from './status.ts'
 export { type ClusterSettings, defaultSettings, namesOf, type ProcessSpec, serviceOf, topology } from './topology.ts'

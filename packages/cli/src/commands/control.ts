@@ -1,5 +1,4 @@
 import { spawnSync } from 'node:child_process'
-import { existsSync, readFileSync } from 'node:fs'
 import {
   type Action,
   ClusterError,
@@ -10,6 +9,7 @@ import {
   type ProcessStatus,
   type SupervisorStatus,
   serviceOf,
+  statOf,
 } from '@bazaar/cluster'
 import { until } from '@bazaar/contract'
 import { dataOption, defineCommand, enterDataFolder, flag } from '../terminal/index.ts'
@@ -76,7 +76,7 @@ export async function stop({ pid, data }: SupervisorStatus): Promise<string | nu
 /** A process that has exited, but whose parent has not collected it yet (state Z in /proc), does not count as running. */
 function isRunning(pid: number): boolean {
   try {
-    return process.kill(pid, 0) && !(existsSync('/proc/self') && /\) Z /.test(readFileSync(`/proc/${pid}/stat`, 'latin1')))
+    return process.kill(pid, 0) && statOf(pid)[1] !== 'Z'
   } catch {
     return false
   }
