@@ -18,7 +18,7 @@ import { shopStories } from './shop-stories.ts'
 const noMount = process.getuid?.() !== 0 && 'only root can mount a small disk'
 const command = join(import.meta.dirname, '../bin/bazaar')
 
-if (postgresMissing !== false) t.plan(0, { skip: postgresMissing })
+if (postgresMissing !== false) t.pass('a shop on PostgreSQL', { skip: postgresMissing })
 else await onPostgres()
 
 async function onPostgres(): Promise<void> {

@@ -8,7 +8,7 @@ import { asNobody, copyClone, OperatedShop, testedClone } from './operated-shop.
 
 const [setpriv, ...nobody] = asNobody
 if (spawnSync(setpriv, [...nobody, 'test', '-r', join(testedClone, 'bin/bazaar')]).status !== 0) {
-  t.plan(0, 'needs root, setpriv, and a clone that other users can read')
+  t.pass('two users', { skip: 'needs root, setpriv, and a clone that other users can read' })
   process.exit(0)
 }
 
