@@ -51,7 +51,9 @@ async function installSystem(rootfs: string): Promise<void> {
   // Nobody reads manuals there.
   const unread = ['doc', 'man', 'locale', 'info', 'zoneinfo/right'].map(name => `--dpkgopt=path-exclude=/usr/share/${name}/*`)
   const caddy = ['--skip=cleanup/apt', `--customize-hook=${downloadCaddy}`]
-  await step('mmdebstrap', [...options, ...unread, ...caddy, ownSuite(), rootfs])
+  // mmdebstrap mounts this system's /dev/shm into the folder. In a namespace of its own, a killed run leaves no such mount
+  // behind, so removing the folder cannot delete this system's files.
+  await step('unshare', ['--mount', '--', 'mmdebstrap', ...options, ...unread, ...caddy, ownSuite(), rootfs])
   await step('systemd-nspawn', ['--quiet', '--register=no', '--keep-unit', '--directory', rootfs, 'true'])
   writeFileSync(join(rootfs, 'etc/cloud/cloud.cfg.d/99-test.cfg'), configuration)
 }
