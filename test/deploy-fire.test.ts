@@ -11,7 +11,6 @@ import { Repository } from './deploy/repository.ts'
 import { synthesise, userDataOf, whyNoTemplate } from './deploy/template.ts'
 import { eventually } from './patience.ts'
 
-const bootMs = 300_000
 const customers = 4
 const shop = 'http://127.0.0.1'
 /** With characters that mean something to a shell or to systemd. */
@@ -53,7 +52,7 @@ t.test('a closed shop whose machine and disks are deleted while customers buy go
   const template = await synthesise({ repository: 'file:///srv/bazaar', commit, registry: cloudUrl, ...settings }, folder)
   const userData = userDataOf(template, signalUrl)
   const sells = { Status: 'SUCCESS', Reason: `commit ${commit} sells` }
-  t.match(await machine.boot(userData, bootMs), sells)
+  t.match(await machine.boot(userData), sells)
 
   for (const [secret, file] of [
     [password.slice(0, 36), '/etc/bazaar-secrets 600 root'],
@@ -89,7 +88,7 @@ t.test('a closed shop whose machine and disks are deleted while customers buy go
 
   await machine.burn()
   const before = acknowledged().length
-  t.match(await machine.boot(userData, bootMs), sells)
+  t.match(await machine.boot(userData), sells)
   await eventually('the new machine sells, with the same token', () => acknowledged().length > before + 200)
   await stopBuying()
   const bought = acknowledged()
@@ -102,7 +101,7 @@ t.test('a closed shop whose machine and disks are deleted while customers buy go
   t.equal(await machine.beside('curl', ...stranger), '401', 'the shop is still closed')
 
   await machine.stop()
-  const forgotten = await machine.boot(userData.replace("DATABASE='/bazaar/database'", "DATABASE=''"), bootMs)
+  const forgotten = await machine.boot(userData.replace("DATABASE='/bazaar/database'", "DATABASE=''"))
   t.match(forgotten, { Status: 'FAILURE', Reason: /^step services failed: .*are in a database/s })
   t.same(await kept(), bought, 'a deployment without the database fails, and the shop sells on')
 })

@@ -2,7 +2,6 @@ import { execFileSync } from 'node:child_process'
 import { randomUUID } from 'node:crypto'
 import { readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { setTimeout as sleep } from 'node:timers/promises'
 import t, { type Test } from 'tap'
 import { makeBaseSystem } from './deploy/base-system.ts'
 import { cloudUrl, tokenRepository } from './deploy/cloud-address.ts'
@@ -12,10 +11,9 @@ import { root } from './deploy/run.ts'
 import { synthesise, userDataOf, whyNoTemplate } from './deploy/template.ts'
 import { eventually } from './patience.ts'
 
-/** A first boot whose packages are at hand takes at most so long, from power-on to the signal; it took 14 to 40 s. */
+const isSoak = process.env.BAZAAR_SOAK === '1'
+/** The goal for a first boot, from power-on to the signal. A soak checks it, because there no other test runs beside this one. */
 const firstBootMs = 90_000
-const bootMs = 120_000
-const restartMs = 3_000
 const processes = ['order-1', 'order-2', 'order-3', 'catalog-1', 'frontend-1']
 const orders = 10_000
 /** All processes together after these orders; they held 320 MiB. */
@@ -92,18 +90,18 @@ if (typeof base === 'string') {
     t.test(name, t.passing() ? {} : { skip: 'a step before it failed' }, scenario)
   /** Deployments that fail need four more boots and two more builds. */
   const longStep: typeof step = (name, scenario) =>
-    process.env.BAZAAR_SOAK === '1' ? step(name, scenario) : t.test(name, { skip: 'needs --soak' }, scenario)
+    isSoak ? step(name, scenario) : t.test(name, { skip: 'needs --soak' }, scenario)
 
   const bought: Order[] = []
   const keptOrders = async () => Promise.all(bought.map(({ number }) => getOrder(number)))
 
-  await step('a blank machine sells within 90 s of its first boot and says so', async t => {
+  await step('a blank machine sells after its first boot and says so', async t => {
     const began = performance.now()
-    const signal = await machine.boot(userData(first), bootMs)
+    const signal = await machine.boot(userData(first))
     const tookMs = performance.now() - began
     t.match(signal, sells(first))
     t.comment(`first boot: ${(tookMs / 1000).toFixed(1)} s`)
-    t.ok(tookMs < firstBootMs, `took ${tookMs} ms`)
+    if (isSoak) t.ok(tookMs < firstBootMs, `took ${tookMs} ms`)
     bought.push(await buy())
   })
 
@@ -137,19 +135,12 @@ if (typeof base === 'string') {
     t.ok(totalMiB < memoryMaxMiB, `${totalMiB} MiB`)
   })
 
-  await step('a process that is killed is back in seconds, and the shop sells on', async t => {
+  await step('a process that is killed is started again, and the shop sells on', async t => {
     const { leader } = (await get('/cluster')).data
     const killed = await property(leader, 'MainPID')
     await machine.inside('kill', '-9', killed)
-    const began = performance.now()
     bought.push(await buy())
-    let pid = killed
-    while ((pid === killed || pid === '0') && performance.now() - began < restartMs) {
-      await sleep(50)
-      pid = await property(leader, 'MainPID')
-    }
-    t.not(pid, killed, 'it runs again')
-    t.not(pid, '0')
+    await eventually('it runs again', async () => ![killed, '0'].includes(await property(leader, 'MainPID')))
     t.same(await keptOrders(), bought)
   })
 
@@ -166,13 +157,13 @@ if (typeof base === 'string') {
     const failure = (reason: RegExp) => ({ Status: 'FAILURE', Reason: reason })
     await machine.stop()
     const readAgain = await machine.disk.withoutReads()
-    const unreadable = await machine.boot(userData(first), bootMs)
+    const unreadable = await machine.boot(userData(first))
     t.match(unreadable, failure(/^step known_volume failed: .*reading \/dev\/xvdf: Input\/output error.*not formatted/s))
     await machine.stop()
     t.notOk(await readAgain(), 'nothing was written')
 
     machine.disk.flipBit()
-    const damaged = await machine.boot(userData(first), bootMs)
+    const damaged = await machine.boot(userData(first))
     t.match(damaged, failure(/^step known_volume failed: .*neither blank .* not formatted.*e2fsck -fy \/dev\/xvdf may/s))
     // On the machine, as it was told. The next steps find all orders.
     await machine.inside('sh', '-c', 'e2fsck -fy /dev/xvdf; test $? -le 1')
@@ -185,7 +176,7 @@ if (typeof base === 'string') {
     second = await repository.append('README.md', '\n')
     const script = withKey(userData(second, encrypted), 'token', tokenRepository)
     await machine.stop()
-    t.match(await machine.boot(script, bootMs), sells(second))
+    t.match(await machine.boot(script), sells(second))
     t.match(await property('order-1', 'ExecStart'), new RegExp(`/opt/bazaar/builds/${second}/`))
     t.equal(await filesWith(secrets.token), '', 'the token of the repository is nowhere')
     await mayGetNewFormat()
@@ -217,7 +208,7 @@ if (typeof base === 'string') {
     const install = 'install -D -m 600 /dev/stdin /root/.ssh/authorized_keys'
     await machine.inside('sh', '-c', `echo '${readFileSync(`${deployKey}.pub`, 'utf8').trim()}' | ${install}`)
     await machine.stop()
-    const signal = await machine.boot(withKey(broken, 'deploy-key', 'root@127.0.0.1:/srv/bazaar'), bootMs)
+    const signal = await machine.boot(withKey(broken, 'deploy-key', 'root@127.0.0.1:/srv/bazaar'))
     t.match(signal, { Status: 'FAILURE', Reason: /^step opening failed: / })
     t.equal(await filesWith(secrets['deploy-key'].split('\n')[2] ?? ''), '', 'the deploy key is nowhere')
     t.ok(await isHeld())
@@ -228,7 +219,7 @@ if (typeof base === 'string') {
     async t => {
       const script = userData(await repository.append('apps/order/src/main.ts', '\nconst = oops\n'), encrypted)
       await machine.stop()
-      const signal: Signal = await machine.boot(script, bootMs)
+      const signal: Signal = await machine.boot(script)
       t.equal(signal.Status, 'FAILURE')
       t.match(signal.Reason, /^step build failed: /)
       t.match(signal.Reason, /apps\/order\/src\/main\.ts.*error TS/)
@@ -241,7 +232,7 @@ if (typeof base === 'string') {
     const script = userData(second)
     await machine.stop()
     shop = plainShop
-    t.match(await machine.boot(script, bootMs), sells(second))
+    t.match(await machine.boot(script), sells(second))
     t.notMatch(machine.console(), /Lockfile is up to date/, 'no second install')
     t.same(await keptOrders(), bought)
     await mayGetNewFormat()
@@ -250,7 +241,7 @@ if (typeof base === 'string') {
   await longStep('a first deployment that fails leaves a volume that can be taken from the machine', async t => {
     await machine.inside('sh', '-c', 'rm /opt/bazaar/builds/*/.succeeded')
     await machine.stop()
-    const signal = await machine.boot(userData(second).replace(' opening tidy)', ' opening false tidy)'), bootMs)
+    const signal = await machine.boot(userData(second).replace(' opening tidy)', ' opening false tidy)'))
     t.match(signal, { Status: 'FAILURE', Reason: /^step false failed: / })
     t.equal(await machine.inside('sh', '-c', 'findmnt --noheadings /var/lib/bazaar || true'), '')
   })

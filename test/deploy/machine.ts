@@ -12,6 +12,8 @@ import { missing, root, run } from './run.ts'
 
 /** A t2.micro has 1 GiB; this leaves some to its kernel and to what else runs on Ubuntu. There is no swap. */
 const memoryBytes = 850 * 1024 * 1024
+/** A boot without a signal counts as stuck after this time. Beside other tests, a boot takes five times as long as alone. */
+const bootTimeoutMs = 400_000
 const stopTimeoutMs = 60_000
 
 /** What the machine told CloudFormation. */
@@ -93,7 +95,7 @@ export class Machine {
   }
 
   /** Starts it with this user-data and waits for its word. Rejects with the end of the console when none comes. */
-  async boot(userData: string, timeoutMs: number): Promise<Signal> {
+  async boot(userData: string): Promise<Signal> {
     writeFileSync(this.#path('user-data'), userData)
     const console = openSync(this.#path('console'), 'w')
     this.#signals.length = 0
@@ -113,18 +115,17 @@ export class Machine {
       ],
       { stdio: ['ignore', console, console] },
     )
-    return this.signal(timeoutMs)
+    return this.#nextSignal()
   }
 
-  /** The next word of the machine. */
-  async signal(timeoutMs: number): Promise<Signal> {
-    const deadline = performance.now() + timeoutMs
+  async #nextSignal(): Promise<Signal> {
+    const deadline = performance.now() + bootTimeoutMs
     while (performance.now() < deadline) {
       const signal = this.#signals.shift()
       if (signal !== undefined) return signal
       await sleep(50)
     }
-    throw new Error(`no signal within ${timeoutMs} ms; the console ends with\n${this.console().slice(-4000)}`)
+    throw new Error(`no signal within ${bootTimeoutMs} ms; the console ends with\n${this.console().slice(-4000)}`)
   }
 
   /** All that it wrote on its console since its start. */
