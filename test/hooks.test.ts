@@ -286,6 +286,17 @@ await t.test('after three days a hook stops, and its owner goes on from where it
   t.equal(receiver.taken[2]?.id, receiver.taken[1]?.id)
 })
 
+await t.test('days on which the shop was closed do not count against a stuck hook', async t => {
+  const receiver = await receiverOf(t)
+  const since = Date.now() - 96 * hourMs
+  const beforeClosing = { position: 0, order: 0, since, attempts: 2, reason: 'answered 502', isStopped: false }
+  const { stuck } = await senderOf(t, { url: receiver.url, stuck: beforeClosing })
+  receiver.answer = () => 503
+  await shop.orderBasket({ lines })
+  await eventually('the third attempt', async () => (await stuck())?.attempts === 3)
+  t.match(await stuck(), { since, reason: 'answered 503', isStopped: false })
+})
+
 await t.test("nothing goes to this machine's own network unless the owner has allowed it", async t => {
   // An address in digits is only read here. Nothing is looked up, and nothing is sent.
   const hosts = ['10.1.2.3', '172.16.0.1', '192.168.1.1', '169.254.1.1', '100.64.0.1', '0.0.0.0', '2130706433', '0x7f.1']

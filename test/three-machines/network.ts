@@ -14,6 +14,8 @@ const keyFile = join(folder, 'key')
 const linkPort = 7000
 const names = ['a', 'b', 'c']
 const addressOf = (number: number): string => `10.8.${number}.2`
+/** Each machine reaches this process at this address. */
+export const routerAddress = '10.8.1.1'
 const run = (program: string, ...words: string[]): string => execFileSync(program, words, { encoding: 'utf8' })
 /** Runs a program without stopping the customers, whose pauses are measured. */
 const runAside = promisify(execFile)

@@ -1,5 +1,8 @@
+import { once } from 'node:events'
 import { cpSync, readFileSync, rmSync } from 'node:fs'
+import { createServer } from 'node:http'
 import { join } from 'node:path'
+import { json } from 'node:stream/consumers'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { Requester } from '@bazaar/client'
 import { connectCluster, type SupervisorStatus } from '@bazaar/cluster'
@@ -8,7 +11,7 @@ import { checkCalls } from '@bazaar/lab'
 import t, { type Test } from 'tap'
 import { eventually } from '../patience.ts'
 import { Customers } from './customers.ts'
-import { drop, folder, type Machine, machines, mend, throughProxies } from './network.ts'
+import { drop, folder, type Machine, machines, mend, routerAddress, throughProxies } from './network.ts'
 
 const isSoak = process.env.BAZAAR_SOAK === '1'
 const soakOnly = { skip: !isSoak && 'takes long: BAZAAR_SOAK=1' }
@@ -90,6 +93,32 @@ story('status and kill reach every machine', async t => {
   t.equal(status.text.match(/^[abc] +\w+-\d +up /gm)?.length, 9)
   t.strictSame(killed, { status: 0, text: `order-${leader.number} killed\n` })
   t.match(unknown, { status: 2, text: /one of leader, .*frontend-3/ })
+})
+
+story('a hook that is added on each machine gets every order, also when the machine that sends is killed', async t => {
+  const ids = new Map<number, Set<unknown>>()
+  const receiver = createServer(async (request, response) => {
+    const message = (await json(request).catch(() => null)) as { data: { number: number } } | null
+    if (message) ids.set(message.data.number, new Set(ids.get(message.data.number)).add(request.headers['webhook-id']))
+    response.end()
+  })
+  await once(receiver.listen(8000, routerAddress), 'listening')
+  t.teardown(() => receiver.close().closeAllConnections())
+  const url = `http://${routerAddress}:8000/`
+  const leader = await whole()
+  for (const machine of machines) t.match(await machine.run('hooks', 'add', url, '--yes'), { status: 0 })
+  const first = Math.max(...customers.confirmed.values()) + 1
+  await eventually('the leader sends', () => ids.has(first))
+  await leader.kill()
+  await customers.areServedAt(without(leader))
+  const numbers = [...customers.confirmed.values()].filter(number => number >= first)
+  await eventually('the new leader sends the rest', () => numbers.every(number => ids.has(number)))
+  t.ok(
+    [...ids.values()].every(({ size }) => size === 1),
+    'a change that comes twice has one id',
+  )
+  for (const machine of machines) t.match(await machine.run('hooks', 'remove', url), { status: 0 })
+  leader.start()
 })
 
 interface Fault {

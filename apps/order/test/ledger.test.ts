@@ -219,3 +219,22 @@ t.test('after a restore numbers have a gap, and entries are at higher positions'
   for (const index of indexes) t.equal(positions.indexAt(positions.of(index)), index)
   t.same([positions.indexAt(30), positions.indexAt(70)], [3, 6], 'whoever had read further reads all that is new')
 })
+
+t.test('among thousands of gaps, each order is found under its own number', async t => {
+  const { ledger, add } = ledgerOf([{ ...tux, quantity: 10_000 }])
+  const numbers: number[] = []
+  for (let gap = 1; gap <= 2000; gap++) {
+    add({ type: 'restored', lastOrder: ledger.lastOrder + (gap % 5), position: 10 * gap, key: `restored ${gap}` })
+    // Some gaps follow each other without an order between them.
+    for (let orders = gap % 3; orders > 0; orders--) {
+      const number = ledger.lastOrder + 1
+      add(buy(number, 1, `key ${number}`))
+      numbers.push(number)
+    }
+  }
+  const keys = Array.from({ length: ledger.lastOrder + 2 }, (_, number) => ledger.record(number)?.key)
+  t.same(
+    keys.flatMap((key, number) => (key === undefined ? [] : [[number, key]])),
+    numbers.map(number => [number, `key ${number}`]),
+  )
+})
