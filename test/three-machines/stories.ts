@@ -106,18 +106,19 @@ story('a hook that is added on each machine gets every order, also when the mach
   t.teardown(() => receiver.close().closeAllConnections())
   const url = `http://${routerAddress}:8000/`
   const leader = await whole()
-  for (const machine of machines) t.match(await machine.run('hooks', 'add', url, '--yes'), { status: 0 })
+  const onEach = (...words: string[]) => Promise.all(machines.map(async machine => (await machine.run(...words)).status))
+  t.same(await onEach('hooks', 'add', url, '--yes'), [0, 0, 0])
   const first = Math.max(...customers.confirmed.values()) + 1
   await eventually('the leader sends', () => ids.has(first))
   await leader.kill()
   await customers.areServedAt(without(leader))
   const numbers = [...customers.confirmed.values()].filter(number => number >= first)
-  await eventually('the new leader sends the rest', () => numbers.every(number => ids.has(number)))
+  for (const number of numbers) await eventually(`order ${number} arrives`, () => ids.has(number))
   t.ok(
     [...ids.values()].every(({ size }) => size === 1),
     'a change that comes twice has one id',
   )
-  for (const machine of machines) t.match(await machine.run('hooks', 'remove', url), { status: 0 })
+  t.same(await onEach('hooks', 'remove', url), [0, 0, 0])
   leader.start()
 })
 
