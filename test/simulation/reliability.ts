@@ -144,7 +144,7 @@ ${chaos.length === 0 ? '' : realProcesses()}## Repeat it
 ./node_modules/.bin/node test/simulation/reliability.ts --seeds ${seeds} --chaos chaos.json    # writes this page
 \`\`\`
 
-With \`replay.ts\`, \`--shrink\` reduces a failing run to the faults it needs, and \`--bug NAME\` plants a mistake. The design tells how to [break a shop by hand](design.md#when-something-fails), and how [a damaged replica returns](design.md#recovery).
+With \`replay.ts\`, \`--shrink\` reduces a failing run to the faults it needs, and \`--bug NAME\` plants a mistake. See also [failover times](evaluation.md#failover), how to [break a shop by hand](design.md#when-something-fails), and how [a damaged replica returns](design.md#recovery).
 
 ## Limits
 

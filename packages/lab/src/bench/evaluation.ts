@@ -104,7 +104,7 @@ function besideUsual(result: AgainstResult): string[] {
     return loads.length === 0 ? [] : [`**Bazaar is slower** than ${rival} at ${[...new Set(loads)].join(' and at ')}.`]
   }
   return [
-    `${usualNote} \`bench --against postgres\` measures only this.`,
+    `${usualNote} \`bench --against postgres\` measures this, and p99.`,
     markdownTable(shown(headings), rows.map(shown)),
     [
       ...slower('bazaar', 'one database without a standby'),

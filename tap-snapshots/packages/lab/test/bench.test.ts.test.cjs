@@ -44,7 +44,7 @@ Measured on 2026-11-23: 2 × Test CPU, 4 GiB, Linux, Node 24. Each load ran for 
 
 ## Beside the usual order service
 
-The usual service is Fastify with PostgreSQL, and has Bazaar’s requests and answers. An order is one prepared statement, which looks for the key, takes the units and writes the order. The best of three pool sizes counts. Bazaar answers when two processes have synced the order, and so does the database with a standby. \`bench --against postgres\` measures only this.
+The usual service is Fastify with PostgreSQL, and has Bazaar’s requests and answers. An order is one prepared statement, which looks for the key, takes the units and writes the order. The best of three pool sizes counts. Bazaar answers when two processes have synced the order, and so does the database with a standby. \`bench --against postgres\` measures this, and p99.
 
 | orders a second | Bazaar | one statement | × | with a synchronous standby | × |
 | --- | ---: | ---: | ---: | ---: | ---: |
