@@ -2,7 +2,7 @@ import { hash, randomUUID } from 'node:crypto'
 import { createReadStream, existsSync, readFileSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 import { buffer } from 'node:stream/consumers'
-import { replaceFile } from '@bazaar/contract'
+import { oneAtATime, replaceFile } from '@bazaar/contract'
 import { adminTokenOf, listFile, logFileOf, machineFile, replicaFolders } from './data-folder.ts'
 import { refuseStart } from './errors.ts'
 import type { Machines } from './machines.ts'
@@ -51,31 +51,35 @@ export function agreementOf(data: string, machines: Machines, settings: ClusterS
     const tokenDigest = hash('sha256', adminToken || (await adminTokenOf(data)))
     return { machine: machines.own.name, run, options, tokenDigest, origin }
   }
+  /** Writes `machine.json`: which machine owns this data folder, and a fingerprint of the log that the folder already has. */
+  async function claimFolder(): Promise<void> {
+    if (existsSync(machineFile(data))) return
+    const log = firstLogIn(data)
+    const end = log && (await buffer(createReadStream(log, { start: Math.max(0, statSync(log).size - logEndBytes) })))
+    await note(end ? hash('sha256', end) : null)
+  }
+  /** How the other machine's setup differs, such as "has --currency EUR, but this machine has USD"; null if it matches. */
+  async function differenceTo(other: Greeting): Promise<string | null> {
+    // The other machine passed the checks below and has not restarted since. Do not check it again:
+    // if the admin token was renewed on just one machine, the token check would prevent reconnecting.
+    if (agreed.get(other.machine) === other.run) return null
+    const { options, tokenDigest, origin } = await greeting()
+    if (origin !== null && (other.origin ?? origin) !== origin) return 'has the orders of another shop in its data folder'
+    // Skips options that the other machine does not send, because it may run an older release.
+    const differing = Object.keys(options).filter(name => name in other.options && other.options[name] !== options[name])
+    const differences = differing.map(name => `has --${name} ${other.options[name]}, but this machine has ${options[name]}`)
+    if (other.tokenDigest !== tokenDigest) differences.push("has another owner's token (ADMIN_TOKEN, or the file admin-token)")
+    if (differences.length > 0) return differences.join('; it ')
+    if (origin === null && other.origin !== null) await note(other.origin)
+    agreed.set(other.machine, other.run)
+    return null
+  }
+  // Both steps read and write `machine.json`, and other machines call at any moment, also while this machine starts.
+  const inTurn = oneAtATime()
   return {
     greeting,
-    /** Writes `machine.json`: which machine owns this data folder, and a fingerprint of the log that the folder already has. */
-    async claimFolder(): Promise<void> {
-      if (existsSync(machineFile(data))) return
-      const log = firstLogIn(data)
-      const end = log && (await buffer(createReadStream(log, { start: Math.max(0, statSync(log).size - logEndBytes) })))
-      await note(end ? hash('sha256', end) : null)
-    },
-    /** How the other machine's setup differs, such as "has --currency EUR, but this machine has USD"; null if it matches. */
-    async differenceTo(other: Greeting): Promise<string | null> {
-      // The other machine passed the checks below and has not restarted since. Do not check it again:
-      // if the admin token was renewed on just one machine, the token check would prevent reconnecting.
-      if (agreed.get(other.machine) === other.run) return null
-      const { options, tokenDigest, origin } = await greeting()
-      if (origin !== null && (other.origin ?? origin) !== origin) return 'has the orders of another shop in its data folder'
-      // Skips options that the other machine does not send, because it may run an older release.
-      const differing = Object.keys(options).filter(name => name in other.options && other.options[name] !== options[name])
-      const differences = differing.map(name => `has --${name} ${other.options[name]}, but this machine has ${options[name]}`)
-      if (other.tokenDigest !== tokenDigest) differences.push("has another owner's token (ADMIN_TOKEN, or the file admin-token)")
-      if (differences.length > 0) return differences.join('; it ')
-      if (origin === null && other.origin !== null) await note(other.origin)
-      agreed.set(other.machine, other.run)
-      return null
-    },
+    claimFolder: () => inTurn(claimFolder),
+    differenceTo: (other: Greeting) => inTurn(() => differenceTo(other)),
   }
 }
 

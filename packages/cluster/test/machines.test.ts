@@ -91,6 +91,23 @@ t.test('a data folder belongs to one machine, and a store stays on a single mach
   t.throws(() => checkFolder(data, as('a')), /has a store/)
 })
 
+t.test('a machine that is called by both others while it starts joins one shop, and remembers which', async t => {
+  const list = await newList()
+  const agreementAs = (machine: string, data = mkdtempSync(join(root, 'data-'))) => {
+    const settings = settingsOf({ machines: list, machine })
+    return { data, ...agreementOf(data, machinesOf(settings) as Machines, settings) }
+  }
+  const greetingOf = async (machine: string, origin: string) => ({ ...(await agreementAs(machine).greeting()), origin })
+  for (const [origin, difference] of [
+    ['shop 1', null],
+    ['shop 2', 'has the orders of another shop in its data folder'],
+  ] as const) {
+    const [a, b, c] = [await greetingOf('a', 'shop 1'), agreementAs('b'), await greetingOf('c', origin)]
+    t.strictSame(await Promise.all([b.claimFolder(), b.differenceTo(a), b.differenceTo(c)]), [undefined, null, difference])
+    t.match(await agreementAs('b', b.data).greeting(), { origin: 'shop 1' }, 'also after a restart')
+  }
+})
+
 t.test('machines that differ get no link, and both say why', async t => {
   const differences: [Partial<ClusterSettings>, RegExp, Record<string, string>?][] = [
     [{ clusterKey: keyFile('other') }, /has another --cluster-key/],

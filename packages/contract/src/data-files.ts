@@ -40,7 +40,10 @@ export async function giveToOwnerOfFolder(path: string): Promise<void> {
   await lchown(path, uid, gid)
 }
 
-/** Replaces a small file, or makes it. Even after a power cut, the file has the old text or the new one, and nothing in between. */
+/**
+ * Replaces a small file, or makes it. Even after a power cut, the file has the old text or the new one, and nothing in between.
+ * Two calls for one path must not overlap, because they share a temporary file.
+ */
 export async function replaceFile(path: string, text: string | Uint8Array, mode = 0o600, disk = documentDisk): Promise<void> {
   const next = `${path}.new`
   try {

@@ -21,3 +21,13 @@ export class SharedCall<Result> {
     return result
   }
 }
+
+/** Returns a function that runs async steps one after the other, in the order of the calls. A failed step stops no later step. */
+export function oneAtATime(): <Result>(step: () => Promise<Result>) => Promise<Result> {
+  let last: Promise<unknown> = Promise.resolve()
+  return step => {
+    const result = last.then(step)
+    last = result.catch(() => {})
+    return result
+  }
+}

@@ -2,7 +2,7 @@ import { hash } from 'node:crypto'
 import { existsSync } from 'node:fs'
 import { mkdir, readdir, readFile, rm, stat } from 'node:fs/promises'
 import { join } from 'node:path'
-import { BazaarError, productName, replaceFile } from '@bazaar/contract'
+import { BazaarError, oneAtATime, productName, replaceFile } from '@bazaar/contract'
 import { LRUCache } from 'lru-cache'
 
 /** The largest picture that the shop takes, in bytes. The owner's page makes larger pictures smaller before it sends them. */
@@ -27,7 +27,7 @@ export class Pictures {
     sizeCalculation: ({ bytes }) => bytes.length,
   })
 
-  #lastWrite: Promise<void> = Promise.resolve()
+  readonly #inTurn = oneAtATime()
 
   private constructor(folder: string, versions: Map<string, string>) {
     this.#folder = folder
@@ -80,9 +80,7 @@ export class Pictures {
     const path = join(this.#folder, file)
     await mkdir(this.#folder, { recursive: true, mode: 0o700 })
     // Two people may store a picture of the same product at the same time, so one write waits for the other.
-    const written = this.#lastWrite.then(() => replaceFile(path, bytes))
-    this.#lastWrite = written.catch(() => {})
-    await written
+    await this.#inTurn(() => replaceFile(path, bytes))
     this.#versions.delete(file)
     this.#versions.set(file, await versionIn(path))
   }
