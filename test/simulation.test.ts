@@ -11,7 +11,7 @@ const knownSeeds = isSoak ? seedCounts.knownInSoak : seedCounts.known
 /** Seeds that nobody has tried yet, since a fault may need a run that the known seeds do not make. */
 const newSeeds = seedCounts.fresh
 /** The ordinary run tries one of this many different disks that a power cut may leave. */
-const imagesPerTrial = 4
+const imagesPerTrial = 10
 /** Lines of the trace that a failure shows. */
 const traceLinesShown = 40
 

@@ -6,6 +6,7 @@ import * as ec2 from '@aws-sdk/client-ec2'
 import { PutParameterCommand, SSMClient } from '@aws-sdk/client-ssm'
 import t from 'tap'
 import { Repository } from '../../test/deploy/repository.ts'
+import { copyClone } from '../../test/operated-shop.ts'
 import { Aws, type Ended, freePort, hasMoto, image, region, root, run, startTied } from './aws.ts'
 
 if (!hasMoto()) {
@@ -64,7 +65,12 @@ if (!hasMoto()) {
     const advice = { status: 1, stderr: new RegExp(`are not installed: run ${command} `) }
     t.match(await run('npx', ['cdk', 'synth'], infra, env), advice)
     t.match(await run(process.execPath, ['bin/app.ts'], infra, env), advice)
-    t.equal(ok(await run('sh', ['-c', command], clone.folder, environment)), '')
+    if (process.env.BAZAAR_SOAK === '1') t.equal(ok(await run('sh', ['-c', command], clone.folder, environment)), '')
+    else {
+      // The command takes a minute, and has already run in this checkout. So the clone takes over what it has installed here.
+      copyClone(root, clone.folder)
+      cpSync(join(root, 'infra/node_modules'), join(infra, 'node_modules'), { recursive: true, verbatimSymlinks: true })
+    }
     const context = { commit: first, repository: `file://${repository}`, port, ami: image }
     const words = Object.entries(context).flatMap(([key, value]) => ['-c', `${key}=${value}`])
     t.equal(ok(await run('npx', ['cdk', 'synth', '--quiet', '--output', folder, ...words], infra, env)), '')

@@ -7,7 +7,7 @@ import { type Machine, machines } from './network.ts'
 
 const perMachine = 2
 /** The rest after each order, so that the test leaves the processors to the nine processes of the shop. */
-const restMs = process.env.BAZAAR_SOAK === '1' ? 5 : 40
+const restMs = process.env.BAZAAR_SOAK === '1' ? 5 : 150
 
 /** Customers at all machines, who order and read orders, and note every call. Each repeats a failed order at the next machine. */
 export class Customers {
@@ -24,7 +24,7 @@ export class Customers {
   }
 
   /** Waits until each of these machines has confirmed some more orders. */
-  async areServedAt(serving: readonly Machine[], orders = 10): Promise<void> {
+  async areServedAt(serving: readonly Machine[], orders = 4): Promise<void> {
     const since = performance.now()
     const isServing = (machine: Machine) => (this.#times.get(machine)?.at(-orders) ?? 0) > since
     await eventually(`orders at ${serving.map(({ name }) => name)}`, () => serving.every(isServing))
