@@ -60,11 +60,11 @@ export function agreementOf(data: string, machines: Machines, settings: ClusterS
   }
   /** How the other machine's setup differs, such as "has --currency EUR, but this machine has USD"; null if it matches. */
   async function differenceTo(other: Greeting): Promise<string | null> {
+    const { options, tokenDigest, origin } = await greeting()
+    if (origin !== null && (other.origin ?? origin) !== origin) return 'has the orders of another shop in its data folder'
     // The other machine passed the checks below and has not restarted since. Do not check it again:
     // if the admin token was renewed on just one machine, the token check would prevent reconnecting.
     if (agreed.get(other.machine) === other.run) return null
-    const { options, tokenDigest, origin } = await greeting()
-    if (origin !== null && (other.origin ?? origin) !== origin) return 'has the orders of another shop in its data folder'
     // Skips options that the other machine does not send, because it may run an older release.
     const differing = Object.keys(options).filter(name => name in other.options && other.options[name] !== options[name])
     const differences = differing.map(name => `has --${name} ${other.options[name]}, but this machine has ${options[name]}`)

@@ -91,8 +91,9 @@ async function launch(data: string, options: ClusterOptions, closers: (() => unk
     const links = new MachineLinks({ data, machines, agreement: agreementOf(data, machines, settings), onNotice })
     const ownServer = await openControl(data, controlSocketOf(machines.own.number))
     closers.push(ownServer.close, () => links.close())
-    ownServer.serve(control)
     await links.open()
+    // Nothing waits from here to `supervisor.start()`, so another machine cannot start one of these processes first.
+    ownServer.serve(control)
     control = localControl(url, data, supervisor, processesOfAll(data, machines, links.troubles))
   }
   controlServer.serve(control)

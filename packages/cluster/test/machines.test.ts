@@ -106,6 +106,10 @@ t.test('a machine that is called by both others while it starts joins one shop, 
     t.strictSame(await Promise.all([b.claimFolder(), b.differenceTo(a), b.differenceTo(c)]), [undefined, null, difference])
     t.match(await agreementAs('b', b.data).greeting(), { origin: 'shop 1' }, 'also after a restart')
   }
+  const [b, empty] = [agreementAs('b'), await agreementAs('c').greeting()]
+  t.equal(await b.differenceTo(empty), null)
+  t.equal(await b.differenceTo(await greetingOf('a', 'shop 1')), null)
+  t.match(await b.differenceTo({ ...empty, origin: 'shop 2' }), /another shop/, 'a machine that was empty when they first met')
 })
 
 t.test('machines that differ get no link, and both say why', async t => {
