@@ -83,7 +83,8 @@ t.test('the package', { skip: hasNpm || packageFile !== undefined ? false : 'the
   )
   const clientAlone = await run('npm', ['pack', '--json', '--dry-run', join(installed, 'packages/client/bundle')])
   t.ok(JSON.parse(clientAlone)[0].size < clientBytesMax, 'the client alone is small')
-  for (const node of new Set([ownNode ?? newNode, newNode])) {
+  // All other tests run on the new Node, so only a soak tries the package on it, too.
+  for (const node of new Set([ownNode ?? newNode, ...(process.env.BAZAAR_SOAK === '1' ? [newNode] : [])])) {
     const version = (await run(join(node, 'node'), ['--version'])).trim()
     await t.test(`sells on Node ${version}`, t => sells(t, asUser(node), version, example))
   }

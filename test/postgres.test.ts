@@ -43,7 +43,8 @@ async function onPostgres(): Promise<void> {
 
   await t.test('what a shop lives through', t => shopStories(t, server.url))
 
-  await t.test('the work after the payment', t => afterPaymentStories(t, newDatabase('after')))
+  const soakOnly = { skip: process.env.BAZAAR_SOAK !== '1' && 'runs on files; with --soak also here' }
+  await t.test('the work after the payment', soakOnly, t => afterPaymentStories(t, newDatabase('after')))
 
   await t.test('a shop moves into a database and back, with every order and its number', async t => {
     const buy = async ({ url }: Cluster, count: number): Promise<void> => {

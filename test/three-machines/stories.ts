@@ -193,7 +193,7 @@ async function sufferAll(t: Test, usual: FaultName[], more: FaultName[]): Promis
   }
 }
 
-story('the shop sells while a machine is killed or cut off', t => sufferAll(t, ['killed', 'cut off', 'deaf'], ['mute', 'frozen']))
+story('the shop sells while a machine is killed or cut off', t => sufferAll(t, ['killed', 'cut off'], ['deaf', 'mute', 'frozen']))
 
 story(
   'a machine that reaches a follower but not the leader sends its customers away',
