@@ -51,9 +51,7 @@ async function installSystem(rootfs: string): Promise<void> {
   // Nobody reads manuals there.
   const unread = ['doc', 'man', 'locale', 'info', 'zoneinfo/right'].map(name => `--dpkgopt=path-exclude=/usr/share/${name}/*`)
   const caddy = ['--skip=cleanup/apt', `--customize-hook=${downloadCaddy}`]
-  // mmdebstrap mounts this system's /dev/shm into the folder. In a namespace of its own, a killed run leaves no such mount
-  // behind, so removing the folder cannot delete this system's files.
-  await step('unshare', ['--mount', '--', 'mmdebstrap', ...options, ...unread, ...caddy, ownSuite(), rootfs])
+  await step('mmdebstrap', [...options, ...unread, ...caddy, ownSuite(), rootfs])
   await step('systemd-nspawn', ['--quiet', '--register=no', '--keep-unit', '--directory', rootfs, 'true'])
   writeFileSync(join(rootfs, 'etc/cloud/cloud.cfg.d/99-test.cfg'), configuration)
 }
@@ -91,7 +89,9 @@ async function fetchPackages(packages: string, archives: string, checkout: strin
 /** As `run`, but for a bounded time; then the program is ended with all that it started. */
 async function step(program: string, args: readonly string[], options: ExecFileOptions = {}): Promise<void> {
   try {
-    await run('timeout', ['--kill-after=5', String(stepMaxSeconds), program, ...args], options)
+    // mmdebstrap mounts this system's /dev/shm into the folder. In a namespace of its own, a killed step leaves no mount
+    // behind, so removing the folder cannot delete this system's files.
+    await run('timeout', ['--kill-after=5', String(stepMaxSeconds), 'unshare', '--mount', '--', program, ...args], options)
   } catch (error) {
     const { code } = (error as Error).cause as { code?: unknown }
     if (code !== timedOut) throw error
