@@ -10,7 +10,8 @@ import { type FileResult, runTestFile, type TestFileOptions } from './run-test-f
 
 const bin = join(root, 'node_modules/.bin')
 /** The test files that measure the shop's speed. They run alone, so that other tests do not slow them down. */
-const measuringFiles = (isSoak: boolean) => (isSoak ? /^test\/(cluster|bench|deploy-machine|unread)\./ : /^test\/cluster\./)
+const measuringFiles = (isSoak: boolean) =>
+  ['cluster', ...(isSoak ? ['bench', 'deploy-machine', 'unread'] : [])].map(name => `test/${name}.test.ts`)
 /** The slowest test files. They start first, so that no CPU idles at the end of the run. `bazaar test --unit` skips them. */
 const slowFiles = [
   /^test\/deploy-/,
@@ -49,7 +50,7 @@ export const testCommand = defineCommand({
     const files = testFiles(withInfra).filter(file => file.includes(wanted) && !(args.unit && isSlow(file)))
     if (files.length === 0) throw new CommandLineError(`no test file has ${JSON.stringify(wanted)} in its path`)
     const runsOf = (names: readonly string[]) => names.map(file => () => runTestFile(file, options))
-    const alone = files.filter(file => measuringFiles(args.soak).test(file))
+    const alone = files.filter(file => measuringFiles(args.soak).includes(file))
     const together = new Set([...slowFiles, longFiles, /./].flatMap(kind => files.filter(file => kind.test(file))))
     const results = [
       ...(await runAll(wanted === '' ? checks(withInfra, env) : [], availableParallelism())),
