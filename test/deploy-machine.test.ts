@@ -12,8 +12,9 @@ import { synthesise, userDataOf, whyNoTemplate } from './deploy/template.ts'
 import { eventually } from './patience.ts'
 
 const isSoak = process.env.BAZAAR_SOAK === '1'
-/** The goal for a first boot, from power-on to the signal. A soak checks it, because there no other test runs beside this one. */
+/** The goals for a first boot and for the restart of a process. A soak checks them, because there this file runs alone. */
 const firstBootMs = 90_000
+const restartMs = 3_000
 const processes = ['order-1', 'order-2', 'order-3', 'catalog-1', 'frontend-1']
 const orders = 10_000
 /** All processes together after these orders; they held 320 MiB. */
@@ -139,8 +140,10 @@ if (typeof base === 'string') {
     const { leader } = (await get('/cluster')).data
     const killed = await property(leader, 'MainPID')
     await machine.inside('kill', '-9', killed)
+    const began = performance.now()
     bought.push(await buy())
     await eventually('it runs again', async () => ![killed, '0'].includes(await property(leader, 'MainPID')))
+    if (isSoak) t.ok(performance.now() - began < restartMs, 'within seconds')
     t.same(await keptOrders(), bought)
   })
 

@@ -282,7 +282,7 @@ t.test('without a network one note tells of all changes, and nobody says that al
   await owner.getByRole('heading').first().click()
   for (const title of ['Kite', 'Mug, red', 'Fox shirt, M']) await owner.locator('.outbox').getByText(title).waitFor()
   t.equal(await owner.locator('.outbox > *').count(), 1)
-  await owner.getByRole('link', { name: 'All is well' }).waitFor({ state: 'detached', timeout: 15_000 })
+  await owner.getByRole('link', { name: 'All is well' }).waitFor({ state: 'detached', timeout: 5000 })
   await owner.context().setOffline(false)
   for (const { name } of products) await eventually(`the price of ${name}`, async () => (await priceOf(name)) === 27)
   await owner.getByRole('link', { name: 'All is well' }).waitFor()

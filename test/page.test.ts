@@ -40,7 +40,7 @@ t.test('a basket is held and paid, and its stock falls in another browser within
   await page.getByRole('button', { name: 'Hold for 15 minutes' }).click()
   const held = page.getByRole('region', { name: /^Order/ })
   await held.waitFor()
-  await stockOf(other, 'Kite').filter({ hasText: '99' }).waitFor()
+  await stockOf(other, 'Kite').filter({ hasText: '99' }).waitFor({ timeout: 1000 })
   await held.getByRole('button', { name: 'Pay €37.99' }).click()
   await page.getByRole('heading', { name: /^Order \d+ is paid/ }).waitFor()
   t.equal(await stockOf(page, 'Tux').textContent(), '99')

@@ -75,7 +75,7 @@ class Clone {
 t.test('new code waits until the upgrade, which no client notices', async t => {
   const clone = new Clone(t)
   copyClone(root, clone.folder)
-  const { numbers, stop } = buyers(await clone.up(), 4)
+  const { numbers, stop } = buyers(await clone.up(), 10)
 
   const source = join(clone.folder, 'apps/order/src/main.ts')
   appendFileSync(source, "console.log('this is new')\n")

@@ -24,7 +24,7 @@ export class Customers {
   }
 
   /** Waits until each of these machines has confirmed some more orders. */
-  async areServedAt(serving: readonly Machine[], orders = 4): Promise<void> {
+  async areServedAt(serving: readonly Machine[], orders = 10): Promise<void> {
     const since = performance.now()
     const isServing = (machine: Machine) => (this.#times.get(machine)?.at(-orders) ?? 0) > since
     await eventually(`orders at ${serving.map(({ name }) => name)}`, () => serving.every(isServing))

@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { addToken, removeToken, renewToken, tokenFile } from '@bazaar/contract'
 import tap from 'tap'
-import { eventually, slowness } from '../../../test/patience.ts'
+import { eventually } from '../../../test/patience.ts'
 import { Access, type Openness } from '../src/access.ts'
 import { Sessions } from '../src/sessions.ts'
 import { routesIn } from './fixtures/document-check.ts'
@@ -168,7 +168,7 @@ tap.test('who loses the token is shut out within 1.5 s, and nobody else notices'
   await removeToken(cluster.folder, 'TILL')
   removedAtMs = performance.now()
   const shutOutMs = await Promise.all(clients)
-  t.ok(Math.max(...shutOutMs) < 1500 * slowness(), `${Math.max(...shutOutMs).toFixed()} ms`)
+  t.ok(Math.max(...shutOutMs) < 1500, `${Math.max(...shutOutMs).toFixed()} ms`)
   t.ok(Math.min(...shutOutMs) > 0)
   t.same([...others], [200])
 })

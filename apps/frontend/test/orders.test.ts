@@ -305,7 +305,7 @@ tap.test('without a majority an order is refused at its deadline, and nobody han
   const before = performance.now()
   const refused = await Promise.allSettled([orders.submit(buy()), orders.submit(buy()), queries.ask(order(1))])
   t.match(refused, Array(3).fill({ status: 'rejected', reason: { reason: 'NO_QUORUM' } }))
-  t.ok(performance.now() - before < 5000, 'long before the usual deadline of 10 s')
+  t.ok(performance.now() - before < 1150)
   t.equal(orders.pending, 0)
 })
 
