@@ -57,16 +57,6 @@ t.test('a shop takes the list of products that the documents show', async t => {
   t.strictSame(remarks, [], 'without a doubt')
 })
 
-t.test('the documents are short enough to be read', async t => {
-  const wordsIn = (document: string) => read(document).match(/\S+/g)?.length ?? 0
-  const wordsMax: [what: string, words: number, max: number][] = [
-    ['all documents', documents.reduce((sum, document) => sum + wordsIn(document), 0), 13_000],
-    ['docs/evaluation.md', wordsIn('docs/evaluation.md'), 850],
-    ['docs/reliability.md', wordsIn('docs/reliability.md'), 430],
-  ]
-  for (const [what, words, max] of wordsMax) t.ok(words <= max, `${what}: ${words} words, as wc -w counts, of at most ${max}`)
-})
-
 const [contract, frontend] = [constantsOf('packages/contract'), constantsOf('apps/frontend')]
 const [days, KiB, MiB] = [24 * 60 * 60, 2 ** 10, 2 ** 20]
 

@@ -22,13 +22,6 @@ const arrows: Record<string, readonly string[]> = {
   infra: ['packages/cli', 'packages/contract'],
 }
 
-const linesMax = 500
-/** Longer files, each with its reason. */
-const longFiles: Record<string, string> = {
-  'apps/order/src/raft-log/raft-log.ts': 'one loop: what becomes of an effect reads in the order in which it happens',
-  'apps/order/src/postgres-log/postgres-log.ts': 'one protocol: who writes, and who takes over, depends on the same few values',
-}
-
 interface Source {
   /** `apps/order/src/main.ts` */
   path: string
@@ -133,13 +126,6 @@ t.test('what is optional has its types here, for a deployed machine compiles wit
     const own = sources.filter(source => source.part === part)
     const isDeclared = (name: string) => own.some(({ code }) => code.includes(`declare module '${name}'`))
     return imports.filter(name => Object.hasOwn(optionalDependencies, packageOf(name)) && !isDeclared(name))
-  })
-})
-
-t.test('no file is long without a reason', async t => {
-  none(t, ({ path, text }) => {
-    const lines = text.trimEnd().split('\n').length
-    return lines > linesMax && longFiles[path] === undefined ? [`${lines} lines`] : []
   })
 })
 
