@@ -29,7 +29,9 @@ const neverLoaded = ['pg-cloudflare', 'pg-native']
 const requireBuiltins = {
   name: 'require-builtins',
   setup({ onResolve, onLoad }) {
-    onResolve({ filter: /^node:/ }, ({ path, kind }) => (kind === 'import-statement' ? { path, namespace: 'builtin' } : null))
+    onResolve({ filter: /^node:/ }, ({ path, kind }) =>
+      kind === 'import-statement' ? { path, namespace: 'builtin' } : null,
+    )
     onLoad({ filter: /./, namespace: 'builtin' }, ({ path }) => ({ contents: `module.exports = require('${path}')` }))
   },
 }
@@ -57,10 +59,12 @@ const options = {
 const services = ['order', 'catalog', 'frontend'].map(app => {
   return { in: `apps/${app}/dist/main.js`, out: `apps/${app}/dist/bundle` }
 })
+
 /** Programs that commands of `bazaar` start. */
 const tools = ['recover-shop', 'preload', 'fill-database'].map(tool => {
   return { in: `apps/order/dist/tools/${tool}.js`, out: `apps/order/dist/${tool}` }
 })
+
 /** The modules of `packages/lab` that are loaded or started by their path. */
 const laboratory = [
   'commands/bench',
@@ -69,11 +73,14 @@ const laboratory = [
   'bench/baseline/bare-replica',
   'bench/against/usual-service',
 ].map(module => ({ in: `packages/lab/dist/${module}.js`, out: `packages/lab/bundle/${module}` }))
+
 const command = { in: 'packages/cli/dist/main.js', out: 'packages/cli/bundle/main' }
+
 /** Large packages that only diagrams need. They are optional dependencies of the npm package. */
 const forDiagrams = ['@expo-google-fonts/inter', '@observablehq/plot', '@resvg/resvg-js', 'linkedom']
 
 rmSync(next, { recursive: true, force: true })
+
 const { metafile: ofPrograms } = await build({
   ...options,
   entryPoints: [...services, ...tools, command, ...(isPackage ? laboratory : [])],
@@ -99,6 +106,7 @@ const { metafile: ofClient } = await build({
   banner: {},
   entryPoints: [{ in: 'packages/client/dist/public.js', out: 'packages/client/bundle/public' }],
 })
+
 const names = Object.keys(await import('../packages/client/dist/public.js')).join(', ')
 const imported = `import client from './public.cjs'\nexport const { ${names} } = client\n`
 writeFileSync(join(next, 'packages/client/bundle/public.js'), imported)

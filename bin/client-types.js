@@ -9,14 +9,17 @@ import { join } from 'node:path'
 const packages = join(import.meta.dirname, '../packages')
 const bundle = join(packages, 'client/bundle')
 const types = join(bundle, 'types')
+
 /** The modules of the contract whose types are computed from schemas. */
 const computed = ['api', 'product-history']
+
 /** The modules of the contract that the client may use. The others need libraries. */
 const contract = [...computed, 'errors', 'status']
 
 rmSync(types, { recursive: true, force: true })
 mkdirSync(types, { recursive: true })
 const modules = new Set(['public'])
+
 for (const module of modules) {
   const own = withoutRequester(await textOf(module)).replaceAll(
     / from '(?:\.\/(.+)\.ts|@bazaar\/(contract)(?:\/(.+))?|(.+))'/g,
@@ -25,19 +28,23 @@ for (const module of modules) {
       if (library !== undefined) throw new Error(`${module}.ts: users of the client would need ${library}`)
       const needed = name ?? part ?? main
       modules.add(needed)
+
       return ` from './${needed}.js'`
     },
   )
+
   writeFileSync(join(types, `${module}.d.ts`), own)
   // Programs that load the client with `require` read this file.
   writeFileSync(join(types, `${module}.d.cts`), own.replaceAll(/ from '(.+)\.js'/g, " from '$1.cjs'"))
 }
 
 const { name, version, license } = JSON.parse(readFileSync(join(packages, '../package.json'), 'utf8'))
+
 const entry = {
   import: { types: './types/public.d.ts', default: './public.js' },
   require: { types: './types/public.d.cts', default: './public.cjs' },
 }
+
 const manifest = { name, version, license, type: 'module', exports: { './client': entry } }
 writeFileSync(join(bundle, 'package.json'), `${JSON.stringify(manifest, null, 2)}\n`)
 
@@ -58,12 +65,14 @@ function typesOf(module, schemas) {
   const text = readFileSync(join(packages, `contract/dist/${module}.d.ts`), 'utf8')
   const declarations = text.matchAll(/(\/\*\*(?:(?!\*\/).)*\*\/\n)?export declare const (\w+): Type\./gs)
   const comments = new Map(Array.from(declarations, ([, comment = '', name]) => [name, comment]))
+
   // A type ends at a semicolon, unless the next line is indented or closes a brace.
   const written = text.matchAll(/^(?:export )?type (\w+)[\s\S]*?;\n(?![\s}])/gm)
   const types = Array.from(written, ([type, name]) => {
     if (schemas[name] === undefined) return type
     return `${comments.get(name) ?? ''}export type ${name} = ${typeOf(schemas[name])}\n`
   })
+
   return types.join('')
 }
 
@@ -74,7 +83,10 @@ function typeOf({ anyOf, const: value, type, items, properties, patternPropertie
   if (type === 'integer') return 'number'
   if (type === 'array') return `Array<${typeOf(items)}>`
   if (type !== 'object') return type
-  if (patternProperties !== undefined) return `Record<string, ${Object.values(patternProperties).map(typeOf).join(' | ')}>`
+  if (patternProperties !== undefined) {
+    return `Record<string, ${Object.values(patternProperties).map(typeOf).join(' | ')}>`
+  }
+
   const member = ([name, schema]) => `${name}${required.includes(name) ? '' : '?'}: ${typeOf(schema)}`
   return `{ ${Object.entries(properties).map(member).join('; ')} }`
 }

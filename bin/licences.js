@@ -10,7 +10,10 @@ export function licencesOf(root, files) {
   const folders = files.flatMap(file => /^(.*node_modules\/(?:@[^/]+\/)?[^/]+)\//.exec(file)?.[1] ?? [])
   const texts = new Map(Array.from(new Set(folders), folder => textOf(resolve(root, folder))))
   const ofBundles = files.map(file => resolve(root, `${file}.LICENSE.txt`)).filter(file => existsSync(file))
-  return [...Array.from(texts, ([name, text]) => `${name}\n\n${text}\n`), ...ofBundles.map(file => readFileSync(file, 'utf8'))]
+  return [
+    ...Array.from(texts, ([name, text]) => `${name}\n\n${text}\n`),
+    ...ofBundles.map(file => readFileSync(file, 'utf8')),
+  ]
     .sort()
     .join(`\n${'-'.repeat(80)}\n\n`)
 }

@@ -7,6 +7,7 @@ Map.groupBy ??= (items, keyOf) => {
     if (groups.has(key)) groups.get(key).push(item)
     else groups.set(key, [item])
   }
+
   return groups
 }
 
@@ -16,5 +17,6 @@ Promise.withResolvers ??= function () {
   const promise = new this((...both) => {
     ;[resolve, reject] = both
   })
+
   return { promise, resolve, reject }
 }

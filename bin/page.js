@@ -25,6 +25,7 @@ export async function buildPages(folder) {
     if (language === 'en') await add('class', ['class/main.tsx', 'class/class.css'], older)
     translator.finish()
   }
+
   return made
 }
 
@@ -43,9 +44,11 @@ async function buildPage(path, sources, target, language, { plugin, sentence }) 
     plugins: [plugin],
     logLevel: 'warning',
   })
+
   const textOf = ending => outputFiles.find(({ path }) => path.endsWith(ending)).text.trim()
   const script = textOf('.js')
   const style = textOf('.css')
+
   // A function, because `$&` in the script would mean something in a replacement.
   const html = readFileSync(join(source, 'index.html'), 'utf8')
     .replace('lang="en"', `lang="${language}" data-languages="${languages.join(' ')}"`)
@@ -63,9 +66,11 @@ async function buildPage(path, sources, target, language, { plugin, sentence }) 
     "frame-ancestors 'none'",
     "require-trusted-types-for 'script'",
   ].join('; ')
+
   writeFileSync(`${path}.html`, html)
   writeFileSync(`${path}.html.br`, brotliCompressSync(html))
   writeFileSync(`${path}.html.gz`, gzipSync(html, { level: 9 }))
   writeFileSync(`${path}.json`, JSON.stringify({ etag: `"${hash('sha256', html, 'base64url').slice(0, 22)}"`, policy }))
+
   return metafile
 }

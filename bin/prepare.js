@@ -6,6 +6,7 @@ import { execFileSync } from 'node:child_process'
 import { copyFileSync, existsSync, mkdirSync, readFileSync, rmSync } from 'node:fs'
 
 const lockfile = 'pnpm-lock.yaml'
+
 /** These files have a copy of the lockfile after an installation: of a clone, or of only the parts that the package needs. */
 const stamps = ['.bazaar/installed', '.bazaar/installed-package']
 const stdio = ['ignore', 2, 2]

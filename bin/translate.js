@@ -7,6 +7,7 @@ import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 
 const source = join(import.meta.dirname, '../packages/page/src')
+
 /** The files with sentences: the page's source, and the compiled package that reads files of products. */
 const translated = /packages[\\/](page[\\/]src|products[\\/]dist)[\\/].*\.(tsx?|js)$/
 export const languages = readdirSync(join(source, 'languages')).map(file => file.replace('.json', ''))
@@ -25,22 +26,28 @@ export function translatorTo(language) {
     unused.delete(english)
     const found = sentences[english] ?? (language === 'en' ? {} : undefined)
     if (found === undefined) throw new Error(`${language}.json does not have ${JSON.stringify(english)}`)
+
     const isPlain = typeof found === 'string'
     const forms = isPlain ? { other: found } : { ...(language === 'en' && { other: english }), ...found }
+
     // A form may do without a value: "One piece", "Zahlungspflichtig bestellen".
     const marks = marksOf(english)
     const isRight = form =>
       marksOf(form).every(mark => marks.includes(mark)) && (!isPlain || marks.every(mark => form.includes(mark)))
-    if (forms.other === undefined || !Object.values(forms).every(isRight))
+    if (forms.other === undefined || !Object.values(forms).every(isRight)) {
       throw new Error(`${language}.json: ${JSON.stringify(found)} has other marks than ${JSON.stringify(english)}`)
+    }
+
     return forms
   }
 
   const translate = (name, single, double, end = '') => {
     const english = single ?? double
     if (english === undefined) throw new Error(`${name}() takes a plain string, without a backslash`)
+
     const { other, ...more } = formsOf(english)
     if (Object.keys(more).length > 0) return `${name}(${JSON.stringify({ other, ...more })}${end}`
+
     const text = JSON.stringify(other)
     return end === '' || other.includes('</') ? `${name}(${text}${end}` : text
   }
@@ -60,12 +67,15 @@ export function translatorTo(language) {
               return ''
             }
           })
+
           return errors.length > 0 ? { errors } : { contents, loader: path.endsWith('x') ? 'tsx' : 'ts' }
         }),
     },
     /** To be called after all pages of this language are built. */
     finish() {
-      if (unused.size > 0) throw new Error(`${language}.json has sentences that no page uses: ${[...unused].join(' · ')}`)
+      if (unused.size > 0) {
+        throw new Error(`${language}.json has sentences that no page uses: ${[...unused].join(' · ')}`)
+      }
     },
   }
 }

@@ -7,7 +7,8 @@ groups:
         expr: up{job="bazaar"} == 0
         for: 1m
         labels: { severity: critical }
-        annotations: { summary: "No metrics from {{ $labels.instance }}: the shop does not answer, or it refuses the token." }
+        annotations:
+          { summary: "No metrics from {{ $labels.instance }}: the shop does not answer, or it refuses the token." }
       - alert: BazaarNotReady
         expr: sum without (process) (bazaar_ready) == 0 unless sum without (process) (bazaar_standby) == 1
         for: 30s
@@ -20,7 +21,8 @@ groups:
           unless sum without (process) (bazaar_ready) == 1
         for: 30s
         labels: { severity: critical }
-        annotations: { summary: "No order replica leads, and {{ $value }} of them answer: orders wait, and then get a 503." }
+        annotations:
+          { summary: "No order replica leads, and {{ $value }} of them answer: orders wait, and then get a 503." }
       - alert: BazaarProcessDown
         expr: bazaar_process_up == 0
         for: 1m
@@ -29,7 +31,8 @@ groups:
       - alert: BazaarRestarting
         expr: resets(process_uptime_seconds[10m]) > 3
         labels: { severity: warning }
-        annotations: { summary: "{{ $labels.process }} was started {{ $value }} times in ten minutes: its log says why." }
+        annotations:
+          { summary: "{{ $labels.process }} was started {{ $value }} times in ten minutes: its log says why." }
       - alert: BazaarDiskFull
         expr: bazaar_disk_full == 1
         for: 1m
@@ -74,11 +77,13 @@ groups:
         expr: bazaar_clock_behind_seconds > 60
         for: 1m
         labels: { severity: warning }
-        annotations: { summary: "The clock is {{ $value | humanizeDuration }} behind the newest order: run bazaar clock." }
+        annotations:
+          { summary: "The clock is {{ $value | humanizeDuration }} behind the newest order: run bazaar clock." }
       - alert: BazaarClockJumped
         expr: increase(bazaar_clock_jumps_total[1h]) > 0
         labels: { severity: warning }
-        annotations: { summary: "The clock of {{ $labels.process }} has jumped. If it is wrong now, sales get wrong days." }
+        annotations:
+          { summary: "The clock of {{ $labels.process }} has jumped. If it is wrong now, sales get wrong days." }
       - alert: BazaarBehind
         expr: bazaar_log_lag > 10000
         for: 5m

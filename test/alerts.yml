@@ -83,7 +83,8 @@ tests:
           [
             {
               exp_labels: { severity: critical, instance: a },
-              exp_annotations: { summary: "No order replica leads, and 0 of them answer: orders wait, and then get a 503." },
+              exp_annotations:
+                { summary: "No order replica leads, and 0 of them answer: orders wait, and then get a 503." },
             },
           ]
   - name: a process is down
@@ -146,7 +147,10 @@ tests:
   - name: the certificate ends
     interval: 1m
     input_series:
-      - { series: 'bazaar_certificate_begin_timestamp_seconds{instance="a",process="frontend-1"}', values: "-431400x20" }
+      - {
+          series: 'bazaar_certificate_begin_timestamp_seconds{instance="a",process="frontend-1"}',
+          values: "-431400x20",
+        }
       - { series: 'bazaar_certificate_end_timestamp_seconds{instance="a",process="frontend-1"}', values: "87000x20" }
     alert_rule_test:
       - eval_time: 10m
@@ -256,7 +260,12 @@ tests:
       - eval_time: 10m
         alertname: BazaarFailing
         exp_alerts:
-          [{ exp_labels: { severity: warning, instance: a }, exp_annotations: { summary: "1 requests a second fail." } }]
+          [
+            {
+              exp_labels: { severity: warning, instance: a },
+              exp_annotations: { summary: "1 requests a second fail." },
+            },
+          ]
   - name: a hook is stuck on the machine that leads
     interval: 1m
     input_series:

@@ -42,6 +42,7 @@ async function bazaar(args: readonly string[], nodeOptions?: string): Promise<En
     })
   })
   deepStrictEqual(readdirSync(folder), [], `bazaar ${args.join(' ')} leaves files behind`)
+
   return ended
 }
 
@@ -56,12 +57,14 @@ async function serve(t: Test, answer: RequestListener): Promise<string> {
     server.close()
     server.closeAllConnections()
   })
+
   return `http://127.0.0.1:${(server.address() as AddressInfo).port}`
 }
 
 /** Tests that take their time: a shop of its own is warm after some seconds, and only then are its figures worth judging. */
 const soak = process.env.BAZAAR_SOAK === '1'
 const skip = !soak && 'BAZAAR_SOAK=1'
+
 // Only those tests judge figures. The others wait for much of their time, so they run beside each other.
 t.jobs = soak ? 1 : 3
 
@@ -79,6 +82,7 @@ t.test('bench can measure a new shop again and again, which has the same stock a
   const shop = await openShop(t)
   const stock = async () => (await fetch(`${shop.url}/products`)).json()
   const before = await stock()
+
   for (const time of ['first', 'second']) {
     const { status, stdout, stderr } = await bazaar(['bench', '--url', shop.url, '--iterations', '20'])
     t.strictSame([status, stderr], [0, ''], time)
@@ -107,6 +111,7 @@ t.test('bench buys nothing from a shop that takes nothing back, and measures its
   t.match(lookups, { status: 0, stdout: allWell })
   t.match(cache, { status: 0, stdout: /\n20 of 20 look-ups were hits; / })
   t.match(await (await fetch(`${shop.url}/products`)).json(), { data: [lamp] })
+
   const next = await fetch(`${shop.url}/orders`, {
     method: 'POST',
     body: JSON.stringify({ name: 'Lamp', quantity: 1 }),
@@ -123,6 +128,7 @@ t.test('bench measures a running shop, reads every order back and writes what it
   t.equal(status, 0, stderr)
   t.equal(stderr, '', 'no progress bar where there is no terminal')
   t.match(stdout, allWell)
+
   const { runs, verified, stock } = JSON.parse(readFileSync(json, 'utf8'))
   t.match(runs, [{ order: { count: 0 } }, { cache: 'deployed', clients: 3, iterations: 20, refused: 0, errors: 0 }])
   t.ok(runs[0].cacheHitRatio > 0.5, `${runs[0].cacheHitRatio} were hits`)
@@ -137,6 +143,7 @@ t.test('bench measures clusters of its own with and without cache, and leaves no
   const options = ['--iterations', '20', '--p', '0.8', '--clients', '3', '--cache', 'both', '--json', '-']
   const { status, stdout, stderr } = await bazaar(['bench', ...options])
   t.strictSame([status, stderr], [0, ''])
+
   const { runs, verified, stock } = JSON.parse(stdout)
   t.match(runs, [{ cache: 'on' }, { cache: 'off', cacheHitRatio: 0 }])
   t.ok(runs[0].cacheHitRatio > 0.5, `${runs[0].cacheHitRatio} were hits`)
@@ -148,6 +155,7 @@ t.test('bench --limits finds every order in the log, and compares the shop with 
   const { ratios, orders, parts, passed } = await limits(t, 0.1)
   t.ok(passed && orders.acknowledged > 50, `${orders.acknowledged} orders`)
   t.ok(Object.values(ratios).every(({ value }) => value > 0))
+
   const chain = Object.keys(ratios).filter(name => ratios[name]?.chain !== undefined)
   t.strictSame(chain, ['orderThroughput', 'order1', 'order5', 'lookupAndOrder5', 'orderCpu'])
   t.strictSame(Object.keys(parts), ['publicHttp', 'frontend', 'hop', 'judge', 'disk', 'replicate'])
@@ -156,7 +164,15 @@ t.test('bench --limits finds every order in the log, and compares the shop with 
 t.test('a short evaluation measures everything, and writes the document and its pictures', { skip }, async t => {
   const folder = t.testdir()
   const file = join(folder, 'evaluation.md')
-  const { status, stdout, stderr } = await bazaar(['bench', '--evaluation', file, '--seconds', '0.5', '--preload', '1000'])
+  const { status, stdout, stderr } = await bazaar([
+    'bench',
+    '--evaluation',
+    file,
+    '--seconds',
+    '0.5',
+    '--preload',
+    '1000',
+  ])
   t.strictSame([status, stderr], [0, ''], stdout)
   t.match(readFileSync(file, 'utf8'), /--seconds 0\.5 --preload 1000\n.*killed 10 times.*## Limits/s)
   t.notMatch(readFileSync(file, 'utf8'), /NaN|undefined/)
@@ -172,6 +188,7 @@ t.test('no figure is far worse than that of the bare chain', { skip }, async t =
     const again = await farWorse(t)
     bad = bad.filter(name => again.includes(name))
   }
+
   t.strictSame(bad, [])
 })
 
@@ -199,6 +216,7 @@ async function limits(t: Test, seconds: number): Promise<LimitsJson> {
   t.strictSame([status, stderr], [0, ''])
   const result: LimitsJson = JSON.parse(stdout)
   t.equal(result.orders.counted, result.orders.acknowledged)
+
   return result
 }
 
@@ -207,6 +225,7 @@ t.test('chaos kills leaders under load, and nothing acknowledged is lost', async
   const options = ['--failover', '2', '--clients', '3', '--seed', '1018', '--json', '-']
   const { status, stdout, stderr } = await bazaar(['chaos', ...options])
   t.equal(status, 0, `${stderr}${stdout}`)
+
   const result = JSON.parse(stdout)
   const harm = { failed: 0, lost: 0, wrong: 0, duplicated: 0, replicasIdentical: true, linearizable: true }
   t.match(result, { ...harm, faults: { kill: 2 }, failoverMs: { count: 2 }, lookupsNeverBack: true })
@@ -242,6 +261,7 @@ async function interrupt(
     stdio: ['ignore', 'ignore', 'pipe'],
   })
   t.teardown(() => child.kill('SIGKILL'))
+
   const closed = once(child, 'close')
   const said = child.stderr.setEncoding('utf8').toArray()
   await eventually(when, () => isTime(folder))
@@ -264,6 +284,7 @@ const without = (name: string): string => {
       if (name.startsWith('${name}')) throw new Error('not installed')
       return next(name, context)
     } })`
+
   return `--import=data:text/javascript,${encodeURIComponent(source)}`
 }
 
@@ -290,6 +311,7 @@ t.test('a deployment that is not there, or no shop, ends with status 1 and a lin
       `bazaar: ${closed} cannot be measured: GET /products: connect ECONNREFUSED 127.0.0.1:1\n`,
     ],
   ]
+
   const ended = cases.map(async ([options, message]) => {
     const { status, stdout, stderr } = await bazaar(['bench', ...options])
     t.strictSame([status, stdout, stderr], [1, '', message])

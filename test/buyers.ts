@@ -9,6 +9,7 @@ export async function buy(url: string): Promise<number> {
   const response = await fetch(`${url}/orders`, { method: 'POST', headers, body: '{"name":"Tux","quantity":1}' })
   const answer = (await response.json()) as { data?: { number: number } }
   if (answer.data === undefined) throw new Error(JSON.stringify(answer))
+
   return answer.data.number
 }
 
@@ -17,6 +18,7 @@ export function buyers(url: string, count: number) {
   const numbers: number[] = []
   const failures: string[] = []
   let isOver = false
+
   const client = async (): Promise<void> => {
     while (!isOver) {
       await buy(url).then(
@@ -26,11 +28,14 @@ export function buyers(url: string, count: number) {
       await sleep(restMs)
     }
   }
+
   const all = Promise.all(Array.from({ length: count }, client))
+
   const stop = async (): Promise<string[]> => {
     isOver = true
     await all
     return failures
   }
+
   return { numbers, stop }
 }

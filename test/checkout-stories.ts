@@ -31,30 +31,37 @@ export async function checkoutStories(t: Test, parts: StoryParts): Promise<void>
     const seed = Number(process.env.SEED ?? Date.now() % 1e9)
     const random = seededRandom(seed, 1)
     await stocked('Cup', checkouts)
+
     const hold = (at: number): Promise<Outcome> => {
       // Every fifth basket has expired by the time that its messages come.
       const asked = { lines: [{ name: 'Cup', quantity: 1 }], hold: at % 5 === 0 ? 1 : 600, reference: `WEB-${at}` }
       return outcomeOf({ type: 'order', key: `WEB-${at}`, ...asked })
     }
+
     const held = await Promise.all(Array.from({ length: checkouts }, (_, at) => hold(at)))
     await eventually('every fifth has expired', async () => (await stockOf('Cup')) === checkouts / 5)
 
     /** Who paid, and was not paid back. */
     const charged = new Set<number>()
+
     /** As docs/payments.md has it. */
     const hear = async (at: number, message: 'paid' | 'failed'): Promise<void> => {
-      const state = message === 'paid' ? ({ state: 'placed' } as const) : ({ state: 'cancelled', ifState: 'held' } as const)
+      const state =
+        message === 'paid' ? ({ state: 'placed' } as const) : ({ state: 'cancelled', ifState: 'held' } as const)
       const number = held[at]?.number as number
       const { reason } = await outcomeOf({ type: 'change', key: `WEB-${at}-${message}`, number, change: state })
       if (message === 'paid' && reason !== undefined) charged.delete(at)
     }
+
     const messages = held.flatMap((_, at) => {
       const isPaid = at % 4 !== 0
       if (isPaid) charged.add(at)
+
       // The first card is often refused, and the second one pays.
       const told = [...(isPaid ? (['paid'] as const) : []), ...(at % 2 === 0 ? (['failed'] as const) : [])]
       return [...told, ...told].map(message => ({ at, message, turn: random.next() }))
     })
+
     messages.sort((one, other) => one.turn - other.turn)
     const half = messages.length / 2
     for (const some of [messages.slice(0, half), messages.slice(half)]) {
@@ -65,9 +72,13 @@ export async function checkoutStories(t: Test, parts: StoryParts): Promise<void>
     for (const at of held.keys()) {
       const { data } = await shop.orders({ reference: `WEB-${at}` }, cluster.adminToken)
       const isSold = data[0]?.state === 'placed'
-      if (data.length !== 1 || isSold !== charged.has(at)) t.fail(`checkout ${at}: ${JSON.stringify(data)}, SEED=${seed}`)
+      if (data.length !== 1 || isSold !== charged.has(at)) {
+        t.fail(`checkout ${at}: ${JSON.stringify(data)}, SEED=${seed}`)
+      }
+
       if (isSold) placed++
     }
+
     t.ok(placed >= checkouts / 4, `${placed} have what they paid for`)
     await Promise.all(
       held.map(({ number = 0 }, at) => {
@@ -91,6 +102,7 @@ export async function checkoutStories(t: Test, parts: StoryParts): Promise<void>
       return Promise.all(Array.from({ length: 100 }, (_, at) => tab(`tab-${at}`, 'c_481')))
     })
     t.equal(answers.filter(({ state }) => state === 'held').length, 2)
+
     const refused = { reason: 'CUSTOMER_LIMIT', details: { name: 'Gala', left: 0 } }
     t.match(
       answers.filter(({ state }) => state === undefined),
@@ -107,6 +119,7 @@ export async function checkoutStories(t: Test, parts: StoryParts): Promise<void>
     const lines = [{ name: 'Relic', quantity: 1 }]
     const { number: late } = await patient.orderBasket({ lines, hold: 1 })
     await eventually('the hold has ended', async () => (await stockOf('Relic')) === 1)
+
     const { number: quick } = await patient.orderBasket({ lines })
     t.equal(await killedUnderWay(() => patient.paid(late, {}, { key: 'relic-1' })), 'refund')
 

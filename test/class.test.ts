@@ -31,11 +31,13 @@ async function up(port: string) {
   t.teardown(() => child.kill('SIGTERM'))
   const lines: string[] = []
   createInterface({ input: child.stdout }).on('line', line => lines.push(line))
+
   const said = (what: string) =>
     lines
       .find(line => line.trim().startsWith(what))
       ?.split(/ +/)
       .at(-1) ?? null
+
   const wall = await eventually('the link of the wall', () => said('wall:'))
   await eventually('the address for phones', () => said('phones:'))
   const stop = () => new Promise(resolve => child.once('exit', resolve) && child.kill('SIGTERM'))
@@ -63,6 +65,7 @@ async function open(path: string, width: number, height: number): Promise<Page> 
     if (message.type() === 'error' && !/ERR_|status of/.test(message.text())) complaints.push(message.text())
   })
   await page.goto(`http://class.test:${port}${path}`)
+
   return page
 }
 
@@ -74,6 +77,7 @@ t.test('one tap buys, the teacher kills the leader, and the phone asks for its o
   await heading(phone, /^Order 1 is safe\.$/)
   await wall.getByText('Customer 1 bought one Kite. Order 1 is safe').waitFor()
   t.equal(await wall.evaluate('location.hash'), '', 'no code on the projector')
+
   const leader = await wall.locator('.leads b').textContent()
   await wall.getByRole('button', { name: /^Kill [ABC], the leader$/ }).click()
   const victim = leader?.slice(0, 1)
@@ -88,6 +92,7 @@ t.test('the wall shows the orders of each replica, and how they really voted', a
   await eventually('the order in each list', async () => (await wall.getByText('1 · Kite').count()) === 3)
   await wall.getByRole('button', { name: 'The last election' }).click()
   await heading(wall, /^[ABC] was killed\.$/)
+
   const next = wall.getByRole('button', { name: 'Next' })
   while (await next.isVisible()) await next.click()
   await heading(wall, /^[ABC] leads, with 2 of 3 votes\.$/)
@@ -99,6 +104,7 @@ t.test('the last row can read the wall, and axe finds nothing in either scheme',
   const small = `[...document.querySelectorAll('.wall *')].filter(each => !each.closest('.row') && !each.closest('svg'))
     .filter(each => parseFloat(getComputedStyle(each).fontSize) < innerHeight * 0.04).map(each => each.outerHTML)`
   t.same(await wall.evaluate(small), [])
+
   // In the dark only colours are others.
   for (const [colorScheme, runOnly] of [
     ['light', undefined],
@@ -106,7 +112,9 @@ t.test('the last row can read the wall, and axe finds nothing in either scheme',
   ] as const) {
     for (const page of [wall, phone]) {
       await page.emulateMedia({ colorScheme })
-      const found = await page.evaluate(`${axe.source}; axe.run(${JSON.stringify({ resultTypes: ['violations'], runOnly })})`)
+      const found = await page.evaluate(
+        `${axe.source}; axe.run(${JSON.stringify({ resultTypes: ['violations'], runOnly })})`,
+      )
       const { violations } = found as { violations: { id: string; nodes: { html: string }[] }[] }
       const told = violations.map(({ id, nodes }) => `${id}: ${nodes.map(({ html }) => html).join(' ')}`)
       t.same(told, [], `${colorScheme} ${page.url()}`)
@@ -119,16 +127,19 @@ t.test('the server keeps strangers to one unit an order, and to one kill a turn'
   t.equal(await statusOf({ name: 'Tux', quantity: 1 }), 200)
   t.equal(await statusOf({ name: 'Tux', quantity: 2 }), 401)
   t.equal(await statusOf({ name: 'Tux', quantity: 1, type: 'sell' }), 401)
+
   const { pass } = (await post<{ pass: string }>('/class/customers', {})).data
   t.equal((await post('/class/kills', { name: 'order-1' }, pass)).status, 403)
   t.equal((await post('/class/kills', { name: 'order-1' }, 'wall.forged')).status, 401)
   t.equal((await post('/class/wall', { code: first.code.slice('#code='.length) })).status, 401, 'the link works once')
+
   const forged = { orders: [{ number: 999, key: 'never', receipt: 'forged' }] }
   t.same((await post('/class/checks', forged, pass)).data, { lost: [] }, 'nobody can claim a loss')
 
   await wall.getByRole('button', { name: 'Try to lose one' }).click()
   await heading(phone, /^Your turn/)
   await phone.getByRole('button', { name: 'B' }).click()
+
   // Soon this phone, which is the only one, has the turn again.
   await Promise.all([heading(phone, /^Order 1 is safe/), wall.getByText('Customer 1 killed B').waitFor()])
   await wall.getByRole('button', { name: 'End the challenge' }).click()
@@ -140,12 +151,14 @@ t.test('an order that a phone asks for twice is shown once', async t => {
   const buy = async () => (await post<{ number: number }>('/class/orders', { name: 'Tux' }, pass, key)).data.number
   const number = await buy()
   t.equal(await buy(), number)
+
   const { body } = await fetch(`${url}/events`)
   let text = ''
   for await (const part of body?.pipeThrough(new TextDecoderStream()) ?? []) {
     text += part
     const [, recent] = /^event: class\n.*"recent":(\[.*?\])/m.exec(text) ?? []
     if (recent === undefined) continue
+
     const shown = (JSON.parse(recent) as { number: number }[]).filter(order => order.number === number)
     t.equal(shown.length, 1)
     break
@@ -154,10 +167,12 @@ t.test('an order that a phone asks for twice is shown once', async t => {
 
 t.test('thirty phones buy while the leader dies five times: every order is safe', async t => {
   const control = connectCluster(data)
+
   const isWhole = async () => {
     const { leader, processes } = await control.status()
     return leader !== null && processes.every(({ state }) => state === 'up')
   }
+
   let isOver = false
   let kills = 0
   let longestWaitMs = 0
@@ -167,11 +182,13 @@ t.test('thirty phones buy while the leader dies five times: every order is safe'
     const { pass } = (await post<{ pass: string }>('/class/customers', {})).data
     const orders: { number: number }[] = []
     let checks = 0
+
     const check = async () => {
       const { data } = await post<{ lost: number[] }>('/class/checks', { orders }, pass)
       lost.push(...data.lost)
       checks++
     }
+
     while (!isOver) {
       if (checks < kills) await check()
       const beganMs = performance.now()
@@ -179,20 +196,25 @@ t.test('thirty phones buy while the leader dies five times: every order is safe'
       longestWaitMs = Math.max(longestWaitMs, performance.now() - beganMs)
       if (status === 200) orders.push(order)
       else t.fail(`an order got ${status}`)
+
       await new Promise(resolve => setTimeout(resolve, 250))
     }
+
     await check()
     return orders
   })
+
   while (kills < 5) {
     await eventually('all run', isWhole)
     await control.kill('leader')
     kills++
   }
+
   await eventually('all run', isWhole)
   isOver = true
   const numbers = (await Promise.all(phones)).flat().map(({ number }) => number)
   t.same(lost, [], 'each phone has asked for its orders after each kill')
+
   // How fast that is says little while other tests run beside this one.
   t.ok(!isSoak || longestWaitMs < 500, `orders went on within ${Math.round(longestWaitMs)} ms`)
   const args = ['orders', '--json', '--limit', '100000', '--data', data]
@@ -208,7 +230,10 @@ t.test('thirty phones buy while the leader dies five times: every order is safe'
 
 t.test('an order that is really lost is told by phone and wall', async () => {
   await first.stop()
-  for (const name of readdirSync(data)) if (/^(order|catalog)-\d$/.test(name)) rmSync(join(data, name), { recursive: true })
+  for (const name of readdirSync(data)) {
+    if (/^(order|catalog)-\d$/.test(name)) rmSync(join(data, name), { recursive: true })
+  }
+
   const second = await up(port)
   await phone.getByRole('alert').getByText('Order 1 is lost.').waitFor()
   await heading(wall, /1 order lost\.$/)

@@ -18,23 +18,31 @@ async function clockWasAhead(t: Test, shop: DatedShop): Promise<void> {
   await shop.buy('old-hold', held)
   t.match(await shop.must('status'), /clock has jumped from 2027-03-01T\S+ to 2028-04-05T/)
   t.match((await shop.ask('GET', '/metrics')).text, /^bazaar_clock_jumps_total\S* 1$/m)
+
   shop.setClock('2027-03-02T09:00Z')
   await shop.buy('after')
   await shop.ask('PATCH', '/orders/3', { data: { note: 'changed by the right clock' } })
   shop.setClock('2027-03-20T12:00Z')
   await shop.buy('new-hold', held)
   t.match(await shop.must('status'), /times up to 2028-04-05T/, 'and each replica has seen this day')
+
   shop.setClock('2027-03-03T09:00Z')
   await shop.buy('next-day')
   t.same(await shop.books(...days, future), [[1], [], [], [2, 4, 6]], 'no program decides which clock is wrong')
   t.match(await shop.must('status'), /times up to 2028-04-05T.*bazaar clock --today/)
+
   await eventually('the log warns', () => /times up to 2028-04-05T/.test(shop.log('order-1')))
   t.match((await shop.ask('GET', '/metrics')).text, /^bazaar_clock_behind_seconds\S* 3\d{7}\b/m)
 
-  t.match(await shop.run('clock', '--today', future), { status: 1, stderr: /today is 2027-03-03 in UTC by the shop's clock/ })
+  t.match(await shop.run('clock', '--today', future), {
+    status: 1,
+    stderr: /today is 2027-03-03 in UTC by the shop's clock/,
+  })
   t.match(await shop.must('clock', '--today', '2027-03-03'), /no order is dated in the future/)
+
   await shop.buy('corrected')
   await eventually('the old hold ends', async () => (await order(3)).state === 'expired')
+
   const isRight = async (when: string) => {
     t.same(await shop.books(...days, future), [[1], [2, 4], [6, 7], []], `the books ${when}`)
     t.same(await shop.lists(...days, '2027-03-20', future), [[1], [2, 3, 4], [5, 6, 7], [], []], `the lists ${when}`)
@@ -45,6 +53,7 @@ async function clockWasAhead(t: Test, shop: DatedShop): Promise<void> {
     t.same([await shop.buy('before'), await shop.buy('ahead'), await shop.buy('new-hold', held)], [1, 2, 5])
     t.notMatch(await shop.must('status'), /clock/)
   }
+
   await isRight('at once')
   await shop.must('down')
   await shop.up()
@@ -55,29 +64,35 @@ async function clockWasAhead(t: Test, shop: DatedShop): Promise<void> {
 
 async function zoneChanges(t: Test, shop: DatedShop): Promise<void> {
   const days = ['2027-03-04', '2027-03-05', '2027-03-06', '2027-03-07']
+
   const buyAt = (time: string) => {
     shop.setClock(time)
     return shop.buy(time)
   }
+
   const choose = (timeZone: string, key: string) => shop.ask('PUT', '/clock', { timeZone }, { 'idempotency-key': key })
   const late = await buyAt('2027-03-04T23:30Z')
   const early = await buyAt('2027-03-05T02:00Z')
   await shop.must('down')
   await shop.up('--time-zone', 'america/los_angeles')
   await eventually('the option counts', async () => (await shop.zone()) === 'America/Los_Angeles')
+
   // In Los Angeles it is still 4 March, but that day is over.
   const longDay = [early, await buyAt('2027-03-05T03:00Z'), await buyAt('2027-03-06T07:30Z')]
   t.match(await choose('Europe/Bonn', 'a'), { status: 400, text: /timeZone must be a time zone such as/ })
   t.equal((await choose('Asia/Tokyo', 'b')).status, 200)
+
   const inTokyo = await buyAt('2027-03-06T07:40Z')
   t.match(await shop.must('clock', '--time-zone', 'europe/berlin'), /^today is 2027-03-06 in Europe\/Berlin/)
   t.same([(await choose('Asia/Tokyo', 'b')).status, (await choose('UTC', 'b')).error.reason], [200, 'KEY_REUSED'])
+
   await shop.must('down')
   shop.setClock('2027-03-06T23:30Z')
   await shop.up('--time-zone', 'America/Los_Angeles')
   const inBerlin = await shop.buy('in-Berlin')
   t.equal(await shop.zone(), 'Europe/Berlin', 'neither a late repeat nor the old option undoes the last choice')
   t.match(await shop.must('status'), /stays Europe\/Berlin in spite of --time-zone America\/Los_Angeles/)
+
   const expected = [[late], longDay, [inTokyo], [inBerlin]]
   t.same([await shop.books(...days), await shop.lists(...days)], [expected, expected])
   await shop.must('sales', '--from', '2027-03-04', '--to', '2027-03-07', '--payments', 'paid.csv')
@@ -88,8 +103,11 @@ async function zoneChanges(t: Test, shop: DatedShop): Promise<void> {
 async function stories(t: Test, variables: Record<string, string>): Promise<DatedShop> {
   const shop = new DatedShop(t, '2027-03-01T12:00Z', variables)
   await shop.up()
-  await t.test('after a clock was ahead, one command gives sales their days, and holds their ends', t => clockWasAhead(t, shop))
+  await t.test('after a clock was ahead, one command gives sales their days, and holds their ends', t =>
+    clockWasAhead(t, shop),
+  )
   await t.test('the time zone changes, and days that are over stay as they were', t => zoneChanges(t, shop))
+
   return shop
 }
 
@@ -109,18 +127,21 @@ await t.test('on PostgreSQL', { skip: postgresMissing }, async t => {
 })
 
 const browser = await launchBrowser()
+
 await t.test("the page asks a new shop's owner for the time zone, and sets wrong dates right", async t => {
   const shop = new DatedShop(t, new Date().toISOString(), { BAZAAR_REPLICAS: '1' })
   await shop.up()
   const page = await openPage(t, browser, `${shop.url}/#token=${shop.token}`, { timezoneId: 'Europe/Berlin' })
   t.equal(await page.getByLabel('Days that are over').inputValue(), 'Europe/Berlin')
   t.same(await violations(page), [])
+
   const other = await openPage(t, browser, `${shop.url}/#token=${shop.token}`, { timezoneId: 'Europe/Berlin' })
   await other.getByText('Where is the shop?').waitFor()
   await page.getByRole('button', { name: 'Use this time zone' }).click()
   await page.getByText('Where is the shop?').waitFor({ state: 'hidden' })
   await page.getByRole('button', { name: 'Time zone Europe/Berlin' }).waitFor()
   t.match((await shop.ask('GET', '/cluster')).data.replicas, [{ format: 3 }], 'older releases can still read this log')
+
   await other.getByRole('button', { name: 'Time zone Europe/Berlin' }).waitFor()
   await shop.buy('berlin')
   await shop.ask('PUT', '/clock', { timeZone: 'Asia/Tokyo' })
@@ -137,6 +158,7 @@ await t.test("the page asks a new shop's owner for the time zone, and sets wrong
   await page.reload()
   await page.getByText('new sales count for Sunday, 1 January 2040').waitFor()
   await Promise.all([page.waitForEvent('load'), page.getByRole('button', { name: 'Set the dates right' }).click()])
+
   const since = new Date(Date.now() - 3_600_000).toISOString()
   t.match(await shop.ask('GET', `/sales?from=${since}`), { data: [{ name: 'Tux', sold: 2 }] })
   t.same(complaints, [])

@@ -22,6 +22,7 @@ t.teardown(() => Promise.all([shop.close(), checkout.close()]))
 t.teardown(() => cluster.stop())
 
 const buy = (name: string, quantity = 1): Promise<Order> => shop.order({ name, quantity, type: 'buy' }, randomUUID())
+
 const buyMany = async (name: string, times: number): Promise<Order[]> => {
   const orders: Order[] = []
   while (orders.length < times) orders.push(await buy(name))
@@ -35,6 +36,7 @@ async function sameEverywhere(t: Test, orders: readonly Order[]): Promise<void> 
   const different = orders.filter((order, at) => !isSame(order, found[at]))
   t.strictSame(different, [], `${orders.length} orders read back as they were acknowledged`)
   t.equal(new Set(orders.map(({ number }) => number)).size, orders.length, 'no number twice')
+
   const hashes = await hashLogs(cluster.data, ['order-1', 'order-2', 'order-3'])
   t.equal(new Set(hashes).size, 1, `one sha256 for three files: ${hashes[0]}`)
 }
@@ -64,10 +66,12 @@ t.test('20 clients that want one product each of 100 in stock: exactly 100 order
         const order = client.order({ name: 'Ticket', quantity: 1 })
         outcomes.push(await order.then(() => 'bought').catch((error: BazaarError) => `${error.code} ${error.reason}`))
       }
+
       await client.close()
       return outcomes
     }),
   )
+
   const count = (outcome: string) => outcomes.flat().filter(each => each === outcome).length
   t.equal(count('bought'), 100)
   t.equal(count('409 OUT_OF_STOCK'), 60)
@@ -78,22 +82,29 @@ t.test('no client can take a key that the shop has for itself, and so keep it fr
   const lines = readFileSync(join(cluster.data, 'order-1/log.jsonl'), 'utf8').split('\n').slice(0, 14)
   const own: string[] = lines.map(line => JSON.parse(line).key).filter(key => key !== undefined)
   t.equal(own.length, 13, 'twelve products, and a note that they are there')
-  for (const key of own)
+
+  for (const key of own) {
     await t.rejects(shop.order({ name: 'Tux', quantity: 1 }, key), { message: /^Idempotency-Key must be/ }, key)
+  }
 })
 
 t.test('only the leader tells of orders, since they change, and others name it', async t => {
   const order = await buy('Tux')
   await settle(cluster, checkout)
   const leader = await cluster.leader()
+
   for (const name of ['order-1', 'order-2', 'order-3']) {
     const replica = new OrderClient(socketPath(cluster.data, name))
     t.teardown(() => replica.close())
     const orderAt = (number: number) => replica.ask({ number, withKey: false }) as Promise<Order | null>
+
     if (name === leader) {
       t.ok(isSame(order, await orderAt(order.number)), name)
       t.equal(await orderAt(order.number + 1), null)
-    } else await t.rejects(orderAt(order.number), { name: 'BazaarError', reason: 'NOT_LEADER', leader })
+    } else {
+      await t.rejects(orderAt(order.number), { name: 'BazaarError', reason: 'NOT_LEADER', leader })
+    }
+
     for (const number of [0, 1.5, 2 ** 53]) await t.rejects(orderAt(number), { name: 'BazaarError', reason: 'INVALID' })
   }
 })
@@ -103,6 +114,7 @@ t.test('two leaders killed one after the other, with no order in between: every 
   const first = await cluster.kill('leader', { keepDown: true })
   const after = await buyMany('Tux', 20)
   await cluster.start(first)
+
   const second = await cluster.kill('leader')
   t.not(first, second)
   await sameEverywhere(t, [...before, ...after])
@@ -112,6 +124,7 @@ t.test('a leader that was paused while another took its place joins in again', a
   const paused = await cluster.pause('leader')
   const orders = await buyMany('Fox', 10)
   t.not(await cluster.leader(), paused)
+
   await cluster.resume(paused)
   orders.push(...(await buyMany('Fox', 10)))
   await sameEverywhere(t, orders)
@@ -145,6 +158,7 @@ t.test('without its catalog the shop goes on selling, and look-ups are back with
   const selling = buyMany('Kite', 150)
   const isBack = () => eventually('a look-up is answered', () => shop.product('Kite').then(isThere, isNot))
   await recovers(t, 'catalog-1', 2000, isBack)
+
   const sold = (await selling).length
   t.equal((await shop.product('Kite')).product?.quantity, initial - sold)
 })
@@ -159,7 +173,9 @@ t.test('who comes while there is no front-end is not refused, but served by the 
   for (const host of ['127.0.0.1', 'localhost']) {
     await cluster.kill('frontend-1')
     const answers = await Promise.all(
-      Array.from({ length: 50 }, () => fetch(`http://${host}:${port}/products/Tux`, { headers: { connection: 'close' } })),
+      Array.from({ length: 50 }, () =>
+        fetch(`http://${host}:${port}/products/Tux`, { headers: { connection: 'close' } }),
+      ),
     )
     t.strictSame([...new Set(answers.map(({ status }) => status))], [200], host)
     await settle(cluster, checkout)
@@ -176,6 +192,7 @@ async function recovers(t: Test, name: string, limitMs: number, recovery: () => 
     times.push(Math.round(performance.now() - killedAt))
     await settle(cluster, checkout)
   }
+
   const allowedMs = Math.round(limitMs * slowness())
   t.ok(Math.min(...times) < allowedMs, `${name} was back after ${times.join(', ')} ms, at most ${allowedMs} allowed`)
 }
@@ -185,10 +202,12 @@ t.test('five clients do not notice that ten leaders are killed', { timeout: 180_
   let over = false
   const clients = Array.from({ length: 5 }, (_, at) => shopper(at, () => over))
   const killed: string[] = []
+
   while (killed.length < 10) {
     killed.push(await cluster.kill('leader'))
     await allFollow()
   }
+
   over = true
   const visits = await Promise.all(clients)
 
@@ -199,9 +218,11 @@ t.test('five clients do not notice that ten leaders are killed', { timeout: 180_
     [],
     'no request failed',
   )
+
   const longest = Math.round(Math.max(...visits.map(({ longestMs }) => longestMs)))
   const allowedMs = Math.round(1000 * slowness())
   t.ok(longest < allowedMs, `the longest request took ${longest} ms, at most ${allowedMs} allowed`)
+
   await sameEverywhere(t, orders)
   const after = await shop.products()
   const left = (products: { quantity: number }[]) => products.reduce((sum, { quantity }) => sum + quantity, 0)
@@ -215,8 +236,11 @@ t.test('a shop that does not open because a process dies without a word says how
   const message = 'order-1 keeps dying: it was killed by SIGKILL and said nothing'
   const refused = t.rejects(opening, { reason: 'NOT_READY', message })
   const { kill } = connectCluster(data)
-  for (const time of ['first', 'second', 'third'])
+
+  for (const time of ['first', 'second', 'third']) {
     await eventually(`dead for the ${time} time`, () => kill('order-1').catch(() => null))
+  }
+
   await refused
 })
 
@@ -231,6 +255,7 @@ async function shopper(at: number, isOver: () => boolean): Promise<Visit> {
   const client = new FrontendClient(cluster.url, 1)
   const names = (await client.products()).map(({ name }) => name).filter(name => name !== 'Ticket')
   const visit: Visit = { orders: [], failures: [], longestMs: 0 }
+
   const timed = async <T>(request: Promise<T>): Promise<T | null> => {
     const began = performance.now()
     const answer = await request.catch((error: Error) => {
@@ -238,8 +263,10 @@ async function shopper(at: number, isOver: () => boolean): Promise<Visit> {
       return null
     })
     visit.longestMs = Math.max(visit.longestMs, performance.now() - began)
+
     return answer
   }
+
   for (let turn = 0; !isOver(); turn += 1) {
     const name = names[(turn * 7 + at) % names.length] as string
     await timed(client.product(name))
@@ -247,6 +274,7 @@ async function shopper(at: number, isOver: () => boolean): Promise<Visit> {
     const order = await timed(client.order({ name, quantity: 1 }))
     if (order !== null) visit.orders.push(order)
   }
+
   await client.close()
   return visit
 }

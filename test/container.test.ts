@@ -32,29 +32,50 @@ t.test('a shop in a container', { skip }, async t => {
   t.teardown(async () => {
     await podman('rm', '--force', '--ignore', 'shop')
     // Whoever looked after the container cleans up for a moment longer, which mounts the storage of the images again.
-    await eventually('podman is done', () => !globSync('/proc/[0-9]*/cmdline').some(path => read(path).includes(folder)))
+    await eventually(
+      'podman is done',
+      () => !globSync('/proc/[0-9]*/cmdline').some(path => read(path).includes(folder)),
+    )
+
     const mounts = read('/proc/self/mounts')
       .split('\n')
       .map(line => line.split(' ')[1] ?? '')
-    for (const place of mounts.filter(place => place.startsWith(folder)).reverse()) await run('umount', ['--lazy', place])
+
+    for (const place of mounts.filter(place => place.startsWith(folder)).reverse()) {
+      await run('umount', ['--lazy', place])
+    }
   })
+
   await (imageFile === undefined ? build(podman, limits) : podman('load', '--input', imageFile))
 
   const port = await freePort()
   const shop = `http://127.0.0.1:${port}`
   const settings = ['--env', `BAZAAR_PORT=${port}`, '--env', 'BAZAAR_HOST=127.0.0.1', '--network', 'host']
-  const options = ['--read-only', '--memory', '512m', '--volume', 'data:/data', ...limits, '--ulimit', 'nproc=4096:4096']
+  const options = [
+    '--read-only',
+    '--memory',
+    '512m',
+    '--volume',
+    'data:/data',
+    ...limits,
+    '--ulimit',
+    'nproc=4096:4096',
+  ]
+
   await podman('run', '--detach', '--name', 'shop', ...options, ...settings, 'bazaar')
+
   const isReady = () =>
     fetch(`${shop}/ready`).then(
       ({ ok }) => ok,
       () => false,
     )
+
   await eventually('ready', isReady)
   const bought = await fetch(`${shop}/orders`, { method: 'POST', body: '{"name":"Tux","quantity":1}' })
   t.equal(bought.status, 200)
   t.match(await podman('exec', 'shop', 'id'), 'uid=1000')
   t.match(await podman('logs', 'shop'), `ready ${shop}`)
+
   await podman('healthcheck', 'run', 'shop')
 
   await podman('kill', '--signal', 'KILL', 'shop')
@@ -65,8 +86,18 @@ t.test('a shop in a container', { skip }, async t => {
 })
 
 async function build(podman: (...words: string[]) => Promise<string>, limits: readonly string[]): Promise<void> {
-  const [tarball] = await Promise.all([pack(folder), run('sh', ['-ec', archiveSystem, 'sh', process.execPath], { cwd: folder })])
-  await podman('import', '--quiet', '--change', 'ENV PATH=/usr/local/bin:/usr/bin:/bin', join(folder, 'system.tar'), 'node')
+  const [tarball] = await Promise.all([
+    pack(folder),
+    run('sh', ['-ec', archiveSystem, 'sh', process.execPath], { cwd: folder }),
+  ])
+  await podman(
+    'import',
+    '--quiet',
+    '--change',
+    'ENV PATH=/usr/local/bin:/usr/bin:/bin',
+    join(folder, 'system.tar'),
+    'node',
+  )
 
   // The first stage of the file packs the sources, which `pack` has done.
   const context = join(folder, 'context')
@@ -75,6 +106,7 @@ async function build(podman: (...words: string[]) => Promise<string>, limits: re
   const text = readFileSync(join(root, 'Containerfile'), 'utf8')
   const last = text.slice(text.lastIndexOf('FROM ')).replace('COPY --from=build /package', 'COPY package')
   writeFileSync(join(context, 'Containerfile'), `ARG NODE\n${last}`)
+
   // Only this format has the check of its health.
   const words = [
     'build',
@@ -89,6 +121,7 @@ async function build(podman: (...words: string[]) => Promise<string>, limits: re
     '--tag',
     'bazaar',
   ]
+
   await podman(...words, '--file', join(context, 'Containerfile'), context)
 }
 

@@ -18,14 +18,17 @@ t.test('beside the marked ways of PostgreSQL', { skip: postgresMissing }, async 
   const at = (name: string, { url } = server) => url.replace(/shop$/, name)
   const program = (name: string, words: string[], input = '') =>
     execFileSync(join(findPostgres() as string, name), words, { input, encoding: 'utf8' })
+
   const restore = (dump: string, name: string) => {
     server.sql(`CREATE DATABASE ${name}`, 'postgres')
     program('psql', ['-q', '-v', 'ON_ERROR_STOP=1', at(name)], dump)
   }
+
   const buySome = async (count: number) => {
     for (let bought = 1; bought < count; bought++) await buy(shop.url)
     return buy(shop.url)
   }
+
   const whyNotReady = async () => (await shop.ask('GET', '/ready')).error?.message ?? null
 
   await t.test('after an older dump was restored, no order number is given twice', async t => {
@@ -34,25 +37,33 @@ t.test('beside the marked ways of PostgreSQL', { skip: postgresMissing }, async 
     await buySome(3)
     const dump = program('pg_dump', [server.url])
     t.equal(await buySome(4), 7)
+
     const events = await shop.ask('GET', '/cluster')
     await shop.must('down')
     server.sql('DROP DATABASE shop', 'postgres')
     restore(dump, 'shop')
     await shop.up()
     t.equal(await buy(shop.url), 1101)
-    t.match([await shop.ask('GET', '/orders/3'), await shop.ask('GET', '/orders/4')], [{ status: 200 }, { status: 404 }])
+    t.match(
+      [await shop.ask('GET', '/orders/3'), await shop.ask('GET', '/orders/4')],
+      [{ status: 200 }, { status: 404 }],
+    )
     t.equal((await shop.ask('GET', '/products/Tux')).data.quantity, 96)
+
     const lostPosition = Math.max(...events.data.replicas.map(({ appliedIndex }) => appliedIndex))
     t.match(await shop.ask('GET', `/events?orders&after=${lostPosition}`), { status: 400, text: /restored/ })
     const asides = ['order-1', 'order-2', 'order-3'].flatMap(name =>
       readdirSync(join(shop.data, name)).flatMap(file => (file.startsWith('lost-') ? join(shop.data, name, file) : [])),
     )
-    const numbers = asides.map(path => Array.from(readFileSync(path, 'latin1').matchAll(/"number":(\d+)/g), ([, n]) => n).join())
+    const numbers = asides.map(path =>
+      Array.from(readFileSync(path, 'latin1').matchAll(/"number":(\d+)/g), ([, n]) => n).join(),
+    )
     t.ok(numbers.includes('4,5,6,7'), 'the owner can read the lost orders')
     t.match(await shop.must('logs'), /no longer has the entries \d+ to \d+, which are now in \S+lost-/)
 
     await shop.must('kill', 'leader')
     t.equal(await buy(shop.url), 1102, 'the next leader skips nothing')
+
     // The same dump once more, and this time under a shop that runs.
     restore(dump, 'again')
     server.sql('DROP DATABASE shop WITH (FORCE)', 'postgres')
@@ -68,8 +79,12 @@ t.test('beside the marked ways of PostgreSQL', { skip: postgresMissing }, async 
   await t.test('a shop whose database waits for a standby that is gone says so, with the two commands', async t => {
     await buy(shop.url)
     standby.kill()
-    const why = await eventually('the cause', async () => /waits for a standby.*/.exec(await whyNotReady())?.[0] ?? null)
+    const why = await eventually(
+      'the cause',
+      async () => /waits for a standby.*/.exec(await whyNotReady())?.[0] ?? null,
+    )
     t.match(await shop.must('logs'), why)
+
     const commands = why.split('psql: ')[1]?.split(/(?<=;) /) ?? []
     t.equal(commands.length, 2)
     for (const command of commands) server.sql(command)
@@ -87,6 +102,7 @@ t.test('beside the marked ways of PostgreSQL', { skip: postgresMissing }, async 
     await shop.up()
     t.equal(await buy(shop.url), 2204)
     t.equal(standby.sql('SELECT max(number) FROM orders'), '2202')
+
     server.kill()
     await eventually('the stale server is refused', async () =>
       /a standby has replaced this server/.test(await shop.must('logs')),
@@ -101,7 +117,15 @@ t.test('beside the marked ways of PostgreSQL', { skip: postgresMissing }, async 
     const port = await freePort()
     const database = (mode: string) => `${mode} = host=127.0.0.1 port=${server.port} dbname=shop pool_mode=${mode}`
     const settings = [`listen_addr = 127.0.0.1`, `listen_port = ${port}`, 'unix_socket_dir =', 'auth_type = trust']
-    const lines = ['[databases]', database('transaction'), database('session'), '[pgbouncer]', ...settings, 'auth_file = users']
+    const lines = [
+      '[databases]',
+      database('transaction'),
+      database('session'),
+      '[pgbouncer]',
+      ...settings,
+      'auth_file = users',
+    ]
+
     writeFileSync(join(folder, 'settings'), lines.join('\n'))
     writeFileSync(join(folder, 'users'), '"bazaar" ""\n')
     chmodSync(folder, 0o755)
@@ -112,13 +136,18 @@ t.test('beside the marked ways of PostgreSQL', { skip: postgresMissing }, async 
       await once(pooler, 'exit')
       rmSync(folder, { recursive: true })
     })
+
     const through = (mode: string) => `postgres://bazaar@127.0.0.1:${port}/${mode}`
     await eventually(
       'the pooler',
       () => spawnSync(join(findPostgres() as string, 'pg_isready'), ['-d', through('session')]).status === 0,
     )
     shop.variables.BAZAAR_DATABASE = through('transaction')
-    t.match(await shop.run('up', '-d'), { status: 1, stdout: /the address is that of a pooler.* IPv6 only .* session mode/ })
+    t.match(await shop.run('up', '-d'), {
+      status: 1,
+      stdout: /the address is that of a pooler.* IPv6 only .* session mode/,
+    })
+
     shop.variables.BAZAAR_DATABASE = through('session')
     await shop.up()
     t.equal(await buy(shop.url), 2206)

@@ -17,6 +17,7 @@ export class DatedShop extends OperatedShop {
       Date.now = () => now() + Number(readFileSync(${JSON.stringify(join(this.folder, 'offset'))}, 'latin1'))
       process.execPath = ${JSON.stringify(node)}`,
     )
+
     Object.assign(this.variables, { TZ: 'UTC', BAZAAR_RESTOCK: 'off', NODE_OPTIONS: `--import ${clock}` }, variables)
     this.setClock(time)
   }

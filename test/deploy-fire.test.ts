@@ -13,9 +13,11 @@ import { eventually } from './patience.ts'
 
 const customers = 4
 const shop = 'http://127.0.0.1'
+
 /** With characters that mean something to a shell or to systemd. */
 const password = `${randomUUID()}$HOME"'\`/x`
 const token = randomUUID()
+
 const parameters = {
   '/bazaar/database': `postgres://shop:${password}@127.0.0.1/postgres`,
   '/bazaar/token': token,
@@ -23,7 +25,10 @@ const parameters = {
 
 const postgres = findPostgres()
 const isWanted = process.env.BAZAAR_SOAK === '1'
-const skip = isWanted ? (whyNoMachine() ?? whyNoTemplate() ?? (postgres === null && 'needs PostgreSQL')) : 'needs --soak'
+
+const skip = isWanted
+  ? (whyNoMachine() ?? whyNoTemplate() ?? (postgres === null && 'needs PostgreSQL'))
+  : 'needs --soak'
 
 t.test('a closed shop whose machine and disks are deleted while customers buy goes on selling', { skip }, async t => {
   const folder = machineFolder()
@@ -31,6 +36,7 @@ t.test('a closed shop whose machine and disks are deleted while customers buy go
   t.teardown(() => {
     for (const path of [folder, server]) rmSync(path, { recursive: true, force: true })
   })
+
   const repository = new Repository(join(folder, 'repository'))
   const machine = new Machine(folder, await makeBaseSystem(folder), repository.folder, parameters)
   t.teardown(() => machine.destroy())
@@ -41,15 +47,40 @@ t.test('a closed shop whose machine and disks are deleted while customers buy go
     machine.beside('runuser', '-u', 'postgres', '--', 'env', '-C', '/', join(postgres ?? '', program), ...words)
   writeFileSync(join(server, 'password'), password)
   execFileSync('chown', ['-R', 'postgres', server])
+
   const cluster = ['-D', join(server, 'data')]
-  await asPostgres('initdb', ...cluster, '-U', 'shop', '-A', 'scram-sha-256', '--pwfile', join(server, 'password'), '--no-sync')
-  await asPostgres('pg_ctl', ...cluster, '-l', join(server, 'log'), '-o', "-c unix_socket_directories=''", '-w', 'start')
+  await asPostgres(
+    'initdb',
+    ...cluster,
+    '-U',
+    'shop',
+    '-A',
+    'scram-sha-256',
+    '--pwfile',
+    join(server, 'password'),
+    '--no-sync',
+  )
+
+  await asPostgres(
+    'pg_ctl',
+    ...cluster,
+    '-l',
+    join(server, 'log'),
+    '-o',
+    "-c unix_socket_directories=''",
+    '-w',
+    'start',
+  )
+
   t.teardown(() => asPostgres('pg_ctl', ...cluster, '-m', 'immediate', 'stop'))
 
   const commit = await repository.head()
   const secrets = { database: '/bazaar/database', adminToken: '/bazaar/token' }
   const settings = { orders: 'token', stock: '100000', timeZone: 'Europe/Berlin', ...secrets }
-  const template = await synthesise({ repository: 'file:///srv/bazaar', commit, registry: cloudUrl, ...settings }, folder)
+  const template = await synthesise(
+    { repository: 'file:///srv/bazaar', commit, registry: cloudUrl, ...settings },
+    folder,
+  )
   const userData = userDataOf(template, signalUrl)
   const sells = { Status: 'SUCCESS', Reason: `commit ${commit} sells` }
   t.match(await machine.boot(userData), sells)
@@ -61,9 +92,11 @@ t.test('a closed shop whose machine and disks are deleted while customers buy go
     const places = '/var/log /run /etc /root /tmp /opt/bazaar /var/lib/cloud /var/lib/bazaar'
     const files = await machine.inside('sh', '-c', `grep -rlF ${secret} ${places} | xargs stat --format='%n %a %U'`)
     t.equal(files.trim(), file)
+
     const shown = [machine.console(), JSON.stringify(template), await machine.inside('systemctl', 'show', 'bazaar-*')]
     t.notMatch(shown.join(), secret)
   }
+
   t.match(await machine.inside('systemctl', 'show', 'bazaar-order-1'), 'BAZAAR_TIME_ZONE=Europe/Berlin')
 
   const [answers, end] = [join(folder, 'answers'), join(folder, 'end')]
@@ -71,32 +104,43 @@ t.test('a closed shop whose machine and disks are deleted while customers buy go
   const curl = `curl -sf --max-time 15 -H 'authorization: Bearer ${token}'`
   const buyOnce = (quantity: number) => `answer=$(${curl} ${shop}/orders -d '{"name":"Tux","quantity":${quantity}}')`
   const buying = Array.from({ length: customers }, (_, at) =>
-    machine.beside('sh', '-c', `until [ -e ${end} ]; do ${buyOnce(at + 1)} && echo "$answer" >>${answers} || sleep 0.2; done`),
+    machine.beside(
+      'sh',
+      '-c',
+      `until [ -e ${end} ]; do ${buyOnce(at + 1)} && echo "$answer" >>${answers} || sleep 0.2; done`,
+    ),
   )
+
   const stopBuying = () => {
     writeFileSync(end, '')
     return Promise.all(buying)
   }
+
   t.teardown(stopBuying)
+
   const ordersIn = (lines: string) =>
     Array.from(lines.matchAll(/^.+\n/gm), ([line]) => {
       const { number, name, quantity, price } = JSON.parse(line).data
       return { number, name, quantity, price }
     })
+
   const acknowledged = () => ordersIn(readFileSync(answers, 'utf8'))
   await eventually('customers have bought', () => acknowledged().length > 200)
 
   await machine.burn()
   const before = acknowledged().length
   t.match(await machine.boot(userData), sells)
+
   await eventually('the new machine sells, with the same token', () => acknowledged().length > before + 200)
   await stopBuying()
   const bought = acknowledged()
   t.comment(`${before} orders before the fire, ${bought.length - before} after it`)
   t.equal(new Set(bought.map(({ number }) => number)).size, bought.length, 'no number was given twice')
+
   const read = `${curl} -w '\\n' ${bought.map(({ number }) => `${shop}/orders/${number}`).join(' ')}`
   const kept = async () => ordersIn(await machine.beside('sh', '-c', read))
   t.same(await kept(), bought, 'no acknowledged order is lost')
+
   const stranger = ['-so', '/dev/null', '-w', '%{http_code}', `${shop}/orders`, '-d', '{"name":"Tux","quantity":1}']
   t.equal(await machine.beside('curl', ...stranger), '401', 'the shop is still closed')
 

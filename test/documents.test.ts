@@ -52,6 +52,7 @@ t.test('a shop takes the list of products that the documents show', async t => {
   t.teardown(() => rmSync(folder, { recursive: true }))
   const path = join(folder, 'products.csv')
   writeFileSync(path, productList)
+
   const { products, remarks } = await readProductFile(path)
   t.match(products[0], { name: 'LP-01', title: 'Night Trains, vinyl', price: 24, quantity: 300 })
   t.strictSame(remarks, [], 'without a doubt')
@@ -102,13 +103,22 @@ t.test('the documents have the numbers that the code has', async t => {
   const unnamed = numbers.filter(([topic, unit, value]) => {
     const beforeUnit = new RegExp(`\\d[\\d,.]*(?= ?(?:${unit.source}))`, 'g')
     const naming = sentences.filter(({ sentence }) => topic.test(sentence) && sentence.match(beforeUnit) !== null)
-    for (const { document, sentence } of naming)
-      t.ok(sentence.match(beforeUnit)?.map(numberIn).includes(value), `the code has ${value} where ${document} says: ${sentence}`)
+    for (const { document, sentence } of naming) {
+      t.ok(
+        sentence.match(beforeUnit)?.map(numberIn).includes(value),
+        `the code has ${value} where ${document} says: ${sentence}`,
+      )
+    }
+
     return naming.length === 0
   })
+
   // A document may stop naming a number. But if many rows find no sentence, the table checks too little.
   const rows = unnamed.map(([topic, unit]) => `${topic} ${unit}`).join('; ')
-  t.ok(unnamed.length <= numbers.length / 5, `rows of the table that no sentence fits, to mend or remove: ${rows || 'none'}`)
+  t.ok(
+    unnamed.length <= numbers.length / 5,
+    `rows of the table that no sentence fits, to mend or remove: ${rows || 'none'}`,
+  )
 })
 
 /** True if `shown` is `measured`, rounded to the digits that it has: 16,000 for 16,292, or 0.19 for 0.185. */
@@ -122,34 +132,47 @@ t.test('the README has the figures of the evaluation', async t => {
   const [readme, evaluation] = [rowsIn('README.md'), rowsIn('docs/evaluation.md')]
   const figure = (row: RegExp, column: number) => numberIn(evaluation.find(([name = '']) => row.test(name))?.[column])
   let compared = 0
+
   const compare = (shown: string, measured: number, what: string): void => {
     t.ok(isRounded(shown, measured), `${what}: the README has ${shown}, docs/evaluation.md ${measured}`)
     compared += 1
   }
+
   // The table with a column for each probability p.
   const probabilities = readme.find(cells => cells[1]?.startsWith('p = '))?.map(cell => cell.replace('p = ', '')) ?? []
   for (const [name = '', ...cells] of readme.filter(cells => cells.length === probabilities.length)) {
     const column = /^Bazaar/.test(name) ? 1 : /original/.test(name) ? 3 : null
     if (column === null) continue
-    for (const [at, cell] of cells.entries()) compare(cell, figure(new RegExp(`^${probabilities[at + 1]}$`), column), name)
+    for (const [at, cell] of cells.entries()) {
+      compare(cell, figure(new RegExp(`^${probabilities[at + 1]}$`), column), name)
+    }
   }
+
   // Rows that are named after a load have the columns of the evaluation's first table.
   for (const [name = '', ...cells] of readme.filter(([name = '']) => /^\d+( connection|, )/.test(name))) {
     const load = new RegExp(`^${numberIn(name)} connections?${/hot/.test(name) ? ', one hot' : '(, 12|$)'}`)
     for (const [at, cell] of cells.entries()) compare(cell, figure(load, at + 1), name)
   }
+
   for (const sentence of sentencesIn('README.md').filter(sentence => /64 (connections|clients)/.test(sentence))) {
     const shown = /([\d,]+) orders a second/.exec(sentence)?.[1]
     if (shown !== undefined) compare(shown, figure(/^64 connections, 12/, 1), 'orders a second with 64 connections')
   }
+
   t.ok(compared > 0, 'the README has figures that this test understands')
 })
 
 /** The commands that are not typed here, with the test that runs them or the reason why none can. */
 const notTyped: [command: RegExp, why: string][] = [
-  [/bazaar (deploy|install --aws)|^npx cdk|^cd infra/, 'infra/test/deploy.test.ts runs them against an imitation of AWS'],
+  [
+    /bazaar (deploy|install --aws)|^npx cdk|^cd infra/,
+    'infra/test/deploy.test.ts runs them against an imitation of AWS',
+  ],
   [/^aws |^ssh-keygen /, 'programs of others, for an account at AWS'],
-  [/bazaar service |systemctl |^cd .*\/opt\/bazaar/, 'they need a machine with systemd, which test/deploy-machine.test.ts has'],
+  [
+    /bazaar service |systemctl |^cd .*\/opt\/bazaar/,
+    'they need a machine with systemd, which test/deploy-machine.test.ts has',
+  ],
   [/^docker /, 'test/container.test.ts builds and runs the image with podman'],
   [/^(npm|npx|echo allow-git)/, 'test/package.test.ts installs the package in a project of its own'],
   [/bazaar (upgrade|install)|^git /, 'they would change this clone; test/upgrade.test.ts upgrades a clone of its own'],
@@ -175,18 +198,22 @@ function whyNotTyped({ line, before }: Command): string | undefined {
 /** The commands that are typed here: those of this project, curl to this computer, and those that copy or move files. */
 const programs =
   /^(\w+=\S+ )*(\.\/bin\/bazaar|(\.\/node_modules\/\.bin\/)?node|export|openssl rand|cp|mkdir|mv|curl .*(127\.0\.0\.1|localhost)\S*)( |$)/
+
 /** A path that leads out of the newcomer's own folders. */
 const outside = /[ =](\/(?!mnt\/)|~|\.\.)/
+
 /** The address of another host. After `--cors` and `--trust-proxy` it is only compared, and nothing is sent there. */
 const otherHost = /:\/\/(?!127\.0\.0\.1|localhost)|\b(?!127\.0\.0\.1|0\.0\.0\.0)\d+(\.\d+){3}|\.example\b/
 const isTypable = (line: string): boolean =>
   programs.test(line) && !outside.test(line) && !otherHost.test(line.replaceAll(/--(cors|trust-proxy) \S+/g, ''))
+
 /** Commands that run until Ctrl-C, and what they print once they work. */
 const lasting: [command: RegExp, works: RegExp][] = [
   [/bazaar up\b(?!.* -d\b)/, /Ctrl-C/],
   [/bazaar logs.* -f\b/, /^/],
   [/node (examples\/|test\/stripe)/, /http:\/\//],
 ]
+
 /** What the reader copies from the output of an earlier command, where a document has an ellipsis or an example. */
 const blanks: [blank: RegExp, printed: RegExp][] = [
   [/(?<=TOKEN=)…/, /(?<=^|\s)[\w-]{32,}$/gm],
@@ -194,6 +221,7 @@ const blanks: [blank: RegExp, printed: RegExp][] = [
   [/c_…/, /c_[\w-]+/g],
   [/(?<=pages\/)…/, /(?<=pages\/)[\w-]+/g],
 ]
+
 /** What a command must print, where its exit status does not say enough. */
 const outcomes: [command: RegExp, status: number, printed: RegExp][] = [
   [/replay\.ts.* --bug 'leader is/, 1, /both lead in term \d/],
@@ -216,9 +244,12 @@ t.test('every command in the documents is typed below, or has a reason and optio
     for (const [file = ''] of why?.matchAll(/\S+\.ts\b/g) ?? []) t.ok(existsSync(join(root, file)), file)
     const [, name, words = ''] = /^(?:sudo )?\.\/bin\/bazaar (\w+)(.*)/.exec(line) ?? []
     if (name === undefined || (why === undefined && noNewcomer === false)) continue
+
     const help = helps.get(name) ?? (await promisify(execFile)(join(root, 'bin/bazaar'), [name, '--help'])).stdout
     helps.set(name, help)
-    for (const [option] of words.matchAll(/(?<= )--?[a-z][\w-]*/g)) t.ok(help.includes(option), `${document}: ${line}: ${option}`)
+    for (const [option] of words.matchAll(/(?<= )--?[a-z][\w-]*/g)) {
+      t.ok(help.includes(option), `${document}: ${line}: ${option}`)
+    }
   }
 })
 
@@ -229,6 +260,7 @@ t.test('a newcomer types the commands of the documents, and each works', { skip:
   renameSync(key, join(folder, 'privkey.pem'))
   writeFileSync(join(folder, 'FILE'), productList)
   writeFileSync(join(folder, 'liste.csv'), 'Code;Titre;Montant;Remise\nTHE-1;Thé vert;4,50;10\n')
+
   const typed = commands.filter(command => whyNotTyped(command) === undefined && isTypable(command.line))
   const repeats = Map.groupBy(typed, command => `${turnOf(command)} ${command.line}`)
   const [first, ...rest] = Array.from(repeats.values(), ([command]) => command as Command)
@@ -242,14 +274,23 @@ t.test('a newcomer types the commands of the documents, and each works', { skip:
     const whole = [...exported.map(other => other.line), variables + blanks.reduce(copied, line)].join('; ')
     const { works, status, printing } = expectationOf(line)
     let terminal!: Terminal
+
     const isRight = async (): Promise<boolean> => {
       terminal = type(whole)
       await until(() => terminal.status() !== null || works?.test(terminal.said()) === true, commandMsMax)
       return terminal.status() === status && printing.test(terminal.said())
     }
+
     // A person types more slowly than this test. So a request that only reads is repeated until its answer is right.
-    if (await until(isRight, /^curl (?!.* -d )/.test(line) ? rereadMsMax : 0)) t.pass(`${document}: ${line}`)
-    else t.fail(`${document}: ${line} does not work as typed. ${advice}`, { status: terminal.status(), said: terminal.said() })
+    if (await until(isRight, /^curl (?!.* -d )/.test(line) ? rereadMsMax : 0)) {
+      t.pass(`${document}: ${line}`)
+    } else {
+      t.fail(`${document}: ${line} does not work as typed. ${advice}`, {
+        status: terminal.status(),
+        said: terminal.said(),
+      })
+    }
+
     if (works !== undefined && !line.includes('bazaar up')) lastingOnes.set(line, terminal)
     printed.push(terminal.said())
     return terminal
@@ -258,20 +299,34 @@ t.test('a newcomer types the commands of the documents, and each works', { skip:
   t.match(first?.line, /bazaar up$/, 'the README begins with the shop that all documents share')
   await run(first as Command)
   const turns = Object.groupBy(rest, turnOf)
-  for (const command of [turns.whileOpen, turns.down, turns.recover].flatMap(commands => commands ?? [])) await run(command)
+
+  for (const command of [turns.whileOpen, turns.down, turns.recover].flatMap(commands => commands ?? [])) {
+    await run(command)
+  }
+
   const runAndStop = async (command: Command, variables?: string): Promise<void> => {
     const terminal = await run(command, variables)
     if (!/bazaar up\b/.test(command.line)) return
-    if (terminal.status() === 0) await run({ ...command, line: `./bin/bazaar down ${/--data \S+/.exec(command.line) ?? ''}` })
+
+    if (terminal.status() === 0) {
+      await run({ ...command, line: `./bin/bazaar down ${/--data \S+/.exec(command.line) ?? ''}` })
+    }
+
     await terminal.interrupt()
   }
+
   for (const command of turns.afterDown ?? []) await runAndStop(command)
   // The other shops in ./data have one replica, because a start with three takes half as long again.
   rmSync(join(folder, 'data'), { recursive: true })
   writeFileSync(join(folder, 'products.csv'), productList)
-  for (const command of turns.up ?? [])
+
+  for (const command of turns.up ?? []) {
     await runAndStop(command, /--class|--data (?!\.\/data\b)/.test(command.line) ? '' : 'BAZAAR_REPLICAS=1 ')
-  for (const [line, { status, said }] of lastingOnes) t.equal(status(), null, `${line} runs until Ctrl-C`, { said: said() })
+  }
+
+  for (const [line, { status, said }] of lastingOnes) {
+    t.equal(status(), null, `${line} runs until Ctrl-C`, { said: said() })
+  }
 })
 
 /** Commands that stop the shared shop, need it stopped, or start another shop on its port come after the others. */

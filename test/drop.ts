@@ -21,6 +21,7 @@ export interface Drop {
 export async function sell({ url, stripe, name, customers, withinMs, faults }: Drop) {
   const requester = new Requester(url, 1000)
   const counts = { paid: 0, soldOut: 0, left: 0, late: 0, waits: [] as number[] }
+
   const ask = async (body: object, key: string) => {
     const options = { headers: { 'idempotency-key': key }, timeoutMs: 40_000 }
     for (;;) {
@@ -29,7 +30,9 @@ export async function sell({ url, stripe, name, customers, withinMs, faults }: D
       await sleep(100 + Math.random() * 100)
     }
   }
+
   const pageOf = (answer: Answer) => (answer.body as { data: { page: string } }).data.page
+
   const pay = (page: string) => {
     try {
       stripe.pay(page)
@@ -38,6 +41,7 @@ export async function sell({ url, stripe, name, customers, withinMs, faults }: D
       return false
     }
   }
+
   const customer = async (place: number) => {
     await sleep(Math.random() * withinMs)
     const began = performance.now()
@@ -49,8 +53,10 @@ export async function sell({ url, stripe, name, customers, withinMs, faults }: D
       return
     }
     if (answer.status !== 200) throw new Error(`${answer.status} ${JSON.stringify(answer.body)}`)
+
     await sleep(Math.random() * 2000)
     if (place % 7 === 0) return void counts.left++
+
     if (place % 10 === 1) {
       // Opens the payment again in another window, and pays both pages.
       const again = await ask({ ...body, instead: pageOf(answer) }, randomUUID())
@@ -58,13 +64,16 @@ export async function sell({ url, stripe, name, customers, withinMs, faults }: D
       if (again.status !== 200) return
       answer = again
     }
+
     if (place % 10 === 2) {
       counts.late++
       // Pays in the moment in which the shop closes the page.
       await sleep(withinMs + Math.random() * 2000)
     }
+
     if (pay(pageOf(answer))) counts.paid++
   }
+
   await Promise.all([faults(), ...Array.from({ length: customers }, (_, place) => customer(place))])
   await requester.close()
   return counts
@@ -79,12 +88,14 @@ export async function audit({ shop, stripe, name, pieces }: Drop) {
       return length < held && { length }
     }).then(({ length }) => length)
   }
+
   const orders: OrderDetails[] = []
   for (let after: number | null = 0; after !== null; ) {
     const page = await shop.orders({ after, limit: 1000 })
     orders.push(...page.data.filter(({ lines }) => lines.some(line => line.name === name)))
     after = page.next
   }
+
   const placed = orders.filter(({ state }) => state === 'placed')
   const kept = [...stripe.charges.values()].filter(({ refunded }) => !refunded)
   const { product } = await shop.product(name)
@@ -93,6 +104,7 @@ export async function audit({ shop, stripe, name, pieces }: Drop) {
     left: product?.quantity ?? 0,
     pieces,
     keptWithoutGoods: kept.filter(charge => !placed.some(({ data }) => data?.payment === charge.payment_intent)).length,
-    goodsWithoutCharge: placed.filter(({ data }) => !kept.some(charge => charge.payment_intent === data?.payment)).length,
+    goodsWithoutCharge: placed.filter(({ data }) => !kept.some(charge => charge.payment_intent === data?.payment))
+      .length,
   }
 }

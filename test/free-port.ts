@@ -8,5 +8,6 @@ export async function freePort(): Promise<number> {
   const { port } = server.address() as { port: number }
   server.close()
   await once(server, 'close')
+
   return port
 }

@@ -38,6 +38,7 @@ t.test('a catalog forgets the look-ups that a front-end has given up, and answer
     asked++
     return lookUp(wanted)
   }
+
   const app = buildApp({ name: 'catalog-1', catalog, follower: { following: null } })
   await app.listen({ path: socket })
   const client = new CatalogClient(socket)
@@ -51,6 +52,7 @@ t.test('a catalog forgets the look-ups that a front-end has given up, and answer
   const answers = Promise.all(Array.from({ length: lookUps }, (_, at) => cache.fetch(`product ${at}`)))
   await Promise.race([answers, eventually('every look-up was repeated', () => asked >= attempts * lookUps)])
   t.ok(catalog.waiting <= lookUps, `${catalog.waiting} wait`)
+
   catalog.apply(Buffer.from(seal(1, 1, null)))
   catalog.catchUpTo({ index: 1, term: 1 })
   t.strictSame(await answers, Array(lookUps).fill(null), 'there is no such product')
@@ -66,12 +68,14 @@ t.test('while the log stands still, orders that are sent again and again leave r
     rssMiB: () => 0,
   })
   t.teardown(() => replica.upkeep.stop())
+
   let asked = 0
   const execute = replica.sequencer.execute.bind(replica.sequencer)
   replica.sequencer.execute = (commands, callerGone) => {
     asked += commands.length
     return execute(commands, callerGone)
   }
+
   const app = orderApp('order-1', replica)
   await app.listen({ path: socket })
   log.lead()
@@ -89,15 +93,18 @@ t.test('while the log stands still, orders that are sent again and again leave r
     onAnswer: () => {},
     limits: { attemptTimeoutMs: 50 },
   })
+
   await orders.submit({ type: 'product', key: 'product', name: 'Tux', price: 1, quantity: 2000 })
   const buy = (key: string): Command => ({ type: 'buy', key, name: 'Tux', quantity: 1 })
   log.held = true
   const early = Array.from({ length: 1000 }, (_, at) => orders.submit(buy(`early ${at}`)))
   await eventually('they were sent more often than there is room for', () => asked > 2 * commandsWaitingMax)
+
   const late = Array.from({ length: 500 }, (_, at) => orders.submit(buy(`late ${at}`)))
   const sent = asked
   await Promise.race([Promise.all(late), eventually('the late ones were sent too', () => asked > sent + 2000)])
   log.release()
+
   const numbers = (await Promise.all([...early, ...late])).map(({ order }) => order?.number)
   t.equal(new Set(numbers).size, 1500, 'each is accepted, once')
   t.equal(replica.ledger.orders, 1500)

@@ -25,17 +25,22 @@ const folder = mkdtempSync(join(tmpdir(), 'bazaar-hooks-'))
 const cluster = await startCluster({ data: join(folder, 'data'), restock: 0 })
 const clientOf = ({ url, adminToken }: Cluster) => new BazaarClient(url, { token: adminToken, timeoutMs: 30_000 })
 const shop = clientOf(cluster)
+
 t.teardown(async () => {
   await shop.close()
   await cluster.stop()
   rmSync(folder, { recursive: true })
 })
+
 await shop.putProduct('TEA-1', { price: 5, title: 'Green tea', quantity: 10_000 })
 const lines = [{ name: 'TEA-1', quantity: 1 }]
 
 async function bazaar(words: string[], data = cluster.data, variables = {}): Promise<string> {
   const env = { ...process.env, ADMIN_TOKEN: '', NODE_OPTIONS: '', ...variables }
-  const { stdout } = await promisify(execFile)(join(import.meta.dirname, '../bin/bazaar'), [...words, '--data', data], { env })
+  const { stdout } = await promisify(execFile)(join(import.meta.dirname, '../bin/bazaar'), [...words, '--data', data], {
+    env,
+  })
+
   return stdout.trimEnd()
 }
 
@@ -56,9 +61,11 @@ async function receiverOf(t: Test) {
     numbers: () => [...new Map(receiver.taken.map(({ id, order }) => [id, order.number])).values()],
     has: (number: number) => eventually(`order ${number}`, () => receiver.numbers().includes(number)),
   }
+
   const server = createServer(async (request, response) => {
     const body = await text(request).catch(() => '')
     if (body === '') return
+
     const headers = request.headers as Record<string, string>
     const message = { id: String(headers['webhook-id']), headers, body, order: JSON.parse(body).data }
     receiver.got.push(message)
@@ -67,6 +74,7 @@ async function receiverOf(t: Test) {
     if (typeof answer === 'number') response.writeHead(answer).end()
     else answer(response)
   })
+
   await once(server.listen(0, '127.0.0.1'), 'listening')
   t.teardown(() => server.close().closeAllConnections())
   receiver.url = `http://127.0.0.1:${(server.address() as AddressInfo).port}/hook?token=in-the-path`
@@ -75,7 +83,10 @@ async function receiverOf(t: Test) {
 
 async function pageOf(query: string, { url, adminToken }: Cluster = cluster) {
   const headers = { authorization: `Bearer ${adminToken}`, accept: 'application/json' }
-  return (await (await fetch(`${url}/events?orders${query}`, { headers })).json()) as { data: OrderEvent[]; next: number }
+  return (await (await fetch(`${url}/events?orders${query}`, { headers })).json()) as {
+    data: OrderEvent[]
+    next: number
+  }
 }
 
 await t.test('a program that asks now and then gets each change once, in pages', async t => {
@@ -83,18 +94,26 @@ await t.test('a program that asks now and then gets each change once, in pages',
   t.strictSame(data, [], 'without `after`, only the place where news will begin')
   const { number } = await shop.orderBasket({ lines, hold: 60 })
   await shop.addStock('TEA-1', 1)
+
   const { outcome, order } = await shop.paid(number, {}, { withOrder: true })
   t.match([outcome, order], ['placed', { number, lines: [{ title: 'Green tea' }] }])
   t.match(await shop.order({ name: 'TEA-1', quantity: 1 }), { lines: [{ title: 'Green tea' }] })
+
   const first = await pageOf(`&after=${start}&limit=2`)
   t.match(first.data, { length: 2, 0: { number, state: 'held', lines: [{ title: 'Green tea' }] } })
   t.strictSame(first.data[1], { ...order, position: first.next })
+
   const second = await pageOf(`&after=${first.next}`)
   t.match(second.data, { length: 1, 0: { number: number + 1 } })
   t.strictSame(await pageOf(`&after=${second.next}`), { data: [], next: second.next })
   t.match((await shop.orders({ limit: 1 })).data, [{ lines: [{ title: 'Green tea' }] }])
+
   await shop.changeOrder(number, { state: 'cancelled' })
-  t.match(await shop.paid(number, {}, { withOrder: true }), { outcome: 'refund', order: { number, state: 'cancelled' } })
+  t.match(await shop.paid(number, {}, { withOrder: true }), {
+    outcome: 'refund',
+    order: { number, state: 'cancelled' },
+  })
+
   const token = await bazaar(['token', 'add', 'figures', '--may', 'read'])
   await shop.changeOrder(number, { data: { tax: 'A19' } })
   t.match(
@@ -102,12 +121,18 @@ await t.test('a program that asks now and then gets each change once, in pages',
     /,payment,tax\r\n.*,A19\r\n/,
     'a text that came later',
   )
+
   const withPayments = { from: '2020-01-01', to: '2999-01-01', payments: '' }
   t.notMatch(JSON.stringify(await shop.sales(withPayments, { token })), 'A19', 'is not for a token that may only read')
   t.equal((await fetch(`${cluster.url}/events?orders`, { headers: { accept: 'application/json' } })).status, 401)
+
   const headers = { authorization: `Bearer ${cluster.adminToken}`, accept: 'application/json, text/plain, */*' }
   const stream = await fetch(`${cluster.url}/events?orders`, { headers })
-  t.equal(stream.headers.get('content-type'), 'text/event-stream', 'a library that takes anything still gets the stream')
+  t.equal(
+    stream.headers.get('content-type'),
+    'text/event-stream',
+    'a library that takes anything still gets the stream',
+  )
   await stream.body?.cancel()
 })
 
@@ -116,7 +141,10 @@ await t.test('receivers get every change, signed and in order, while the leader 
   failing.answer = () => (failing.got.length === 1 ? 500 : failing.got.length === 9 ? answer => answer.destroy() : 200)
   hanging.answer = () => () => {}
   gone.answer = () => (gone.got.length > 2 ? 410 : 200)
-  await t.rejects(bazaar(['hooks', 'add', good.url]), { stderr: /127.0.0.1 is in this machine's own network: add --yes/ })
+  await t.rejects(bazaar(['hooks', 'add', good.url]), {
+    stderr: /127.0.0.1 is in this machine's own network: add --yes/,
+  })
+
   const urls = [good.url, failing.url, hanging.url, gone.url.replace('//', '//anna:her-password@'), good.url]
   const added = await Promise.allSettled(urls.map(url => bazaar(['hooks', 'add', url, '--yes'])))
   t.match(
@@ -124,6 +152,7 @@ await t.test('receivers get every change, signed and in order, while the leader 
     { length: 1, 0: { reason: { stderr: /already/ } } },
     'five at once',
   )
+
   const secrets = added.flatMap(each => (each.status === 'fulfilled' ? each.value : []))
   const secretOf = async (url: string) => (await readHooks(cluster.data)).find(hook => hook.url === url)?.secret ?? ''
   t.ok(secrets.includes(await secretOf(good.url)))
@@ -137,13 +166,16 @@ await t.test('receivers get every change, signed and in order, while the leader 
     await shop.changeOrder(number, { data: { packer: 'anna 7f3a 14:05' } })
     await shop.changeOrder(number, { packed: true })
   }
+
   const all = (await pageOf(`&after=${start}`)).data.filter(({ packed, data }) => packed || data === undefined)
   t.equal(all.length, 36, 'all but the claims of packers')
+
   const gotAll = async ({ taken }: typeof good, name: string) => {
     await eventually(`the last change at ${name}`, () => taken.at(-1)?.order.position === all.at(-1)?.position)
     const once = taken.filter(({ id }, at) => id !== taken[at - 1]?.id).map(({ order }) => order)
     t.strictSame(once, all, name)
   }
+
   await gotAll(good, 'a receiver beside one that hangs')
   await gotAll(failing, 'a receiver that fails')
 
@@ -160,6 +192,7 @@ await t.test('receivers get every change, signed and in order, while the leader 
   t.match(list, /answered 410\n {2}The changes are kept/)
   t.match(list, `${good.url}: sent up to position ${all.at(-1)?.position}`)
   t.equal(gone.got[0]?.headers.authorization, `Basic ${btoa('anna:her-password')}`)
+
   const metrics = await fetch(`${cluster.url}/metrics`, { headers: { authorization: `Bearer ${cluster.adminToken}` } })
   t.match(await metrics.text(), /^bazaar_hooks_stuck\S* [12]$/m)
   gone.answer = hanging.answer = () => 200
@@ -173,8 +206,11 @@ await t.test('receivers get every change, signed and in order, while the leader 
     readFileSync(join(folder, file), 'utf8'),
   )
   t.match(files.join(), /has stopped: answered 410/)
-  for (const secret of [...secrets, 'her-password', 'in-the-path'])
+
+  for (const secret of [...secrets, 'her-password', 'in-the-path']) {
     t.notOk(files.join().includes(secret), 'no secret in a log or copy')
+  }
+
   t.notMatch(list, /whsec_|her-password/)
   await Promise.all([failing, hanging, gone].map(({ url }) => bazaar(['hooks', 'remove', url])))
 
@@ -183,11 +219,16 @@ await t.test('receivers get every change, signed and in order, while the leader 
     // With `--next-number`, the restored shop uses the positions of the lost changes again.
     for (const [name, ...words] of [['gap'], ['no-gap', '--next-number', String(before)]] as const) {
       await good.has(before)
-      await eventually('the place', async () => (await readHooks(from.data))[0]?.after === good.taken.at(-1)?.order.position)
+      await eventually(
+        'the place',
+        async () => (await readHooks(from.data))[0]?.after === good.taken.at(-1)?.order.position,
+      )
+
       const [data, count] = [join(folder, name), good.taken.length]
       await bazaar(['restore', join(folder, 'copy'), ...words], data)
       copyFileSync(join(cluster.data, 'hooks.json'), join(data, 'hooks.json'))
       from = await startCluster({ data, restock: 0 })
+
       const restored = clientOf(from)
       t.teardown(from.stop)
       t.teardown(() => restored.close())
@@ -198,6 +239,7 @@ await t.test('receivers get every change, signed and in order, while the leader 
         numbers,
         name,
       )
+
       const known = new Set(good.taken.slice(0, count).map(({ id }) => id))
       t.notOk(
         good.taken.slice(count).some(({ id }) => known.has(id)),
@@ -215,6 +257,7 @@ async function senderOf(t: Test, hook: Pick<Hook, 'url'> & Partial<Hook>) {
   const secret = `whsec_${btoa('a secret of twenty-four bytes')}`
   const { next: after } = await pageOf('')
   await changeHooks(data, hooks => hooks.push({ secret, edition: 'first', mayBeInside: true, after, ...hook }))
+
   const [clock, positions, end, begin] = [new FakeClock(), new Positions(), new AbortController(), Date.now()]
   t.capture(Date, 'now', () => begin + clock.now())
   const replica = new OrderClient(socketPath(cluster.data, 'order-1'))
@@ -223,11 +266,14 @@ async function senderOf(t: Test, hook: Pick<Hook, 'url'> & Partial<Hook>) {
   const delays: number[] = []
   const setTimer = clock.setTimer.bind(clock)
   clock.setTimer = (callback, delayMs) => setTimer(callback, delays[delays.push(delayMs) - 1] as number)
+
   const leading = async () => Number.MAX_SAFE_INTEGER
   new HookSender({ data, orderEvents, positions, clock, leading, warn: () => {} }).start(end.signal)
   t.teardown(() => end.abort())
   t.teardown(() => replica.close())
+
   const stuck = async () => (await readHooks(data))[0]?.stuck ?? null
+
   /** Waits until the attempt with this number has failed, and lets the pause after it pass. Returns the pause; 0 after a stop. */
   const failure = async (attempts: number) => {
     const isStopped = async () => (await stuck())?.isStopped === true
@@ -235,8 +281,10 @@ async function senderOf(t: Test, hook: Pick<Hook, 'url'> & Partial<Hook>) {
     await eventually(`attempt ${attempts}`, async () => delays.length >= 2 * attempts || isStopped())
     const pauseMs = delays[2 * attempts - 1] ?? 0
     await clock.advance(pauseMs)
+
     return pauseMs
   }
+
   return { data, clock, secret, stuck, failure }
 }
 
@@ -248,20 +296,24 @@ await t.test('a receiver that hangs, redirects and is away for a night gets ever
   await eventually('a message', () => receiver.got.length === 1)
   await clock.advance(15_000)
   t.match(await eventually('a failure', stuck), { reason: 'no answer within 15 s' })
+
   receiver.answer = () => answer => answer.writeHead(307, { location: other.url }).end()
   const pauses = [await failure(1)]
   await eventually('a redirect', async () => (await stuck())?.reason === 'answered 307')
   receiver.answer = () => answer => answer.destroy()
+
   while (clock.now() < 10 * hourMs) {
     numbers.push((await shop.orderBasket({ lines })).number)
     pauses.push(await failure(pauses.length + 1))
   }
+
   t.match([pauses.slice(0, 4), pauses.at(-1)], [[1000, 2000, 4000, 8000], hourMs / 2])
   await eventually('the last failure', async () => (await stuck())?.attempts === pauses.length + 1)
   receiver.answer = () => 200
   await failure(pauses.length + 1)
   await receiver.has(numbers.at(-1) as number)
   t.strictSame(receiver.numbers(), numbers)
+
   const [{ id, body, headers }] = receiver.taken as [Message]
   t.equal(id, receiver.got[0]?.id, 'with the id of the evening')
   t.ok(new Webhook(secret).verify(body, headers), 'and a signature of the morning')
@@ -275,12 +327,14 @@ await t.test('after three days a hook stops, and its owner goes on from where it
   const orders = [await shop.orderBasket({ lines }), await shop.orderBasket({ lines })]
   for (let attempts = 1; (await failure(attempts)) > 0; ) attempts++
   t.equal(Math.floor(clock.now() / hourMs), 72)
+
   const { position = 0 } = (await stuck()) ?? {}
   t.match(await bazaar(['hooks'], data), /: stopped at position .*answered 503\n/)
   receiver.answer = () => 200
   await bazaar(['hooks', 'resume', receiver.url], data)
   await receiver.has(orders[1]?.number as number)
   t.strictSame(receiver.numbers(), [orders[0]?.number, orders[1]?.number])
+
   await bazaar(['hooks', 'resume', receiver.url, '--after', String(position)], data)
   await eventually('the second order again', () => receiver.taken.length === 3)
   t.equal(receiver.taken[2]?.id, receiver.taken[1]?.id)
@@ -299,9 +353,21 @@ await t.test('days on which the shop was closed do not count against a stuck hoo
 
 await t.test("nothing goes to this machine's own network unless the owner has allowed it", async t => {
   // An address in digits is only read here. Nothing is looked up, and nothing is sent.
-  const hosts = ['10.1.2.3', '172.16.0.1', '192.168.1.1', '169.254.1.1', '100.64.0.1', '0.0.0.0', '2130706433', '0x7f.1']
-  for (const host of [...hosts, '[::1]', '[fd00::1]', '[fe80::1]', '[::ffff:10.1.2.3]'])
+  const hosts = [
+    '10.1.2.3',
+    '172.16.0.1',
+    '192.168.1.1',
+    '169.254.1.1',
+    '100.64.0.1',
+    '0.0.0.0',
+    '2130706433',
+    '0x7f.1',
+  ]
+
+  for (const host of [...hosts, '[::1]', '[fd00::1]', '[fe80::1]', '[::ffff:10.1.2.3]']) {
     t.ok((await addressesOf(`https://${host}/`)).inside, host)
+  }
+
   t.equal((await addressesOf('https://93.184.216.34/')).inside, undefined)
   const receiver = await receiverOf(t)
   const { stuck } = await senderOf(t, { url: receiver.url.replace('127.0.0.1', 'localhost'), mayBeInside: false })
@@ -318,11 +384,13 @@ await t.test('of two machines, only the one that leads sends', { skip: postgresM
   const [one, other] = [await start('one'), await start('other')]
   const [first, second] = [clientOf(one), clientOf(other)]
   t.teardown(() => Promise.all([first.close(), second.close(), one.stop(), other.stop()]))
+
   const secret = await bazaar(['hooks', 'add', receiver.url, '--yes'], one.data)
   await bazaar(['hooks', 'add', receiver.url, '--yes'], other.data, { HOOK_SECRET: secret })
   await receiver.has((await first.order({ name: 'Tux', quantity: 1 })).number)
   await eventually('the place', async () => (await readHooks(one.data))[0]?.afterAt !== undefined)
   t.equal(receiver.got.length, 1)
+
   await one.kill('order-1', { keepDown: true })
   await receiver.has((await second.order({ name: 'Tux', quantity: 1 })).number)
   await one.start('order-1')

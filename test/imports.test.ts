@@ -33,7 +33,9 @@ interface Source {
   imports: string[]
 }
 
-const sources = globSync(['{apps,packages}/*/src/**/*.{ts,tsx}', 'infra/{bin,lib}/**/*.ts'], { cwd: root }).sort().map(readSource)
+const sources = globSync(['{apps,packages}/*/src/**/*.{ts,tsx}', 'infra/{bin,lib}/**/*.ts'], { cwd: root })
+  .sort()
+  .map(readSource)
 
 t.ok(sources.length > 50, 'the sources are found')
 
@@ -47,28 +49,36 @@ t.test('imports run one way', async t => {
 
 t.test('what a part may import does not import it in turn', async t => {
   const parts = Object.keys(arrows)
-  for (const [at, part] of parts.entries())
+  for (const [at, part] of parts.entries()) {
     t.strictSame(
       arrows[part]?.filter(other => parts.indexOf(other) >= at),
       [],
       part,
     )
+  }
 })
 
 t.test('no files import each other in a circle', async t => {
-  const importsOfFile = new Map(sources.map(({ path, imports }) => [path, imports.map(name => join(dirname(path), name))]))
+  const importsOfFile = new Map(
+    sources.map(({ path, imports }) => [path, imports.map(name => join(dirname(path), name))]),
+  )
+
   /** Files from which no circle is reached. */
   const clear = new Set<string>()
+
   const circleFrom = (path: string, way: readonly string[]): readonly string[] | null => {
     if (way.includes(path)) return [...way.slice(way.indexOf(path)), path]
     if (clear.has(path)) return null
+
     for (const next of importsOfFile.get(path) ?? []) {
       const circle = circleFrom(next, [...way, path])
       if (circle !== null) return circle
     }
+
     clear.add(path)
     return null
   }
+
   none(t, ({ path }) => [circleFrom(path, [])?.join(' → ') ?? []].flat())
 })
 
@@ -87,7 +97,8 @@ t.test('a relative import stays in its own part', async t => {
 })
 
 t.test('the core of Raft needs nothing: no package, no module of Node, no clock, no dice', async t => {
-  const world = /\b(?:Date\.now|new Date|performance\.|setTimeout|setInterval|setImmediate|Math\.random|process\.|crypto\.)/g
+  const world =
+    /\b(?:Date\.now|new Date|performance\.|setTimeout|setInterval|setImmediate|Math\.random|process\.|crypto\.)/g
   none(t, ({ part, code, imports }) => {
     if (part !== 'packages/raft') return []
     return [...imports.filter(name => !name.startsWith('./')), ...(code.match(world) ?? [])]
@@ -116,6 +127,7 @@ t.test('what a part imports is its own, listed among its dependencies, or of Nod
       ...manifest.devDependencies,
       ...manifest.optionalDependencies,
     })
+
     return imports.filter(name => !/^(?:\.|node:)/.test(name) && !listed.includes(packageOf(name)))
   })
 })
@@ -141,7 +153,10 @@ t.test('a class that a package exports says what it is; a function whose name do
 
 t.test('no exported name means two things', async t => {
   const places = new Map<string, string[]>()
-  for (const { path, code } of sources) for (const name of exportedBy(code)) places.set(name, [...(places.get(name) ?? []), path])
+  for (const { path, code } of sources) {
+    for (const name of exportedBy(code)) places.set(name, [...(places.get(name) ?? []), path])
+  }
+
   const doubled = [...places].filter(([, paths]) => paths.length > 1)
   t.strictSame(doubled, [])
 })
@@ -159,6 +174,7 @@ function readSource(path: string): Source {
     .slice(0, path.startsWith('infra') ? 1 : 2)
     .join('/')
   const code = text.replace(/\/\*[\s\S]*?\*\//g, '').replace(/(^|\s)\/\/.*$/gm, '$1')
+
   return { path, part, text, code, imports: importsOf(code) }
 }
 

@@ -8,6 +8,9 @@ export const withoutOpenSSL = spawnSync('openssl', ['version']).status === 0 ? f
 export function makeKeyPair(folder: string, name: string, days = 30): { cert: string; key: string } {
   const [cert, key] = [join(folder, `${name}.pem`), join(folder, `${name}.key`)]
   const kind = ['-newkey', 'ec', '-pkeyopt', 'ec_paramgen_curve:P-256', '-nodes', '-subj', `/CN=${name}`]
-  execFileSync('openssl', ['req', '-x509', ...kind, '-days', String(days), '-keyout', key, '-out', cert], { stdio: 'ignore' })
+  execFileSync('openssl', ['req', '-x509', ...kind, '-days', String(days), '-keyout', key, '-out', cert], {
+    stdio: 'ignore',
+  })
+
   return { cert, key }
 }

@@ -89,6 +89,7 @@ function listed(limits: Record<string, number>, sign: string): string {
 /** `count` heartbeats, and half of one for the way. */
 const beats = (count: number, intervalMs: number): number => (count + 0.5) * intervalMs
 const electionMs = electionTicks * raftTickMs
+
 /** The last of the most replicas stands for election after so long; the votes take a round trip. */
 const longestElectionMs = (electionTicks + preferenceTicks * (replicasMax - 1) + jitterTicks) * raftTickMs
 
@@ -126,6 +127,7 @@ t.test('silence that counts as death is longer than the pause between two heartb
   inTime(t, 'of a replica’s log', { once: beats(1, logHeartbeatMs), suspectAfterMs })
   inTime(t, 'for good', { threeTimes: beats(3, logHeartbeatMs), followTimeoutMs, idleTimeoutMs })
   inTime(t, 'of the public events', { twice: beats(2, heartbeatMs), connectionTimeoutMs })
+
   const askedMs = suspectAfterMs + followerStatusTimeoutMs
   inTime(t, 'a silent leader’s successor is asked for in time', { askedMs, followTimeoutMs })
 })
@@ -162,6 +164,7 @@ t.test('what one process has under way, the next has room for', async t => {
   fits(t, 'and its lines are in memory when followers ask for them', { batchCommandsMax, recentLinesMin })
   fits(t, 'as are those sent together', { linesTogetherMax, recentLinesMin })
   fits(t, 'the look-ups of a front-end', { fetchesMax, waitersMax })
+
   // Whoever was cut off may connect again before the old connection is gone; a front-end has one for orders, one for queries.
   fits(t, 'callers of a replica', { frontendAndCatalogs: 2 * (2 + catalogsMax), channelsMax })
   fits(t, 'followers of its log', { catalogs: 2 * catalogsMax, feedsMax })
@@ -176,6 +179,7 @@ t.test('what may be sent fits into what carries it', async t => {
   const command: Command = { type: 'product', key, name, price: priceMax - 1e-9, quantity: quantityMax }
   const escaped = JSON.stringify({ name, quantity: quantityMax, type: 'sell' }).replaceAll('🦊', '\\ud83e\\udd8a')
   fits(t, 'an order, however it is written', { order: Buffer.byteLength(escaped), bodyBytesMax })
+
   const commands = Buffer.byteLength(JSON.stringify(Array(commandsPerRequestMax).fill(command)))
   fits(t, 'a call with the most commands', { commands, callLineBytesMax })
   const order = {
@@ -186,6 +190,7 @@ t.test('what may be sent fits into what carries it', async t => {
     price: 1 / 3,
     key,
   } as const
+
   const line = seal(Number.MAX_SAFE_INTEGER, Number.MAX_SAFE_INTEGER, encodeFact(order)).length
   fits(t, 'a line of the log', { line, logLineBytesMax, lineBytesMax })
   fits(t, 'what is written to the ring', { ringWriteBytesMax, ringBytes })

@@ -29,6 +29,7 @@ const urlIn = ({ stdout }: Outcome): string => /^ready (\S+)$/m.exec(stdout)?.[1
 
 const up = await run(['up', '-d', '--stock', '1000000'])
 const url = urlIn(up)
+
 t.teardown(async () => {
   await run(['down'])
   rmSync(folder, { recursive: true })
@@ -44,15 +45,18 @@ t.test('a shop in the background is told apart from one that does not start', as
   t.match(await run(['help', 'backup']), { status: 0, stdout: /^Copies all orders/ })
 })
 
-t.test('every process is restarted while clients order, and none of them notices, though a replica was paused', async t => {
-  t.match(await run(['pause', 'leader']), { status: 0 })
-  const { numbers, stop } = buyers(url, 10)
-  const { status, stdout } = await run(['restart'])
-  t.strictSame(await stop(), [])
-  t.equal(status, 0)
-  t.match(stdout, /^(order-\d restarted\n){3}catalog-1 restarted\nfrontend-1 restarted\n$/)
-  t.equal(new Set(numbers).size, numbers.length, `${numbers.length} orders`)
-})
+t.test(
+  'every process is restarted while clients order, and none of them notices, though a replica was paused',
+  async t => {
+    t.match(await run(['pause', 'leader']), { status: 0 })
+    const { numbers, stop } = buyers(url, 10)
+    const { status, stdout } = await run(['restart'])
+    t.strictSame(await stop(), [])
+    t.equal(status, 0)
+    t.match(stdout, /^(order-\d restarted\n){3}catalog-1 restarted\nfrontend-1 restarted\n$/)
+    t.equal(new Set(numbers).size, numbers.length, `${numbers.length} orders`)
+  },
+)
 
 t.test('a restart does not begin while a replica is down', async t => {
   await run(['kill', 'order-3', '--hold'])
@@ -66,12 +70,14 @@ t.test('a copy that is made while the leader dies has every order that was ackno
     const before = Math.max(0, ...numbers)
     const [made] = await Promise.all([run(['backup', `copy-${copy}`]), run(['kill', 'leader'])])
     t.match(made, { status: 0, stderr: /^\d+ orders are in / })
+
     const lines = readFileSync(join(folder, `copy-${copy}`), 'utf8')
       .trimEnd()
       .split('\n')
     t.match(JSON.parse(lines.at(-1) as string), { copy: { entries: lines.length - 1 } })
     t.ok(JSON.parse(lines.at(-1) as string).copy.orders >= before)
   }
+
   t.strictSame(await stop(), [])
   // As the standard for these keys writes them.
   const headers = { 'idempotency-key': '"8e03978e"' }
@@ -83,6 +89,7 @@ t.test('a copy that is made while the leader dies has every order that was ackno
     stdout: new RegExp(`"number":${number}\\b`),
   })
   t.match(await run(['orders', '--key', 'none']), { status: 1, stderr: /no order was made with the key none/ })
+
   const customers = buyers(url, 16)
   t.match(await run(['down']), { status: 0, stdout: 'stopped\n' })
   const failures = await customers.stop()
@@ -100,6 +107,7 @@ t.test('a shop is made of a copy, with every order, and not of a damaged one', a
   damaged[whole.length >> 1] = 0
   writeFileSync(join(folder, 'damaged'), damaged)
   writeFileSync(join(folder, 'cut'), whole.subarray(0, whole.length >> 1))
+
   const data = join(folder, 'restored')
   for (const [file, why] of [
     ['damaged', /is damaged: line \d+ is not/],
@@ -108,16 +116,19 @@ t.test('a shop is made of a copy, with every order, and not of a damaged one', a
   ] as const) {
     t.match(await run(['restore', file, '--data', data]), { status: 2, stderr: why })
   }
+
   t.notOk(existsSync(join(data, 'order-1')))
   const { copy } = JSON.parse(whole.toString('latin1').trimEnd().split('\n').at(-1) as string)
   const restored = await run(['restore', 'copy-3', '--data', data])
   t.match(restored, { status: 0, stdout: `restored ${copy.orders} orders, the last of ` })
   t.match(await run(['restore', 'copy-3', '--data', data]), { status: 2, stderr: /has a shop already/ })
+
   const again = urlIn(await run(['up', '-d', '--data', data]))
   t.teardown(() => run(['down', '--data', data]))
   const next = Number(/the next order gets number (\d+)/.exec(restored.stdout)?.[1])
   t.ok(next > copy.orders + 1000, 'customers may have the numbers between')
   t.equal(await buy(again), next)
+
   for (const number of [1, copy.orders >> 1, copy.orders]) {
     t.equal((await fetch(`${again}/orders/${number}`)).status, 200, `order ${number}`)
   }

@@ -11,30 +11,36 @@ export class LossyProxy {
   drops: 'nothing' | 'changes' | 'answers to changes' | 'everything' = 'nothing'
   /** Answers to anything but questions that were dropped. */
   dropped = 0
+
   readonly #server = createServer((asked, answer) => {
     const path = asked.url ?? ''
     if (!path.startsWith('/shop/')) {
       this.missing.push(path)
       return void answer.writeHead(404).end()
     }
+
     const { method = 'GET', headers } = asked
     if (this.drops === 'changes' && method !== 'GET') {
       this.dropped++
       return void asked.socket.destroy()
     }
+
     const onward = request(this.#shop + path.slice('/shop'.length), { method, headers }, from => {
       if (this.drops === 'everything' || (this.drops === 'answers to changes' && method !== 'GET')) {
         if (method !== 'GET') this.dropped++
         from.resume()
         return void asked.socket.destroy()
       }
+
       answer.writeHead(from.statusCode ?? 502, from.headers)
       from.pipe(answer)
     })
+
     onward.on('error', () => answer.destroy())
     answer.on('close', () => onward.destroy())
     asked.pipe(onward)
   })
+
   readonly #shop: string
   /** What was asked for beside the shop. */
   readonly missing: string[] = []

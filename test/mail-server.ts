@@ -15,6 +15,7 @@ export async function startMailServer() {
       for (;;) {
         const end = text.indexOf(isMail ? '\r\n.\r\n' : '\r\n')
         if (end === -1) return
+
         const line = text.slice(0, end)
         text = text.slice(end + (isMail ? 5 : 2))
         if (isMail) mails.push({ to, text: line })
@@ -30,10 +31,13 @@ export async function startMailServer() {
       }
     })
   })
+
   await new Promise<void>(resolve => server.listen(0, '127.0.0.1', resolve))
+
   const stop = () => {
     for (const socket of sockets) socket.destroy()
     server.close()
   }
+
   return { port: (server.address() as AddressInfo).port, mails, stop }
 }

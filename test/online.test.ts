@@ -18,6 +18,7 @@ const stripe = await startStripe()
 t.teardown(() => stripe.stop())
 process.env.BAZAAR_STRIPE_URL = stripe.url
 const products = [{ name: 'LP-01', title: 'Night Trains, vinyl', price: 34, quantity: 300 }]
+
 /** The owner's own website, which has nothing but a button. */
 let button = ''
 const website = createServer((_request, response) => response.setHeader('content-type', 'text/html').end(button))
@@ -59,6 +60,7 @@ t.test('a band opens its store on one page, and a wrong key takes nothing of wha
   await page.getByLabel('Price', { exact: true }).first().fill('4,90')
   await page.getByLabel('What customers choose').nth(1).fill('Pick up')
   await page.getByLabel('Text of Imprint').fill('Example Band, 10115 Berlin')
+
   // A phone loads the page anew by itself.
   await page.reload()
   await page.getByLabel('Secret key').fill('sk_test_wrong')
@@ -69,6 +71,7 @@ t.test('a band opens its store on one page, and a wrong key takes nothing of wha
     .filter({ hasText: 'Stripe refuses this key: Invalid API Key provided.' })
     .waitFor()
   t.equal(await page.getByLabel('Secret key').inputValue(), 'sk_test_wrong')
+
   await page.getByLabel('Secret key').fill(key)
   await page.getByRole('button', { name: 'Open the store' }).click()
   await page.getByRole('heading', { name: /^Customers can buy at/ }).waitFor()
@@ -80,7 +83,10 @@ t.test('a band opens its store on one page, and a wrong key takes nothing of wha
     ],
     pages: [{ title: 'Imprint', text: 'Example Band, 10115 Berlin' }],
   })
-  const kept = await page.evaluate('JSON.stringify([{ ...localStorage }, { ...sessionStorage }]) + document.body.innerHTML')
+
+  const kept = await page.evaluate(
+    'JSON.stringify([{ ...localStorage }, { ...sessionStorage }]) + document.body.innerHTML',
+  )
   t.notMatch(kept, key, 'the browser keeps no key')
 })
 
@@ -102,6 +108,7 @@ t.test('two owners who save at once keep what both have changed, and one field i
   await page.getByRole('button', { name: 'Save' }).click()
   await page.getByRole('alert').filter({ hasText: 'Somebody else has changed this, too: Name.' }).waitFor()
   t.match(await read('/store'), { name: 'Züge' })
+
   await page.getByRole('button', { name: 'Save' }).click()
   await page.getByText('Saved.').waitFor()
   t.match(await read('/store'), { name: 'Night Trains' })
@@ -119,9 +126,11 @@ t.test('a picture from a phone is made smaller, without the place where it was t
   await page.getByRole('link', { name: 'Products', exact: true }).click()
   await page.getByRole('link', { name: 'Night Trains, vinyl' }).click()
   await page.getByLabel('Another picture').setInputFiles({ name: 'p.jpg', mimeType: 'image/jpeg', buffer: photo })
+
   const picture = page.getByRole('img', { name: 'Picture of Night Trains, vinyl' })
   await picture.waitFor()
   await page.getByLabel('Text', { exact: true }).fill('Numbered, 300 copies')
+
   // What is typed stays, whatever else is looked at before it is saved.
   await page.getByRole('button', { name: 'Close' }).click()
   await page.getByRole('link', { name: 'Night Trains, vinyl' }).click()
@@ -130,6 +139,7 @@ t.test('a picture from a phone is made smaller, without the place where it was t
     const [product] = await read<{ picture?: string; text?: string }[]>('/store/products')
     return product?.picture !== undefined && product.text === 'Numbered, 300 copies'
   })
+
   const stored = Buffer.from(await (await fetch(`${cluster.url}/products/LP-01/picture`)).arrayBuffer())
   t.notOk(stored.includes('Exif'))
   t.equal(await picture.evaluate('document.querySelector(".picture img").naturalWidth'), 1200)
@@ -141,9 +151,14 @@ async function sell(): Promise<OrderDetails> {
   const answer = await fetch(`${cluster.url}/checkout`, { method: 'POST', body })
   const { data } = (await answer.json()) as { data: { page: string; number: number } }
   stripe.pay(data.page)
-  await eventually('the payment', async () => (await read<{ state: string }>(`/checkout/${data.page}`)).state === 'paid')
+  await eventually(
+    'the payment',
+    async () => (await read<{ state: string }>(`/checkout/${data.page}`)).state === 'paid',
+  )
+
   return read(`/orders/${data.number}`)
 }
+
 const paidBack = ({ data = {} }: OrderDetails) => stripe.charges.get(data.payment ?? '')?.amount_refunded
 
 t.test('an order of the store shows where it goes, and its money goes back, a part or all of it', async t => {
@@ -152,6 +167,7 @@ t.test('an order of the store shows where it goes, and its money goes back, a pa
   await page.getByText('1 Example Street').waitFor()
   const kept = await page.evaluate('JSON.stringify([{ ...localStorage }, { ...sessionStorage }])')
   t.notMatch(kept, /Example Street|mara@/, 'the browser keeps no address')
+
   await page.getByRole('button', { name: 'Give money back' }).click()
   await page.getByLabel('Amount, €38.90 at most').fill('3,90')
   await page.getByLabel('Reason').fill('scratched')
@@ -165,9 +181,11 @@ t.test('an order of the store shows where it goes, and its money goes back, a pa
   await page.getByRole('button', { name: 'Cancel and pay back €35.00' }).click()
   await page.getByText(`Order ${order.number} was packed just now. It was paid when you opened it.`).waitFor()
   t.equal(paidBack(order), 390)
+
   await page.getByRole('button', { name: 'Cancel and pay back €35.00' }).click()
   await page.getByRole('button', { name: 'Cancel and pay back €35.00' }).click()
   await page.getByText('Cancelled; not for sale again').waitFor()
+
   // The cancellation is in the log before Stripe is asked for the money.
   await eventually('the refund', () => paidBack(order) === 3890)
 })
@@ -178,8 +196,11 @@ t.test('the day tells cash, cards and the store apart, and all money that is owe
   const { number } = await change('', { lines, data: { payment: 'cash' } })
   await change(number, { state: 'cancelled' })
   await page.getByRole('link', { name: 'Day', exact: true }).click()
-  for (const way of ['In cash €34.00', 'By card €34.00', 'In the store €0.00'])
+
+  for (const way of ['In cash €34.00', 'By card €34.00', 'In the store €0.00']) {
     await page.getByRole('row', { name: way }).waitFor()
+  }
+
   await page.getByRole('heading', { name: 'Give back €34.00.' }).waitFor()
   await page.getByRole('link', { name: `Order ${number}` }).click()
   await page.getByRole('button', { name: 'I gave back €34.00' }).click()
@@ -194,6 +215,7 @@ t.test('the button in the documents is the one that the page shows, and sells on
   button = (await page.getByText('<button').textContent()) ?? ''
   const store = readFileSync(new URL('../docs/store.md', import.meta.url), 'utf8')
   t.equal(button.replaceAll(`${cluster.url}/`, 'https://shop.example/'), /```html\n(.*?)\n```/s.exec(store)?.[1])
+
   const context = await browser.newContext()
   t.teardown(() => context.close())
   const visitor = await context.newPage()

@@ -3,10 +3,12 @@ import type { Cluster } from '@bazaar/cluster'
 import type { Page } from 'playwright-core'
 
 const customers = 3
+
 /** The product of which there is most, which the page buys too: a product whose order is in doubt keeps who looks at it waiting. */
 const name = 'Tux'
 const askAgainMs = 20
 const lookEveryMs = 100
+
 /** What is said may be as old as this, on a busy machine. */
 const staleMaxMs = 2000
 
@@ -48,11 +50,13 @@ export class Onlooker {
     this.#waiting.add(wait)
     const headers = { 'content-type': 'application/json', 'idempotency-key': crypto.randomUUID() }
     const request = body === undefined ? { method } : { method, headers, body: JSON.stringify(body) }
+
     const isAnswered = () =>
       fetch(this.#url + path, request).then(
         response => response.text().then(() => response.status < 500),
         () => false,
       )
+
     while (!(await isAnswered().catch(() => false))) await sleep(askAgainMs)
     this.#longestMs = Math.max(this.#longestMs, performance.now() - wait.sinceMs)
     this.#waiting.delete(wait)
@@ -64,6 +68,7 @@ export function watchHeadlines(page: Page, cluster: Cluster): () => Promise<stri
   const lies = new Set<string>()
   let isOver = false
   let since = performance.now()
+
   const watch = async () => {
     while (!isOver) {
       const head = (await page.locator('h1').textContent()) ?? ''
@@ -77,9 +82,11 @@ export function watchHeadlines(page: Page, cluster: Cluster): () => Promise<stri
         (/catalog is down/.test(head) && isUp('catalog'))
       if (!isLie) since = performance.now()
       else if (performance.now() - since > staleMaxMs) lies.add(`${head} But ${leader} leads.`)
+
       await sleep(lookEveryMs)
     }
   }
+
   const watching = watch()
   return async () => {
     isOver = true

@@ -75,11 +75,13 @@ export class OperatedShop {
     const after = text.includes(words) ? text.slice(text.indexOf(words)) : ''
     let script = /^[^#]*?```sh\n(.*?)```/s.exec(after)?.[1]
     if (script === undefined) throw new Error(`${document} has no commands after "${words}"`)
+
     const all = { './bin/bazaar': join(this.clone, 'bin/bazaar'), ...replacements }
     for (const [old, text] of Object.entries(all)) script = script.replaceAll(old, text)
     const [program = '', ...rest] = [...this.prefix, 'sh', '-ec', script]
     const { status, stdout, stderr } = await this.program(program, ...rest)
     if (status !== 0) throw new Error(`the commands after "${words}" ended with ${status}: ${stdout}${stderr}`)
+
     this.url = Array.from(stdout.matchAll(/^ready (\S+)$/gm)).at(-1)?.[1] ?? this.url
     return stdout + stderr
   }
@@ -94,6 +96,7 @@ export class OperatedShop {
     const response = await fetch(this.url + path, { method, headers: all, body: JSON.stringify(body) })
     const text = await response.text()
     const isJSON = response.headers.get('content-type')?.includes('json')
+
     return { status: response.status, text, ...(isJSON && JSON.parse(text)) }
   }
 

@@ -17,6 +17,7 @@ import { eventually } from './patience.ts'
 interface Coverage {
   readonly result: readonly { url: string; functions: { functionName: string; ranges: Range[] }[] }[]
 }
+
 interface Range {
   readonly startOffset: number
   readonly count: number
@@ -24,6 +25,7 @@ interface Range {
 
 /** So long the idle shop is watched: longer than the pause between any two things that it does by itself. */
 const idleMs = 2500
+
 /** Has V8 write what was called since the last time, and begin anew. */
 const onSignal = `data:text/javascript,import v8 from 'node:v8';process.on('SIGWINCH',()=>v8.takeCoverage())`
 
@@ -35,12 +37,14 @@ const { port } = probe.address() as AddressInfo
 probe.close()
 
 const children = new Map<string, ChildProcess>()
+
 for (const { name, entry, env } of topology({ ...defaultSettings, port, restock: 0 }, data)) {
   const args = ['--import', onSignal, entry.replace('bundle.js', 'main.js')]
   const environment = { PATH: process.env.PATH, ...env, NODE_V8_COVERAGE: coverageOf(name) }
   mkdirSync(coverageOf(name), { recursive: true })
   children.set(name, spawn(process.execPath, args, { cwd: data, env: environment, stdio: 'ignore' }))
 }
+
 const watched = [...children.keys()].filter(name => !name.startsWith('catalog'))
 let reports = 0
 
@@ -54,20 +58,24 @@ async function called(): Promise<Set<string>> {
     })
     return written.every(({ length }) => length === reports) && written
   })
+
   const functions = new Set<string>()
   for (const [at, name] of watched.entries()) {
     const text = await eventually('the report is whole', () => {
       const text = readFileSync(join(coverageOf(name), files[at]?.at(-1) as string), 'utf8')
       return text.endsWith('}') && text
     })
+
     for (const { url, functions: those } of (JSON.parse(text) as Coverage).result) {
       const path = /\/((?:apps|packages)\/[^/]+)\/dist\/(.+)\.js$/.exec(url)
       for (const { functionName, ranges } of path === null ? [] : those) {
-        if ((ranges[0]?.count ?? 0) > 0)
+        if ((ranges[0]?.count ?? 0) > 0) {
           functions.add(`${path?.[1]}/src/${path?.[2]}.ts ${functionName} ${ranges[0]?.startOffset}`)
+        }
       }
     }
   }
+
   return functions
 }
 
@@ -84,8 +92,10 @@ try {
   await sleep(idleMs)
   await called()
   await sleep(idleMs)
+
   const idle = await called()
   if (!(await order())) throw new Error('the order was not placed')
+
   const busy = await called()
   const files = new Set([...busy].filter(name => !idle.has(name)).map(name => name.split(' ')[0]))
   if (process.argv.includes('--list')) console.log([...files].sort().join('\n'))
@@ -95,5 +105,6 @@ try {
     child.kill('SIGKILL')
     if (child.exitCode === null && child.signalCode === null) await once(child, 'exit')
   }
+
   rmSync(data, { recursive: true, force: true })
 }

@@ -10,10 +10,12 @@ import { PairedPostgres, postgresMissing } from './postgres-pair.ts'
 
 const replicas = ['order-1', 'order-2', 'order-3']
 const basket = { lines: [{ name: 'Tux', quantity: 1 }], extras: [{ title: 'Shipping', price: 4.9 }], packed: false }
+
 const logOf = ({ data }: OperatedShop, replica = 'order-1') => {
   const copy = join(data, replica, 'copy.jsonl')
   return readFileSync(existsSync(copy) ? copy : join(data, replica, 'log.jsonl'), 'latin1')
 }
+
 const filesOf = ({ data }: OperatedShop) => replicas.map(name => readdirSync(join(data, name)))
 
 t.test('a log is closed to older releases, and the log of a newer release is left alone', async t => {
@@ -22,6 +24,7 @@ t.test('a log is closed to older releases, and the log of a newer release is lef
   await shop.ask('PUT', '/products/Tux', { price: 25.99, title: 'Penguin' })
   await eventually('an entry that stops 6557d3f', () => logOf(shop).includes('"type":"restored","lastOrder":0,'))
   t.match(await shop.ask('POST', '/orders', basket), { data: { number: 1, total: 30.89 } })
+
   await shop.must('down')
   t.match(logOf(shop), /"type":"format","version":4,.*"key":4,/, 'an entry that stops b636a80')
 
@@ -30,6 +33,7 @@ t.test('a log is closed to older releases, and the log of a newer release is lef
     const format = seal(index + 1, term, '"type":"format","version":99,"key":null,"release":"9.1.0"')
     appendFileSync(join(shop.data, name, 'log.jsonl'), `${format}a line of that format, which looks damaged today\n`)
   }
+
   rmSync(join(shop.data, 'order-2/state.json'))
   const before = [filesOf(shop), replicas.map(name => logOf(shop, name))]
   const advice =
@@ -41,17 +45,20 @@ t.test('a log is closed to older releases, and the log of a newer release is lef
 
 const releases = ['6557d3f', 'b636a80', '7007e95']
 const hasReleases = releases.every(commit => spawnSync('git', ['cat-file', '-e', commit], { cwd: root }).status === 0)
-const isLong = (process.env.BAZAAR_SOAK !== '1' && 'installs three releases; with --soak') || !hasReleases || postgresMissing
+const isLong =
+  (process.env.BAZAAR_SOAK !== '1' && 'installs three releases; with --soak') || !hasReleases || postgresMissing
 
 t.test('each release opens the logs that it can read, and no other', { skip: isLong }, async t => {
   const server = await PairedPostgres.create()
   t.teardown(() => server.end())
   const { folder } = new OperatedShop(t)
+
   const cloneOf = (commit: string): string => {
     const clone = join(folder, commit)
     if (existsSync(clone)) return clone
     execFileSync('git', ['clone', '--quiet', root, clone])
     execFileSync('git', ['checkout', '--quiet', commit], { cwd: clone })
+
     return clone
   }
 
@@ -59,15 +66,21 @@ t.test('each release opens the logs that it can read, and no other', { skip: isL
     await t.test(`on ${storage}`, async t => {
       const shop = new OperatedShop(t)
       if (storage === 'postgres') shop.variables.BAZAAR_DATABASE = server.url
+
       const upWith = async (clone: string) => {
         shop.clone = clone
         await shop.up()
       }
+
       const isRefusedBy = async (commit: string) => {
         const before = filesOf(shop)
         // Release 6557d3f has no `up -d`. `timeout` ends a shop that has opened.
         const { status, stdout } = await shop.program('timeout', '120', join(cloneOf(commit), 'bin/bazaar'), 'up')
-        t.match({ status, isOpen: stdout.includes('ready http') }, { status: 1, isOpen: false }, `${commit} does not open`)
+        t.match(
+          { status, isOpen: stdout.includes('ready http') },
+          { status: 1, isOpen: false },
+          `${commit} does not open`,
+        )
         t.strictSame(filesOf(shop), before, 'and puts nothing aside')
       }
 
@@ -79,7 +92,12 @@ t.test('each release opens the logs that it can read, and no other', { skip: isL
       await shop.must('down')
       await isRefusedBy('6557d3f')
       await upWith(cloneOf('b636a80'))
-      t.match(await shop.ask('POST', '/orders', { name: 'Tux', quantity: 1 }), { data: { number: 1 } }, 'b636a80 reads format 3')
+      t.match(
+        await shop.ask('POST', '/orders', { name: 'Tux', quantity: 1 }),
+        { data: { number: 1 } },
+        'b636a80 reads format 3',
+      )
+
       await shop.must('down')
 
       await upWith(cloneOf('7007e95'))
@@ -87,11 +105,16 @@ t.test('each release opens the logs that it can read, and no other', { skip: isL
       await shop.must('down')
       await upWith(testedClone)
       await eventually('format 4 is closed', () => logOf(shop).includes('"key":4,'))
+
       if (storage === 'postgres') {
         const lead = "SET application_name = 'bazaar order-1 reads format 3'; UPDATE bazaar_leader SET term = term"
-        await eventually('the trigger', () => server.sql("SELECT 1 FROM pg_trigger WHERE tgname = 'bazaar_format_4'") === '1')
+        await eventually(
+          'the trigger',
+          () => server.sql("SELECT 1 FROM pg_trigger WHERE tgname = 'bazaar_format_4'") === '1',
+        )
         t.throws(() => server.sql(lead), /the log has format 4, which this release of Bazaar cannot read/)
       }
+
       await shop.must('down')
       for (const commit of ['b636a80', '6557d3f']) await isRefusedBy(commit)
       for (const clone of [cloneOf('7007e95'), testedClone]) {

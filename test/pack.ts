@@ -10,6 +10,7 @@ export async function pack(folder: string): Promise<string> {
   symlinkSync(join(root, 'node_modules'), join(copy, 'node_modules'))
   mkdirSync(join(copy, '.bazaar'))
   copyFileSync(join(root, 'pnpm-lock.yaml'), join(copy, '.bazaar/installed'))
+
   const env = { ...process.env, PATH: [dirname(process.execPath), process.env.PATH].join(delimiter) }
   await run('npm', ['pack', '--silent', '--pack-destination', folder], { cwd: copy, env })
   rmSync(copy, { recursive: true })

@@ -23,9 +23,11 @@ import { eventually } from './patience.ts'
 
 /** What the package must stay below, so that it is there in seconds. */
 const packageBytesMax = 3_000_000
+
 /** Of the client without the shop, for a storefront on another machine. */
 const clientBytesMax = 300_000
 const nobody = 65534
+
 /** A release gives the file that it is about to publish. The test is then never skipped. */
 const packageFile = process.env.PACKAGE_FILE
 
@@ -38,6 +40,7 @@ const project = join(folder, 'my shop')
 const machine = (process.env.PATH ?? '').split(delimiter).filter(path => path !== '' && !path.startsWith(root))
 const ownNode = machine.find(path => isExecutable(join(path, 'node')))
 const hasNpm = machine.some(path => isExecutable(join(path, 'npm')))
+
 /** Node 24 in a folder of its own, where everybody may read it. */
 const newNode = join(folder, 'node')
 
@@ -61,8 +64,13 @@ t.test('the package', { skip: hasNpm || packageFile !== undefined ? false : 'the
     // The folder for temporary files may be root's alone.
     if ((statSync(tmpdir()).mode & 0o001) === 0) chmodSync(tmpdir(), 0o711)
   }
+
   await run('npm', ['install', '--offline', tarball], asUser(ownNode ?? newNode))
-  t.strictSame(readdirSync(join(project, 'node_modules/.bin')), ['bazaar'], 'it installs without a network, and no Node')
+  t.strictSame(
+    readdirSync(join(project, 'node_modules/.bin')),
+    ['bazaar'],
+    'it installs without a network, and no Node',
+  )
 
   const licences = join(project, 'node_modules/@bazaar/shop/packages/cli/bundle/licences.txt')
   t.match(
@@ -70,19 +78,24 @@ t.test('the package', { skip: hasNpm || packageFile !== undefined ? false : 'the
     /^fastify 5\.[\d.]+\n(?:(?!^\S+ \d+\.)[\s\S])*?Permission is hereby granted/m,
     'licences travel with what is bundled',
   )
+
   const installed = join(project, 'node_modules/@bazaar/shop')
   const documents = ['README.md', ...readdirSync(join(installed, 'docs')).map(name => join('docs', name))]
   for (const document of documents.filter(name => name.endsWith('.md'))) {
     const links = readFileSync(join(installed, document), 'utf8').matchAll(/\]\((?!https?:|#)([^)#]+)/g)
-    for (const [, path = ''] of links) t.ok(existsSync(join(installed, dirname(document), path)), `${document}: ${path}`)
+    for (const [, path = ''] of links) {
+      t.ok(existsSync(join(installed, dirname(document), path)), `${document}: ${path}`)
+    }
   }
 
   const example = /```js\n(.*?)```/s.exec(readFileSync(join(root, 'docs/api.md'), 'utf8'))?.[1] ?? ''
   await t.test('the documented program compiles in a strict project, and one that loads the client with require', () =>
     compiles({ 'program.ts': example, 'required.cts': required }),
   )
+
   const clientAlone = await run('npm', ['pack', '--json', '--dry-run', join(installed, 'packages/client/bundle')])
   t.ok(JSON.parse(clientAlone)[0].size < clientBytesMax, 'the client alone is small')
+
   // All other tests run on the new Node, so only a soak tries the package on it, too.
   for (const node of new Set([ownNode ?? newNode, ...(process.env.BAZAAR_SOAK === '1' ? [newNode] : [])])) {
     const version = (await run(join(node, 'node'), ['--version'])).trim()
@@ -118,6 +131,7 @@ async function compiles(programs: Record<string, string>): Promise<void> {
     types: ['node'],
     typeRoots: [join(root, 'node_modules/@types')],
   }
+
   writeFileSync(join(project, 'tsconfig.json'), JSON.stringify({ compilerOptions, files: Object.keys(programs) }))
   await run(process.execPath, [join(root, 'node_modules/typescript/bin/tsc'), '--project', project])
 }
@@ -134,11 +148,17 @@ console.log(numbers.size)
 await shop.close()`
 
 async function sells(t: Test, user: ExecFileOptions, version: string, example: string): Promise<void> {
-  t.equal((await run('npm', ['run', '--silent', 'which'], user)).trim(), version, "the project's scripts have this Node")
+  t.equal(
+    (await run('npm', ['run', '--silent', 'which'], user)).trim(),
+    version,
+    "the project's scripts have this Node",
+  )
+
   // The machine's own Node may have the same version.
   const data = mkdtempSync(join(project, 'data '))
   if (isRoot) chownSync(data, nobody, nobody)
   const words = ['--no', '--', 'bazaar', 'up', '--port', '0', '--stock', '5000', '--data', data]
+
   // A group of its own, which Ctrl-C reaches as a whole.
   const up = spawn('npx', words, { ...user, detached: true, stdio: ['ignore', 'pipe', 'inherit'] })
   t.teardown(() => interrupt(up))
@@ -147,20 +167,25 @@ async function sells(t: Test, user: ExecFileOptions, version: string, example: s
     said += text
   })
   await eventually('ready, or an end', () => /^ready .*\n/m.test(said) || up.exitCode !== null)
+
   const url = /^ready (.*)\n/m.exec(said)?.[1] ?? ''
 
   // The program that npx has just found, without half a second of npm for each call.
-  const bazaar = (...words: string[]) => run(join(project, 'node_modules/.bin/bazaar'), [...words, '--data', data], user)
+  const bazaar = (...words: string[]) =>
+    run(join(project, 'node_modules/.bin/bazaar'), [...words, '--data', data], user)
   const status = async () => JSON.parse(await bazaar('status', '--json'))
   const pids = async (): Promise<number[]> => (await status()).processes.map(({ pid }: { pid: number }) => pid)
   const before = await pids()
-  const node = (program: string, ...args: string[]) => run('node', ['--input-type=module', '-e', program, ...args], user)
+  const node = (program: string, ...args: string[]) =>
+    run('node', ['--input-type=module', '-e', program, ...args], user)
   t.match(await node(example.replace('http://127.0.0.1:8080', url)), /^1 /, 'the documented program buys')
+
   const loaded = "console.log(typeof require('@bazaar/shop/client').BazaarClient)"
   t.match(await run('node', ['--input-type=commonjs', '-e', loaded], user), 'function')
   writeFileSync(join(project, 'crowd.js'), crowd)
   t.equal((await run('node', ['crowd.js', url], user)).trim(), '3200', 'every customer has an order')
   t.strictSame(await pids(), before, 'no process died')
+
   const { numbers, stop } = buyers(url, 5)
   await bazaar('restart')
   await bazaar('kill', 'leader')

@@ -8,6 +8,7 @@ import t, { type Test } from 'tap'
 const executablePath = ['chromium-headless-shell', 'chromium']
   .flatMap(name => (process.env.PATH ?? '').split(delimiter).map(folder => join(folder, name)))
   .find(path => existsSync(path))
+
 /** Without these it looks for its maker's hosts. */
 const quiet = ['--disable-quic', '--no-first-run', '--disable-background-networking', '--disable-component-update']
 
@@ -20,8 +21,13 @@ export async function launchBrowser(...options: string[]): Promise<Browser> {
     t.pass('the page in a browser', { skip: 'no chromium on the PATH' })
     process.exit()
   }
-  const browser = await chromium.launch({ executablePath, args: ['--disable-gpu', '--disable-sync', ...quiet, ...options] })
+
+  const browser = await chromium.launch({
+    executablePath,
+    args: ['--disable-gpu', '--disable-sync', ...quiet, ...options],
+  })
   t.teardown(() => browser.close())
+
   return browser
 }
 
@@ -36,11 +42,14 @@ export async function openPage(
   const page = await context.newPage()
   page.on('pageerror', error => complaints.push(error.message))
   page.on('console', message => {
-    if (['error', 'warning'].includes(message.type()) && !/ERR_|status of/.test(message.text())) complaints.push(message.text())
+    if (['error', 'warning'].includes(message.type()) && !/ERR_|status of/.test(message.text())) {
+      complaints.push(message.text())
+    }
   })
   t.teardown(() => context.close())
   await page.goto(address)
   await page.getByRole('navigation').waitFor()
+
   return page
 }
 
@@ -51,5 +60,6 @@ export async function violations(page: Page, runOnly?: readonly string[]): Promi
   if ((await page.evaluate('typeof axe')) === 'undefined') await page.evaluate(axe.source)
   const found = await page.evaluate(`axe.run(${options})`)
   const { violations } = found as { violations: { id: string; impact: string; nodes: { html: string }[] }[] }
+
   return violations.map(({ id, nodes }) => `${id}: ${nodes.map(({ html }) => html).join(' ')}`)
 }

@@ -15,13 +15,15 @@ const products = [
   { name: 'MUG', title: 'Mug, red', price: 8.5, quantity: 500 },
   { name: 'FOX', title: 'Fox shirt, M', price: 25, quantity: 500 },
 ]
+
 const data = mkdtempSync(join(tmpdir(), 'bazaar-day-'))
 t.teardown(() => rmSync(data, { recursive: true, force: true }))
 const browser = await launchBrowser()
 const cluster = await startCluster({ data, products, currency: 'EUR', restock: 0, orders: 'open' })
 t.teardown(() => cluster.stop())
 const address = `${cluster.url}/#token=${cluster.adminToken}`
-const open = (t: Pick<Test, 'teardown'>, options?: BrowserContextOptions): Promise<Page> => openPage(t, browser, address, options)
+const open = (t: Pick<Test, 'teardown'>, options?: BrowserContextOptions): Promise<Page> =>
+  openPage(t, browser, address, options)
 const phone = { viewport: { width: 390, height: 800 }, hasTouch: true }
 const owner = await open(t)
 const isSoak = process.env.BAZAAR_SOAK !== undefined
@@ -32,8 +34,10 @@ async function ask<T = OrderDetails>(method: string, path: string, body?: object
   const response = await fetch(cluster.url + path, { method, headers, ...(body && { body: JSON.stringify(body) }) })
   const answer = (await response.json()) as { data: T }
   if (!response.ok) throw new Error(JSON.stringify(answer))
+
   return answer.data
 }
+
 const order = (reference: string, more: object = {}) =>
   ask('POST', '/orders', { lines: [{ name: 'MUG', quantity: 2 }], reference, packed: false, ...more })
 const read = (number: number) => ask('GET', `/orders/${number}`)
@@ -66,6 +70,7 @@ t.test('a second click does not hit the button that the first one has brought', 
   await clickTwice(owner, 'Mark as paid', 'Packed')
   t.match(await read(number), { state: 'placed' })
   t.same(sent, [{ state: 'placed' }])
+
   await clickTwice(owner, 'Packed', 'Not packed yet')
   t.match(await read(number), { packed: true })
   t.same(sent, [{ state: 'placed' }, { packed: true }])
@@ -93,8 +98,10 @@ t.test('two phones with one token never show the same order, and one that is sil
   for (const reference of ['A-1', 'A-2', 'A-3']) numbers.push((await order(reference)).number)
   const [anna, ben] = await Promise.all([open(t, phone), open(t, phone)])
   await Promise.all([view(anna, /^Pack/), view(ben, /^Pack/)])
+
   const shown = [await orderOn(anna), await orderOn(ben)]
   t.same([...shown].sort(), numbers.slice(0, 2))
+
   // The shop's clock is eleven minutes ahead for whoever signs in now.
   const late = await openPage(t, browser, cluster.url, phone)
   await late.route('**/page/shop', async route => {
@@ -105,6 +112,7 @@ t.test('two phones with one token never show the same order, and one that is sil
   await late.goto(address)
   await view(late, /^Pack/)
   t.equal(await orderOn(late), numbers[0])
+
   await late.getByText('owner began with this order. Look for what is packed already.').waitFor()
   const first = shown[0] === numbers[0] ? anna : ben
   await first.getByText('owner has gone on with this order.').waitFor()
@@ -125,6 +133,7 @@ t.test('two phones with one token never show the same order, and one that is sil
   // What one does not find, nobody has to look for.
   await late.getByRole('button', { name: 'Mug, red is missing' }).click()
   await first.getByText('Mug, red is missing.').first().waitFor()
+
   // Otherwise both phones would wait for the order, and either might be faster.
   await late.getByRole('heading', { name: 'The rest has to wait.' }).waitFor()
   await late.close()
@@ -153,6 +162,7 @@ t.test('at the counter a scanner fills the basket, and the page says the change'
   await owner.getByText('Give back €26.00.').waitFor()
   await scan(owner, 'mug')
   t.equal(await owner.getByLabel('Money given').inputValue(), '50', 'a scanned code does not land in a field')
+
   await owner.getByText('Give back €17.50.').waitFor()
   await owner.getByRole('button', { name: 'Paid in cash' }).click()
   await owner.getByRole('heading', { name: /^Order \d+ is paid: €32.50.$/ }).waitFor()
@@ -170,6 +180,7 @@ t.test('an order by telephone has a name and a note, is kept for days, and comes
   await owner.reload()
   await owner.getByText('Pay later').click()
   t.equal(await owner.getByLabel('Name or number').inputValue(), 'Meier', 'what was typed is there after a reload')
+
   await owner.getByRole('button', { name: 'Keep the order' }).click()
   await owner.getByRole('heading', { name: /^Order \d+ is kept until/ }).waitFor()
   await view(owner, 'Orders')
@@ -203,6 +214,7 @@ t.test('what comes back is never worth more than was paid', async t => {
   await owner.getByRole('button', { name: 'Something came back' }).click()
   await owner.getByLabel('Mug, red that came back').fill('2')
   t.match(await owner.getByText(/^Refund €[1-9]/).textContent(), 'Refund €10.00.')
+
   await owner.getByRole('button', { name: 'Take it back' }).click()
   await owner.getByRole('button', { name: 'I gave back €10.00' }).click()
   await owner.getByText('€10.00 given back in all').waitFor()
@@ -218,6 +230,7 @@ t.test('a row does not say “Saved.” while one of its fields is not', async t
   await (await saved).finished()
   await owner.evaluate('new Promise(requestAnimationFrame)')
   t.match(await rowOf('Fox shirt').getByRole('status').textContent(), 'Not saved. Type a whole number.')
+
   await owner.getByLabel('Number on the shelf of Fox shirt, M').press('Escape')
   await rowOf('Fox shirt').getByText('Saved. Price was 25.00.').waitFor()
 })
@@ -226,6 +239,7 @@ t.test('a typed price outlives the page', async t => {
   await owner.getByLabel('Price of Kite').fill('13')
   await owner.reload()
   t.equal(await owner.getByLabel('Price of Kite').inputValue(), '13')
+
   await owner.getByRole('button', { name: 'Make it 13' }).click()
   await owner.getByText('Saved. Price was 12.00.').waitFor()
 })
@@ -251,6 +265,7 @@ t.test('units that are typed in a panel are still there after a look at another 
       .getByRole('heading', { name: /^Why there are/ })
       .waitFor()
   }
+
   t.equal(await owner.getByLabel('Units that came or went').inputValue(), '40')
 })
 
@@ -269,6 +284,7 @@ t.test('a count outlives the page before its field is left, and a scanner opens 
   await owner.getByLabel('Count of Kite').fill('49')
   await owner.reload()
   t.equal(await owner.getByLabel('Count of Kite').inputValue(), '49')
+
   await scan(owner, 'FOX')
   await owner.getByLabel('Count of Fox shirt, M').and(owner.locator(':focus')).waitFor()
 })
@@ -282,6 +298,7 @@ t.test('without a network one note tells of all changes, and nobody says that al
   await owner.getByRole('heading').first().click()
   for (const title of ['Kite', 'Mug, red', 'Fox shirt, M']) await owner.locator('.outbox').getByText(title).waitFor()
   t.equal(await owner.locator('.outbox > *').count(), 1)
+
   await owner.getByRole('link', { name: 'All is well' }).waitFor({ state: 'detached', timeout: 5000 })
   await owner.context().setOffline(false)
   for (const { name } of products) await eventually(`the price of ${name}`, async () => (await priceOf(name)) === 27)
@@ -354,6 +371,7 @@ t.test('a program that checks e-mails opens a link first, and does not use it up
   const scanner = await openPage(t, browser, `${cluster.url}/#code=${code}`)
   await scanner.getByText('Stock is live.').waitFor()
   t.equal(await scanner.getByRole('link', { name: 'Orders' }).count(), 0, 'the program is not signed in')
+
   const ben = await openPage(t, browser, `${cluster.url}/#code=${code}`)
   await ben.getByRole('button', { name: 'Sign in' }).click()
   await ben.getByRole('link', { name: 'Orders' }).waitFor()
@@ -361,37 +379,51 @@ t.test('a program that checks e-mails opens a link first, and does not use it up
   await scanner.getByText('This link was used already, or is too old.').waitFor()
 })
 
-t.test('money that is owed is listed however old its order is, also if somebody cancels while the list is open', async t => {
-  const [returned, cancelled] = [await order('OLD-1', { packed: undefined }), await order('OLD-2', { packed: undefined })]
-  await ask('PATCH', `/orders/${returned.number}`, { lines: [{ name: 'MUG', returned: 1 }] })
-  let left = isSoak ? 20_000 : 1001
-  await ask('PUT', '/products/PIN', { price: 1, quantity: left })
-  const buyer = async () => {
-    while (left-- > 0) await ask('POST', '/orders', { name: 'PIN', quantity: 1 })
-  }
-  await Promise.all(Array.from({ length: 32 }, buyer))
-  await show('day')
-  await owner.reload()
-  await owner.getByRole('heading', { name: 'Give back €27.00.' }).waitFor()
-  await ask('PATCH', `/orders/${cancelled.number}`, { state: 'cancelled' })
-  await owner.getByRole('heading', { name: 'Give back €81.00.' }).waitFor()
-  t.same(
-    await owner.getByRole('link', { name: /^Order \d/ }).allTextContents(),
-    [cancelled, returned].map(({ number }) => `Order ${number}`),
-  )
-})
+t.test(
+  'money that is owed is listed however old its order is, also if somebody cancels while the list is open',
+  async t => {
+    const [returned, cancelled] = [
+      await order('OLD-1', { packed: undefined }),
+      await order('OLD-2', { packed: undefined }),
+    ]
+    await ask('PATCH', `/orders/${returned.number}`, { lines: [{ name: 'MUG', returned: 1 }] })
+
+    let left = isSoak ? 20_000 : 1001
+    await ask('PUT', '/products/PIN', { price: 1, quantity: left })
+
+    const buyer = async () => {
+      while (left-- > 0) await ask('POST', '/orders', { name: 'PIN', quantity: 1 })
+    }
+
+    await Promise.all(Array.from({ length: 32 }, buyer))
+    await show('day')
+    await owner.reload()
+    await owner.getByRole('heading', { name: 'Give back €27.00.' }).waitFor()
+    await ask('PATCH', `/orders/${cancelled.number}`, { state: 'cancelled' })
+    await owner.getByRole('heading', { name: 'Give back €81.00.' }).waitFor()
+    t.same(
+      await owner.getByRole('link', { name: /^Order \d/ }).allTextContents(),
+      [cancelled, returned].map(({ number }) => `Order ${number}`),
+    )
+  },
+)
 
 t.test('the menu makes the page German: its file comes back in, and mistakes in a file are told in German', async t => {
   await show('products')
   await owner.getByLabel('Language').selectOption('de')
   const saved = owner.waitForEvent('download')
   await owner.getByRole('button', { name: 'Als Datei speichern' }).click()
+
   const file = readFileSync(await (await saved).path(), 'utf8')
   t.match(file, /;"Mug, red";27;/)
+
   const bring = async (text: string) => {
     await owner.evaluate("location.hash = 'start'")
-    await owner.getByLabel('Datei auswählen').setInputFiles({ name: 'a.csv', mimeType: 'text/csv', buffer: Buffer.from(text) })
+    await owner
+      .getByLabel('Datei auswählen')
+      .setInputFiles({ name: 'a.csv', mimeType: 'text/csv', buffer: Buffer.from(text) })
   }
+
   await bring(file)
   await owner.getByRole('heading', { name: wordsFor('There is nothing to change.') }).waitFor()
   await bring('Artikelnummer;Bezeichnung;Preis;Farbe\nA;Tasse;3,5O;rot\nB;Teller;;blau\nC;Kanne;9;\n')
@@ -404,6 +436,7 @@ t.test('the menu makes the page German: its file comes back in, and mistakes in 
 const german: Record<string, string> = JSON.parse(
   readFileSync(join(import.meta.dirname, '../packages/page/src/languages/de.json'), 'utf8'),
 )
+
 const wordsFor = (english: string): string => german[english] ?? english
 
 /** Packs what the phone shows, with a scanner, until nothing is left. Tells which orders those were. */
@@ -417,15 +450,22 @@ async function packAll(page: Page, isOver: () => boolean): Promise<number[]> {
         .catch(() => '')) ?? ''
     const number = Number(/^Bestellung (\d+)$/.exec(heading)?.[1] ?? 0)
     if (number === 0 || packed.includes(number)) {
-      if (number === 0 && isOver() && (await ask<OrderDetails[]>('GET', '/orders?packed=false')).length === 0) return packed
+      if (number === 0 && isOver() && (await ask<OrderDetails[]>('GET', '/orders?packed=false')).length === 0) {
+        return packed
+      }
+
       await sleep(50)
       continue
     }
+
     packed.push(number)
-    for (const { name, quantity } of (await read(number)).lines)
+    for (const { name, quantity } of (await read(number)).lines) {
       for (let unit = 0; unit < quantity; unit++) await scan(page, name)
+    }
+
     await page.getByRole('button', { name: wordsFor('Packed, next order') }).click()
   }
+
   return packed
 }
 
@@ -443,6 +483,7 @@ t.test(
       await view(page, /^Packen/)
       return packAll(page, () => isOver)
     })
+
     const checkout = async () => {
       for (let at = 0; at < 240; at++) {
         const lines = names.slice(at % 3).map(name => ({ name, quantity: 1 + (at % 2) }))
@@ -450,6 +491,7 @@ t.test(
         await ask('PATCH', `/orders/${number}`, { state: 'placed' })
       }
     }
+
     const till = async () => {
       for (let at = 0; at < 60; at++) {
         await scan(counter, names[at % 3] as string)
@@ -458,6 +500,7 @@ t.test(
         await counter.getByText(wordsFor('Nothing yet. Add a product to begin.')).waitFor()
       }
     }
+
     await Promise.all([checkout(), till()])
     isOver = true
     const [one = [], other = []] = await Promise.all(packers)
@@ -486,6 +529,7 @@ t.test(
       const gone = kept.reduce((sum, { quantity, returned }) => sum + quantity - returned, 0)
       t.match(await ask('GET', `/products/${name}`), { quantity: 2000 - gone, onShelf: 2000 - gone }, name)
     }
+
     t.equal(
       orders.reduce((sum, { refunded = 0 }) => sum + refunded, 0),
       300,

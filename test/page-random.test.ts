@@ -13,10 +13,12 @@ import { eventually } from './patience.ts'
 const minutes = process.env.BAZAAR_SOAK === '1' ? 60 : 0.2
 let seed = Number(process.env.BAZAAR_SEED ?? Date.now() % 100_000)
 t.comment(`BAZAAR_SEED=${seed}`)
+
 function dice(sides: number): number {
   seed = (seed * 48_271) % 2_147_483_647
   return seed % sides
 }
+
 const some = <Thing>(things: readonly Thing[]): Thing => things[dice(things.length)] as Thing
 
 const products = Array.from({ length: 12 }, (_, at) => ({ name: `Thing ${at}`, price: 10, quantity: 100_000 }))
@@ -37,6 +39,7 @@ async function answerTo<T>(method: string, path: string, body?: object): Promise
   const authorization = `Bearer ${cluster.adminToken}`
   const headers = { authorization, 'content-type': 'application/json', 'idempotency-key': key }
   const request = { method, headers, ...(body && { body: JSON.stringify(body) }) }
+
   for (;;) {
     const response = await fetch(cluster.url + path, request).catch(() => null)
     const answer = await response?.json().catch(() => null)
@@ -54,6 +57,7 @@ async function listOf<T>(path: string, newest = ''): Promise<T[]> {
     list.push(...(page?.data ?? []))
     before = page?.next ?? null
   }
+
   return list
 }
 
@@ -64,8 +68,10 @@ interface Click {
   shown: string
   label: string
 }
+
 const clicks: Click[] = []
 const prices = new Set<string>()
+
 /** Units that somebody wanted more of a product than he saw, or fewer. */
 const counts = new Set<string>()
 let until = 0
@@ -95,8 +101,11 @@ async function person(by: string, page: Page): Promise<void> {
           await undo.click({ timeout: 2000 })
           continue
         }
-        for (let ticks = 1 + dice(3); ticks > 0; ticks--)
+
+        for (let ticks = 1 + dice(3); ticks > 0; ticks--) {
           await page.locator('.parcels input:enabled').nth(dice(6)).click({ timeout: 2000 })
+        }
+
         await sleep(dice(2000))
         const ticked = await page.evaluate(`(() => {
           const [button] = document.querySelectorAll('.choose .main:enabled')
@@ -104,6 +113,7 @@ async function person(by: string, page: Page): Promise<void> {
           button?.click()
           return ticked.map(number => Number(number.textContent))
         })()`)
+
         for (const number of ticked as number[]) clicks.push({ by, number, shown: 'Paid', label: 'Packed' })
         // While some are being marked, Undo is still for those before.
         marked = [...marked, ...(ticked as number[])].slice(-10)
@@ -122,6 +132,7 @@ async function person(by: string, page: Page): Promise<void> {
           field.dispatchEvent(new FocusEvent('blur'))
           return field.dataset.key.slice('onShelf '.length) + ' ' + more
         })()`)
+
         counts.add(`${by} ${counted}`)
         continue
       }
@@ -134,10 +145,12 @@ async function person(by: string, page: Page): Promise<void> {
         await field.press('Tab')
         continue
       }
+
       await view('Orders')
       await page.getByRole('searchbox').fill(some(['', '', 'thing 3', 'today', `R-${dice(50)}`]))
       await sleep(dice(500))
       await page.locator('tr:has(a[data-at])').nth(dice(8)).click({ timeout: 2000 })
+
       for (let steps = 1 + dice(3); steps > 0; steps--) {
         await sleep(dice(600))
         // Read and clicked at once, so that nothing changes in between.
@@ -150,6 +163,7 @@ async function person(by: string, page: Page): Promise<void> {
           button?.click()
           return said
         })()`)
+
         if ((click as Click).label !== undefined) clicks.push({ by, ...(click as Omit<Click, 'by'>) })
       }
     } catch (error) {
@@ -164,7 +178,10 @@ async function checkout(): Promise<void> {
     const more = { hold: minutes < 1 ? 900 : 5 + dice(60), reference: `R-${at}`, packed: false }
     const order = await ask<OrderDetails>('POST', '/orders', { lines, ...more })
     await sleep(dice(1500))
-    if (order !== null && dice(3) > 0) await ask('PATCH', `/orders/${order.number}`, { state: some(['placed', 'cancelled']) })
+
+    if (order !== null && dice(3) > 0) {
+      await ask('PATCH', `/orders/${order.number}`, { state: some(['placed', 'cancelled']) })
+    }
   }
 }
 
@@ -175,83 +192,103 @@ async function misfortune(): Promise<void> {
   }
 }
 
-t.test('after random clicks, faults and colleagues page and shop agree, and nothing was changed that nobody meant', async t => {
-  const people = await Promise.all(
-    ['anna', 'ben'].map(async name => {
-      const made = await ask<{ token: string }>('POST', '/tokens', { name, may: ['orders', 'stock'] })
-      return { name, page: await openPage(t, browser, `${cluster.url}/#token=${made?.token}`) }
-    }),
-  )
-  until = Date.now() + minutes * 60_000
-  await Promise.all([checkout(), misfortune(), ...people.map(({ name, page }) => person(name, page))])
-  await eventually('all processes', async () => (await cluster.status()).processes.every(({ state }) => state === 'up'))
-  // Holds end, and answers that were lost are found out.
-  await sleep(minutes < 1 ? 2000 : 70_000)
+t.test(
+  'after random clicks, faults and colleagues page and shop agree, and nothing was changed that nobody meant',
+  async t => {
+    const people = await Promise.all(
+      ['anna', 'ben'].map(async name => {
+        const made = await ask<{ token: string }>('POST', '/tokens', { name, may: ['orders', 'stock'] })
+        return { name, page: await openPage(t, browser, `${cluster.url}/#token=${made?.token}`) }
+      }),
+    )
 
-  const orders = await listOf<OrderDetails>('/orders', String(Number.MAX_SAFE_INTEGER))
-  const unmeant: string[] = []
-  for (const { number } of orders) {
-    const moments = ((await ask<OrderMoment[]>('GET', `/page/orders/${number}/history`)) ?? []).reverse()
-    let was = ''
-    for (const { state, by, change } of moments) {
-      const packing = change?.packed === undefined ? state : change.packed ? 'packed' : 'unpacked'
-      const what = change?.refunded === undefined ? packing : 'refunded'
-      const words = { held: 'Unpaid', cancelled: 'Cancelled', expired: 'Too late' }
-      const now = state === 'placed' ? (what === 'packed' ? 'Packed' : 'Paid') : words[state]
-      // Who packs what somebody has packed already is told that it is so, and changes nothing.
-      const isOther = now !== was || what === 'refunded'
-      if (isOther && change !== undefined && by !== undefined) {
-        const at = clicks.findIndex(click => {
-          const [does, from] = buttons[click.label.replace(/ €.*/, '')] ?? ['', []]
-          return click.by === by && click.number === number && does === what && click.shown === was && from.includes(was)
-        })
-        if (at < 0) unmeant.push(`order ${number}, ${was}: ${by} ${JSON.stringify(change)}`)
-        else clicks.splice(at, 1)
+    until = Date.now() + minutes * 60_000
+    await Promise.all([checkout(), misfortune(), ...people.map(({ name, page }) => person(name, page))])
+    await eventually('all processes', async () =>
+      (await cluster.status()).processes.every(({ state }) => state === 'up'),
+    )
+
+    // Holds end, and answers that were lost are found out.
+    await sleep(minutes < 1 ? 2000 : 70_000)
+
+    const orders = await listOf<OrderDetails>('/orders', String(Number.MAX_SAFE_INTEGER))
+    const unmeant: string[] = []
+    for (const { number } of orders) {
+      const moments = ((await ask<OrderMoment[]>('GET', `/page/orders/${number}/history`)) ?? []).reverse()
+      let was = ''
+      for (const { state, by, change } of moments) {
+        const packing = change?.packed === undefined ? state : change.packed ? 'packed' : 'unpacked'
+        const what = change?.refunded === undefined ? packing : 'refunded'
+        const words = { held: 'Unpaid', cancelled: 'Cancelled', expired: 'Too late' }
+        const now = state === 'placed' ? (what === 'packed' ? 'Packed' : 'Paid') : words[state]
+
+        // Who packs what somebody has packed already is told that it is so, and changes nothing.
+        const isOther = now !== was || what === 'refunded'
+        if (isOther && change !== undefined && by !== undefined) {
+          const at = clicks.findIndex(click => {
+            const [does, from] = buttons[click.label.replace(/ €.*/, '')] ?? ['', []]
+            return (
+              click.by === by && click.number === number && does === what && click.shown === was && from.includes(was)
+            )
+          })
+
+          if (at < 0) unmeant.push(`order ${number}, ${was}: ${by} ${JSON.stringify(change)}`)
+          else clicks.splice(at, 1)
+        }
+
+        was = now
       }
-      was = now
     }
-  }
-  t.same(unmeant, [])
-  t.ok(orders.length > 0, `${orders.length} orders`)
-  for (const { name } of products) {
-    const path = `/products/${encodeURIComponent(name)}/history`
-    for (const { by, what, price, change } of await listOf<ProductChange>(path)) {
-      if (by === undefined) continue
-      if (what === 'price') t.ok(prices.has(`${by} ${name} ${price}`), `${by} made ${name} ${price}`)
-      if (what === 'counted') t.ok(counts.has(`${by} ${name} ${change}`), `${by} counted ${change} ${name} more`)
-    }
-  }
 
-  const words = { held: 'Unpaid', placed: 'Paid', cancelled: 'Cancelled', expired: 'Too late' }
-  const wordOf = ({ state, packed }: OrderDetails) => (packed && state === 'placed' ? 'Packed' : words[state])
-  const newest = orders.slice(0, 40).map(order => `${order.number} ${wordOf(order)} ${order.total.toFixed(2)}`)
-  const listed = (await ask<{ name: string; price: number; onShelf: number }[]>('GET', '/products')) ?? []
-  for (const { name, page } of people) {
-    await page.getByRole('navigation').getByRole('link', { name: 'Orders' }).click()
-    await page.getByRole('searchbox').fill('')
-    const read = `[...document.querySelectorAll('tr:has(a[data-at])')].slice(0, 40).map(row =>
+    t.same(unmeant, [])
+    t.ok(orders.length > 0, `${orders.length} orders`)
+    for (const { name } of products) {
+      const path = `/products/${encodeURIComponent(name)}/history`
+      for (const { by, what, price, change } of await listOf<ProductChange>(path)) {
+        if (by === undefined) continue
+        if (what === 'price') t.ok(prices.has(`${by} ${name} ${price}`), `${by} made ${name} ${price}`)
+        if (what === 'counted') t.ok(counts.has(`${by} ${name} ${change}`), `${by} counted ${change} ${name} more`)
+      }
+    }
+
+    const words = { held: 'Unpaid', placed: 'Paid', cancelled: 'Cancelled', expired: 'Too late' }
+    const wordOf = ({ state, packed }: OrderDetails) => (packed && state === 'placed' ? 'Packed' : words[state])
+    const newest = orders.slice(0, 40).map(order => `${order.number} ${wordOf(order)} ${order.total.toFixed(2)}`)
+    const listed = (await ask<{ name: string; price: number; onShelf: number }[]>('GET', '/products')) ?? []
+
+    for (const { name, page } of people) {
+      await page.getByRole('navigation').getByRole('link', { name: 'Orders' }).click()
+      await page.getByRole('searchbox').fill('')
+      const read = `[...document.querySelectorAll('tr:has(a[data-at])')].slice(0, 40).map(row =>
       [row.querySelector('a').textContent, row.querySelector('.pill').textContent.split(',')[0], row.lastChild.textContent].join(' '))`
-    const isSame = async () => {
-      // They wait until somebody asks for them.
-      const newer = page.getByRole('button', { name: /^\d+ new orders?$/ })
-      if (await newer.isVisible()) await newer.click()
-      return JSON.stringify(await page.evaluate(read)) === JSON.stringify(newest)
+
+      const isSame = async () => {
+        // They wait until somebody asks for them.
+        const newer = page.getByRole('button', { name: /^\d+ new orders?$/ })
+        if (await newer.isVisible()) await newer.click()
+        return JSON.stringify(await page.evaluate(read)) === JSON.stringify(newest)
+      }
+
+      await eventually(`${name} sees the orders`, isSame).catch(async () => t.same(await page.evaluate(read), newest))
+      await page.getByRole('navigation').getByRole('link', { name: 'Products' }).click()
+      const keep = page.getByRole('button', { name: /^Keep / }).first()
+      while (await keep.isVisible()) await keep.click()
+
+      for (const product of listed) {
+        const field = page.getByLabel(`Price of ${product.name}`, { exact: true })
+        const isRight = async () => Number(await field.inputValue()) === product.price
+        await eventually(`${name} sees the price of ${product.name}`, isRight)
+        const shelf = page.getByLabel(`Number on the shelf of ${product.name}`, { exact: true })
+        const isCounted = async () => Number(await shelf.inputValue()) === product.onShelf
+        await eventually(`${name} sees how many ${product.name} there are`, isCounted)
+      }
     }
-    await eventually(`${name} sees the orders`, isSame).catch(async () => t.same(await page.evaluate(read), newest))
-    await page.getByRole('navigation').getByRole('link', { name: 'Products' }).click()
-    const keep = page.getByRole('button', { name: /^Keep / }).first()
-    while (await keep.isVisible()) await keep.click()
-    for (const product of listed) {
-      const field = page.getByLabel(`Price of ${product.name}`, { exact: true })
-      const isRight = async () => Number(await field.inputValue()) === product.price
-      await eventually(`${name} sees the price of ${product.name}`, isRight)
-      const shelf = page.getByLabel(`Number on the shelf of ${product.name}`, { exact: true })
-      const isCounted = async () => Number(await shelf.inputValue()) === product.onShelf
-      await eventually(`${name} sees how many ${product.name} there are`, isCounted)
-    }
-  }
-  t.comment(`${orders.length} orders, ${clicks.length} clicks that changed nothing, ${prices.size} prices, ${counts.size} counts`)
-})
+
+    t.comment(
+      `${orders.length} orders, ${clicks.length} clicks that changed nothing, ${prices.size} prices, ${counts.size} counts`,
+    )
+  },
+)
 
 t.test('the browsers had nothing to complain of', async t => {
   t.same(complaints, [])

@@ -10,11 +10,13 @@ import { eventually } from './patience.ts'
 
 /** Two people and a checkout work on the same orders and products: what the page shows is true, and what it does is meant. */
 const titles = ['Beaver cap, blue', 'Crab kite, orange', 'Fox shirt, green, L', 'Fox shirt, green, S', 'Tux mug, red']
+
 const products = [
   ...titles.map((title, at) => ({ name: `SKU-${at}`, title, price: 12.5, quantity: 500 })),
   ...Array.from({ length: 14 }, (_, at) => ({ name: `PEN-${at}`, title: `Pen ${at}`, price: 1, quantity: 500 })),
   { name: 'OCTO', title: 'Octopus 12', price: 1, quantity: 500 },
 ]
+
 const data = mkdtempSync(join(tmpdir(), 'bazaar-together-'))
 t.teardown(() => rmSync(data, { recursive: true, force: true }))
 const browser = await launchBrowser()
@@ -29,6 +31,7 @@ async function ask<T = OrderDetails>(method: string, path: string, body?: object
   const response = await fetch(cluster.url + path, { method, headers, ...(body && { body: JSON.stringify(body) }) })
   const answer = (await response.json()) as { data: T }
   if (!response.ok) throw new Error(JSON.stringify(answer))
+
   return answer.data
 }
 
@@ -48,6 +51,7 @@ async function signInWhere(page: Page, other: (shop: { now: number }) => object)
     const { data } = (await response.json()) as { data: { now: number } }
     await route.fulfill({ response, json: { data: other(data) } })
   })
+
   const signedIn = page.waitForResponse('**/page/shop')
   await page.evaluate(`location.hash = 'token=${cluster.adminToken}'`)
   await signedIn
@@ -80,6 +84,7 @@ t.test('where the page has not heard of the payment, Cancel cancels nothing, and
   await view(deaf, 'Shop')
   await deaf.goto(address)
   await view(deaf, 'Orders')
+
   // What the page has is shown at once, and the shop's answer comes later.
   const answered = deaf.waitForResponse('**/orders?reference=K-1002*')
   await search(deaf, 'K-1002')
@@ -92,6 +97,7 @@ t.test('where the page has not heard of the payment, Cancel cancels nothing, and
     .getByText(/^Order \d+ was paid .*It was unpaid when you opened it\.$/)
     .waitFor()
   t.equal((await ask('GET', `/orders/${number}`)).state, 'placed')
+
   await ask('PATCH', `/orders/${number}`, { refunded: 5 })
   await panelOf(deaf).getByRole('button', { name: 'Cancel' }).click()
   await panelOf(deaf).getByText('Give back €25.00.').waitFor()
@@ -132,20 +138,24 @@ t.test('what two people miss on one shelf is taken away once, and each tab has w
   const { onShelf } = await ask<{ onShelf: number }>('GET', '/products/SKU-2')
   const tab = await anna.context().newPage()
   await tab.goto(address)
+
   const count = async (page: Page, title: string, units: number) => {
     await view(page, 'Products')
     await page.getByRole('link', { name: 'Count', exact: true }).click()
     await page.getByLabel(`Count of ${title}`, { exact: true }).fill(String(units))
     await page.getByLabel(`Count of ${title}`, { exact: true }).press('Tab')
   }
+
   await count(ben, 'Fox shirt, green, L', onShelf - 3)
   await count(anna, 'Fox shirt, green, L', onShelf - 3)
   await count(tab, 'Pen 1', 499)
+
   for (const page of [ben, anna]) {
     await page.getByRole('link', { name: page === ben ? 'Finish, 1 counted' : 'Finish, 2 counted' }).click()
     await page.getByRole('button', { name: /^Save \d counts?$/ }).click()
     await page.getByRole('heading', { name: /^\d+ products, / }).waitFor()
   }
+
   t.equal((await ask<{ onShelf: number }>('GET', '/products/SKU-2')).onShelf, onShelf - 3)
   t.equal((await ask<{ onShelf: number }>('GET', '/products/PEN-1')).onShelf, 499)
   await tab.getByRole('link', { name: 'Finish, 0 counted' }).waitFor()
@@ -164,6 +174,7 @@ t.test('a phone does not go on from an order that was cancelled before it was ma
   await phone.getByText('Leave out 1 Tux mug, red.').waitFor()
   await phone.getByRole('link', { name: 'All', exact: true }).click()
   await phone.getByRole('link', { name: 'One after the other' }).click()
+
   // It is cancelled while the phone's own request is on its way.
   await phone.route(`**/orders/${number}`, async route => {
     if (route.request().method() === 'PATCH') await ask('PATCH', `/orders/${number}`, { state: 'cancelled' })
@@ -205,6 +216,7 @@ t.test('two who type a price at once are asked which is meant, and each change c
   await price(anna).press('Tab')
   await rowOf(anna, 'Beaver cap').getByText('Not saved. Somebody else made it 8.00.').waitFor()
   t.equal((await ask<{ price: number }>('GET', '/products/SKU-0')).price, 8)
+
   await anna.getByRole('button', { name: 'Make it 9.00' }).click()
   await rowOf(anna, 'Beaver cap').getByText('Saved. Price was 8.00.').waitFor()
   await rowOf(anna, 'Beaver cap').getByRole('button', { name: 'Undo' }).click()
@@ -218,6 +230,7 @@ t.test('stock that is typed while the checkout sells keeps what was sold', async
   await shelf.press('Enter')
   await rowOf(anna, 'Crab kite').getByText('Saved. There were 500.').waitFor()
   t.equal((await ask<{ quantity: number }>('GET', '/products/SKU-1')).quantity, 487)
+
   await shelf.fill('12x')
   await shelf.press('Enter')
   await rowOf(anna, 'Crab kite').getByText('Not saved. Type a whole number.').waitFor()
@@ -237,6 +250,7 @@ t.test('a slow answer to an older search does not replace the newer one', async 
     await late
     await route.continue().catch(() => {})
   })
+
   const asked = ben.waitForRequest('**/orders?reference=SLOW*')
   await ben.getByRole('searchbox').fill('SLOW')
   await asked
@@ -306,8 +320,10 @@ t.test('what a day brought after somebody had looked is there on the next day', 
   await view(page, 'Day')
   await page.getByRole('heading', { name: `€${(await leftToday()).toFixed(2)} today.` }).waitFor()
   await view(page, 'Shop')
+
   const { number } = await hold('K-1903')
   await ask('PATCH', `/orders/${number}`, { state: 'placed' })
+
   // The shop's clock is a day ahead for whoever signs in now.
   await signInWhere(page, shop => ({ ...shop, now: shop.now + 86_400_000 }))
   await page.evaluate("location.hash = 'day/yesterday'")
@@ -319,7 +335,12 @@ t.test('today’s money is that of the paid orders, and a shop that is down is n
   await ask('PATCH', `/orders/${number}`, { state: 'placed' })
   await ben.getByRole('searchbox').fill('')
   await ben.getByText(`€${(await leftToday()).toFixed(2)} today.`).waitFor()
-  t.equal(await ben.getByRole('link', { name: 'Cluster' }).count(), 0, 'no load can be started in a shop with own products')
+  t.equal(
+    await ben.getByRole('link', { name: 'Cluster' }).count(),
+    0,
+    'no load can be started in a shop with own products',
+  )
+
   await view(ben, 'Shop')
   await ben.getByText('Stock is live.').waitFor()
   await ben.getByRole('link', { name: 'All is well' }).waitFor()

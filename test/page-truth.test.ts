@@ -11,10 +11,13 @@ import { eventually } from './patience.ts'
 
 /** What the page says is what happened, also where nobody answers it. */
 const isSoak = process.env.BAZAAR_SOAK !== undefined
+
 /** Each has a purchase, a payment and a change of stock whose answers are lost. */
 const rounds = isSoak ? 17 : 2
+
 /** The answers are lost for so long. */
 const lossMs = isSoak ? 2000 : 0
+
 /** The longest waits of two clients may differ by so much, and by more where other tests run beside this one. */
 const nearMs = isSoak ? 100 : 2000
 
@@ -23,6 +26,7 @@ const someFaults = [
   ['Kill', 'frontend-1'],
   ['Kill', 'catalog-1'],
 ] as const
+
 const allFaults = ['leader', 'order-1', 'order-2', 'order-3', 'catalog-1'].flatMap(
   who =>
     [
@@ -30,6 +34,7 @@ const allFaults = ['leader', 'order-1', 'order-2', 'order-3', 'catalog-1'].flatM
       ['Pause', who],
     ] as const,
 )
+
 const faults = isSoak ? [...allFaults, ...someFaults, ...someFaults, ...allFaults.slice(0, 4)] : someFaults
 
 const data = mkdtempSync(join(tmpdir(), 'bazaar-truth-'))
@@ -50,31 +55,39 @@ async function unheard(page: Page, action: () => Promise<void>): Promise<string 
   await page.getByText(/^We do not know yet whether/).waitFor()
   await eventually('a lost answer', () => proxy.dropped > before && performance.now() - began > lossMs)
   proxy.drops = 'nothing'
+
   const note = page.getByRole('status').filter({ has: page.getByRole('button', { name: 'Close' }) })
   await note.waitFor()
   const text = await note.locator('p').textContent()
   await note.getByRole('button', { name: 'Close' }).click()
+
   return text
 }
 
-t.test('purchases, payments and changes of stock whose answers are lost are done once, and the page says so', async t => {
-  for (let round = 1; round <= rounds; round++) {
-    await page.getByRole('link', { name: 'Shop', exact: true }).click()
-    await page.getByRole('button', { name: 'Add Kite' }).click()
-    const held = await unheard(page, () => page.getByRole('button', { name: 'Hold for 15 minutes' }).click())
-    t.equal(held, `Done, once: 1 Kite ordered. Order ${round} is safe.`)
-    const paid = await unheard(page, () => page.getByRole('button', { name: 'Pay €12.00' }).click())
-    t.equal(paid, `Done, once: Order ${round} paid. Order ${round} is safe.`)
-    await page.getByRole('link', { name: 'Products', exact: true }).click()
-    await page.getByRole('link', { name: 'Tux' }).click()
-    await page.getByLabel('Units that came or went').fill('3')
-    const added = await unheard(page, () => page.getByRole('button', { name: 'Change', exact: true }).click())
-    t.equal(added, 'Done, once: 3 Tux added. ')
-  }
-  t.match(await stockOf('Kite'), 100 - rounds)
-  t.match(await stockOf('Tux'), 100 + 3 * rounds)
-  t.equal(await newestOrder(), rounds)
-})
+t.test(
+  'purchases, payments and changes of stock whose answers are lost are done once, and the page says so',
+  async t => {
+    for (let round = 1; round <= rounds; round++) {
+      await page.getByRole('link', { name: 'Shop', exact: true }).click()
+      await page.getByRole('button', { name: 'Add Kite' }).click()
+      const held = await unheard(page, () => page.getByRole('button', { name: 'Hold for 15 minutes' }).click())
+      t.equal(held, `Done, once: 1 Kite ordered. Order ${round} is safe.`)
+
+      const paid = await unheard(page, () => page.getByRole('button', { name: 'Pay €12.00' }).click())
+      t.equal(paid, `Done, once: Order ${round} paid. Order ${round} is safe.`)
+      await page.getByRole('link', { name: 'Products', exact: true }).click()
+      await page.getByRole('link', { name: 'Tux' }).click()
+      await page.getByLabel('Units that came or went').fill('3')
+
+      const added = await unheard(page, () => page.getByRole('button', { name: 'Change', exact: true }).click())
+      t.equal(added, 'Done, once: 3 Tux added. ')
+    }
+
+    t.match(await stockOf('Kite'), 100 - rounds)
+    t.match(await stockOf('Tux'), 100 + 3 * rounds)
+    t.equal(await newestOrder(), rounds)
+  },
+)
 
 t.test('a no that nobody heard is found out, too, and nothing typed is lost', async t => {
   await page.getByLabel('Units that came or went').fill('−5000')
@@ -86,10 +99,12 @@ t.test('a no that nobody heard is found out, too, and nothing typed is lost', as
 t.test('a page that is loaded anew still finds out, much later too, and has its basket', async t => {
   await page.getByRole('link', { name: 'Shop', exact: true }).click()
   const order = rounds + 1
+
   // The page was away for eleven minutes. By then nobody may want it any more, so it is not sent again.
   await page.addInitScript(`const key = 'bazaar-outbox ' + location.pathname
     const kept = sessionStorage.getItem(key) ?? '[]'
     sessionStorage.setItem(key, kept.replace(/"sinceMs":\\d+/g, '"sinceMs":' + (Date.now() - 660000)))`)
+
   for (const [drops, note] of [
     ['answers to changes', `Done, once: 1 Kite ordered. Order ${order} is safe.`],
     ['changes', 'Not done: 1 Kite ordered. The shop never got the request.'],
@@ -105,6 +120,7 @@ t.test('a page that is loaded anew still finds out, much later too, and has its 
     await page.getByText(note).waitFor()
     t.equal(await newestOrder(), order)
   }
+
   await page.getByRole('region', { name: `Order ${order}` }).waitFor()
   t.match(await page.locator('#basket').getByRole('row').allTextContents(), [/^Kite/, /^Total/])
 })
@@ -115,27 +131,33 @@ t.test('the page tells the waits that other clients have, and no headline that i
   await page.getByText(/to read back$/).waitFor()
   const stopWatching = watchHeadlines(page, cluster)
   const onlooker = new Onlooker(cluster.url)
+
   for (const [what, who] of faults) {
     const name = who === 'leader' ? ((await cluster.status()).leader ?? 'order-1') : who
     onlooker.takeLongestMs()
     await page.getByRole('button', { name: `${what} ${name}` }).click()
+
     const bringBack = async () => {
       await page.getByRole('button', { name: `${what === 'Kill' ? 'Start' : 'Resume'} ${name}` }).click()
       await page.getByRole('button', { name: `Pause ${name}` }).waitFor()
     }
+
     // Without the catalog clients wait until it is back.
     if (name === 'catalog-1') await bringBack()
     const told = await waitAfter(`${name} was ${what === 'Kill' ? 'killed' : 'paused'}`)
     const felt = onlooker.takeLongestMs()
     const isNear = Math.abs(told - felt) <= Math.max(nearMs, felt * 0.2)
     t.ok(isNear, `${what} ${name}: the page tells ${Math.round(told)} ms, another client waited ${Math.round(felt)} ms`)
+
     await page.getByRole('heading', { name: '0 orders lost.' }).waitFor()
     if (name === 'frontend-1') continue
+
     if (name !== 'catalog-1') await bringBack()
     await eventually(`${name} is back`, async () =>
       (await cluster.status()).processes.some(each => each.name === name && each.appliedIndex !== null),
     )
   }
+
   await onlooker.stop()
   t.same(await stopWatching(), [])
   await page.getByRole('button', { name: 'Stop the load' }).click()

@@ -26,7 +26,8 @@ t.test('the token leaves the address at once, and a stranger’s page may do not
   await page.getByRole('link', { name: 'Products', exact: true }).waitFor()
   t.equal(page.url(), `${cluster.url}/`)
   const authorization = `Bearer ${cluster.adminToken}`
-  const statusOf = async (headers: Record<string, string>) => (await fetch(`${cluster.url}/page/processes`, { headers })).status
+  const statusOf = async (headers: Record<string, string>) =>
+    (await fetch(`${cluster.url}/page/processes`, { headers })).status
   t.equal(await statusOf({ authorization, origin: 'http://elsewhere.example' }), 401)
   t.equal(await statusOf({ origin: cluster.url }), 401)
   t.equal(await statusOf({ authorization, origin: cluster.url }), 200)
@@ -38,6 +39,7 @@ t.test('a basket is held and paid, and its stock falls in another browser within
   await page.getByRole('button', { name: 'Add Kite' }).click()
   await page.getByRole('button', { name: 'Add Tux' }).click()
   await page.getByRole('button', { name: 'Hold for 15 minutes' }).click()
+
   const held = page.getByRole('region', { name: /^Order/ })
   await held.waitFor()
   await stockOf(other, 'Kite').filter({ hasText: '99' }).waitFor({ timeout: 1000 })
@@ -51,10 +53,12 @@ t.test('who is refused reads which product is short, and that nothing was taken'
   await page.getByRole('button', { name: 'Add Chess' }).click()
   await owner('POST', '/products/Whale/stock', { quantity: -100, reason: 'damaged' })
   await page.getByRole('button', { name: 'Hold for 15 minutes' }).click()
+
   const alert = page.getByRole('alert')
   await alert.waitFor()
   t.equal(await alert.textContent(), 'Whale: none left.Nothing was taken from stock.')
   t.equal(await stockOf(page, 'Chess').textContent(), '100')
+
   await page.getByRole('button', { name: 'Go on without Whale' }).click()
   await page.getByRole('button', { name: 'Hold for 15 minutes' }).click()
   await stockOf(page, 'Chess').filter({ hasText: '99' }).waitFor()
@@ -86,6 +90,7 @@ t.test('axe finds nothing serious in any view, and nothing is wider than a phone
   ] as const) {
     await phone.getByRole('navigation').getByRole('link', { name: view }).click()
     await phone.getByText(landmark).first().waitFor()
+
     // In the dark only colours are others. The second is a screen of 1280 pixels, enlarged to 400 %.
     for (const [colorScheme, width, rules] of [
       ['light', 375],
@@ -99,22 +104,25 @@ t.test('axe finds nothing serious in any view, and nothing is wider than a phone
   }
 })
 
-t.test('the leader is killed from the page: clients see no error, no order is lost, and the next one works', async () => {
-  await page.getByRole('link', { name: 'Cluster', exact: true }).click()
-  await page.getByRole('button', { name: 'Start a load' }).click()
-  await page.getByText(/^[\d,]+ to read back$/).waitFor()
-  const leader = await page.locator('.leads b').textContent()
-  await page.getByRole('button', { name: `Kill ${leader}` }).click()
-  await page.getByRole('heading', { name: /^order-\d leads now\. 0 orders lost\.$/ }).waitFor()
-  await page.getByText(new RegExp(`^${leader} was killed\\. Clients waited [\\d.]+ m?s at most\\.$`)).waitFor()
-  await page.getByRole('button', { name: 'Stop the load' }).click()
-  await page.getByRole('button', { name: `Start ${leader}` }).click()
-  await page.getByRole('button', { name: `Pause ${leader}` }).waitFor()
-  await page.getByRole('link', { name: 'Shop' }).click()
-  await page.getByRole('button', { name: 'Add Gopher' }).click()
-  await page.getByRole('button', { name: 'Hold for 15 minutes' }).click()
-  await stockOf(page, 'Gopher').filter({ hasText: '99' }).waitFor()
-})
+t.test(
+  'the leader is killed from the page: clients see no error, no order is lost, and the next one works',
+  async () => {
+    await page.getByRole('link', { name: 'Cluster', exact: true }).click()
+    await page.getByRole('button', { name: 'Start a load' }).click()
+    await page.getByText(/^[\d,]+ to read back$/).waitFor()
+    const leader = await page.locator('.leads b').textContent()
+    await page.getByRole('button', { name: `Kill ${leader}` }).click()
+    await page.getByRole('heading', { name: /^order-\d leads now\. 0 orders lost\.$/ }).waitFor()
+    await page.getByText(new RegExp(`^${leader} was killed\\. Clients waited [\\d.]+ m?s at most\\.$`)).waitFor()
+    await page.getByRole('button', { name: 'Stop the load' }).click()
+    await page.getByRole('button', { name: `Start ${leader}` }).click()
+    await page.getByRole('button', { name: `Pause ${leader}` }).waitFor()
+    await page.getByRole('link', { name: 'Shop' }).click()
+    await page.getByRole('button', { name: 'Add Gopher' }).click()
+    await page.getByRole('button', { name: 'Hold for 15 minutes' }).click()
+    await stockOf(page, 'Gopher').filter({ hasText: '99' }).waitFor()
+  },
+)
 
 t.test('after the front-end was killed the page is right again by itself', async () => {
   await stockOf(page, 'Elephant').filter({ hasText: '100' }).waitFor()
@@ -144,8 +152,10 @@ t.test('a list from a spreadsheet opens the shop, and each product has the stock
     await panel.getByLabel('Price').fill('2')
     await panel.getByLabel('Units').fill(units)
     await panel.getByRole('button', { name: 'Put on sale' }).click()
+
     return panel
   }
+
   await (await make('3')).getByText('Kite is on sale already.').waitFor()
   await owner('DELETE', '/products/Kite')
   await page.getByRole('link', { name: 'Kite' }).waitFor({ state: 'detached' })
@@ -166,12 +176,14 @@ t.test('what people type stays text: a product by the name of a tag, and the key
   await page.getByRole('link', { name: 'Products', exact: true }).click()
   await page.getByRole('button', { name: 'New product' }).click()
   await page.getByLabel('Title').fill(name)
+
   const panel = page.getByRole('complementary')
   await panel.getByLabel('Price').fill('3,5')
   await panel.getByLabel('Units').fill('7')
   await page.getByRole('button', { name: 'Put on sale' }).click()
   await page.getByRole('heading', { name }).waitFor()
   t.equal(await page.getByLabel(`Price of ${name}`).inputValue(), '3.50')
+
   await owner('POST', '/orders', { lines: [{ name, quantity: 2 }], hold: 60 }, '<b>cart</b>')
 
   await page.getByRole('link', { name: 'Orders' }).click()
@@ -185,6 +197,7 @@ t.test('what people type stays text: a product by the name of a tag, and the key
   await order.getByText(/^Refund €3.50\. The shop does not move this money/).waitFor()
   await order.getByRole('button', { name: 'Take it back' }).click()
   await order.getByText(`1 ${name} came back in all, for sale again`).waitFor()
+
   const history = await order.locator('.why').getByRole('row').allTextContents()
   t.match(history, [/came back/, /Paid/, /Ordered, to be paid within 1 minute/])
   t.equal(await page.locator('img').count(), 0)

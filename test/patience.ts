@@ -29,5 +29,6 @@ export function slowness(): number {
     return performance.now() - began
   })
   const median = times.sort((one, other) => one - other)[2] as number
+
   return Math.max(1, median / nodeStartMs)
 }

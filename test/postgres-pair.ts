@@ -15,6 +15,7 @@ export function german(folder: string): Readonly<Record<string, string>> {
   const { status } = spawnSync('localedef', ['-i', 'de_DE', '-f', 'UTF-8', join(folder, locale)])
   if (status !== 0) return {}
   process.env.LOCPATH = folder
+
   return { lc_messages: locale }
 }
 
@@ -34,6 +35,7 @@ export class PairedPostgres extends PostgresServer {
   promote(): void {
     this.run('pg_ctl', '-D', this.folder, '-w', 'promote')
   }
+
   /** Uses up transaction numbers until the server warns with every write that they will end. */
   wearOut(): void {
     const next = 2 ** 31 - 30_000_000
@@ -42,6 +44,7 @@ export class PairedPostgres extends PostgresServer {
     const file = join(this.folder, 'pg_xact', name.toUpperCase().padStart(4, '0'))
     this.run('pg_ctl', '-D', this.folder, '-m', 'fast', '-w', 'stop')
     writeFileSync(file, Buffer.alloc(transactionsInFile / 4))
+
     const { uid, gid } = statSync(this.folder)
     chownSync(file, uid, gid)
     this.run('pg_resetwal', '-f', '-x', `${next}`, '-D', this.folder)

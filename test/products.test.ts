@@ -14,6 +14,7 @@ const bazaar = fileURLToPath(new URL('../bin/bazaar', import.meta.url))
 const run = promisify(execFile)
 
 const shirts = 500
+
 /** An export of WooCommerce: a tea in a sale, and many shirts, each in two colours. */
 const moved = [
   'ID,Type,SKU,Name,Published,"In stock?",Stock,"Sale price","Regular price",Parent,"Attribute 1 name","Attribute 1 value(s)","Date sale price starts","Date sale price ends"',
@@ -36,15 +37,18 @@ t.test('a shop sells what the old one exported, and files change it while it sel
     await shop.close()
     await cluster.stop()
   })
+
   const bazaarIn = async (zone: string | undefined, ...words: string[]) => {
     const env = { ...process.env, ADMIN_TOKEN: '', NODE_OPTIONS: '', ...(zone !== undefined && { TZ: zone }) }
     const { stdout } = await run(bazaar, [...words, '--data', 'data'], { cwd: folder, env })
     return stdout.trimEnd().split('\n')
   }
+
   const command = (...words: string[]) => bazaarIn(undefined, 'products', ...words)
 
   t.match(await shop.order({ name: 'TS-499/R', quantity: 1 }), { number: 1, price: 19.9 })
   t.match(await shop.order({ name: 'TEA-07', quantity: 2 }), { price: 5.5 })
+
   // It is never the same day in these two.
   for (const zone of ['Pacific/Kiritimati', 'Pacific/Pago_Pago']) {
     t.match(
@@ -55,11 +59,17 @@ t.test('a shop sells what the old one exported, and files change it while it sel
     t.match(await bazaarIn(zone, 'sales'), [/^nothing was sold on \d{4}-\d\d-\d\d$/])
     t.match(await bazaarIn(zone, 'orders'), [new RegExp(`^number  time \\(${ownZone()}\\) `)])
   }
+
   t.strictSame(await command('--low', '7'), [''], 'nothing sells out soon, so cron has nothing to send')
   await shop.order({ name: 'TS-4/B', quantity: 3 })
   await shop.order({ name: 'TS-1/B', quantity: 1 })
-  t.match(await command('--low', '7'), { length: 4, 2: /^TS-1\/B .* 0 +sold out$/, 3: /^TS-4\/B +T-Shirt 4 - Blue +1 +5$/ })
+  t.match(await command('--low', '7'), {
+    length: 4,
+    2: /^TS-1\/B .* 0 +sold out$/,
+    3: /^TS-4\/B +T-Shirt 4 - Blue +1 +5$/,
+  })
   t.match(await command('--low', '28'), { length: 5, 4: /^TS-499\/R .* 2 +28$/ })
+
   await command('export', 'shop.csv')
   t.strictSame(await command('import', 'shop.csv', '--counted', '--replace'), ['nothing to change'])
 
@@ -90,13 +100,20 @@ t.test('a shop sells what the old one exported, and files change it while it sel
   ])
   t.match(await shop.order({ name: 'Sencha', quantity: 1 }), { name: 'TEA-07', price: 6.5 }, 'by its title')
   t.match((await shop.product('Sencha')).product, { name: 'TEA-07', quantity: 36 })
+
   writeFileSync(join(folder, 'lista.csv'), 'Kod;Cena\nMUG;"15,00"\n')
   await t.rejects(command('import', 'lista.csv', '--yes'), { stderr: /none of its columns .* --column "Kod=title"/ })
   t.match(await command('import', 'lista.csv', '--yes', '--column', 'Kod=SKU', '--column', 'Cena=price'), [
     'new prices: "Mug" 14.9 → 15',
   ])
+
   writeFileSync(join(folder, 'lista.csv'), 'Cena;Kod\n"16,00";MUG\n')
-  t.match(await command('import', 'lista.csv', '--yes'), ['new prices: "Mug" 15 → 16'], 'the shop remembers the columns')
+  t.match(
+    await command('import', 'lista.csv', '--yes'),
+    ['new prices: "Mug" 15 → 16'],
+    'the shop remembers the columns',
+  )
+
   await command('export', 'other.csv', '--for', 'shopify')
   await t.rejects(command('import', 'other.csv', '--counted'), { stderr: /was exported for another shop/ })
   t.equal((await command('import', 'other.csv', '--replace')).at(-1), 'nothing to change')

@@ -51,14 +51,17 @@ t.test('a client generated from the document compiles under strict rules, and bu
   writeFileSync(join(client, 'package.json'), '{"type":"module"}')
   writeFileSync(join(client, 'openapi.json'), await (await fetch(`${cluster.url}/openapi.json`)).text())
   writeFileSync(join(client, 'buyer.ts'), buyer)
+
   const run = (script: string, ...args: string[]) =>
     spawnSync(process.execPath, [script, ...args], { cwd: client, encoding: 'utf8' })
   const generated = run(join(packages, 'openapi-typescript/bin/cli.js'), 'openapi.json', '-o', 'shop.ts')
   t.equal(generated.status, 0, generated.stderr)
+
   const rules = ['--strict', '--noUncheckedIndexedAccess', '--exactOptionalPropertyTypes', '--noEmit']
   const modules = ['--module', 'nodenext', '--target', 'es2024', '--allowImportingTsExtensions']
   const compiled = run(join(root, 'node_modules/typescript/bin/tsc'), ...rules, ...modules, 'buyer.ts')
   t.equal(compiled.status, 0, compiled.stdout)
+
   const { buy } = await import(join(client, 'buyer.ts'))
   t.same(await buy(cluster.url, cluster.adminToken), [98, 'placed', 'OUT_OF_STOCK'])
 })
@@ -70,17 +73,24 @@ for (const [program, file] of [
   const skip = spawnSync(program, ['--version']).error !== undefined && `there is no ${program}`
   t.test(`the example ${file} orders once, although answers are lost`, { skip }, async t => {
     const proxy = new LossyProxy(cluster.url)
-    const env = { PATH: process.env.PATH, BAZAAR_URL: (await proxy.listen()).slice(0, -1), BAZAAR_TOKEN: cluster.adminToken }
+    const env = {
+      PATH: process.env.PATH,
+      BAZAAR_URL: (await proxy.listen()).slice(0, -1),
+      BAZAAR_TOKEN: cluster.adminToken,
+    }
     t.teardown(() => proxy.close())
+
     const run = (more = {}) =>
       promisify(execFile)(program, [join(root, 'examples/clients', file), file], { env: { ...env, ...more } })
     proxy.drops = 'answers to changes'
     const running = run()
     await eventually('two lost answers', () => proxy.dropped >= 2)
     proxy.drops = 'nothing'
+
     const { stdout } = await running
     t.match(stdout, /^\d+ placed 51\.98\n$/)
     t.equal((await run()).stdout, stdout, 'a second run finds the same order')
+
     const headers = { authorization: `Bearer ${cluster.adminToken}` }
     t.match(await (await fetch(`${cluster.url}/orders?reference=${file}`, { headers })).json(), { data: { length: 1 } })
     await t.rejects(
@@ -91,13 +101,16 @@ for (const [program, file] of [
 }
 
 const withoutPrometheus = spawnSync('prometheus', ['--version']).error !== undefined && 'there is no prometheus'
+
 t.test('Prometheus reads the metrics, and warns of a replica that is down', { skip: withoutPrometheus }, async t => {
   const rules = join(root, 'docs/prometheus-rules.yml')
   const judged = spawnSync('promtool', ['test', 'rules', join(root, 'test/alerts.yml')], { encoding: 'utf8' })
   t.equal(judged.status, 0, `each alert is set off by its case alone\n${judged.stdout}${judged.stderr}`)
+
   const metrics = await fetch(`${cluster.url}/metrics`, { headers: { authorization: `Bearer ${cluster.adminToken}` } })
   const check = spawnSync('promtool', ['check', 'metrics'], { input: await metrics.text(), encoding: 'utf8' })
   t.equal(check.status, 0, check.stderr)
+
   await promisify(execFile)(join(root, 'bin/bazaar'), ['backup', join(folder, 'copy'), '--data', cluster.data])
 
   // The file's rules as they are, but that nothing has to last.
@@ -113,6 +126,7 @@ t.test('Prometheus reads the metrics, and warns of a replica that is down', { sk
     rule_files: ['rules.yml'],
     scrape_configs: [job],
   }
+
   writeFileSync(join(folder, 'prometheus.yml'), JSON.stringify(config))
   const address = `127.0.0.1:${await freePort()}`
   const prometheus = spawn(
@@ -124,13 +138,16 @@ t.test('Prometheus reads the metrics, and warns of a replica that is down', { sk
     prometheus.kill()
     if (prometheus.exitCode === null) await once(prometheus, 'exit')
   })
+
   const ask = async (path: string) => {
     const answer = await fetch(`http://${address}/api/v1/${path}`).catch(() => null)
     return answer?.ok === true ? ((await answer.json()) as { data: Record<string, unknown[]> }).data : {}
   }
+
   const processesUp = `query?query=${encodeURIComponent('sum(bazaar_process_up{job="bazaar"})')}`
   await eventually('five processes that are up', async () => /"5"/.test(JSON.stringify(await ask(processesUp))))
   t.same((await ask('alerts')).alerts, [], 'all is well')
+
   const { panels } = JSON.parse(readFileSync(join(root, 'docs/grafana.json'), 'utf8')) as Dashboard
   for (const { title, targets } of panels.filter(({ title }) => title !== 'Requests that failed')) {
     for (const { expr } of targets) {
@@ -139,6 +156,7 @@ t.test('Prometheus reads the metrics, and warns of a replica that is down', { sk
       t.ok(await eventually(`something in the dashboard under ${title}`, isShown))
     }
   }
+
   const leader = await cluster.leader()
   const follower = leader === 'order-1' ? 'order-2' : 'order-1'
   await cluster.kill(follower, { keepDown: true })
@@ -147,6 +165,7 @@ t.test('Prometheus reads the metrics, and warns of a replica that is down', { sk
     return alerts.length > 0 && alerts
   })
   t.match(alerts, [{ state: 'firing', labels: { alertname: 'BazaarProcessDown', process: follower } }])
+
   const others = ['order-1', 'order-2', 'order-3'].filter(name => name !== follower)
   for (const name of others) await cluster.pause(name)
   const isMissed = async () => JSON.stringify(await ask('alerts')).includes('BazaarNoLeader')

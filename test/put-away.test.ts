@@ -4,12 +4,15 @@ import t from 'tap'
 import { DatedShop } from './dated-shop.ts'
 
 const shop = new DatedShop(t, '2026-12-01T12:00Z', { BAZAAR_REPLICAS: '1' })
+
 const lines = [
   { name: 'Tux', quantity: 2 },
   { name: 'Fox', quantity: 1 },
 ]
+
 const extras = [{ title: 'Shipping', price: 4.9 }]
 const get = async (path: string) => JSON.parse((await shop.ask('GET', path)).text)
+
 async function change(number: number, body: object): Promise<number> {
   const { status, text } = await shop.ask('PATCH', `/orders/${number}`, body)
   if (status !== 200) throw new Error(text)
@@ -20,6 +23,7 @@ await shop.up('--time-zone', 'Europe/Berlin', '--orders', 'token')
 await shop.ask('PUT', '/products/Ticket', { price: 25, quantity: 10, perCustomer: 2 })
 await shop.ask('PUT', '/products/Rare', { price: 0.1, quantity: 0 })
 const ticket = await shop.buy('ticket', { lines: [{ name: 'Ticket', quantity: 2 }], customer: 'c1' })
+
 const finished = [
   ticket,
   await shop.buy('plain'),
@@ -27,12 +31,18 @@ const finished = [
   await change(await shop.buy('packed', { lines, extras, packed: false }), { packed: true }),
   await change(await shop.buy('never-paid', { lines, hold: 600 }), { state: 'cancelled' }),
 ]
+
 const toPack = await shop.buy('to-pack', { lines: [{ name: 'Rare', quantity: 3 }], packed: false, reference: 'WEB-1' })
 finished.push(await shop.buy('between'))
 await shop.ask('POST', '/products/Tux/stock', { quantity: 50 })
 const owed = await change(await shop.buy('owed', { lines, extras }), { state: 'cancelled' })
-const comesBack = await change(await shop.buy('comes-back', { lines, extras, data: { note: 'blue' } }), { refunded: 1.01 })
+
+const comesBack = await change(await shop.buy('comes-back', { lines, extras, data: { note: 'blue' } }), {
+  refunded: 1.01,
+})
+
 const cancelledLater = await shop.buy('cancelled-later')
+
 // A clock that was ahead has dated this order in the new year, but the owner has set that right.
 shop.setClock('2028-01-01T12:00Z')
 finished.push(await shop.buy('ahead'))
@@ -60,6 +70,7 @@ async function facts() {
   const lists = await Promise.all(
     ['packed=false', 'owed=true', 'state=held', 'reference=WEB-1'].map(query => get(`/orders?${query}`)),
   )
+
   return {
     sales: await Promise.all(days.map(span => get(`/sales?${span}${span.includes('to=') ? '' : '&payments'}`))),
     products: await get('/products'),
@@ -74,11 +85,16 @@ async function eventsAfter(position: number): Promise<string[]> {
     headers: { authorization: `Bearer ${shop.token}` },
   })
   let heard = ''
+
   for await (const text of response.body?.pipeThrough(new TextDecoderStream()) ?? []) {
     heard += text
     if (heard.includes(`"number":${recent},`)) break
   }
-  return Array.from(heard.matchAll(/^id: (\d+)\nevent: order\ndata: \{"number":(\d+)/gm), ([, id, number]) => `${id} ${number}`)
+
+  return Array.from(
+    heard.matchAll(/^id: (\d+)\nevent: order\ndata: \{"number":(\d+)/gm),
+    ([, id, number]) => `${id} ${number}`,
+  )
 }
 
 t.test('no order is put away that counts for a limit, and a wrong day changes nothing', async t => {
@@ -88,25 +104,33 @@ t.test('no order is put away that counts for a limit, and a wrong day changes no
     '2027-01-04': /--since must be today or earlier/,
     '2027-02-30': /--since needs a day such as/,
   }
+
   for (const [day, stderr] of Object.entries(refusals)) {
     t.match(await shop.run('restore', 'limited.copy', '--since', day, '--data', 'refused'), { status: 2, stderr })
   }
+
   t.notOk(existsSync(join(shop.folder, 'refused/order-1')))
   await shop.ask('PUT', '/products/Ticket', { price: 25, perCustomer: null })
 })
 
 t.test('by the steps in the documents, finished orders are put away, and all else stays to the cent', async t => {
-  const [before, events, december] = [await facts(), await eventsAfter(0), await get('/sales?from=2026-12-01&to=2026-12-31')]
+  const [before, events, december] = [
+    await facts(),
+    await eventsAfter(0),
+    await get('/sales?from=2026-12-01&to=2026-12-31'),
+  ]
   const said = await shop.follow('docs/operate.md', '**To put old orders away,**', { '2026-01-01': '2027-01-01' })
   t.match(said, `restored ${staying.length} orders`)
   t.match(said, `put away: ${finished.length};`)
   t.strictSame(await facts(), before)
   t.equal(before.sales[2].refunded, 25.99, 'only what was given back in the new year')
   t.match(await get('/sales?from=2026-12-01&to=2026-12-31'), { charged: 0 }, 'no part of the old sales is shown')
+
   for (const number of finished) {
     const error = { reason: 'ORDER_NOT_FOUND', message: /finished before 2027-01-01 were put away/ }
     t.match(await shop.ask('GET', `/orders/${number}`), { status: 404, error })
   }
+
   const newYear = events.findIndex(event => event.endsWith(` ${afterMidnight}`))
   t.strictSame(
     await eventsAfter(Number.parseInt(events[newYear] ?? '', 10)),
@@ -115,6 +139,7 @@ t.test('by the steps in the documents, finished orders are put away, and all els
   )
   t.equal(await shop.buy('recent'), recent, 'a request that comes again makes no second order')
   t.equal(await shop.buy('new'), 1101)
+
   await change(held, { state: 'placed' })
   await change(toPack, { packed: true })
 

@@ -48,23 +48,29 @@ export async function shopStories(t: Test, database = ''): Promise<void> {
       throw error
     })
     await customer.close()
+
     return outcome
   }
+
   /** Lines as `2 Tux`. */
   const order = (key: string, lines: readonly string[], hold?: number): Promise<Outcome> => {
     const asked = lines.map(line => ({ name: line.slice(line.indexOf(' ') + 1), quantity: Number.parseInt(line, 10) }))
     return outcomeOf({ type: 'order', key, lines: asked, ...(hold !== undefined && { hold }) })
   }
+
   const change = (key: string, { number = 0 }: Outcome, change: OrderChange): Promise<Outcome> => {
     return outcomeOf({ type: 'change', key, number, change })
   }
+
   const pay = (key: string, order: Outcome): Promise<Outcome> => change(key, order, { state: 'placed' })
 
   async function stocked(name: string, quantity: number): Promise<void> {
     await shop.putProduct(name, 9.5, cluster.adminToken)
     await shop.addStock(name, quantity, cluster.adminToken)
   }
+
   const stockOf = async (name: string): Promise<number | undefined> => (await shop.product(name)).product?.quantity
+
   /** How many orders are held, placed, and so on by now. */
   async function statesOf(orders: readonly Outcome[]): Promise<Record<string, number>> {
     const states: Record<string, number> = {}
@@ -72,6 +78,7 @@ export async function shopStories(t: Test, database = ''): Promise<void> {
       const { state } = await checkout.findOrder(number)
       states[state] = (states[state] ?? 0) + 1
     }
+
     return states
   }
 
@@ -82,6 +89,7 @@ export async function shopStories(t: Test, database = ''): Promise<void> {
       const namesOf = (wanted: string) => processes.filter(({ role }) => role === wanted).map(({ name }) => name)
       const [leader, ...others] = namesOf('leader')
       const followers = namesOf('follower')
+
       return leader !== undefined && others.length === 0 && followers.length === 2 && { leader, followers }
     })
   }
@@ -98,12 +106,14 @@ export async function shopStories(t: Test, database = ''): Promise<void> {
       sent ??= send().finally(() => {
         isAnswered = true
       })
+
       const outcome = await eventually('the leader has written it down', async () => {
         const status = await client.status()
         if (isAnswered || status.lastIndex > lastIndex) return 'written'
         // On a busy machine another one may have been elected just before.
         return status.role !== 'leader' && 'deposed'
       })
+
       await client.close()
       if (outcome === 'written') await cluster.kill(leader)
       for (const follower of followers) await cluster.resume(follower)
@@ -124,6 +134,7 @@ export async function shopStories(t: Test, database = ''): Promise<void> {
     const as = async (token: string, method: string, path: string, body?: object) =>
       (await ask<{ number: number } & { by?: string }[]>(method, path, body, token)).data
     await eventually('the new tokens', async () => (await as(anna, 'GET', '/orders')) !== undefined)
+
     const held = await as(till, 'POST', '/orders', { name: 'Samovar', quantity: 1, hold: 900 })
     await as(anna, 'PATCH', `/orders/${held?.number}`, { state: 'placed' })
     const history = await as(till, 'GET', `/page/orders/${held?.number}/history`)
@@ -144,13 +155,16 @@ export async function shopStories(t: Test, database = ''): Promise<void> {
     })
     await eventually('the first answer', () => answered > 0)
     await cluster.kill('leader')
+
     const answers = await Promise.all(buyers)
     const held = answers.filter(({ state }) => state === 'held')
     t.equal(held.length, 100)
     t.equal(answers.filter(({ reason }) => reason === 'OUT_OF_STOCK').length, 1900)
+
     const paying = held.slice(0, 70)
     const paid = await killedUnderWay(() => Promise.all(paying.map((order, at) => pay(`pays-${at}`, order))))
     t.ok(paid.every(({ state }) => state === 'placed'))
+
     // So that nobody waits for ten minutes.
     await Promise.all(held.slice(70).map((order, at) => change(`late-${at}`, order, { hold: 1 })))
     await eventually('30 tickets are back', async () => (await stockOf('Ticket')) === 30)
@@ -162,6 +176,7 @@ export async function shopStories(t: Test, database = ''): Promise<void> {
     const held = await order('lamp', ['2 Lamp'], 600)
     const first = await killedUnderWay(() => pay('lamp-paid', held))
     t.match(first, { state: 'placed', expiresAt: null })
+
     await replicas()
     const [second] = await Promise.all([pay('lamp-paid', held), cluster.kill('leader')])
     t.strictSame([second, await pay('lamp-paid', held)], [first, first])
@@ -174,6 +189,7 @@ export async function shopStories(t: Test, database = ''): Promise<void> {
     await eventually('both are expired', async () => (await stockOf('Kite 3')) === 2)
     t.equal((await order('kite-3', ['1 Kite 3'])).state, 'placed')
     t.equal((await killedUnderWay(() => pay('kite-paid-1', holds[0]))).state, 'placed')
+
     const short = [{ name: 'Kite 3', stock: 0 }]
     t.match(await pay('kite-paid-2', holds[1]), { reason: 'OUT_OF_STOCK', details: { short } })
     t.same([await statesOf(holds), await stockOf('Kite 3')], [{ placed: 1, expired: 1 }, 0])
@@ -185,6 +201,7 @@ export async function shopStories(t: Test, database = ''): Promise<void> {
     await replicas()
     const asked = Array.from({ length: 20 }, (_, at) => order(`gap-${at}`, ['1 Tux 4', '1 Kite 4']))
     await cluster.kill('leader')
+
     const refused = { reason: 'OUT_OF_STOCK', details: { short: [{ name: 'Kite 4', stock: 0 }] } }
     t.match(await Promise.all(asked), Array(20).fill(refused))
     t.equal(await stockOf('Tux 4'), 5)
@@ -199,6 +216,7 @@ export async function shopStories(t: Test, database = ''): Promise<void> {
     const answer = await killedUnderWay(() => ask<{ quantity: number }[]>('PUT', '/products', renamed))
     t.match(answer.data, [{ name: 'TEA/1', title: 'Earl Grey, loose' }])
     t.ok((await sold).every(({ state }) => state === 'placed'))
+
     const { data } = await ask<Product[]>('GET', '/products')
     t.match(
       data?.filter(({ title = '' }) => title.startsWith('Earl')),
@@ -213,14 +231,17 @@ export async function shopStories(t: Test, database = ''): Promise<void> {
     const taken = () =>
       eventually('the new token', async () => (await ask('POST', '/products/Mug/stock', damaged, anna)).data ?? null)
     t.match(await killedUnderWay(taken), { quantity: 37 })
+
     const { data: history } = await ask<ProductChange[]>('GET', '/products/Mug/history?limit=1')
     t.match(history, [{ by: 'anna-at-the-shelf', what: 'stocked', reason: 'damaged', change: -3, quantity: 37 }])
     t.ok(Math.abs(Date.parse(history?.[0]?.at ?? '') - Date.now()) < 60_000, 'the minute')
+
     for (const { name, quantity } of (await ask<Product[]>('GET', '/products')).data ?? []) {
       const { data: changes = [], next } = await ask<ProductChange[]>(
         'GET',
         `/products/${encodeURIComponent(name)}/history?limit=1000`,
       )
+
       // Of a flash sale only the newest.
       const before = next === null ? 0 : (changes.at(-1)?.quantity ?? 0) - (changes.at(-1)?.change ?? 0)
       t.equal(before + changes.reduce((sum, { change }) => sum + change, 0), quantity, name)
@@ -241,6 +262,7 @@ export async function shopStories(t: Test, database = ''): Promise<void> {
       ),
     )
     t.equal(sales.data?.find(({ name }) => name === 'Ticket')?.sold, 70)
+
     const tea = paid.find(({ key }) => key === 'tea-1')
     await killedUnderWay(() => change('tea-back', tea ?? {}, { lines: [{ name: 'TEA/1', returned: 1 }] }))
     const later = await ask<ProductSales[]>('GET', `/sales?${days}`)
@@ -262,6 +284,7 @@ export async function shopStories(t: Test, database = ''): Promise<void> {
     const broken = await killedUnderWay(() => change('vase-back', sold, { lines, restock: false }))
     t.match(broken, { state: 'placed', lines: [{ name: 'Vase', quantity: 2, returned: 1 }] })
     t.equal(await stockOf('Vase'), 8)
+
     await order('vase-2', ['1 Vase'])
     const later = await readEvents(cluster, awake.events.at(-1)?.id ?? 0)
     await eventually('the last sale', () => later.events.some(({ data }) => data.key === 'vase-2'))
@@ -271,6 +294,7 @@ export async function shopStories(t: Test, database = ''): Promise<void> {
     await settle(cluster, { holdsAny: async () => false })
     const names = ['order-1', 'order-2', 'order-3']
     t.equal(new Set(await hashLogs(data, names)).size, 1, 'three replicas have the same log')
+
     const log = readFileSync(logFileOf(data, 'order-1'), 'utf8').trimEnd().split('\n')
     const entries = log.map(line => decode(line)).filter(entry => orderRecordOf(entry) !== null)
     t.strictSame(
@@ -278,6 +302,7 @@ export async function shopStories(t: Test, database = ''): Promise<void> {
       entries.map(({ index }) => index),
       'every entry about an order, and once',
     )
+
     const latest = new Map<number, number>()
     for (const entry of entries as (LogEntry & OrderFact)[]) {
       const { index, number, before } = entry
@@ -299,6 +324,7 @@ async function readEvents(cluster: Cluster, after: number) {
   const answer = await fetch(`${cluster.url}/events?orders`, { headers, signal: stopping.signal })
   const events: OrderEvent[] = []
   let text = ''
+
   const read = async (): Promise<void> => {
     const decoder = new TextDecoder()
     for await (const chunk of answer.body as unknown as AsyncIterable<Uint8Array>) {
@@ -310,6 +336,7 @@ async function readEvents(cluster: Cluster, after: number) {
       }
     }
   }
+
   read().catch(error => {
     if (!stopping.signal.aborted) throw error
   })

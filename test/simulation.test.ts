@@ -8,10 +8,13 @@ import { type Outcome, simulate } from './simulation/simulation.ts'
 
 const isSoak = process.env.BAZAAR_SOAK === '1'
 const knownSeeds = isSoak ? seedCounts.knownInSoak : seedCounts.known
+
 /** Seeds that nobody has tried yet, since a fault may need a run that the known seeds do not make. */
 const newSeeds = seedCounts.fresh
+
 /** The ordinary run tries one of this many different disks that a power cut may leave. */
 const imagesPerTrial = 10
+
 /** Lines of the trace that a failure shows. */
 const traceLinesShown = 40
 
@@ -26,8 +29,11 @@ t.test('I1–I7 hold and progress is made in runs with faults of every kind', as
   const firstNew = randomInt(1_000_000, 1_000_000_000)
   // The runner shows what a test writes to stderr, also when the test succeeds.
   console.error(`simulation: new seeds ${firstNew} to ${firstNew + newSeeds - 1}`)
-  const seeds = Array.from({ length: knownSeeds + newSeeds }, (_, at) => (at < knownSeeds ? at + 1 : firstNew + at - knownSeeds))
+  const seeds = Array.from({ length: knownSeeds + newSeeds }, (_, at) =>
+    at < knownSeeds ? at + 1 : firstNew + at - knownSeeds,
+  )
   const totals = { events: 0, operations: 0, orders: 0, faults: 0 }
+
   for (const seed of seeds) {
     const outcome = await simulate({ seed })
     totals.events += outcome.events
@@ -36,6 +42,7 @@ t.test('I1–I7 hold and progress is made in runs with faults of every kind', as
     totals.faults += outcome.plan.length
     if (outcome.violation !== null) await explain(t, outcome)
   }
+
   const { operations, orders, faults, events } = totals
   t.comment(`${seeds.length} seeds: ${operations} operations, ${orders} orders, ${faults} faults, ${events} events`)
   t.ok(orders > seeds.length * 20 && faults > seeds.length * 5, 'the runs were worth their while')
@@ -47,7 +54,11 @@ t.test(`every planted bug is found within ${runsPerBugMax} seeds`, async t => {
     const first = isSoak ? 1 : (bug.seed ?? 1)
     let seed = first
     let outcome = await simulate({ seed, bug })
-    while (outcome.violation === null && seed < first + runsPerBugMax - 1) outcome = await simulate({ seed: ++seed, bug })
+
+    while (outcome.violation === null && seed < first + runsPerBugMax - 1) {
+      outcome = await simulate({ seed: ++seed, bug })
+    }
+
     const found = outcome.violation?.split('\n')[0]?.slice(0, 100)
     t.ok(found, `${name}: seed ${seed}${seed === first ? '' : `, not ${first}`} finds ${found}`)
   }
@@ -57,6 +68,7 @@ t.test('a power cut before any write of a script, whatever it leaves, loses and 
   const { points, images } = await tryCrashPoints({}, isSoak ? 1 : imagesPerTrial)
   t.comment(`${points} moments, ${images} different disks`)
   t.ok(points > 100 && images > 500)
+
   for (const name of [
     'no fsync',
     'a follower acknowledges before its fsync',

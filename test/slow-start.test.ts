@@ -20,19 +20,23 @@ async function restartAndStop(t: Test) {
     ...['--data', shop.data, '--orders', '30000', '--replicas', '1'],
   )
   await shop.up('--replicas', '1')
+
   const supervisor: number = JSON.parse(await shop.must('status', '--json')).pid
   const children = () => readFileSync(`/proc/${supervisor}/task/${supervisor}/children`, 'latin1').trim().split(' ')
   const before = children()
-  const isNew = (pid: string) => !before.includes(pid) && readFileSync(`/proc/${pid}/cmdline`, 'latin1').includes('apps/order')
+  const isNew = (pid: string) =>
+    !before.includes(pid) && readFileSync(`/proc/${pid}/cmdline`, 'latin1').includes('apps/order')
   const restarted = shop.run('restart', 'order-1')
   const pid = Number(await eventually('a new replica', () => children().find(isNew) ?? null))
   process.kill(pid, 'SIGSTOP')
+
   return { shop, pid, restarted }
 }
 
 t.test('restart waits for a replica that needs more than 10 s for its log', { skip }, async t => {
   const { shop, pid, restarted } = await restartAndStop(t)
   const processorTime = () => readFileSync(`/proc/${pid}/stat`, 'latin1').split(' ').slice(13, 15).join()
+
   // The replica works for a moment every two seconds, which is as slow as a log with millions of orders.
   for (let turn = 0; turn < 6; turn++) {
     const before = processorTime()
@@ -41,6 +45,7 @@ t.test('restart waits for a replica that needs more than 10 s for its log', { sk
     process.kill(pid, 'SIGSTOP')
     await sleep(2000)
   }
+
   process.kill(pid, 'SIGCONT')
   t.match(await restarted, { status: 0, stdout: 'order-1 restarted\n' })
   t.equal(await buy(shop.url), 30_001)

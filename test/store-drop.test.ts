@@ -17,6 +17,7 @@ const stripe = await startStripe({
   fails: count => count % 20 === 19,
   delay: count => (count % 50 === 7 ? 5000 : 20),
 })
+
 t.teardown(() => stripe.stop())
 process.env.BAZAAR_STRIPE_URL = stripe.url
 const folder = mkdtempSync(join(tmpdir(), 'bazaar-drop-'))
@@ -26,17 +27,21 @@ let cluster = await startCluster(options)
 t.teardown(() => cluster.stop())
 
 t.setTimeout(300_000)
+
 t.test(`${customers} customers for ${pieces} pieces, with kills: each gets the goods or the money, once`, async t => {
   const { port } = new URL(cluster.url)
   const owner = { authorization: `Bearer ${cluster.adminToken}` }
   const shop = new BazaarClient(cluster.url, { token: cluster.adminToken, timeoutMs: 60_000 })
   t.teardown(() => shop.close())
   await shop.putProduct(name, { price: 34, quantity: pieces })
+
   const settings = { name: 'Night Trains', payMinutes: 0.2, delivery: [], key: 'sk_test_drop' }
   const opened = await fetch(`${cluster.url}/store`, { method: 'PUT', headers: owner, body: JSON.stringify(settings) })
   t.equal(opened.status, 200, await opened.text())
+
   const withinMs = isSoak ? 5000 : 3000
   let memory = 0
+
   const faults = async () => {
     await sleep(1000)
     await cluster.kill(String((await cluster.status()).leader))
@@ -47,6 +52,7 @@ t.test(`${customers} customers for ${pieces} pieces, with kills: each gets the g
     await cluster.stop()
     cluster = await startCluster({ ...options, port: Number(port) })
   }
+
   const drop: Drop = { shop, url: cluster.url, stripe, name, customers, pieces, withinMs, faults }
   const { waits, ...counts } = await sell(drop)
   const books = await audit(drop)

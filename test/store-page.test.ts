@@ -16,17 +16,20 @@ t.teardown(() => rmSync(data, { recursive: true, force: true }))
 const stripe = await startStripe({ perSecond: 1000 })
 t.teardown(() => stripe.stop())
 process.env.BAZAAR_STRIPE_URL = stripe.url
+
 const sizes = ['XL', 'S', 'L', 'M'].map(size => ({
   name: `TS-${size}`,
   title: `Tour shirt, red, ${size}`,
   price: 29,
   quantity: size === 'XL' ? 0 : 20,
 }))
+
 const products = [
   ...sizes,
   { name: 'LP-01', title: 'Night Trains, vinyl', price: 34, quantity: 300 },
   { name: 'PO-01', title: 'Poster, signed', price: 15, quantity: 1 },
 ]
+
 const cluster = await startCluster({ data, products, currency: 'EUR', restock: 0 })
 t.teardown(() => cluster.stop())
 const shop = new BazaarClient(cluster.url, { token: cluster.adminToken })
@@ -37,6 +40,7 @@ async function setStore(settings: object): Promise<void> {
   const answer = await fetch(`${cluster.url}/store`, { method: 'PUT', headers, body: JSON.stringify(settings) })
   if (!answer.ok) throw new Error(await answer.text())
 }
+
 await setStore({
   name: 'Night Trains, the tour',
   text: 'We pack on Mondays.',
@@ -57,6 +61,7 @@ const heading = (page: Page, name: string | RegExp) => page.getByRole('heading',
 t.test('a customer buys by keyboard alone, pays, and later sees that his order is packed', async t => {
   const page = await open(t)
   const { keyboard } = page
+
   /** Goes on to the control of this name, as somebody does who cannot point. */
   const tabTo = async (name: string) => {
     for (let steps = 0; steps < 30; steps++) {
@@ -65,8 +70,10 @@ t.test('a customer buys by keyboard alone, pays, and later sees that his order i
       const text = (await focused.getAttribute('aria-label')) ?? (await focused.textContent())
       if (text === name) return
     }
+
     throw new Error(`the keyboard does not reach ${name}`)
   }
+
   await item(page, 'Tour shirt, red').waitFor()
   t.same(await page.locator('fieldset label').allTextContents(), ['S', 'M', 'L', 'XL'])
   await keyboard.press('Tab')
@@ -102,6 +109,7 @@ t.test('of two customers for the last piece one pays, and the other has paid not
   await second.getByRole('button', { name: 'Add Night Trains' }).click()
   for (const page of [first, second]) await page.getByRole('link', { name: 'Check out' }).click()
   await second.route('**/store/products', route => route.abort())
+
   // The shop's answer gets lost, and the page asks again for the same order.
   let lost = 0
   await first.route('**/checkout', async route => {
@@ -111,6 +119,7 @@ t.test('of two customers for the last piece one pays, and the other has paid not
   })
   await first.getByRole('button', { name: 'Order and pay €19.90' }).dblclick()
   await first.waitForURL(`${stripe.url}/**`)
+
   // This customer is quicker than the news.
   await second.getByRole('button', { name: 'Order and pay €53.90' }).click()
   await second.getByText('The last “Poster, signed” has just been sold. You have not paid anything.').waitFor()
@@ -128,6 +137,7 @@ t.test('of two customers for the last piece one pays, and the other has paid not
   await first.waitForURL(`${stripe.url}/**`)
   await first.getByRole('button', { name: 'Pay', exact: true }).click()
   await heading(first, /^Thank you/)
+
   const orders = (await shop.orders()).data.filter(({ lines }) => lines.some(({ name }) => name === 'PO-01'))
   t.same(orders.map(({ state }) => state).sort(), ['cancelled', 'placed'])
 })
@@ -143,6 +153,7 @@ t.test('the store opens by itself at its hour, and tells that it is closed', asy
     .filter({ hasText: /^(1:00|59):/ })
     .waitFor()
   t.equal(await page.getByRole('button', { name: 'Add Night Trains' }).count(), 0)
+
   await setStore({ opens: null })
   await page.clock.fastForward(hourMs)
   await page.getByRole('button', { name: 'Add Night Trains' }).click()
@@ -163,10 +174,12 @@ t.test('every view is without a finding of axe and without sideways scroll, in b
     await page.getByRole('button', { name: add }).click()
     await page.locator('a[href="#basket"]').click()
     await page.getByRole('button', { name: pay, exact: true }).waitFor()
+
     for (const view of ['#all', '#basket', '#withdraw', '#page/Terms%20%26%20privacy', '?paid=cs_test_unknown']) {
       await page.goto(`${cluster.url}/${view}`)
       await page.locator('h1').waitFor()
       t.ok(await page.evaluate('document.documentElement.scrollWidth <= innerWidth'), `${view} fits into ${width} px`)
+
       // In the dark only colours are others.
       for (const [colorScheme, rules] of [['light'], ['dark', ['color-contrast']]] as const) {
         await page.emulateMedia({ colorScheme })
@@ -180,6 +193,7 @@ t.test('saved addresses of the owner’s page lead to it', async t => {
   const page = await open(t, `/#token=${cluster.adminToken}`)
   await page.getByRole('link', { name: 'Orders', exact: true }).waitFor()
   t.equal(page.url(), `${cluster.url}/shop`)
+
   await page.goto(`${cluster.url}/#orders/1`)
   await page.waitForURL('**/shop#orders/1')
 })
@@ -192,7 +206,9 @@ t.test('a sentence without a translation fails the build, and so does one that n
 
 t.test('the store has less than 30 KB, without pictures', async t => {
   const files = new URL('../apps/frontend/dist/public/', import.meta.url)
-  for (const language of ['en', 'de']) t.ok(statSync(new URL(`store.${language}.html.gz`, files)).size < 30_000, language)
+  for (const language of ['en', 'de']) {
+    t.ok(statSync(new URL(`store.${language}.html.gz`, files)).size < 30_000, language)
+  }
 })
 
 t.test('the browser had nothing to complain of', async t => t.same(complaints, []))

@@ -38,13 +38,18 @@ function asking(cluster: Cluster) {
     const options = { method, headers, body: body === undefined ? null : JSON.stringify(body) }
     return eventually(`${method} ${path}`, async () => {
       const answer = await fetch(cluster.url + path, options).catch(() => null)
-      return answer !== null && answer.status !== 503 && { status: answer.status, body: (await answer.json()) as Reply['body'] }
+      return (
+        answer !== null &&
+        answer.status !== 503 && { status: answer.status, body: (await answer.json()) as Reply['body'] }
+      )
     })
   }
+
   const owner = { authorization: `Bearer ${cluster.adminToken}` }
   const shop = new BazaarClient(cluster.url, { token: cluster.adminToken, timeoutMs: 15_000 })
   t.teardown(() => shop.close())
   let keys = 0
+
   return {
     ask,
     shop,
@@ -61,6 +66,7 @@ function asking(cluster: Cluster) {
 }
 
 const one = (name: string) => [{ name, quantity: 1 }]
+
 const settings = {
   name: 'Night Trains',
   delivery: [
@@ -73,9 +79,13 @@ const settings = {
 
 const main = await open('main')
 const { ask, own, begin, shop, until } = main
-await Promise.all(['A', 'B', 'C', 'D', 'E', 'F', 'G', 'H', 'I'].map(name => shop.putProduct(name, { price: 29, quantity: 1 })))
+
+await Promise.all(
+  ['A', 'B', 'C', 'D', 'E', 'F', 'G', 'H', 'I'].map(name => shop.putProduct(name, { price: 29, quantity: 1 })),
+)
 
 t.setTimeout(120_000)
+
 t.test('A store opens with a key of Stripe, and closes the orders of strangers', async t => {
   t.equal((await ask('GET', '/store')).body.data.state, 'none')
   t.match((await own('PUT', '/store', { ...settings, key: 'sk_test_wrong' })).body.error.message, /Invalid API Key/)
@@ -92,6 +102,7 @@ t.test('A customer pays, and the owner gives the money back', async t => {
   t.match(data, { total: 33.9 })
   t.same((await begin(one('A'), { delivery }, 'twice')).body.data, data, 'the same key gives the same page')
   t.match((await begin(one('A'))).body.error, { reason: 'OUT_OF_STOCK', short: [{ name: 'A', stock: 0 }] })
+
   stripe.pay(data.page, { email: 'mara@example.org' })
   t.match((await ask('GET', `/checkout/${data.page}`)).body.data, { state: 'paid', number: data.number, total: 33.9 })
   t.match((await begin(one('A'), { instead: data.page })).body.error, { reason: 'ALREADY_PAID' })
@@ -100,10 +111,12 @@ t.test('A customer pays, and the owner gives the money back', async t => {
     email: 'mara@example.org',
   })
   t.equal((await ask('GET', `/orders/${data.number}/address`)).status, 401)
+
   const twice = await Promise.all([1, 2].map(() => own('POST', `/orders/${data.number}/refund`, { total: 10 })))
   t.match(twice, [{ body: { data: { refunded: 10 } } }, { body: { data: { refunded: 10 } } }])
   const [charge] = stripe.charges.values()
   t.equal(charge?.amount_refunded, 1000, 'two owners who press at once give back 10 in all')
+
   const cancelled = await own('POST', `/orders/${data.number}/refund`, { total: 33.9, cancel: true })
   t.match(cancelled.body.data, { state: 'cancelled', refunded: 33.9 })
   t.equal(charge?.refunded, true)
@@ -132,6 +145,7 @@ t.test('Whoever leaves the payment and comes back keeps the units, and pays once
   t.equal(second.total, 29)
   t.equal((await shop.findOrder(first.number))?.state, 'cancelled')
   t.throws(() => stripe.pay(first.page))
+
   stripe.pay(second.page)
   const paid = await until(second.number, 'to be paid', ({ state }) => state === 'placed')
   t.same(paid.extras, [{ title: 'Pick up', price: 0 }], 'the packer reads how the customer gets the goods')
@@ -141,6 +155,7 @@ t.test('The owner cancels an order while its customer pays: the money goes back'
   const { data } = (await begin(one('D'))).body
   await shop.changeOrder(data.number, { state: 'cancelled' })
   t.equal((await begin(one('D'))).status, 200, 'somebody else gets the units')
+
   stripe.pay(data.page)
   const refunded = () =>
     [...stripe.charges.values()].find(({ metadata }) => metadata.order === String(data.number))?.refunded === true
@@ -152,7 +167,12 @@ t.test('A bank debit takes days: the units wait, and go back if it fails', async
   const [good, bad] = [(await begin(one('E'))).body.data, (await begin(one('F'))).body.data]
   for (const { page } of [good, bad]) stripe.pay(page, { isSlow: true })
   t.match((await ask('GET', `/checkout/${good.page}`)).body.data, { state: 'unpaid', isSlow: true })
-  await until(bad.number, 'to be held for a month', ({ expiresAt }) => Date.parse(expiresAt ?? '') > Date.now() + 20 * 86_400_000)
+
+  await until(
+    bad.number,
+    'to be held for a month',
+    ({ expiresAt }) => Date.parse(expiresAt ?? '') > Date.now() + 20 * 86_400_000,
+  )
   stripe.finish(good.page, true)
   stripe.finish(bad.page, false)
   await until(good.number, 'to be paid', ({ state }) => state === 'placed')
@@ -175,9 +195,11 @@ t.test('A customer gets a confirmation in his language, withdraws, and gets a re
   const mail = { host: '127.0.0.1', port: server.port, from: 'band@example.org' }
   t.match((await own('PUT', '/store', { mail: { ...mail, port: 1 } })).body.error.message, /ECONNREFUSED/)
   t.match((await own('PUT', '/store', { mail, name: 'Night Trains\u2028, "the" tour' })).body.data, { mail })
+
   const german = { 'idempotency-key': 'german', 'accept-language': 'de-DE,de;q=0.9' }
   const { data } = (await ask('POST', '/checkout', { lines: one('H') }, german)).body
   t.match((await ask('POST', '/withdrawals', { page: data.page })).body.error, { reason: 'WRONG_STATE' })
+
   stripe.pay(data.page, { email: 'Mara@Example.org' })
   const number = data.number
   const told = await eventually('a withdrawal', async () => {
@@ -188,9 +210,11 @@ t.test('A customer gets a confirmation in his language, withdraws, and gets a re
   t.match((await until(number, 'to be withdrawn', ({ data }) => data?.withdrawn !== undefined)).data, {
     withdrawn: told.at,
   })
+
   await until(number, 'to be confirmed', ({ data }) => data?.mail === 'sent')
   const texts = server.mails.map(({ to, text }) => `${to} ${text.replaceAll('=\r\n', '')}`).sort()
   t.match(texts, [/^Mara@example.org .*Vielen Dank! Ihre Bestellung/s, /^Mara@example.org .*Mara hat den Vertrag/s])
+
   const other = await eventually('an answer', async () => {
     const answer = await ask('POST', '/withdrawals', { number, email: 'eve@example.org' })
     return answer.status !== 429 && answer
@@ -202,11 +226,13 @@ t.test('Two shops on one account leave the money of the other alone', async t =>
   const other = await open('other')
   await other.shop.putProduct('A', { price: 29, quantity: 5 })
   await other.own('PUT', '/store', { ...settings, key: secretKey })
+
   // Both shops give their orders the same numbers.
   const theirs = (await other.begin(one('A'))).body.data
   stripe.pay(theirs.page)
   await other.until(theirs.number, 'to be paid', ({ state }) => state === 'placed')
   t.equal((await ask('GET', `/checkout/${theirs.page}`)).body.error.reason, 'ORDER_NOT_FOUND')
+
   const kept = [...stripe.charges.values()].find(
     ({ payment_intent }) => payment_intent === stripe.pages.get(theirs.page)?.payment_intent,
   )
@@ -221,24 +247,29 @@ t.test('A restored copy sells, and gives back only its own money until the old s
   const copy = join(folder, 'shop.copy')
   const bazaar = (...args: string[]) => spawnSync(join(root, 'bin/bazaar'), args, { encoding: 'utf8' })
   t.match(bazaar('backup', copy, '--data', main.cluster.data), { status: 0, stderr: /the store is in/ })
+
   const restored = join(folder, 'restored')
   t.match(bazaar('restore', copy, '--data', restored), { status: 0 })
+
   // Whoever starts the copy may forget the options of the old shop.
   const other = await open('restored', '')
   t.match((await other.ask('GET', '/store')).body.data, { name: 'Night Trains', state: 'closed', currency: 'EUR' })
   t.equal((await other.own('PUT', '/store', { currency: 'USD' })).body.error.message, 'currency must stay EUR, got USD')
   t.equal((await other.ask('POST', '/orders', { name: 'J', quantity: 1 })).status, 401)
   t.match((await other.own('PUT', '/store', { key: secretKey })).body.data, { state: 'open', isCopy: true })
+
   const listed = (await other.ask('GET', '/store/products')).body.data as { name: string }[]
   t.match(
     listed.find(({ name }) => name === 'J'),
     { text: 'Numbered' },
   )
+
   // In the copy all pieces are gone when the old shop's customer pays.
   await other.shop.changeOrder(held.number, { state: 'cancelled' })
   stripe.pay(held.page)
   await until(held.number, 'to be paid', ({ state }) => state === 'placed')
   t.equal((await other.ask('GET', `/checkout/${held.page}`)).body.error.reason, 'ORDER_NOT_FOUND')
+
   const charge = [...stripe.charges.values()].find(
     ({ payment_intent }) => payment_intent === stripe.pages.get(held.page)?.payment_intent,
   )
@@ -247,19 +278,25 @@ t.test('A restored copy sells, and gives back only its own money until the old s
   await eventually('the refund by the shop that is left', () => charge?.refunded === true)
 })
 
-t.test('Two people store a picture of the same product at the same time, and customers see one of them whole', async t => {
-  await shop.putProduct('PHOTO', { price: 1, quantity: 1 })
-  const pictures = [1, 2, 3, 4].map(fill => Buffer.concat([Buffer.from([0xff, 0xd8, 0xff]), Buffer.alloc(900_000, fill)]))
-  const headers = { authorization: `Bearer ${main.cluster.adminToken}`, 'content-type': 'image/jpeg' }
-  const url = `${main.cluster.url}/products/PHOTO/picture`
-  const answers = await Promise.all(pictures.map(body => fetch(url, { method: 'PUT', headers, body })))
-  t.strictSame(
-    answers.map(({ status }) => status),
-    [200, 200, 200, 200],
-  )
-  const shown = Buffer.from(await (await fetch(url)).arrayBuffer())
-  t.ok(pictures.some(picture => picture.equals(shown)))
-})
+t.test(
+  'Two people store a picture of the same product at the same time, and customers see one of them whole',
+  async t => {
+    await shop.putProduct('PHOTO', { price: 1, quantity: 1 })
+    const pictures = [1, 2, 3, 4].map(fill =>
+      Buffer.concat([Buffer.from([0xff, 0xd8, 0xff]), Buffer.alloc(900_000, fill)]),
+    )
+    const headers = { authorization: `Bearer ${main.cluster.adminToken}`, 'content-type': 'image/jpeg' }
+    const url = `${main.cluster.url}/products/PHOTO/picture`
+    const answers = await Promise.all(pictures.map(body => fetch(url, { method: 'PUT', headers, body })))
+    t.strictSame(
+      answers.map(({ status }) => status),
+      [200, 200, 200, 200],
+    )
+
+    const shown = Buffer.from(await (await fetch(url)).arrayBuffer())
+    t.ok(pictures.some(picture => picture.equals(shown)))
+  },
+)
 
 t.test('The key is nowhere but in its file', async t => {
   const found = spawnSync('grep', ['-rl', secretKey, folder]).stdout.toString().trim().split('\n')
@@ -267,14 +304,17 @@ t.test('The key is nowhere but in its file', async t => {
     found.map(file => file.slice(folder.length + 1)).sort(),
     ['main', 'other', 'restored'].map(name => `${name}/store/secrets.json`),
   )
+
   const found2 = spawnSync('grep', ['-rlE', 'mara@example|Example Street', folder], { encoding: 'utf8' }).stdout
   t.equal(found2, '', 'and the address of a customer is in no file')
   t.notMatch(readFileSync('/proc/self/environ', 'utf8'), secretKey)
+
   const wrong = [
     { key: `${secretKey}!` },
     { key: [secretKey] },
     { mail: { host: 'a b', from: 'x', password: secretKey } },
     [secretKey],
   ]
+
   for (const body of [{}, ...wrong]) t.notMatch(JSON.stringify(await own('PUT', '/store', body)), secretKey)
 })

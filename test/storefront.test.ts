@@ -15,8 +15,10 @@ import { eventually } from './patience.ts'
 /** The example as its reader has it: a copy beside an installed package, with customers, payments and kills. */
 const root = fileURLToPath(new URL('..', import.meta.url))
 const customers = 40
+
 /** Fewer than they want. */
 const stock = 44
+
 /** Every fifth customer wants one of these, and pays when others have them all. */
 const lateFor = ['Python', 'Elephant', 'Gopher', 'Crab', 'Dolphin', 'Chess', 'Marbles', 'Kite']
 const secret = 'a secret'
@@ -51,6 +53,7 @@ function run(program: string, port: number): ChildProcess {
     PAYMENTS_SECRET: secret,
     LATE_MS: '300',
   }
+
   const child = spawn(process.execPath, [program], { cwd: folder, env, stdio: ['ignore', 'ignore', 'pipe'] })
   child.stderr?.on('data', text => errors.push(String(text)))
   t.teardown(() => end(child))
@@ -87,35 +90,43 @@ const story =
   'The example storefront with 40 customers, two cards each, doubled and late messages, kills: charged equals delivered plus refunded'
 
 t.test(story, async t => {
-  for (const program of readdirSync(join(root, 'examples/storefront')).filter(name => name.endsWith('.ts')))
+  for (const program of readdirSync(join(root, 'examples/storefront')).filter(name => name.endsWith('.ts'))) {
     cpSync(join(root, 'examples/storefront', program), join(folder, program))
+  }
+
   let server = run('server.ts', storefrontPort)
   run('payments.ts', paymentsPort)
   await Promise.all([ask(storefront), allPages()])
 
   let isOver = 0
   const refused: number[] = []
+
   /** The hold ends, and a till holds all units for others. When the customer has his money back, they return. */
   const payTooLate = async (order: number, page: string, name: string) => {
     await shop.changeOrder(order, { hold: 1 })
     await eventually('the end of the hold', async () => (await shop.findOrder(order))?.state === 'expired')
     const till = await shop.orderBasket({ lines: [{ name, quantity: stock }], hold: 600 })
     t.equal((await pay(page, goodCard)).status, 200)
+
     await eventually('a refund', async () => (await shop.findOrder(order))?.state === 'cancelled')
     await shop.changeOrder(till.number, { state: 'cancelled' })
   }
+
   const customer = async (_: unknown, place: number) => {
     const { customer } = (await ask(`${storefront}/customers`, { email: `c${place}@shop.test` })).body
     const late = place % 5 === 0 ? lateFor[place / 5] : undefined
+
     const checkout = (quantity: number, name = late ?? 'Fox') => {
       const lines = [{ name, quantity }, ...(quantity > 1 ? [{ name: 'Whale', quantity: 1 }] : [])]
       const code = place % 3 === 0 ? 'WELCOME' : undefined
       return ask(`${storefront}/checkout`, { basket: `web-${place}`, customer, lines, code })
     }
+
     const clicks = await Promise.all([checkout(1 + (place % 2)), checkout(1 + (place % 2))])
     // What somebody else gives back between the two is for the second.
     const held = clicks.filter(({ status }) => status === 200)
     t.equal(new Set(held.map(({ body }) => body.pay)).size, Math.min(held.length, 1), 'both lead to one payment page')
+
     let { status, body } = held[0] ?? clicks[0]
     if (status === 200 && late === undefined && place % 4 === 1) {
       const before = body
@@ -123,23 +134,30 @@ t.test(story, async t => {
       t.equal((await pay(before.pay, goodCard)).status, 409, 'nobody pays what the basket cost before')
       t.equal(body.order, before.order)
     }
+
     if (status === 200) {
       t.equal((await pay(body.pay, refusedCard)).status, 409)
       if (late !== undefined) await payTooLate(body.order, body.pay, late)
       else t.equal((await pay(body.pay, goodCard)).status, 200, 'the second card pays')
-    } else refused.push(status)
+    } else {
+      refused.push(status)
+    }
+
     isOver++
   }
+
   const faults = async () => {
     for (const [at, name] of ['leader', 'storefront', 'frontend-1', 'leader'].entries()) {
       await eventually('more customers', () => isOver > at * 8)
-      if (name !== 'storefront') await cluster.kill(name)
-      else {
+      if (name !== 'storefront') {
+        await cluster.kill(name)
+      } else {
         await end(server)
         server = run('server.ts', storefrontPort)
       }
     }
   }
+
   await Promise.all([...Array.from({ length: customers }, customer), faults()])
   t.same(
     refused.filter(status => status !== 409),
@@ -157,6 +175,7 @@ t.test(story, async t => {
     placed.map(order => [order.number, centsOf(order)]).sort(),
     'who has paid has his goods or his money, to the cent',
   )
+
   const day = (days: number) => new Date(Date.now() + days * 86_400_000).toISOString().slice(0, 10)
   const { charged } = await shop.sales({ from: day(-1), to: day(1) })
   t.equal(
@@ -180,11 +199,13 @@ t.test(story, async t => {
 t.test('money that is given back by hand is noted, and once all of it is back the units are on sale', async t => {
   const [order] = (await shop.orders({ state: 'placed', limit: 1 })).data
   if (order === undefined) return t.fail('nobody has bought anything')
+
   const refund = (body: object) => ask(`${payments}/pages/${order.data?.payment}/refund`, body)
   await refund({ amount: 150 })
   await refund({ amount: 50 })
   await eventually('two refunds', async () => (await shop.findOrder(order.number))?.refunded === 2)
   await refund({})
+
   const after = await eventually('the whole refund', async () => {
     const found = await shop.findOrder(order.number)
     return found?.state === 'cancelled' && found
@@ -207,14 +228,26 @@ t.test('only the payment service can say that something was paid', async t => {
   const { pay: url } = (await ask(`${storefront}/checkout`, { basket: 'eve', customer, lines })).body
   const message = { page: url.split('/').at(-2) }
   const now = Math.floor(Date.now() / 1000)
+
   const signed = (time: number, key = secret, body: object = message) => {
     const signature = createHmac('sha256', key)
       .update(`${time}.${JSON.stringify(body)}`)
       .digest('hex')
     return { time: String(time), signature }
   }
-  const wrong = [{}, { time: String(now) }, signed(now, 'other'), signed(now, ''), signed(now, secret, {}), signed(now - 600)]
-  for (const headers of [...wrong, { ...signed(now), time: String(now + 1) }])
+
+  const wrong = [
+    {},
+    { time: String(now) },
+    signed(now, 'other'),
+    signed(now, ''),
+    signed(now, secret, {}),
+    signed(now - 600),
+  ]
+
+  for (const headers of [...wrong, { ...signed(now), time: String(now + 1) }]) {
     t.equal((await ask(`${storefront}/payments`, message, headers)).status, 400, JSON.stringify(headers))
+  }
+
   t.equal((await ask(`${storefront}/payments`, message, signed(now))).status, 200)
 })

@@ -74,10 +74,14 @@ export async function startStripe(options: StandInOptions = {}, port = 0) {
   const tell = (type: string, object: unknown) => {
     if (tells(type)) events.push({ id: newId('evt'), type, created: now(), data: { object: structuredClone(object) } })
   }
+
   const member = (fields: URLSearchParams, start: string): Record<string, string> =>
     Object.fromEntries(
-      [...fields].filter(([name]) => name.startsWith(start)).map(([name, value]) => [name.slice(start.length, -1), value]),
+      [...fields]
+        .filter(([name]) => name.startsWith(start))
+        .map(([name, value]) => [name.slice(start.length, -1), value]),
     )
+
   const shown = (page: Page, isExpanded: boolean) => {
     const { intentMetadata: _, ...known } = page
     const intent = intents.get(page.payment_intent ?? '')
@@ -89,9 +93,12 @@ export async function startStripe(options: StandInOptions = {}, port = 0) {
     let amount = 0
     for (let at = 0; fields.has(`line_items[${at}][quantity]`); at++) {
       amount +=
-        Number(fields.get(`line_items[${at}][quantity]`)) * Number(fields.get(`line_items[${at}][price_data][unit_amount]`))
+        Number(fields.get(`line_items[${at}][quantity]`)) *
+        Number(fields.get(`line_items[${at}][price_data][unit_amount]`))
     }
+
     if (amount < 50) throw new Refusal(400, 'amount_too_small', 'The Checkout Session total must be at least €0.50.')
+
     const id = newId('cs_test')
     const page = {
       id,
@@ -110,6 +117,7 @@ export async function startStripe(options: StandInOptions = {}, port = 0) {
       customer_details: null,
       collected_information: null,
     }
+
     pages.set(id, page)
     return shown(page, false)
   }
@@ -118,6 +126,7 @@ export async function startStripe(options: StandInOptions = {}, port = 0) {
   const pay = (id: string, { email = 'mara@example.org', isSlow = false } = {}) => {
     const page = pages.get(id)
     if (page?.status !== 'open') throw new Refusal(400, '', `this page is ${page?.status ?? 'missing'}`)
+
     const payment = newId('pi')
     intents.set(payment, { id: payment, status: isSlow ? 'processing' : 'succeeded', metadata: page.intentMetadata })
     Object.assign(page, {
@@ -142,10 +151,12 @@ export async function startStripe(options: StandInOptions = {}, port = 0) {
           : null,
       },
     })
+
     if (!isSlow) charge(page)
     tell('checkout.session.completed', shown(page, false))
     return page.success_url.replace('{CHECKOUT_SESSION_ID}', id) as string
   }
+
   const charge = (page: Page) => {
     const { payment_intent, amount_total: amount, intentMetadata: metadata } = page
     charges.set(payment_intent, {
@@ -157,6 +168,7 @@ export async function startStripe(options: StandInOptions = {}, port = 0) {
       metadata,
     })
   }
+
   /** The bank has carried out the debit, or not. */
   const finish = (id: string, isPaid: boolean) => {
     const page = pages.get(id)
@@ -165,19 +177,24 @@ export async function startStripe(options: StandInOptions = {}, port = 0) {
       page.payment_status = 'paid'
       charge(page)
     }
+
     tell(`checkout.session.async_payment_${isPaid ? 'succeeded' : 'failed'}`, shown(page, false))
   }
+
   const refund = (payment: string, amount?: number) => {
     const paid = charges.get(payment)
     if (paid === undefined) throw new Refusal(404, 'resource_missing', `No such payment_intent: ${payment}`)
+
     const left = paid.amount - paid.amount_refunded
     if (left === 0) throw new Refusal(400, 'charge_already_refunded', 'Charge has already been refunded.')
     if ((amount ?? left) > left) throw new Refusal(400, '', 'Refund amount is greater than unrefunded amount on charge')
+
     paid.amount_refunded += amount ?? left
     paid.refunded = paid.amount_refunded === paid.amount
     tell('charge.refunded', paid)
     return { id: newId('re'), status: 'succeeded', amount: amount ?? left }
   }
+
   const dispute = (payment: string) =>
     tell('charge.dispute.created', { id: newId('dp'), reason: 'fraudulent', payment_intent: payment })
 
@@ -185,9 +202,11 @@ export async function startStripe(options: StandInOptions = {}, port = 0) {
     const types = query.getAll('types[]')
     const newest = events
       .filter(
-        ({ type, created }) => (types.length === 0 || types.includes(type)) && created >= Number(query.get('created[gte]') ?? 0),
+        ({ type, created }) =>
+          (types.length === 0 || types.includes(type)) && created >= Number(query.get('created[gte]') ?? 0),
       )
       .reverse()
+
     const from = newest.findIndex(({ id }) => id === query.get('starting_after')) + 1
     return { object: 'list', data: newest.slice(from, from + Number(query.get('limit') ?? 10)) }
   }
@@ -198,20 +217,26 @@ export async function startStripe(options: StandInOptions = {}, port = 0) {
       /^\/v1\/(checkout\/sessions|refunds|events|payment_intents|account)(?:\/([^/]+))?(?:\/([^/]+))?$/.exec(path) ?? []
     if (kind === 'events') return listEvents(query)
     if (kind === 'account') return { settings: { dashboard: { display_name: 'Example Band' } } }
-    if (kind === 'refunds')
+    if (kind === 'refunds') {
       return refund(fields.get('payment_intent') ?? '', fields.has('amount') ? Number(fields.get('amount')) : undefined)
+    }
+
     const known = (kind === 'payment_intents' ? intents : pages).get(id ?? '')
     if (kind === 'checkout/sessions' && id === undefined && method === 'POST') return open(fields)
     if (known === undefined) throw new Refusal(404, 'resource_missing', `No such ${kind}: '${id}'`)
+
     if (act === 'expire') {
-      if (known.status !== 'open')
+      if (known.status !== 'open') {
         throw new Refusal(
           400,
           '',
           `Only Checkout Sessions with a status in ["open"] can be expired. This one is ${known.status}.`,
         )
+      }
+
       Object.assign(known, { status: 'expired', url: null })
     }
+
     return kind === 'payment_intents' ? known : shown(known, isExpanded)
   }
 
@@ -223,6 +248,7 @@ export async function startStripe(options: StandInOptions = {}, port = 0) {
       requests.refused++
       return { status: 429, body: { error: { code: 'rate_limit', message: 'Request rate limit exceeded.' } } }
     }
+
     times.push(at)
     const count = ++requests.count
     if (
@@ -231,17 +257,21 @@ export async function startStripe(options: StandInOptions = {}, port = 0) {
     ) {
       return { status: 401, body: { error: { message: 'Invalid API Key provided.' } } }
     }
+
     const key = String(request.headers['idempotency-key'] ?? '')
     const known = answers.get(key)
     if (known !== undefined && known.fields !== fields) {
-      const message = 'Keys for idempotent requests can only be used with the same parameters they were first used with.'
+      const message =
+        'Keys for idempotent requests can only be used with the same parameters they were first used with.'
       return { status: 400, body: { error: { type: 'idempotency_error', message } } }
     }
+
     const answer = known?.answer ?? attempt(count, request.method ?? '', url, fields)
     if (key !== '') answers.set(key, { fields, answer })
     await sleep(delay(count))
     return answer
   }
+
   const attempt = (count: number, method: string, url: URL, fields: string) => {
     if (fails(count)) return { status: 500, body: { error: { message: 'An unknown error occurred.' } } }
     try {
@@ -268,6 +298,7 @@ export async function startStripe(options: StandInOptions = {}, port = 0) {
         return response.writeHead(400).end((error as Error).message)
       }
     }
+
     response.writeHead(page === undefined ? 404 : 200, { 'content-type': 'text/html; charset=utf-8' })
     response.end(`<!doctype html><meta name="viewport" content="width=device-width"><title>Payment</title>
 <h1>${(page?.amount_total ?? 0) / 100} ${String(page?.currency).toUpperCase()}</h1><p>This stands for Stripe. Nobody pays.</p>
@@ -278,18 +309,22 @@ export async function startStripe(options: StandInOptions = {}, port = 0) {
     const url = new URL(request.url ?? '/', 'http://stripe')
     const [, id] = /^\/pay\/(\w+)$/.exec(url.pathname) ?? []
     if (id !== undefined) return customer(request, response, id)
+
     const { status, body } =
       url.pathname === '/all'
         ? { status: 200, body: { charges: [...charges.values()], sessions: [...pages.values()] } }
         : await api(request, url)
     response.writeHead(status, { 'content-type': 'application/json' }).end(JSON.stringify(body))
   })
+
   await new Promise<void>(resolve => server.listen(port, '127.0.0.1', resolve))
   address = `http://127.0.0.1:${(server.address() as AddressInfo).port}`
+
   const stop = async () => {
     server.closeAllConnections()
     await new Promise(resolve => server.close(resolve))
   }
+
   return { url: address, pages, charges, events, requests, pay, finish, refund, dispute, stop }
 }
 

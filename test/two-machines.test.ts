@@ -8,7 +8,22 @@ const [rounds, faultKinds] = process.env.BAZAAR_SOAK === '1' ? [10, 4] : [1, 2]
 
 function missing(): string | false {
   if (postgresMissing !== false) return postgresMissing
-  const namespaces = ['unshare', '--net', '--mount', 'ip', 'link', 'add', 'a-link', 'type', 'veth', 'peer', 'name', 'its-end']
+
+  const namespaces = [
+    'unshare',
+    '--net',
+    '--mount',
+    'ip',
+    'link',
+    'add',
+    'a-link',
+    'type',
+    'veth',
+    'peer',
+    'name',
+    'its-end',
+  ]
+
   return spawnSync(namespaces[0] as string, namespaces.slice(1)).status !== 0 && 'needs namespaces of its own'
 }
 
@@ -22,12 +37,14 @@ t.test('two machines on one database: one sells, whatever happens to it', { skip
     String(rounds),
     String(faultKinds),
   ]
+
   const { stdout, stderr } = spawnSync('unshare', ['--net', '--mount', '--', ...experiment], { encoding: 'utf8' })
   t.comment(stderr)
   const { acknowledged, gapsMs, ...faults } = JSON.parse(stdout)
   t.strictSame(faults, { lost: 0, doubled: 0, bothReady: 0 })
   t.ok(acknowledged > faultKinds * 500 * rounds)
   t.equal(Object.keys(gapsMs).length, faultKinds)
+
   for (const [fault, gaps] of Object.entries(gapsMs as Record<string, number[]>)) {
     t.equal(gaps.length, rounds)
     t.comment(`${fault}: at most ${Math.max(...gaps)} ms without an order, of ${gapMaxMs} that it may take`)

@@ -7,6 +7,7 @@ import { buy } from './buyers.ts'
 import { asNobody, copyClone, OperatedShop, testedClone } from './operated-shop.ts'
 
 const [setpriv, ...nobody] = asNobody
+
 if (spawnSync(setpriv, [...nobody, 'test', '-r', join(testedClone, 'bin/bazaar')]).status !== 0) {
   t.pass('two users', { skip: 'needs root, setpriv, and a clone that other users can read' })
   process.exit(0)
@@ -18,15 +19,26 @@ const unit = join(shop.folder, 'bazaar.service')
 shop.clone = join(shop.folder, 'clone')
 copyClone(testedClone, shop.clone)
 mkdirSync(join(shop.folder, 'bin'))
-writeFileSync(join(shop.folder, 'bin/systemctl'), `#!/bin/sh\ncase $* in *FragmentPath*) echo ${unit} ;; esac\n`, { mode: 0o755 })
-Object.assign(shop.variables, { BAZAAR_REPLICAS: '1', HOME: shop.folder, PATH: `${shop.folder}/bin:${process.env.PATH}` })
+
+writeFileSync(join(shop.folder, 'bin/systemctl'), `#!/bin/sh\ncase $* in *FragmentPath*) echo ${unit} ;; esac\n`, {
+  mode: 0o755,
+})
+
+Object.assign(shop.variables, {
+  BAZAAR_REPLICAS: '1',
+  HOME: shop.folder,
+  PATH: `${shop.folder}/bin:${process.env.PATH}`,
+})
+
 execFileSync('chown', ['-Rh', 'nobody:', shop.folder])
+
 // `bazaar test` gives each test file a temporary folder that only root can enter.
 if ((statSync(tmpdir()).mode & 0o001) === 0) chmodSync(tmpdir(), 0o711)
 shop.prefix = asNobody
 
 /** Runs a command as root, whose new files nobody else can read. */
-const asRoot = (...words: string[]) => shop.program('sh', '-c', 'umask 077; exec "$0" "$@"', `${shop.clone}/bin/bazaar`, ...words)
+const asRoot = (...words: string[]) =>
+  shop.program('sh', '-c', 'umask 077; exec "$0" "$@"', `${shop.clone}/bin/bazaar`, ...words)
 const filesOfRoot = (...paths: string[]) =>
   execFileSync('find', [...paths, '-user', 'root'], { cwd: shop.folder, encoding: 'utf8' })
 const change = () => appendFileSync(join(shop.clone, 'apps/catalog/src/main.ts'), '\n')
@@ -45,8 +57,11 @@ t.test('the user can start a shop that root has restored', async t => {
   mkdirSync(join(shop.folder, 'of-root'))
   shop.data = join(shop.folder, 'of-root/shop')
   writeFileSync(unit, await shop.must('service', 'install', '--print', '--user', 'nobody', '--port', '8443'))
-  for (const data of [join(shop.folder, 'new'), shop.data])
+
+  for (const data of [join(shop.folder, 'new'), shop.data]) {
     t.match(await asRoot('restore', 'shop.copy', '--data', data), { status: 0 })
+  }
+
   t.equal(filesOfRoot('new', shop.data), '')
   await shop.up()
   t.equal(await buy(shop.url), 1101)
@@ -72,5 +87,8 @@ t.test('an upgrade by root renews an old unit, and leaves no file of root in the
 t.test("in root's clone, the user is told who can build", async t => {
   execFileSync('chown', ['root', shop.clone])
   change()
-  t.match(await shop.run('upgrade'), { status: 1, stderr: /belongs to another user, so run this once with sudo: \S+ upgrade/ })
+  t.match(await shop.run('upgrade'), {
+    status: 1,
+    stderr: /belongs to another user, so run this once with sudo: \S+ upgrade/,
+  })
 })

@@ -25,6 +25,7 @@ import t, { type Test } from 'tap'
 import { eventually } from './patience.ts'
 
 const root = fileURLToPath(new URL('..', import.meta.url))
+
 /** As a person calls it: through a link, from another folder, which has a space in its name. */
 const folder = mkdtempSync(join(tmpdir(), 'bazaar up '))
 const bazaar = join(folder, 'bazaar')
@@ -102,9 +103,11 @@ t.test('what was bought is there after a new start, on a copy too, and a stop le
   const url = await first.url()
   const { data: order } = await json<{ data: Order }>(`${url}/orders`, { name: 'Tux', quantity: 1, type: 'buy' })
   t.match(order, { number: 1, name: 'Tux', type: 'buy', quantity: 1 })
+
   const { processes } = await statusOf()
   t.ok(processes.length === 5 && processes.every(({ pid, state }) => state === 'up' && isAlive(pid)))
   t.match(readFileSync(`/proc/${first.pid}/status`, 'latin1'), /^Umask:\t0077$/m, 'what it makes is its user’s alone')
+
   first.interrupt()
   t.strictSame(await first.exit, [0, null])
   t.notMatch(first.lines.join('\n'), 'token=', 'what may be a log has no link that signs in')
@@ -119,6 +122,7 @@ t.test('what was bought is there after a new start, on a copy too, and a stop le
     const again = new Up(t, '--data', data)
     t.match(await json(`${await again.url()}/orders/1`), { data: { number: 1, name: 'Tux' } })
     t.match(await json(`${await again.url()}/orders`, { name: 'Tux', quantity: 1 }), { data: { number: 2 } }, data)
+
     again.interrupt('SIGTERM')
     t.strictSame(await again.exit, [0, null])
   }
@@ -127,11 +131,14 @@ t.test('what was bought is there after a new start, on a copy too, and a stop le
 t.test('a shop whose replicas lost their votes or their logs opens again with what is left', async t => {
   const first = new Up(t, '--data', 'shop', '--restock', 'off')
   const url = await first.url()
-  for (let number = 1; number <= 4; number += 1)
+  for (let number = 1; number <= 4; number += 1) {
     t.match(await json(`${url}/orders`, { name: 'Tux', quantity: 1 }), { data: { number } })
+  }
+
   const basket = { method: 'POST', headers: ownerOf('shop'), body: '{"lines":[{"name":"Tux","quantity":1}]}' }
   t.match(await (await fetch(`${url}/orders`, basket)).json(), { data: { number: 5 } })
   t.match(await ends('recover', '--data', 'shop'), { status: 1, stderr: /-1 is running: stop the shop first/ })
+
   first.interrupt()
   await first.exit
   t.match(await ends('recover', '--data', 'none'), { status: 2, stderr: /no state\.json in .*none tells how many/ })
@@ -143,17 +150,20 @@ t.test('a shop whose replicas lost their votes or their logs opens again with wh
   const [whole = ''] = logs()
   for (const name of replicas) rmSync(shop(name, 'state.json'))
   t.match(await ends('recover', '--data', 'shop'), { status: 2, stderr: /say it with --replicas/ })
+
   const voted = await ends('recover', '--data', 'shop', '--replicas', '3')
   t.match(voted, { status: 0, stdout: /each replica has the log with 5 orders/ })
   t.match(await ends('recover', '--data', 'shop'), { status: 0, stdout: /nothing to recover/ })
 
   for (const name of ['order-1', 'order-3']) rmSync(shop(name), { recursive: true })
   t.match(await ends('recover', '--data', 'shop'), { status: 1, stderr: /has 5 orders.* 1 of 3 are known to be/ })
+
   // A folder in the place of the copy makes the first attempt fail after it has repaired order-1.
   mkdirSync(shop('order-3', 'incoming.jsonl'), { recursive: true })
   t.match(await ends('recover', '--data', 'shop', '--accept-loss'), { status: 1 })
   rmSync(shop('order-3', 'incoming.jsonl'), { recursive: true })
   t.match(await ends('recover', '--data', 'shop', '--accept-loss'), { status: 0 })
+
   const [recovered = ''] = logs()
   t.strictSame(logs(), [recovered, recovered, recovered])
   t.equal(recovered.slice(0, whole.length), whole, 'the last log was given to all')
@@ -163,21 +173,36 @@ t.test('a shop whose replicas lost their votes or their logs opens again with wh
     'numbers are skipped',
   )
 
-  for (const kept of readdirSync(shop('order-2'))) if (kept.includes('replaced')) rmSync(shop('order-2', kept))
+  for (const kept of readdirSync(shop('order-2'))) {
+    if (kept.includes('replaced')) rmSync(shop('order-2', kept))
+  }
+
   // Bad from the third, the fourth and the fifth order on, in what was synced, and is on no ring.
-  for (const [at, log] of logs().entries())
+  for (const [at, log] of logs().entries()) {
     writeFileSync(shop(replicas[at] as string, 'log.jsonl'), log.replace(`"number":${3 + at},`, `"number":${4 + at},`))
+  }
+
   const damaged = logs()
   t.match(await ends('recover', '--data', 'shop'), { status: 1, stderr: /has 4 orders.* 0 of 3 are known to be/ })
   for (const [at, name] of replicas.entries()) {
     const kept = readdirSync(shop(name)).map(file => readFileSync(shop(name, file), 'latin1'))
     t.ok(kept.includes(damaged[at] as string), `the damaged log of ${name} is kept as it was`)
   }
+
   t.match(await ends('recover', '--data', 'shop', '--accept-loss'), { status: 0, stdout: /the log with 4 orders/ })
   const again = new Up(t, '--data', 'shop', '--restock', 'off')
   t.match(await json(`${await again.url()}/orders/4`), { data: { number: 4, name: 'Tux' } })
-  t.match(await json(`${await again.url()}/products/Tux`), { data: { quantity: 96 } }, 'the stock is as the orders left')
-  t.match(await json(`${await again.url()}/orders`, { name: 'Tux', quantity: 1 }), { data: { number: 1101 } }, 'a customer has 5')
+  t.match(
+    await json(`${await again.url()}/products/Tux`),
+    { data: { quantity: 96 } },
+    'the stock is as the orders left',
+  )
+  t.match(
+    await json(`${await again.url()}/orders`, { name: 'Tux', quantity: 1 }),
+    { data: { number: 1101 } },
+    'a customer has 5',
+  )
+
   again.interrupt()
   t.strictSame(await again.exit, [0, null])
 })
@@ -188,9 +213,11 @@ t.test('the owner’s products are sold once; a start with a changed file says w
     const up = new Up(t, '--data', 'own', '--products', 'own.csv')
     return { up, url: await up.url(), said: up.lines.filter(line => line.startsWith('  products: ')) }
   }
+
   const first = await start('Artikel;Preis;Bestand\r\nLego;9,50 €;1\r\nKite;2,00 €;3\r\nHat;1,00 €;3\r\n')
   t.strictSame(first.said, [])
   t.match(await json(`${first.url}/orders`, { name: 'Lego', quantity: 1 }), { data: { price: 9.5 } })
+
   const headers = ownerOf('own')
   t.equal((await fetch(`${first.url}/products/Kite`, { method: 'PUT', headers, body: '{"price":3}' })).status, 200)
   first.up.interrupt()
@@ -211,6 +238,7 @@ t.test('the owner’s products are sold once; a start with a changed file says w
       { name: 'Barbie', price: 8, quantity: 7 },
     ],
   })
+
   second.up.interrupt()
   await second.up.exit
 })
@@ -227,14 +255,17 @@ t.test('a terminal that is held, as by Ctrl-S, does not hold up the shop', { ski
   })
   await eventually('all is said', () => shown.includes('stop:'))
   t.match(shown, /page: +http:\/\/127\.0\.0\.1:\d+\/#code=[\w-]{32}\s/, 'with a link that signs in once')
+
   const pidOfCatalog = async () => {
     const catalog = (await statusOf()).processes.find(({ name }) => name === 'catalog-1')
     return catalog?.state === 'up' ? catalog.pid : null
   }
+
   await eventually('all are up', async () => (await pidOfCatalog()) !== null)
   const before = await pidOfCatalog()
   terminal.stdin.write('\x13')
   t.match(await ends('kill', 'catalog-1'), { status: 0 })
+
   await eventually('what was killed is back', async () => ![null, before].includes(await pidOfCatalog()))
   t.notMatch(shown, /catalog-1 was killed/, 'of which nothing was shown')
   terminal.stdin.write('\x03')
@@ -252,6 +283,7 @@ t.test('a shop that was started with nohup outlives its terminal', async t => {
   })
   await eventually('all is said', () => said.includes('stop:'))
   child.kill('SIGHUP')
+
   const { processes } = await statusOf()
   t.ok(processes.length === 5 && processes.every(({ pid }) => isAlive(pid)))
   child.kill('SIGINT')
@@ -269,6 +301,7 @@ t.test('the curl line that up prints buys something, and the documented requests
   const [readme = '', api = ''] = ['README.md', 'docs/api.md'].map(name => readFileSync(join(root, name), 'utf8'))
   const routes = [...api.matchAll(/`(GET|PUT|POST|PATCH|DELETE) (\/[\w:/?=&]*)`(?: `(.*?)`)?/g)]
   t.ok(routes.length >= 9, 'and requests')
+
   const headers = ownerOf('data')
   for (const [asked, method = '', path = '', body = null] of routes) {
     const place = url + path.replace(':name', method === 'DELETE' ? 'Robot' : 'Tux').replace(':number', '1')
@@ -276,12 +309,14 @@ t.test('the curl line that up prints buys something, and the documented requests
     t.equal(answer.status, 200, asked)
     await answer.body?.cancel()
   }
+
   await ends('kill', 'leader')
   await eventually('a killed leader is told about', () => up.lines.some(line => line.includes('SIGKILL')))
   const held = (await ends('kill', 'catalog-1', '--hold')).stdout
   const hint = /until: (.+)/.exec(held)?.[1] ?? ''
   const followed = await run('sh', ['-c', hint], { cwd: '/', env })
   t.match(followed.stdout, 'catalog-1 started', 'in whatever folder, whatever its name')
+
   const mentioned = [...(readme + api).matchAll(/`\.\/bin\/bazaar (\w+)`/g)].map(([, name = '']) => name)
   for (const name of mentioned) {
     const { status, stdout } = await ends(name, '--help')
@@ -292,6 +327,7 @@ t.test('the curl line that up prints buys something, and the documented requests
       'it fits a terminal',
     )
   }
+
   up.interrupt()
   await up.exit
 })
@@ -303,6 +339,7 @@ t.test('what cannot work is refused before anything starts, with a reason', asyn
   taken.listen(0, '127.0.0.1')
   await once(taken, 'listening')
   t.teardown(() => taken.close())
+
   const address = taken.address() as { port: number }
   writeFileSync(join(folder, 'file'), '')
   writeFileSync(join(folder, 'products.json'), '[{"name":"Tux"}]')
@@ -312,7 +349,11 @@ t.test('what cannot work is refused before anything starts, with a reason', asyn
     [['up', '--port', port, '--data', 'other'], 1, /port is in use/],
     [['up', '--port', String(address.port), '--data', 'other'], 1, /port is in use/],
     [['up', '--port', '0', '--data', 'file/data'], 1, /cannot write to the data folder .*file\/data/],
-    [['up', '--port', '0', '--data', 'other', '--products', 'none.json'], 1, /cannot read the products of .*none\.json/],
+    [
+      ['up', '--port', '0', '--data', 'other', '--products', 'none.json'],
+      1,
+      /cannot read the products of .*none\.json/,
+    ],
     [
       ['up', '--port', '0', '--data', 'other', '--products', 'products.json'],
       1,
@@ -330,10 +371,15 @@ t.test('what cannot work is refused before anything starts, with a reason', asyn
     [['resume', 'order-1'], 1, /order-1 is not paused/],
     [['sell'], 2, /no command "sell"/],
   ]
-  for (const [args, status, reason] of refusals) t.match(await ends(...args), { status, stderr: reason }, args.join(' '))
+
+  for (const [args, status, reason] of refusals) {
+    t.match(await ends(...args), { status, stderr: reason }, args.join(' '))
+  }
+
   t.equal((await statusOf()).processes.filter(({ state }) => state === 'up').length, 5, 'the shop was not disturbed')
   t.notOk(existsSync(join(folder, 'none')), 'wrong usage makes no folder')
   t.equal(statSync(join(folder, 'data/supervisor.sock')).mode & 0o777, 0o600)
+
   up.interrupt()
   await up.exit
 })
@@ -353,6 +399,7 @@ t.test('Ctrl-C while it starts gives the start up', async t => {
   await eventually('it starts', () => up.lines.length > 0)
   up.interrupt()
   t.strictSame(await up.exit, [0, null])
+
   await eventually('all is said', () => up.lines.length > 1)
   t.match(up.lines, [/^starting /, /^stopped$/], 'nothing about a shop that opens')
   t.match(await ends('status'), { status: 1, stderr: /nothing runs on / })
@@ -376,9 +423,11 @@ const skip = python === undefined ? 'there is no Python 3' : false
 t.test('clients of the course run against it unchanged', { skip }, async t => {
   const up = new Up(t, '--data', 'course', '--restock', 'off')
   const { hostname, port, origin } = new URL(await up.url())
-  const client = (name: string, ...args: string[]) => run(python as string, [join(root, 'test/compat', name), ...args], { env })
+  const client = (name: string, ...args: string[]) =>
+    run(python as string, [join(root, 'test/compat', name), ...args], { env })
   t.match(await client('stocks_client.py', hostname, port), { stdout: /^\d+ trades verified/ })
   t.match(await client('products_client.py', origin), { stdout: '5 orders verified' })
+
   up.interrupt()
   await up.exit
 })

@@ -38,10 +38,12 @@ class Clone {
         outcome[name] += text
       })
     }
+
     let firstWordMs = 0
     child.stdout.once('data', () => {
       firstWordMs = performance.now()
     })
+
     const [status] = await once(child, 'close')
     return { status, firstWordMs, ...outcome }
   }
@@ -59,6 +61,7 @@ class Clone {
       said += text
     })
     while (!said.includes('ready ')) await Promise.race([once(child.stdout, 'data'), once(child, 'exit')])
+
     return /^ready (\S+)$/m.exec(said)?.[1] ?? ''
   }
 
@@ -82,6 +85,7 @@ t.test('new code waits until the upgrade, which no client notices', async t => {
   const before = await clone.pids()
   t.match(await clone.run('status'), { status: 0, stderr: /newer than the shop that runs here: "\S+ upgrade" gives/ })
   t.match(await clone.run('install'), { status: 1, stderr: /nothing is built/ })
+
   await clone.run('kill', 'order-1')
   await eventually('it is back', async () => (await clone.run('status')).stdout.split(' up ').length === 6)
   t.notMatch(clone.log('order-1'), 'this is new', 'what dies comes back as it was')
@@ -108,38 +112,50 @@ function checkout(clone: Clone, commit: string): void {
   git(clone.folder, 'checkout', '--quiet', commit)
 }
 
-t.test('a shop of 6557d3f is upgraded and goes back while it sells', { skip: isLong || !hasRelease('6557d3f') }, async t => {
-  const clone = new Clone(t)
-  checkout(clone, '6557d3f')
-  const url = await clone.up()
-  const { numbers, stop } = buyers(url, 20)
-  git(clone.folder, 'checkout', '--quiet', git(root, 'rev-parse', 'HEAD'))
-  t.match(await clone.run('upgrade'), { status: 0, stdout: /upgraded/ })
-  const headers = { authorization: `Bearer ${readFileSync(join(clone.data, 'admin-token'), 'latin1').trim()}` }
-  const toPack = await fetch(`${url}/orders?packed=false`, { headers })
-  t.match(await toPack.json(), { data: [], next: null }, 'of the orders from before nothing is to pack')
-  const upgraded = numbers.length
-  t.match(await clone.run('upgrade', '--to', '6557d3f'), { status: 0 })
-  t.ok(numbers.length > upgraded)
-  t.strictSame(await stop(), [])
-  t.strictSame(
-    numbers.toSorted((one, other) => one - other),
-    Array.from(numbers, (_, place) => place + 1),
-  )
-  t.equal((await fetch(`${url}/orders/${numbers.length}`)).status, 200)
-})
+t.test(
+  'a shop of 6557d3f is upgraded and goes back while it sells',
+  { skip: isLong || !hasRelease('6557d3f') },
+  async t => {
+    const clone = new Clone(t)
+    checkout(clone, '6557d3f')
+    const url = await clone.up()
+    const { numbers, stop } = buyers(url, 20)
+    git(clone.folder, 'checkout', '--quiet', git(root, 'rev-parse', 'HEAD'))
+    t.match(await clone.run('upgrade'), { status: 0, stdout: /upgraded/ })
 
-t.test('a shop of ae5cb29 closes for its upgrade, and says so before', { skip: isLong || !hasRelease('ae5cb29') }, async t => {
-  const clone = new Clone(t)
-  checkout(clone, 'ae5cb29')
-  const last = await buy(await clone.up())
-  git(clone.folder, 'checkout', '--quiet', git(root, 'rev-parse', 'HEAD'))
-  t.match(await clone.run('upgrade'), { status: 1, stderr: /up to half a minute, and there is no way back/ })
-  t.match(await clone.run('restart'), { status: 1, stderr: /an older release started the shop .* upgrade --close/ })
-  const { status, stdout, firstWordMs } = await clone.run('upgrade', '--close')
-  t.match({ status, stdout }, { status: 0, stdout: /^closing the shop/ })
-  t.ok(performance.now() - firstWordMs < 30_000)
-  const url = /^ready (\S+)$/m.exec(stdout)?.[1] ?? ''
-  t.equal(await buy(url), last + 1)
-  await eventually('the new format', async () => (await clone.run('upgrade', '--to', 'ae5cb29')).status === 2)
-})
+    const headers = { authorization: `Bearer ${readFileSync(join(clone.data, 'admin-token'), 'latin1').trim()}` }
+    const toPack = await fetch(`${url}/orders?packed=false`, { headers })
+    t.match(await toPack.json(), { data: [], next: null }, 'of the orders from before nothing is to pack')
+
+    const upgraded = numbers.length
+    t.match(await clone.run('upgrade', '--to', '6557d3f'), { status: 0 })
+    t.ok(numbers.length > upgraded)
+    t.strictSame(await stop(), [])
+    t.strictSame(
+      numbers.toSorted((one, other) => one - other),
+      Array.from(numbers, (_, place) => place + 1),
+    )
+    t.equal((await fetch(`${url}/orders/${numbers.length}`)).status, 200)
+  },
+)
+
+t.test(
+  'a shop of ae5cb29 closes for its upgrade, and says so before',
+  { skip: isLong || !hasRelease('ae5cb29') },
+  async t => {
+    const clone = new Clone(t)
+    checkout(clone, 'ae5cb29')
+    const last = await buy(await clone.up())
+    git(clone.folder, 'checkout', '--quiet', git(root, 'rev-parse', 'HEAD'))
+    t.match(await clone.run('upgrade'), { status: 1, stderr: /up to half a minute, and there is no way back/ })
+    t.match(await clone.run('restart'), { status: 1, stderr: /an older release started the shop .* upgrade --close/ })
+
+    const { status, stdout, firstWordMs } = await clone.run('upgrade', '--close')
+    t.match({ status, stdout }, { status: 0, stdout: /^closing the shop/ })
+    t.ok(performance.now() - firstWordMs < 30_000)
+
+    const url = /^ready (\S+)$/m.exec(stdout)?.[1] ?? ''
+    t.equal(await buy(url), last + 1)
+    await eventually('the new format', async () => (await clone.run('upgrade', '--to', 'ae5cb29')).status === 2)
+  },
+)

@@ -10,6 +10,7 @@ import { eventually } from './patience.ts'
 const shop = new OperatedShop(t)
 shop.variables.BAZAAR_REPLICAS = '1'
 const tux = { name: 'Tux', quantity: 1 }
+
 const statusWith = async (token: string | null) => {
   return (await shop.ask('POST', '/orders', tux, { authorization: token === null ? 'none' : `Bearer ${token}` })).status
 }
@@ -31,7 +32,12 @@ t.test('a shop that is made from a copy is still closed, and its tokens work', a
   const checkout = (await shop.must('token', 'add', 'checkout', '--may', 'orders')).trim()
   await shop.must('backup', 'before.copy')
   await shop.must('down')
-  t.notMatch(readFileSync(join(shop.folder, 'before.copy'), 'latin1'), shop.token, "the owner's token is not in the copy")
+  t.notMatch(
+    readFileSync(join(shop.folder, 'before.copy'), 'latin1'),
+    shop.token,
+    "the owner's token is not in the copy",
+  )
+
   shop.data = join(shop.folder, 'burnt-and-restored')
   t.match(await shop.must('restore', 'before.copy'), /orders need a token\ntokens work as on the day of the copy/)
   await shop.up()
@@ -59,8 +65,15 @@ t.test('a shop that is made from a copy is still closed, and its tokens work', a
     const random = (bytes: number) => randomBytes(bytes).toString('hex')
     while (tokens.length < tokensMax) {
       const old = { digest: random(32), until: randomInt(2 ** 41) }
-      tokens.push({ name: random(16), may: ['orders', 'stock', 'read'], digest: random(32), since: randomInt(2 ** 41), old })
+      tokens.push({
+        name: random(16),
+        may: ['orders', 'stock', 'read'],
+        digest: random(32),
+        since: randomInt(2 ** 41),
+        old,
+      })
     }
+
     writeFileSync(join(shop.data, 'tokens.json'), JSON.stringify({ tokens }))
     await shop.must('backup', 'full.copy')
     await shop.must('restore', 'full.copy', '--data', 'full')

@@ -20,6 +20,7 @@ const skip = isLong || postgresMissing || withoutOpenSSL || (process.getuid?.() 
 
 const stock = 1_000_000
 const names = ['Tux', 'Fox', 'Whale']
+
 /** How long a client repeats a request while the shop is closed. A way back builds a release meanwhile. */
 const closedMaxMs = 600_000
 const cents = (amount = 0): number => Math.round(amount * 100)
@@ -65,9 +66,11 @@ class Clients {
 
   start(): void {
     this.#isBuying = true
+
     const client = async () => {
       for (; this.#isBuying; await sleep(20)) await this.#shop().catch(error => this.faults.push(String(error)))
     }
+
     this.#running = Promise.all(Array.from({ length: 4 }, client))
   }
 
@@ -86,12 +89,18 @@ class Clients {
     const lines = names.slice(randomInt(names.length)).map(name => ({ name, quantity: randomInt(1, 4) }))
     const extras = this.usesAll ? [{ title: 'Shipping', price: randomInt(1, 999) / 100 }] : undefined
     const isPlain = randomInt(3) === 0
-    const { number } = await this.#send('POST', '/orders', isPlain ? (lines[0] as object) : { lines, extras, hold: 3600 })
+    const { number } = await this.#send(
+      'POST',
+      '/orders',
+      isPlain ? (lines[0] as object) : { lines, extras, hold: 3600 },
+    )
     if (this.numbers.has(number)) this.faults.push(`number ${number} was given twice`)
     this.numbers.add(number)
+
     const change = (body: object) => this.#send('PATCH', `/orders/${number}`, body)
     const order = await change({ state: 'placed' })
     if (randomInt(4) > 0) return
+
     await change({ lines: [{ name: order.lines[0]?.name, returned: 1 }] })
     if (this.usesAll) await change({ refunded: order.lines[0]?.price })
   }
@@ -103,6 +112,7 @@ class Clients {
       'content-type': 'application/json',
       'idempotency-key': randomUUID(),
     }
+
     for (const deadline = performance.now() + closedMaxMs; performance.now() < deadline; await sleep(100)) {
       const answer = await fetch(this.#url + path, { method, headers, body: JSON.stringify(body) })
         .then(response => response.json() as Promise<{ data?: Told; error?: { code: number } }>)
@@ -112,229 +122,266 @@ class Clients {
         return answer.data
       }
       if (answer !== null && answer.error?.code !== 503) throw new Error(`${method} ${path}: ${JSON.stringify(answer)}`)
+
       this.repeats++
     }
+
     throw new Error('the shop stays closed')
   }
 }
 
-t.test('after a year of upgrades, dumps, clocks, certificates, users and moves, every cent is right', { skip }, async t => {
-  // The certificates of this test vouch for themselves.
-  process.env.NODE_TLS_REJECT_UNAUTHORIZED = '0'
-  if (tmpdir() !== '/tmp') chmodSync(tmpdir(), 0o711)
-  const shop = new DatedShop(t, '2027-01-10T12:00Z')
-  const database = await PostgresServer.create()
-  const [live, renewed] = [makeKeyPair(shop.folder, 'live.example'), makeKeyPair(shop.folder, 'renewed.example')]
-  shop.clone = join(shop.folder, 'clone')
-  Object.assign(shop.variables, {
-    BAZAAR_PORT: String(await freePort()),
-    BAZAAR_STOCK: String(stock),
-    BAZAAR_TLS_CERT: live.cert,
-    BAZAAR_TLS_KEY: live.key,
-    // The files will belong to `nobody`, so they must not be links into root's cache of packages.
-    npm_config_package_import_method: 'copy',
-  })
-  const git = (...words: string[]) => execFileSync('git', ['-c', 'safe.directory=*', ...words], { encoding: 'utf8' }).trim()
-  const checkOut = (commit: string) => git('-C', shop.clone, 'checkout', '--quiet', commit)
-  const giveToUser = () => execFileSync('chown', ['-Rh', 'nobody:', shop.folder])
-  const asRoot = async (...words: string[]) => {
-    shop.prefix = []
-    return shop.must(...words).finally(() => {
-      shop.prefix = asNobody
+t.test(
+  'after a year of upgrades, dumps, clocks, certificates, users and moves, every cent is right',
+  { skip },
+  async t => {
+    // The certificates of this test vouch for themselves.
+    process.env.NODE_TLS_REJECT_UNAUTHORIZED = '0'
+    if (tmpdir() !== '/tmp') chmodSync(tmpdir(), 0o711)
+    const shop = new DatedShop(t, '2027-01-10T12:00Z')
+    const database = await PostgresServer.create()
+    const [live, renewed] = [makeKeyPair(shop.folder, 'live.example'), makeKeyPair(shop.folder, 'renewed.example')]
+    shop.clone = join(shop.folder, 'clone')
+    Object.assign(shop.variables, {
+      BAZAAR_PORT: String(await freePort()),
+      BAZAAR_STOCK: String(stock),
+      BAZAAR_TLS_CERT: live.cert,
+      BAZAAR_TLS_KEY: live.key,
+      // The files will belong to `nobody`, so they must not be links into root's cache of packages.
+      npm_config_package_import_method: 'copy',
     })
-  }
-  const newest = git('-C', root, 'rev-parse', 'HEAD')
-  git('clone', '--quiet', root, shop.clone)
-  checkOut('b636a80')
-  await shop.up('--orders', 'token')
-  const token = (await shop.must('token', 'add', 'checkout', '--may', 'orders')).trim()
-  const signed = { authorization: `Bearer ${token}` }
-  await eventually('the shop knows the token', async () => (await shop.ask('GET', '/orders', undefined, signed)).status === 200)
-  const clients = new Clients(shop.url, token)
-  t.teardown(async () => {
-    await clients.stop()
-    database.end()
-  })
-  clients.start()
 
-  const month = async (day: string, name: string, story: (t: Test) => Promise<unknown>) => {
-    await t.test(`${day}: ${name}`, async t => {
-      shop.setClock(`${day}T12:00Z`)
-      await clients.haveBought()
-      await story(t)
-      await clients.haveBought()
-      t.strictSame(clients.faults.splice(0).slice(0, 3), [])
-    })
-  }
-  const withoutRepeats = async (t: Test, work: () => Promise<unknown>) => {
-    const { repeats } = clients
-    await work()
-    t.equal(clients.repeats, repeats, 'no request has failed')
-  }
-  /** Makes a copy, lets clients buy, and goes back to the copy. Only the orders between are lost, and no number comes again. */
-  const goBack = async (copy: () => unknown, meanwhile: () => unknown, restore: () => Promise<unknown>) => {
-    await clients.stop()
-    await copy()
-    const copied = new Map(clients.told)
-    clients.start()
-    await meanwhile()
-    await clients.haveBought()
-    await clients.stop()
-    await restore()
-    clients.told = copied
-    clients.start()
-  }
+    const git = (...words: string[]) =>
+      execFileSync('git', ['-c', 'safe.directory=*', ...words], { encoding: 'utf8' }).trim()
+    const checkOut = (commit: string) => git('-C', shop.clone, 'checkout', '--quiet', commit)
+    const giveToUser = () => execFileSync('chown', ['-Rh', 'nobody:', shop.folder])
 
-  await month('2027-01-20', 'an upgrade from b636a80, and the way back with the copy', async t => {
-    const upgrade = () => {
-      checkOut(newest)
-      return withoutRepeats(t, () => shop.must('upgrade'))
-    }
-    const wayBack = () =>
-      shop.follow('docs/upgrade.md', 'You can then go back only with the copy', {
-        '6557d3f': 'b636a80',
-        'restore before.copy': `restore before.copy --next-number ${Math.max(...clients.numbers) + 1}`,
-        'git checkout': `git -C ${shop.clone} checkout`,
+    const asRoot = async (...words: string[]) => {
+      shop.prefix = []
+      return shop.must(...words).finally(() => {
+        shop.prefix = asNobody
       })
-    await goBack(() => shop.must('backup', 'before.copy'), upgrade, wayBack)
-    t.equal((await shop.ask('POST', '/orders', { name: 'Tux', quantity: 1 }, { authorization: 'none' })).status, 401)
-  })
+    }
 
-  await month('2027-02-15', 'the shop gets a user of its own, and root upgrades it', async t => {
-    await shop.must('down')
-    giveToUser()
-    shop.prefix = asNobody
-    await shop.up()
-    await clients.haveBought()
-    checkOut(newest)
-    await withoutRepeats(t, () => asRoot('upgrade'))
-    clients.usesAll = true
-    await asRoot('backup', 'nightly.copy')
-    await shop.must('backup', 'nightly.copy')
-  })
+    const newest = git('-C', root, 'rev-parse', 'HEAD')
+    git('clone', '--quiet', root, shop.clone)
+    checkOut('b636a80')
+    await shop.up('--orders', 'token')
 
-  await month('2027-03-15', 'the shop moves to another folder', async () => {
-    const moved = join(shop.folder, 'moved')
-    await shop.follow('docs/operate.md', '**To move a shop,**', { '/mnt/new/shop': moved })
-    shop.data = moved
-  })
-
-  await month('2027-04-15', 'a certificate is renewed, and its key comes later', async t => {
-    await withoutRepeats(t, async () => {
-      copyFileSync(renewed.cert, live.cert)
-      await eventually('the metric', async () =>
-        /^bazaar_certificate_unusable\S* 1$/m.test((await shop.ask('GET', '/metrics')).text),
-      )
-      t.match(await shop.run('restart'), { status: 1, stderr: /is not the key of/ })
-      copyFileSync(renewed.key, live.key)
-      await eventually('the log', () => shop.log('frontend-1').includes('now serves the certificate for CN=renewed.example'))
-      await shop.must('restart')
-    })
-  })
-
-  const wrongClock = async (today: string) => {
-    shop.setClock('2028-09-01T12:00Z')
-    await clients.haveBought()
-    shop.setClock(`${today}T13:00Z`)
-    await clients.haveBought()
-    await shop.must('clock', '--today', today)
-  }
-  await month('2027-05-15', 'the clock is a year ahead, and is set right', () => wrongClock('2027-05-15'))
-  await month('2027-06-15', 'the time zone changes', () => shop.must('clock', '--time-zone', 'Europe/Berlin'))
-
-  await month('2027-07-15', 'root moves the orders into PostgreSQL', async () => {
-    await shop.must('down')
-    await shop.up('--port', '0')
-    await asRoot('backup', 'last.copy')
-    await shop.must('down')
-    shop.data = join(shop.folder, 'with-database')
-    shop.variables.BAZAAR_DATABASE = database.url
-    await asRoot('restore', 'last.copy')
-    await shop.up()
-  })
-
-  for (const [day, isStopped] of [
-    ['2027-08-15', true],
-    ['2027-09-15', false],
-  ] as const) {
-    await month(day, `a dump is restored while the shop ${isStopped ? 'is stopped' : 'runs'}`, async () => {
-      const dump = join(shop.folder, 'shop.sql')
-      const postgres = (program: string, ...words: string[]) =>
-        execFileSync(join(findPostgres() ?? '', program), words, { stdio: 'ignore' })
-      const restore = async () => {
-        if (isStopped) await shop.must('down')
-        database.sql('CREATE DATABASE dumped', 'postgres')
-        postgres('psql', '-f', dump, database.url.replace(/shop$/, 'dumped'))
-        database.sql('DROP DATABASE shop WITH (FORCE)', 'postgres')
-        database.sql('ALTER DATABASE dumped RENAME TO shop', 'postgres')
-        if (isStopped) await shop.up()
-      }
-      await goBack(
-        () => postgres('pg_dump', '-f', dump, database.url),
-        () => {},
-        restore,
-      )
-    })
-  }
-
-  await month('2027-10-15', 'the leader and the database are killed, and the clock is ahead once more', async () => {
-    await shop.must('kill', 'leader')
-    await clients.haveBought()
-    database.kill()
-    await eventually('PostgreSQL starts again', () =>
-      Promise.try(() => database.start()).then(
-        () => true,
-        () => false,
-      ),
+    const token = (await shop.must('token', 'add', 'checkout', '--may', 'orders')).trim()
+    const signed = { authorization: `Bearer ${token}` }
+    await eventually(
+      'the shop knows the token',
+      async () => (await shop.ask('GET', '/orders', undefined, signed)).status === 200,
     )
-    await wrongClock('2027-10-15')
-  })
 
-  await month('2027-11-15', 'root moves the orders back into files', async () => {
-    await shop.must('down')
-    await shop.up('--port', '0')
-    await shop.must('backup', 'last.copy')
-    await shop.must('down')
-    shop.data = join(shop.folder, 'in-files')
-    shop.variables.BAZAAR_DATABASE = ''
-    await asRoot('restore', 'last.copy')
-    await shop.up()
-  })
+    const clients = new Clients(shop.url, token)
+    t.teardown(async () => {
+      await clients.stop()
+      database.end()
+    })
+    clients.start()
 
-  await month('2027-12-15', 'prices change', () => shop.ask('PUT', '/products/Tux', { price: 19.99 }))
-  await clients.stop()
-
-  /** Compares the stock, the orders from a number on, and the sales from a day on with what the clients were told. */
-  const compare = async (t: Test, after: number, from: string, to: string) => {
-    const all = [...clients.told.values()].sort((one, other) => one.number - other.number)
-    const told = all.filter(({ number }) => number > after)
-    const stored: Told[] = []
-    for (let next: number | null = after; next !== null; ) {
-      const page = await shop.ask('GET', `/orders?after=${next}&limit=1000`)
-      stored.push(...page.data.map(essenceOf))
-      next = page.next
+    const month = async (day: string, name: string, story: (t: Test) => Promise<unknown>) => {
+      await t.test(`${day}: ${name}`, async t => {
+        shop.setClock(`${day}T12:00Z`)
+        await clients.haveBought()
+        await story(t)
+        await clients.haveBought()
+        t.strictSame(clients.faults.splice(0).slice(0, 3), [])
+      })
     }
-    t.equal(stored.length, told.length, `${told.length} orders`)
-    t.strictSame(told.filter((order, at) => !isDeepStrictEqual(order, stored[at])).slice(0, 3), [], 'each as its client was told')
-    const sales = await shop.ask('GET', `/sales?from=${from}&to=${to}`)
-    t.equal(cents(sales.charged), sum(told.map(({ total }) => cents(total))), `charged: ${sales.charged}`)
-    t.equal(cents(sales.refunded), sum(told.map(({ refunded }) => cents(refunded))), `refunded: ${sales.refunded}`)
-    const lines = all.flatMap(({ lines }) => lines)
-    for (const name of names) {
-      const sold = sum(lines.filter(line => line.name === name).map(({ quantity, returned }) => quantity - returned))
-      t.equal((await shop.ask('GET', `/products/${name}`)).data.quantity, stock - sold, `the stock of ${name}`)
-    }
-  }
-  await t.test('every order and every cent of the year', t => compare(t, 0, '2027-01-01', '2027-12-15'))
 
-  const lastOfYear = Math.max(...clients.numbers)
-  shop.setClock('2028-01-01T12:00Z')
-  clients.start()
-  await month('2028-01-10', 'the old year is put away', async t => {
-    const here = { '2026-01-01': '2028-01-01', ' data/': ` ${shop.data}/` }
-    t.match(await shop.follow('docs/operate.md', '**To put old orders away,**', here), /put away: \d{4}/)
-  })
-  await clients.stop()
-  await t.test('every order and every cent of the new year', t => compare(t, lastOfYear, '2028-01-01', '2028-01-10'))
-  t.comment(`${clients.numbers.size} orders, ${clients.numbers.size - clients.told.size} of them after a copy that was restored`)
-})
+    const withoutRepeats = async (t: Test, work: () => Promise<unknown>) => {
+      const { repeats } = clients
+      await work()
+      t.equal(clients.repeats, repeats, 'no request has failed')
+    }
+
+    /** Makes a copy, lets clients buy, and goes back to the copy. Only the orders between are lost, and no number comes again. */
+    const goBack = async (copy: () => unknown, meanwhile: () => unknown, restore: () => Promise<unknown>) => {
+      await clients.stop()
+      await copy()
+      const copied = new Map(clients.told)
+      clients.start()
+      await meanwhile()
+      await clients.haveBought()
+      await clients.stop()
+      await restore()
+      clients.told = copied
+      clients.start()
+    }
+
+    await month('2027-01-20', 'an upgrade from b636a80, and the way back with the copy', async t => {
+      const upgrade = () => {
+        checkOut(newest)
+        return withoutRepeats(t, () => shop.must('upgrade'))
+      }
+
+      const wayBack = () =>
+        shop.follow('docs/upgrade.md', 'You can then go back only with the copy', {
+          '6557d3f': 'b636a80',
+          'restore before.copy': `restore before.copy --next-number ${Math.max(...clients.numbers) + 1}`,
+          'git checkout': `git -C ${shop.clone} checkout`,
+        })
+
+      await goBack(() => shop.must('backup', 'before.copy'), upgrade, wayBack)
+      t.equal((await shop.ask('POST', '/orders', { name: 'Tux', quantity: 1 }, { authorization: 'none' })).status, 401)
+    })
+
+    await month('2027-02-15', 'the shop gets a user of its own, and root upgrades it', async t => {
+      await shop.must('down')
+      giveToUser()
+      shop.prefix = asNobody
+      await shop.up()
+      await clients.haveBought()
+      checkOut(newest)
+      await withoutRepeats(t, () => asRoot('upgrade'))
+      clients.usesAll = true
+      await asRoot('backup', 'nightly.copy')
+      await shop.must('backup', 'nightly.copy')
+    })
+
+    await month('2027-03-15', 'the shop moves to another folder', async () => {
+      const moved = join(shop.folder, 'moved')
+      await shop.follow('docs/operate.md', '**To move a shop,**', { '/mnt/new/shop': moved })
+      shop.data = moved
+    })
+
+    await month('2027-04-15', 'a certificate is renewed, and its key comes later', async t => {
+      await withoutRepeats(t, async () => {
+        copyFileSync(renewed.cert, live.cert)
+        await eventually('the metric', async () =>
+          /^bazaar_certificate_unusable\S* 1$/m.test((await shop.ask('GET', '/metrics')).text),
+        )
+        t.match(await shop.run('restart'), { status: 1, stderr: /is not the key of/ })
+
+        copyFileSync(renewed.key, live.key)
+        await eventually('the log', () =>
+          shop.log('frontend-1').includes('now serves the certificate for CN=renewed.example'),
+        )
+        await shop.must('restart')
+      })
+    })
+
+    const wrongClock = async (today: string) => {
+      shop.setClock('2028-09-01T12:00Z')
+      await clients.haveBought()
+      shop.setClock(`${today}T13:00Z`)
+      await clients.haveBought()
+      await shop.must('clock', '--today', today)
+    }
+
+    await month('2027-05-15', 'the clock is a year ahead, and is set right', () => wrongClock('2027-05-15'))
+    await month('2027-06-15', 'the time zone changes', () => shop.must('clock', '--time-zone', 'Europe/Berlin'))
+
+    await month('2027-07-15', 'root moves the orders into PostgreSQL', async () => {
+      await shop.must('down')
+      await shop.up('--port', '0')
+      await asRoot('backup', 'last.copy')
+      await shop.must('down')
+      shop.data = join(shop.folder, 'with-database')
+      shop.variables.BAZAAR_DATABASE = database.url
+      await asRoot('restore', 'last.copy')
+      await shop.up()
+    })
+
+    for (const [day, isStopped] of [
+      ['2027-08-15', true],
+      ['2027-09-15', false],
+    ] as const) {
+      await month(day, `a dump is restored while the shop ${isStopped ? 'is stopped' : 'runs'}`, async () => {
+        const dump = join(shop.folder, 'shop.sql')
+        const postgres = (program: string, ...words: string[]) =>
+          execFileSync(join(findPostgres() ?? '', program), words, { stdio: 'ignore' })
+
+        const restore = async () => {
+          if (isStopped) await shop.must('down')
+          database.sql('CREATE DATABASE dumped', 'postgres')
+          postgres('psql', '-f', dump, database.url.replace(/shop$/, 'dumped'))
+          database.sql('DROP DATABASE shop WITH (FORCE)', 'postgres')
+          database.sql('ALTER DATABASE dumped RENAME TO shop', 'postgres')
+          if (isStopped) await shop.up()
+        }
+
+        await goBack(
+          () => postgres('pg_dump', '-f', dump, database.url),
+          () => {},
+          restore,
+        )
+      })
+    }
+
+    await month('2027-10-15', 'the leader and the database are killed, and the clock is ahead once more', async () => {
+      await shop.must('kill', 'leader')
+      await clients.haveBought()
+      database.kill()
+      await eventually('PostgreSQL starts again', () =>
+        Promise.try(() => database.start()).then(
+          () => true,
+          () => false,
+        ),
+      )
+
+      await wrongClock('2027-10-15')
+    })
+
+    await month('2027-11-15', 'root moves the orders back into files', async () => {
+      await shop.must('down')
+      await shop.up('--port', '0')
+      await shop.must('backup', 'last.copy')
+      await shop.must('down')
+      shop.data = join(shop.folder, 'in-files')
+      shop.variables.BAZAAR_DATABASE = ''
+      await asRoot('restore', 'last.copy')
+      await shop.up()
+    })
+
+    await month('2027-12-15', 'prices change', () => shop.ask('PUT', '/products/Tux', { price: 19.99 }))
+    await clients.stop()
+
+    /** Compares the stock, the orders from a number on, and the sales from a day on with what the clients were told. */
+    const compare = async (t: Test, after: number, from: string, to: string) => {
+      const all = [...clients.told.values()].sort((one, other) => one.number - other.number)
+      const told = all.filter(({ number }) => number > after)
+      const stored: Told[] = []
+
+      for (let next: number | null = after; next !== null; ) {
+        const page = await shop.ask('GET', `/orders?after=${next}&limit=1000`)
+        stored.push(...page.data.map(essenceOf))
+        next = page.next
+      }
+
+      t.equal(stored.length, told.length, `${told.length} orders`)
+      t.strictSame(
+        told.filter((order, at) => !isDeepStrictEqual(order, stored[at])).slice(0, 3),
+        [],
+        'each as its client was told',
+      )
+
+      const sales = await shop.ask('GET', `/sales?from=${from}&to=${to}`)
+      t.equal(cents(sales.charged), sum(told.map(({ total }) => cents(total))), `charged: ${sales.charged}`)
+      t.equal(cents(sales.refunded), sum(told.map(({ refunded }) => cents(refunded))), `refunded: ${sales.refunded}`)
+
+      const lines = all.flatMap(({ lines }) => lines)
+      for (const name of names) {
+        const sold = sum(lines.filter(line => line.name === name).map(({ quantity, returned }) => quantity - returned))
+        t.equal((await shop.ask('GET', `/products/${name}`)).data.quantity, stock - sold, `the stock of ${name}`)
+      }
+    }
+
+    await t.test('every order and every cent of the year', t => compare(t, 0, '2027-01-01', '2027-12-15'))
+
+    const lastOfYear = Math.max(...clients.numbers)
+    shop.setClock('2028-01-01T12:00Z')
+    clients.start()
+    await month('2028-01-10', 'the old year is put away', async t => {
+      const here = { '2026-01-01': '2028-01-01', ' data/': ` ${shop.data}/` }
+      t.match(await shop.follow('docs/operate.md', '**To put old orders away,**', here), /put away: \d{4}/)
+    })
+    await clients.stop()
+    await t.test('every order and every cent of the new year', t => compare(t, lastOfYear, '2028-01-01', '2028-01-10'))
+    t.comment(
+      `${clients.numbers.size} orders, ${clients.numbers.size - clients.told.size} of them after a copy that was restored`,
+    )
+  },
+)

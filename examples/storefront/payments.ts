@@ -5,10 +5,12 @@ import { text } from 'node:stream/consumers'
 import type { PaymentPage } from './service.ts'
 
 const { PORT = '3001', STOREFRONT_URL = 'http://127.0.0.1:3000', LATE_MS = '2000', PAYMENTS_SECRET = '' } = process.env
+
 /** This card is always refused. All others pay. */
 const refusedCard = '4000000000000002'
 
 const pages = new Map<string, PaymentPage>()
+
 /** How many messages the storefront has not taken yet. */
 let untaken = 0
 
@@ -62,6 +64,7 @@ function open({ order, amount, minutes }: { order: number; amount: number; minut
     state: 'open',
     refunded: 0,
   }
+
   pages.set(id, page)
   setTimeout(() => page.state === 'open' && actions.close?.(page, {}), minutes * 60_000).unref()
   return page
@@ -71,6 +74,7 @@ function answerTo(method = '', url = '', body = {}): unknown {
   const [, kind, id = '', action = ''] = url.split('/')
   if (kind === 'untaken') return untaken
   if (id === '') return method === 'POST' ? open(body as Parameters<typeof open>[0]) : [...pages.values()]
+
   const page = pages.get(id) ?? refuse('there is no such page')
   actions[action]?.(page, body)
   return page

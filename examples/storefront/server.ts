@@ -8,10 +8,17 @@ import { isDeepStrictEqual } from 'node:util'
 import { BazaarClient, BazaarError, type LineRequest, type OrderDetails } from '@bazaar/shop/client'
 import { closePage, findPage, giveBack, openPage, type PaymentPage, pageIn } from './service.ts'
 
-const { PORT = '3000', BAZAAR_URL = 'http://127.0.0.1:8080', BAZAAR_TOKEN = '', FOLDER = 'storefront-data' } = process.env
+const {
+  PORT = '3000',
+  BAZAAR_URL = 'http://127.0.0.1:8080',
+  BAZAAR_TOKEN = '',
+  FOLDER = 'storefront-data',
+} = process.env
+
 /** How long a payment page is open. The units are held a little longer. */
 const [payMinutes, holdMinutes] = [30, 40]
 const shipping = { title: 'Shipping', price: 4.9 }
+
 /** Codes that customers may type, each with its per cent. */
 const discounts: Record<string, number> = { WELCOME: 10 }
 const shop = new BazaarClient(BAZAAR_URL, { token: BAZAAR_TOKEN, timeoutMs: 15_000 })
@@ -85,6 +92,7 @@ function inTurn<Result>(basket: string, checkout: () => Promise<Result>): Promis
   turns.set(basket, turn)
   const end = () => turns.get(basket) === turn && turns.delete(basket)
   turn.then(end, end)
+
   return turn
 }
 
@@ -94,6 +102,7 @@ async function extrasOf(lines: LineRequest[], code = ''): Promise<{ title: strin
   if (percent === undefined) return [shipping]
   const prices = await Promise.all(lines.map(async line => (await shop.product(line.name)).product?.price ?? 0))
   const goods = lines.reduce((sum, { quantity }, at) => sum + quantity * (prices[at] ?? 0), 0)
+
   return [shipping, { title: `${code}, ${percent} % off`, price: -Math.round(goods * percent) / 100 }]
 }
 
@@ -110,6 +119,7 @@ async function heldOrder(
     const gone = last.lines.filter(({ name }) => !lines.some(line => line.name === name))
     const isSame = lines.every(line => last.lines.some(has => has.name === line.name && has.quantity === line.quantity))
     if (isSame && gone.length === 0 && isDeepStrictEqual(last.extras, extras)) return last
+
     // Nobody may pay what the basket cost before. This fails where somebody just has.
     if (last.data?.page !== undefined) await closePage(last.data.page)
     return shop.changeOrder(last.number, {
@@ -117,6 +127,7 @@ async function heldOrder(
       extras,
     })
   }
+
   // Whoever pays the old order after all gets his money back.
   if (last?.state === 'expired') await shop.changeOrder(last.number, { state: 'cancelled', ifState: 'expired' })
   const order = { lines, extras, customer, reference: basket, hold: holdMinutes * 60 }
@@ -127,6 +138,7 @@ async function heldOrder(
 async function pageOf({ number, data, ...order }: OrderDetails): Promise<PaymentPage> {
   const last = data?.page === undefined ? null : await findPage(data.page)
   if (last !== null && last.state !== 'closed') return last
+
   await shop.changeOrder(number, { hold: holdMinutes * 60 })
   const page = await openPage(number, centsOf(order), payMinutes)
   await shop.changeOrder(number, { data: { page: page.id } })
@@ -142,10 +154,12 @@ const centsOf = ({ total }: { total: number }) => Math.round(total * 100)
 async function settle(id: string): Promise<void> {
   const { order: number, amount, refunded, state } = await findPage(id)
   if (state !== 'paid') return
+
   // There is no such order where the shop had to be restored from an older copy.
   const order = await shop.findOrder(number)
   const isForOrder = order !== null && centsOf(order) === amount && (order.data?.payment ?? id) === id
   const isBack = refunded === amount
+
   if (!isBack) {
     // If two payments come at once, the version refuses the second, and its next message finds who has paid.
     const paid = () => shop.paid(number, { data: { payment: id } }, { ifMatch: order?.version })
@@ -162,6 +176,7 @@ createServer(async (request, response) => {
   const { pathname, searchParams } = new URL(request.url ?? '/', 'http://storefront')
   const route = routes[`${request.method} ${pathname}`]
   response.setHeader('content-type', 'application/json')
+
   try {
     response.end(JSON.stringify(route === undefined ? null : await route(request, searchParams)))
   } catch (error) {
@@ -175,14 +190,17 @@ createServer(async (request, response) => {
 function sendMail({ number, customer = '', lines, total }: OrderDetails): void {
   const email = customers.get(customer)?.email
   if (email === undefined) return
+
   const draft = join(FOLDER, 'mails/draft')
   const goods = lines.map(({ name, quantity }) => `${quantity} × ${name}`).join(', ')
   writeFileSync(draft, `To: ${email}\n\nThank you for order ${number}: ${goods}, ${total} in all.\n`)
+
   try {
     linkSync(draft, join(FOLDER, `mails/order-${number}.txt`))
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code !== 'EEXIST') throw error
   }
+
   rmSync(draft)
 }
 

@@ -2,6 +2,7 @@
 import { createHmac, timingSafeEqual } from 'node:crypto'
 
 const { PAYMENTS_URL = 'http://127.0.0.1:3001', PAYMENTS_SECRET = '' } = process.env
+
 /** An older message may be a copy that somebody has kept: the service signs a message anew each time it sends it. */
 const ageMaxSeconds = 300
 

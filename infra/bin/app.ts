@@ -6,6 +6,7 @@ try {
   if (!existsSync(new URL('../node_modules/aws-cdk-lib', import.meta.url))) {
     throw new Error('the tools for AWS are not installed: run ./bin/bazaar install --aws in the folder above')
   }
+
   const { Annotations, App } = await import('aws-cdk-lib')
   const { BazaarStack } = await import('../lib/bazaar-stack.ts')
   const { readCheckout } = await import('../lib/checkout.ts')
@@ -14,9 +15,11 @@ try {
   const { CDK_DEFAULT_ACCOUNT: account, CDK_DEFAULT_REGION: region } = process.env
   const given = settingsFrom(key => app.node.tryGetContext(key), { account, region, ...readCheckout() })
   const found = await withLastDeployment(given).catch((error: Error) => error)
+
   // The error is attached to the stack instead of thrown, so that it blocks `cdk deploy` but not `cdk destroy`.
   if (found instanceof Error) Annotations.of(new BazaarStack(app, given)).addError(found.message)
   else new BazaarStack(app, found)
+
   // Prints the template's location when this program is run directly. `cdk` sets CDK_OUTDIR, and prints the template itself.
   if (process.env.CDK_OUTDIR === undefined) console.log(`the template is in ${app.synth().directory}`)
 } catch (error) {
@@ -26,15 +29,18 @@ try {
 
 async function withLastDeployment(settings: Settings): Promise<Settings> {
   if (settings.environment === null) return settings
+
   const { Cloud } = await import('../lib/deploy/cloud.ts')
   const { continuationOf } = await import('../lib/deploy/continuation.ts')
   const { account, region } = settings.environment
   const cloud = await Cloud.in(region)
   if ((await cloud.account().catch(() => null)) === account) return continuationOf(settings, cloud)
+
   // Without credentials for this AWS account, we cannot see which database the last deployment used.
   // So refuse to deploy with a database: it might be a different one, which lacks the shop's orders.
   const blind = `cannot look at the machines of the account ${account}: instead of --profile, set AWS_PROFILE`
   if (settings.database !== null) throw new Error(blind)
+
   console.error(`infra: ${blind}. If this shop's machine was ever replaced, this deployment would open an EMPTY shop`)
   return settings
 }

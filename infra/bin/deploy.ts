@@ -32,5 +32,6 @@ async function run(options: DeployOptions): Promise<number> {
     bench: () => bench(deployment, options.words),
     destroy: () => destroy(deployment, options),
   }
+
   return commands[options.command]()
 }

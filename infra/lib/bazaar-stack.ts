@@ -24,6 +24,7 @@ export class BazaarStack extends cdk.Stack {
     if (settings.repository === '' && settings.environment !== null) cdk.Annotations.of(this).addError(noRepository)
     const asked = { description: 'The address that the machine clones', allowedPattern: "https?://[^\\s'@]+" }
     const repository = settings.repository || new cdk.CfnParameter(this, 'Repository', asked).valueAsString
+
     // A WaitCondition makes CloudFormation wait until the machine reports success, but runs only once per resource name. So its
     // name includes this hash of the boot script, which changes with each commit.
     const digest = createHash('sha256')
@@ -32,10 +33,14 @@ export class BazaarStack extends cdk.Stack {
       .slice(0, 12)
     const opening = new Construct(this, 'Opening')
     const signal = new cdk.CfnWaitConditionHandle(opening, `Handle${digest}`).ref
-    const machine = new Machine(this, 'Machine', { ...settings, userData: userData({ ...settings, repository }, signal) })
+    const machine = new Machine(this, 'Machine', {
+      ...settings,
+      userData: userData({ ...settings, repository }, signal),
+    })
     const volume = new DataVolume(this, ofGeneration('Data', settings), machine.instance, settings.dataVolume)
     const wait = { handle: signal, timeout: String(openingTimeoutSeconds), count: 1 }
     const sale = new cdk.CfnWaitCondition(opening, `Sale${digest}`, wait)
+
     // Start waiting for the machine's success report only when the machine, its IP address and its volume exist.
     for (const needed of [machine.instance, machine.address, volume.attachment]) sale.addResourceDependency(needed)
     // `bazaar deploy` finds the machine and the volume by these tags.
@@ -51,7 +56,8 @@ export class BazaarStack extends cdk.Stack {
     const port = settings.port === 80 ? '' : `:${settings.port}`
     const plainUrl = `http://${machine.address.ref}${port}`
     const url = settings.domain === null ? plainUrl : `https://${settings.domain}`
-    const output = (name: string, description: string, value: string) => new cdk.CfnOutput(this, name, { description, value })
+    const output = (name: string, description: string, value: string) =>
+      new cdk.CfnOutput(this, name, { description, value })
     output('Url', 'The shop', url)
     output('PlainUrl', 'Tells without encryption whether it is open', plainUrl)
     output('Session', 'Opens a session on the machine', sessionCommand(settings, machine, this.region))
@@ -59,12 +65,18 @@ export class BazaarStack extends cdk.Stack {
     output('InstanceId', 'The machine', machine.instance.ref)
     output('DataVolumeId', 'The volume with the orders, which outlives the stack', volume.id)
     output('Commit', 'What runs', settings.commit)
+
     // The next deployment reads the following stack outputs, to learn this deployment's settings.
     const { database, variables, generation, dataVolume } = settings
-    if (database !== null) output('Database', 'The parameter with the address of the database that has the orders', database)
+    if (database !== null) {
+      output('Database', 'The parameter with the address of the database that has the orders', database)
+    }
+
     if (variables.BAZAAR_ORDERS !== undefined) output('Orders', 'Who may order', variables.BAZAAR_ORDERS)
     if (generation > 1) output('Generation', 'How many machines the stack has had', String(generation))
-    if (dataVolume !== null) output('DataVolumeZone', 'Where the volume is, which the machine has taken over', dataVolume.zone)
+    if (dataVolume !== null) {
+      output('DataVolumeZone', 'Where the volume is, which the machine has taken over', dataVolume.zone)
+    }
   }
 }
 

@@ -11,7 +11,10 @@ export function readCheckout() {
     repository,
     repositoryWithKey: origin !== null && /^(ssh:|[^/]+@)/.test(origin) ? origin : repository,
     commit: commitOf('HEAD'),
-    registry: (process.env.npm_config_registry ?? answerOf('npm', 'config', 'get', 'registry') ?? '').replace(/\/$/, ''),
+    registry: (process.env.npm_config_registry ?? answerOf('npm', 'config', 'get', 'registry') ?? '').replace(
+      /\/$/,
+      '',
+    ),
   }
 }
 

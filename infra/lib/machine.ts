@@ -13,7 +13,8 @@ const anywhere = '0.0.0.0/0'
 type MachineProps = Settings & { userData: string }
 
 /** Gives a resource a new name ("Data2") after a lost machine is replaced, so that CloudFormation creates the resource again. */
-export const ofGeneration = (name: string, { generation }: Settings): string => (generation === 1 ? name : name + generation)
+export const ofGeneration = (name: string, { generation }: Settings): string =>
+  generation === 1 ? name : name + generation
 
 /**
  * An EC2 instance with a fixed IP address in the default VPC. It uses `CfnInstance`, because the CDK's `Instance` always creates
@@ -29,6 +30,7 @@ export class Machine extends Construct {
     if (type.architecture !== ec2.InstanceArchitecture.X86_64) {
       throw new Error(`instanceType must be x86, which Node is installed for, got ${props.instanceType}`)
     }
+
     this.instance = new ec2.CfnInstance(this, ofGeneration('Instance', props), {
       imageId: props.ami ?? this.#image(props.environment !== null),
       instanceType: props.instanceType,
@@ -38,36 +40,47 @@ export class Machine extends Construct {
       creditSpecification: type.isBurstable() ? { cpuCredits: 'standard' } : undefined,
       // Only processes on the machine itself can read its credentials, and only with a session token.
       metadataOptions: { httpEndpoint: 'enabled', httpTokens: 'required', httpPutResponseHopLimit: 1 },
-      blockDeviceMappings: [{ deviceName: '/dev/sda1', ebs: { ...disk, volumeSize: rootGiB, deleteOnTermination: true } }],
+      blockDeviceMappings: [
+        { deviceName: '/dev/sda1', ebs: { ...disk, volumeSize: rootGiB, deleteOnTermination: true } },
+      ],
       iamInstanceProfile: props.instanceProfile ?? this.#profile(props),
       keyName: props.ssh?.keyPair,
       availabilityZone: props.dataVolume?.zone,
     })
+
     Validations.of(this.instance).acknowledge(
       { id: 'CloudFormation-Validate::W9010', reason: 'an image that changed by itself would be another machine' },
       { id: 'CloudFormation-Validate::W3010', reason: 'the zone is that of a volume that is there already' },
     )
+
     const target = { instanceId: this.instance.ref }
     this.address = new ec2.CfnEIP(this, 'Address', { domain: 'vpc', ...(props.database === null && target) })
+
     // A shop with an external database can replace a lost machine. Each new machine gets its own CloudFormation resource for the
     // IP address association. With a shared resource, a rollback would try to attach the address to the lost machine.
-    if (props.database !== null)
+    if (props.database !== null) {
       new ec2.CfnEIPAssociation(this, ofGeneration('Association', props), {
         ...target,
         allocationId: this.address.attrAllocationId,
       })
+    }
   }
 
   /** Creates an instance profile that may read only the shop's SSM parameters. Returns undefined if there are none. */
   #profile({ database, adminToken }: MachineProps): string | undefined {
-    const arnOf = (name: string) => Stack.of(this).formatArn({ service: 'ssm', resource: `parameter/${name.replace(/^\//, '')}` })
+    const arnOf = (name: string) =>
+      Stack.of(this).formatArn({ service: 'ssm', resource: `parameter/${name.replace(/^\//, '')}` })
     const resources = [database, adminToken].filter(name => name !== null).map(arnOf)
     if (resources.length === 0) return undefined
-    const read = new iam.PolicyDocument({ statements: [new iam.PolicyStatement({ actions: ['ssm:GetParameter'], resources })] })
+
+    const read = new iam.PolicyDocument({
+      statements: [new iam.PolicyStatement({ actions: ['ssm:GetParameter'], resources })],
+    })
     const role = new iam.Role(this, 'Role', {
       assumedBy: new iam.ServicePrincipal('ec2.amazonaws.com'),
       inlinePolicies: { read },
     })
+
     return new iam.CfnInstanceProfile(this, 'Profile', { roles: [role.roleName] }).ref
   }
 
@@ -75,6 +88,7 @@ export class Machine extends Construct {
     const tcp = (port: number, cidrIp: string, description: string) => {
       return { ipProtocol: 'tcp', fromPort: port, toPort: port, cidrIp, description }
     }
+
     return new ec2.CfnSecurityGroup(this, 'SecurityGroup', {
       groupDescription: 'Bazaar: the public port, and nothing else',
       securityGroupIngress: [
@@ -94,6 +108,7 @@ export class Machine extends Construct {
       const description = 'Ubuntu 24.04 for amd64; looked up when there are credentials'
       return new CfnParameter(this, 'Image', { type: 'AWS::EC2::Image::Id', description }).valueAsString
     }
+
     return ec2.MachineImage.lookup({ name: ubuntu, owners: [canonical] }).getImage(this).imageId
   }
 }
@@ -112,6 +127,7 @@ export class DataVolume extends Construct {
     const blank = { ...disk, availabilityZone: instance.attrAvailabilityZone, size: sizeGiB }
     this.id = existing?.id ?? retained(new ec2.CfnVolume(this, 'Volume', blank)).ref
     const both = { instanceId: instance.ref, volumeId: this.id }
+
     // The attachment is retained on deletion, because CloudFormation would hang trying to detach a mounted volume. AWS detaches
     // the volume itself once the machine has shut down.
     this.attachment = retained(new ec2.CfnVolumeAttachment(this, 'Attachment', { ...both, device: dataDevice }))

@@ -27,14 +27,22 @@ export function userData(settings: Settings, signalUrl: string): string {
     OWNERS_TOKEN: settings.adminToken ?? '',
     SIGNAL_URL: signalUrl,
   }
+
   const assign = (word: string, values: object): string[] =>
     Object.entries(values).map(([name, value]) => `${word} ${name}='${String(value).replaceAll("'", `'\\''`)}'`)
   const assignments = [...assign('readonly', variables), ...assign('export', settings.variables)]
+
   // The script's comments are left out, because EC2 accepts at most 16 KB.
-  const script = readFileSync(new URL('user-data.sh', import.meta.url), 'utf8').replaceAll(/^ *# (?!shellcheck).*\n/gm, '')
+  const script = readFileSync(new URL('user-data.sh', import.meta.url), 'utf8').replaceAll(
+    /^ *# (?!shellcheck).*\n/gm,
+    '',
+  )
   const message = new MultipartUserData()
   const parts = { 'cloud-config': everyBoot, 'x-shellscript': ['#!/bin/bash', ...assignments, script].join('\n') }
-  for (const [type, body] of Object.entries(parts))
+
+  for (const [type, body] of Object.entries(parts)) {
     message.addPart(MultipartBody.fromRawBody({ contentType: `text/${type}; charset="utf-8"`, body }))
+  }
+
   return message.render()
 }

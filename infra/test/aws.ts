@@ -54,10 +54,12 @@ export class Aws {
     const server = startTied('python3', ['-m', 'moto.server', '-H', '127.0.0.1', '-p', String(port)], env)
     const aws = new Aws(server, `http://127.0.0.1:${port}`)
     const deadline = performance.now() + startTimeoutMs
+
     while (!(await fetch(`${aws.url}/moto-api/data.json`).catch(() => null))?.ok) {
       if (performance.now() > deadline) throw new Error(`moto does not answer on ${aws.url}`)
       await sleep(100)
     }
+
     return aws
   }
 

@@ -26,11 +26,16 @@ execFileSync('git', ['init', '--quiet', repository])
 /** Commits a version that reads this format of the log and says so, unless it is null. */
 function commitReading(format: number | null): string {
   const line = format === null ? '' : `export const newestFormat = ${format}\n`
-  writeFileSync(join(repository, 'packages/client/src/log-entry.ts'), `/** Entries. */\n${line}export type Entry = {}\n`)
+  writeFileSync(
+    join(repository, 'packages/client/src/log-entry.ts'),
+    `/** Entries. */\n${line}export type Entry = {}\n`,
+  )
+
   const author = ['-c', 'user.name=Test', '-c', 'user.email=test@localhost', '-c', 'commit.gpgsign=false']
   const git = (...words: string[]) => execFileSync('git', ['-C', repository, ...author, ...words], { encoding: 'utf8' })
   git('add', '--all')
   git('commit', '--quiet', '--allow-empty', '--message', `format ${format}`)
+
   return git('rev-parse', 'HEAD').trim()
 }
 
@@ -45,10 +50,12 @@ async function listen(t: Test, answer: RequestListener): Promise<number> {
 /** EC2 with one answer to each kind of request; gives the requests, too. */
 function cloudWith(answers: Record<string, object>): { cloud: Cloud; requests: object[] } {
   const requests: object[] = []
+
   const send = async (command: { input: object; constructor: { name: string } }) => {
     requests.push(command.input)
     return answers[command.constructor.name.replace('Command', '')]
   }
+
   return {
     cloud: Object.assign(new Cloud({ send } as unknown as ec2.EC2Client, 'us-east-1'), { outputs: async () => ({}) }),
     requests,
@@ -70,6 +77,7 @@ t.test('a repository that only its owner can read is not taken for a public one'
   })
   const home = join(folder, 'home')
   mkdirSync(home)
+
   const secret = `http://127.0.0.1:${port}`
   const helper = '!f() { echo username=me; echo password=secret; }; f'
   const settings = `[credential]\n  helper = "${helper}"\n[url "${url}"]\n  insteadOf = ${secret}/mine\n`
@@ -77,27 +85,37 @@ t.test('a repository that only its owner can read is not taken for a public one'
   writeFileSync(join(home, '.netrc'), 'machine 127.0.0.1 login me password secret\n')
   writeFileSync(join(home, 'askpass'), '#!/bin/sh\necho secret\n', { mode: 0o755 })
   t.intercept(process, 'env', { value: { ...process.env, HOME: home, GIT_ASKPASS: join(home, 'askpass') } })
+
   for (const name of ['mine', 'other']) {
     const refused = { message: /cannot be fetched .* without a key; .* needs --repository-key\./ }
     await t.rejects(checkCommit({ address: `${secret}/${name}`, key: null }, commit), refused, name)
   }
+
   t.ok(seen.length > 0)
   t.same(new Set(seen), new Set([undefined]), 'no key was tried')
 
   const privateWith = (key: string) => checkCommit({ address: `${secret}/other`, key }, commit)
   await t.rejects(privateWith('token'), { message: /with the key; .*may the key read there/ })
   await t.rejects(privateWith('robot:to:ken'), { message: /with the key/ })
+
   const shown = new Set(seen.map(header => Buffer.from(header?.split(' ')[1] ?? '', 'base64').toString()))
   t.same(shown, new Set(['', 'x-access-token:token', 'robot:to:ken']))
   await t.rejects(privateWith('-----BEGIN OPENSSH PRIVATE KEY-----'), { message: /deploy key needs an ssh address/ })
+
   const overSsh = checkCommit({ address: 'git@127.0.0.1:other', key: 'token' }, commit)
   await t.rejects(overSsh, { message: /a token needs an https address/ })
 })
 
 t.test('a commit that cannot read the log of the shop is refused', async t => {
   const [old, current, next] = [commitReading(null), commitReading(2), commitReading(3)]
+
   const check = (commit: string, port: number, running = old) =>
-    checkLogFormat({ address: url, key: null }, commit, { ...machine, plainUrl: `http://127.0.0.1:${port}`, commit: running })
+    checkLogFormat({ address: url, key: null }, commit, {
+      ...machine,
+      plainUrl: `http://127.0.0.1:${port}`,
+      commit: running,
+    })
+
   const shop = (...replicas: object[]) =>
     listen(t, (_request, response) => response.end(JSON.stringify({ data: { replicas, catalogs: [] } })))
 
@@ -119,6 +137,7 @@ t.test('a commit that cannot read the log of the shop is refused', async t => {
 
 t.test('a deployment goes on with the orders of the last one, or is refused', async t => {
   const [own, restored] = ['vol-1', 'vol-2'].map(id => ({ id, zone: 'us-east-1a' }))
+
   /** The settings of a deployment after one with these outputs, where only these machines and volumes are left. */
   const next = (given: Partial<Settings>, outputs: object, ...left: string[]) => {
     const cloud = {
@@ -127,9 +146,11 @@ t.test('a deployment goes on with the orders of the last one, or is refused', as
       dataVolumes: async (_: string, ids: string[]) =>
         [own, restored].filter(it => ids.includes(it?.id ?? '') && left.includes(it?.id ?? '')),
     }
+
     const usual = { stackName: 'Bazaar', database: null, dataVolume: null, generation: 1, variables: {} }
     return continuationOf({ ...usual, ...given } as Settings, cloud as unknown as Cloud)
   }
+
   const [database, Database] = ['/shop', '/shop']
   t.match(await next({}, {}, 'i-1', 'vol-1'), { generation: 1, dataVolume: null })
   t.match(await next({}, {}, 'vol-1'), { generation: 2, dataVolume: own }, 'a volume that is left is taken over')
@@ -143,10 +164,14 @@ t.test('a deployment goes on with the orders of the last one, or is refused', as
     dataVolume: null,
     variables: { BAZAAR_ORDERS: 'token' },
   })
-  t.match(await next({ database, variables: { BAZAAR_ORDERS: 'open' } }, closed), { variables: { BAZAAR_ORDERS: 'open' } })
+  t.match(await next({ database, variables: { BAZAAR_ORDERS: 'open' } }, closed), {
+    variables: { BAZAAR_ORDERS: 'open' },
+  })
   await t.rejects(next({ database }, {}, 'i-1'), { message: /^Bazaar has its orders on its volume: / })
-  for (const other of [null, '/other'])
+
+  for (const other of [null, '/other']) {
     await t.rejects(next({ database: other }, closed), { message: /in the database of \/shop: say --database \/shop / })
+  }
 })
 
 t.test('an account whose free tier lacks the usual type is offered one that is in it', async t => {
@@ -154,15 +179,18 @@ t.test('an account whose free tier lacks the usual type is offered one that is i
   t.intercept(console, 'log', { value: (line: string) => said.push(line) })
   const usual = { instanceType: 't2.micro' } as Settings
   let answer: string | null = null
+
   const typeWith = (...types: [string, number][]) => {
     const InstanceTypes = types.map(([InstanceType, SizeInMiB]) => ({ InstanceType, MemoryInfo: { SizeInMiB } }))
     return usualType(usual, cloudWith({ DescribeInstanceTypes: { InstanceTypes } }).cloud, async () => answer)
   }
+
   t.equal(await typeWith(), 't2.micro')
   t.equal(await typeWith(['t3.micro', 1024], ['t2.micro', 1024]), 't2.micro')
   t.same(said, [])
   t.equal(await typeWith(['t3.small', 2048], ['t3.micro', 1024]), 't2.micro', 'a paid plan runs it')
   t.match(said.join('\n'), /free plan refuses\n.* --instance-type t3\.micro$/)
+
   answer = ''
   t.equal(await typeWith(['t3.micro', 1024]), 't3.micro')
   answer = 'no'
@@ -173,12 +201,14 @@ t.test('what EC2 no longer keeps count of stops nobody', async t => {
   const attribute = (AttributeName: string, value: number) => {
     return { AttributeName, AttributeValues: [{ AttributeValue: String(value) }] }
   }
+
   const quota = async (ips: number) => {
     const AccountAttributes = [attribute('max-instances', 0), attribute('vpc-max-elastic-ips', 5)]
     const Addresses = Array.from({ length: ips }, () => ({}))
     const { cloud } = cloudWith({ DescribeAccountAttributes: { AccountAttributes }, DescribeAddresses: { Addresses } })
     return checksOfPlace.quota?.({ cloud, settings: {} as Settings, machine: null })
   }
+
   t.equal(await quota(4), '4 Elastic IPs so far')
   await t.rejects(quota(5), { message: /^5 Elastic IPs are taken and the account's limit is 5/ })
 })
@@ -192,8 +222,10 @@ t.test('the console is read up to now where EC2 can do that', async t => {
     })
     const { text, isLatest } = await cloud.console({ ...machine, state })
     t.equal(text, 'booted')
+
     return [requests.at(-1), isLatest]
   }
+
   t.same(await consoleOf('nitro', 'running'), [{ InstanceId: 'i-1', Latest: true }, true])
   t.same(await consoleOf('xen', 'running'), [{ InstanceId: 'i-1' }, false])
   t.same(await consoleOf('nitro', 'stopped'), [{ InstanceId: 'i-1' }, false])
@@ -202,13 +234,16 @@ t.test('the console is read up to now where EC2 can do that', async t => {
 t.test('a snapshot is waited for until it is complete, for a limited time', async t => {
   const said: string[] = []
   t.intercept(console, 'log', { value: (line: string) => said.push(line) })
+
   const wait = (limitMs: number, ...states: [string, string][]) => {
     const send = async () => {
       const [State, Progress] = (states.length > 1 ? states.shift() : states[0]) ?? []
       return { Snapshots: [{ State, Progress, StateMessage: 'the key is gone' }] }
     }
+
     return untilComplete(new Cloud({ send } as unknown as ec2.EC2Client, 'us-east-1'), 'snap-1', 1, limitMs)
   }
+
   await wait(60_000, ['pending', '0%'], ['pending', '0%'], ['pending', '45%'], ['completed', '100%'])
   t.same(said, ['  0% copied', '  45% copied'])
   await t.rejects(wait(60_000, ['pending', '9%'], ['error', '9%']), { message: 'snap-1 failed: the key is gone' })
@@ -220,6 +255,7 @@ t.test('a domain that does not lead to the machine yet is told what it needs', a
     domainAdvice('shop.example', '192.0.2.7', async () => addresses.map(address => ({ address })))
   t.match(await advice('192.0.2.1', '192.0.2.7'), /^shop\.example leads to 192\.0\.2\.7;/)
   t.match(await advice('192.0.2.1'), /^shop\.example leads to 192\.0\.2\.1: give it an A record with 192\.0\.2\.7/)
+
   const unknown = domainAdvice('shop.example', '192.0.2.7', async () => Promise.reject(new Error('ENOTFOUND')))
   t.match(await unknown, /leads to nowhere: give it/)
 })
@@ -227,12 +263,14 @@ t.test('a domain that does not lead to the machine yet is told what it needs', a
 t.test('the region is found under either of its names', async t => {
   const { AWS_REGION: _, ...rest } = process.env
   const nowhere = { ...rest, AWS_CONFIG_FILE: '/dev/null', AWS_SHARED_CREDENTIALS_FILE: '/dev/null' }
+
   const regionWith = (names: NodeJS.ProcessEnv, chosen?: string) => {
     const { restore } = t.intercept(process, 'env', { value: { ...nowhere, ...names } })
     return Cloud.in(chosen)
       .then(({ region }) => region)
       .finally(restore)
   }
+
   t.equal(await regionWith({ AWS_DEFAULT_REGION: 'eu-west-1' }), 'eu-west-1')
   t.equal(await regionWith({ AWS_DEFAULT_REGION: 'eu-west-1', AWS_REGION: 'eu-west-2' }), 'eu-west-2')
   t.equal(await regionWith({ AWS_DEFAULT_REGION: 'eu-west-1' }, 'eu-west-3'), 'eu-west-3')

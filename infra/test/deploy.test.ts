@@ -15,13 +15,16 @@ if (!hasMoto()) {
   const folder = mkdtempSync(join(tmpdir(), 'bazaar-aws-'))
   t.teardown(() => rmSync(folder, { recursive: true, force: true }))
   const repository = join(folder, 'repository')
+
   const git = (...words: string[]) => {
     const author = ['-c', 'user.name=Test', '-c', 'user.email=test@localhost', '-c', 'commit.gpgsign=false']
     return execFileSync('git', ['-C', repository, ...author, ...words], { encoding: 'utf8' }).trim()
   }
+
   execFileSync('git', ['init', '--quiet', repository])
   const commitOnce = () => git('commit', '--quiet', '--allow-empty', '--message', 'one') || git('rev-parse', 'HEAD')
   const first = commitOnce()
+
   // The second one reads what the shop of this checkout writes.
   const entries = 'packages/client/src/log-entry.ts'
   cpSync(join(root, entries), join(repository, entries))
@@ -32,6 +35,7 @@ if (!hasMoto()) {
   t.teardown(() => aws.stop())
   const clone = new Repository(join(folder, 'clone'))
   await clone.create()
+
   // test/deploy-machine.test.ts tries a whole build.
   await clone.addCompiled()
   const infra = join(clone.folder, 'infra')
@@ -40,6 +44,7 @@ if (!hasMoto()) {
   const environment = aws.environment()
   const deploy = (...words: string[]) => run(process.execPath, ['bin/deploy.ts', ...words], infra, environment)
   const cdk = (...words: string[]) => run('node_modules/.bin/cdk', words, infra, environment)
+
   // Change sets are beyond the imitation.
   const diff = ['diff', '--fail', '--method', 'template']
   const deployNow = ['deploy', '--method', 'direct', '--require-approval', 'never']
@@ -49,10 +54,12 @@ if (!hasMoto()) {
     credentials: { accessKeyId: 'test', secretAccessKey: 'test' },
   })
   const live = [{ Name: 'instance-state-name', Values: ['pending', 'running', 'stopped'] }]
+
   const instances = async () => {
     const { Reservations = [] } = await client.send(new ec2.DescribeInstancesCommand({ Filters: live }))
     return Reservations.flatMap(({ Instances = [] }) => Instances)
   }
+
   const volumes = async () => (await client.send(new ec2.DescribeVolumesCommand({}))).Volumes ?? []
   const ok = ({ status, stdout, stderr }: Ended) => (status === 0 ? '' : `${stdout}\n${stderr}`)
 
@@ -62,15 +69,19 @@ if (!hasMoto()) {
     const env = { ...without, npm_config_cache: join(folder, 'npm') }
     const [command = ''] = /^\S+bazaar install --aws/m.exec(readFileSync(join(root, 'README.md'), 'utf8')) ?? []
     t.not(command, '', 'the README names it')
+
     const advice = { status: 1, stderr: new RegExp(`are not installed: run ${command} `) }
     t.match(await run('npx', ['cdk', 'synth'], infra, env), advice)
     t.match(await run(process.execPath, ['bin/app.ts'], infra, env), advice)
-    if (process.env.BAZAAR_SOAK === '1') t.equal(ok(await run('sh', ['-c', command], clone.folder, environment)), '')
-    else {
+
+    if (process.env.BAZAAR_SOAK === '1') {
+      t.equal(ok(await run('sh', ['-c', command], clone.folder, environment)), '')
+    } else {
       // The command takes a minute, and has already run in this checkout. So the clone takes over what it has installed here.
       copyClone(root, clone.folder)
       cpSync(join(root, 'infra/node_modules'), join(infra, 'node_modules'), { recursive: true, verbatimSymlinks: true })
     }
+
     const context = { commit: first, repository: `file://${repository}`, port, ami: image }
     const words = Object.entries(context).flatMap(([key, value]) => ['-c', `${key}=${value}`])
     t.equal(ok(await run('npx', ['cdk', 'synth', '--quiet', '--output', folder, ...words], infra, env)), '')
@@ -82,11 +93,13 @@ if (!hasMoto()) {
       const { status, stderr } = await deploy(...settings, '--commit', first, ...words)
       t.match({ status, stderr }, { status: 1, stderr: pattern })
     }
+
     await Promise.all([
       refused(/no key pair lost: it has none/, '--key-pair', 'lost', '--ssh-from', '192.0.2.7/32'),
       refused(/does not offer t2.giant: try --instance-type/, '--instance-type', 't2.giant'),
       refused(/commit 0+ cannot be fetched .*is it pushed/, '--commit', '0'.repeat(40)),
     ])
+
     const { AWS_ACCESS_KEY_ID: _, ...without } = environment
     const lost = await run(process.execPath, ['bin/deploy.ts', ...settings, '--commit', first], infra, without)
     t.match(lost, { status: 1, stderr: /no credentials .*in a Learner Lab: .*elsewhere: aws configure/ })
@@ -104,14 +117,17 @@ if (!hasMoto()) {
     t.match(stdout, new RegExp(`the shop +http://[0-9.]+:${port}`))
     t.same(await aws.templateOf('Bazaar'), synthesised, 'as plain cdk makes it')
     t.match(stdout, /^encryption +none: .* --domain shop\.example$/m)
+
     const [machine, ...others] = await instances()
     t.same(others, [])
     t.match(machine, { InstanceType: 't2.micro', ImageId: image, State: { Name: 'running' } })
+
     const question = { InstanceId: machine?.InstanceId, Attribute: 'userData' } as const
     const { UserData } = await client.send(new ec2.DescribeInstanceAttributeCommand(question))
     const userData = Buffer.from(UserData?.Value ?? '', 'base64').toString('utf8')
     t.match(userData, `readonly COMMIT='${first}'`)
     t.match(userData, '[scripts-user, always]')
+
     const replicas = (await deploy('status')).stdout.matchAll(/order-\d +(\w+) +at \d+, 0 behind/g)
     t.same(Array.from(replicas, ([, role]) => role).sort(), ['follower', 'follower', 'leader'])
   })
@@ -123,6 +139,7 @@ if (!hasMoto()) {
     )
     t.equal(ok(same as Ended), '')
     t.equal(other?.status, 1)
+
     const known = JSON.parse(readFileSync(join(infra, 'cdk.context.json'), 'utf8'))
     const remembered = new Set([String(port), `file://${repository}`, image])
     t.same(new Set(Object.values(known)), remembered, 'settings and image are remembered')
@@ -144,6 +161,7 @@ if (!hasMoto()) {
     const [volume] = (await dataVolumes()).slice(1)
     const made = Snapshots.filter(({ VolumeId }) => VolumeId === volume)
     t.match(made, [{ State: 'completed' }])
+
     snapshot = made[0]?.SnapshotId ?? ''
     t.match(stdout, `bazaar deploy restore ${snapshot}`)
     t.match(await deploy('restore', snapshot), { status: 1, stderr: /has a volume: take it down with bazaar/ })
@@ -158,15 +176,18 @@ if (!hasMoto()) {
     t.match(await deploy('destroy'), { status: 1, stderr: /say --yes/ })
     const { status, stdout, stderr } = await deploy('destroy', '--yes')
     t.equal(status, 0, stderr)
+
     const [count, volume] = await dataVolumes()
     t.equal(count, 1)
     t.match(stdout, new RegExp(`${volume} is kept: bazaar deploy --data-volume ${volume} --zone us-east-1`))
     t.same(await instances(), [])
+
     const { SecurityGroups = [] } = await client.send(new ec2.DescribeSecurityGroupsCommand({}))
     t.same(
       SecurityGroups.map(({ GroupName }) => GroupName),
       ['default'],
     )
+
     const known = readFileSync(join(infra, 'cdk.context.json'), 'utf8')
     t.notMatch(known, image, 'the next machine is made of the newest image of its day')
   })
@@ -178,9 +199,11 @@ if (!hasMoto()) {
     t.teardown(() => stopShop(shop))
     t.equal(ok(await deploy('restore', snapshot, '--commit', first)), '')
     t.equal((await dataVolumes())[0], 2)
+
     const found = await volumes()
     const kept = found.find(({ VolumeId }) => VolumeId === old?.VolumeId)
     t.equal(kept?.State, 'available')
+
     const made = found.find(({ SnapshotId }) => SnapshotId === snapshot)
     t.match(made, { State: 'in-use', AvailabilityZone: old?.AvailabilityZone, Encrypted: true })
   })
@@ -191,6 +214,7 @@ if (!hasMoto()) {
     t.match([dataVolume, zone], [/^vol-/, /^us-east-1/])
     t.equal(ok(await deploy('destroy', '--yes', '--with-data')), '')
     t.same(await volumes(), [])
+
     const kept = Object.entries(known).filter(([key]) => !key.startsWith('ami:'))
     t.same(JSON.parse(readFileSync(memory, 'utf8')), Object.fromEntries(kept))
   })
@@ -203,6 +227,7 @@ if (!hasMoto()) {
     const [, volume] = await dataVolumes()
     const shop = startShop()
     t.teardown(() => stopShop(shop))
+
     const { status, stderr } = await deploy('update', second)
     t.equal(status, 0, stderr)
     t.match(stderr, `Bazaar.Commit = ${second}`)
@@ -211,6 +236,7 @@ if (!hasMoto()) {
       [before?.InstanceId],
     )
     t.same(await dataVolumes(), [1, volume])
+
     const refusal = { status: 1, stderr: /has a log in format 2, and commit \w+ reads no newer one than 1/ }
     t.match(await deploy('update', first), refusal, 'there is no way back')
   })
@@ -224,16 +250,20 @@ if (!hasMoto()) {
       await ssm.send(new PutParameterCommand({ Name: '/bazaar/database', Type: 'SecureString', Value }))
       const shop = startShop()
       t.teardown(() => stopShop(shop))
+
       const stack = ['-c', 'stack=Fire', '-c', `commit=${second}`]
       const outputsOf = ({ stderr }: Ended) =>
         Object.fromEntries(Array.from(stderr.matchAll(/^Fire\.(\w+) = (.*)/gm), it => it.slice(1)))
+
       const burn = async ({ InstanceId, DataVolumeId }: Record<string, string>) => {
         await client.send(new ec2.TerminateInstancesCommand({ InstanceIds: [InstanceId ?? ''] }))
         await client.send(new ec2.DeleteVolumeCommand({ VolumeId: DataVolumeId }))
       }
+
       const lost = outputsOf(await cdk(...deployNow, ...stack, '-c', 'database=/bazaar/database', '-c', 'orders=token'))
       await burn(lost)
       t.match(await cdk(...deployNow, ...stack), { status: 1, stderr: /Fire has its orders in the database of / })
+
       const byCdk = outputsOf(await cdk(...deployNow, ...stack, '-c', 'database=/bazaar/database'))
       t.match(byCdk, { Url: lost.Url, Generation: '2', Orders: 'token' })
       await burn(byCdk)
@@ -241,6 +271,7 @@ if (!hasMoto()) {
       t.equal(ok(ended), '')
       t.match(ended.stdout, /orders: in db\.example; the volume is gone/)
       t.notMatch(ended.stdout + ended.stderr + JSON.stringify(await aws.templateOf('Fire')), 'sesame')
+
       const { InstanceId, DataVolumeId, Url } = outputsOf(ended)
       t.equal(Url, lost.Url)
       t.ok(

@@ -21,6 +21,7 @@ const folder = mkdtempSync(join(tmpdir(), 'bazaar-synth-'))
 t.teardown(() => rmSync(folder, { recursive: true }))
 
 type Context = Partial<Record<ContextKey, string>>
+
 interface Resource {
   Type: string
   Properties: Record<string, unknown>
@@ -28,6 +29,7 @@ interface Resource {
   DeletionPolicy?: string
   UpdateReplacePolicy?: string
 }
+
 interface Template {
   Parameters?: Record<string, { Type: string }>
   Resources: Record<string, Resource>
@@ -86,7 +88,10 @@ function idOf(template: Template, type: string): string {
 /** The user-data as EC2 has it, with `signal` for the address that CloudFormation makes up. */
 function userDataOf(template: Template): string {
   const { UserData } = only(template, 'AWS::EC2::Instance').Properties
-  const [separator, parts] = (UserData as { 'Fn::Base64': { 'Fn::Join': [string, unknown[]] } })['Fn::Base64']['Fn::Join']
+  const [separator, parts] = (UserData as { 'Fn::Base64': { 'Fn::Join': [string, unknown[]] } })['Fn::Base64'][
+    'Fn::Join'
+  ]
+
   return parts.map(part => (typeof part === 'string' ? part : 'signal')).join(separator)
 }
 
@@ -115,20 +120,24 @@ t.test('the stack needs no role, no bucket and no bootstrap', async t => {
   ])
 })
 
-t.test('the machine is a t2.micro that takes session tokens only, with an encrypted disk and an address that stays', async t => {
-  const template = templateOf()
-  t.match(only(template, 'AWS::EC2::Instance').Properties, {
-    InstanceType: 't2.micro',
-    ImageId: basis.ami,
-    CreditSpecification: { CPUCredits: 'standard' },
-    MetadataOptions: { HttpEndpoint: 'enabled', HttpTokens: 'required', HttpPutResponseHopLimit: 1 },
-    BlockDeviceMappings: [{ Ebs: { VolumeType: 'gp3', Encrypted: true, DeleteOnTermination: true } }],
-    KeyName: undefined,
-    IamInstanceProfile: undefined,
-  })
-  const instance = { Ref: idOf(template, 'AWS::EC2::Instance') }
-  t.same(only(template, 'AWS::EC2::EIP').Properties.InstanceId, instance)
-})
+t.test(
+  'the machine is a t2.micro that takes session tokens only, with an encrypted disk and an address that stays',
+  async t => {
+    const template = templateOf()
+    t.match(only(template, 'AWS::EC2::Instance').Properties, {
+      InstanceType: 't2.micro',
+      ImageId: basis.ami,
+      CreditSpecification: { CPUCredits: 'standard' },
+      MetadataOptions: { HttpEndpoint: 'enabled', HttpTokens: 'required', HttpPutResponseHopLimit: 1 },
+      BlockDeviceMappings: [{ Ebs: { VolumeType: 'gp3', Encrypted: true, DeleteOnTermination: true } }],
+      KeyName: undefined,
+      IamInstanceProfile: undefined,
+    })
+
+    const instance = { Ref: idOf(template, 'AWS::EC2::Instance') }
+    t.same(only(template, 'AWS::EC2::EIP').Properties.InstanceId, instance)
+  },
+)
 
 t.test('only types that have CPU credits are told what to do with them', async t => {
   const credits = (instanceType: string) =>
@@ -138,13 +147,16 @@ t.test('only types that have CPU credits are told what to do with them', async t
 })
 
 t.test('only the public port is open, and ssh to those it was asked for', async t => {
-  const ingress = (context: Context) => only(templateOf(context), 'AWS::EC2::SecurityGroup').Properties.SecurityGroupIngress
+  const ingress = (context: Context) =>
+    only(templateOf(context), 'AWS::EC2::SecurityGroup').Properties.SecurityGroupIngress
   const shop = { IpProtocol: 'tcp', FromPort: 80, ToPort: 80, CidrIp: '0.0.0.0/0', Description: 'The shop' }
   t.same(ingress({}), [shop])
   t.same(ingress({ port: '8080' }), [{ ...shop, FromPort: 8080, ToPort: 8080 }])
+
   const ssh = { IpProtocol: 'tcp', FromPort: 22, ToPort: 22, CidrIp: '192.0.2.7/32', Description: 'ssh for its owner' }
   const encrypted = { ...shop, FromPort: 443, ToPort: 443, Description: 'The shop, with HTTPS' }
   t.same(ingress({ domain: 'shop.example' }), [shop, encrypted])
+
   const asked = { keyPair: 'vockey', sshFrom: '192.0.2.7/32' }
   t.same(ingress(asked), [shop, ssh])
   t.equal(only(templateOf(asked), 'AWS::EC2::Instance').Properties.KeyName, 'vockey')
@@ -158,6 +170,7 @@ t.test('the volume with the orders outlives machine and stack, and can be taken 
   const volume = { ...kept, Properties: { Encrypted: true, VolumeType: 'gp3', AvailabilityZone } }
   t.match(only(template, 'AWS::EC2::Volume'), volume)
   t.match(only(template, 'AWS::EC2::VolumeAttachment'), { ...kept, Properties: { Device: '/dev/sdf' } })
+
   const other = templateOf({ dataVolume: 'vol-0123456789abcdef0', zone: 'us-east-1b' })
   t.equal(idOf(other, 'AWS::EC2::Volume'), '')
   t.equal(only(other, 'AWS::EC2::VolumeAttachment').Properties.VolumeId, 'vol-0123456789abcdef0')
@@ -170,9 +183,15 @@ t.test('every change of the user-data is waited for anew, on the same machine', 
     t.not(idOf(one, type), idOf(other, type))
     t.equal(idOf(one, type), idOf(templateOf({ instanceProfile: 'Other' }), type), 'and of nothing else')
   }
-  for (const type of ['AWS::EC2::Instance', 'AWS::EC2::Volume', 'AWS::EC2::EIP']) t.equal(idOf(one, type), idOf(other, type))
+
+  for (const type of ['AWS::EC2::Instance', 'AWS::EC2::Volume', 'AWS::EC2::EIP']) {
+    t.equal(idOf(one, type), idOf(other, type))
+  }
+
   const { DependsOn = [] } = only(one, 'AWS::CloudFormation::WaitCondition')
-  for (const type of ['Instance', 'EIP', 'VolumeAttachment']) t.ok(DependsOn.includes(idOf(one, `AWS::EC2::${type}`)), type)
+  for (const type of ['Instance', 'EIP', 'VolumeAttachment']) {
+    t.ok(DependsOn.includes(idOf(one, `AWS::EC2::${type}`)), type)
+  }
 })
 
 t.test('the user-data fits, runs on every boot, and has the settings in front', async t => {
@@ -197,23 +216,32 @@ t.test('a machine with a database may read its two parameters and nothing else',
   const Statement = [{ Action: 'ssm:GetParameter', Resource: { length: 2 } }]
   t.match(Policies, { length: 1, 0: { PolicyDocument: { Statement: { ...Statement, length: 1 } } } })
   t.match(JSON.stringify(Policies), /":parameter\/bazaar\/database".*":parameter\/token"/)
-  t.same(only(template, 'AWS::EC2::Instance').Properties.IamInstanceProfile, { Ref: idOf(template, 'AWS::IAM::InstanceProfile') })
+  t.same(only(template, 'AWS::EC2::Instance').Properties.IamInstanceProfile, {
+    Ref: idOf(template, 'AWS::IAM::InstanceProfile'),
+  })
   t.match(userDataOf(template), /DATABASE='\/bazaar\/database'\n.*\nexport BAZAAR_TIME_ZONE='Europe\/Berlin'\n/s)
   t.equal(idOf(templateOf({ ...context, instanceProfile: 'LabInstanceProfile' }), 'AWS::IAM::Role'), '')
 })
 
-t.test('the successor of a lost machine changes no resource that refers to the lost one, and keeps the address', async t => {
-  const context = { database: '/bazaar/database' }
-  const [lost, next] = [templateOf(context).Resources, templateOf(context, { generation: 2 }).Resources]
-  const common = Object.keys(lost).filter(id => id in next)
-  for (const id of common) t.same(next[id], lost[id], id)
-  t.same(common.map(id => lost[id]?.Type.split('::')[2]).sort(), ['EIP', 'InstanceProfile', 'Role', 'SecurityGroup'])
-})
+t.test(
+  'the successor of a lost machine changes no resource that refers to the lost one, and keeps the address',
+  async t => {
+    const context = { database: '/bazaar/database' }
+    const [lost, next] = [templateOf(context).Resources, templateOf(context, { generation: 2 }).Resources]
+    const common = Object.keys(lost).filter(id => id in next)
+    for (const id of common) t.same(next[id], lost[id], id)
+    t.same(common.map(id => lost[id]?.Type.split('::')[2]).sort(), ['EIP', 'InstanceProfile', 'Role', 'SecurityGroup'])
+  },
+)
 
 t.test('without a repository, a deployment is refused, and a template for reading asks for one', async t => {
   const template = templateOf({ repository: '' })
   t.match(template.Parameters, { Repository: { Type: 'String', Default: undefined } })
-  t.match(JSON.stringify(only(template, 'AWS::EC2::Instance').Properties.UserData), `REPOSITORY='",{"Ref":"Repository"}`)
+  t.match(
+    JSON.stringify(only(template, 'AWS::EC2::Instance').Properties.UserData),
+    `REPOSITORY='",{"Ref":"Repository"}`,
+  )
+
   const environment = { account: '123456789012', region: 'us-east-1' }
   const stack = new BazaarStack(newApp(), { ...settingsOf({ repository: '' }), environment })
   t.equal(Annotations.fromStack(stack).findError('*', Match.stringLikeRegexp('-c repository=')).length, 1)
@@ -237,18 +265,28 @@ t.test('a setting that cannot be is refused by name, rule and value', async t =>
   refused({ port: '0' }, 'port must not be 0: the machine opens the port that is named')
   refused({ port: '65536' }, 'port must be an integer 0..65535, got "65536"')
   refused({ domain: 'https://shop.example' }, 'domain must be a name such as shop.example, got "https://shop.example"')
-  refused({ domain: 'shop.example', port: '8080' }, 'port must be 80 with a domain, where certificates are asked for, got 8080')
+  refused(
+    { domain: 'shop.example', port: '8080' },
+    'port must be 80 with a domain, where certificates are asked for, got 8080',
+  )
   refused({ restock: '10' }, 'restock must be off or a time like 500ms, 10s or 2m, at most 24h, got "10"')
   refused({ orders: 'closed' }, 'orders must be open or token, got "closed"')
   refused({ rateLimit: '-1' }, 'rateLimit must be off or an integer 1..1000000, got "-1"')
-  refused({ timeZone: 'Berlin' }, 'timeZone must be a time zone such as Europe/Berlin, America/New_York or UTC, got "Berlin"')
-  const isName = 'database must be the name of a parameter in SSM Parameter Store, such as /bazaar/database, not its value'
+  refused(
+    { timeZone: 'Berlin' },
+    'timeZone must be a time zone such as Europe/Berlin, America/New_York or UTC, got "Berlin"',
+  )
+
+  const isName =
+    'database must be the name of a parameter in SSM Parameter Store, such as /bazaar/database, not its value'
   t.throws(() => settingsOf({ database: 'postgres://shop:secret@db/shop' }), { message: new RegExp(`^${isName}$`) })
+
   refused({ replicas: '4' }, 'replicas must be an odd integer 1..9, got "4"')
   refused({ commit: 'main' }, 'commit must be a full commit id of 40 hex digits, got "main"')
   const isPublic = 'repository must be a public URL without repositoryKey'
   refused({ repository: "https://x/'; reboot '" }, `${isPublic}, got "https://x/'; reboot '"`)
   refused({ repository: 'git@github.com:shop/bazaar' }, `${isPublic}, got "git@github.com:shop/bazaar"`)
+
   const needsProfile = 'repositoryKey needs instanceProfile too: without a profile the machine may not read the key'
   refused({ repositoryKey: '/bazaar/key' }, needsProfile)
   refused({ keyPair: 'vockey' }, 'ssh needs both keyPair and sshFrom, got only keyPair')
@@ -267,10 +305,15 @@ t.test('the repository is cloned without a key and without a password', async t 
 
 t.test('a private repository is cloned from its own address, with the name of its key and no password', async t => {
   const asked = { repositoryKey: '/bazaar/key', instanceProfile: 'LabInstanceProfile' }
-  for (const repository of ['git@github.com:shop/bazaar.git', 'ssh://git@shop.example:2222/bazaar', 'https://x/y.git']) {
+  for (const repository of [
+    'git@github.com:shop/bazaar.git',
+    'ssh://git@shop.example:2222/bazaar',
+    'https://x/y.git',
+  ]) {
     const text = userDataOf(templateOf({ ...asked, repository }))
     t.match(text, `readonly REPOSITORY='${repository}'\nreadonly REPOSITORY_KEY='/bazaar/key'\n`)
   }
+
   t.throws(() => settingsOf({ ...asked, repository: 'https://me:secret@x/y' }), /without a password/)
 })
 
@@ -298,6 +341,7 @@ t.test('cdk-nag finds nothing but what is accepted, with its reason', async t =>
     { id: 'AwsSolutions-EC29', reason: 'a machine holds nothing: the orders are on a volume that is retained' },
   ])
   Aspects.of(stack).add(new AwsSolutionsChecks())
+
   const annotations = Annotations.fromStack(stack)
   const found = [
     ...annotations.findError('*', Match.anyValue()),
@@ -316,16 +360,28 @@ t.test('cdk synth works with no network and no credentials, and cfn-lint and she
     AWS_CONFIG_FILE: '/dev/null',
     AWS_SHARED_CREDENTIALS_FILE: '/dev/null',
   }
-  const synth = ['node_modules/.bin/cdk', 'synth', '--quiet', '--output', folder, '-c', `repository=${basis.repository}`]
+
+  const synth = [
+    'node_modules/.bin/cdk',
+    'synth',
+    '--quiet',
+    '--output',
+    folder,
+    '-c',
+    `repository=${basis.repository}`,
+  ]
+
   const offline = spawnSync('unshare', ['--net', 'true']).status === 0 ? ['unshare', '--net', '--'] : []
   const [program = '', ...words] = [...offline, ...synth]
   const { status, stderr } = spawnSync(program, words, { cwd: join(root, 'infra'), env, encoding: 'utf8' })
   t.equal(status, 0, stderr)
+
   const file = join(folder, 'Bazaar.template.json')
   const template = JSON.parse(readFileSync(file, 'utf8')) as Template
   t.same(Object.values(template.Parameters ?? {}), [
     { Type: 'AWS::EC2::Image::Id', Description: 'Ubuntu 24.04 for amd64; looked up when there are credentials' },
   ])
+
   lint(t, 'cfn-lint', [file])
   const script = join(folder, 'user-data.sh')
   const [, shell = ''] = /\n(#!\/bin\/bash\n[\s\S]*?)\n--\+AWS/.exec(userDataOf(template)) ?? []

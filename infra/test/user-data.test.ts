@@ -39,10 +39,12 @@ function run(...script: string[]) {
 
 t.test('no function of the script declares a name that is read-only in all of it', async t => {
   const script = readFileSync(join(root, 'infra/lib/user-data.sh'), 'utf8')
+
   const namesAfter = (word: string) =>
     Array.from(script.matchAll(new RegExp(`^ *${word} (.+)$`, 'gm')), ([, rest = '']) => rest)
       .flatMap(rest => rest.replaceAll(/\$?\(.*\)|'[^']*'/g, '').split(' '))
       .map(declared => declared.replace(/=.*/, ''))
+
   const fixed = new Set(namesAfter('readonly'))
   t.ok(fixed.has('deployment') && namesAfter('local').includes('device'), 'both are found')
   t.same(
@@ -56,6 +58,7 @@ t.test('a package with another digest than the commit names is not unpacked', as
   mkdirSync(join(home, 'registry/thing/-'), { recursive: true })
   mkdirSync(join(home, 'package'))
   writeFileSync(join(home, 'package/file'), 'content')
+
   const archive = join(home, 'registry/thing/-/thing-1.0.0.tgz')
   spawnSync('tar', ['-czf', archive, '-C', home, 'package'])
   const digest = createHash('sha512').update(readFileSync(archive))
@@ -64,10 +67,12 @@ t.test('a package with another digest than the commit names is not unpacked', as
     join(home, 'pnpm-lock.yaml'),
     `packages:\n\n  other-thing@1.0.0:\n    resolution: {integrity: sha512-AAAA}\n\n  thing@1.0.0:\n    resolution: {integrity: ${integrity}}\n`,
   )
+
   const variables = `home=${home} build=${home} REGISTRY=file://${home}/registry download_limit=10 attempts_max=1`
   const functions = functionsOf('locked', 'patiently', 'package')
   const bash = (command: string) => run(variables, functions, command)
   t.equal(bash('locked thing').stdout, `1.0.0 ${digest.digest('hex')}\n`)
+
   const tampered = bash(`package thing 1.0.0 ${'0'.repeat(128)}`)
   t.match(tampered, { status: 1, stdout: /FAILED/ })
   t.notOk(existsSync(join(home, 'thing-1.0.0')))
@@ -84,15 +89,19 @@ t.test('the machine asks for a parameter as the SDK of AWS would', async t => {
     '/latest/meta-data/iam/security-credentials/': 'LabRole',
     '/latest/meta-data/iam/security-credentials/LabRole': JSON.stringify(role),
   }
+
   const answer = async (request: IncomingMessage): Promise<string> => {
     const known = metadata[request.url ?? '']
     if (known !== undefined) return known
+
     const { authorization, ...headers } = request.headers
     const body = await text(request)
     t.strictSame(JSON.parse(body), { Name: '/bazaar/key', WithDecryption: true })
     t.equal(authorization, await authorizationOf(headers as Record<string, string>, body))
+
     return JSON.stringify({ Parameter: { Value: 'the key' } })
   }
+
   /** As the SDK signs a request with these headers, as far as they are signed. */
   async function authorizationOf(headers: Record<string, string>, body: string): Promise<string | undefined> {
     const { config } = new SSMClient({ region: 'us-west-2', credentials: keys })
@@ -108,17 +117,21 @@ t.test('the machine asks for a parameter as the SDK of AWS would', async t => {
       region: 'us-west-2',
       applyChecksum: false,
     })
+
     const signed = Object.entries(headers).filter(([name]) => /^(host|content-type|x-amz-.*)$/.test(name))
     const date = (headers['x-amz-date'] ?? '').replace(/(....)(..)(..T..)(..)/, '$1-$2-$3:$4:')
     const request = { method: 'POST', hostname: '', path: '/', query: {}, headers: Object.fromEntries(signed), body }
     return (await signer.sign(request, { signingDate: new Date(date) })).headers.authorization
   }
+
   const server = createServer(async (request, response) => response.end(await answer(request)))
   await once(server.listen(0, '127.0.0.1'), 'listening')
   t.teardown(() => server.close())
   const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}`
   const variables = `metadata=${url} parameter_store=${url} download_limit=10 attempts_max=1`
-  const script = ['set -euo pipefail', variables, functionsOf('patiently', 'parameter'), 'parameter /bazaar/key'].join('\n')
+  const script = ['set -euo pipefail', variables, functionsOf('patiently', 'parameter'), 'parameter /bazaar/key'].join(
+    '\n',
+  )
   t.equal((await promisify(execFile)('bash', ['-c', script])).stdout, 'the key\n')
 })
 
@@ -128,6 +141,7 @@ t.test('a volume that cannot be enlarged is used as it is, and the reason is tol
     const resize2fs = `resize2fs() { echo "$1: said" >&2; return ${status}; }`
     return run('data=/data', findmnt, resize2fs, functionsOf('grow'), 'grow')
   }
+
   t.match(growWith(1), { status: 0, stdout: 'the volume was not enlarged: /dev/xvdf: said\n' })
   t.match(growWith(0), { status: 0, stdout: /^$/ })
 })
@@ -143,11 +157,13 @@ t.test('a disk is formatted only if it is blank, and a damaged one is left to a 
     .replace('[[ -b', '[[ -e')
   const find = (...before: string[]) =>
     run('label=bazaar-data blank_bytes=$((256 * 1024 * 1024))', dataDevice, ...before, 'data_device')
+
   const blank = () => {
     rmSync(disk, { force: true })
     writeFileSync(disk, '')
     truncateSync(disk, 16 * 1024 * 1024)
   }
+
   const ours = { status: 0, stdout: `${disk}\n`, stderr: /^$/ }
   const damaged = { status: 2, stdout: /^$/, stderr: /disk is neither blank .* not formatted.*e2fsck -fy \S+disk may/s }
 
@@ -155,6 +171,7 @@ t.test('a disk is formatted only if it is blank, and a damaged one is left to a 
   blank()
   t.match(find('python3() { return 1; }'), damaged, 'a disk that cannot be read')
   t.match(find(), ours, 'formatted')
+
   writeFileSync(disk, Buffer.concat([Buffer.alloc(1024 * 1024), randomBytes(15 * 1024 * 1024)]))
   t.match(find(), ours, 'zeros and pseudorandom bytes are blank to AWS')
   const formatted = readFileSync(disk)
@@ -166,6 +183,7 @@ t.test('a disk is formatted only if it is blank, and a damaged one is left to a 
   writeFileSync(disk, flipped)
   t.match(find(), damaged, 'one flipped bit')
   t.ok(readFileSync(disk).equals(flipped), 'and untouched')
+
   spawnSync('e2fsck', ['-fy', disk])
   t.match(find(), ours, 'mended as it was told')
 
@@ -198,6 +216,7 @@ class FormatMachine {
       'let_go() { :; }',
       'main || true',
     )
+
     assert.match(stdout, /^(held|free)\n$/, stderr)
     return [stdout === 'held\n', existsSync(this.hold)]
   }
@@ -230,6 +249,7 @@ t.test('a first deployment that fails lets go of its volume, and a later one sel
   const letGo = () => run(`home=${home} data=/data`, ...stubs, functionsOf('let_go'), 'let_go').stdout
   mkdirSync(join(home, 'builds/one'), { recursive: true })
   t.equal(letGo(), 'stop\numount /data\n')
+
   writeFileSync(join(home, 'builds/one/.succeeded'), '')
   t.equal(letGo(), '')
 })
@@ -243,6 +263,7 @@ t.test('this build and the one before it stay, whatever their order was, and old
     symlinkSync(join(home, node), join(build, '.node'))
     utimesSync(build, at + 1, at + 1)
   }
+
   t.equal(run(`home=${home} build=${home}/builds/now builds_kept=2`, functionsOf('tidy'), 'tidy').status, 0)
   t.same(readdirSync(join(home, 'builds')).sort(), ['before', 'now'])
   t.same(readdirSync(home).sort(), ['builds', 'node-2'], 'and what of the toolchain nobody uses any more')

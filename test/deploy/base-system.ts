@@ -22,6 +22,7 @@ network: {config: disabled}
 
 /** So long each step may take. Where a download cannot succeed, its program tries again for minutes. */
 const stepMaxSeconds = 240
+
 /** What timeout(1) ends with when it had to end its program. */
 const timedOut = 124
 
@@ -49,7 +50,9 @@ async function installSystem(rootfs: string): Promise<void> {
   // Nobody needs it after a power cut, so nothing waits for the disk.
   const options = ['--variant=apt', `--include=${included.join(',')}`, '--dpkgopt=force-unsafe-io']
   // Nobody reads manuals there.
-  const unread = ['doc', 'man', 'locale', 'info', 'zoneinfo/right'].map(name => `--dpkgopt=path-exclude=/usr/share/${name}/*`)
+  const unread = ['doc', 'man', 'locale', 'info', 'zoneinfo/right'].map(
+    name => `--dpkgopt=path-exclude=/usr/share/${name}/*`,
+  )
   const caddy = ['--skip=cleanup/apt', `--customize-hook=${downloadCaddy}`]
   await step('mmdebstrap', [...options, ...unread, ...caddy, ownSuite(), rootfs])
   await step('systemd-nspawn', ['--quiet', '--register=no', '--keep-unit', '--directory', rootfs, 'true'])
@@ -71,6 +74,7 @@ async function fetchPackages(packages: string, archives: string, checkout: strin
   const locked = (name: string) => `${name}@${new RegExp(`^  '?${name}@([0-9.]+)'?:$`, 'm').exec(lockfile)?.[1]}`
   await step('npm', ['pack', '--silent', '--pack-destination', archives, ...pinned.map(locked), pnpm])
   await step('git', ['clone', '--quiet', root, checkout])
+
   const install = [
     'install',
     '--frozen-lockfile',
@@ -81,6 +85,7 @@ async function fetchPackages(packages: string, archives: string, checkout: strin
     '!@bazaar/test',
     '--ignore-scripts',
   ]
+
   const store = join(packages, 'var/cache/bazaar/pnpm')
   await step('npx', ['--yes', pnpm, '--dir', checkout, ...install, '--store-dir', store])
   rmSync(checkout, { recursive: true })
@@ -91,7 +96,11 @@ async function step(program: string, args: readonly string[], options: ExecFileO
   try {
     // mmdebstrap mounts this system's /dev/shm into the folder. In a namespace of its own, a killed step leaves no mount
     // behind, so removing the folder cannot delete this system's files.
-    await run('timeout', ['--kill-after=5', String(stepMaxSeconds), 'unshare', '--mount', '--', program, ...args], options)
+    await run(
+      'timeout',
+      ['--kill-after=5', String(stepMaxSeconds), 'unshare', '--mount', '--', program, ...args],
+      options,
+    )
   } catch (error) {
     const { code } = (error as Error).cause as { code?: unknown }
     if (code !== timedOut) throw error

@@ -51,6 +51,7 @@ async function serveRepository(request: IncomingMessage, response: ServerRespons
     response.writeHead(401, { 'www-authenticate': 'Basic realm="private"' }).end()
     return
   }
+
   const [path = '', query = ''] = (request.url ?? '').slice('/git'.length).split('?')
   const env = {
     ...{ ...process.env, GIT_PROJECT_ROOT: dirname(repository), GIT_HTTP_EXPORT_ALL: '1', PATH_INFO: path },
@@ -59,19 +60,24 @@ async function serveRepository(request: IncomingMessage, response: ServerRespons
   }
   const backend = spawn('git', ['http-backend'], { env, stdio: ['pipe', 'pipe', 'inherit'] })
   request.pipe(backend.stdin)
+
   const answer = await buffer(backend.stdout)
   const end = answer.indexOf('\r\n\r\n')
   for (const line of answer.subarray(0, end).toString().split('\r\n')) {
     const [name = '', value = ''] = line.split(': ')
     if (name !== 'Status') response.setHeader(name, value)
   }
+
   response.end(answer.subarray(end + 4))
 }
 
 function find(path: string): string | Buffer | null {
   const [, scope, archive] = /^\/(?:@([^/]+)\/)?[^/]+\/-\/([^/]+)$/.exec(path) ?? []
   // `npm pack` puts the scope into the name of the file.
-  if (archive !== undefined) return readFileSync(join(packagesFolder, scope === undefined ? archive : `${scope}-${archive}`))
+  if (archive !== undefined) {
+    return readFileSync(join(packagesFolder, scope === undefined ? archive : `${scope}-${archive}`))
+  }
+
   // The first part of a metadata path is the version of its format.
   const [, kind, rest = ''] = /^\/[^/]+\/(meta-data|user-data)\/?(.*)$/.exec(path) ?? []
   if (kind === 'user-data') return readFileSync(userDataFile)
@@ -80,6 +86,7 @@ function find(path: string): string | Buffer | null {
 
 execFileSync('ip', ['link', 'set', 'lo', 'up'])
 process.stdin.resume().once('close', () => process.exit())
+
 createServer((request, response) => {
   answer(request, response).catch(error => response.writeHead(500).end(String(error)))
 }).listen(cloudPort, '127.0.0.1', () => console.log('listening'))

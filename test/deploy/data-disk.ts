@@ -2,6 +2,7 @@ import { closeSync, openSync, readSync, statSync, truncateSync, writeFileSync, w
 import { run } from './run.ts'
 
 const bytes = 256 * 1024 * 1024
+
 /** A byte of the number by which a superblock of ext4 is known. */
 const magicAt = 1024 + 0x38
 
@@ -19,6 +20,7 @@ export class DataDisk {
   static async create(image: string): Promise<DataDisk> {
     writeFileSync(image, '')
     truncateSync(image, bytes)
+
     // Past the cache, where a read behind the end of the file fails.
     const device = await run('losetup', ['--find', '--show', '--direct-io=on', image])
     return new DataDisk(device.trim(), image)

@@ -12,6 +12,7 @@ import { missing, root, run } from './run.ts'
 
 /** A t2.micro has 1 GiB; this leaves some to its kernel and to what else runs on Ubuntu. There is no swap. */
 const memoryBytes = 850 * 1024 * 1024
+
 /** A boot without a signal counts as stuck after this time. Beside other tests, a boot takes five times as long as alone. */
 const bootTimeoutMs = 400_000
 const stopTimeoutMs = 60_000
@@ -64,6 +65,7 @@ export class Machine {
     this.memory = MemoryLimit.create(basename(this.#folder), memoryBytes)
     writeFileSync(this.#path('user-data'), '')
     writeFileSync(this.#path('parameters'), JSON.stringify(this.#parameters))
+
     const files = [this.#path('user-data'), this.#base.archives, this.#path('parameters'), this.#repository]
     const cloud = [join(import.meta.dirname, 'cloud.ts'), ...files]
     this.#cloud = spawn('unshare', ['--net', '--', process.execPath, ...cloud], { stdio: ['pipe', 'pipe', 'inherit'] })
@@ -78,6 +80,7 @@ export class Machine {
       rmSync(this.#path(name), { recursive: true, force: true })
       mkdirSync(this.#path(name))
     }
+
     // Links from a layer below would each be copied first.
     await run('cp', ['--archive', '--link', `${this.#base.packages}/.`, this.#path('changes')])
     this.#disk = await DataDisk.create(this.#path('data.img'))
@@ -99,6 +102,7 @@ export class Machine {
     writeFileSync(this.#path('user-data'), userData)
     const console = openSync(this.#path('console'), 'w')
     this.#signals.length = 0
+
     // The mount is in a namespace of its own, and is gone with it; should the test be killed, so is the machine.
     const layers = `lowerdir=${this.#base.rootfs},upperdir=${this.#path('changes')}`
     const mount = `mount -t overlay overlay -o ${layers},workdir=${this.#path('work')} ${this.#path('rootfs')}`
@@ -107,7 +111,14 @@ export class Machine {
       'setpriv',
       [
         ...['--pdeathsig', 'KILL', 'unshare', '--mount', '--', 'sh', '-c', `${mount} && ${enter} && exec "$@"`, 'sh'],
-        ...['systemd-nspawn', '--quiet', '--boot', '--register=no', '--keep-unit', `--machine=${basename(this.#folder)}`],
+        ...[
+          'systemd-nspawn',
+          '--quiet',
+          '--boot',
+          '--register=no',
+          '--keep-unit',
+          `--machine=${basename(this.#folder)}`,
+        ],
         ...[`--directory=${this.#path('rootfs')}`, '--resolv-conf=off', '--link-journal=no', '--console=read-only'],
         `--network-namespace-path=/proc/${this.#cloud?.pid}/ns/net`,
         `--bind=${this.disk.device}:/dev/xvdf`,
@@ -115,6 +126,7 @@ export class Machine {
       ],
       { stdio: ['ignore', console, console] },
     )
+
     return this.#nextSignal()
   }
 
@@ -125,6 +137,7 @@ export class Machine {
       if (signal !== undefined) return signal
       await sleep(50)
     }
+
     throw new Error(`no signal within ${bootTimeoutMs} ms; the console ends with\n${this.console().slice(-4000)}`)
   }
 
@@ -148,6 +161,7 @@ export class Machine {
     const container = this.#container
     this.#container = null
     if (container === null || container.exitCode !== null) return
+
     const exit = new Promise(resolve => container.once('exit', resolve))
     container.kill('SIGTERM')
     const timer = setTimeout(() => container.kill('SIGKILL'), stopTimeoutMs)
@@ -182,6 +196,7 @@ export function machineFolder(): string {
 
 export function whyNoMachine(): string | null {
   if (process.getuid?.() !== 0) return 'needs root, for a container'
+
   const programs = [
     'mmdebstrap',
     'systemd-nspawn',
@@ -195,8 +210,10 @@ export function whyNoMachine(): string | null {
     'curl',
     'ssh-keygen',
   ]
+
   const absent = missing(...programs)
   if (absent.length > 0) return `needs ${absent.join(', ')}`
+
   // A container on a build server may have neither, whoever runs it.
   if (spawnSync('unshare', ['--mount', '--net', 'true']).status !== 0) return 'needs namespaces of its own'
   if (spawnSync('losetup', ['--find']).status !== 0) return 'needs a loop device'

@@ -23,6 +23,7 @@ export class MemoryLimit {
       if (existsSync(folder)) rmdirSync(folder)
       return null
     }
+
     return new MemoryLimit(folder)
   }
 

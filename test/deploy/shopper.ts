@@ -14,9 +14,11 @@ await shop.putProduct(name, 1.5, token)
 await shop.addStock(name, Number(count), token)
 const numbers: number[] = []
 let left = Number(count)
+
 const client = async () => {
   while (left-- > 0) numbers.push((await shop.order({ name, quantity: 1 })).number)
 }
+
 await Promise.all(Array.from({ length: clients }, client))
 assert.equal(new Set(numbers).size, Number(count), 'every order has a number of its own')
 for (const number of numbers.slice(-readBack)) assert.equal((await shop.getOrder(number))?.name, name)

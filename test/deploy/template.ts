@@ -18,8 +18,18 @@ export interface Template {
 /** Runs the CDK's app as `cdk synth` does: with this context, without credentials, into this folder. */
 export async function synthesise(context: Record<string, string>, folder: string): Promise<Template> {
   // infra/test/template.test.ts has the template validated.
-  const env = { PATH: process.env.PATH, CDK_OUTDIR: folder, CDK_CONTEXT_JSON: JSON.stringify(context), CDK_VALIDATION: 'false' }
-  await run(process.execPath, ['bin/app.ts'], { cwd: infra, env: { ...env, NODE_COMPILE_CACHE: process.env.NODE_COMPILE_CACHE } })
+  const env = {
+    PATH: process.env.PATH,
+    CDK_OUTDIR: folder,
+    CDK_CONTEXT_JSON: JSON.stringify(context),
+    CDK_VALIDATION: 'false',
+  }
+
+  await run(process.execPath, ['bin/app.ts'], {
+    cwd: infra,
+    env: { ...env, NODE_COMPILE_CACHE: process.env.NODE_COMPILE_CACHE },
+  })
+
   return JSON.parse(readFileSync(join(folder, 'Bazaar.template.json'), 'utf8')) as Template
 }
 
@@ -27,6 +37,7 @@ export async function synthesise(context: Record<string, string>, folder: string
 export function userDataOf({ Resources }: Template, signalUrl: string): string {
   const { Properties } = Object.values(Resources).find(({ Type }) => Type === 'AWS::EC2::Instance') ?? {}
   if (Properties === undefined) throw new Error('the template has no instance')
+
   const { UserData } = Properties as { UserData: { 'Fn::Base64': { 'Fn::Join': [string, unknown[]] } } }
   const [separator, parts] = UserData['Fn::Base64']['Fn::Join']
   const text = parts.map(part => (typeof part === 'string' ? part : signalUrl)).join(separator)

@@ -15,6 +15,7 @@ const network = [
   'ip link set eth0 up',
   'ip link set eth1 up',
 ].join(' && ')
+
 const isRoot = process.getuid?.() === 0
 const unshare = ['--net', '--mount', ...(isRoot ? [] : ['--map-root-user']), 'bash', '-c']
 
@@ -40,18 +41,40 @@ export interface Terminal {
 export async function newcomer(t: Test) {
   const folder = mkdtempSync(join(tmpdir(), 'bazaar-documents-'))
   for (const own of ['bin', 'docs', 'mnt/new']) mkdirSync(join(folder, own), { recursive: true })
-  for (const shared of ['bin/bazaar', 'node_modules', 'examples', 'test']) symlinkSync(join(root, shared), join(folder, shared))
-  const holder = spawn('unshare', [...unshare, `${network} && mount --bind mnt /mnt && echo && exec cat`], { cwd: folder })
+  for (const shared of ['bin/bazaar', 'node_modules', 'examples', 'test']) {
+    symlinkSync(join(root, shared), join(folder, shared))
+  }
+
+  const holder = spawn('unshare', [...unshare, `${network} && mount --bind mnt /mnt && echo && exec cat`], {
+    cwd: folder,
+  })
   await once(holder.stdout, 'data')
+
   const terminals: Terminal[] = []
   t.teardown(async () => {
     await Promise.all(terminals.map(terminal => terminal.interrupt()))
     holder.stdin.end()
     rmSync(folder, { recursive: true })
   })
+
   const PATH = (process.env.PATH ?? '').split(delimiter).filter(path => !path.includes('node_modules'))
-  const env = { PATH: PATH.join(delimiter), HOME: folder, TMPDIR: tmpdir(), SHELL: '/bin/bash', TERM: 'xterm', LANG: 'C.UTF-8' }
-  const enter = ['--target', `${holder.pid}`, '--net', '--mount', '--wd', ...(isRoot ? [] : ['--user', '--preserve-credentials'])]
+  const env = {
+    PATH: PATH.join(delimiter),
+    HOME: folder,
+    TMPDIR: tmpdir(),
+    SHELL: '/bin/bash',
+    TERM: 'xterm',
+    LANG: 'C.UTF-8',
+  }
+
+  const enter = [
+    '--target',
+    `${holder.pid}`,
+    '--net',
+    '--mount',
+    '--wd',
+    ...(isRoot ? [] : ['--user', '--preserve-credentials']),
+  ]
 
   /** Types a command into a new terminal, and answers yes if it asks. */
   const type = (line: string): Terminal => {
@@ -66,16 +89,25 @@ export async function newcomer(t: Test) {
       said += text
       if (/\[y\/N\]/i.test(text)) child.stdin.write('y\n')
     })
+
     const ended = once(child, 'close').then(([code]) => {
       status = code ?? 1
     })
+
     const interrupt = (): Promise<void> => {
       if (status === null) child.stdin.write('\x03')
       return ended
     }
-    const terminal = { said: () => stripVTControlCharacters(said).replaceAll('\r', ''), status: () => status, interrupt }
+
+    const terminal = {
+      said: () => stripVTControlCharacters(said).replaceAll('\r', ''),
+      status: () => status,
+      interrupt,
+    }
     terminals.push(terminal)
+
     return terminal
   }
+
   return { folder, type }
 }

@@ -22,6 +22,7 @@ export interface Command {
 }
 
 const fenced = /^ *```(\w*)\n(.*?)```/gms
+
 /** How the lines begin that are commands although their block does not say `sh`. */
 const program = /^(?:\.\/|(?:sudo|npm|npx|node|git|curl|docker|echo|export) )/
 
@@ -33,10 +34,12 @@ export function commandsIn(document: string): Command[] {
     const lines = typed.map(line => line.trim()).filter(line => /^[^#]/.test(line))
     const isShell = /^(?:sh|bash|shell|console)$/.test(language) || (language === '' && program.test(lines[0] ?? ''))
     const commands = (isShell ? lines : []).map(line => line.split(/ +# /))
+
     return commands.map(([line = ''], at) => {
       return { document, line, before: commands.slice(0, at).map(([earlier = '']) => earlier) }
     })
   })
+
   const inText = text.replaceAll(fenced, '').matchAll(/`(?:(?:\.\/bin\/)?bazaar (\w+\s[^`]+)|(\.\/[^`\s]+\s[^`]+))`/g)
   const lines = Array.from(inText, ([, words, whole]) => (whole ?? `./bin/bazaar ${words}`).replaceAll(/\s+/g, ' '))
   return [...inBlocks, ...lines.map(line => ({ document, line, before: [] }))]
@@ -50,7 +53,9 @@ export function sentencesIn(document: string): string[] {
 
 /** The cells of each row of a document's tables. */
 export function rowsIn(document: string): string[][] {
-  const rows = Array.from(read(document).matchAll(/^\|(.*)\|$/gm), ([, row = '']) => row.split('|').map(cell => cell.trim()))
+  const rows = Array.from(read(document).matchAll(/^\|(.*)\|$/gm), ([, row = '']) =>
+    row.split('|').map(cell => cell.trim()),
+  )
   return rows.filter(([first = '']) => !/^:?-+:?$/.test(first))
 }
 
@@ -65,8 +70,12 @@ export function constantsOf(folder: string): (name: string) => number {
       ([, value = '']) => value,
     )
     const [value] = found
-    if (value === undefined || found.length > 1)
-      throw new Error(`${folder} has ${found.length} constants ${name}, not one: mend the table in test/documents.test.ts`)
+    if (value === undefined || found.length > 1) {
+      throw new Error(
+        `${folder} has ${found.length} constants ${name}, not one: mend the table in test/documents.test.ts`,
+      )
+    }
+
     return value.split('*').reduce((product, factor) => product * Number(factor.replaceAll('_', '')), 1)
   }
 }

@@ -17,7 +17,10 @@ export class Bytes {
       const grown = Buffer.alloc(Math.max(length, this.#buffer.length * 2, 1024))
       this.slice(0, this.#length).copy(grown)
       this.#buffer = grown
-    } else if (length < this.#length) this.#buffer.fill(0, length, this.#length)
+    } else if (length < this.#length) {
+      this.#buffer.fill(0, length, this.#length)
+    }
+
     this.#length = length
   }
 

@@ -23,9 +23,11 @@ export class Calls<Service> {
   call<T>(from: Life, to: string, timeoutMs: number, ask: (service: Service) => Promise<T> | T): Promise<T> {
     return new Promise((resolve, reject) => {
       if (!from.calls()) return
+
       const network = this.#network
       let open = true
       let leave = (): void => {}
+
       const close = (settle: () => void): void => {
         if (!open) return
         open = false
@@ -33,16 +35,21 @@ export class Calls<Service> {
         from.clock.clearTimer(timer)
         settle()
       }
-      const fail = (reason: string): void => close(() => reject(new ConnectionError(`${from.name} to ${to}: ${reason}`)))
+
+      const fail = (reason: string): void =>
+        close(() => reject(new ConnectionError(`${from.name} to ${to}: ${reason}`)))
       const timer = from.clock.setTimer(() => fail(`no answer within ${timeoutMs} ms`), timeoutMs)
+
       const answer = (settle: () => void): void => {
         if (!network.blocked(to, from.name)) from.after(network.delay(), () => close(settle))
       }
+
       if (network.blocked(from.name, to)) return
       from.after(network.delay(), () => {
         const life = network.running(to)
         const service = life === null ? undefined : this.#services.get(life)
         if (life === null || service === undefined) return fail('connection refused')
+
         leave = life.onEnd(() => from.after(network.delay(), () => fail('connection closed')))
         life.hear(() => {
           void handle(service, ask).then(

@@ -42,6 +42,7 @@ export async function startCatalogProcess(options: CatalogProcessOptions): Promi
     warn,
     disk: disk.forSmallFiles,
   })
+
   const commands = new Commands(replicas, clock)
   const seed = new Seed({ catalog, commands, clock, products: initial })
   catalog.onReady = () => void seed.run().catch(fatal)
@@ -58,10 +59,12 @@ export async function startCatalogProcess(options: CatalogProcessOptions): Promi
       catalog.feed.join(sink, catalog.products)
     },
   }
+
   world.catalogs.serve(life, service)
   world.changes.serve(life, service)
   void follower.run().catch(fatal)
   snapshotFile.start()
+
   const levelOf = restockAll(initial, 0)
   if (restockMs > 0) restockRegularly({ catalog, commands, clock, intervalMs: restockMs, levelOf })
   world.trace.note(`${name} runs from index ${catalog.products.appliedIndex}`)

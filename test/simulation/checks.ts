@@ -13,6 +13,7 @@ export function checkAll(world: World, history: History): void {
   const log = world.witness.lines.map(line => JSON.parse(line) as LogEntry)
   const calls = checkCalls(log, history.calls)
   if (!calls.ok) throw new Violation(`I1–I4: ${calls.explanation}`)
+
   checkLedgers(log, world)
   checkFiles(world)
   const lookups = checkLookups(log, history.lookups, history.calls)
@@ -28,10 +29,12 @@ function checkLedgers(log: readonly LogEntry[], { probes }: World): void {
     shop.apply(entry)
     const now = 'number' in entry ? shop.orders[entry.number - 1] : undefined
     if (now === undefined) continue
+
     // An order is sold when it becomes `placed`, and at no other time.
     if (now.state === 'placed' && before?.state !== 'placed' && now.plain !== 'sell') money.charged += totalOf(now)
     money.refunded += (now.refunded ?? 0) - (before?.refunded ?? 0)
   }
+
   const products = [...shop.products].flatMap(([name, { price, quantity, isOffSale, perCustomer }]) => {
     return isOffSale ? [] : [{ name, price, quantity, ...(perCustomer !== null && { perCustomer }) }]
   })
@@ -41,6 +44,7 @@ function checkLedgers(log: readonly LogEntry[], { probes }: World): void {
     .reduce((sum, { quantity }) => sum + quantity, 0)
   const cents = (amount: number) => Math.round(100 * amount)
   const expected = { products, held, charged: cents(money.charged), refunded: cents(money.refunded) }
+
   for (const [replica, probe] of probes) {
     const parts = probe.sales()
     const sold = parts.flatMap(({ sales }) => sales.map(sale => sale.price * sale.sold))
@@ -49,12 +53,15 @@ function checkLedgers(log: readonly LogEntry[], { probes }: World): void {
       ...{ products: probe.products(), held: probe.held() },
       ...{ charged: cents(moneyOf([...sold, ...extras])), refunded: cents(moneyOf(parts.map(part => part.refunded))) },
     }
-    if (!isDeepStrictEqual(found, expected))
+    if (!isDeepStrictEqual(found, expected)) {
       throw new Violation(`I3: ${replica} has ${JSON.stringify(found)}, not ${JSON.stringify(expected)}`)
+    }
+
     for (const { name } of products) {
       const first = probe.historyOf(name).at(-1)
-      if (first === undefined || first.quantity !== first.change)
+      if (first === undefined || first.quantity !== first.change) {
         throw new Violation(`I3: the history of ${name} at ${replica} begins with ${JSON.stringify(first)}`)
+      }
     }
   }
 }

@@ -1,6 +1,13 @@
 import { isDeepStrictEqual } from 'node:util'
 import { KnownLeader } from '@bazaar/client'
-import { BazaarError, type Command, type CommandResult, type LogEntry, type OrderRecord, type PlainOrder } from '@bazaar/contract'
+import {
+  BazaarError,
+  type Command,
+  type CommandResult,
+  type LogEntry,
+  type OrderRecord,
+  type PlainOrder,
+} from '@bazaar/contract'
 import { CommandSender } from '../../apps/frontend/src/orders/command-sender.ts'
 import { OrderQueries } from '../../apps/frontend/src/orders/queries.ts'
 import type { CrashSurvival, FileSystem } from './file-system.ts'
@@ -18,6 +25,7 @@ import { newWorld, type World } from './world.ts'
 
 /** What was acknowledged, by key, in its order. */
 type Acknowledged = ReadonlyMap<string, { command: Command; order: Answer }>
+
 /** An order as the leader tells it. */
 type Answer = PlainOrder | OrderRecord
 
@@ -50,6 +58,7 @@ export async function tryCrashPoints(bug: PlantedBug = {}, every = 1): Promise<C
   const { points, answers } = await recordScript(bug)
   const isPlanted = Object.keys(bug).length > 0
   const tried = new Set<string>()
+
   for (const { files, acknowledged } of points) {
     // A mistake shows in what is lost, which takes something to lose.
     if (isPlanted && acknowledged.size === 0) continue
@@ -57,11 +66,13 @@ export async function tryCrashPoints(bug: PlantedBug = {}, every = 1): Promise<C
       // What was acknowledged belongs to it: less may be there on the same disks.
       const digest = `${image.digest} ${acknowledged.size}`
       if (tried.has(digest)) continue
+
       tried.add(digest)
       if (tried.size % every !== 0) continue
       await recoverAndCheck(image.make(), acknowledged, answers, bug)
     }
   }
+
   return { points: points.length, images: Math.floor(tried.size / every) }
 }
 
@@ -73,15 +84,18 @@ function* imagesAfterPowerCut(files: FileSystem): Generator<{ digest: string; ma
   const stakes = folders.map(folder => files.atStake(folder))
   const pages = Math.max(...stakes.map(stake => stake.pages))
   const names = Math.max(...stakes.map(stake => stake.names))
+
   const after = (survivalOf: (folder: string) => CrashSurvival): FileSystem => {
     const image = files.clone()
     for (const folder of folders) image.lose(folder, survivalOf(folder))
     return image
   }
+
   const lossOf = (survival: CrashSurvival) => {
     const image = after(() => survival)
     return { survival, digests: new Map(folders.map(folder => [folder, image.digestOf(folder)])) }
   }
+
   const extremes = [everythingSurvives, nothingSurvives].map(lossOf)
   for (const survival of survivals(pages, names)) {
     const loss = lossOf(survival)
@@ -110,10 +124,12 @@ class Cluster {
     const random = new Random(1)
     this.world = newWorld({ scheduler, random, quality, trace, replicas: 3, catalogs: 0, ...(files && { files }) })
     this.hosts = new Hosts(this.world)
+
     for (const name of this.world.replicas) {
       this.hosts.add(name, (life, health, fatal) => startOrderProcess({ world: this.world, life, health, bug, fatal }))
       this.hosts.start(name)
     }
+
     const client = new Life('client', scheduler)
     const replicas = new Map(this.world.replicas.map(name => [name, replicaClient(this.world, client, name)]))
     const leader = new KnownLeader(replicas, client.clock)
@@ -161,29 +177,38 @@ async function recordScript(bug: PlantedBug): Promise<{ points: CrashPoint[]; an
   const { world, hosts, acknowledged } = cluster
   const points: CrashPoint[] = []
   world.files.beforeWrite = () => points.push({ files: world.files.clone(), acknowledged: new Map(acknowledged) })
+
   const buy = (key: string, quantity = 1) => cluster.submit({ type: 'buy', key, name: 'Tux', quantity })
-  await cluster.finish('Tux is a product', cluster.submit({ type: 'product', key: 'p', name: 'Tux', price: 1, quantity: 9 }))
+  await cluster.finish(
+    'Tux is a product',
+    cluster.submit({ type: 'product', key: 'p', name: 'Tux', price: 1, quantity: 9 }),
+  )
   await cluster.finish('order a', buy('a'))
   await cluster.until('baskets are taken', () => world.witness.lines.some(line => line.includes('"type":"format"')))
+
   const lines = [{ name: 'Tux', quantity: 2 }]
   await cluster.finish('basket b is held', cluster.submit({ type: 'order', key: 'b', lines, hold: 900 }))
   await cluster.finish('two at once', Promise.all([buy('c'), buy('d'), buy('f', 100), buy('a')]))
   hosts.kill(leaderOf(world), 100)
+
   const payment: Command = { type: 'change', key: 'g', number: 2, change: { state: 'placed' } }
   await cluster.finish('the next leader hears of the payment', cluster.submit(payment))
   await cluster.until('all run', () => world.probes.size === 3)
   const leader = leaderOf(world)
+
   for (const other of world.replicas) {
     if (other === leader) continue
     world.network.block(leader, other)
     world.network.block(other, leader)
   }
+
   // The leader appends it and cannot commit it; the next leader's entries overwrite it.
   await cluster.finish('an order of the majority', buy('h'))
   world.network.heal()
   const agree = () => [...world.probes.values()].every(probe => probe.appliedIndex() === world.witness.lines.length)
   await cluster.until('all agree', agree)
   await cluster.finish('a last order', buy('i'))
+
   return { points, answers: acknowledged }
 }
 
@@ -193,6 +218,7 @@ function expectOnMajority(files: FileSystem, acknowledged: Acknowledged): void {
     const file = files.find(path)
     return file === null ? '' : file.read(0, file.size).toString('latin1')
   }
+
   const logs = replicaNames.map(name => textOf(logPathOf(name)) + textOf(ringPathOf(name)))
   for (const key of acknowledged.keys()) {
     const copies = logs.filter(log => log.includes(`"key":"${key}"`)).length
@@ -213,24 +239,30 @@ async function recoverAndCheck(
   await cluster.until('a leader is there', () => {
     return [...cluster.world.probes.values()].some(probe => probe.leadership().leading)
   })
+
   const numbers = [...new Set(Array.from(before.values(), ({ order }) => order.number))]
   const found = new Map<number, Answer | null>()
   const read = numbers.map(async number => found.set(number, await cluster.read(number)))
   await cluster.finish('everything is read back', Promise.all(read))
+
   for (const [number, now] of found) {
     // What was told last holds, unless what came after it had got as far as the disks.
     const answers = [...script.values()].filter(({ order }) => order.number === number)
     const possible = answers.slice(answers.findLastIndex(({ command }) => before.has(command.key)))
-    if (!possible.some(({ order }) => isDeepStrictEqual(now, order)))
+    if (!possible.some(({ order }) => isDeepStrictEqual(now, order))) {
       throw new Violation(`I1: ${JSON.stringify(possible[0]?.order)} became ${JSON.stringify(now)}`)
+    }
   }
+
   const again = [...before.values()].map(({ command }) => cluster.submit(command))
   await cluster.finish('everything is ordered again', Promise.all(again))
   for (const [key, { order }] of before) {
     const now = cluster.acknowledged.get(key)?.order
-    if (!isDeepStrictEqual(now, found.get(order.number)))
+    if (!isDeepStrictEqual(now, found.get(order.number))) {
       throw new Violation(`I2: ${key} got ${JSON.stringify(now)}, before ${JSON.stringify(order)}`)
+    }
   }
+
   const keys = cluster.world.witness.lines.flatMap(line => (JSON.parse(line) as LogEntry & { key?: string }).key ?? [])
   if (new Set(keys).size < keys.length) throw new Violation(`I2: a key stands twice in the log: ${keys}`)
 }

@@ -77,6 +77,7 @@ export class SimulatedDisk {
   #logFile(path: string, file: SimulatedFile): DiskFile {
     const { files, health, life } = this.#options
     let lastRead: Buffer = Buffer.alloc(0)
+
     // What was read is good until the next call; who uses it longer finds nonsense, as it may on a real disk.
     const read = (offset: number, length: number): Buffer => {
       const bytes = file.read(offset, length)
@@ -84,6 +85,7 @@ export class SimulatedDisk {
       lastRead = bytes
       return bytes
     }
+
     return {
       get size() {
         return file.size
@@ -135,6 +137,7 @@ export class SimulatedDisk {
       file.failSync()
       this.#failSync(path)
     }
+
     files.beforeWrite()
     done()
   }
@@ -142,6 +145,7 @@ export class SimulatedDisk {
   #syncFolder(folder: string): Promise<void> {
     const { files, health, life } = this.#options
     if (!life.calls()) return new Promise(() => {})
+
     const done = files.startSyncFolder(folder)
     return life.promise(this.#delay(syncMs), () => {
       if (health.failingSyncs > 0) this.#failSync(folder)

@@ -2,7 +2,12 @@ import type { Fault, PlannedFault } from './fault.ts'
 import type { Random } from './random.ts'
 
 /** A combination of faults around `at` that a protocol must be sound to survive; single faults seldom meet like this. */
-export function drawEpisode(random: Random, at: number, orders: readonly string[], others: readonly string[]): PlannedFault[] {
+export function drawEpisode(
+  random: Random,
+  at: number,
+  orders: readonly string[],
+  others: readonly string[],
+): PlannedFault[] {
   return random.chance(0.5) ? laggardsDecide(random, at, orders) : staleLeader(random, at, others)
 }
 
@@ -28,6 +33,7 @@ function laggardsDecide(random: Random, at: number, orders: readonly string[]): 
     { type: 'kill', who: hit, downMs },
     { type: 'eio', who: hit },
   ]
+
   return [
     { at, fault: { type: 'split', minority: laggards, ordersOnly: random.chance(0.5), forMs } },
     ...(random.chance(0.6) ? [{ at, fault: { type: 'slowDisk', who: hit, times: 100, forMs } } as const] : []),

@@ -69,11 +69,13 @@ export function planFaults({ random, orders, others, untilMs, count }: FaultPlan
   if (Object.values(favourites).every(weight => weight === 0)) favourites.kill = 1
   const plan: PlannedFault[] = []
   let at = 0
+
   while (plan.length < count) {
     at = random.chance(0.4) ? at + random.between(0, 150) : random.between(0, untilMs)
     if (random.chance(0.5)) plan.push(...drawEpisode(random, at, orders, others))
     else plan.push({ at, fault: drawFault(random, random.weighted(favourites), orders, others) })
   }
+
   return plan.filter(planned => planned.at < untilMs).sort((a, b) => a.at - b.at)
 }
 
@@ -83,6 +85,7 @@ function drawFault(random: Random, type: Fault['type'], orders: readonly string[
   const forMs = random.chance(0.5) ? random.between(20, 400) : random.between(400, 3000)
   const downMs = random.chance(0.6) ? random.between(10, 300) : random.between(300, 2500)
   const [one, other] = twoOf(random, [...orders, ...others])
+
   switch (type) {
     case 'kill':
       return { type, who: anyone, downMs }

@@ -69,7 +69,9 @@ export class FileSystem {
   startSyncFolder(folder: string): () => void {
     const taken = new Set(this.#pending.filter(change => change.folder === folder))
     return () => {
-      for (const change of this.#pending) if (taken.has(change)) apply(change, this.#namesOnDisk)
+      for (const change of this.#pending) {
+        if (taken.has(change)) apply(change, this.#namesOnDisk)
+      }
       this.#pending = this.#pending.filter(change => !taken.has(change))
     }
   }
@@ -78,7 +80,9 @@ export class FileSystem {
   removeFolder(folder: string): void {
     this.#pending = this.#pending.filter(change => change.folder !== folder)
     for (const names of [this.#names, this.#namesOnDisk]) {
-      for (const path of [...names.keys()]) if (dirname(path) === folder) names.delete(path)
+      for (const path of [...names.keys()]) {
+        if (dirname(path) === folder) names.delete(path)
+      }
     }
   }
 
@@ -87,7 +91,11 @@ export class FileSystem {
     const pending = this.#pending.filter(change => change.folder === folder)
     for (const change of pending.slice(0, survival.names(pending.length))) apply(change, this.#namesOnDisk)
     this.#pending = this.#pending.filter(change => change.folder !== folder)
-    for (const path of [...this.#names.keys()]) if (dirname(path) === folder) this.#names.delete(path)
+
+    for (const path of [...this.#names.keys()]) {
+      if (dirname(path) === folder) this.#names.delete(path)
+    }
+
     for (const [path, file] of this.#namesOnDisk) {
       if (dirname(path) !== folder) continue
       file.lose(survival)
@@ -108,23 +116,27 @@ export class FileSystem {
       const file = this.existing(path)
       hash.update(`${path} ${file.size}\n`).update(file.read(0, file.size))
     }
+
     return hash.digest('hex')
   }
 
   /** An independent copy of everything, in the cache and on disk. */
   clone(): FileSystem {
     const copies = new Map<SimulatedFile, SimulatedFile>()
+
     const copyOf = (file: SimulatedFile): SimulatedFile => {
       const copy = copies.get(file) ?? new SimulatedFile(file)
       copies.set(file, copy)
       return copy
     }
+
     const clone = new FileSystem()
     for (const [path, file] of this.#names) clone.#names.set(path, copyOf(file))
     for (const [path, file] of this.#namesOnDisk) clone.#namesOnDisk.set(path, copyOf(file))
     clone.#pending = this.#pending.map(({ added, ...rest }) => {
       return { ...rest, added: added && { path: added.path, file: copyOf(added.file) } }
     })
+
     return clone
   }
 

@@ -2,6 +2,7 @@ import { Bytes } from './bytes.ts'
 
 /** What may be torn apart by a power cut: a real page has 4096 bytes, but our files are small. */
 export const pageBytes = 128
+
 /** Stands for the file's length among its pages: it is synced and lost like one. */
 const lengthPage = -1
 
@@ -99,8 +100,10 @@ export class SimulatedFile {
       for (const [place, page] of pages.entries()) {
         this.#disk.write(this.#pageOf(page).subarray(0, survival.page(place)), page * pageBytes)
       }
+
       this.#disk.resize(length)
     }
+
     this.#dirty.clear()
     this.#cache.resize(0)
     this.#cache.write(this.#disk.slice(0, this.#disk.length), 0)

@@ -43,6 +43,7 @@ export function startFrontendProcess({ world, life, cacheEntriesMax, bug, fatal 
         const { orders: page, next } = await queries.ask(question)
         return { orders: page.map(order => orderDetails(order, true, '')), next }
       }
+
       const order = await queries.ask(question)
       return { order: order === null ? null : orderDetails(order, !('withKey' in question) || question.withKey, '') }
     },
@@ -55,11 +56,13 @@ export function startFrontendProcess({ world, life, cacheEntriesMax, bug, fatal 
     products: async () => (JSON.parse(String(await cache.list())) as { data: Product[] }).data,
     page: (after: string | undefined, limit: number) => cache.page(after, limit),
   })
+
   const run = async (): Promise<void> => {
     cache.open((await confirmedIndex(replicas, clock, signal)) as number)
     const { feedTimeoutMs } = cacheLimits
     await followChanges({ catalogs, clock, listeners: [cache, feedHeard], feedTimeoutMs, signal })
   }
+
   void run().catch(fatal)
   world.trace.note(`${name} runs`)
 }

@@ -4,6 +4,7 @@ import type { World } from './world.ts'
 
 /** How often it looks, in ms. */
 const lookMs = 10
+
 /** A hold may outlive its time by so long, by the leader's clock, while there is a leader that can end it. */
 const overdueMsMax = 1000
 
@@ -45,12 +46,15 @@ export class HoldWatch {
     for (; this.#read < witness.lines.length; this.#read++) this.#note(witness.lines[this.#read] as string)
     const { reign } = this.#leaders
     if (reign === null) return
+
     const clock = wallClocks.now(reign.leader)
     const ableSince = Math.max(reign.since, wallClocks.setAt(reign.leader))
     for (const [number, { until, seenAt }] of this.#holds) {
       const overdueMs = Math.min(clock - until, scheduler.now - Math.max(ableSince, seenAt))
       if (overdueMs <= overdueMsMax) continue
-      witness.report(`liveness: order ${number} is held ${Math.round(overdueMs)} ms after its time, and ${reign.leader} leads`)
+      witness.report(
+        `liveness: order ${number} is held ${Math.round(overdueMs)} ms after its time, and ${reign.leader} leads`,
+      )
     }
   }
 

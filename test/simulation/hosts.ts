@@ -58,12 +58,15 @@ export class Hosts {
   start(name: string): void {
     const host = this.#host(name)
     if (host.life !== null) return
+
     const life = new Life(name, this.#world.scheduler)
     host.life = life
     host.failedSyncs = 0
     host.disturbedAt = this.#world.scheduler.now
     this.#world.network.listen(life)
-    const start = async (): Promise<void> => host.start(life, host.health, error => this.#giveUp(host, life, error, false))
+
+    const start = async (): Promise<void> =>
+      host.start(life, host.health, error => this.#giveUp(host, life, error, false))
     void start().catch(error => this.#giveUp(host, life, error, true))
   }
 
@@ -108,6 +111,7 @@ export class Hosts {
   /** The process ends itself. Without a reason that is a violation, whatever it says. */
   #giveUp(host: Host, life: Life, error: NodeJS.ErrnoException, starting: boolean): void {
     if (life.dead) return
+
     const { trace, witness } = this.#world
     trace.note(`${host.name} gives up: ${error.message}`)
     const cannotStart = starting && error.code === 'ENOSPC'

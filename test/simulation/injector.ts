@@ -34,7 +34,9 @@ export class Injector {
         this.#crash(fault)
         break
       case 'powerCut':
-        for (const name of this.#whom(fault.who)) this.#hosts.powerCut(name, this.#downMs(fault.downMs), this.#survival())
+        for (const name of this.#whom(fault.who)) {
+          this.#hosts.powerCut(name, this.#downMs(fault.downMs), this.#survival())
+        }
         break
       case 'pause':
         this.#pause(this.#who(fault.who), fault.forMs)
@@ -98,6 +100,7 @@ export class Injector {
   #pause(name: string, forMs: number): void {
     const life = this.#hosts.life(name)
     if (life === null || life.paused) return
+
     this.#hosts.pause(name)
     this.#world.scheduler.after(forMs, () => {
       if (this.#hosts.life(name) === life) this.#hosts.resume(name)
@@ -107,6 +110,7 @@ export class Injector {
   #slow(name: string, times: number, forMs: number): void {
     const life = this.#hosts.life(name)
     if (life === null) return
+
     life.slowDown(times)
     this.#world.scheduler.after(forMs, () => {
       life.slowDown(1)
@@ -116,11 +120,14 @@ export class Injector {
   #block(fault: Fault & { type: 'split' | 'oneWay' | 'ring' }, forMs: number): void {
     const { network, scheduler, replicas } = this.#world
     const pairs: [string, string][] = []
-    if (fault.type === 'oneWay') pairs.push([fault.from, fault.to])
-    else if (fault.type === 'ring') {
+    if (fault.type === 'oneWay') {
+      pairs.push([fault.from, fault.to])
+    } else if (fault.type === 'ring') {
       // Each replica hears only the one before it.
       for (const [at, from] of replicas.entries()) {
-        for (const to of replicas) if (to !== from && to !== replicas[(at + 1) % replicas.length]) pairs.push([from, to])
+        for (const to of replicas) {
+          if (to !== from && to !== replicas[(at + 1) % replicas.length]) pairs.push([from, to])
+        }
       }
     } else {
       const minority = fault.minority.map(name => this.#who(name))
@@ -130,6 +137,7 @@ export class Injector {
         }
       }
     }
+
     for (const [from, to] of pairs) network.block(from, to)
     scheduler.after(forMs, () => network.unblock(pairs))
   }
@@ -140,6 +148,7 @@ export class Injector {
       const health = this.#hosts.health(name)
       if (fault.type === 'slowDisk') health.slowness = fault.times
       else health.full = true
+
       scheduler.after(fault.forMs, () => {
         if (fault.type === 'slowDisk') health.slowness = 1
         else health.full = false
@@ -156,11 +165,16 @@ export class Injector {
     const name = this.#who(who)
     const probe = probes.get(name)
     if (this.#damaged !== null && probes.get(this.#damaged)?.voting() === true) this.#damaged = null
-    for (const [replica, { voting }] of probes) if (voting()) this.#voters.add(replica)
+
+    for (const [replica, { voting }] of probes) {
+      if (voting()) this.#voters.add(replica)
+    }
+
     if (this.#damaged !== null || probe === undefined || this.#voters.size < this.#world.replicas.length) {
       trace.note('  not now')
       return
     }
+
     const noted = probe.syncedBytesNoted()
     this.#hosts.kill(name, downMs)
     this.#damaged = name
@@ -185,6 +199,7 @@ export class Injector {
     const { probes, replicas } = this.#world
     let leader = replicas.at(-1) as string
     let term = -1
+
     for (const replica of replicas) {
       const leadership = probes.get(replica)?.leadership()
       if (leadership?.leading && leadership.term > term) {
@@ -192,6 +207,7 @@ export class Injector {
         term = leadership.term
       }
     }
+
     return leader
   }
 

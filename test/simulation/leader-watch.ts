@@ -3,14 +3,17 @@ import type { World } from './world.ts'
 
 /** How often the watch looks for a leader, in ms. */
 const lookMs = 10
+
 /**
  * How long a majority that is well, and whose members hear each other, may be without a leader. A leader that is cut off notices
  * this after an election timeout (1 s). Its followers stand for election after another one, and up to 150 ms for rank and jitter.
  * All that may happen twice, since votes may be split. In 1,500 runs the longest time was 2,060 ms.
  */
 const leaderlessMsMax = 4300
+
 /** How many times longer that may take where many messages are lost, as votes are lost, too: 6,200 ms was the longest time. */
 const lossyTimes = 2
+
 /** More messages lost than this are many. */
 const lossMax = 0.01
 
@@ -57,14 +60,17 @@ export class LeaderWatch {
     const { scheduler, witness } = this.#world
     const { now } = scheduler
     let leader: string | undefined
+
     for (const [at, members] of this.#majorities.entries()) {
       const isWell = members.every(name => this.#isWell(name)) && this.#hearEachOther(members)
       if (!isWell) this.#troubledAt[at] = now
       if (members.some(name => this.#leads(name)) && this.#hearEachOther(members)) this.#ledAt = now
       if (isWell) leader ??= members.find(name => this.#leads(name))
     }
+
     if (leader === undefined) this.#reign = null
     else if (leader !== this.#reign?.leader) this.#reign = { leader, since: now }
+
     const aloneSince = Math.max(this.#ledAt, Math.min(...this.#troubledAt))
     if (now - aloneSince > this.#limitMs) {
       witness.report(`liveness: no leader for ${Math.round(now - aloneSince)} ms though a majority is well`)

@@ -81,6 +81,7 @@ export class Life {
     if (this.#callsLeft === null || this.#callsLeft-- > 0) return true
     this.#callsLeft = null
     this.#dieByItself()
+
     return false
   }
 
@@ -98,6 +99,7 @@ export class Life {
     this.#paused = false
     const backlog = this.#backlog
     this.#backlog = []
+
     // One event each: promises settle in between, as they would in a process that wakes up.
     for (const run of backlog) this.after(0, run)
   }
@@ -116,6 +118,7 @@ export class Life {
 
   end(): void {
     if (this.#dead) return
+
     this.#dead = true
     this.#backlog = []
     for (const timer of this.#timers) this.#scheduler.cancel(timer.scheduled)
@@ -138,12 +141,14 @@ export class Life {
 
   #setTimer(callback: () => void, delayMs: number): Timer {
     if (this.#dead) return undefined
+
     const fire = (): void => {
       this.#timers.delete(timer)
       this.hear(() => {
         if (!timer.cleared) callback()
       })
     }
+
     const timer: LifeTimer = { scheduled: this.#scheduler.after(delayMs * this.#slowness, fire), fire, cleared: false }
     this.#timers.add(timer)
     return timer

@@ -31,10 +31,13 @@ export const dataFolder = '/data'
 /** Files of an order replica. */
 export const logPathOf = (name: string): string => join(dataFolder, name, 'log.jsonl')
 export const ringPathOf = (name: string): string => join(dataFolder, name, 'log.ring')
+
 /** Three or four orders: so few that the simulated logs go round it many times. */
 const ringBytes = 512
+
 /** A few lines each: so few that much is read from the file, and that memory is soon used for something else. */
 const recentSizes = { linesMin: 4, roomBytes: 256 }
+
 /** More keys than any run has. With the usual limits, each start of a replica would fill 2 MB with zeros. */
 const keyLimits = { entriesMin: 4096, entriesMax: 1_000_000 }
 export const statePathOf = (name: string): string => join(dataFolder, name, 'state.json')
@@ -50,6 +53,7 @@ export async function startOrderProcess(options: OrderProcessOptions): Promise<v
   const opened: Partial<Opened> = {}
   const leads = (): boolean => opened.log?.leadership.leading === true
   let folded = 0
+
   const openLog: OpenLog = async fold => {
     const { logFile, stateFile } = await recover({
       disk: bug.disk?.(disk.forLog, leads) ?? disk.forLog,
@@ -72,6 +76,7 @@ export async function startOrderProcess(options: OrderProcessOptions): Promise<v
       timestamp: () => String(scheduler.now),
       warn: message => trace.note(`${name}: ${message}`),
     })
+
     await bug.recovered?.({ logFile, stateFile })
     const transport = new PeerTransport({
       id,
@@ -83,6 +88,7 @@ export async function startOrderProcess(options: OrderProcessOptions): Promise<v
       now: () => scheduler.now,
       trace: text => trace.message(text),
     })
+
     const log = new RaftLog({
       id,
       members: world.replicas.map(numberOf),
@@ -94,9 +100,11 @@ export async function startOrderProcess(options: OrderProcessOptions): Promise<v
       random: source.fork('raft').next,
       fatal,
     })
+
     Object.assign(opened, { log, logFile, stateFile })
     return bug.log?.(log) ?? log
   }
+
   const seed = source.below(2 ** 32)
   const replica = await buildReplica({
     name,
@@ -110,19 +118,23 @@ export async function startOrderProcess(options: OrderProcessOptions): Promise<v
     rssMiB: () => 0,
     Judges: bug.Judges,
   })
+
   const { ledger, sequencer, feed, status } = replica
   Object.assign(ledger, bug.ledger)
   bug.replica?.(replica)
   const { log, logFile, stateFile } = opened as Opened
   observe(log, name, world)
+
   const reader = bug.readLog === undefined ? replica.reader : new OrderReader(bug.readLog(log), ledger)
   const history = new (bug.HistoryReader ?? HistoryReader)(log, ledger)
   const service = {
     execute: sequencer.execute.bind(sequencer),
-    ask: <Question extends OrderQuestion>(question: Question) => reader.read(question) as Promise<OrderAnswer<Question>>,
+    ask: <Question extends OrderQuestion>(question: Question) =>
+      reader.read(question) as Promise<OrderAnswer<Question>>,
     status,
     log: (after: number, sink: object) => feed.add(sink as Parameters<LogFeed['add']>[0], after),
   }
+
   world.orders.serve(life, service)
   world.logs.serve(life, service)
   world.probes.set(name, {
@@ -140,6 +152,7 @@ export async function startOrderProcess(options: OrderProcessOptions): Promise<v
     sales: () => salesOf(log, ledger),
     historyOf: product => history.read(product, Number.POSITIVE_INFINITY)?.changes ?? [],
   })
+
   life.onEnd(() => world.probes.delete(name))
   await log.start()
   trace.note(`${name} runs with ${logFile.lastIndex} entries${stateFile.state.voting ? '' : ', without a vote'}`)
@@ -152,6 +165,7 @@ function salesOf(log: RaftLog, ledger: Ledger): SalesPart[] {
     const question = { soldFrom: '1970-01-01', soldTo: '2100-01-01', ...(after !== undefined && { after }) }
     parts.push(readSales(log, ledger, 'UTC', question))
   }
+
   return parts
 }
 
@@ -173,11 +187,13 @@ function observe(log: RaftLog, name: string, { witness, trace }: World): void {
     for (const [place, text] of texts.entries()) witness.committed(name, before + place + 1, text)
     onCommitted(lines)
   }
+
   log.onLeadership = leadership => {
     const { leading, leader, term } = leadership
     if (leading) witness.leads(name, term)
     if (leading) trace.note(`${name} leads in term ${term}`)
     else trace.message(`${name} follows ${leader} in term ${term}`)
+
     onLeadership(leadership)
   }
 }

@@ -42,6 +42,7 @@ export class PeerTransport implements Transport {
   async start(): Promise<void> {
     const { id, members, life, network, peers, nameOf } = this.#options
     if (!life.calls()) return
+
     peers.set(id, this)
     life.onEnd(() => this.#end())
     network.onCut(life, (one, other) => {
@@ -50,7 +51,10 @@ export class PeerTransport implements Transport {
         if (pair.includes(one) && pair.includes(other) && one !== other) this.#close(member)
       }
     })
-    for (const member of members) if (member !== id) this.#connect(member)
+
+    for (const member of members) {
+      if (member !== id) this.#connect(member)
+    }
   }
 
   async stop(): Promise<void> {
@@ -63,9 +67,11 @@ export class PeerTransport implements Transport {
     const { network, nameOf, life, now, id, trace } = this.#options
     const connection = this.#outgoing.get(message.to)
     if (!life.calls() || connection === undefined || connection.closed) return
+
     const [from, to] = [nameOf(id), nameOf(message.to)]
     trace(`${from} → ${to} ${JSON.stringify(message)}`)
     if (network.blocked(from, to)) return
+
     const chunk = encode(message, lines)
     for (const { delayMs, overtaken } of network.arrivals()) {
       const arrival = overtaken ? now() + delayMs : Math.max(connection.lastArrival, now() + delayMs)
@@ -88,11 +94,13 @@ export class PeerTransport implements Transport {
     life.after(network.delay(), () => {
       const [from, to] = [nameOf(id), nameOf(member)]
       const peer = peers.get(member)
+
       // A paused process accepts connections: its system does that for it.
       if (peer === undefined || network.blocked(from, to) || network.blocked(to, from)) {
         life.after(reconnectMs, () => this.#connect(member))
         return
       }
+
       this.#outgoing.set(member, { peer, lastArrival: 0, closed: false, known: false })
       this.onConnected(member)
     })
@@ -103,6 +111,7 @@ export class PeerTransport implements Transport {
     const { life, network, id } = this.#options
     const connection = this.#outgoing.get(member)
     if (connection === undefined) return
+
     this.#outgoing.delete(member)
     connection.closed = true
     const { peer, known } = connection

@@ -77,6 +77,7 @@ export const plantedBugs: Readonly<Record<string, PlantedBug>> = {
         if (command.type !== 'order' || ruling.type !== 'refuse') return ruling
         const missing = ruling.refusal.details.short?.map(({ name }) => name) ?? []
         const lines = command.lines.filter(({ name }) => !missing.includes(name))
+
         return missing.length === 0 || lines.length === 0 ? ruling : super.judge({ ...command, lines })
       }
     },
@@ -87,11 +88,13 @@ export const plantedBugs: Readonly<Record<string, PlantedBug>> = {
       /** Takes what has come back in all for what comes back now. */
       protected override stepOf(order: LoggedOrder, change: OrderChange | null) {
         if (change?.lines?.[0]?.returned === undefined) return super.stepOf(order, change)
+
         const back = new Map(order.lines.map(({ name, returned }) => [name, returned]))
         const lines = change.lines.map(({ name, returned = 0 }) => ({
           name,
           returned: returned + (back.get(name) ?? 0),
         }))
+
         return super.stepOf(order, { ...change, lines })
       }
     },
@@ -160,10 +163,12 @@ export const plantedBugs: Readonly<Record<string, PlantedBug>> = {
       override judge(command: Command | OwnCommand): Ruling {
         const ruling = super.judge(command)
         if (ruling.type !== 'confirm' || command.type !== 'change') return ruling
+
         const read = () => ({
           index: this.#applied.appliedIndex,
           record: this.#applied.record(command.number) as LoggedOrder,
         })
+
         return Object.defineProperty({ ...ruling }, 'result', { get: read })
       }
     },
@@ -181,8 +186,10 @@ export const plantedBugs: Readonly<Record<string, PlantedBug>> = {
       override judge(command: Command | OwnCommand): Ruling {
         const record = command.type === 'change' ? this.#applied.record(command.number) : null
         const isNew = 'key' in command && this.#applied.entryOfKey(command.key) === null
-        if (command.type !== 'change' || record === null || !isNew || this.stepOf(record, command.change) !== null)
+        if (command.type !== 'change' || record === null || !isNew || this.stepOf(record, command.change) !== null) {
           return super.judge(command)
+        }
+
         return { type: 'confirm', result: { index: this.#applied.appliedIndex, record } }
       }
     },

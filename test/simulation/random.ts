@@ -45,6 +45,7 @@ export class Random {
       left -= weight
       if (left < 0) return key
     }
+
     return (entries.at(-1) as [K, number])[0]
   }
 }

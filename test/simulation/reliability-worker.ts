@@ -26,4 +26,6 @@ const tasks = {
 
 export type Tasks = typeof tasks
 
-parentPort?.on('message', async ([task, input]: [keyof Tasks, never]) => parentPort?.postMessage(await tasks[task](input)))
+parentPort?.on('message', async ([task, input]: [keyof Tasks, never]) =>
+  parentPort?.postMessage(await tasks[task](input)),
+)

@@ -25,7 +25,9 @@ const { values } = parseArgs({
     help: { type: 'boolean', short: 'h', default: false },
   },
 })
+
 const seeds = Number(values.seeds)
+
 if (values.help || !Number.isSafeInteger(seeds) || seeds < 1) {
   console.log(usage)
   process.exit(values.help ? 0 : 2)
@@ -65,21 +67,28 @@ interface Chaos {
 // Reads the files first, so that a wrong name is reported before the long runs.
 const chaos: Chaos[] = values.chaos.map(path => JSON.parse(readFileSync(path, 'utf8')))
 accessSync(dirname(values.out), constants.W_OK)
+
 const threads = Array.from(
   { length: availableParallelism() },
   () => new Worker(new URL('reliability-worker.ts', import.meta.url)),
 )
+
 const bugs = Object.keys(plantedBugs)
 
 const runsToFind = await shareOut('findBug', bugs)
 const [cuts = { points: 0, images: 0 }] = await shareOut('crashPoints', [null])
+
 const runs = await shareOut(
   'run',
   Array.from({ length: seeds }, (_, at) => at + 1),
 )
+
 await Promise.all(threads.map(thread => thread.terminate()))
 
-const violations = runs.flatMap(({ seed, violation }) => (violation === null ? [] : `seed ${seed}: ${violation.split('\n')[0]}`))
+const violations = runs.flatMap(({ seed, violation }) =>
+  violation === null ? [] : `seed ${seed}: ${violation.split('\n')[0]}`,
+)
+
 const missed = bugs.filter((_, at) => runsToFind[at] === null)
 writeFileSync(values.out, page())
 const isWell = violations.length + missed.length === 0 && chaos.every(({ passed }) => passed)
@@ -90,6 +99,7 @@ process.exitCode = isWell ? 0 : 1
 async function shareOut<Task extends keyof Tasks>(task: Task, inputs: readonly Parameters<Tasks[Task]>[0][]) {
   const results: Awaited<ReturnType<Tasks[Task]>>[] = []
   const waiting = inputs.entries()
+
   const work = async (thread: Worker): Promise<void> => {
     for (const [at, input] of waiting) {
       thread.postMessage([task, input])
@@ -97,11 +107,13 @@ async function shareOut<Task extends keyof Tasks>(task: Task, inputs: readonly P
       progress.step()
     }
   }
+
   const began = performance.now()
   progress.stage(task, inputs.length)
   await Promise.all(threads.map(work))
   progress.clear()
   console.log(`${task}: ${formatCount(inputs.length)} in ${((performance.now() - began) / 1000).toFixed(1)} s`)
+
   return results
 }
 
@@ -110,15 +122,20 @@ function page(): string {
   const sum = (figure: 'operations' | 'orders') => formatCount(runs.reduce((sum, run) => sum + run[figure], 0))
   const places = Map.groupBy(Object.entries(faultNames), ([, [place]]) => place)
   const faultLines = Array.from(places, ([place, kinds]) => {
-    const counts = kinds.map(([type, [, name]]) => `${name} ${formatCount(faults.filter(fault => fault === type).length)}`)
+    const counts = kinds.map(
+      ([type, [, name]]) => `${name} ${formatCount(faults.filter(fault => fault === type).length)}`,
+    )
     return `- **${place}:** ${counts.join(', ')}`
   })
-  const outcome = violations.length === 0 ? 'I1–I7 held in all.' : `**${violations.length} FAILED:** ${violations.join('; ')}`
+
+  const outcome =
+    violations.length === 0 ? 'I1–I7 held in all.' : `**${violations.length} FAILED:** ${violations.join('; ')}`
   const found =
     missed.length === 0
       ? `Each was found within ${Math.max(...runsToFind.map(Number))} runs.`
       : `**NOT FOUND:** ${missed.join('; ')}.`
   const { known, knownInSoak, fresh } = seedCounts
+
   return `# Reliability
 
 Can you trust Bazaar with your orders? See what was tried to break its [invariants](design.md#invariants) I1–I7, and repeat it.
@@ -160,6 +177,7 @@ function realProcesses(): string {
     const counts = [requests, failed, acknowledged, stallMs.max].map(formatCount)
     return [String(seed), kinds.join(', '), ...counts, passed ? 'held' : '**BROKEN**']
   })
+
   return `## Real processes
 
 \`bazaar chaos\` kills processes (\`kill\`; \`down\` for longer), pauses them, or does \`both\`, and makes disks fail (\`eio\`) or fills them (\`enospc\`). It checks orders, stock, linearizability, and that the replicas' files are identical. It cuts no connections: splits are simulated, and tried in \`test/three-machines.test.ts\`.

@@ -42,12 +42,14 @@ export class Scheduler {
       this.#pop()
       const { run } = next
       if (run === null) continue
+
       this.#now = next.at
       this.#events++
       run()
       await settle()
       if (enough()) return
     }
+
     if (this.#now < until) this.#now = until
   }
 
@@ -55,12 +57,14 @@ export class Scheduler {
     const heap = this.#heap
     let at = heap.length
     heap.push(scheduled)
+
     while (at > 0) {
       const parent = (at - 1) >> 1
       if (!earlier(scheduled, heap[parent] as Scheduled)) break
       heap[at] = heap[parent] as Scheduled
       at = parent
     }
+
     heap[at] = scheduled
   }
 
@@ -68,15 +72,19 @@ export class Scheduler {
     const heap = this.#heap
     const last = heap.pop() as Scheduled
     if (heap.length === 0) return
+
     let at = 0
     for (;;) {
       let child = 2 * at + 1
       if (child >= heap.length) break
+
       if (child + 1 < heap.length && earlier(heap[child + 1] as Scheduled, heap[child] as Scheduled)) child++
       if (!earlier(heap[child] as Scheduled, last)) break
+
       heap[at] = heap[child] as Scheduled
       at = child
     }
+
     heap[at] = last
   }
 }

@@ -7,6 +7,7 @@ import type { World } from './world.ts'
 
 /** Every request ends within the front-end's order deadline plus a second. */
 const answerMsMax = 11_000
+
 /** A little more than that, so that a late answer is told from none. */
 const patienceMs = 12_000
 
@@ -47,6 +48,7 @@ export class ShopClient {
     const invoked = world.scheduler.now
     const answer = await this.#look(frontend, `${name}?`, async service => ({ product: await service.product(name) }))
     if (answer === undefined) return undefined
+
     history.lookups.push({ frontend, name, invoked, returned: world.scheduler.now, product: answer.product })
     return answer.product
   }
@@ -58,6 +60,7 @@ export class ShopClient {
     const invoked = world.scheduler.now
     const answer = await this.#look(frontend, 'all products?', service => service.products())
     if (answer === undefined) return
+
     const returned = world.scheduler.now
     for (const name of names) {
       const product = answer.find(each => each.name === name) ?? null
@@ -70,12 +73,19 @@ export class ShopClient {
     const { history, world } = this.#options
     const frontend = this.#frontend()
     let after: string | undefined
+
     do {
       const invoked = world.scheduler.now
-      const page = await this.#look(frontend, `${limit} products after ${after}?`, service => service.page(after, limit))
+      const page = await this.#look(frontend, `${limit} products after ${after}?`, service =>
+        service.page(after, limit),
+      )
       if (page === undefined) return
+
       const returned = world.scheduler.now
-      for (const product of page.data) history.lookups.push({ frontend, name: product.name, invoked, returned, product })
+      for (const product of page.data) {
+        history.lookups.push({ frontend, name: product.name, invoked, returned, product })
+      }
+
       after = page.next ?? undefined
     } while (after !== undefined)
   }
@@ -90,15 +100,20 @@ export class ShopClient {
     if (answer === null) return undefined
     if (!(answer instanceof BazaarError)) return answer
     if (!retryable.has(answer.reason)) this.#options.world.witness.report(`${frontend} answered ${what} with ${answer}`)
+
     return undefined
   }
 
-  async #call(asked: Command | OrderQuestion, ask: (service: Frontend) => Promise<ShopOutcome>): Promise<ShopOutcome | null> {
+  async #call(
+    asked: Command | OrderQuestion,
+    ask: (service: Frontend) => Promise<ShopOutcome>,
+  ): Promise<ShopOutcome | null> {
     const { history, life } = this.#options
     const frontend = this.#frontend()
     const told = history.begin({ client: life.name, frontend, asked })
     const answer = await this.#answer(frontend, JSON.stringify(asked), ask)
     if (answer === null || (answer instanceof BazaarError && retryable.has(answer.reason))) return null
+
     // Whether a refusal is true, the check of the history says.
     const outcome = answer instanceof BazaarError ? { refused: answer.reason, ...answer.details } : answer
     told(outcome)
@@ -106,10 +121,15 @@ export class ShopClient {
   }
 
   /** The answer, an error of the contract, or null when the connection failed. */
-  async #answer<T>(frontend: string, what: string, ask: (service: Frontend) => Promise<T>): Promise<T | BazaarError | null> {
+  async #answer<T>(
+    frontend: string,
+    what: string,
+    ask: (service: Frontend) => Promise<T>,
+  ): Promise<T | BazaarError | null> {
     const { world, life, onSilence } = this.#options
     const since = world.scheduler.now
     const told = (result: string): void => world.trace.note(`${life.name} at ${frontend}: ${what} → ${result}`)
+
     try {
       const answer = await world.frontends.call(life, frontend, patienceMs, ask)
       told(JSON.stringify(answer))

@@ -14,7 +14,18 @@ import type { WallClocks } from './wall-clocks.ts'
  */
 export type Habits = Readonly<
   Record<
-    'order' | 'basket' | 'alter' | 'repeat' | 'reuse' | 'stock' | 'limit' | 'withdraw' | 'lookup' | 'list' | 'query' | 'orders',
+    | 'order'
+    | 'basket'
+    | 'alter'
+    | 'repeat'
+    | 'reuse'
+    | 'stock'
+    | 'limit'
+    | 'withdraw'
+    | 'lookup'
+    | 'list'
+    | 'query'
+    | 'orders',
     number
   >
 >
@@ -36,18 +47,23 @@ export interface ShopperOptions {
 
 /** Attempts at a command whose fate stays open, each with the same key, at any front-end. */
 const attemptsMax = 4
+
 /** Seconds for which a basket is held; the last outlives the run. */
 const holds = [1, 1, 1, 2, 900]
+
 /** Who orders, in however many shoppers at once: accounts of the shop, or nobody that it knows. */
 const customers = ['ann', 'bob', undefined]
+
 /** How far from the end of its hold a customer pays who waits until then, in ms. */
 const lastMomentMs = 5
+
 /** What orders cost beside their products; the last is more than most of them. */
 const extras = [
   { title: 'Shipping', price: 4.9 },
   { title: 'Code', price: -1.5 },
   { title: 'Gift', price: -90 },
 ]
+
 /** How late those pay whose hold has expired, in ms. */
 const lateMsMax = 800
 
@@ -88,6 +104,7 @@ export class Shopper {
       await life.promise(-Math.log(1 - random.next()) * thinkMs, () => undefined)
       await this.#act()
     }
+
     this.#underWay--
   }
 
@@ -141,11 +158,13 @@ export class Shopper {
   #listQuestion(): OrderQuestion {
     const { random, history } = this.#options
     if (this.#given.length > 0 && random.chance(0.5)) return { key: random.pick(this.#given).key }
+
     const from = random.chance(0.5)
       ? { after: random.below(history.lastNumber + 1) }
       : { before: 1 + random.below(history.lastNumber + 1) }
     const state = random.pick([undefined, 'held', 'placed', 'expired', 'cancelled'] as const)
     const packed = random.chance(0.2) ? { packed: false as const } : {}
+
     return { ...from, limit: 1 + random.below(10), ...(state !== undefined && { state }), ...packed }
   }
 
@@ -154,6 +173,7 @@ export class Shopper {
     const { random, productNames } = this.#options
     const name = random.pick(productNames)
     if (random.chance(0.5)) return { type: 'product', key: this.#newKey(), name, price: 1 + random.below(100) }
+
     const quantity = 1 + random.below(5)
     if (random.chance(0.7)) return { type: 'stock', key: this.#newKey(), name, quantity }
     return { type: 'stock', key: this.#newKey(), name, quantity: -quantity, reason: 'damaged' }
@@ -179,6 +199,7 @@ export class Shopper {
       return { name, quantity: 1 + random.below(3), ...(price !== undefined && { price }) }
     })
     const customer = this.#options.habits.limit > 0 ? random.pick(customers) : undefined
+
     return {
       ...{ type: 'order', key: this.#newKey(), lines },
       ...(random.chance(0.8) && { hold: random.pick(holds) }),
@@ -198,6 +219,7 @@ export class Shopper {
     const payment: OrderChange = { state: 'placed' }
     if (random.chance(0.3)) payment.data = { payment: this.#newKey() }
     if (random.chance(0.2)) Object.assign(payment, { lines: this.#newSizes(lines), extras: this.#newExtras() })
+
     return payment
   }
 
@@ -207,15 +229,18 @@ export class Shopper {
     this.#given.push(command)
     this.#underWay++
     let outcome: ShopOutcome | null = null
+
     for (let attempt = 0; attempt < attemptsMax && outcome === null; attempt++) {
       if (attempt > 0 && random.chance(0.2)) break
       outcome = await shop.execute(command)
     }
+
     this.#underWay--
     if (outcome !== null && 'order' in outcome && outcome.order !== null) {
       this.#orders.set(outcome.order.number, outcome.order)
       this.#done.push(command)
     }
+
     return outcome
   }
 
@@ -233,6 +258,7 @@ export class Shopper {
     const leftMs = Date.parse(expiresAt as string) - wallClocks.now()
     const fate = random.weighted({ soon: 2, last: 4, late: 4, never: 2, cancels: 1, fails: 2, resizes: 2, longer: 1 })
     if (fate === 'never') return
+
     const waitMs = {
       soon: random.next() * leftMs,
       last: leftMs + random.between(-lastMomentMs, lastMomentMs),
@@ -242,17 +268,21 @@ export class Shopper {
       resizes: random.next() * leftMs,
       longer: leftMs - random.between(0, lastMomentMs),
     }[fate]
+
     await life.promise(waitMs, () => undefined)
     if (this.#stopped) return
+
     const wishes: Partial<Record<typeof fate, OrderChange>> = {
       cancels: { state: 'cancelled' },
       fails: { state: 'cancelled', ifState: 'held' },
       resizes: { lines: this.#newSizes(lines) },
       longer: { hold: 1 },
     }
+
     const message = (change = this.#newPayment(lines)): Command => {
       return { type: 'change', key: this.#newKey(), number, change }
     }
+
     const asked = Array(random.chance(0.3) ? 2 : 1).fill(message(wishes[fate]))
     // A first card was refused, and the second one pays: the messages come together, and in any order. Some come twice.
     if (fate === 'fails' || fate === 'resizes') asked.unshift(message())
@@ -271,6 +301,7 @@ export class Shopper {
   async #alter(): Promise<void> {
     const { random } = this.#options
     if (this.#orders.size === 0) return
+
     const [number, order] = random.pick([...this.#orders])
     const kinds = { returned: 6, placed: 1, held: 1, cancelled: 2, resized: 1, packed: 3, refunded: 2, extras: 1 }
     const draw = random.weighted(kinds)
@@ -293,6 +324,7 @@ export class Shopper {
                       ...restock,
                       ...(random.chance(0.3) && { ifState: random.pick(['held', 'placed'] as const) }),
                     }
+
     await this.#give({ type: 'change', key: this.#newKey(), number, change })
   }
 

@@ -20,8 +20,10 @@ export async function shrink(failing: Outcome, options: SimulationOptions): Prom
       const outcome = await simulate({ ...options, plan })
       if (outcome.violation !== null) smaller = outcome
     }
+
     if (smaller !== null) best = smaller
     else size = size === 1 ? 0 : Math.ceil(size / 2)
   }
+
   return best
 }

@@ -51,6 +51,7 @@ export async function simulate(options: SimulationOptions): Promise<Outcome> {
   const run = new Run(options)
   const onRejection = (error: unknown): void => run.world.witness.report(`unhandled: ${(error as Error).stack}`)
   process.on('unhandledRejection', onRejection)
+
   try {
     await run.perform()
   } catch (error) {
@@ -59,6 +60,7 @@ export async function simulate(options: SimulationOptions): Promise<Outcome> {
   } finally {
     process.off('unhandledRejection', onRejection)
   }
+
   const { world, history, plan } = run
   const { violation, lines } = world.witness
   if (violation !== null) world.trace.note(`violation ${violation.message}`)
@@ -96,6 +98,7 @@ class Run {
     this.history = new History(() => scheduler.now)
     this.#hosts = new Hosts(this.world)
     this.#injector = new Injector(this.world, this.#hosts, random.fork('injector'))
+
     const { replicas: orders, catalogNames } = this.world
     const others = [...catalogNames, ...this.#frontends]
     const { loadMs: untilMs, faults: count } = profile
@@ -110,11 +113,13 @@ class Run {
     if (!this.#profile.opensEarly) {
       await this.#until('the log has its newest format', () => this.world.witness.lines.some(isUsualFormat))
     }
+
     const leaders = new LeaderWatch(this.world, this.#hosts)
     leaders.start()
     const holds = new HoldWatch(this.world, leaders)
     holds.start()
     await this.#fillLog()
+
     const shoppers = this.#sendShoppers()
     await this.#bringTrouble()
     for (const shopper of shoppers) shopper.stop()
@@ -132,9 +137,13 @@ class Run {
     for (const name of world.replicas) {
       this.#hosts.add(name, (life, health, fatal) => startOrderProcess({ world, life, health, bug, fatal }))
     }
+
     for (const name of world.catalogNames) {
-      this.#hosts.add(name, (life, health, fatal) => startCatalogProcess({ world, life, health, products, restockMs, fatal }))
+      this.#hosts.add(name, (life, health, fatal) =>
+        startCatalogProcess({ world, life, health, products, restockMs, fatal }),
+      )
     }
+
     for (const name of this.#frontends) {
       this.#hosts.add(name, (life, _, fatal) => startFrontendProcess({ world, life, cacheEntriesMax, bug, fatal }))
     }
@@ -146,8 +155,10 @@ class Run {
     const { entriesBefore, products } = this.#profile
     const leader = world.replicas.find(name => world.probes.get(name)?.leadership().leading)
     if (entriesBefore === 0 || leader === undefined) return
+
     const owner = new Life('owner', world.scheduler)
     let left = entriesBefore
+
     const fill = async (): Promise<void> => {
       while (left > 0) {
         const commands = Array.from({ length: Math.min(left, commandsPerRequestMax) }, (_, at) => {
@@ -159,6 +170,7 @@ class Run {
         left -= commands.length
       }
     }
+
     void fill()
     await this.#until('the log is filled', () => left === 0)
   }
@@ -174,6 +186,7 @@ class Run {
       const { wallClocks } = world
       const shopper = new Shopper({ shop, life, random, history, wallClocks, productNames, thinkMs, sells, habits })
       void shopper.run()
+
       return shopper
     })
   }
@@ -199,6 +212,7 @@ class Run {
       await this.#run(start + at)
       this.#injector.inject(fault)
     }
+
     await this.#run(start + this.#profile.loadMs)
     this.#injector.heal()
     this.world.trace.note('all is well again')
@@ -210,18 +224,22 @@ class Run {
     const inspector = this.#newClient(new Life('inspector', world.scheduler), this.#random.fork('inspector'))
     let failed: string | null = null
     let done = false
+
     const inspect = async (): Promise<void> => {
       for (const [at, { name }] of this.#profile.products.entries()) {
         const command = { type: 'sell' as const, key: `inspector-${at}`, name, quantity: 1 }
         if ((await inspector.execute(command)) === null) failed = `selling ${name} back`
-        for (const frontend of this.#frontends)
+        for (const frontend of this.#frontends) {
           if ((await inspector.lookUp(name, frontend)) === undefined) failed = `a look-up of ${name}`
+        }
       }
+
       const numbers = Array.from({ length: ordersIn(world.witness.lines) + 1 }, (_, at) => at + 1)
       const orders = await Promise.all(numbers.map(number => inspector.ask({ number, withKey: true })))
       if (orders.includes(null)) failed = 'reading an order'
       done = true
     }
+
     void inspect()
     await this.#until('everything is looked at', () => done)
     if (failed !== null) throw new Violation(`liveness: ${failed} failed although all is well`)

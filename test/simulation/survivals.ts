@@ -3,6 +3,7 @@ import type { CrashSurvival } from './file-system.ts'
 
 /** Up to so many dirty pages, every subset of them is tried; above it, every prefix and every suffix. */
 const subsetPagesMax = 4
+
 /** Where the first page that is lost may be torn instead: only the bytes before it are new. */
 const tears = [0, 1, pageBytes / 2, pageBytes - 1]
 
@@ -11,6 +12,7 @@ export const everythingSurvives: CrashSurvival = {
   length: (_, last) => last,
   names: pending => pending,
 }
+
 export const nothingSurvives: CrashSurvival = { page: () => 0, length: onDisk => onDisk, names: () => 0 }
 
 /**
@@ -41,6 +43,7 @@ function keptPages(pages: number): boolean[][] {
   if (pages <= subsetPagesMax) {
     return Array.from({ length: 2 ** pages }, (_, subset) => places.map(place => (subset & (1 << place)) !== 0))
   }
+
   const prefixes = [...places, pages].map(count => places.map(place => place < count))
   const suffixes = [...places, pages].map(count => places.map(place => place >= count))
   return [...prefixes, ...suffixes]

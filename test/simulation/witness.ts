@@ -21,9 +21,11 @@ export class Witness {
   /** A replica's log says that this line is committed at `index`. */
   committed(replica: string, index: number, line: string): void {
     const known = this.#lines[index - 1]
-    if (known === undefined && index === this.#lines.length + 1) this.#lines.push(line)
-    else if (known !== line)
+    if (known === undefined && index === this.#lines.length + 1) {
+      this.#lines.push(line)
+    } else if (known !== line) {
       this.report(`I5: ${replica} committed ${line.trim()} at index ${index}, others ${known?.trim() ?? 'nothing yet'}`)
+    }
   }
 
   leads(replica: string, term: number): void {

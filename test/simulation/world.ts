@@ -37,6 +37,7 @@ export interface PageQuestion {
   readonly after?: string | undefined
   readonly limit: number
 }
+
 export type ProductPage = Reading<Product[]> & { next: string | null }
 
 /** What a catalog answers. */
@@ -50,6 +51,7 @@ interface CatalogService {
 
 /** An answer to a command: the log index, and the order if it is about one. */
 type Accepted = Extract<ShopOutcome, { order: unknown } | { done: true }>
+
 /** An answer to a question about orders: one, or a page of the list. */
 type Answered = Extract<ShopOutcome, { order: unknown } | { orders: unknown }>
 
@@ -120,6 +122,7 @@ export function newWorld(options: WorldOptions): World {
   const network = new Network(quality, random.fork('network'))
   const now = (): number => scheduler.now
   const named = (kind: string, count: number): string[] => Array.from({ length: count }, (_, at) => `${kind}-${at + 1}`)
+
   return {
     scheduler,
     random,

@@ -6,6 +6,7 @@ import { eventually } from '../patience.ts'
 import { type Machine, machines } from './network.ts'
 
 const perMachine = 2
+
 /** The rest after each order, so that the test leaves the processors to the nine processes of the shop. */
 const restMs = process.env.BAZAAR_SOAK === '1' ? 5 : 150
 
@@ -36,6 +37,7 @@ export class Customers {
       const times = [since, ...(this.#times.get(machine) ?? []).filter(time => time > since)]
       return times.slice(1).map((time, at) => time - (times[at] as number))
     })
+
     return Math.round(pauses.reduce((longest, pause) => Math.max(longest, pause), 0))
   }
 
@@ -46,6 +48,7 @@ export class Customers {
 
   async #shop(client: number, token: string): Promise<void> {
     const requesters = machines.map(({ url }) => new Requester(url, 1))
+
     const call = async (at: number, asked: ShopCall['asked']): Promise<OrderDetails | null> => {
       const requester = requesters[at] as Requester
       const headers = { authorization: `Bearer ${token}` }
@@ -56,16 +59,24 @@ export class Customers {
               headers: { ...headers, 'idempotency-key': asked.key },
             })
           : requester.send('GET', `/orders/${'number' in asked && asked.number}`, undefined, { headers })
+
       const { status = 0, body } = (await request.catch(() => null)) ?? {}
       const order = status === 200 || status === 201 ? (body as { data: OrderDetails }).data : null
       const isAnswered = order !== null || status === 404
       const end = isAnswered ? { returned: performance.now(), outcome: { order } } : { returned: null, outcome: null }
       this.calls.push({ client: String(client), frontend: String(at), asked, invoked, ...end })
+
       return order
     }
+
     const home = client % machines.length
     for (let count = 0, newest = 0; !this.#isOver; count++) {
-      const asked = { type: 'order' as const, key: `${client}-${count}`, lines: [{ name: 'Tux', quantity: 1 + (count % 3) }] }
+      const asked = {
+        type: 'order' as const,
+        key: `${client}-${count}`,
+        lines: [{ name: 'Tux', quantity: 1 + (count % 3) }],
+      }
+
       for (let tries = 0; !this.confirmed.has(asked.key) && !(this.#isOver && tries > 10); tries++) {
         const at = (home + tries) % machines.length
         const order = await call(at, asked)
@@ -74,11 +85,14 @@ export class Customers {
           this.confirmed.set(asked.key, newest)
           this.#times.get(machines[at] as Machine)?.push(performance.now())
         }
+
         await sleep(restMs)
       }
+
       // Reads an order that another customer has just placed, or is about to place.
       if (count % 4 === 0) await call(home, { number: newest + (count % 5), withKey: true })
     }
+
     await Promise.all(requesters.map(requester => requester.close()))
   }
 }

@@ -14,9 +14,11 @@ const keyFile = join(folder, 'key')
 const linkPort = 7000
 const names = ['a', 'b', 'c']
 const addressOf = (number: number): string => `10.8.${number}.2`
+
 /** Each machine reaches this process at this address. */
 export const routerAddress = '10.8.1.1'
 const run = (program: string, ...words: string[]): string => execFileSync(program, words, { encoding: 'utf8' })
+
 /** Runs a program without stopping the customers, whose pauses are measured. */
 const runAside = promisify(execFile)
 
@@ -69,6 +71,7 @@ export class Machine {
     const BAZAAR_MACHINES = names.map((name, at) => `${name}=${addressOf(at + 1)}:${linkPort}`).join()
     const env = { ...this.#env, BAZAAR_MACHINES, BAZAAR_MACHINE: this.name, BAZAAR_CLUSTER_KEY: keyFile }
     const up = [command, 'up', '--host', '0.0.0.0', '--stock', '1000000', ...words]
+
     // A real machine has its own processors. Here a higher priority keeps other tests from making the machine look lost.
     spawn('nice', ['-n', '-10', 'ip', 'netns', 'exec', this.name, ...up], {
       env,
@@ -142,18 +145,25 @@ export function throughProxies(): void {
       pass(near, far, delayMs)
       pass(far, near, delayMs)
     })
+
     proxy.listen(port, '0.0.0.0').unref()
-    run('nft', `add rule ip net detours ip daddr ${addressOf(called.number)} tcp dport ${linkPort} redirect to :${port}`)
+    run(
+      'nft',
+      `add rule ip net detours ip daddr ${addressOf(called.number)} tcp dport ${linkPort} redirect to :${port}`,
+    )
   }
+
   run('nft', 'add rule ip net faults meta l4proto tcp reject with tcp reset')
 }
 
 function pass(from: Socket, to: Socket, delayMs: () => number): void {
   let last: Promise<unknown> = Promise.resolve()
+
   const later = (carry: () => void): void => {
     const due = delayMs() === 0 ? null : new Promise(resolve => setTimeout(resolve, delayMs()))
     last = last.then(() => due).then(carry)
   }
+
   from.on('data', chunk => later(() => to.write(chunk)))
   from.on('close', () => later(() => to.destroy()))
   from.on('error', () => {}).unref()

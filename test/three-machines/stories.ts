@@ -24,17 +24,24 @@ const statusAt = ({ data }: Machine) => connectCluster(data).status()
 let customers: Customers
 
 t.teardown(() => Promise.all(machines.map(machine => machine.kill())))
+
 t.on('bailout', () => {
   for (const { name, output } of machines) console.error(`machine ${name} said:\n${output}`)
 })
-const story = (name: string, tell: (t: Test) => Promise<void>, options = {}) => t.test(name, { bail: true, ...options }, tell)
+
+const story = (name: string, tell: (t: Test) => Promise<void>, options = {}) =>
+  t.test(name, { bail: true, ...options }, tell)
 
 /** Waits until all machines are linked and ready, and all replicas have a vote. Returns the machine that leads. */
 function whole(): Promise<Machine> {
-  const isWhole = ({ processes }: SupervisorStatus) => processes.every(({ state, role }) => state === 'up' && role !== 'learner')
+  const isWhole = ({ processes }: SupervisorStatus) =>
+    processes.every(({ state, role }) => state === 'up' && role !== 'learner')
   return eventually('the shop is whole', async () => {
     await sleep(100)
-    for (const machine of machines) if (!(await machine.isReady()) || !isWhole(await statusAt(machine))) return null
+    for (const machine of machines) {
+      if (!(await machine.isReady()) || !isWhole(await statusAt(machine))) return null
+    }
+
     const { leader } = await statusAt(a)
     return machines.find(({ number }) => leader === `order-${number}`) ?? null
   })
@@ -63,10 +70,12 @@ story('machines start in any order, and a difference between them is told on bot
   await c.says(/machine a has --currency EUR, but this machine has \(none\)/)
   await c.says(/^waiting http.*\n {2}this machine is cut off from order-1 and order-2/m)
   t.match((await c.run('status')).text, /^machine a has --currency EUR.*\nmachine b does not answer at 10.8.2.2:7000$/m)
+
   await a.kill()
   for (const machine of [a, b]) machine.start()
   for (const machine of machines) await machine.says(/^ready http/m)
   t.strictSame(machines.map(tokenOf), Array(3).fill(tokenOf(a)), 'the owner has one token')
+
   const store = await b.ask('PUT', '/store', { key: 'sk_test_123456789', currency: 'EUR' }, asOwner())
   t.match(store, { status: 400, text: /--machines has no store/ })
   customers = new Customers(tokenOf(a))
@@ -88,7 +97,11 @@ story('the metrics of all machines together have each process once', async t => 
 story('status and kill reach every machine', async t => {
   const leader = await whole()
   const [other] = without(leader) as [Machine]
-  const [status, killed, unknown] = [await other.run('status'), await other.run('kill', 'leader'), await a.run('kill', 'order-4')]
+  const [status, killed, unknown] = [
+    await other.run('status'),
+    await other.run('kill', 'leader'),
+    await a.run('kill', 'order-4'),
+  ]
   t.match(status.text, new RegExp(`^${leader.name} +order-${leader.number} +up +leader`, 'm'))
   t.equal(status.text.match(/^[abc] +\w+-\d +up /gm)?.length, 9)
   t.strictSame(killed, { status: 0, text: `order-${leader.number} killed\n` })
@@ -104,14 +117,18 @@ story('a hook that is added on each machine gets every order, also when the mach
   })
   await once(receiver.listen(8000, routerAddress), 'listening')
   t.teardown(() => receiver.close().closeAllConnections())
+
   const url = `http://${routerAddress}:8000/`
   const leader = await whole()
-  const onEach = (...words: string[]) => Promise.all(machines.map(async machine => (await machine.run(...words)).status))
+  const onEach = (...words: string[]) =>
+    Promise.all(machines.map(async machine => (await machine.run(...words)).status))
   t.same(await onEach('hooks', 'add', url, '--yes'), [0, 0, 0])
+
   const first = Math.max(...customers.confirmed.values()) + 1
   await eventually('the leader sends', () => ids.has(first))
   await leader.kill()
   await customers.areServedAt(without(leader))
+
   const numbers = [...customers.confirmed.values()].filter(number => number >= first)
   for (const number of numbers) await eventually(`order ${number} arrives`, () => ids.has(number))
   t.ok(
@@ -130,14 +147,20 @@ interface Fault {
 }
 
 const cut = (begin: Fault['begin']): Fault => ({ begin, end: mend, customersGet: 'a refusal' })
+
 const slow = (delayMs: number, customersGet: Fault['customersGet']): Fault => ({
   begin: machine => Object.assign(machine, { delayMs }),
   end: machine => Object.assign(machine, { delayMs: 0 }),
   customersGet,
 })
+
 const faults = {
   killed: { begin: machine => machine.kill(), end: machine => machine.start(), customersGet: 'no answer' },
-  frozen: { begin: machine => machine.signal('STOP'), end: machine => machine.signal('CONT'), customersGet: 'no answer' },
+  frozen: {
+    begin: machine => machine.signal('STOP'),
+    end: machine => machine.signal('CONT'),
+    customersGet: 'no answer',
+  },
   'cut off': cut(machine => Promise.all([drop(machine, null), drop(null, machine)])),
   mute: cut(machine => drop(machine, null)),
   deaf: cut(machine => drop(null, machine)),
@@ -145,16 +168,22 @@ const faults = {
   'slow by 80 ms each way': slow(80, 'their orders'),
   'slow by 200 ms each way': slow(200, 'a refusal'),
 } satisfies Record<string, Fault>
+
 type FaultName = keyof typeof faults
 
 async function isRefusedAtOnce(t: Test, machine: Machine): Promise<void> {
   const refusal = { status: 503, text: /this machine is cut off/ }
   await eventually('/ready says it', async () => refusal.text.test((await machine.ask('GET', '/ready')).text))
+
   // `ask` gives up long before the 10 s for which a front-end waits for a leader.
   t.match(await machine.ask('POST', '/orders', { name: 'nothing', quantity: 1 }), refusal, 'an order is refused')
   t.match(await machine.ask('GET', '/orders/1'), refusal, 'and a question about an order')
   const asCron = { ...asOwner(), accept: 'application/json' }
-  t.match(await machine.ask('GET', '/events?orders', undefined, asCron), { status: 503 }, 'nobody is told that there is no news')
+  t.match(
+    await machine.ask('GET', '/events?orders', undefined, asCron),
+    { status: 503 },
+    'nobody is told that there is no news',
+  )
   await eventually('the old stock is not shown', async () => (await machine.ask('GET', '/products/Tux')).status === 503)
 }
 
@@ -164,10 +193,12 @@ async function suffer(t: Test, name: FaultName, machine: Machine): Promise<void>
   const role = (await whole()) === machine ? 'leader' : 'follower'
   await customers.areServedAt(machines)
   await machine.ask('GET', '/products/Tux')
+
   const beganAt = performance.now()
   await begin(machine)
   if (customersGet === 'a refusal') await isRefusedAtOnce(t, machine)
   const refusedMs = customersGet === 'a refusal' ? `, refuses after ${Math.round(performance.now() - beganAt)} ms` : ''
+
   // The fault lasts until every time-out has passed, and the machine has something to catch up with.
   if (isSoak) await sleep(3000)
   await customers.areServedAt(customersGet === 'their orders' ? machines : without(machine))
@@ -176,6 +207,7 @@ async function suffer(t: Test, name: FaultName, machine: Machine): Promise<void>
   await end(machine)
   await whole()
   await customers.areServedAt(machines)
+
   const afterMs = customers.longestPause(without(machine), endedAt)
   t.pass(`${machine.name} (${role}) ${name}: longest pause ${duringMs} ms, at its return ${afterMs} ms${refusedMs}`)
 }
@@ -193,7 +225,9 @@ async function sufferAll(t: Test, usual: FaultName[], more: FaultName[]): Promis
   }
 }
 
-story('the shop sells while a machine is killed or cut off', t => sufferAll(t, ['killed', 'cut off'], ['deaf', 'mute', 'frozen']))
+story('the shop sells while a machine is killed or cut off', t =>
+  sufferAll(t, ['killed', 'cut off'], ['deaf', 'mute', 'frozen']),
+)
 
 story(
   'a machine that reaches a follower but not the leader sends its customers away',
@@ -214,11 +248,13 @@ story('a machine is replaced by one with an empty folder, but not by one with th
   await eventually('a misses b', async () => (await statusAt(a)).machines?.[1]?.trouble ?? null)
   t.match(await a.run('restart'), { status: 1, text: /nothing is restarted while machine b / })
   t.match(await b.run('recover', '--accept-loss'), { status: 2, text: /the others may have newer orders/ })
+
   rmSync(b.data, { recursive: true })
   cpSync(join(a.data, 'machine.json'), join(b.data, 'machine.json'))
   b.start()
   await b.says(/belongs to machine 1 of 3/)
   rmSync(b.data, { recursive: true })
+
   const since = performance.now()
   b.start()
   await whole()
@@ -235,15 +271,18 @@ story('upgrades that begin at once take one machine after the other', async t =>
   })
   const since = performance.now()
   let downMax = 0
+
   for (; !isOver; await sleep(50)) {
     const down = (await statusAt(c)).processes.filter(({ state }) => state === 'starting')
     downMax = Math.max(downMax, new Set(down.map(({ machine }) => machine)).size)
   }
+
   t.match(await upgrades, [
     { status: 0, text: /^order-1 restarted\ncatalog-1 restarted\nfrontend-1 restarted\nupgraded/ },
     { status: 0, text: /^order-2 restarted\ncatalog-2 restarted\nfrontend-2 restarted\nupgraded/ },
   ])
   t.equal(downMax, 1)
+
   const isNew = pidsOf(await statusAt(c)).map((pid, at) => pid !== before[at])
   t.strictSame(isNew, [...Array(6).fill(true), ...Array(3).fill(false)])
   t.pass(`longest pause at c ${customers.longestPause([c], since)} ms`)
@@ -265,7 +304,8 @@ story(
 story('the shop sells while a machine is slow', async t => {
   const said = machines.map(({ output }) => output.length)
   throughProxies()
-  const isLinkedAgain = ({ output }: Machine, at: number) => (output.slice(said[at]).match(/is linked/g) ?? []).length >= 2
+  const isLinkedAgain = ({ output }: Machine, at: number) =>
+    (output.slice(said[at]).match(/is linked/g) ?? []).length >= 2
   await eventually('the links go through the proxies', () => machines.every(isLinkedAgain))
   await sufferAll(t, ['slow by 80 ms each way'], ['slow by 20 ms each way', 'slow by 200 ms each way'])
 })
@@ -286,9 +326,11 @@ story(
     t.strictSame(new Map(orders.map(({ key, number }) => [key, number])), customers.confirmed)
     t.equal(orders.length, customers.confirmed.size, `${orders.length} orders`)
     t.strictSame(checkCalls(log, customers.calls), { ok: true })
+
     const sold = [...customers.confirmed.keys()].reduce((sum, key) => sum + 1 + (Number(key.split('-')[1]) % 3), 0)
     for (const machine of machines) {
-      const isExact = async () => (await machine.ask('GET', '/products/Tux')).text.includes(`"quantity":${1_000_000 - sold}`)
+      const isExact = async () =>
+        (await machine.ask('GET', '/products/Tux')).text.includes(`"quantity":${1_000_000 - sold}`)
       t.ok(await eventually(`${machine.name} shows the stock`, isExact))
     }
   },
@@ -302,6 +344,7 @@ story(
     for (const machine of machines) await machine.run('down')
     t.match(await a.run('up'), { status: 1, text: /belongs to machine 1 of 3/ })
     t.match(await a.run('restore', copy, '--data', restored), { status: 0 })
+
     for (const machine of [a, b]) rmSync(machine.data, { recursive: true })
     for (const machine of [a, b]) cpSync(restored, machine.data, { recursive: true })
     for (const machine of machines) machine.start()

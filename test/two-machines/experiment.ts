@@ -16,6 +16,7 @@ import { eventually } from '../patience.ts'
  * that sells is cut off, loses its database alone, is paused, and is killed, under load. Prints what came of it as JSON.
  */
 const rounds = Number(process.argv[2] ?? 1)
+
 /** The first so many of the four. */
 const kinds = Number(process.argv[3] ?? 4)
 const clients = 16
@@ -53,12 +54,14 @@ class DatabaseLine {
 
   #pass(from: Socket, to: Socket): void {
     let dueAtMs = 0
+
     const deliver = (carry: () => void): void => {
       const now = performance.now()
       const lostMs = Math.random() < lossPerChunk ? resentAfterMs : 0
       dueAtMs = Math.max(dueAtMs, now + wayMs + lostMs)
       setTimeout(() => this.isCut || carry(), dueAtMs - now)
     }
+
     from.on('data', chunk => deliver(() => to.write(chunk)))
     from.on('close', () => deliver(() => to.destroy()))
     from.on('error', () => {})
@@ -145,6 +148,7 @@ async function ask(
       signal,
       headers: { ...headers, 'content-type': 'application/json' },
     })
+
     sent.on('error', none)
     sent.on('response', answer => text(answer).then(body => resolve({ status: answer.statusCode ?? 0, body }), none))
     sent.end(body === undefined ? '' : JSON.stringify(body))
@@ -157,8 +161,10 @@ const machines = [new Machine('shop-a', 1, database), new Machine('shop-b', 2, d
 /** As a load balancer does: looks four times a second, and cuts the connections to who is not ready any more. */
 let selling: Machine | null = null
 const customers = new Map<Socket, Machine>()
+
 const door = createServer(near => {
   if (selling === null) return void near.destroy()
+
   const far = connect(shopPort, selling.address)
   customers.set(near, selling)
   for (const [from, to] of [
@@ -169,9 +175,12 @@ const door = createServer(near => {
     from.on('close', () => to.destroy())
     from.pipe(to)
   }
+
   near.on('close', () => customers.delete(near))
 }).listen(0, '127.0.0.1')
+
 let isOver = false
+
 /** Times at which both said at once that they sell. */
 let bothReady = 0
 
@@ -180,10 +189,14 @@ async function balance(): Promise<void> {
     const ready = await Promise.all(machines.map(machine => machine.isReady()))
     if (ready.every(Boolean)) bothReady++
     const next = machines.find((_, at) => ready[at]) ?? null
+
     if (next !== selling) {
       selling = next
-      for (const [socket, machine] of customers) if (machine !== next) socket.destroy()
+      for (const [socket, machine] of customers) {
+        if (machine !== next) socket.destroy()
+      }
     }
+
     await sleep(100)
   }
 }
@@ -207,6 +220,7 @@ async function shop(client: number): Promise<void> {
         break
       }
       if (isOver) break
+
       await sleep(20)
     }
   }
@@ -225,6 +239,7 @@ const faults: Record<string, { begin(machine: Machine): void; end(machine: Machi
   },
   paused: { begin: machine => machine.signal('SIGSTOP'), end: machine => machine.signal('SIGCONT') },
 }
+
 const gapsMs: Record<string, number[]> = {}
 
 try {
@@ -232,14 +247,17 @@ try {
     machine.start()
     await eventually('it has started', async () => (await machine.isReady()) || machine.standsBy())
   }
+
   const watching = balance()
   await eventually('one sells', () => selling !== null)
   const token = run('cat', join(folder, 'shop-a/admin-token')).trim()
   const headers = { authorization: `Bearer ${token}` }
+
   for (let at = 0; at < products; at++) {
     await ask(machines[0].address, 'PUT', `/products/P${at}`, 5000, { price: 1 }, headers)
     await ask(machines[0].address, 'POST', `/products/P${at}/stock`, 5000, { quantity: 1_000_000 }, headers)
   }
+
   const shopping = Array.from({ length: clients }, (_, client) => shop(client))
   await eventually('the first orders', () => acknowledged.size > 100)
   for (let round = 0; round < rounds; round++) {
@@ -249,6 +267,7 @@ try {
       longestMs = 0
       const beganAtMs = performance.now()
       begin(machine)
+
       const next = await eventually('the other one sells', () => selling !== machine && selling)
       const readyMs = Math.round(performance.now() - beganAtMs)
       const taken = acknowledged.size
@@ -258,21 +277,27 @@ try {
       process.stderr.write(
         `${name}: ${machine.name} to ${next.name} after ${readyMs} ms, ${Math.round(longestMs)} ms without an order, ${acknowledged.size - before} orders\n`,
       )
+
       // It is back, and stands by.
       await eventually('the other is back', () => machine.standsBy())
     }
   }
+
   isOver = true
   await Promise.all([watching, ...shopping])
   const rows = database.sql(`SELECT key, number FROM orders WHERE type = 'buy'`).split('\n')
   const stored = new Map(
-    rows.map(row => row.split('|') as [string, string]).map(([key, number]) => [key.replace(/^.*:/, ''), Number(number)]),
+    rows
+      .map(row => row.split('|') as [string, string])
+      .map(([key, number]) => [key.replace(/^.*:/, ''), Number(number)]),
   )
   const lost = [...acknowledged].filter(([key, number]) => stored.get(key) !== number).length
   const doubled = rows.length - stored.size
   console.log(JSON.stringify({ acknowledged: acknowledged.size, lost, doubled, bothReady, gapsMs }))
 } catch (error) {
-  for (const { name } of machines) process.stderr.write(spawnSync('tail', ['-n', '15', join(folder, `${name}.log`)]).stdout)
+  for (const { name } of machines) {
+    process.stderr.write(spawnSync('tail', ['-n', '15', join(folder, `${name}.log`)]).stdout)
+  }
   throw error
 } finally {
   isOver = true
@@ -280,8 +305,10 @@ try {
     machine.kill()
     machine.line.close()
   }
+
   door.close()
   database.end()
   rmSync(folder, { recursive: true, maxRetries: 5 })
 }
+
 process.exit()

@@ -12,11 +12,13 @@ export function buildApp(parts: StatusParts): Service {
   lookupRoutes(app, catalog)
   statusRoutes(app, parts)
   app.addHook('preClose', async () => catalog.stop())
+
   return app
 }
 
 const checkLookup = checkOf(Lookup, 'the look-up')
 const LogIndex = Type.String({ pattern: '^(0|[1-9][0-9]{0,14})$', description: 'a log index' })
+
 const ListQuery = strictObject({
   index: Type.Optional(LogIndex),
   after: Type.Optional(Type.String()),
@@ -39,6 +41,7 @@ function lookupRoutes(app: Service, catalog: Catalog): void {
     const inside = request.query.inside === 'true'
     const offSale = request.query.offSale === 'true'
     if (limit !== undefined) return catalog.page(Number(least), after, Number(limit), inside, offSale)
+
     const { index, data } = await catalog.list(Number(least), inside)
     reply.header('content-type', 'application/json; charset=utf-8')
     return `{"index":${index},"data":${data}}`
@@ -54,6 +57,7 @@ function lookupRoutes(app: Service, catalog: Catalog): void {
     // The feed tells front-ends the catalog's log index. During startup that index may be ahead of the log (say, the log
     // was restored from a backup), and a front-end would wait forever for the log to reach it.
     if (!catalog.ready) throw new BazaarError('NO_QUORUM', 'the catalog is still catching up with the log')
+
     reply.hijack()
     const { raw } = reply
     raw.on('close', () => feed.leave(raw))

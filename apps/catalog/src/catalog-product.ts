@@ -53,6 +53,7 @@ export function listingOf(entry: LogEntry & { type: 'product' }, before: Listing
   const title = entry.title ?? before?.title
   if (before !== null && /^title:\d+ /.test(key)) return { ...before, title, index }
   const byOwner = /^list:\d+ /.test(key)
+
   return byOwner || key.startsWith(`${seedPurpose} `) ? { price, title, index, byOwner } : before
 }
 
@@ -77,7 +78,10 @@ export class NamedItems<Item extends { readonly name: string; readonly place: nu
     this.#byName.set(item.name, item)
     this.titles.forget()
     const usual = productName(item.name)
-    if (usual !== item.name && !this.#byName.has(usual) && !this.#byUsualName.has(usual)) this.#byUsualName.set(usual, item)
+
+    if (usual !== item.name && !this.#byName.has(usual) && !this.#byUsualName.has(usual)) {
+      this.#byUsualName.set(usual, item)
+    }
   }
 
   get(name: string): Item | undefined {

@@ -89,10 +89,12 @@ export class Catalog {
     const goal = this.#catchUp
     const caughtUp = goal !== null && appliedIndex >= goal.index && appliedTerm >= goal.term
     if (caughtUp) this.#catchUp = null
+
     if (caughtUp && !this.ready) {
       this.ready = true
       this.onReady()
     }
+
     if (this.ready) this.#waiters.advance(appliedIndex)
   }
 
@@ -111,6 +113,7 @@ export class Catalog {
 
 /** How long a look-up may wait for the log. Shorter than the front-end's timeout, so that the front-end gets the error. */
 export const waitMaxMs = 400
+
 /** How many look-ups may wait for the log at once. This equals a front-end's limit on pending look-ups. */
 export const waitersMax = 4096
 
@@ -143,7 +146,9 @@ export class Waiters {
   }
 
   advance(appliedIndex: number): void {
-    for (const waiter of this.#waiting) if (waiter.index <= appliedIndex) this.#settle(waiter, true)
+    for (const waiter of this.#waiting) {
+      if (waiter.index <= appliedIndex) this.#settle(waiter, true)
+    }
   }
 
   giveUp(): void {

@@ -1,11 +1,20 @@
 import { createHash } from 'node:crypto'
 import { KnownLeader, type Replicas } from '@bazaar/client'
-import { BazaarError, type Clock, type Command, type CommandResult, expectFailure, keyLengthMax } from '@bazaar/contract'
+import {
+  BazaarError,
+  type Clock,
+  type Command,
+  type CommandResult,
+  expectFailure,
+  keyLengthMax,
+} from '@bazaar/contract'
 
 /** How long to wait for a leader. An election takes less time. */
 export const leaderSearchMaxMs = 2_000
+
 /** The timeout of one request to the leader. It can be generous, because no customer waits for a catalog's commands. */
 const attemptTimeoutMs = 2_000
+
 /** How many times `execute` tries to send the commands before it throws. Its callers try again later anyway. */
 const attemptsMax = 3
 
@@ -28,6 +37,7 @@ export class Commands {
       if (name === null || replica === undefined) {
         throw new BazaarError('NO_QUORUM', `no order replica led within ${leaderSearchMaxMs} ms`)
       }
+
       try {
         return await replica.execute(commands, { timeoutMs: attemptTimeoutMs })
       } catch (error) {

@@ -12,13 +12,16 @@ await runMain(async () => {
   const catalog = await buildCatalogService({
     name,
     data,
-    replicas: new Map(replicas.map(each => [each, new OrderClient(socketPath(data, each), config.BAZAAR_ON_MACHINES === 1)])),
+    replicas: new Map(
+      replicas.map(each => [each, new OrderClient(socketPath(data, each), config.BAZAAR_ON_MACHINES === 1)]),
+    ),
     clock: systemClock,
     products: await readProductList(config.BAZAAR_PRODUCTS),
     isOwners: config.BAZAAR_PRODUCTS !== undefined,
     stock: config.BAZAAR_STOCK,
     restockMs: config.BAZAAR_RESTOCK_MS,
   })
+
   await startService({
     listeners: [{ app: catalog.app, listen: { socket: socketPath(data, name) } }],
     supervised: config.BAZAAR_SUPERVISED === 1,

@@ -42,6 +42,7 @@ export interface RestockParts {
  */
 export function restockRegularly({ catalog, commands, clock, intervalMs, levelOf }: RestockParts): () => void {
   let isUnderWay = false
+
   const restock = async () => {
     isUnderWay = true
     const wanted = Array.from(catalog.products.all()).flatMap((product): Command[] => {
@@ -49,10 +50,14 @@ export function restockRegularly({ catalog, commands, clock, intervalMs, levelOf
       const level = quantity === 0 && !isOffSale ? levelOf(product) : 0
       return level > 0 ? [{ type: 'restock', key: commandKey(`restock:${index}`, name), name, quantity: level }] : []
     })
-    for (let at = 0; at < wanted.length; at += commandsPerRequestMax)
+
+    for (let at = 0; at < wanted.length; at += commandsPerRequestMax) {
       await commands.execute(wanted.slice(at, at + commandsPerRequestMax)).catch(expectFailure)
+    }
+
     isUnderWay = false
   }
+
   return every(
     clock,
     () => intervalMs,

@@ -62,11 +62,13 @@ abstract class ListWork {
 
   async run(): Promise<void> {
     if (this.#running) return
+
     this.#running = true
     const { signal } = this.#stopped
     for (let attempts = 1; !signal.aborted && !(await this.attempt()); attempts++) {
       await sleep(this.parts.clock, pauseAfter(attempts, pauses), signal)
     }
+
     this.#running = false
   }
 
@@ -82,6 +84,7 @@ export class Seed extends ListWork {
   protected override async attempt(): Promise<boolean> {
     const { catalog, commands, products, purpose = seedPurpose } = this.parts
     if (catalog.products.seeded) return true
+
     const making = products.map(product => newProduct(product, commandKey(purpose, product.name)))
     try {
       for (let at = 0; at < making.length; at += commandsPerRequestMax) {
@@ -118,7 +121,10 @@ export class OwnerList extends ListWork {
 
   /** The changes made by importing the owner's product file at startup; null until the import has finished. */
   get changes(): ListChanges | null {
-    if (!this.#applied || this.#changes === null || this.#refused.size === 0) return this.#applied ? this.#changes : null
+    if (!this.#applied || this.#changes === null || this.#refused.size === 0) {
+      return this.#applied ? this.#changes : null
+    }
+
     const added = this.#changes.added.filter(name => !this.#refused.has(name))
     return { ...this.#changes, added, refused: [...this.#refused] }
   }
@@ -127,9 +133,11 @@ export class OwnerList extends ListWork {
     this.#applied = false
     const { commands, catalog } = this.parts
     if (!catalog.products.seeded) return false
+
     const lines = matched(this.parts.products, catalog.products)
     this.#changes ??= changesOf(lines, catalog.products)
     const missing = lines.flatMap(line => (this.#refused.has(line.wanted.name) ? [] : (commandFor(line) ?? [])))
+
     for (let at = 0; at < missing.length; at += commandsPerRequestMax) {
       const together = missing.slice(at, at + commandsPerRequestMax)
       // A failed request is ignored, because the next attempt sends the missing products again.
@@ -139,6 +147,7 @@ export class OwnerList extends ListWork {
         if (error?.reason === 'INVALID') this.#refused.add(command.name)
       }
     }
+
     this.#applied = missing.length === 0
     return this.#applied
   }
@@ -159,12 +168,14 @@ function matched(list: readonly FirstProduct[], products: Products): ListLine[] 
     byName.set(productName(product.name), product)
     if (product.sku !== undefined) bySku.set(product.sku, product)
   }
+
   const lines = list.map(
     (wanted): ListLine => ({
       wanted,
       product: products.get(wanted.name) ?? bySku.get(codeOf(wanted)) ?? byName.get(wanted.name) ?? null,
     }),
   )
+
   const taken = new Set(lines.map(({ product }) => product))
   for (const line of lines) {
     const known = line.product === null ? byName.get(line.wanted.title ?? '') : undefined
@@ -172,6 +183,7 @@ function matched(list: readonly FirstProduct[], products: Products): ListLine[] 
     taken.add(known)
     line.product = known
   }
+
   return lines
 }
 
@@ -182,15 +194,18 @@ function codeOf({ name, sku = name }: FirstProduct): string {
 /** Returns the command that applies a row of the product list to the shop; null if the row has been applied before. */
 function commandFor({ wanted, product }: ListLine): Command | null {
   if (product === null) return newProduct(wanted, commandKey(listPurpose(null), wanted.name))
+
   const { name, listed } = product
   const { price, title = name } = wanted
   if (listed?.byOwner !== true || listed.price !== price) {
     return { type: 'product', key: commandKey(listPurpose(listed), name), name, price }
   }
+
   const isCoded = wanted.title !== undefined || wanted.sku !== undefined
   const sku = isCoded ? codeOf(wanted) : name
   const isTitled = wanted.title === undefined || title === (listed.title ?? name)
   if (isTitled && (sku === name || sku === product.sku)) return null
+
   const named = { title: isTitled ? undefined : title, sku: sku === name ? undefined : sku }
   return { type: 'put', key: commandKey(titlePurpose(listed), name), name, ...named }
 }
@@ -199,12 +214,20 @@ function changesOf(lines: readonly ListLine[], products: Products): ListChanges 
   const changes: ListChanges = { added: [], repriced: [], overruled: [], unlisted: [] }
   for (const line of lines) {
     const { wanted, product } = line
-    if (product === null) changes.added.push(wanted.name)
-    else if (product.price === wanted.price) continue
-    else if (commandFor(line) === null) changes.overruled.push({ name: product.name, price: product.price, listed: wanted.price })
-    else changes.repriced.push({ name: product.name, from: product.price, to: wanted.price })
+    if (product === null) {
+      changes.added.push(wanted.name)
+    } else if (product.price === wanted.price) {
+    } else if (commandFor(line) === null) {
+      changes.overruled.push({ name: product.name, price: product.price, listed: wanted.price })
+    } else {
+      changes.repriced.push({ name: product.name, from: product.price, to: wanted.price })
+    }
   }
+
   const onList = new Set(lines.map(({ product }) => product))
-  for (const product of products.all()) if (product.listed !== null && !onList.has(product)) changes.unlisted.push(product.name)
+  for (const product of products.all()) {
+    if (product.listed !== null && !onList.has(product)) changes.unlisted.push(product.name)
+  }
+
   return changes
 }

@@ -33,10 +33,12 @@ export class SnapshotFile {
     const { folder, products, warn, disk = documentDisk } = parts
     const path = join(folder, 'catalog.json')
     const file = new DurableJSONFile<Snapshot>(path, disk)
+
     if (!(await restore(file, products))) {
       await disk.rename(path, `${path}.corrupt`)
       warn(`${path} is damaged: set aside as ${path}.corrupt, the products are rebuilt from the log`)
     }
+
     return new SnapshotFile(file, parts)
   }
 
@@ -50,6 +52,7 @@ export class SnapshotFile {
   async save(): Promise<void> {
     const { products, warn } = this.#parts
     if (products.appliedIndex === this.#savedIndex) return
+
     const snapshot = products.snapshot()
     try {
       await this.#file.write(snapshot)

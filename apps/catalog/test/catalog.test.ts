@@ -23,6 +23,7 @@ const facts: Fact[] = [
   { type: 'product', name: 'Tux', price: 19.5, key: 'f' },
   { type: 'seeded', key: 'seeded products' },
 ]
+
 const lines = facts.map((fact, at) => lineOf(at + 1, 1, fact))
 const tux = '{"name":"Tux","price":19.5,"quantity":2}'
 const fox = '{"name":"Füchsin 🦊","price":9,"quantity":7}'
@@ -58,13 +59,18 @@ t.test('the fold over the log gives prices and stock', async t => {
   t.throws(() => products.apply(cursorAt(lineOf(10, 1, { type: 'noop' }))), /gap/)
   t.throws(() => products.apply(cursorAt(lineOf(9, 1, { ...facts[3], quantity: 3 } as Fact))), /below 0/)
   t.throws(() => products.apply(cursorAt(lineOf(9, 1, { ...facts[3], name: 'None' } as Fact))), /not a product/)
-  t.throws(() => products.apply(cursorAt(lineOf(8, 2, { type: 'noop' }))), OtherLogError, 'the last line has another content')
+  t.throws(
+    () => products.apply(cursorAt(lineOf(8, 2, { type: 'noop' }))),
+    OtherLogError,
+    'the last line has another content',
+  )
 })
 
 const order = (number: number, rest: Partial<OrderFact>): Fact => ({
   ...{ type: 'order', number, state: 'held', until: 5, at: 1, held: 0, expired: 0, returned: 0, key: 'k', lines: [] },
   ...{ created: 1, ...rest },
 })
+
 const fact = (name: string, quantity: number, stock: number) => ({ name, quantity, price: 9, returned: 0, stock })
 
 t.test('orders with lines change each of their products, and are counted', async t => {
@@ -81,12 +87,14 @@ t.test('orders with lines change each of their products, and are counted', async
     [['Tux'], { type: 'stock', name: 'Tux', quantity: -1, reason: 'damaged', key: 'g' }],
     [['Tux'], { type: 'withdrawn', name: 'Tux', key: 'h' }],
   ]
+
   const products = folded()
   for (const [changed, fact] of later) {
     const line = lineOf(products.appliedIndex + 1, 1, fact)
     t.strictSame(products.apply(cursorAt(line)), changed, line)
     for (const name of changed) t.equal(products.get(name)?.index, products.appliedIndex)
   }
+
   t.strictSame(products.units, { held: 0, expired: 1, returned: 2 })
   t.equal(products.listJSON(), '[{"name":"Füchsin 🦊","price":9,"quantity":4}]', 'one is off sale')
   t.equal(products.product('Tux'), null)
@@ -97,6 +105,7 @@ t.test('orders with lines change each of their products, and are counted', async
   t.ok(again.restore(JSON.parse(JSON.stringify(products.snapshot()))))
   t.strictSame(again.snapshot(), products.snapshot())
   t.equal(again.product('Tux'), null)
+
   again.apply(cursorAt(lineOf(products.appliedIndex + 1, 1, { type: 'product', name: 'Tux', price: 1, key: 'i' })))
   t.same(again.product('Tux'), { name: 'Tux', price: 1, quantity: 0 }, 'and on sale again')
 })
@@ -106,6 +115,7 @@ t.test('the list has pages, and tells what changed after an index', async t => {
   const add = (fact: Fact) => products.apply(cursorAt(lineOf(products.appliedIndex + 1, 1, fact)))
   for (const name of ['A', 'B', 'C']) add({ type: 'product', name, price: 1, quantity: 1, key: name })
   add({ type: 'withdrawn', name: 'B', key: 'off' })
+
   const pages: string[][] = []
   let after: string | undefined
   do {
@@ -113,6 +123,7 @@ t.test('the list has pages, and tells what changed after an index', async t => {
     pages.push(page?.data.map(({ name }) => name) ?? [])
     after = page?.next ?? undefined
   } while (after !== undefined)
+
   t.strictSame(pages, [
     ['Tux', 'Füchsin 🦊'],
     ['A', 'C'],
@@ -129,17 +140,21 @@ t.test('the list has pages, and tells what changed after an index', async t => {
 t.test('a product is found by its title where no product has that name, and only one that title', async t => {
   const products = folded()
   let index = lines.length
+
   const put = (name: string, title?: string) => {
     const fact: Fact = { type: 'product', name, price: 5, quantity: 1, ...(title && { title }), key: `${++index}` }
     products.apply(cursorAt(lineOf(index, 1, fact)))
   }
+
   const found = (typed: string) => products.product(typed)?.name
   put('TEA-1', 'Darjeeling')
   t.equal(found('Darjeeling '), 'TEA-1')
+
   put('TEA-2', 'Darjeeling')
   t.equal(found('Darjeeling'), undefined, 'which of them is meant?')
   products.apply(cursorAt(lineOf(++index, 1, { type: 'withdrawn', name: 'TEA-1', key: 'gone' })))
   t.equal(found('Darjeeling'), 'TEA-2', 'the other is off sale')
+
   put('TEA-2', 'Assam')
   t.strictSame([found('Darjeeling'), found('Assam')], [undefined, 'TEA-2'])
   put('Assam')
@@ -162,6 +177,7 @@ t.test('a line with any damaged bit is refused', async t => {
       t.throws(() => read(damaged), CorruptLineError, `bit ${bit} of byte ${at}`)
     }
   }
+
   t.throws(() => read(',"crc":"00000000"}'), CorruptLineError, 'nothing, with its checksum')
   t.throws(() => read(`${line.slice(0, -3)} "}`), CorruptLineError)
   t.throws(() => read(''), CorruptLineError)
@@ -174,6 +190,7 @@ t.test('a snapshot restores the same state, and a damaged one nothing', async t 
   t.equal(products.listJSON(), '[]')
   t.ok(products.restore(stored))
   t.not(products.listJSON(), '[]')
+
   for (const line of lines) products.apply(cursorAt(line))
   t.strictSame(products.snapshot(), folded().snapshot())
   const other = new Products()
@@ -181,6 +198,7 @@ t.test('a snapshot restores the same state, and a damaged one nothing', async t 
   t.notOk(other.restore({ ...stored, appliedIndex: 4 }))
   t.equal(other.appliedIndex, 0)
   t.equal(products.listJSON(), `[${tux},${fox}]`)
+
   products.reset()
   t.strictSame(products.snapshot(), new Products().snapshot())
   t.equal(products.listJSON(), '[]')
@@ -197,9 +215,11 @@ t.test('look-ups wait until the catalog has caught up, and for the index that th
   const earlyList = app.inject('/products')
   const later = catalog.lookUp({ name: 'Tux', index: 8 })
   t.equal((await app.inject('/ready')).statusCode, 503)
+
   catalog.catchUpTo({ index: 2, term: 1 })
   catalog.apply(bytesOf(lines.slice(0, 1)))
   t.notOk(catalog.ready)
+
   catalog.apply(bytesOf(lines.slice(1, 4)))
   t.same(await early, { index: 4, data: { name: 'Tux', price: 25.99, quantity: 1 } })
   t.match((await earlyList).body, /^\{"index":4,"data":\[/)
@@ -208,9 +228,11 @@ t.test('look-ups wait until the catalog has caught up, and for the index that th
     /still putting products into the log/,
     'caught up, but the shop is not set up yet',
   )
+
   catalog.apply(bytesOf(lines.slice(4)))
   t.equal((await app.inject('/ready')).statusCode, 200)
   t.same(await later, { index: 8, data: JSON.parse(tux) })
+
   const list = await app.inject('/products?index=8')
   t.equal(list.body, `{"index":8,"data":[${tux},${fox}]}`)
   t.equal(list.headers['content-type'], 'application/json; charset=utf-8')
@@ -221,9 +243,11 @@ t.test('look-ups wait until the catalog has caught up, and for the index that th
     body: /"appliedIndex":8,"products":2,"units":\{"held":0,"expired":0,"returned":0\},"ready":true,"following":"order-3"/,
   })
   t.match((await app.inject('/metrics')).body, /^bazaar_catalog_applied_index 8$/m)
+
   for (const url of ['/products?index=-1', '/products?index=1e3', '/products?colour=red', '/products?index=']) {
     t.equal((await app.inject(url)).statusCode, 400, url)
   }
+
   t.equal(clock.now(), 0)
   await app.close()
 })
@@ -234,6 +258,7 @@ t.test('a catalog is not ready before it has seen an entry of the leader’s own
   catalog.catchUpTo({ index: 3, term: 2 })
   catalog.apply(bytesOf(lines))
   t.notOk(catalog.ready, 'older entries may be committed that this leader has not committed yet')
+
   await new Promise(resolve => setImmediate(resolve))
   catalog.catchUpTo({ index: 100, term: 2 })
   catalog.apply(bytesOf([lineOf(9, 2, { type: 'noop' })]))
@@ -246,11 +271,13 @@ t.test('a catalog that has to begin anew is not ready before it has caught up wi
   catalog.catchUpTo({ index: 8, term: 1 })
   catalog.apply(bytesOf(lines))
   t.ok(catalog.ready)
+
   for (const goal of [null, { index: 100, term: 3 }]) {
     if (goal !== null) catalog.catchUpTo(goal)
     catalog.reset()
     t.notOk(catalog.ready)
   }
+
   catalog.catchUpTo({ index: 2, term: 1 })
   catalog.apply(bytesOf(lines.slice(0, 2)))
   t.ok(catalog.ready, 'and what it waited for in the old one is forgotten')
@@ -263,20 +290,28 @@ t.test('a wait ends with 503 after its limit, and only so many wait', async t =>
   const waiting = Array.from({ length: waitersMax }, () => app.inject('/products?index=9'))
   await app.inject('/health')
   t.equal(catalog.waiting, waitersMax)
+
   const refused = await app.inject('/products?index=9')
   t.match(refused.json().error, { code: 503, reason: 'OVERLOADED' })
   await t.rejects(catalog.lookUp({ name: 'Tux', index: 9 }), { name: 'BazaarError', reason: 'OVERLOADED' })
   t.equal((await catalog.lookUp({ name: 'Tux', index: 8 })).index, 8, 'who needs not wait is answered')
+
   await clock.advance(waitMaxMs)
   for (const response of await Promise.all(waiting)) {
     if (response.statusCode !== 503) t.fail(`got ${response.statusCode}`)
   }
+
   const [first] = await Promise.all(waiting)
   t.equal(first?.json().error.message, 'the catalog has applied index 8; a look-up needs index 9')
   t.equal(catalog.waiting, 0)
+
   const late = catalog.lookUp({ name: 'Tux', index: 9 })
   catalog.stop()
-  await t.rejects(late, { name: 'BazaarError', reason: 'NO_QUORUM' }, 'a catalog that stops shows nobody an older state')
+  await t.rejects(
+    late,
+    { name: 'BazaarError', reason: 'NO_QUORUM' },
+    'a catalog that stops shows nobody an older state',
+  )
   await app.close()
 })
 
@@ -284,12 +319,15 @@ class FakeSubscriber {
   text = ''
   writableLength = 0
   closed = ''
+
   write(text: string): void {
     this.text += text
   }
+
   end(): void {
     this.closed = 'ended'
   }
+
   destroy(): void {
     this.closed = 'cut off'
   }
@@ -301,15 +339,18 @@ t.test('the feed names each changed product once per batch, and never falls sile
   const subscriber = new FakeSubscriber()
   catalog.feed.join(subscriber, catalog.products)
   t.equal(subscriber.text, '{"index":3}\n')
+
   catalog.apply(bytesOf(lines.slice(3)))
   const changes = [
     { index: 5, ...JSON.parse(fox) },
     { index: 7, ...JSON.parse(tux) },
   ]
   t.equal(subscriber.text, `{"index":3}\n${changes.map(change => `${JSON.stringify(change)}\n`).join('')}`)
+
   subscriber.text = ''
   await clock.advance(3 * changesHeartbeatMs)
   t.equal(subscriber.text, '{"index":8}\n'.repeat(3))
+
   catalog.feed.leave(subscriber)
   t.equal(catalog.feed.size, 0)
   await clock.advance(changesHeartbeatMs)
@@ -325,12 +366,14 @@ t.test('a slow subscriber is cut off, and their number is bounded', async t => {
   const subscribers = Array.from({ length: feedReadersMax }, () => new FakeSubscriber())
   for (const subscriber of subscribers) catalog.feed.join(subscriber, catalog.products)
   t.equal((await app.inject('/changes')).json().error.reason, 'OVERLOADED')
+
   const [slow, other] = subscribers as [FakeSubscriber, FakeSubscriber]
   slow.writableLength = unsentBytesMax + 1
   await clock.advance(changesHeartbeatMs)
   t.equal(slow.closed, 'cut off')
   t.equal(other.closed, '')
   t.equal(catalog.feed.size, feedReadersMax - 1)
+
   catalog.reset()
   t.equal(other.closed, 'ended', 'after a reset they start anew')
   await app.close()
@@ -344,14 +387,17 @@ t.test('the snapshot is written lazily, and a damaged one is set aside', async t
   const warn = (message: string) => void warnings.push(message)
   const products = folded()
   products.reset()
+
   const file = await SnapshotFile.open({ folder, products, clock, warn })
   for (const line of lines.slice(0, 7)) products.apply(cursorAt(line))
   file.start()
   t.notOk(existsSync(path))
+
   const saving = file.save()
   products.apply(cursorAt(lines[7] as string))
   await saving
   t.equal(JSON.parse(readFileSync(path, 'utf8')).appliedIndex, 7)
+
   await file.save()
   t.equal(JSON.parse(readFileSync(path, 'utf8')).appliedIndex, 8, 'what came meanwhile is saved the next time')
   for (const index of [9, 10]) {
@@ -359,11 +405,13 @@ t.test('the snapshot is written lazily, and a damaged one is set aside', async t
     await clock.advance(5_000)
     await eventually('a save', () => JSON.parse(readFileSync(path, 'utf8')).appliedIndex === index)
   }
+
   file.stop()
 
   const again = new Products()
   const reopened = await SnapshotFile.open({ folder, products: again, clock, warn })
   t.strictSame(again.snapshot(), products.snapshot())
+
   rmSync(path)
   for (const unchanged of [file, reopened]) await unchanged.save()
   t.notOk(existsSync(path), 'what has not changed is not written')
@@ -388,6 +436,7 @@ t.test('a full disk costs a warning, a failing one the process', async t => {
       throw Object.assign(new Error(code), { code })
     },
   }
+
   const warnings: string[] = []
   const products = new Products()
   const file = await SnapshotFile.open({
@@ -397,9 +446,11 @@ t.test('a full disk costs a warning, a failing one the process', async t => {
     warn: message => void warnings.push(message),
     disk,
   })
+
   products.apply(cursorAt(lines[0] as string))
   await file.save()
   t.match(warnings, [/disk is full/])
+
   code = 'EIO'
   await t.rejects(file.save(), { code: 'EIO' })
 })

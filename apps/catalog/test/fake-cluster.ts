@@ -111,6 +111,7 @@ export class FakeCluster {
       if (known.command === JSON.stringify(command)) return known.result
       return { error: { code: 422, reason: 'KEY_REUSED', message: command.key } }
     }
+
     const before = this.lines.length
     const result = this.#judge(command)
     if (this.lines.length > before) this.#keys.set(command.key, { command: JSON.stringify(command), result })
@@ -119,6 +120,7 @@ export class FakeCluster {
 
   #judge(command: Command): CommandResult {
     if (command.type === 'seeded') return { index: this.append(command) }
+
     assert(command.type !== 'order' && command.type !== 'change' && command.type !== 'withdraw', 'no catalog asks that')
     const { name } = command
     const product = this.#products.get(name)
@@ -133,6 +135,7 @@ export class FakeCluster {
       return { index: this.append({ ...command, type: 'product', price }) }
     }
     if (product === undefined) return { error: { code: 404, reason: 'PRODUCT_NOT_FOUND', message: name } }
+
     const { quantity, key } = command
     if (command.type === 'buy' || command.type === 'sell') {
       product.quantity += command.type === 'buy' ? -quantity : quantity
@@ -142,6 +145,7 @@ export class FakeCluster {
       }
     }
     if (command.type === 'restock' && product.quantity > 0) return { index: this.lines.length }
+
     product.quantity += quantity
     return { index: this.append({ type: 'stock', name, quantity, key }) }
   }
@@ -188,6 +192,7 @@ export class FakeReplica {
       this.#connections.add(connection)
       connection.on('close', () => this.#connections.delete(connection))
     })
+
     const execute = async (commands: unknown) => this.#execute(commands as Command[])
     new CallServer(server, [{ kind: commandCalls, execute }], assert.ifError)
     await new Promise<void>(resolve => server.listen(this.socket, resolve))
@@ -200,6 +205,7 @@ export class FakeReplica {
   async stop(): Promise<void> {
     const server = this.#server
     if (server === null) return
+
     this.#server = null
     this.hangUp()
     for (const connection of this.#connections) connection.destroy()
@@ -251,6 +257,7 @@ export class FakeReplica {
     response.writeHead(200)
     response.flushHeaders()
     if (this.streamsEndAtOnce) return void response.end()
+
     response.on('close', () => this.#streams.delete(response))
     this.#streams.set(response, after)
     this.send()

@@ -22,6 +22,7 @@ async function follow(t: Test, prepare: (cluster: FakeCluster) => void = () => {
   const cluster = await new FakeCluster(folder).start()
   cluster.execute(seedCommand)
   prepare(cluster)
+
   const warnings: string[] = []
   const catalog = new Catalog(new Products(), new ChangeFeed(systemClock), systemClock)
   const clients = cluster.clients()
@@ -35,6 +36,7 @@ async function follow(t: Test, prepare: (cluster: FakeCluster) => void = () => {
     await cluster.stop()
     rmSync(folder, { recursive: true })
   })
+
   const caughtUp = () => catalog.products.appliedIndex === cluster.lines.length
   const quantity = () => catalog.products.get('Tux')?.quantity
   return { cluster, catalog, follower, run, warnings, caughtUp, quantity }
@@ -48,6 +50,7 @@ t.test('the follower follows the leader, whatever pieces the lines come in', asy
   await eventually('ready', () => catalog.ready && caughtUp())
   t.equal(quantity(), 950)
   t.equal(follower.following, 'order-3')
+
   for (let count = 0; count < 50; count += 1) cluster.buy('Tux')
   await eventually('all applied', caughtUp)
   t.equal(quantity(), 900)
@@ -63,7 +66,10 @@ t.test('a leader that is killed is replaced at once, first by anyone, then by th
   cluster.buy('Tux')
   await eventually('all applied', caughtUp)
   await eventually('the leader is followed', () => follower.following === 'order-1')
-  await eventually('one stream is left', () => cluster.replica('order-2').followers + cluster.replica('order-1').followers === 1)
+  await eventually(
+    'one stream is left',
+    () => cluster.replica('order-2').followers + cluster.replica('order-1').followers === 1,
+  )
   await cluster.replica('order-3').start()
   cluster.elect('order-3')
   await eventually('the leader that came back is followed', () => follower.following === 'order-3')
@@ -74,6 +80,7 @@ t.test('a leader that falls silent is replaced as soon as the others agree on an
   await eventually('ready', () => catalog.ready && follower.following === 'order-3')
   cluster.replica('order-3').paused = true
   cluster.elect('order-2')
+
   const pausedAt = performance.now()
   cluster.buy('Tux')
   await eventually('all applied', caughtUp)
@@ -97,6 +104,7 @@ t.test('a damaged line is not applied, and its replica is left for another', asy
   await eventually('all applied', caughtUp)
   t.not(follower.following, 'order-3')
   t.ok(catalog.ready, 'the leader still says how far the log goes')
+
   cluster.buy('Tux')
   await eventually('all applied', caughtUp)
   t.equal(quantity(), 998)
@@ -147,6 +155,7 @@ function followOne(t: Test, status: () => Promise<unknown>, log: (after: number)
   const warnings: string[] = []
   const follower = new LogFollower(replicas, catalog, systemClock, message => void warnings.push(message))
   t.teardown(() => follower.stop())
+
   return { catalog, apply, run: follower.run(), warnings }
 }
 
@@ -168,10 +177,12 @@ t.test('a stream that was asked for before the products were reset is not taken'
 t.test('what is applied while the leader is asked for its log’s end is no reason to begin anew', async t => {
   const asked: number[] = []
   const { promise: answered, resolve: answer } = Promise.withResolvers()
+
   const log = (after: number) => {
     asked.push(after)
     return never
   }
+
   const { apply, warnings } = followOne(t, () => answered, log)
   apply(4)
   answer(leads)
@@ -182,10 +193,12 @@ t.test('what is applied while the leader is asked for its log’s end is no reas
 
 t.test('the catalog is not ready before it has an entry of the leader’s own term', async t => {
   const asked: number[] = []
+
   const log = (after: number) => {
     asked.push(after)
     return never
   }
+
   const { catalog } = followOne(t, async () => ({ ...leads, term: 2 }), log)
   await eventually('the log is asked for', () => asked.length === 1)
   t.notOk(catalog.ready)
@@ -204,11 +217,13 @@ t.test('while nobody is there, attempts are spaced; then it goes on where it was
   await eventually('all applied', () => catalog.ready && caughtUp())
   await cluster.stop()
   await eventually('nobody is followed', () => follower.following === null)
+
   const applied = catalog.products.appliedIndex
   t.ok(catalog.ready, 'what it knows it still shows')
   cluster.buy('Tux')
   await Promise.all(cluster.replicas.map(replica => replica.start()))
   await eventually('all applied', caughtUp)
+
   const asked = cluster.replicas.flatMap(replica => replica.askedAfter)
   t.equal(asked.at(-1), applied - 1, 'from the last line on')
 })
@@ -219,6 +234,7 @@ t.test('a replica that ends every stream at once is not asked without pause', as
   })
   const asked = () => cluster.replicas.flatMap(replica => replica.askedAfter).length
   await eventually('some attempts', () => asked() >= 3)
+
   const [before, startMs] = [asked(), performance.now()]
   await eventually('more attempts', () => asked() >= before + 5)
   t.ok(performance.now() - startMs > 100, `5 attempts in ${performance.now() - startMs} ms`)
@@ -229,20 +245,26 @@ t.test('commands go to the leader, wherever it is by now', async t => {
   const commands = new Commands(cluster.clients(), systemClock)
   const stock = (key: string): Command => ({ type: 'stock', key, name: 'Tux', quantity: 1 })
   t.match(await commands.execute([stock('1')]), [{ index: 3 }])
+
   await cluster.replica('order-3').stop()
   cluster.elect('order-2')
   t.match(await commands.execute([stock('2')]), [{ index: 5 }])
+
   cluster.leader = null
   await t.rejects(commands.execute([stock('3')]), { name: 'BazaarError', reason: 'NO_QUORUM' })
 })
 
 t.test('a leader that refuses is not asked for ever', async t => {
   let asked = 0
+
   const execute = async () => {
     asked++
     throw new BazaarError('OVERLOADED', 'too much')
   }
-  const replicas = new Map([['order-1', { execute, status: async () => leads }]]) as unknown as Replicas<'execute' | 'status'>
+
+  const replicas = new Map([['order-1', { execute, status: async () => leads }]]) as unknown as Replicas<
+    'execute' | 'status'
+  >
   await t.rejects(new Commands(replicas, systemClock).execute([]), { name: 'BazaarError', reason: 'OVERLOADED' })
   t.equal(asked, 3)
 })

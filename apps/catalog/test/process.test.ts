@@ -24,6 +24,7 @@ async function setUp(t: Test) {
     await cluster.stop()
     rmSync(folder, { recursive: true })
   })
+
   const start = (environment: Record<string, string> = {}, name = 'catalog-1') => {
     const child = spawn(process.execPath, [main], {
       cwd: folder,
@@ -31,25 +32,30 @@ async function setUp(t: Test) {
       stdio: ['ignore', 'pipe', 'pipe'],
     })
     children.add(child)
+
     let output = ''
     for (const stream of [child.stdout, child.stderr]) {
       stream.on('data', chunk => {
         output += chunk
       })
     }
+
     const ended = once(child, 'close').then(([code]) => {
       children.delete(child)
       return code as number | null
     })
     const client = new CatalogClient(socketPath(folder, name))
     clients.push(client)
+
     const isReady = () =>
       client.status().then(
         ({ ready }) => ready,
         () => false,
       )
+
     return { client, ended, output: () => output, kill: (signal: NodeJS.Signals) => child.kill(signal), isReady }
   }
+
   return { folder, cluster, start }
 }
 
@@ -59,11 +65,13 @@ t.test('a new log is seeded once, by however many catalogs, and every catalog sh
   for (const catalog of catalogs) await eventually('ready', catalog.isReady)
   const lists = await Promise.all(catalogs.map(({ client }) => client.productsText(cluster.lines.length)))
   t.strictSame(lists[0], lists[1])
+
   const products = JSON.parse(lists[0]?.data ?? '')
   t.equal(products.length, 12)
   t.strictSame(products[0], { name: 'Tux', price: 25.99, quantity: 7 })
   t.equal(cluster.lines.filter(line => line.includes('"seeded"')).length, 1)
   t.equal(cluster.lines.length, 14)
+
   for (const catalog of catalogs) {
     catalog.kill('SIGTERM')
     t.equal(await catalog.ended, 0, catalog.output())
@@ -75,11 +83,13 @@ t.test('a catalog that is killed again and again never shows an older state', as
   let catalog = start({ BAZAAR_STOCK: '100000' })
   await eventually('ready', catalog.isReady)
   let [shownIndex, shownQuantity] = [0, 100_000]
+
   const look = async () => {
     const { index, data } = await catalog.client.product('Tux', 0)
     t.ok(index >= shownIndex && (data?.quantity ?? 0) <= shownQuantity, `index ${index} after ${shownIndex}`)
     ;[shownIndex, shownQuantity] = [index, data?.quantity ?? 0]
   }
+
   for (let kill = 0; kill < 5; kill += 1) {
     for (let count = 0; count < 200; count += 1) cluster.buy('Tux')
     // Half of the time the catalog has nothing but the log, half of the time a snapshot of an earlier state.
@@ -89,18 +99,21 @@ t.test('a catalog that is killed again and again never shows an older state', as
       t.equal(await catalog.ended, 0, catalog.output())
       catalog = start()
     }
+
     await eventually('a first answer', () =>
       look().then(
         () => true,
         () => false,
       ),
     )
+
     await look()
     t.equal((await catalog.client.product('Tux', cluster.lines.length)).data?.quantity, 100_000 - (kill + 1) * 200)
     catalog.kill('SIGKILL')
     await catalog.ended
     catalog = start()
   }
+
   await eventually('ready', catalog.isReady)
   await look()
   t.equal(shownQuantity, 99_000)
@@ -116,11 +129,13 @@ t.test('orders are in the feed and in look-ups at once; the feed ends with the c
   })()
   await eventually('the first line', () => changes.length > 0)
   t.strictSame(changes[0], { index: cluster.lines.length })
+
   const index = cluster.buy('Robot')
   t.strictSame((await catalog.client.product('Robot', index)).data?.quantity, 99)
   await eventually('the change', () => changes.some(change => change.name === 'Robot' && change.index === index))
   await eventually('a heartbeat', () => changes.at(-1)?.name === undefined && changes.at(-1)?.index === index)
   t.equal((await catalog.client.product('None', index)).data, null)
+
   catalog.kill('SIGTERM')
   await t.rejects(subscribed, { name: 'ConnectionError' })
   t.equal(await catalog.ended, 0, catalog.output())
@@ -136,6 +151,7 @@ t.test('a product that is out of stock comes back at the interval', async t => {
       { name: 'Kite', price: 1 },
     ]),
   )
+
   const catalog = start({ BAZAAR_PRODUCTS: file, BAZAAR_STOCK: '1', BAZAAR_RESTOCK_MS: '50' })
   await eventually('ready', catalog.isReady)
   cluster.buy('Füchsin 🦊')
@@ -160,9 +176,11 @@ t.test('a snapshot that is damaged or of another log is not believed', async t =
   cluster.elect('order-3')
   const second = start()
   await eventually('seeded anew', second.isReady)
+
   const { index, data } = await second.client.product('Fox', cluster.lines.length)
   t.strictSame([index, data?.quantity], [14, 100])
   t.match(second.output(), /order-3 ends at 1, before index 44/)
+
   second.kill('SIGTERM')
   await second.ended
 

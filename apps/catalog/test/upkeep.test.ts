@@ -57,6 +57,7 @@ t.test('restocking asks for every empty product at each interval, with a key for
   catalog.apply(bytesOf(lines))
   await clock.advance(1000)
   t.strictSame(commands.asked, [], 'not before it has caught up')
+
   catalog.catchUpTo({ index: 1, term: 1 })
   for (const _ of [1, 2]) {
     await clock.advance(1000)
@@ -64,9 +65,11 @@ t.test('restocking asks for every empty product at each interval, with a key for
     t.strictSame(commands.asked.splice(0), [command], 'the same emptiness has the same key')
     fails = false
   }
+
   catalog.apply(bytesOf([lineOf(4, 1, { type: 'stock', name: 'Tux', quantity: 5, key: 'restock:3 Tux' })]))
   await clock.advance(1000)
   t.strictSame(commands.asked, [])
+
   const gone: Fact[] = [
     { type: 'stock', name: 'Tux', quantity: -5, key: 'damaged' },
     { type: 'withdrawn', name: 'Tux', key: 'off' },
@@ -74,6 +77,7 @@ t.test('restocking asks for every empty product at each interval, with a key for
   catalog.apply(bytesOf(gone.map((fact, at) => lineOf(5 + at, 1, fact))))
   await clock.advance(1000)
   t.strictSame(commands.asked, [], 'what is off sale stays as it is')
+
   stop()
   await clock.advance(5000)
 })
@@ -96,13 +100,16 @@ t.test('while one round of restocking is under way, the next is left out', async
   catalog.catchUpTo({ index: 1, term: 1 })
   const { promise: answered, resolve: answer } = Promise.withResolvers<CommandResult[]>()
   let rounds = 0
+
   const execute = () => {
     rounds++
     return answered
   }
+
   const stop = restockRegularly({ catalog, commands: { execute }, clock, intervalMs: 1000, levelOf: () => 5 })
   await clock.advance(3000)
   t.equal(rounds, 1)
+
   answer([])
   await clock.advance(1000)
   t.equal(rounds, 2)
@@ -129,20 +136,25 @@ t.test('seeding goes on until it is done, and does not mind that another catalog
     if (results === undefined) throw new ConnectionError('nobody there')
     return results
   })
+
   const first = ['Tux', 'Fox'].map(name => ({ name, price: 1, quantity: 2 }))
   const seed = new Seed({ catalog, commands, clock, products: first })
   const running = seed.run()
   void seed.run()
+
   for (let waits = 0; waits < 3; waits += 1) {
     await clock.advance(1000)
   }
+
   await running
   const products = ['Tux', 'Fox'].map(name => ({ type: 'product', key: `seed ${name}`, name, price: 1, quantity: 2 }))
   const seeded = { type: 'seeded', key: 'seeded products' }
   t.strictSame(commands.asked.splice(0), [...products, ...products, ...products, seeded, ...products, seeded])
+
   catalog.apply(bytesOf([lineOf(1, 1, { type: 'seeded', key: 'seeded products' })]))
   await seed.run()
   t.strictSame(commands.asked, [], 'a seeded log is left alone')
+
   catalog.reset()
   round = 4
   await seed.run()
@@ -152,15 +164,18 @@ t.test('seeding goes on until it is done, and does not mind that another catalog
 t.test('however long nobody is there, seeding is tried again every second, until it is stopped', async t => {
   const { clock, catalog } = buildCatalog()
   let attempts = 0
+
   const execute = async () => {
     // Without a limit a fault would go on for ever.
     if (attempts++ > 100) throw new Error('too many attempts')
     throw new ConnectionError('nobody there')
   }
+
   const seed = new Seed({ catalog, commands: { execute }, clock, products: [] })
   const running = seed.run()
   await clock.advance(60_000)
   t.ok(attempts > 55 && attempts < 70, `${attempts} attempts in a minute`)
+
   seed.stop()
   await running
 })
@@ -169,14 +184,17 @@ t.test('more products than a request takes are seeded and restocked in several',
   const { clock, catalog } = buildCatalog()
   const names = Array.from({ length: commandsPerRequestMax + 1 }, (_, at) => `product-${at}`)
   const sent: (string | undefined)[][] = []
+
   const execute = async (commands: readonly Command[]) => {
     sent.push(commands.map(command => ('name' in command ? command.name : undefined)))
     return commands.map(() => ({ index: 1 }))
   }
+
   const inTwo = [names.slice(0, -1), names.slice(-1)]
   const initial = names.map(name => ({ name, price: 1, quantity: 2 }))
   await new Seed({ catalog, commands: { execute }, clock, products: initial }).run()
   t.strictSame(sent.splice(0), [...inTwo, [undefined]])
+
   catalog.apply(bytesOf(names.map((name, at) => lineOf(at + 1, 1, { type: 'product', name, price: 1, key: name }))))
   catalog.catchUpTo({ index: 1, term: 1 })
   const stop = restockRegularly({ catalog, commands: { execute }, clock, intervalMs: 1000, levelOf: () => 5 })
@@ -192,16 +210,19 @@ t.test('more products than a request takes are seeded and restocked in several',
 async function openShop(products: readonly Required<ListedProduct>[], purpose: string) {
   const { clock, catalog } = buildCatalog()
   const cluster = new FakeCluster('/none')
+
   const execute = async (commands: readonly Command[]) => {
     const before = cluster.lines.length
     const results = commands.map(command => cluster.execute(command))
     catalog.apply(bytesOf(cluster.lines.slice(before)))
     return results
   }
+
   catalog.catchUpTo({ index: 0, term: 0 })
   await new Seed({ catalog, commands: { execute }, clock, products, purpose }).run()
   const setPrice = (name: string, price: number) =>
     execute([{ type: 'product', key: `by-hand-${cluster.lines.length}`, name, price }])
+
   /** Starts the shop again with this list. */
   const startWith = async (list: readonly ListedProduct[]) => {
     const withStock = list.map(product => ({ quantity: 5, ...product }))
@@ -210,35 +231,45 @@ async function openShop(products: readonly Required<ListedProduct>[], purpose: s
     const running = owners.run()
     await clock.advance(1000)
     await running
+
     return { ...owners.changes, entries: cluster.lines.length - before }
   }
+
   return { catalog, setPrice, startWith }
 }
 
-t.test('a changed list is carried out once: new products and prices, but neither stock nor what was set by hand', async t => {
-  const none = { added: [], repriced: [], overruled: [], unlisted: [], entries: 0 }
-  const list = [
-    { name: 'Lego', price: 9.5, quantity: 3 },
-    { name: 'Kite', price: 2, quantity: 3 },
-  ]
-  const { catalog, setPrice, startWith } = await openShop(list, listPurpose(null))
-  t.strictSame(await startWith(list), none, 'the first start has done it all')
-  const longer = [{ name: 'Lego', price: 12, quantity: 50 }, ...list.slice(1), { name: 'Barbie', price: 8 }]
-  const repriced = [{ name: 'Lego', from: 9.5, to: 12 }]
-  t.strictSame(await startWith(longer), { ...none, added: ['Barbie'], repriced, entries: 2 })
-  t.match(catalog.products.get('Lego'), { price: 12, quantity: 3 })
-  t.match(catalog.products.get('Barbie'), { price: 8, quantity: 5 })
-  t.strictSame(await startWith(longer), none)
+t.test(
+  'a changed list is carried out once: new products and prices, but neither stock nor what was set by hand',
+  async t => {
+    const none = { added: [], repriced: [], overruled: [], unlisted: [], entries: 0 }
+    const list = [
+      { name: 'Lego', price: 9.5, quantity: 3 },
+      { name: 'Kite', price: 2, quantity: 3 },
+    ]
+    const { catalog, setPrice, startWith } = await openShop(list, listPurpose(null))
+    t.strictSame(await startWith(list), none, 'the first start has done it all')
 
-  await setPrice('Lego', 11)
-  const overruled = [{ name: 'Lego', price: 11, listed: 12 }]
-  t.strictSame(await startWith(longer), { ...none, overruled })
-  t.strictSame(await startWith(longer.slice(0, 2)), { ...none, overruled, unlisted: ['Barbie'] })
-  t.equal(catalog.products.get('Lego')?.price, 11)
-  t.match(await startWith(list), { repriced: [{ name: 'Lego', from: 11, to: 9.5 }], entries: 1 }, 'the first list again')
-  t.match(await startWith(longer), { repriced, entries: 1 }, 'and the second')
-  t.equal(catalog.products.get('Lego')?.price, 12)
-})
+    const longer = [{ name: 'Lego', price: 12, quantity: 50 }, ...list.slice(1), { name: 'Barbie', price: 8 }]
+    const repriced = [{ name: 'Lego', from: 9.5, to: 12 }]
+    t.strictSame(await startWith(longer), { ...none, added: ['Barbie'], repriced, entries: 2 })
+    t.match(catalog.products.get('Lego'), { price: 12, quantity: 3 })
+    t.match(catalog.products.get('Barbie'), { price: 8, quantity: 5 })
+    t.strictSame(await startWith(longer), none)
+
+    await setPrice('Lego', 11)
+    const overruled = [{ name: 'Lego', price: 11, listed: 12 }]
+    t.strictSame(await startWith(longer), { ...none, overruled })
+    t.strictSame(await startWith(longer.slice(0, 2)), { ...none, overruled, unlisted: ['Barbie'] })
+    t.equal(catalog.products.get('Lego')?.price, 11)
+    t.match(
+      await startWith(list),
+      { repriced: [{ name: 'Lego', from: 11, to: 9.5 }], entries: 1 },
+      'the first list again',
+    )
+    t.match(await startWith(longer), { repriced, entries: 1 }, 'and the second')
+    t.equal(catalog.products.get('Lego')?.price, 12)
+  },
+)
 
 t.test('a product is found by its name, in whatever form an older release took it', async t => {
   const { catalog, startWith } = await openShop([{ name: 'Fu\u0308chsin\u00a0', price: 1, quantity: 3 }], seedPurpose)
@@ -247,27 +278,31 @@ t.test('a product is found by its name, in whatever form an older release took i
   t.equal(catalog.products.size, 1)
 })
 
-t.test('a tea that the shop knows by its text stays that tea once the list has SKUs, and whatever its title becomes', async t => {
-  const { catalog, startWith } = await openShop([{ name: 'Earl Grey', price: 4, quantity: 18 }], listPurpose(null))
-  const tea = { name: 'T-1', title: 'Earl Grey', price: 4 }
-  const green = { name: 'T-2', title: 'Sencha', price: 5 }
-  t.match(await startWith([tea, green]), { added: ['T-2'], entries: 2 })
-  t.match(await startWith([tea, green]), { added: [], entries: 0 })
-  t.match(
-    await startWith([
-      { ...tea, title: 'Earl Grey, loose' },
-      { ...green, title: 'Earl Grey' },
-    ]),
-    { added: [], entries: 2 },
-  )
-  t.match(catalog.products.product('Earl Grey', true), { title: 'Earl Grey, loose', quantity: 18, sku: 'T-1' })
-  t.match(catalog.products.product('T-2'), { title: 'Earl Grey', quantity: 5 })
-  t.equal(catalog.products.size, 2)
-})
+t.test(
+  'a tea that the shop knows by its text stays that tea once the list has SKUs, and whatever its title becomes',
+  async t => {
+    const { catalog, startWith } = await openShop([{ name: 'Earl Grey', price: 4, quantity: 18 }], listPurpose(null))
+    const tea = { name: 'T-1', title: 'Earl Grey', price: 4 }
+    const green = { name: 'T-2', title: 'Sencha', price: 5 }
+    t.match(await startWith([tea, green]), { added: ['T-2'], entries: 2 })
+    t.match(await startWith([tea, green]), { added: [], entries: 0 })
+    t.match(
+      await startWith([
+        { ...tea, title: 'Earl Grey, loose' },
+        { ...green, title: 'Earl Grey' },
+      ]),
+      { added: [], entries: 2 },
+    )
+    t.match(catalog.products.product('Earl Grey', true), { title: 'Earl Grey, loose', quantity: 18, sku: 'T-1' })
+    t.match(catalog.products.product('T-2'), { title: 'Earl Grey', quantity: 5 })
+    t.equal(catalog.products.size, 2)
+  },
+)
 
 t.test('only the twelve products for show come back by themselves', async t => {
   const level = restockDefault(100)
-  const levels = ({ products }: Catalog) => Object.fromEntries(Array.from(products.all(), each => [each.name, level(each)]))
+  const levels = ({ products }: Catalog) =>
+    Object.fromEntries(Array.from(products.all(), each => [each.name, level(each)]))
   const twelve = defaultProducts.map(product => ({ quantity: 100, ...product }))
   const { catalog, setPrice, startWith } = await openShop(twelve, seedPurpose)
   await setPrice('Hat', 3)
@@ -286,20 +321,24 @@ t.test('the list of products is that of the shop’s owner, or our own', async t
   t.teardown(() => rmSync(folder, { recursive: true }))
   const path = join(folder, 'listed-products.json')
   t.equal((await readProductList(undefined)).length, 12)
+
   const products = [
     { name: 'Tux', price: 1 },
     { name: 'Fox', price: 2.5, quantity: 0 },
   ]
   writeFileSync(path, JSON.stringify(products))
   t.strictSame(await readProductList(path), products)
+
   const mistakes: [string, RegExp][] = [
     ['[{', /listed-products\.json: .*JSON/],
     ['{}', /the list must be an array/],
     ['[{"name":"Tux","price":"1"}]', /0\.price must be 0\.\.1000000, got "1"/],
   ]
+
   for (const [text, message] of mistakes) {
     writeFileSync(path, text)
     await t.rejects(readProductList(path), { name: 'ConfigError', message }, text)
   }
+
   await t.rejects(readProductList(`${path}.absent`), { name: 'ConfigError', message: /no such file/ })
 })

@@ -54,6 +54,7 @@ export interface Openness {
 
 const sampleNames = new Set(defaultProducts.map(({ name }) => name))
 const anybody: Caller = { may: [] }
+
 /** Matches `Bearer` in upper or lower case (RFC 9110, 11.1) and the token after it. Some programs send no token after it. */
 const bearer = /^bearer(?![\w-])\s*(.*)$/i
 
@@ -90,15 +91,20 @@ export class Access {
       if (old !== undefined) callers.set(old.digest, { ...caller, until: old.until })
       callers.set(digest, caller)
     }
+
     this.ownerDigest = ownerToken === undefined ? '' : digestOf(ownerToken)
     if (ownerToken !== undefined) callers.set(this.ownerDigest, { may: [...tokenRights, 'owner'] })
     const ended = new Map<string, number>()
+
     for (const { id, digest, of, isWall, endedAt } of sessions) {
       const caller = callers.get(of)
-      if (endedAt !== undefined) ended.set(digest, endedAt)
-      else if (caller !== undefined)
+      if (endedAt !== undefined) {
+        ended.set(digest, endedAt)
+      } else if (caller !== undefined) {
         callers.set(digest, isWall ? { may: [], session: id, visitor: 'wall' } : { ...caller, session: id })
+      }
     }
+
     this.#callers = callers
     this.#ended = ended
   }
@@ -136,6 +142,7 @@ export class Access {
       const needed = enough.map(right => (right === 'owner' ? "the owner's token" : right)).join(' or ')
       throw new BazaarError('FORBIDDEN', `the token ${by} is for ${may.join(' and ')}, and this needs ${needed}`)
     }
+
     throw this.#unauthorized(request, reply)
   }
 
@@ -145,6 +152,7 @@ export class Access {
     const secret = new Set(['orders', 'units', 'lastIndex', 'commitIndex', 'appliedIndex', 'steps'])
     const without = (processes: readonly object[]) =>
       processes.map(process => Object.fromEntries(Object.entries(process).filter(([name]) => !secret.has(name))))
+
     return { ...status, replicas: without(status.replicas), catalogs: without(status.catalogs) }
   }
 
@@ -167,11 +175,13 @@ export class Access {
   guard(app: Service): void {
     app.addHook('onRoute', route => {
       const { needs, takesAnyToken = false } = aboutOf(route)
+
       const check = (request: FastifyRequest, reply: FastifyReply) => {
         const rights = this.#rightsFor(needs)
         if (!takesAnyToken && this.#isUnknown(request)) throw this.#unauthorized(request, reply)
         if (rights.length > 0) this.need(rights, request, reply)
       }
+
       const ask = (request: FastifyRequest, reply: FastifyReply, done: (error?: Error) => void): void => {
         // An unknown token may have just been created, so reload the tokens before refusing it.
         if (request.headers.authorization !== undefined && this.#isUnknown(request)) {
@@ -182,6 +192,7 @@ export class Access {
           done()
         }
       }
+
       route.onRequest = [...[route.onRequest ?? []].flat(), ask]
     })
   }
@@ -214,7 +225,10 @@ export class Access {
     reply.header('www-authenticate', 'Bearer')
     const given = bearer.exec(headers.authorization ?? '')?.[1]
     const endedAt = given === undefined ? undefined : this.#ended.get(digestOf(given))
-    if (endedAt === undefined) return new BazaarError('UNAUTHORIZED', 'Authorization must be Bearer with a token of this shop')
+    if (endedAt === undefined) {
+      return new BazaarError('UNAUTHORIZED', 'Authorization must be Bearer with a token of this shop')
+    }
+
     const ended = new Date(endedAt).toISOString()
     return new BazaarError('UNAUTHORIZED', `the owner ended this session at ${ended}`, undefined, { ended })
   }

@@ -32,6 +32,7 @@ export function buildPublicApp(parts: AppParts): Service {
     trustedProxies: trustProxy,
     admitsHost: ownHosts(cors),
   })
+
   limitConnections(app.server, publicConnectionsMax, trustProxy)
   parts.requests.follow(app)
   keepFromCaches(app)
@@ -48,13 +49,18 @@ export function buildPublicApp(parts: AppParts): Service {
   clusterRoutes(app, parts)
   eventRoutes(app, parts)
   tokenRoutes(app, parts)
+
   if (parts.services !== null) {
     storeRoutes(app, parts, parts.services)
     checkoutRoutes(app, parts, parts.services)
   }
+
   pageRoutes(app, parts)
   // `/` shows the customers' storefront if there is one, or else the admin UI. A classroom demo serves its own page at `/`.
-  if (phonesUrl === null) servePage(app, '/', () => (parts.services?.store.exists ? 'store' : 'page'), storeHead(parts.services))
+  if (phonesUrl === null) {
+    servePage(app, '/', () => (parts.services?.store.exists ? 'store' : 'page'), storeHead(parts.services))
+  }
+
   servePage(app, '/shop', () => 'page')
   if (supervisorSocket !== null) {
     const supervisor = new SupervisorClient(supervisorSocket)
@@ -62,6 +68,7 @@ export function buildPublicApp(parts: AppParts): Service {
     processRoutes(app, supervisor)
     if (phonesUrl !== null) classRoutes(app, parts, supervisor, phonesUrl)
   }
+
   return app
 }
 
@@ -85,5 +92,6 @@ export function buildInternalApp(
   gauge('bazaar_event_subscribers', 'Readers of the events.', () => events.subscribers)
   gauge('bazaar_hooks_stuck', 'Hooks whose receiver does not take a change.', () => hooks.stuck)
   histogram('http_server_request_duration_seconds', 'How long requests took.', () => requests.values)
+
   return app
 }

@@ -1,4 +1,11 @@
-import { type CatalogClient, type ClusterStatus, type KnownLeader, leaderAmong, type Replicas, statusesOf } from '@bazaar/client'
+import {
+  type CatalogClient,
+  type ClusterStatus,
+  type KnownLeader,
+  leaderAmong,
+  type Replicas,
+  statusesOf,
+} from '@bazaar/client'
 import { type Ballot, BazaarError, elsewhere, type FrontendStatus, type OrderStatus, ownZone } from '@bazaar/contract'
 import type { Cache } from './lookups/cache.ts'
 import { standbyError } from './retry.ts'
@@ -47,6 +54,7 @@ export class ClusterOverview {
     ])
     const up = [...orderStatuses.values()]
     const lastIndex = Math.max(0, ...up.map(status => status.lastIndex))
+
     return {
       leader: leaderAmong(up)?.name ?? null,
       term: Math.max(0, ...up.map(({ term }) => term)),
@@ -76,8 +84,10 @@ export class ClusterOverview {
   async obstacle(): Promise<BazaarError | null> {
     const status = await this.status()
     if (this.cutOff !== null) return this.cutOff
+
     const up = status.replicas.filter(replica => replica.role !== 'down')
     if (status.leader === null && up.some(({ leader }) => leader === elsewhere)) return standbyError()
+
     const obstacle = this.#obstacleIn(status, areInDatabase(up))
     return obstacle === null ? null : new BazaarError('NO_QUORUM', obstacle)
   }
@@ -86,8 +96,10 @@ export class ClusterOverview {
     const down = replicas.flatMap(({ name, role }) => (role === 'down' ? `${name} is down` : []))
     const full = replicas.flatMap(replica => (replica.role !== 'down' && replica.diskFull ? replica.name : []))
     const unable = [...down, ...full.map(name => `the disk of ${name} is full`)]
-    if (!isInDatabase && unable.length >= replicas.length / 2)
+    if (!isInDatabase && unable.length >= replicas.length / 2) {
       return `no majority of order replicas takes orders: ${unable.join(', ')}`
+    }
+
     const [trouble] = replicas.flatMap(replica =>
       replica.role !== 'down' && (leader === null || replica.name === leader) ? (replica.trouble ?? []) : [],
     )
@@ -100,6 +112,7 @@ export class ClusterOverview {
     if (replicas.some(replica => replica.name === leader && 'isOpening' in replica)) return 'the shop is about to open'
     if (full.includes(leader)) return `the disk of ${leader}, which leads, is full`
     if (!this.#parts.cache.isOpen) return 'no majority of order replicas has been heard from yet'
+
     return catalogs.some(catalog => catalog.role === 'catalog' && catalog.ready) ? null : 'no catalog is ready'
   }
 }

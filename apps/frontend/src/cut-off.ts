@@ -6,6 +6,7 @@ import { CutOffError } from './retry.ts'
 
 /** How often to check that the shop's other machines are reachable. Short, so that a load balancer can fail over quickly. */
 const lookMs = 100
+
 /** If some replicas are unreachable and no leader is found for this long, this machine assumes a network partition. */
 const leaderlessMaxMs = 1500
 

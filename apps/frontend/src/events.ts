@@ -1,14 +1,26 @@
-import { type Change, type Clock, expectFailure, type Positions, type Reading, sleep, type Timer } from '@bazaar/contract'
+import {
+  type Change,
+  type Clock,
+  expectFailure,
+  type Positions,
+  type Reading,
+  sleep,
+  type Timer,
+} from '@bazaar/contract'
 import type { FeedListener } from './lookups/feed.ts'
 
 /** How many readers `GET /events` may have at once. Each event is written to every reader. */
 export const subscribersMax = 256
+
 /** How many bytes a client may leave unread before it is disconnected. Browsers then reconnect and catch up. */
 export const unreadBytesMax = 256 * 1024
+
 /** How often event streams get a heartbeat, which keeps proxies from closing them and reveals dead clients. */
 export const heartbeatMs = 10_000
+
 /** Product changes are sent to clients at most this often. Clients need only the latest state, not every step. */
 const publishMs = 200
+
 /** The byte limit for one broadcast: size of the events times number of clients. Further events wait for the next broadcast. */
 const publishBytesMax = 1.6 * 1024 * 1024
 
@@ -64,6 +76,7 @@ export class Events implements FeedListener {
   /** Adds a subscriber and sends it the changes after the log index `after`, if given. Throws if no catalog answers. */
   async subscribe(sink: EventSink, after: number | null = null): Promise<void> {
     if (this.#isClosed) return sink.destroy()
+
     // A subscriber gets live changes only above this log index, so Infinity means none until it has caught up.
     this.#sinks.set(sink, Number.POSITIVE_INFINITY)
     sink.write('retry: 1000\n\n')
@@ -72,14 +85,17 @@ export class Events implements FeedListener {
       sink.write(`id: ${this.#parts.positions.of(this.#index)}\n\n`)
       return
     }
+
     for (let known = after; this.#sinks.has(sink); ) {
       const { index, texts } = await this.#missed.since(known, this.#index)
       for (const { bytes } of texts) {
         if (!this.#sinks.has(sink)) return
         if (!sink.write(bytes)) await drained(sink)
       }
+
       // The subscriber has caught up unless newer events were broadcast in the meantime. In that case, query again.
       if (index >= this.#toldIndex && this.#sinks.has(sink)) return void this.#sinks.set(sink, index)
+
       if (index === known) await sleep(this.#parts.clock, publishMs)
       known = index
     }
@@ -111,6 +127,7 @@ export class Events implements FeedListener {
     const last = this.#index
     this.feed(first)
     if (last === 0 || last >= first.index || this.#sinks.size === 0) return
+
     void this.#parts.changedSince(last).then(({ data }) => {
       for (const change of data) this.feed(change)
     }, expectFailure)
@@ -120,9 +137,11 @@ export class Events implements FeedListener {
     if (change.index > this.#index) this.#index = change.index
     const { name } = change
     if (name === undefined || this.#sinks.size === 0) return
+
     const untold = this.#changed.get(name)
     if (untold === undefined) this.#changed.set(name, { since: change.index, latest: change })
     else if (change.index >= untold.latest.index) untold.latest = change
+
     this.#timer ??= this.#parts.clock.setTimer(() => this.#tell(), 0)
   }
 
@@ -132,10 +151,13 @@ export class Events implements FeedListener {
     const lengthMax = publishBytesMax / this.#sinks.size
     const { positions } = this.#parts
     let text = ''
+
     if (this.#changed.size * eventLength <= lengthMax) {
       const changes = [...this.#changed.values()].map(({ latest }) => latest)
-      for (const change of changes.sort((one, other) => one.index - other.index))
+      for (const change of changes.sort((one, other) => one.index - other.index)) {
         text += eventOf(change, positions.of(change.index))
+      }
+
       this.#changed.clear()
     } else {
       for (const [name, { since, latest }] of this.#changed) {
@@ -144,6 +166,7 @@ export class Events implements FeedListener {
         if (text.length > lengthMax) break
       }
     }
+
     // Throttles the events: changes that arrive from now on wait until this timer fires.
     this.#timer = this.#parts.clock.setTimer(() => {
       this.#timer = null
@@ -157,8 +180,9 @@ export class Events implements FeedListener {
   #write(text: string | Uint8Array, index = Number.POSITIVE_INFINITY): void {
     for (const [sink, known] of this.#sinks) {
       if (known >= index && index !== Number.POSITIVE_INFINITY) continue
-      if (sink.writableLength <= unreadBytesMax) sink.write(text)
-      else {
+      if (sink.writableLength <= unreadBytesMax) {
+        sink.write(text)
+      } else {
         sink.destroy()
         this.#sinks.delete(sink)
       }
@@ -178,6 +202,7 @@ function drained(sink: EventSink): Promise<void> {
  * Clients that are further behind are all served from one cached list of all products.
  */
 const nearEntriesMax = 2000
+
 /** The size of the chunks in which missed events are written, in characters. */
 const textLengthMax = 64 * 1024
 
@@ -216,14 +241,18 @@ class MissedEvents {
     const { index, data } = await changedSince(after)
     const texts: Missed['texts'] = []
     let text = ''
+
     for (const [at, change] of data.entries()) {
       text += eventOf(change, positions.of(change.index))
       if (text.length < textLengthMax && at < data.length - 1) continue
+
       texts.push({ bytes: Buffer.from(text), last: change.index })
       text = ''
+
       // Lets other requests run in between.
       await new Promise(setImmediate)
     }
+
     return { index, texts }
   }
 }

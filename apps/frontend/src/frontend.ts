@@ -44,6 +44,7 @@ export function buildFrontend(parts: FrontendParts): Frontend {
   const leader = new KnownLeader(replicas, clock)
   const catalogReads = new Catalogs([...catalogs.values()], clock, parts.catalogLimits)
   catalogReads.cutOff = () => leader.cutOff
+
   const limits = { ...cacheLimits, ...parts.cacheLimits }
   const cache = new Cache(catalogReads, clock, limits)
   const onAnswer = cache.answered.bind(cache)
@@ -54,13 +55,16 @@ export function buildFrontend(parts: FrontendParts): Frontend {
   const positions = new KnownPositions(replicas, clock)
   const events = new Events({ clock, changedSince, positions })
   const orderEvents = new OrderEvents({ replicas, leader, clock, currency, positions })
+
   const status = (): FrontendStatus => {
     const { entries, hits, misses } = cache
     const hitRatio = hits === 0 ? 0 : hits / (hits + misses)
     const feed = cache.isFed ? 'up' : 'down'
     const { entriesMax } = limits
+
     return { name, leader: leader.name, cache: { entriesMax, entries, hits, misses, hitRatio, feed }, rssMiB: rssMiB() }
   }
+
   const cluster = new ClusterOverview({ replicas, catalogs, cache, frontend: status, leader })
   const requests = new RequestDurations()
   const underKey = underKeys(parts.newKey, parts.access)
@@ -75,7 +79,21 @@ export function buildFrontend(parts: FrontendParts): Frontend {
     leading: leadingOf(replicas, ownReplicas, clock),
     warn,
   })
-  const shared = { ...parts, services, hooks, cache, commands, queries, cluster, events, orderEvents, requests, underKey }
+
+  const shared = {
+    ...parts,
+    services,
+    hooks,
+    cache,
+    commands,
+    queries,
+    cluster,
+    events,
+    orderEvents,
+    requests,
+    underKey,
+  }
+
   const own: MetricsSource = { metrics: async () => (await internalApp.inject('/metrics')).body }
   // Each machine reports only the metrics of its own processes, so that a sum over all machines counts nothing twice.
   const measured = new Map<string, MetricsSource>([...ownReplicas, ...catalogs, [name, own]])
@@ -93,10 +111,12 @@ export function buildFrontend(parts: FrontendParts): Frontend {
       if (machine !== undefined) void watchForCutOff(parts, leader, signal)
       const index = await confirmedIndex(replicas, clock, signal)
       if (index === null) return
+
       await positions.learn(index, signal)
       cache.open(index)
       hooks.start(signal)
       void services?.upkeep.run(signal)
+
       const following = followChanges({
         catalogs: [...catalogs.values()],
         clock,
@@ -105,6 +125,7 @@ export function buildFrontend(parts: FrontendParts): Frontend {
         signal,
         isCutOff: () => leader.cutOff !== null,
       })
+
       await Promise.all([following, positions.watch(signal)])
     },
     async stop() {

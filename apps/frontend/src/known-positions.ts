@@ -3,6 +3,7 @@ import { type Clock, type OrderStatus, Positions, sleep } from '@bazaar/contract
 
 /** The timeout for a status request to the replicas, and the pause before a retry. */
 const askMs = 250
+
 /** How often to check whether a database failover or restore has lost log entries, which would make cached data wrong. */
 const watchMs = 1000
 
@@ -22,8 +23,11 @@ export class KnownPositions extends Positions {
   async learn(index: number, signal: AbortSignal): Promise<void> {
     const isCurrent = ({ appliedIndex }: OrderStatus) => appliedIndex >= index
     for (; !signal.aborted; await sleep(this.#clock, askMs, signal)) {
-      const current = [...(await statusesOf(this.#replicas, askMs, all => all.some(isCurrent))).values()].find(isCurrent)
+      const current = [...(await statusesOf(this.#replicas, askMs, all => all.some(isCurrent))).values()].find(
+        isCurrent,
+      )
       if (current === undefined) continue
+
       this.steps.push(...(current.steps ?? []))
       this.#isInDatabase = current.confirmed !== undefined
       return
@@ -35,7 +39,9 @@ export class KnownPositions extends Positions {
     for (; this.#isInDatabase && !signal.aborted; await sleep(this.#clock, watchMs, signal)) {
       const leader = [...(await statusesOf(this.#replicas, askMs)).values()].find(({ confirmed }) => confirmed)
       const step = leader?.steps?.at(-1)
-      if (step !== undefined && this.of(step.index) !== step.position) throw new Error('the database has lost entries of the log')
+      if (step !== undefined && this.of(step.index) !== step.position) {
+        throw new Error('the database has lost entries of the log')
+      }
     }
   }
 }

@@ -17,6 +17,7 @@ await runMain(async () => {
     hasOwnProducts: config.BAZAAR_OWN_PRODUCTS === 1,
     isOfClass: config.BAZAAR_CLASS === 1,
   })
+
   // A classroom demo has no online store, because nobody pays there.
   const store =
     config.BAZAAR_CLASS === 1
@@ -24,6 +25,7 @@ await runMain(async () => {
       : await openStore(config.BAZAAR_DATA, { currency: config.currency, stripeUrl: config.BAZAAR_STRIPE_URL })
   const currency = store?.store.currency ?? config.currency
   access.sellsInStore = () => store?.store.exists === true
+
   const machine = config.BAZAAR_ON_MACHINES === 1 ? Number(config.BAZAAR_NAME.split('-')[1]) : undefined
   const frontend = buildFrontend({
     name: config.BAZAAR_NAME,
@@ -42,6 +44,7 @@ await runMain(async () => {
     guard: config,
     cacheLimits: { entriesMax: config.cache },
   })
+
   const warn = (message: string) => frontend.publicApp.log.warn(message)
   await new Sessions(config.BAZAAR_DATA).watch(access, config.ADMIN_TOKEN, warn)
   await startService({
@@ -52,6 +55,7 @@ await runMain(async () => {
     supervised: config.BAZAAR_SUPERVISED === 1,
     onStop: () => frontend.stop(),
   })
+
   await frontend.run()
 })
 

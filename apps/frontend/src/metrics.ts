@@ -31,6 +31,7 @@ export async function mergedMetrics(
     process.role === 'down' || !processes.has(process.name) ? [] : [{ name: process.name, value: process.lag }],
   )
   const one = (value: boolean) => [{ name: own, value: value ? 1 : 0 }]
+
   return [
     gauge('bazaar_ready', '1 while the shop answers look-ups and orders.', one(obstacle === null)),
     gauge('bazaar_standby', '1 while another machine sells.', one(obstacle?.reason === 'STANDBY')),
@@ -46,10 +47,15 @@ function addTo(metrics: Map<string, string[]>, process: string, text: string): v
   for (const metric of text.split(/^(?=# HELP )/m)) {
     const [, name] = /^# HELP (\S+)/.exec(metric) ?? []
     if (name === undefined) continue
+
     const lines = metric.trim().split('\n')
     const labelled = lines.map(line =>
-      line.replace(beginOfSample, (_, sample, labels) => `${sample}{process="${process}"${labels ? `,${labels}` : ''}} `),
+      line.replace(
+        beginOfSample,
+        (_, sample, labels) => `${sample}{process="${process}"${labels ? `,${labels}` : ''}} `,
+      ),
     )
+
     const known = metrics.get(name)
     if (known === undefined) metrics.set(name, labelled)
     else known.push(...labelled.filter(line => !line.startsWith('#')))
@@ -68,8 +74,11 @@ export function careMetrics({ gauge }: Pick<Metrics, 'gauge'>, certificate: Cert
     return lastCopy === undefined ? [] : lastCopy.mtimeMs / 1000
   })
   if (certificate === null) return
+
   const seconds = (time: 'validFrom' | 'validTo') => () => Date.parse(certificate.served[time]) / 1000
   gauge('bazaar_certificate_begin_timestamp_seconds', 'Since when the served certificate holds.', seconds('validFrom'))
   gauge('bazaar_certificate_end_timestamp_seconds', 'When the served certificate ends.', seconds('validTo'))
-  gauge('bazaar_certificate_unusable', '1 while certificate and key do not fit.', () => Number(certificate.trouble !== null))
+  gauge('bazaar_certificate_unusable', '1 while certificate and key do not fit.', () =>
+    Number(certificate.trouble !== null),
+  )
 }

@@ -36,5 +36,6 @@ export async function askUntil<Answer>(
       if (!isTransient(error)) throw error
     }
   }
+
   return undefined
 }

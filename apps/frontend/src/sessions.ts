@@ -18,6 +18,7 @@ import type { Access, StoredSession } from './access.ts'
 /** How often the files of tokens and sessions are checked for changes, in ms. A removed token stops working within a second. */
 const lookMs = 500
 const sessionsMax = 1000
+
 /** How long an ended session is kept, in ms, so that the 401 response can say at what time the user was signed out. */
 const endedKeptMs = 30 * 24 * 60 * 60 * 1000
 
@@ -59,14 +60,17 @@ export class Sessions {
     const digest = digestOf(secret)
     return this.#change(({ sessions, invitations }) => {
       if (sessions.some(session => session.digest === digest && session.endedAt === undefined)) return secret
+
       const at = invitations.findIndex(invitation => invitation.digest === digestOf(code))
       const [invitation] = at === -1 ? [] : invitations.splice(at, 1)
       if (invitation === undefined) throw new BazaarError('UNAUTHORIZED', 'this link was used already, or is too old')
+
       const { until: _, ...known } = invitation
       const id = newToken().slice(0, 8)
       sessions.push({ ...known, id, digest, since: Date.now(), device })
       const ended = sessions.findIndex(({ endedAt }) => endedAt !== undefined)
       if (sessions.length > sessionsMax) sessions.splice(Math.max(0, ended), 1)
+
       return secret
     })
   }
@@ -85,26 +89,31 @@ export class Sessions {
     const ownerFile = join(data, 'admin-token')
     const files = [ownerFile, tokenFile(data), this.#path]
     let known = ''
+
     const admit = async () => {
       const owner = ownerToken ?? (await readFile(ownerFile, 'utf8').catch(unlessMissing)).trim()
       const [tokens, { sessions }] = await Promise.all([readTokens(data), this.read()])
       access.admit(owner === '' ? undefined : owner, tokens, sessions)
       return sessions
     }
+
     const isOver = ({ of, endedAt }: StoredSession) => endedAt === undefined && !access.admits(of)
     access.read = async () => {
       try {
         const versions = (await Promise.all(files.map(versionOfFile))).join()
         if (known === versions) return
+
         if ((await admit()).some(isOver)) {
           await this.end(isOver)
           await admit()
         }
+
         known = versions
       } catch (error) {
         warn(`the shop keeps using the old tokens: ${(error as Error).message}`)
       }
     }
+
     for (const file of files) watchFile(file, { interval: lookMs, persistent: false }, () => access.renew())
     const days = await readLastUse(data)
     access.onUse = name => {
@@ -113,6 +122,7 @@ export class Sessions {
       days[name] = day
       writeFile(lastUseFile(data), JSON.stringify(days), { mode: 0o600 }).catch(error => warn(error.message))
     }
+
     await access.renew()
   }
 

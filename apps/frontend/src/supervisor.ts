@@ -52,6 +52,7 @@ export function processRoutes(app: Service, supervisor: SupervisorClient): void 
     if (origin === undefined || URL.parse(origin)?.host === host) return
     throw new BazaarError('UNAUTHORIZED', `Origin must be this shop's own, got ${JSON.stringify(origin)}`)
   }
+
   const options = { preValidation, ...about({ needs: 'owner' }) }
 
   app.get('/page/processes', options, async () => {
@@ -62,7 +63,10 @@ export function processRoutes(app: Service, supervisor: SupervisorClient): void 
   app.post<Named>('/page/processes/:name/:action', options, async ({ params: { name, action } }) => {
     const isFrontend = name.startsWith('frontend')
     // The web UI must not pause a front-end, because the request to resume it would have to go through that front-end.
-    if (isFrontend && action !== 'kill') throw new BazaarError('WRONG_STATE', `${name} can be killed, but not ${action}d here`)
+    if (isFrontend && action !== 'kill') {
+      throw new BazaarError('WRONG_STATE', `${name} can be killed, but not ${action}d here`)
+    }
+
     // For the demo, a process killed from the web UI stays down. The exception is a front-end, which serves that UI.
     return { data: await supervisor.act(name, action, { keepDown: action === 'kill' && !isFrontend }) }
   })

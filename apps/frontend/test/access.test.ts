@@ -92,6 +92,7 @@ async function guarded(t: Parameters<typeof frontend>[0], openness: Openness, pa
     x: { authorization: `Bearer ${await addToken(folder, 'removed', ['orders', 'stock'])}` },
     a: admin,
   }
+
   for (const [sign, right] of [
     ['o', 'orders'],
     ['s', 'stock'],
@@ -99,9 +100,11 @@ async function guarded(t: Parameters<typeof frontend>[0], openness: Openness, pa
   ] as const) {
     named[sign] = { authorization: `Bearer ${await addToken(folder, `for-${right}`, [right])}` }
   }
+
   await new Sessions(folder).watch(access, token, t.fail)
   const removed = () => app.inject({ url: '/orders', headers: named.x ?? {} })
   t.equal((await removed()).statusCode, 200)
+
   await removeToken(folder, 'removed')
   await eventually('the removed token is refused', async () => (await removed()).statusCode === 401)
   return { ...shop, named }
@@ -116,6 +119,7 @@ for (const ordersNeedToken of [false, true]) {
         // Events go on for ever, and a HEAD is answered at once. No body is one that could be carried out.
         const asked = url.startsWith('/events') ? 'HEAD' : method
         const answer = await app.inject({ method: asked as 'GET', url, headers })
+
         // There the code of the link is what is refused.
         const statusCode = url === '/sessions' && method === 'POST' ? 400 : answer.statusCode
         const refusal = '-?x'.includes(sign) ? 401 : 403
@@ -131,10 +135,12 @@ for (const ordersNeedToken of [false, true]) {
 
 tap.test('no route is missing in the table', async t => {
   const { app } = await guarded(t, {})
+
   const isIn = (route: string) => {
     const pattern = new RegExp(`^${route.replaceAll(/:\w+/g, '[^/]+')}$`)
     return table.some(({ method, url }) => pattern.test(`${method} ${url}`))
   }
+
   t.same(
     routesIn(app).filter(route => !isIn(route)),
     [],
@@ -152,9 +158,11 @@ tap.test('a program whose token is missing does not order as a stranger', async 
 tap.test('who loses the token is shut out within 1.5 s, and nobody else notices', async t => {
   const { app, cluster, named } = await guarded(t, { ordersNeedToken: true })
   const till = { authorization: `Bearer ${await addToken(cluster.folder, 'till', ['stock'])}` }
+
   const place = async (headers: object) =>
     (await app.inject({ method: 'POST', url: '/orders', headers, payload: { name: 'Tux', quantity: 1, type: 'sell' } }))
       .statusCode
+
   t.equal(await place(till), 200, 'a token works from the moment it is made')
   const others = new Set<number>()
   let removedAtMs = Number.POSITIVE_INFINITY
@@ -163,8 +171,10 @@ tap.test('who loses the token is shut out within 1.5 s, and nobody else notices'
       others.add(await place(named.s as object))
       others.add((await app.inject('/products/Tux')).statusCode)
     }
+
     return performance.now() - removedAtMs
   })
+
   await removeToken(cluster.folder, 'TILL')
   removedAtMs = performance.now()
   const shutOutMs = await Promise.all(clients)
@@ -179,6 +189,7 @@ tap.test('each named token has keys of its own, and a history says who did what'
   const anna = { authorization: `Bearer ${await addToken(cluster.folder, 'anna', ['orders'])}` }
   const basket = { lines: [{ name: 'Tux', quantity: 2 }], hold: 900 }
   t.equal((await post('/orders', { name: 'Tux', quantity: 1 }, key)).statusCode, 200, 'a stranger')
+
   const held = (await post('/orders', basket, { ...key, ...named.o })).json().data
   t.match(held, { number: 2, state: 'held', key: 'cart-7' })
   t.equal(
@@ -188,6 +199,7 @@ tap.test('each named token has keys of its own, and a history says who did what'
   )
   t.match((await get('/orders?key=cart-7', named.o)).json(), { data: [{ number: 2 }] })
   t.match((await get('/orders?key=cart-7', admin)).json(), { data: [{ number: 1 }] })
+
   await patch('/orders/2', { state: 'placed' }, anna)
   await patch('/orders/2', { state: 'cancelled' }, admin)
   const { data: history } = (await get('/page/orders/2/history', admin)).json()
@@ -211,7 +223,10 @@ tap.test('only sample products are taken back from anybody', async t => {
 tap.test('in a shop with own products nobody gives goods back without a token for the stock', async t => {
   const { post, named } = await guarded(t, { hasOwnProducts: true })
   const sell = (sign: string) => post('/orders', { name: 'Tux', quantity: 1_000_000, type: 'sell' }, named[sign])
-  t.match(await Promise.all(['-', 'o', 's', 'a'].map(async sign => (await sell(sign)).statusCode)), [401, 403, 200, 200])
+  t.match(
+    await Promise.all(['-', 'o', 's', 'a'].map(async sign => (await sell(sign)).statusCode)),
+    [401, 403, 200, 200],
+  )
 })
 
 tap.test('a closed shop tells strangers no number that grows with its orders', async t => {
@@ -235,10 +250,12 @@ tap.test('who takes units back needs a token for the stock in a closed shop, and
 tap.test('a link signs in once, and the session ends with its token', async t => {
   const { app, get, post, cluster } = await guarded(t, {})
   const invite = async (body: object) => (await post('/invitations', body, admin)).json().data
-  const enter = (code: string, key: string) => post('/sessions', { code, device: 'a phone' }, { 'idempotency-key': key })
+  const enter = (code: string, key: string) =>
+    post('/sessions', { code, device: 'a phone' }, { 'idempotency-key': key })
   const { code, until } = await invite({ name: 'anna', may: ['orders'] })
   t.ok(Math.abs(Date.parse(until) - Date.now() - 86_400_000) < 10_000, 'it works for a day')
   t.match((await get('/sessions', admin)).json(), { data: [], invitations: [{ name: 'anna' }] })
+
   // Two people open it at once, and the first asks again, since the answer was lost.
   const [first, second] = await Promise.all([enter(code, 'one'), enter(code, 'two')])
   t.same([first.statusCode, second.statusCode].sort(), [200, 401])
@@ -246,6 +263,7 @@ tap.test('a link signs in once, and the session ends with its token', async t =>
   const { token } = won.json().data
   t.equal((await enter(code, key)).json().data.token, token)
   t.equal((await enter(code, 'late')).statusCode, 401)
+
   const anna = { authorization: `Bearer ${token}` }
   t.equal((await get('/orders', anna)).statusCode, 200)
   t.match((await get('/page/shop', anna)).json().data, { by: 'anna', may: ['orders', 'read'], session: String })
@@ -254,6 +272,7 @@ tap.test('a link signs in once, and the session ends with its token', async t =>
   const own = (await enter((await invite({})).code, 'owner')).json().data
   const owner = { authorization: `Bearer ${own.token}` }
   t.match((await get('/sessions', owner)).json().data, [{ name: 'anna', device: 'a phone' }, { name: null }])
+
   const leave = (id: string, headers: object) => app.inject({ method: 'DELETE', url: `/sessions/${id}`, headers })
   const [{ id }] = (await get('/sessions', owner)).json().data
   t.equal((await leave('this', owner)).statusCode, 200)
@@ -274,6 +293,7 @@ tap.test('a link ends with its token, also before anybody has used it', async t 
   const first = await invite({ name: 'anna', may: ['orders'] })
   await post('/tokens/anna/renew', {}, admin)
   t.match((await post('/sessions', { code: first.code })).json(), { error: { reason: 'UNAUTHORIZED' } })
+
   const second = await invite({ name: 'anna' })
   t.match((await get('/sessions', admin)).json().invitations, [{ name: 'anna' }])
   await app.inject({ method: 'DELETE', url: '/tokens/anna', headers: admin })
@@ -286,15 +306,19 @@ tap.test('the wall of a class signs in with a link, and may do nothing else', as
   const { code } = (await post('/invitations', { wall: true }, admin)).json().data
   const { pass } = (await post('/class/wall', { code })).json().data
   t.equal((await post('/class/wall', { code })).statusCode, 401, 'the link works once')
+
   const wall = { authorization: `Bearer ${pass}` }
-  const challenge = (headers = {}) => app.inject({ method: 'PUT', url: '/class/challenge', headers, payload: { isOn: true } })
+  const challenge = (headers = {}) =>
+    app.inject({ method: 'PUT', url: '/class/challenge', headers, payload: { isOn: true } })
   t.equal((await challenge(wall)).statusCode, 200)
   t.equal((await app.inject({ url: '/orders', headers: wall })).statusCode, 401)
+
   const phone = (await post('/class/customers', {}, named['?'])).json().data
   const asPhone = { authorization: `Bearer ${phone.pass}` }
   t.equal((await challenge(asPhone)).statusCode, 403)
   t.match((await post('/class/customers', {}, asPhone)).json().data, { customer: phone.customer, isNew: false })
   t.equal((await app.inject({ url: '/products', headers: asPhone })).statusCode, 200)
+
   const buy = (headers: object) => post('/class/orders', { name: 'Tux' }, headers)
   t.same([(await buy(asPhone)).statusCode, (await buy({})).statusCode], [200, 401])
 })
@@ -316,16 +340,19 @@ tap.test('a stream of events ends with its token, and others go on', async t => 
           .finally(() => {
             stream.isOpen = false
           })
+
         return stream
       }),
     ),
   )
+
   const stranger = await fetch(`${url}/events`)
   const open = () => streams.map(({ isOpen }) => isOpen)
   await eventually('that of the old token ends', () => open().join() === 'false,true,false,true')
   await removeToken(cluster.folder, 'leaving')
   await Promise.all(streams.map(({ over }) => over))
   t.equal((await fetch(`${url}/orders`, { headers: named.o as HeadersInit })).status, 200)
+
   const reader = stranger.body?.getReader()
   t.equal((await reader?.read())?.done, false)
   await reader?.cancel()
@@ -337,21 +364,27 @@ tap.test(
     const { app, get, post, cluster } = await guarded(t, {})
     const made = (await post('/tokens', { name: 'Till', may: ['orders'] }, admin)).json().data
     t.match(made, { name: 'Till', may: ['orders'], token: /^\S{32}$/ })
-    for (const name of ['till', 'admin', 'a b', '', 'x'.repeat(33)])
+
+    for (const name of ['till', 'admin', 'a b', '', 'x'.repeat(33)]) {
       t.match((await post('/tokens', { name, may: ['read'] }, admin)).json(), { error: { reason: 'INVALID' } }, name)
+    }
+
     t.match((await post('/tokens', { name: 'two', may: ['all'] }, admin)).json(), { error: { message: /may/ } })
     const renewed = (await post('/tokens/till/renew', { keepOldFor: 60 }, admin)).json().data
-    for (const { token } of [made, renewed])
+    for (const { token } of [made, renewed]) {
       await eventually(
         'both are good',
         async () => (await get('/orders', { authorization: `bearer ${token}` })).statusCode === 200,
       )
+    }
+
     const again = (await post('/tokens/till/renew', {}, admin)).json().data
     await eventually(
       'only the newest is good',
       async () => (await get('/orders', { authorization: `Bearer ${renewed.token}` })).statusCode === 401,
     )
     t.equal((await get('/orders', { authorization: `Bearer ${again.token}` })).statusCode, 200)
+
     const today = new Date().toISOString().slice(0, 10)
     t.match((await get('/tokens', admin)).json().data.at(-1), {
       name: 'Till',

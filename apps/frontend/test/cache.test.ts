@@ -1,5 +1,12 @@
 import { confirmedIndex, type Replicas } from '@bazaar/client'
-import { type Accepted, BazaarError, type Command, ConnectionError, type OrderRecord, type Product } from '@bazaar/contract'
+import {
+  type Accepted,
+  BazaarError,
+  type Command,
+  ConnectionError,
+  type OrderRecord,
+  type Product,
+} from '@bazaar/contract'
 import tap from 'tap'
 import { FakeClock, settled } from '../../../packages/contract/test/fake-clock.ts'
 import type { CacheLimits } from '../src/lookups/cache.ts'
@@ -11,6 +18,7 @@ import { FakeCatalog } from './fixtures/fake-catalog.ts'
 const tux = (quantity: number): Product => ({ name: 'Tux', price: 25.99, quantity })
 const json = (product: Product) => JSON.stringify({ data: product })
 const buyTux = { type: 'buy', key: 'k', name: 'Tux', quantity: 1 } as const
+
 /** An order's answer at this index, with what is left of the product, or without: the key is a repeated one. */
 const bought = (index: number, stock?: number, name = 'Tux'): Accepted => {
   const order = { number: 1, name, type: 'buy', quantity: 1, price: 25.99 } as const
@@ -24,16 +32,19 @@ function fedCache(limits: Partial<CacheLimits> = {}) {
   const cache = new Cache(new Catalogs([catalog], clock), clock, limits)
   cache.open(10)
   cache.feedUp({ index: 10 })
+
   /** Looks the product up, through the cache or the catalog; undefined while the catalog has not answered. */
   const look = (name = 'Tux') => {
     const hit = cache.get(name)
     return hit === undefined ? cache.fetch(name) : Promise.resolve(hit)
   }
+
   const fill = async (index: number, product: Product) => {
     const answer = look(product.name)
     catalog.last(product.name).answer({ index, data: product })
     return answer
   }
+
   return { clock, catalog, cache, look, fill }
 }
 
@@ -69,85 +80,106 @@ tap.test('with no entries allowed, every look-up goes to the catalog', async t =
   t.equal(cache.get('Tux'), undefined)
 })
 
-tap.test('an order of our own that does not tell the stock drops the product; the next look-up asks for its index', async t => {
-  const { cache, catalog, fill, look } = fedCache()
-  await fill(10, tux(5))
-  cache.answered(buyTux, bought(11))
-  t.equal(cache.get('Tux'), undefined)
-  void look()
-  t.equal(catalog.last('Tux').index, 11)
-})
+tap.test(
+  'an order of our own that does not tell the stock drops the product; the next look-up asks for its index',
+  async t => {
+    const { cache, catalog, fill, look } = fedCache()
+    await fill(10, tux(5))
+    cache.answered(buyTux, bought(11))
+    t.equal(cache.get('Tux'), undefined)
 
-tap.test('an order of our own that tells the stock is kept like a look-up, unless something newer is known', async t => {
-  const { cache, catalog, look } = fedCache()
-  cache.answered(buyTux, bought(11, 6))
-  t.equal(cache.get('Tux'), json(tux(6)))
-  cache.feed({ index: 13, name: 'Tux' })
-  t.equal(cache.get('Tux'), undefined)
-  cache.answered(buyTux, bought(13, 4))
-  t.equal(cache.get('Tux'), json(tux(4)))
-  cache.feed({ index: 13, name: 'Tux' })
-  t.equal(cache.get('Tux'), json(tux(4)), 'its own change comes late')
-  cache.answered(buyTux, bought(12, 5))
-  t.equal(cache.get('Tux'), json(tux(4)), 'so does the answer to an order before it')
-  cache.answered({ type: 'stock', key: 'k', name: 'Tux', quantity: 5 }, { index: 14, product: tux(9) })
-  t.equal(cache.get('Tux'), json(tux(9)))
-  cache.feed({ index: 15, name: 'Tux' })
-  cache.answered(buyTux, bought(14, 8))
-  t.equal(cache.get('Tux'), undefined, 'somebody else changed it later')
-  void look()
-  t.equal(catalog.last('Tux').index, 15)
-  catalog.last('Tux').answer({ index: 15, data: tux(7) })
-  await settled()
-  cache.feedDown()
-  cache.answered(buyTux, bought(16, 6))
-  t.equal(cache.entries, 0, 'without a feed nothing is kept')
-  cache.feedUp({ index: 20 })
-  cache.answered(buyTux, bought(19, 3))
-  t.equal(cache.entries, 0, 'a change between the order and the feed would be missed')
-})
+    void look()
+    t.equal(catalog.last('Tux').index, 11)
+  },
+)
+
+tap.test(
+  'an order of our own that tells the stock is kept like a look-up, unless something newer is known',
+  async t => {
+    const { cache, catalog, look } = fedCache()
+    cache.answered(buyTux, bought(11, 6))
+    t.equal(cache.get('Tux'), json(tux(6)))
+
+    cache.feed({ index: 13, name: 'Tux' })
+    t.equal(cache.get('Tux'), undefined)
+    cache.answered(buyTux, bought(13, 4))
+    t.equal(cache.get('Tux'), json(tux(4)))
+
+    cache.feed({ index: 13, name: 'Tux' })
+    t.equal(cache.get('Tux'), json(tux(4)), 'its own change comes late')
+    cache.answered(buyTux, bought(12, 5))
+    t.equal(cache.get('Tux'), json(tux(4)), 'so does the answer to an order before it')
+
+    cache.answered({ type: 'stock', key: 'k', name: 'Tux', quantity: 5 }, { index: 14, product: tux(9) })
+    t.equal(cache.get('Tux'), json(tux(9)))
+    cache.feed({ index: 15, name: 'Tux' })
+    cache.answered(buyTux, bought(14, 8))
+    t.equal(cache.get('Tux'), undefined, 'somebody else changed it later')
+
+    void look()
+    t.equal(catalog.last('Tux').index, 15)
+    catalog.last('Tux').answer({ index: 15, data: tux(7) })
+    await settled()
+    cache.feedDown()
+    cache.answered(buyTux, bought(16, 6))
+    t.equal(cache.entries, 0, 'without a feed nothing is kept')
+
+    cache.feedUp({ index: 20 })
+    cache.answered(buyTux, bought(19, 3))
+    t.equal(cache.entries, 0, 'a change between the order and the feed would be missed')
+  },
+)
 
 tap.test('what a change tells of a product is not asked for again', async t => {
   const { cache, catalog } = fedCache()
   cache.answered(buyTux, bought(11, 6))
   cache.feed({ index: 12, name: 'Tux', title: 'Tux, the penguin', price: 25.99, quantity: 5, perCustomer: 2 })
   t.equal(cache.get('Tux'), json({ name: 'Tux', title: 'Tux, the penguin', price: 25.99, quantity: 5, perCustomer: 2 }))
+
   cache.feed({ index: 11, name: 'Tux', price: 25.99, quantity: 6 })
   t.match(cache.get('Tux'), '"quantity":5', 'an older change comes late')
   cache.feed({ index: 13, name: 'Fox', price: 1, quantity: 1 })
   t.equal(cache.entries, 1, 'what nobody has looked up takes no place')
+
   cache.feed({ index: 14, name: 'Tux' })
   t.equal(cache.get('Tux'), undefined, 'it went off sale')
   t.equal(catalog.asked.length, 0)
 })
 
-tap.test('a look-up waits for the changes of its own product, of every product that was listed, and no others', async t => {
-  const { cache, catalog, look } = fedCache()
-  cache.answered(buyTux, bought(20))
-  cache.feed({ index: 30, name: 'Fox' })
-  cache.feed({ index: 40 })
-  for (const [name, index] of [
-    ['Tux', 20],
-    ['Fox', 30],
-    ['Yak', 10],
-  ] as const) {
-    void look(name)
-    t.equal(catalog.last(name).index, index, name)
-  }
-  const list = cache.list()
-  await settled()
-  t.equal(catalog.last(null).index, 40, 'a list is as new as anything heard of')
-  catalog.last(null).answerList({ index: 41, data: [tux(1)] })
-  await list
-  void look('Owl')
-  t.equal(catalog.last('Owl').index, 41)
-})
+tap.test(
+  'a look-up waits for the changes of its own product, of every product that was listed, and no others',
+  async t => {
+    const { cache, catalog, look } = fedCache()
+    cache.answered(buyTux, bought(20))
+    cache.feed({ index: 30, name: 'Fox' })
+    cache.feed({ index: 40 })
+
+    for (const [name, index] of [
+      ['Tux', 20],
+      ['Fox', 30],
+      ['Yak', 10],
+    ] as const) {
+      void look(name)
+      t.equal(catalog.last(name).index, index, name)
+    }
+
+    const list = cache.list()
+    await settled()
+    t.equal(catalog.last(null).index, 40, 'a list is as new as anything heard of')
+
+    catalog.last(null).answerList({ index: 41, data: [tux(1)] })
+    await list
+    void look('Owl')
+    t.equal(catalog.last('Owl').index, 41)
+  },
+)
 
 tap.test('more products than are remembered one by one are all looked up as they were last', async t => {
   const { cache, catalog, look } = fedCache()
   for (let at = 1; at <= 5000; at++) cache.feed({ index: 100 + at, name: `P${at}` })
   void look('P1')
   t.ok((catalog.last('P1').index ?? 0) > 100 + 4000)
+
   void look('P5000')
   t.equal(catalog.last('P5000').index, 5100)
 })
@@ -176,6 +208,7 @@ const record = (names: readonly string[]): OrderRecord => ({
   ...{ number: 1, state: 'placed', until: 0, created: 0, key: 'k' },
   lines: names.map(name => ({ name, quantity: 1, price: 25.99, returned: 0 })),
 })
+
 const named = (name: string, quantity: number): Product => ({ ...tux(quantity), name })
 const basket: Command = { type: 'order', key: 'k', lines: ['Tux', 'Fox'].map(name => ({ name, quantity: 1 })) }
 const payment: Command = { type: 'change', key: 'k', number: 1, change: { state: 'placed' } }
@@ -189,12 +222,14 @@ tap.test('a basket, and each change of an order, tells what is left of every pro
       ['Tux', 'Fox', 'Yak'].map(name => cache.get(name)),
       [tux(4), named('Fox', 3), named('Yak', 5)].map(json),
     )
+
     cache.answered(command, { index: 12, record: record(['Tux', 'Fox']) })
     t.same(
       ['Tux', 'Fox', 'Yak'].map(name => cache.get(name)),
       [undefined, undefined, json(named('Yak', 5))],
       'the answer to a repeated key says only that there was something',
     )
+
     void look('Fox')
     t.equal(catalog.last('Fox').index, 12)
     const withoutYak: Command = { ...payment, change: { lines: [{ name: 'Yak', quantity: 0 }] } }
@@ -208,10 +243,12 @@ tap.test('a product that went off sale is not shown again', async t => {
   await fill(10, tux(5))
   cache.answered({ type: 'withdraw', key: 'k', name: 'Tux' }, { index: 11, gone: tux(5) })
   t.equal(cache.get('Tux'), undefined)
+
   const answer = look()
   t.equal(catalog.last('Tux').index, 11)
   catalog.last('Tux').answer({ index: 11, data: null })
   t.equal(await answer, null)
+
   cache.answered({ type: 'product', key: 'k', name: 'Tux', price: 1 }, { index: 12, product: tux(5) })
   t.equal(cache.get('Tux'), json(tux(5)), 'until it is put back')
 })
@@ -223,11 +260,21 @@ tap.test('a refusal drops every product of which it tells', async t => {
   const kept = () => names.filter(name => cache.get(name) !== undefined)
   cache.answered({ ...buyTux, name: 'Zoe\u0308' }, null, new BazaarError('PRODUCT_NOT_FOUND', 'none'))
   t.same(kept(), ['Tux', 'Fox', 'Yak', 'Owl'], 'however its name was typed')
-  cache.answered(payment, null, new BazaarError('OUT_OF_STOCK', 'late', undefined, { short: [{ name: 'Yak', stock: 0 }] }))
+
+  cache.answered(
+    payment,
+    null,
+    new BazaarError('OUT_OF_STOCK', 'late', undefined, { short: [{ name: 'Yak', stock: 0 }] }),
+  )
   t.same(kept(), ['Tux', 'Fox', 'Owl'], 'the request itself named none')
+
   cache.answered(basket, null, new BazaarError('KEY_REUSED', 'used'))
   t.same(kept(), ['Owl'])
-  cache.answered(payment, null, new BazaarError('PRICE_CHANGED', 'now', undefined, { prices: [{ name: 'Owl', price: 1 }] }))
+  cache.answered(
+    payment,
+    null,
+    new BazaarError('PRICE_CHANGED', 'now', undefined, { prices: [{ name: 'Owl', price: 1 }] }),
+  )
   t.same(kept(), [])
 })
 
@@ -235,11 +282,13 @@ tap.test('a look-up by another spelling is no older than what was shown of the p
   const { cache, catalog, look } = fedCache({ entriesMax: 0 })
   const typed = 'Zoe\u0308'
   cache.answered({ type: 'product', key: 'k', name: typed, price: 1 }, { index: 20, product: named('Zoë', 0) })
+
   for (const behind of [null, named('Zoë', 9)]) {
     const answer = look(typed)
     catalog.last(typed).answer({ index: 15, data: behind })
     await settled()
     t.equal(catalog.last(typed).index, 20, 'the catalog had not heard of it')
+
     catalog.last(typed).answer({ index: 20, data: named('Zoë', 0) })
     t.equal(await answer, json(named('Zoë', 0)))
   }
@@ -251,6 +300,7 @@ tap.test('a fill that a change overtook is served but not kept (lease)', async t
     const answer = look()
     if (overtake === 'feed') cache.feed({ index: 12, name: 'Tux' })
     else cache.answered(buyTux, bought(12))
+
     catalog.last('Tux').answer({ index: 11, data: tux(5) })
     t.equal(await answer, json(tux(5)), overtake)
     t.equal(cache.get('Tux'), undefined, overtake)
@@ -273,6 +323,7 @@ tap.test('a fill that already contains the change that overtook it is kept', asy
   catalog.last('Tux').answer({ index: 12, data: tux(4) })
   await answer
   t.equal(cache.get('Tux'), json(tux(4)))
+
   cache.feed({ index: 12, name: 'Tux' })
   t.equal(cache.get('Tux'), json(tux(4)), 'a late change of the same index drops nothing')
 })
@@ -281,6 +332,7 @@ tap.test('look-ups at the same time share one fetch, unless a change came in bet
   const { cache, catalog, look } = fedCache()
   const first = [look(), look()]
   t.equal(catalog.asked.length, 1)
+
   cache.answered(buyTux, bought(11))
   const second = [look(), look()]
   t.same(
@@ -288,6 +340,7 @@ tap.test('look-ups at the same time share one fetch, unless a change came in bet
     [10, 11],
     'whoever comes after the order needs a newer answer',
   )
+
   catalog.asked[1]?.answer({ index: 11, data: tux(4) })
   t.same(await Promise.all(second), [json(tux(4)), json(tux(4))])
   catalog.asked[0]?.answer({ index: 10, data: tux(5) })
@@ -302,9 +355,11 @@ tap.test('an answer that was shown but not kept still forbids older ones', async
   const second = look()
   catalog.asked[0]?.answer({ index: 13, data: tux(2) })
   t.equal(await first, json(tux(2)))
+
   catalog.asked[1]?.answer({ index: 11, data: tux(4) })
   await second
   t.equal(cache.get('Tux'), undefined, 'index 13 has been shown, so 11 must not be kept')
+
   const third = look()
   catalog.last('Tux').answer({ index: 12, data: tux(3) })
   t.equal(await third, json(tux(2)))
@@ -312,15 +367,18 @@ tap.test('an answer that was shown but not kept still forbids older ones', async
 
 tap.test('a miss does not wait for a catalog to hear of an order whose answer told the stock', async t => {
   const { cache, catalog, fill, look } = fedCache({ entriesMax: 1 })
+
   const missed = () => {
     const answer = look()
     return { answer, catalog: catalog.last('Tux') }
   }
+
   const others = () => fill(10, { ...tux(1), name: 'Fox' })
   cache.answered(buyTux, bought(12, 6))
   await others()
   const behind = missed()
   t.equal(behind.catalog.index, 10)
+
   behind.catalog.answer({ index: 11, data: tux(7) })
   t.equal(await behind.answer, json(tux(6)), 'the order is newer than the catalog')
   t.equal(cache.get('Tux'), json(tux(6)), 'and is kept')
@@ -349,19 +407,24 @@ tap.test('a list asks for the seen index, refreshes what is kept, and overtakes 
   await fill(10, tux(5))
   const fox = look('Fox')
   cache.answered({ ...buyTux, name: 'Other' }, bought(12, undefined, 'Other'))
+
   const list = cache.list()
   await settled()
   t.equal(catalog.last(null).index, 12)
+
   catalog.last(null).answerList({ index: 14, data: [tux(3), { ...tux(1), name: 'Fox' }] })
   t.same(JSON.parse(String(await list)), { data: [tux(3), { ...tux(1), name: 'Fox' }] })
   t.equal(cache.get('Tux'), json(tux(3)), 'the kept product is as new as the list')
+
   catalog.asked[1]?.answer({ index: 11, data: { ...tux(9), name: 'Fox' } })
   await fox
   t.equal(cache.get('Fox'), undefined, 'older than the list: served, not kept')
+
   cache.feed({ index: 13, name: 'Tux' })
   t.equal(cache.get('Tux'), json(tux(3)))
   cache.feed({ index: 15, name: 'Tux' })
   t.equal(cache.get('Tux'), undefined)
+
   const late = cache.list()
   await settled()
   cache.answered(buyTux, bought(17, 2))
@@ -375,12 +438,14 @@ tap.test('as long as nothing changes, everybody gets the same bytes of a list', 
   const list = cache.list()
   await settled()
   catalog.last(null).answerList({ index: 12, data: [tux(5)] })
+
   const bytes = await list
   t.equal(await cache.list(), bytes)
   cache.feed({ index: 13 })
   const next = cache.list()
   await settled()
   t.equal(catalog.last(null).index, 13)
+
   catalog.last(null).answerList({ index: 13, data: [tux(4)] })
   t.not(await next, bytes)
 })
@@ -390,13 +455,16 @@ tap.test('a list is read once for all who wait, and anew for who comes meanwhile
   const first = [cache.list(), cache.list()]
   await settled()
   cache.answered(buyTux, bought(11, 4))
+
   const later = [cache.list(), cache.list()]
   await settled()
   t.equal(catalog.asked.length, 1)
+
   catalog.last(null).answerList({ index: 10, data: [tux(5)] })
   t.strictSame((await Promise.all(first)).map(String), Array(2).fill(JSON.stringify({ data: [tux(5)] })))
   await settled()
   t.equal(catalog.last(null).index, 11, 'whoever ordered sees the order')
+
   catalog.last(null).answerList({ index: 11, data: [tux(4)] })
   t.strictSame((await Promise.all(later)).map(String), Array(2).fill(JSON.stringify({ data: [tux(4)] })))
   t.equal(catalog.asked.length, 2)
@@ -407,11 +475,13 @@ tap.test('a page of the list is as new as anything shown, and no later look-up i
   await fill(10, tux(5))
   await fill(10, named('Fox', 5))
   cache.feed({ index: 12, name: 'Yak' })
+
   const page = cache.page(undefined, 1)
   t.equal(catalog.last(null).index, 12)
   catalog.last(null).answerList({ index: 13, data: [tux(3)] })
   t.strictSame(await page, { data: [tux(3)], next: null })
   t.strictSame([cache.get('Tux'), cache.get('Fox')], [json(tux(3)), json(named('Fox', 5))])
+
   cache.feed({ index: 14, name: 'Tux' })
   void look()
   t.equal(catalog.last('Tux').index, 14)
@@ -432,13 +502,16 @@ tap.test('while the feed is down or silent, nothing is served from the cache', a
   await fill(10, tux(5))
   await clock.advance(499)
   t.ok(cache.get('Tux'))
+
   await clock.advance(1)
   t.equal(cache.get('Tux'), undefined, 'silent')
   t.equal(cache.isFed, false)
+
   cache.feed({ index: 10 })
   t.ok(cache.get('Tux'), 'it was late, but nothing was missed')
   cache.feedDown()
   t.equal(cache.entries, 0)
+
   await fill(10, tux(5))
   t.equal(cache.entries, 0, 'nothing is kept without a feed')
 })
@@ -461,12 +534,15 @@ tap.test('the feed of one catalog is followed, and another when it breaks', asyn
   catalogs[0].breakFeed()
   await clock.advance(100)
   t.equal(catalogs[1].isFollowed, true)
+
   catalogs[1].breakFeed(new BazaarError('OVERLOADED', 'too many subscribe already'))
   await clock.advance(100)
   t.equal(catalogs[0].isFollowed, true)
+
   catalogs[0].breakFeed()
   await clock.advance(100)
   t.equal(catalogs[1].isFollowed, true)
+
   catalogs[1].push({ index: 7 })
   await settled()
   stopping.abort()
@@ -490,16 +566,20 @@ tap.test('a restarted front-end looks nothing up before it knows what was acknow
   cache.answered(buyTux, bought(31))
   await clock.advance(100)
   t.equal(catalog.asked.length, 0)
+
   cache.open(30)
   await clock.advance(100)
   t.equal(catalog.last('Tux').index, 31, 'an order that passed through before counts as well')
+
   catalog.last('Tux').answer({ index: 31, data: tux(5) })
   await answer
   const again = new Cache(new Catalogs([catalog], clock), clock)
   again.open(30)
+
   const list = again.list()
   await settled()
   t.equal(catalog.last(null).index, 30, 'a list is no older')
+
   catalog.last(null).answerList({ index: 30, data: [] })
   await list
   const never = new Cache(new Catalogs([catalog], clock, { lookupDeadlineMs: 1000 }), clock)
@@ -513,11 +593,13 @@ tap.test('a look-up asks the next catalog when one fails, until its deadline', a
   const catalogs = [new FakeCatalog(), new FakeCatalog()] as const
   const cache = new Cache(new Catalogs(catalogs, clock, { lookupDeadlineMs: 1000 }), clock)
   cache.open(1)
+
   const answer = cache.fetch('Tux')
   catalogs[0].last('Tux').fail(new ConnectionError('killed'))
   await settled()
   catalogs[1].last('Tux').answer({ index: 1, data: tux(5) })
   t.equal(await answer, json(tux(5)))
+
   void cache.fetch('Fox')
   t.equal(catalogs[1].asked.length, 2, 'the one that answered is asked first')
 
@@ -526,10 +608,12 @@ tap.test('a look-up asks the next catalog when one fails, until its deadline', a
     reason: 'NO_QUORUM',
     message: /no catalog answered within 1 s/,
   })
+
   for (let passed = 0; passed < 1100; passed += 5) {
     await clock.advance(5)
     for (const { asked } of catalogs) asked.at(-1)?.fail(new ConnectionError('killed'))
   }
+
   await refused
 })
 
@@ -538,10 +622,12 @@ tap.test('each catalog is asked once without a pause, and one that fails late is
   const catalogs = [new FakeCatalog(), new FakeCatalog(), new FakeCatalog()] as const
   const cache = new Cache(new Catalogs(catalogs, clock), clock)
   cache.open(1)
+
   const fail = async (at: 0 | 1 | 2, name: string) => {
     catalogs[at].asked.find(asked => asked.name === name)?.fail(new ConnectionError('killed'))
     await settled()
   }
+
   const late = cache.fetch('Late')
   const owl = cache.fetch('Owl')
   await fail(0, 'Owl')
@@ -554,6 +640,7 @@ tap.test('each catalog is asked once without a pause, and one that fails late is
   void cache.fetch('Fox')
   for (const at of [2, 0, 1] as const) await fail(at, 'Fox')
   t.equal(catalogs[2].asked.length, 3, 'not at once again')
+
   await clock.advance(100)
   t.equal(catalogs[2].asked.length, 4)
 })
@@ -563,6 +650,7 @@ tap.test('a bounded number of look-ups waits for a catalog', async t => {
   const answers = ['A', 'B'].map(name => cache.fetch(name))
   await t.rejects(cache.fetch('C'), { name: 'BazaarError', reason: 'OVERLOADED' })
   await t.rejects(cache.list(), { name: 'BazaarError', reason: 'OVERLOADED' })
+
   for (const { answer } of catalog.asked) answer({ index: 10, data: null })
   await Promise.all(answers)
   const fetched = cache.fetch('C')
@@ -586,14 +674,17 @@ tap.test('the index at the start is one that a majority confirms', async t => {
   })
   await clock.advance(50)
   t.equal(index, null, 'the leader has not committed the log that it had')
+
   states['order-2'].term = 2
   states['order-2'].commitIndex = 9
   await clock.advance(50)
   t.equal(index, null, 'no majority follows the leader in its term')
+
   Object.assign(states['order-3'], { role: 'leader', leader: 'order-3', term: 4, commitIndex: 11 })
   Object.assign(states['order-1'], { leader: 'order-3', term: 4 })
   await clock.advance(50)
   t.equal(index, null, 'a deposed leader does not count, the new one has not committed yet')
+
   Object.assign(states['order-3'], { lastIndex: 13, commitIndex: 12 })
   await clock.advance(50)
   await asked

@@ -22,12 +22,14 @@ async function openShop(t: Test, guard: object): Promise<{ port: number; server:
 
 tap.test('pages of other origins may use the shop where its owner says so, and read every answer', async t => {
   const { port } = await openShop(t, { cors: ['https://shop.example'] })
+
   const ask = async (method: string, path: string, headers: object): Promise<IncomingMessage> => {
     const asked = request({ port, method, path, headers: { ...headers }, agent: false }).end()
     const [answer] = (await once(asked, 'response')) as [IncomingMessage]
     answer.destroy()
     return answer
   }
+
   const origin = 'https://shop.example'
   const paths = ['/products', '/orders/9', '/nowhere', '/products/%zz', '/orders', '/events']
   for (const path of paths) {
@@ -36,6 +38,7 @@ tap.test('pages of other origins may use the shop where its owner says so, and r
     const other = await ask('GET', path, { origin: 'https://other.example' })
     t.notMatch(other.headers, { 'access-control-allow-origin': /./ }, path)
   }
+
   const first = { 'access-control-request-method': 'PATCH', 'access-control-request-headers': 'authorization' }
   const allowed = await ask('OPTIONS', '/orders/1', { origin, ...first })
   t.match(allowed, { statusCode: 204, headers: { 'access-control-allow-methods': /PATCH/ } })
@@ -71,6 +74,7 @@ tap.test('requests are counted in little memory, whoever comes', async t => {
   const limit = new RateLimit(3)
   const admitted = [0, 0, 0, 0, 200, 340, 340, 2000, 2000, 2000, 2000].map(now => limit.admits('a', now))
   t.same(admitted, [true, true, true, false, false, true, false, true, true, true, false])
+
   for (let at = 0; at < 2 * clientsMax; at++) limit.admits(`${at}`, 0)
   t.equal(limit.clients, clientsMax)
   const [one, ...others] = ['2001:db8::1', '2001:DB8:0:0:ffff::', '[2001:db8::2]:443'].map(clientAt)
@@ -84,11 +88,13 @@ tap.test('a new certificate is shown to new clients, and nobody is cut off', { s
   const folder = mkdtempSync(join(tmpdir(), 'bazaar-tls-'))
   t.teardown(() => rmSync(folder, { recursive: true }))
   const path = (name: string) => join(folder, name)
+
   /** As certificate tools do: a new link takes the place of the old one. */
   const link = (name: string, kind: string) => {
     symlinkSync(`${name}.${kind}`, path('new'))
     renameSync(path('new'), path(`live.${kind}`))
   }
+
   for (const name of ['first', 'second']) makeKeyPair(folder, name)
   for (const kind of ['pem', 'key']) link('first', kind)
   const { port, server } = await openShop(t, { keyPair: { cert: path('live.pem'), key: path('live.key') } })
@@ -98,21 +104,28 @@ tap.test('a new certificate is shown to new clients, and nobody is cut off', { s
     await once(socket, 'secureConnect')
     const { subject } = socket.getPeerCertificate()
     socket.destroy()
+
     return subject.CN
   }
+
   const agent = new Agent({ keepAlive: true, maxSockets: 1, rejectUnauthorized: false })
   t.teardown(() => agent.destroy())
+
   const lookUp = async (): Promise<TLSSocket> => {
-    const [answer] = (await once(getSecurely({ port, host: '127.0.0.1', path: '/products/Tux', agent }), 'response')) as [
-      IncomingMessage,
-    ]
+    const [answer] = (await once(
+      getSecurely({ port, host: '127.0.0.1', path: '/products/Tux', agent }),
+      'response',
+    )) as [IncomingMessage]
     t.match(JSON.parse(await text(answer)), { data: { name: 'Tux' } })
+
     return answer.socket as TLSSocket
   }
+
   const socket = await lookUp()
   t.equal(await shown(), 'first')
   link('second', 'pem')
   t.equal(await shown(), 'first', 'half a pair is none')
+
   link('second', 'key')
   await eventually('the second certificate', async () => (await shown()) === 'second')
   t.equal(await lookUp(), socket, 'who is connected goes on')
@@ -120,6 +133,7 @@ tap.test('a new certificate is shown to new clients, and nobody is cut off', { s
   const plain = connect(port, '127.0.0.1')
   plain.write('GET / HTTP/1.1\r\nhost: a\r\n\r\n')
   t.same(await plain.toArray(), [], 'who does not speak TLS is not kept waiting')
+
   const beganAt = performance.now()
   const connections = () => new Promise(resolve => server.getConnections((_error, count) => resolve(count)))
   await eventually('all have left but one', async () => (await connections()) === 1)
@@ -133,12 +147,15 @@ tap.test('on the machine itself a page of another name is refused, unless its ow
     const body = JSON.parse(await text(answer))
     return [answer.statusCode, body.error?.reason]
   }
+
   const { port } = await openShop(t, { cors: ['http://allowed.example:5173'] })
   const own = ['127.0.0.1', 'localhost', '[::1]', 'shop', 'shop.test', 'SHOP.local', hostname()]
   for (const name of own) t.same(await answerTo(`${name}:${port}`, port), [200, undefined], name)
   t.same(await answerTo(`other.example:${port}`, port), [421, 'WRONG_HOST'])
-  for (const host of ['shop.example', 'shop.example:8443', 'allowed.example:5173'])
+
+  for (const host of ['shop.example', 'shop.example:8443', 'allowed.example:5173']) {
     t.same(await answerTo(host, port), [200, undefined], `${host}, as a proxy names its public port`)
+  }
 })
 
 tap.test('a foreign name is refused on the usual port too, and whoever came by another way before', async t => {
@@ -148,6 +165,7 @@ tap.test('a foreign name is refused on the usual port too, and whoever came by a
   t.equal(admits('other.example', at('192.168.1.5', 80)), true, 'from the network')
   t.equal(admits('other.example', at('127.0.0.1', 80)), false, 'and then from this machine')
   t.equal(ownHosts([])('other.example', at('127.0.0.1', 8080)), true, 'a proxy names its own port')
+
   const secure = Object.assign(at('127.0.0.1', 443), { encrypted: true })
   t.equal(admits('other.example', secure), false)
   t.equal(admits('localhost', secure), true)
@@ -159,14 +177,17 @@ tap.test('no address takes all connections, unless it is that of a trusted proxy
   server.listen(0, '127.0.0.1')
   await once(server, 'listening')
   t.teardown(() => server.close())
+
   const { port } = server.address() as AddressInfo
   const open = new Set<Socket>()
+
   const come = async (localAddress: string) => {
     const socket = connect({ port, host: '127.0.0.1', localAddress })
     open.add(socket)
     socket.on('error', () => {}).once('close', () => open.delete(socket))
     await once(socket, 'connect')
   }
+
   for (let at = 0; at < 5; at++) await come('127.0.0.1')
   await eventually('the last two are closed', () => open.size === 3)
   await come('127.0.0.2')

@@ -5,23 +5,28 @@ tap.test('the metrics of all processes are one text, and a process that is silen
   const { cluster, app, get } = await frontend(t)
   await app.listen({ port: 0, host: '127.0.0.1' })
   const { port } = app.server.address() as { port: number }
-  for (const path of ['products/Tux', 'products/Tux', 'products/Yeti', 'health', 'tokens'])
+
+  for (const path of ['products/Tux', 'products/Tux', 'products/Yeti', 'health', 'tokens']) {
     await (await fetch(`http://127.0.0.1:${port}/${path}`)).text()
+  }
 
   const metrics = async () => {
     const { headers, body } = await get('/metrics', admin)
     t.equal(headers['content-type'], 'text/plain; version=0.0.4; charset=utf-8')
     return body.split('\n')
   }
+
   const all = await metrics()
   const names = all.flatMap(line => /^# TYPE (\S+)/.exec(line)?.[1] ?? [])
   t.equal(new Set(names).size, names.length, 'each metric stands in one place')
+
   const processes = ['order-1', 'order-2', 'order-3', 'catalog-1', 'frontend-1']
   const up = (lines: string[]) => lines.filter(line => line.startsWith('bazaar_process_up{'))
   t.same(
     up(await metrics()),
     processes.map(name => `bazaar_process_up{process="${name}"} 1`),
   )
+
   const guarded = 'process="frontend-1",http_request_method="GET",http_route="/tokens"'
   const looked = 'process="frontend-1",http_request_method="GET",http_route="/products/:name"'
   for (const line of [

@@ -24,10 +24,12 @@ tap.test('every reason that a client can be told has an example', async t => {
 
 tap.test('an answer that does not fit the document is found', async t => {
   const product = { name: 'Tux', price: 25.99, quantity: 100 }
+
   const answer = (body: object, statusCode = 200) => {
     const headers = { 'content-type': 'application/json', 'x-request-id': '1' }
     return () => checkAnswer('GET', '/products/:name', { statusCode, headers, body: JSON.stringify(body) })
   }
+
   t.doesNotThrow(answer({ data: product }))
   t.throws(answer({ data: { ...product, quantity: '100' } }), /must be integer/)
   t.throws(answer({ data: { ...product, colour: 'black' } }), /must NOT have additional properties/)
@@ -40,6 +42,7 @@ tap.test('the page that shows the document takes everything from this server', a
   const { app, get } = await frontend(t)
   const page = await get('/docs')
   t.match(page.headers['content-security-policy'], /^default-src 'none'; script-src 'self' 'sha256-/)
+
   const [, script = ''] = /<script type="module" src="([^"]+)"/.exec(page.body) ?? []
   const { headers, rawPayload } = await app.inject(`/${script}`)
   t.match(headers, { 'content-type': /^text\/javascript/, 'content-encoding': 'gzip' })

@@ -24,9 +24,11 @@ async function shop(...parts: Parameters<typeof frontend>) {
     get: (url: string) => get(url, admin),
     post: (url: string, body: unknown, name?: string) => post(url, body, key(name)),
     patch: (url: string, body: unknown, name?: string) => patch(url, body, key(name)),
-    put: (url: string, payload: object, name?: string) => app.inject({ method: 'PUT', url, headers: key(name), payload }),
+    put: (url: string, payload: object, name?: string) =>
+      app.inject({ method: 'PUT', url, headers: key(name), payload }),
     remove: (url: string, name?: string) => app.inject({ method: 'DELETE', url, headers: key(name) }),
   }
+
   return { ...built, owner }
 }
 
@@ -41,13 +43,16 @@ tap.test('a basket is held, paid, partly returned, and read as one order', async
     lines: [tux(2), { name: 'Kite', quantity: 1, price: 12, returned: 0 }],
     ...{ paidAt: null, updatedAt: date(0), total: 63.98, refund: 0, refunded: 0, currency: null },
   }
+
   for (const time of ['first', 'second']) {
     const answer = await owner.post('/orders', { lines, hold: 900 }, 'cart-8812')
     t.same([answer.statusCode, orderIn(answer)], [200, order], `the ${time} time`)
   }
+
   t.equal((await get('/products/Tux')).json().data.quantity, 98, 'held units cannot be had')
   const paid = { ...order, state: 'placed', expiresAt: null, paidAt: date(0) }
   t.same(orderIn(await owner.patch('/orders/1', { state: 'placed' })), paid)
+
   const back = await owner.patch('/orders/1', { lines: [{ name: 'Tux', returned: 1 }], restock: false })
   const returned = { ...paid, lines: [tux(2, 1), paid.lines[1]], refund: 25.99 }
   t.same(orderIn(back), returned)
@@ -67,11 +72,13 @@ tap.test('an order is paid with its extras, packed, and refunded', async t => {
   const held = await owner.post('/orders', { lines, extras, hold: 2400, packed: false })
   t.match(held.json().data, { total: 51.68, extras, refund: 0, refunded: 0, packed: false })
   t.same((await owner.get('/orders?packed=false')).json(), { data: [], next: null })
+
   const paid = await owner.patch('/orders/1', { state: 'placed', data: { payment: 'pi_3X' } })
   t.match(paid.json().data, { state: 'placed', data: { payment: 'pi_3X' }, extras })
   t.match((await owner.get('/orders?packed=false')).json(), { data: [{ number: 1 }], next: null })
   t.match((await owner.patch('/orders/1', { packed: true })).json().data, { packed: true })
   t.same((await owner.get('/orders?packed=false')).json(), { data: [], next: null })
+
   const late = { ...admin, 'if-match': paid.json().data.version }
   t.equal((await patch('/orders/1', { state: 'cancelled' }, late)).statusCode, 412, 'it was packed meanwhile')
   t.match((await owner.patch('/orders/1', { refunded: 20.79 })).json().data, { refunded: 20.79, refund: 0 })
@@ -80,6 +87,7 @@ tap.test('an order is paid with its extras, packed, and refunded', async t => {
     extras: extras.map(({ title, price }) => ({ title, total: price })),
   })
   t.match((await owner.get('/sales?from=2026-01-01T00:00+01:00')).json(), { total: 51.98 }, 'from then until now')
+
   const cents = await owner.patch('/orders/1', { refunded: 20.791 })
   t.match(cents.json(), { error: { message: 'refunded must have at most 2 decimals, got 20.791' } })
   const third = await owner.post('/orders', { lines, extras: [{ title: 'x', price: 0.001 }] })
@@ -105,9 +113,11 @@ tap.test('strangers see orders of one product, without their keys, and change no
   t.same([order_number, transaction_number], [1, 1])
   t.same((await get('/orders/1')).json(), { data: order })
   t.same(orderIn(await owner.get('/orders/1')), { ...order, key: 'mine' })
+
   await owner.patch('/orders/1', { lines: [{ name: 'Tux', returned: 1 }] })
   const changed = { ...order, lines: [tux(2, 1)], refund: 25.99 }
   t.same((await get('/orders/1')).json(), { data: changed })
+
   const again = await post('/orders', { name: 'Tux', quantity: 2 }, { 'idempotency-key': 'mine' })
   t.same(again.json(), { data: { ...changed, order_number, transaction_number } }, 'a repeated key tells it as it is')
 
@@ -122,10 +132,12 @@ tap.test('strangers see orders of one product, without their keys, and change no
     get('/orders/2'),
     get('/orders/2', { authorization: 'Bearer wrong' }),
   ]
+
   for (const [at, answer] of (await Promise.all(refused)).entries()) {
     t.match(answer.json(), { error: { code: 401, reason: 'UNAUTHORIZED' } }, `request ${at}`)
     t.equal(answer.headers['www-authenticate'], 'Bearer')
   }
+
   t.equal((await owner.get('/orders')).json().data.length, 2)
 })
 
@@ -146,17 +158,21 @@ tap.test('an order shows its owner what the shop knows it by, and changes only a
   const carried = { reference: 'WEB-8812', customer: 'c_481', data: { channel: 'web' } }
   const held = await owner.post('/orders', { name: 'Tux', quantity: 3, hold: 60, ...carried })
   t.match(held.json().data, { number: 1, ...carried, total: 77.97, refund: 0, refunded: 0, currency: 'EUR' })
+
   const { etag } = (await owner.get('/orders/1')).headers
   t.equal(held.headers.etag, etag)
-  const change = (payload: object, ifMatch = `${etag}`) => patch('/orders/1', payload, { ...admin, 'if-match': ifMatch })
+  const change = (payload: object, ifMatch = `${etag}`) =>
+    patch('/orders/1', payload, { ...admin, 'if-match': ifMatch })
   const changed = await change({ lines: [{ name: 'Tux', quantity: 1 }] })
   t.match(changed.json().data, { total: 25.99, lines: [{ quantity: 1 }] })
   t.match((await change({ state: 'placed' })).json(), { error: { code: 412, reason: 'CHANGED' } })
+
   // As nginx has it, once it has compressed the answer.
   t.match((await change({ state: 'placed' }, `W/${changed.headers.etag}`)).json(), { data: { state: 'placed' } })
   t.match((await owner.patch('/orders/1', { state: 'cancelled', ifState: 'held' })).json(), {
     error: { code: 409, reason: 'WRONG_STATE', state: 'placed' },
   })
+
   for (const query of [
     'reference=WEB-8812',
     'customer=c_481&product=Tux',
@@ -165,24 +181,31 @@ tap.test('an order shows its owner what the shop knows it by, and changes only a
   ]) {
     t.match((await owner.get(`/orders?${query}`)).json(), { data: [{ number: 1 }], next: null }, query)
   }
+
   t.same((await owner.get('/orders?to=2025-12-31')).json(), { data: [], next: null })
   t.equal((await get('/orders?reference=WEB-8812')).statusCode, 401)
 })
 
-tap.test('a version still holds after requests that changed nothing, and not after a change that was undone', async t => {
-  const { owner, patch } = await shop(t, {}, 3)
-  const { etag } = (await owner.post('/orders', { name: 'Tux', quantity: 1, data: { note: 'a' } })).headers
-  const note = (note: string, ifMatch = '*') => patch('/orders/1', { data: { note } }, { ...admin, 'if-match': ifMatch })
-  const [same] = [await note('a'), await note('a')]
-  t.not(same.headers.etag, etag, 'the log has an entry for the key')
-  const both = await Promise.all([note('b', `${etag}`), note('c', `${same.headers.etag}`)])
-  t.same(both.map(({ statusCode }) => statusCode).sort(), [200, 412], 'of two who change it, one is first')
-  const { etag: before } = (await note('d')).headers
-  await note('d')
-  t.equal((await note('e', `${before}`)).statusCode, 200)
-  await note('d')
-  t.equal((await note('f', `${before}`)).statusCode, 412)
-})
+tap.test(
+  'a version still holds after requests that changed nothing, and not after a change that was undone',
+  async t => {
+    const { owner, patch } = await shop(t, {}, 3)
+    const { etag } = (await owner.post('/orders', { name: 'Tux', quantity: 1, data: { note: 'a' } })).headers
+    const note = (note: string, ifMatch = '*') =>
+      patch('/orders/1', { data: { note } }, { ...admin, 'if-match': ifMatch })
+    const [same] = [await note('a'), await note('a')]
+    t.not(same.headers.etag, etag, 'the log has an entry for the key')
+
+    const both = await Promise.all([note('b', `${etag}`), note('c', `${same.headers.etag}`)])
+    t.same(both.map(({ statusCode }) => statusCode).sort(), [200, 412], 'of two who change it, one is first')
+    const { etag: before } = (await note('d')).headers
+    await note('d')
+    t.equal((await note('e', `${before}`)).statusCode, 200)
+
+    await note('d')
+    t.equal((await note('f', `${before}`)).statusCode, 412)
+  },
+)
 
 tap.test('no text turns the direction of those around it', async t => {
   const { owner } = await shop(t, {}, 3)
@@ -203,6 +226,7 @@ tap.test('what cannot be done says why, and what there is', async t => {
   const one = { name: 'Tux', quantity: 1 }
   await owner.post('/orders', { lines: [one], hold: 60 }, 'used')
   await owner.post('/orders', { name: 'Tux', quantity: 1, type: 'sell' })
+
   const post = (body: unknown, key?: string) => owner.post('/orders', body, key)
   const patch = (body: unknown, number: number | string = 1) => owner.patch(`/orders/${number}`, body)
   const oneOf = 'body must have one of state, lines, hold, extras, refunded, packed, data'
@@ -236,7 +260,12 @@ tap.test('what cannot be done says why, and what there is', async t => {
     [post(`{"lines":[{"name":"Tux","quantity":1}],"hold":1,"hold":9}`), 400, 'INVALID', { message: /each field once/ }],
     [post({ lines: [one], hold: 61 }, 'used'), 422, 'KEY_REUSED', {}],
     [post({ lines: [{ name: 'Yeti', quantity: 1 }] }), 404, 'PRODUCT_NOT_FOUND', { message: /"Yeti"/ }],
-    [post({ lines: [one, { name: 'Kite', quantity: 4 }] }), 409, 'OUT_OF_STOCK', { short: [{ name: 'Kite', stock: 3 }] }],
+    [
+      post({ lines: [one, { name: 'Kite', quantity: 4 }] }),
+      409,
+      'OUT_OF_STOCK',
+      { short: [{ name: 'Kite', stock: 3 }] },
+    ],
     [post({ name: 'Kite', quantity: 4 }), 409, 'OUT_OF_STOCK', { short: [{ name: 'Kite', stock: 3 }] }],
     [post({ lines: [{ ...one, price: 20 }] }), 409, 'PRICE_CHANGED', { prices: [{ name: 'Tux', price }] }],
     [post({ ...one, price: 20 }), 409, 'PRICE_CHANGED', { prices: [{ name: 'Tux', price }] }],
@@ -250,7 +279,12 @@ tap.test('what cannot be done says why, and what there is', async t => {
     [patch({ data: {} }), 400, 'INVALID', { message: /^data must be an object with texts .* got {}/ }],
     [patch({ data: texts(21) }), 400, 'INVALID', { message: 'data must have at most 20 texts, got 21' }],
     [patch({ state: 'placed', ifState: 'paid' }), 400, 'INVALID', { message: /^ifState must be "held" or .* "paid"/ }],
-    [owner.get('/orders?from=yesterday'), 400, 'INVALID', { message: /^from must be a day such as .*, got "yesterday"/ }],
+    [
+      owner.get('/orders?from=yesterday'),
+      400,
+      'INVALID',
+      { message: /^from must be a day such as .*, got "yesterday"/ },
+    ],
     [owner.get('/orders?to=2026-02-30'), 400, 'INVALID', { message: /^to must be a day .*, got "2026-02-30"/ }],
     [owner.get('/orders?to=2026-02-03T10:00'), 400, 'INVALID', { message: /a time with its offset/ }],
     [patch({ state: 'placed' }, '01'), 400, 'INVALID', { message: /^number must be/ }],
@@ -258,11 +292,13 @@ tap.test('what cannot be done says why, and what there is', async t => {
     [patch({ lines: [{ name: 'Tux', returned: 1 }] }), 409, 'WRONG_STATE', { message: /order 1 is held/ }],
     [patch({ state: 'cancelled' }, 2), 409, 'WRONG_STATE', { message: /order 2 bought goods back/ }],
   ]
+
   for (const [asked, code, reason, more] of cases) {
     const answer = await asked
     t.match(answer.json(), { error: { code, reason, ...more } }, answer.body.slice(0, 160))
     t.equal(answer.statusCode, code)
   }
+
   t.equal((await owner.get('/products/Tux')).json().data.quantity, 100, 'nothing was taken')
 })
 
@@ -271,10 +307,12 @@ tap.test('the list of orders goes page by page', async t => {
   for (const [at, hold] of [60, undefined, 60, undefined, 60].entries()) {
     await owner.post('/orders', { lines: [{ name: 'Tux', quantity: 1 }], hold }, `cart-${at}`)
   }
+
   const list = async (query: string) => {
     const { data, next } = (await owner.get(`/orders${query}`)).json()
     return [data.map(({ number }: { number: number }) => number), next]
   }
+
   t.same(await list(''), [[1, 2, 3, 4, 5], null])
   t.same(await list('?limit=2'), [[1, 2], 2])
   t.same(await list('?after=2&limit=2'), [[3, 4], 4])
@@ -285,6 +323,7 @@ tap.test('the list of orders goes page by page', async t => {
   t.same(await list('?key=%22cart-0%22'), [[1], null], 'in quotes, as the header has it')
   t.same(await list('?key=nobody'), [[], null])
   t.equal((await owner.get('/orders?limit=1')).json().data[0].key, 'cart-0')
+
   for (const query of [
     ...['limit=0', 'limit=1001', 'limit=x', 'limit=1&limit=2', 'after=-1', 'after=1.5', 'before=0', 'state=lost'],
     ...['colour=1', 'key=', 'key=a%20b', 'key=a&key=b', 'key=a&limit=1', 'after=1&before=5'],
@@ -293,6 +332,7 @@ tap.test('the list of orders goes page by page', async t => {
     t.match(error, { code: 400, reason: 'INVALID' }, `${query}: ${error?.message}`)
   }
 })
+
 tap.test('an answer that leaves the outcome open carries the key to ask again with', async t => {
   const { cluster, owner, post } = await shop(t, hurried)
   for (const name of ['order-1', 'order-2', 'order-3']) cluster.peer(name).kill()
@@ -305,9 +345,11 @@ tap.test('an answer that leaves the outcome open carries the key to ask again wi
     owner.put('/products/Tux', { price: 1 }),
     owner.remove('/products/Tux'),
   ])
+
   const own = made.map(({ headers }) => headers['idempotency-key'])
   t.match(own, Array(made.length).fill(/^own-\d$/))
   t.equal(new Set(own).size, made.length, 'each its own')
+
   const given = await owner.post('/orders', { lines }, 'mine')
   t.same([given.statusCode, given.headers['idempotency-key']], [503, 'mine'])
 })
@@ -321,6 +363,7 @@ tap.test('while a shop is being upgraded, it says what has to wait', async t => 
     owner.remove('/products/Tux'),
     owner.post('/products/Tux/stock', { quantity: -1 }),
   ])
+
   for (const answer of refused) {
     t.match(answer.json(), { error: { code: 503, reason: 'UPGRADING' } })
     t.equal(answer.headers['retry-after'], '1')
@@ -339,6 +382,7 @@ tap.test('a product is taken off sale, and put back', async t => {
   const { owner, get, post } = await shop(t)
   await get('/products/Kite')
   t.equal((await post('/products/Kite', {})).statusCode, 405)
+
   const gone = { data: { name: 'Kite', price: 12, quantity: 3 } }
   t.same((await owner.remove('/products/Kite', 'off')).json(), gone)
   t.same((await owner.remove('/products/Kite', 'off')).json(), gone, 'a repeated key')
@@ -352,6 +396,7 @@ tap.test('a product is taken off sale, and put back', async t => {
     data: { name: 'Kite', price: 9, quantity: 3 },
   })
   t.equal((await get('/products/Kite')).json().data.price, 9)
+
   await owner.remove('/products/Kite')
   const again = await owner.put('/products/Kite', { price: 9 }, 'on')
   t.same(again.json(), { data: { name: 'Kite', price: 9, quantity: 3 } }, 'its key made it once')
@@ -369,12 +414,23 @@ tap.test('a price has no more decimals than the currency, and a name no more cha
   ] as const) {
     t.equal((await owner.put('/products/Fox', { price })).statusCode, status, `${price}`)
   }
+
   const put = async (name: string) => (await owner.put(`/products/${encodeURIComponent(name)}`, { price: 1 })).json()
   t.match(await put('x'.repeat(64)), { data: { quantity: 0 } })
-  t.match(await put('\ufb2c'.repeat(255)), { error: { reason: 'INVALID', message: /1–255 characters/ } }, 'three in one')
+  t.match(
+    await put('\ufb2c'.repeat(255)),
+    { error: { reason: 'INVALID', message: /1–255 characters/ } },
+    'three in one',
+  )
+
   for (const name of ['\u200b', ' ', '.\u200b', '\u200b..']) {
-    t.match(await put(name), { error: { reason: 'INVALID', message: /more than spaces and dots/ } }, JSON.stringify(name))
+    t.match(
+      await put(name),
+      { error: { reason: 'INVALID', message: /more than spaces and dots/ } },
+      JSON.stringify(name),
+    )
   }
+
   const whole = await shop(t, { priceDecimals: 0 })
   t.match((await whole.owner.put('/products/Fox', { price: 1.5 })).json(), {
     error: { reason: 'INVALID', message: 'price must have at most 0 decimals, got 1.5' },

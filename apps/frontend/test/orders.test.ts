@@ -35,6 +35,7 @@ async function store(t: Test, limits: Partial<OrderLimits> = {}) {
     await Promise.all([...replicas.values()].map(replica => replica.close()))
     await cluster.stop()
   })
+
   return {
     cluster,
     leader,
@@ -51,6 +52,7 @@ function heldBack(cluster: FakeCluster): { release: () => void } {
     release = resolve
   })
   cluster.beforeAnswer = () => held
+
   return { release }
 }
 
@@ -60,6 +62,7 @@ tap.test('orders that arrive while a request is under way travel together in the
   const all = Array.from({ length: 20 }, () => orders.submit(buy()))
   await eventually('the first request', () => cluster.batches.length === 1)
   release()
+
   const numbers = (await Promise.all(all)).map(({ order }) => order?.number)
   t.same(
     numbers,
@@ -88,23 +91,30 @@ tap.test('of a crowd of orders only so many travel together', async t => {
 
 tap.test('no more lines travel together than fit a request, however long their names are', async t => {
   const { cluster, orders } = await store(t, { attemptTimeoutMs: 5000 })
+
   const basket = (lines: number): Command => {
     const names = Array.from({ length: lines }, (_, at) => `${'🦊'.repeat(nameLengthMax - 3)}${100 + at}`)
     const asked = names.map(name => ({ name, quantity: quantityMax, price: 999_999.99 }))
     return { type: 'order', key: `${keys++}${'"'.repeat(keyLengthMax - 8)}`, lines: asked, hold: holdSecondsMax }
   }
+
   const { release } = heldBack(cluster)
   const first = orders.submit(buy())
   await eventually('the first request', () => cluster.batches.length === 1)
   const baskets = Array.from({ length: 50 }, () => orders.submit(basket(linesMax)))
   const small = Array.from({ length: 2 * commandsPerRequestMax }, () => orders.submit(basket(2)))
   release()
-  t.match(await Promise.allSettled([first, ...baskets]), [{ status: 'fulfilled' }, ...Array(50).fill({ status: 'rejected' })])
+  t.match(await Promise.allSettled([first, ...baskets]), [
+    { status: 'fulfilled' },
+    ...Array(50).fill({ status: 'rejected' }),
+  ])
+
   await Promise.allSettled(small)
   t.same(
     cluster.batches.slice(0, 3).map(({ length }) => length),
     [1, 20, 20],
   )
+
   for (const batch of cluster.batches) {
     const { length } = Buffer.from(JSON.stringify({ id: 1, call: batch }))
     if (length > callLineBytesMax) t.fail(`${batch.length} commands take ${length} bytes`)
@@ -114,9 +124,11 @@ tap.test('no more lines travel together than fit a request, however long their n
 tap.test('clients that order again at once travel together, also when they began apart', async t => {
   const { cluster, orders } = await store(t, { attemptTimeoutMs: 5000 })
   const { release } = heldBack(cluster)
+
   const client = async () => {
     for (let ordered = 0; ordered < 20; ordered++) await orders.submit(buy())
   }
+
   const first = client()
   await eventually('the first request', () => cluster.batches.length === 1)
   const others = [client(), client(), client(), client()]
@@ -139,6 +151,7 @@ tap.test('an order waits for clients that were answered, but not long, not often
   const gathering = new Gathering(clock, () => ended++)
   gathering.begin(1, 0)
   t.notOk(gathering.shouldWait(1), 'a single client')
+
   gathering.begin(1, 64)
   gathering.begin(65, 0)
   t.same(timers, [], 'a large batch')
@@ -149,6 +162,7 @@ tap.test('an order waits for clients that were answered, but not long, not often
     [true, true, true, false],
   )
   t.same(timers, [], 'all are there')
+
   const timesFor = [2, 20, 21, 64].map(answered => {
     gathering.begin(answered, 0)
     const [timer] = timers
@@ -161,6 +175,7 @@ tap.test('an order waits for clients that were answered, but not long, not often
   gathering.begin(2, 0)
   gathering.begin(3, 0)
   t.equal(timers.length, 1, 'one wait at a time')
+
   gathering.shouldWait(2)
 
   const batchesUntilTheNext = () => {
@@ -169,6 +184,7 @@ tap.test('an order waits for clients that were answered, but not long, not often
       if (gathering.shouldWait(1)) return batches
     }
   }
+
   const leave = () => timers.pop()?.callback()
   const batches = Array.from({ length: 9 }, () => {
     const count = batchesUntilTheNext()
@@ -178,10 +194,12 @@ tap.test('an order waits for clients that were answered, but not long, not often
   })
   t.same(batches, [1, 2, 3, 5, 9, 17, 33, 65, 65], 'clients that stay away are waited for ever more rarely')
   t.equal(ended, 9)
+
   for (const expected of [65, 1, 1]) {
     t.equal(batchesUntilTheNext(), expected, 'until they come back')
     t.notOk(gathering.shouldWait(2))
   }
+
   gathering.begin(2, 0)
   leave()
   t.equal(batchesUntilTheNext(), 2, 'and then as at first')
@@ -192,6 +210,7 @@ tap.test('each order of a batch gets its own answer', async t => {
   const { release } = heldBack(cluster)
   const first = orders.submit(buy())
   await eventually('the first request', () => cluster.batches.length === 1)
+
   const reused = buy()
   const settled = Promise.allSettled([
     orders.submit(buy(1000)),
@@ -200,6 +219,7 @@ tap.test('each order of a batch gets its own answer', async t => {
     orders.submit({ ...reused, quantity: 2 } as Command),
     orders.submit(reused),
   ])
+
   release()
   await first
   t.match(await settled, [
@@ -215,6 +235,7 @@ tap.test('the hint of a replica that does not lead is followed', async t => {
   const { cluster, orders, leader } = await store(t)
   await orders.submit(buy())
   t.equal(leader.name, 'order-3')
+
   cluster.leader = 'order-1'
   cluster.term++
   t.equal((await orders.submit(buy())).order?.number, 2)
@@ -242,6 +263,7 @@ tap.test('when the leader is killed, the order goes to its successor with the sa
     cluster.leader = 'order-2'
     cluster.term++
   }, 40)
+
   const before = performance.now()
   release()
   t.same(
@@ -262,6 +284,7 @@ tap.test('a paused leader keeps its connections open, but holds nobody up for lo
     cluster.leader = 'order-1'
     cluster.term++
   }, 100)
+
   const numbers = (await Promise.all([first, second])).map(({ order }) => order?.number)
   t.same(numbers.sort(), [2, 3], 'in whichever order they reach the next leader')
 })
@@ -276,9 +299,11 @@ tap.test('an order that is sent again holds no other up', async t => {
     if (asked++ === 0) throw new BazaarError('NO_QUORUM', 'nobody follows')
     await held
   }
+
   const first = orders.submit(repeated)
   await eventually('to be asked again', () => asked === 2)
   t.equal((await orders.submit(buy())).order?.number, 1)
+
   release()
   t.equal((await first).order?.number, 2)
 })
@@ -289,6 +314,7 @@ tap.test('an order that may be under way is not refused for want of room, but se
   const refusal = new BazaarError('OVERLOADED', 'the disk is full')
   cluster.beforeAnswer = () => Promise.reject(refusal)
   await t.rejects(orders.submit(buy()), refusal, 'one that was never sent is refused at once')
+
   let asked = 0
   cluster.beforeAnswer = async () => {
     asked++
@@ -323,6 +349,7 @@ tap.test('a leader that says it has no majority, or a bug, is asked again', asyn
 
 tap.test('an order of which the leader says that it was deposed goes to the next', async t => {
   const asked: string[] = []
+
   const replica = (name: string, role: string, result: unknown) => ({
     status: async () => ({ name, role, term: 1 }),
     execute: async () => {
@@ -330,6 +357,7 @@ tap.test('an order of which the leader says that it was deposed goes to the next
       return [result]
     },
   })
+
   const replicas = new Map([
     ['order-1', replica('order-1', 'leader', new BazaarError('NOT_LEADER', 'deposed', 'order-2').toBody())],
     ['order-2', replica('order-2', 'follower', { index: 7 })],
@@ -345,6 +373,7 @@ tap.test('OVERLOADED goes back to the client, from the leader and from the queue
   const { release } = heldBack(cluster)
   const waiting = [orders.submit(buy()), orders.submit(buy())]
   await t.rejects(orders.submit(buy()), { name: 'BazaarError', reason: 'OVERLOADED', message: /2 orders are waiting/ })
+
   release()
   await Promise.all(waiting)
   cluster.beforeAnswer = async () => {
@@ -371,6 +400,7 @@ tap.test('so many queries at a time, and no more', async t => {
     reason: 'OVERLOADED',
     message: `${queriesMax} order queries are waiting already`,
   })
+
   release(null)
   await Promise.all(asked)
   t.equal(await queries.ask(order(1)), null)
@@ -381,6 +411,7 @@ tap.test('an order is read from the leader, and that there is none only the lead
   await orders.submit(buy())
   t.match(await queries.ask(order(1)), { number: 1, name: 'Tux' })
   t.equal(await queries.ask(order(2)), null)
+
   cluster.peer('order-3').kill()
   const asked = queries.ask(order(1))
   setTimeout(() => {

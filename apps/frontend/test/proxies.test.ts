@@ -12,7 +12,8 @@ import { admin, frontend } from './fixtures/frontend.ts'
 
 /** Debian has both in folders that only root has on its path. */
 const env = { ...process.env, PATH: `${process.env.PATH}:/usr/sbin` }
-const without = (program: string) => (spawnSync(program, ['-V'], { env }).error === undefined ? false : `there is no ${program}`)
+const without = (program: string) =>
+  spawnSync(program, ['-V'], { env }).error === undefined ? false : `there is no ${program}`
 
 const answerMaxMs = 15_000
 
@@ -29,8 +30,10 @@ async function start(t: Test, program: string, args: (folder: string, socket: st
       child.kill('SIGTERM')
       await once(child, 'exit')
     }
+
     rmSync(folder, { recursive: true, force: true })
   })
+
   await eventually(`${program}, or its end`, async () => child.exitCode !== null || (await isOpen(socket)))
   return child.exitCode === null ? socket : Promise.reject(new Error(await said))
 }
@@ -46,6 +49,7 @@ async function isOpen(path: string): Promise<boolean> {
 async function open(socketPath: string, path: string, headers = {}, body?: object): Promise<IncomingMessage> {
   const asked = request({ socketPath, path, headers, method: body === undefined ? 'GET' : 'POST', agent: false })
   asked.end(body && JSON.stringify(body))
+
   // A proxy that collects an answer without an end never hands on its head.
   const [answer] = (await once(asked, 'response', { signal: AbortSignal.timeout(answerMaxMs) })) as [IncomingMessage]
   return answer.setEncoding('utf8')
@@ -62,10 +66,12 @@ tap.test('a cache in front shows no old stock, and every order that exists', { s
   const socket = await start(t, 'varnishd', (folder, listen) => [
     ...['-F', '-n', folder, '-a', listen, '-b', `127.0.0.1:${port}`],
   ])
+
   const read = async (path: string, body?: object) => {
     const answer = await open(socket, path, {}, body)
     return { status: answer.statusCode, ...JSON.parse(await text(answer)) }
   }
+
   t.match(await read('/orders/1'), { status: 404 })
   t.match(await read('/products/Tux'), { status: 200, data: { quantity: 100 } })
   t.match(await read('/products'), { data: [{ quantity: 100 }] })
@@ -79,11 +85,18 @@ tap.test('a proxy in front hands events on at once', { skip: without('nginx') },
   const { cluster, port } = await shop(t)
   const socket = await start(t, 'nginx', (folder, listen) => {
     const file = join(folder, 'nginx.conf')
-    const places = ['client_body', 'proxy', 'fastcgi', 'uwsgi', 'scgi'].map(name => `${name}_temp_path ${folder}/${name};`)
+    const places = ['client_body', 'proxy', 'fastcgi', 'uwsgi', 'scgi'].map(
+      name => `${name}_temp_path ${folder}/${name};`,
+    )
     const server = `server { listen unix:${listen}; location / { proxy_pass http://127.0.0.1:${port}; } }`
-    writeFileSync(file, `daemon off; pid ${folder}/pid; events {} http { access_log off; ${places.join(' ')} ${server} }`)
+    writeFileSync(
+      file,
+      `daemon off; pid ${folder}/pid; events {} http { access_log off; ${places.join(' ')} ${server} }`,
+    )
+
     return ['-e', 'stderr', '-c', file]
   })
+
   for (const path of ['/events?orders', '/events']) {
     const answer = await open(socket, path, admin)
     let told = ''
@@ -91,10 +104,12 @@ tap.test('a proxy in front hands events on at once', { skip: without('nginx') },
       told += chunk
     })
     await eventually(`${path}: where it begins`, () => /^id: \d+$/m.test(told))
+
     if (path === '/events') {
       await text(await open(socket, '/orders', {}, { name: 'Tux', quantity: 1 }))
       await eventually('the order', () => told.includes(`id: ${cluster.index}\nevent: product\ndata: {"name":"Tux"`))
     }
+
     answer.destroy()
   }
 })

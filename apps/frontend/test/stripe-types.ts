@@ -3,8 +3,10 @@ import type { Charge, PageRequest, PaymentIntent, PaymentPage } from '../src/sto
 
 /** Compiles only while Stripe takes what the store sends, and answers with what the store reads: `stripe.test.ts` tries it. */
 type Fits<Given extends Wanted, Wanted> = Given
+
 /** Stripe lists the countries one by one. The store checks them when its owner types them. */
 type WithoutCountries = Omit<PageRequest, 'shipping_address_collection'>
+
 type Loose<T> = T extends readonly (infer Each)[]
   ? Loose<Each>[]
   : T extends object

@@ -22,10 +22,12 @@ t.test('Amounts are in the smallest unit that Stripe has for the currency', asyn
     ['ISK', 2990, 299_000],
     ['KWD', 23.68, 23_680],
   ] as const
+
   for (const [currency, amount, units] of amounts) {
     t.equal(toMinorUnits(amount, currency), units, currency)
     t.equal(fromMinorUnits(units, currency), amount, currency)
   }
+
   const lines = [{ name: 'A', price: 0.1, quantity: 3, returned: 0 }]
   t.equal(amountOf({ lines, extras: [{ title: 'Discount', price: -0.05 }] }, 'EUR'), 25)
 })
@@ -35,6 +37,7 @@ t.test('A page is opened once, although Stripe fails, is busy, and repeats its f
   t.teardown(() => stand.stop())
   const stripe = new Stripe('sk_test_1', stand.url)
   t.teardown(() => stripe.close())
+
   const price_data = { currency: 'eur', unit_amount: 2900, product_data: { name: 'LP' } }
   const metadata = { order: '1', shop: 'a', language: 'en' }
   const request = {
@@ -46,10 +49,12 @@ t.test('A page is opened once, although Stripe fails, is busy, and repeats its f
     payment_intent_data: { metadata },
     line_items: [{ quantity: 1, price_data }],
   } as const
+
   const first = await stripe.openPage(request, 'key')
   t.equal((await stripe.openPage(request, 'key')).id, first.id)
   t.not((await stripe.openPage({ ...request, locale: 'de' }, 'key')).id, first.id, 'other fields make another page')
   t.ok(stand.requests.refused > 0)
+
   stand.pay(first.id)
   t.match(await stripe.closePage(first.id), { status: 'complete', metadata })
 })

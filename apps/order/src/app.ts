@@ -19,6 +19,7 @@ const LogQuery = Type.Object({ after: Type.String({ pattern: '^(0|[1-9][0-9]{0,1
 export function orderApp(name: string, replica: Replica): Service {
   const { sequencer, reader, feed, ledger } = replica
   const app = buildService({ name })
+
   const execute = async (asked: unknown, callerGone: AbortSignal) => {
     const results = await sequencer.execute(checkCommands(asked), callerGone)
     for (const result of results) {
@@ -26,8 +27,10 @@ export function orderApp(name: string, replica: Replica): Service {
       result.order &&= withTitles(result.order, ledger)
       result.record &&= withTitles(result.record, ledger)
     }
+
     return results
   }
+
   const served = [
     { kind: commandCalls, execute },
     { kind: queryCalls, execute: async (asked: unknown) => reader.read(checkQuestion(asked)) },
@@ -40,11 +43,13 @@ export function orderApp(name: string, replica: Replica): Service {
     reply.raw.flushHeaders()
     feed.add(reply.raw, Number(request.query.after))
   })
+
   replicaStatusRoutes(app, replica)
   app.addHook('preClose', async () => {
     server.stop()
     feed.close()
   })
+
   return app
 }
 
@@ -57,6 +62,7 @@ function replicaStatusRoutes(app: Service, { log, ledger, sequencer, watch, stat
     reply.code(ready ? 200 : 503)
     return { status: ready ? 'ready' : 'no leader' }
   })
+
   const { gauge, counter, histogram } = metricsRoute(app)
   gauge('bazaar_log_applied_index', 'Index of the last applied log entry.', () => log.appliedIndex)
   gauge('bazaar_log_last_index', 'Index of the last log entry.', () => status().lastIndex)

@@ -32,17 +32,21 @@ export class ClockWatch {
     const to = this.#wallClock()
     const from = this.#clock.now() + this.#offsetMs
     this.#offsetMs += to - from
+
     if (Math.abs(to - from) > jumpMinMs) {
       this.jumps++
       this.#jumpAhead = to > from ? { from, to } : null
     }
+
     if (this.datedUntil !== undefined) {
       return `the log has times up to ${shown(this.datedUntil)}, later than this machine's clock, and new sales count for that day. If the clock is wrong, set it. If it is right, run bazaar clock --today YYYY-MM-DD`
     }
+
     const jump = this.#jumpAhead
     if (jump !== null && to < jump.to + jumpShownMs) {
       return `this machine's clock has jumped from ${shown(jump.from)} to ${shown(jump.to)}. If it is wrong now, set it, and run bazaar clock`
     }
+
     const zone = zoneName(this.#ledger.times.zone ?? '')
     if (wanted === undefined || wanted === zone) return undefined
     return `the time zone stays ${zone} in spite of --time-zone ${wanted}. To change it, run bazaar clock --time-zone ${wanted}`

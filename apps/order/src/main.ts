@@ -12,6 +12,7 @@ import { buildReplica } from './replica.ts'
 
 /** A machine with at most this much RAM counts as small. Its replicas keep fewer idempotency keys, to save memory. */
 const littleBytes = 1.5 * 2 ** 30
+
 /** How often the replica checks whether the system clock has jumped. */
 const clockLookMs = 1000
 
@@ -31,6 +32,7 @@ await runMain(async () => {
       process.exit(1)
     },
   }
+
   const openLog =
     database === '' ? openRaftLog(place) : (await import('./postgres-log/open-postgres-log.ts')).openPostgresLog(place)
   const replica = await buildReplica({
@@ -44,11 +46,13 @@ await runMain(async () => {
     seed: randomInt(2 ** 32),
     rssMiB,
   })
+
   await startService({
     listeners: [{ app: orderApp(name, replica), listen: { socket: socketPath(data, name) } }],
     supervised,
     onStop: () => replica.stop(),
   })
+
   let said: string | undefined
   setInterval(() => {
     const message = replica.clockWarning()

@@ -46,6 +46,7 @@ export async function buildReplica(options: ReplicaOptions) {
       ledger = newLedger()
     },
   })
+
   const feed = new LogFeed(log, clock)
   const formats = {
     mayBegin: (version: number) => log.formatsRead >= version && mayRaiseFormat(),
@@ -53,14 +54,17 @@ export async function buildReplica(options: ReplicaOptions) {
       return options.zone ?? ownZone()
     },
   }
+
   const onApplied = (): void => {
     feed.advance()
     if (!ledger.isFenced) upkeep.look()
   }
+
   const sequencer = new Sequencer({ log, ledger, onApplied, wallClock, formats, Judges })
   const upkeep = new Upkeep({ ledger, sequencer, clock, wallClock, formats, wantedZone })
   const watch = new ClockWatch(ledger, clock, wallClock)
   const clockWarning = (): string | undefined => watch.look(upkeep.zoneCommand === null ? wantedZone : undefined)
+
   const status = (): OrderStatus => {
     const { leader, term } = log.leadership
     const { appliedIndex, accepting } = log
@@ -78,13 +82,16 @@ export async function buildReplica(options: ReplicaOptions) {
       clockWarning: clockWarning(),
       ...(steps.length > 0 && { steps }),
     }
+
     return { name, ...log.status, term, leader, appliedIndex, ...shop, diskFull: !accepting, rssMiB: rssMiB() }
   }
+
   const confirmedStatus = async (): Promise<OrderStatus> => {
     if (!log.isInDatabase) return status()
     const confirmed = log.status.role === 'leader' && (await isConfirmed(log, clock))
     return { ...status(), confirmed }
   }
+
   return {
     log,
     ledger,
@@ -113,5 +120,6 @@ async function isConfirmed(log: ReplicatedLog, clock: Clock): Promise<boolean> {
   )
   const first = await Promise.race([confirmed, sleep(clock, confirmationMaxMs, over.signal).then(() => false)])
   over.abort()
+
   return first
 }

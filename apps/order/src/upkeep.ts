@@ -5,10 +5,13 @@ import type { Ledger } from './shop/ledger.ts'
 
 /** The delay before the first check whether the log format can be upgraded. It doubles after each check. */
 const firstLookMs = 10
+
 /** The longest pause between two checks for expired reservations, and the pause after an error. */
 const lookMs = 400
+
 /** How many reservations one batch of commands may expire. More would delay new orders. */
 const expiriesTogetherMax = 50
+
 /** Every shop upgrades its log to this format, which adds timestamps. A newer format is used only once a feature needs it. */
 export const usualFormat = 2
 
@@ -53,9 +56,11 @@ export class Upkeep {
   look(pauseMs = 0): void {
     const { sequencer, ledger, clock, wallClock } = this.#parts
     if (this.#timer !== null || this.#isBusy || this.#isStopped || !sequencer.isJudging) return
+
     const { nextUntil } = ledger.holds
     const isOld = ledger.format < usualFormat || !ledger.isFenced || this.zoneCommand !== null
     if (!isOld && nextUntil === Number.POSITIVE_INFINITY) return
+
     const waitMs = Math.max(pauseMs, Math.min(isOld ? this.#formatLookMs : lookMs, nextUntil - wallClock()))
     if (isOld) this.#formatLookMs = Math.min(lookMs, 2 * this.#formatLookMs)
     this.#timer = clock.setTimer(() => {
@@ -72,9 +77,11 @@ export class Upkeep {
   async #work(): Promise<void> {
     const { sequencer, ledger, wallClock, formats } = this.#parts
     if (!sequencer.isJudging) return
+
     this.#isBusy = true
     const due = ledger.holds.takeDue(wallClock(), expiriesTogetherMax)
     let pauseMs = 0
+
     try {
       if (this.zoneCommand !== null) await sequencer.execute([this.zoneCommand])
       const isOld = ledger.format < usualFormat && formats.mayBegin(usualFormat)
@@ -85,11 +92,13 @@ export class Upkeep {
       // Retry later: the shop is overloaded, the disk is full, or this replica no longer leads.
       pauseMs = lookMs
     }
+
     // Requeue the orders that are still reserved: their expiry failed, or their reservation was extended.
     for (const number of due) {
       const order = ledger.stateOf(number) === 'held' ? ledger.record(number) : null
       if (order !== null) ledger.holds.add(number, order.until)
     }
+
     this.#isBusy = false
     this.look(pauseMs)
   }

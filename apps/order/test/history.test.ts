@@ -11,10 +11,12 @@ async function shopWithReader(stock: Readonly<Record<string, number>>) {
   const shop = await openShop(stock, 3)
   const reader = new OrderReader(shop.log, shop.ledger, { zone: 'Europe/Berlin' })
   let keys = 0
+
   const run = async (command: object, by = ''): Promise<Accepted> => {
     const [result] = await shop.execute({ ...command, key: `${by}k${keys++}` } as Command)
     return result as Accepted
   }
+
   /** All of it, a few at a time. */
   const historyOf = async (name: string, count: number): Promise<ProductChange[]> => {
     const changes: ProductChange[] = []
@@ -24,8 +26,10 @@ async function shopWithReader(stock: Readonly<Record<string, number>>) {
       changes.push(...(page as ProductChanges).changes)
       before = (page as ProductChanges).next
     }
+
     return changes
   }
+
   const salesOf = async (day: string): Promise<Sale[]> => {
     const sales: Sale[] = []
     for (let after: string | null | undefined; after !== null; ) {
@@ -36,8 +40,10 @@ async function shopWithReader(stock: Readonly<Record<string, number>>) {
       sales.push(...part.sales)
       after = part.next
     }
+
     return sales
   }
+
   return { ...shop, reader, run, historyOf, salesOf }
 }
 
@@ -71,11 +77,18 @@ t.test('its changes add up to the stock after whatever happened to many products
     Object.fromEntries(names.map(name => [name, 50])),
   )
   const nameOf = () => names[pick(2) === 0 ? pick(2) : pick(names.length)] as string
+
   for (let round = 0; round < 4000; round++) {
     const [name, other] = [nameOf(), nameOf()]
     const lines = [name, other].map(name => ({ name, quantity: 1 + pick(3) }))
     const number = 1 + pick(ledger.orders + 1)
-    const changes = [{ state: 'placed' }, { state: 'cancelled' }, { hold: 1 + pick(3) }, { lines: [{ name, returned: 1 }] }]
+    const changes = [
+      { state: 'placed' },
+      { state: 'cancelled' },
+      { hold: 1 + pick(3) },
+      { lines: [{ name, returned: 1 }] },
+    ]
+
     await clock.advance(pick(2000))
     await run(
       [
@@ -87,14 +100,17 @@ t.test('its changes add up to the stock after whatever happened to many products
         { type: 'put', name, price: 1 + pick(3) },
       ][pick(6)] as object,
     )
+
     if (pick(4) === 0) await execute({ type: 'expire', number })
   }
+
   for (const name of names) {
     const changes = await historyOf(name, 7)
     const quantities = changes.map(({ quantity }) => quantity)
     const before = changes.map(({ quantity, change }) => quantity - change)
     t.strictSame([...quantities, 0], [ledger.product(name)?.quantity, ...before], `${name}, SEED=${seed}`)
   }
+
   t.equal(await reader.read({ changesOf: 'Yeti', count: 1 }), null)
 })
 
@@ -111,10 +127,12 @@ t.test('what was sold on a day never changes, whatever comes back and whatever t
     ],
     hold: 7200,
   })
+
   await clock.advance(hourMs)
   await run({ type: 'change', number: 2, change: { state: 'placed' } })
   const first = [{ name: 'Tux', price, sold: 2, returned: 0 }]
   t.strictSame(await salesOf('2026-01-01'), first)
+
   wall.start -= 3 * hourMs
   await run({ type: 'change', number: 1, change: { state: 'cancelled' } })
   await run({ type: 'change', number: 2, change: { lines: [{ name: 'Fox', returned: 1 }] } })

@@ -5,14 +5,18 @@ import { Holds } from '../src/shop/holds.ts'
 t.test('every hold ends in its time, however often it was made longer, shorter or paid', async t => {
   const seed = Number(process.env.SEED ?? Date.now() % 1e9)
   const random = new Random(seed)
+
   /** The reference: when the hold of each order ends that is still held. */
   const untils = new Map<number, number>()
   const holds = new Holds(number => untils.has(number))
+
   const hold = (number: number, until: number): void => {
     untils.set(number, until)
     holds.add(number, until)
   }
+
   let expired = 0
+
   /** As the leader does: what is due ends, and what was only taken for due is put back. */
   const endDue = (now: number): void => {
     for (let due = holds.takeDue(now, 7); due.length > 0; due = holds.takeDue(now, 7)) {
@@ -25,10 +29,12 @@ t.test('every hold ends in its time, however often it was made longer, shorter o
       }
     }
   }
+
   let orders = 0
   for (let now = 1; now <= 20_000; now++) {
     const held = [...untils.keys()]
     if (held.length < 400) hold(++orders, now + 1 + random.below(2000))
+
     // Most orders are held anew again and again, so that the list is swept many times.
     for (let times = 0; times < 5 && held.length > 0; times++) hold(random.pick(held), now + 1 + random.below(2000))
     if (random.chance(0.1) && held.length > 0) untils.delete(random.pick(held))
@@ -36,6 +42,7 @@ t.test('every hold ends in its time, however often it was made longer, shorter o
     const first = Math.min(...untils.values())
     if (holds.nextUntil > first) t.fail(`at ${now} the next is ${holds.nextUntil}, not ${first}, SEED=${seed}`)
   }
+
   t.ok(expired > 1000, `${expired} of ${orders} expired, SEED=${seed}`)
   endDue(Number.MAX_SAFE_INTEGER)
   t.same([untils.size, holds.nextUntil], [0, Number.POSITIVE_INFINITY], 'and in the end none is left')

@@ -15,6 +15,7 @@ import { openShop, price } from './shop.ts'
 const second = 1000
 
 const buy = (key: string, quantity: number, name = 'Tux'): Command => ({ type: 'buy', key, name, quantity })
+
 /** An order with lines, each as `2 Tux`. */
 const basket = (key: string, lines: readonly string[], hold?: number): Command => ({
   ...{ type: 'order', key },
@@ -24,9 +25,11 @@ const basket = (key: string, lines: readonly string[], hold?: number): Command =
   }),
   ...(hold !== undefined && { hold }),
 })
+
 const change = (key: string, number: number, change: (Command & { type: 'change' })['change']): Command => {
   return { type: 'change', key, number, change }
 }
+
 const pay = (key: string, number: number): Command => change(key, number, { state: 'placed' })
 
 /** An answer in a line. */
@@ -35,6 +38,7 @@ function say(result: CommandResult): string {
   const { record, order, product } = result
   if (record !== undefined) return `${record.number} ${record.state} ${record.lines.map(({ name }) => name).join(' ')}`
   if (order !== undefined) return `${order.number} bought`
+
   return product === undefined ? 'done' : `${product.quantity} left`
 }
 
@@ -43,18 +47,21 @@ async function shopOf(stock: Readonly<Record<string, number>>, format?: 1 | 2 | 
   const { ledger, execute } = shop
   const told = async (...commands: Parameters<typeof execute>) => (await execute(...commands)).map(say)
   const left = () => Object.fromEntries(ledger.products().map(({ name, quantity }) => [name, quantity]))
+
   return { ...shop, told, left }
 }
 
 t.test('the judge', async t => {
   const { ledger, execute } = await openShop({ Tux: 10 }, 1)
   let judge = new Judge(ledger, 0)
+
   const order = (key: string, quantity: number, type: 'buy' | 'sell' = 'buy'): Command => ({
     type,
     key,
     name: 'Tux',
     quantity,
   })
+
   const refusal = (ruling: Ruling) => (ruling.type === 'refuse' ? ruling.refusal.reason : ruling.type)
   const numberOf = (ruling: Ruling) => (ruling.type === 'accept' ? ruling.result.order?.number : ruling.type)
 
@@ -69,12 +76,14 @@ t.test('the judge', async t => {
   await execute(order('a', 6))
   judge = new Judge(ledger, 0)
   t.equal(numberOf(judge.judge(order('e', 3))), 2, 'the next batch goes on from what was applied')
+
   const repeated = judge.judge(order('a', 6))
   t.same(repeated.type === 'confirm' && repeated.result, {
     index: 4,
     order: { number: 1, name: 'Tux', type: 'buy', quantity: 6, price: 25.99 },
   })
   t.equal(refusal(judge.judge(order('a', 7))), 'KEY_REUSED', 'knows a key that is in the log')
+
   judge = new Judge(ledger, 0)
   t.equal(numberOf(judge.judge(order('f', 3))), 2, 'what was not applied is forgotten')
 
@@ -84,10 +93,12 @@ t.test('the judge', async t => {
     'confirm',
     'seeding leaves a known product alone',
   )
+
   const reprice = judge.judge({ type: 'product', key: 'p', name: 'Tux', price: 1 })
   t.same(reprice.type === 'accept' && reprice.result, { index: 5, product: { name: 'Tux', price: 1, quantity: 1 } })
   t.equal(refusal(judge.judge({ type: 'product', key: 'p', name: 'Tux', price: 2 })), 'KEY_REUSED')
   t.equal(numberOf(judge.judge(order('g', 1))), 3, 'the last one in stock')
+
   const restock = judge.judge({ type: 'restock', key: 'q', name: 'Tux', quantity: 100 })
   t.same(restock.type === 'accept' && restock.result.product, { name: 'Tux', price: 1, quantity: 100 })
 })
@@ -154,6 +165,7 @@ t.test('a price that the customer did not see is not taken', async t => {
   t.match(await execute({ type: 'order', key: 'a', lines }), [refused])
   t.match(await execute({ type: 'buy', key: 'a', name: 'Tux', quantity: 1, price: 20 }), [refused])
   t.same(left(), { Tux: 5, Kite: 5 })
+
   const right = lines.map(line => ({ ...line, price }))
   t.same(await told({ type: 'order', key: 'a', lines: right }), ['1 placed Tux Kite'])
   t.same(await told({ type: 'order', key: 'a', lines }), ['1 placed Tux Kite'], 'it is only a condition')
@@ -168,13 +180,18 @@ t.test('a product is found by every name that reads the same, and stands once in
   t.same(await told(buy('a', 1, 'Zoë'), basket('b', ['1 Zoë', '1 Tux'])), ['1 bought', '2 placed Zoë Tux'])
   t.same(await told(change('d', 2, { lines: [{ name: typed, returned: 1 }] })), ['2 placed Zoë Tux'])
   t.same(left(), { Zoë: 8, Tux: 8 })
+
   // From before names were folded: each is still what it is called.
   const old: Fact[] = [
     { type: 'product', name: 'Fox\u200b', price, quantity: 5, key: 'old' },
     { type: 'product', name: 'Fox', price, quantity: 7, key: 'older' },
   ]
   await log.propose(old.map(encodeFact))
-  t.same(await told(buy('e', 1, 'Fox'), buy('f', 1, 'Fox\u200b'), buy('g', 1, 'Fox ')), ['3 bought', '4 bought', '5 bought'])
+  t.same(await told(buy('e', 1, 'Fox'), buy('f', 1, 'Fox\u200b'), buy('g', 1, 'Fox ')), [
+    '3 bought',
+    '4 bought',
+    '5 bought',
+  ])
   t.match(left(), { Fox: 6, 'Fox\u200b': 3 }, 'the exact name wins, then the first that reads the same')
 })
 
@@ -184,6 +201,7 @@ t.test('of two late payers the first gets the last one, and the second hears tha
     '1 held Kite Tux',
     '2 held Kite Tux',
   ])
+
   await clock.advance(60 * second)
   await execute({ type: 'expire', number: 1 }, { type: 'expire', number: 2 })
   await told(buy('c', 1, 'Kite'))
@@ -200,7 +218,9 @@ t.test('late payers pay the price of their order', async t => {
   await execute(basket('a', ['1 Kite'], 60))
   await clock.advance(60 * second)
   await execute({ type: 'expire', number: 1 }, { type: 'product', key: 'p', name: 'Kite', price: 99 })
-  t.match(await execute(pay('b', 1)), [{ record: { lines: [{ price }] }, products: [{ name: 'Kite', price: 99, quantity: 1 }] }])
+  t.match(await execute(pay('b', 1)), [
+    { record: { lines: [{ price }] }, products: [{ name: 'Kite', price: 99, quantity: 1 }] },
+  ])
 })
 
 t.test('changes of one order in one batch follow each other', async t => {
@@ -209,6 +229,7 @@ t.test('changes of one order in one batch follow each other', async t => {
   await clock.advance(60 * second)
   t.same(await told(pay('b', 1), { type: 'expire', number: 1 }), ['1 placed Tux', 'done'], 'a payment comes first')
   t.same(left(), { Tux: 6 })
+
   const one = (returned: number) => ({ lines: [{ name: 'Tux', returned }] })
   t.match(await execute(change('c', 1, one(1)), change('d', 1, one(3)), change('e', 1, { state: 'cancelled' })), [
     { record: { lines: [{ returned: 1 }] }, products: [{ quantity: 7 }] },
@@ -217,6 +238,7 @@ t.test('changes of one order in one batch follow each other', async t => {
   ])
   t.same(left(), { Tux: 9 })
   t.same(await told(basket('f', ['1 Tux'], 60), pay('g', 2)), ['2 held Tux', '2 placed Tux'], 'and a new one')
+
   const entries = log.proposed.map(line => decode(line)).filter(entry => entry.type === 'order')
   const before = new Map<number, number>()
   for (const { index, number, before: pointer } of entries) {
@@ -229,11 +251,13 @@ t.test('a repeated key gives the order as it is by now, and changes nothing', as
   const { log, clock, execute, told, left } = await shopOf({ Tux: 9, Kite: 9 })
   const held = basket('a', ['1 Tux', '2 Kite'], 60)
   t.same(await told(held, held), ['1 held Tux Kite', '1 held Tux Kite'], 'in one batch')
+
   await clock.advance(60 * second)
   await execute({ type: 'expire', number: 1 })
   t.same(await told(held), ['1 expired Tux Kite'])
   t.same(await told(pay('b', 1), pay('b', 1)), ['1 placed Tux Kite', '1 placed Tux Kite'])
   t.same(await told(change('c', 1, { state: 'cancelled' })), ['1 cancelled Tux Kite'])
+
   const entries = log.proposed.length
   t.same(await told(pay('b', 1), held), ['1 cancelled Tux Kite', '1 cancelled Tux Kite'], 'a payment is not made again')
   t.equal(log.proposed.length, entries)
@@ -263,9 +287,11 @@ t.test('a key that was used for something else is refused', async t => {
     change('d', 2, { lines: [{ name: 'Tux', returned: 0 }] }),
     { type: 'withdraw', key: 'd', name: 'Tux' } as const,
   ]
+
   for (const other of others) t.same(await told(other), ['KEY_REUSED'], JSON.stringify(other))
   const [held, ...rest] = first as [Command, ...Command[]]
   t.same(await told(held, ...rest), ['1 placed Tux Kite', '2 placed Tux', '1 placed Tux Kite', '2 placed Tux'])
+
   const together = await told(basket('e', ['1 Tux']), basket('e', ['2 Tux']), buy('e', 1))
   t.same(together, ['3 placed Tux', 'KEY_REUSED', 'KEY_REUSED'], 'in one batch, too')
 })
@@ -292,12 +318,17 @@ t.test('a product that was taken off sale cannot be had, and keeps its stock', a
   const gone = { name: 'Tux', price, quantity: 5 }
   t.match(await execute(off, buy('d', 1)), [{ gone }, { error: { reason: 'PRODUCT_NOT_FOUND' } }])
   t.match(await execute(off), [{ gone }], 'a repeated key gives the same answer')
-  t.same(await told({ ...off, key: 'again' }, basket('e', ['1 Kite', '1 Tux'])), ['PRODUCT_NOT_FOUND', 'PRODUCT_NOT_FOUND'])
+  t.same(await told({ ...off, key: 'again' }, basket('e', ['1 Kite', '1 Tux'])), [
+    'PRODUCT_NOT_FOUND',
+    'PRODUCT_NOT_FOUND',
+  ])
   t.same(left(), { Kite: 8 })
   t.match(await execute(change('f', 2, { state: 'cancelled' })), [{ record: { state: 'cancelled' }, products: [] }])
+
   await clock.advance(60 * second)
   await execute({ type: 'expire', number: 1 })
   t.match(await execute(pay('g', 1)), [{ error: { reason: 'OUT_OF_STOCK', short: [{ name: 'Tux', stock: 0 }] } }])
+
   const seed: Command = { type: 'product', key: 'seed again', name: 'Tux', price, quantity: 100 }
   t.same(await told(seed, { type: 'restock', key: 'h', name: 'Tux', quantity: 1 }), ['done', 'PRODUCT_NOT_FOUND'])
   t.match(await execute({ type: 'product', key: 'i', name: 'Tux', price: 1 }), [{ product: { price: 1, quantity: 8 } }])
@@ -324,19 +355,23 @@ t.test('a log that an older version may read again gets nothing that it does not
     { type: 'stock', key: 'a', name: 'Tux', quantity: -1 },
     { type: 'stock', key: 'a', name: 'Tux', quantity: 1, reason: 'found' },
   ]
+
   for (const command of later) t.same(await told(command), ['UPGRADING'], JSON.stringify(command))
   t.equal(log.proposed.length, known)
   t.same(await told({ type: 'buy', key: 'a', name: 'Tux', quantity: 2, price }), ['1 bought'])
   t.same(await told(change('b', 1, { state: 'cancelled' }), pay('b', 1)), ['UPGRADING', '1 bought'])
+
   await execute({ type: 'stock', key: 's', name: 'Tux', quantity: 1 })
   const facts = log.proposed.slice(known).map(line => line.slice(line.indexOf('"type"'), line.indexOf(',"crc"')))
   t.same(facts, [
     '"type":"buy","number":1,"name":"Tux","quantity":2,"price":25.99,"key":"a"',
     '"type":"stock","name":"Tux","quantity":1,"key":"s"',
   ])
+
   may.begin = 2
   t.same(await told(basket('c', ['9 Tux'])), ['OUT_OF_STOCK'])
   t.equal(ledger.format, 1, 'what is refused begins no format')
+
   const { length } = log.proposed
   t.match(await execute(buy('d', 1), basket('c', ['1 Tux']), buy('e', 1)), [
     { order: { number: 2, at: undefined } },
@@ -348,6 +383,7 @@ t.test('a log that an older version may read again gets nothing that it does not
     ['buy', 'format', 'order', 'buy'],
     'a format begins right before the first entry that needs it',
   )
+
   const entry = decode(log.proposed.at(-2) as string) as OrderFact
   t.match(entry, { type: 'order', number: 3, state: 'placed', lines: [{ name: 'Tux', stock: -1 }] })
 })
@@ -372,23 +408,35 @@ t.test('a repeated basket may name a product by its name and by its title', asyn
   t.strictSame(await told(basket('a', ['1 Tux', '3 Penguin', '1 Fox'])), ['KEY_REUSED'])
 })
 
-t.test('programs from before titles order by the title, and a repeated key finds its order whatever that is by now', async t => {
-  const { told } = await shopOf({ Tux: 9 }, 3)
-  const put = (key: string, name: string, title: string): Command => ({
-    ...{ type: 'put', key, name, title, price: 5 },
-    quantity: 9,
-  })
-  t.strictSame(await told(put('1', 'TEA-1', 'Darjeeling'), put('2', 'TEA-2', 'Assam'), put('3', 'TEA-3', 'Assam')), [
-    '9 left',
-    '9 left',
-    '9 left',
-  ])
-  t.strictSame(await told(buy('a', 1, 'Darjeeling'), buy('b', 1, 'Assam')), ['1 bought', 'PRODUCT_NOT_FOUND'])
-  t.strictSame(await told(basket('c', ['2 Darjeeling', '1 Tux'])), ['2 placed TEA-1 Tux'])
-  // The title is another product's by now.
-  t.strictSame(await told(put('4', 'TEA-1', 'Green tea'), put('5', 'TEA-2', 'Darjeeling')), ['6 left', '9 left'])
-  t.strictSame(await told(buy('a', 1, 'Darjeeling'), basket('c', ['2 Darjeeling', '1 Tux'])), ['1 bought', '2 placed TEA-1 Tux'])
-  t.strictSame(await told(buy('a', 2, 'Darjeeling'), buy('a', 1, 'Tux')), ['KEY_REUSED', 'KEY_REUSED'])
-  t.strictSame(await told(buy('d', 9, 'Darjeeling'), put('6', 'Darjeeling', 'The name itself')), ['3 bought', '9 left'])
-  t.strictSame(await told(buy('e', 1, 'Darjeeling'), buy('f', 1, 'TEA-2')), ['4 bought', 'OUT_OF_STOCK'])
-})
+t.test(
+  'programs from before titles order by the title, and a repeated key finds its order whatever that is by now',
+  async t => {
+    const { told } = await shopOf({ Tux: 9 }, 3)
+
+    const put = (key: string, name: string, title: string): Command => ({
+      ...{ type: 'put', key, name, title, price: 5 },
+      quantity: 9,
+    })
+
+    t.strictSame(await told(put('1', 'TEA-1', 'Darjeeling'), put('2', 'TEA-2', 'Assam'), put('3', 'TEA-3', 'Assam')), [
+      '9 left',
+      '9 left',
+      '9 left',
+    ])
+    t.strictSame(await told(buy('a', 1, 'Darjeeling'), buy('b', 1, 'Assam')), ['1 bought', 'PRODUCT_NOT_FOUND'])
+    t.strictSame(await told(basket('c', ['2 Darjeeling', '1 Tux'])), ['2 placed TEA-1 Tux'])
+
+    // The title is another product's by now.
+    t.strictSame(await told(put('4', 'TEA-1', 'Green tea'), put('5', 'TEA-2', 'Darjeeling')), ['6 left', '9 left'])
+    t.strictSame(await told(buy('a', 1, 'Darjeeling'), basket('c', ['2 Darjeeling', '1 Tux'])), [
+      '1 bought',
+      '2 placed TEA-1 Tux',
+    ])
+    t.strictSame(await told(buy('a', 2, 'Darjeeling'), buy('a', 1, 'Tux')), ['KEY_REUSED', 'KEY_REUSED'])
+    t.strictSame(await told(buy('d', 9, 'Darjeeling'), put('6', 'Darjeeling', 'The name itself')), [
+      '3 bought',
+      '9 left',
+    ])
+    t.strictSame(await told(buy('e', 1, 'Darjeeling'), buy('f', 1, 'TEA-2')), ['4 bought', 'OUT_OF_STOCK'])
+  },
+)

@@ -5,10 +5,12 @@ t.test('the key index finds the last keys, and forgets older ones', async t => {
   const kept = 700
   const index = new KeyIndex({ entriesMin: kept, entriesMax: kept }, 1)
   const keyAt = (at: number): string | null => (at % 10 === 0 ? null : `key-${at}`)
+
   for (let at = 1; at <= 5000; at++) {
     const added = keyAt(at)
     if (added !== null) index.add(at, 0, added)
     if (at % 500 !== 0) continue
+
     for (let asked = 1; asked <= at; asked++) {
       const key = keyAt(asked)
       if (key === null) continue
@@ -17,6 +19,7 @@ t.test('the key index finds the last keys, and forgets older ones', async t => {
       if (asked < at - 2 * kept && found !== null) t.fail(`key ${asked} of ${at} is still there`)
     }
   }
+
   t.equal(
     index.find('key-4999', () => null),
     null,
@@ -31,10 +34,13 @@ t.test('a key is remembered for a day at least, and not much longer', async t =>
   const first = 1_700_000_000_000
   const index = new KeyIndex({ entriesMin, entriesMax: 10_000_000 }, 1)
   const few = new KeyIndex({ entriesMin, entriesMax }, 1)
-  const find = (each: KeyIndex, at: number): number | null => each.find(`key-${at}`, found => (found === at ? at : null))
+  const find = (each: KeyIndex, at: number): number | null =>
+    each.find(`key-${at}`, found => (found === at ? at : null))
+
   const add = (at: number, stamp: number): void => {
     for (const each of [index, few]) each.add(at, stamp, `key-${at}`)
   }
+
   const seconds = 300_000
   for (let at = 1; at <= seconds; at++) {
     // A new leader's clock may be behind, and not every entry has a time.
@@ -50,6 +56,7 @@ t.test('a key is remembered for a day at least, and not much longer', async t =>
       if (age > entriesMax + 2 * entriesMin && foundOfFew !== null) t.fail(`key ${asked}, of which 50,000 may be kept`)
     }
   }
+
   const weekLater = first + 1000 * (seconds + 7 * secondsOfDay)
   const lastIndex = seconds + 200_000
   for (let at = seconds + 1; at <= lastIndex; at++) add(at, at <= seconds + entriesMin / 2 ? weekLater : 0)

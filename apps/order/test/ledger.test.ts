@@ -19,15 +19,18 @@ import { openShop } from './shop.ts'
 function ledgerOf(facts: (Fact | null)[]) {
   const lines: string[] = []
   const ledger = new Ledger(index => Buffer.from(lines[index - 1] as string, 'latin1'), 7)
+
   const add = (fact: Fact | null): void => {
     lines.push(seal(lines.length + 1, 1, fact === null ? null : encodeFact(fact)))
     applyTo(ledger, lines.slice(-1))
   }
+
   for (const fact of facts) add(fact)
   return { ledger, add, lines }
 }
 
 const tux: Fact = { type: 'product', name: 'Tux', price: 25.99, quantity: 10, key: 'seed:Tux' }
+
 const buy = (number: number, quantity: number, key: string): Fact => {
   return { type: 'buy', number, name: 'Tux', quantity, price: 25.99, key }
 }
@@ -43,17 +46,24 @@ t.test('the ledger', async t => {
   t.same(ledger.products(), [{ name: 'Tux', price: 25.99, quantity: 11 }], 'knows stock = initial + stocked − bought')
   t.same(ledger.order(1), { number: 1, name: 'Tux', type: 'buy', quantity: 4, price: 25.99 })
   t.equal(ledger.record(1)?.index, 3)
+
   add({ type: 'sell', number: 2, name: 'Tux', quantity: 1, price: 25.99, key: '"' })
   add(buy(3, 1, 'b'))
   t.same(ledger.order(2), { number: 2, name: 'Tux', type: 'sell', quantity: 1, price: 25.99 })
   t.equal(ledger.record(2)?.index, 5)
   t.equal(ledger.order(4), null, 'has no order that was not made')
   t.equal(ledger.order(0), null)
+
   add({ ...tux, price: 9, quantity: 1000, key: 'reprice' })
-  t.match(ledger.product('Tux'), { price: 9, quantity: 11, isOffSale: false }, 'reprices a known product and leaves its stock')
+  t.match(
+    ledger.product('Tux'),
+    { price: 9, quantity: 11, isOffSale: false },
+    'reprices a known product and leaves its stock',
+  )
   t.equal(ledger.entryOfKey('a')?.index, 3)
   t.equal(ledger.entryOfKey('"')?.index, 5)
   t.equal(ledger.entryOfKey('c'), null)
+
   add({ type: 'seeded', key: 'seed' })
   t.equal(ledger.seeded, true)
   t.throws(() => add(buy(5, 1, 'gap')), /no gaps/, 'crashes on a gap in the order numbers')
@@ -63,6 +73,7 @@ t.test('keys, and products, with the same hash are told apart', async t => {
   const [one, other] = ['key-319789', 'key-1119742']
   const hashOf = (text: string) => hash(text, 7)
   t.equal(hashOf(one), hashOf(other))
+
   const { ledger } = ledgerOf([
     { ...tux, name: one, quantity: 10, key: 'seed:one' },
     { ...tux, name: other, quantity: 20, key: 'seed:other' },
@@ -78,11 +89,13 @@ t.test('every order reads back, whatever becomes of the price', async t => {
   const names = ['Tux', 'Zoë "the\\ 🦊"', 'ends with \\']
   const prices = [25.99, 1e-7, 0, 1_000_000, 0.1]
   const orders: Order[] = []
+
   for (let round = 0; round < 40; round++) {
     for (const [place, name] of names.entries()) {
       const price = prices[(round + place) % prices.length] as number
       add({ type: 'product', name, price, quantity: 1_000_000, key: `p-${round}-${place}` })
       const quantities = [1, 2, 1_000_000]
+
       for (const [at, quantity] of quantities.entries()) {
         add({ type: 'stock', name, quantity, key: `s-${orders.length}` })
         for (const type of ['sell', 'buy'] as const) {
@@ -94,6 +107,7 @@ t.test('every order reads back, whatever becomes of the price', async t => {
       }
     }
   }
+
   t.same(
     orders.map(({ number }) => ledger.order(number)),
     orders,
@@ -129,10 +143,12 @@ t.test('a ledger that is folded anew tells the same of everything', async t => {
     () => ({ type: 'withdraw', key: newKey(), name: random.pick(names) }),
     () => ({ type: 'seeded', key: 'seeded products' }),
   ]
+
   const newKey = (): string => {
     keys.push(`${random.pick(['k', '"', '\\'])}${keys.length}`)
     return keys.at(-1) as string
   }
+
   for (let batch = 0; batch < 400; batch++) {
     if (batch === 50) may.begin = 2
     if (batch === 50) await execute({ type: 'format', version: 2 })
@@ -141,13 +157,16 @@ t.test('a ledger that is folded anew tells the same of everything', async t => {
     await execute({ type: 'expire', number: Math.max(1, ledger.orders - random.below(30)) })
     await clock.advance(random.below(5000))
   }
+
   // Whatever became of the others, these two are expired and held.
   const held = (): Command => ({ type: 'order', key: newKey(), lines: [{ name: 'Tux', quantity: 1 }], hold: 60 })
   await execute({ type: 'product', key: newKey(), name: 'Tux', price: 1 })
   await execute({ type: 'stock', key: newKey(), name: 'Tux', quantity: 2 }, held())
   await clock.advance(60_000)
   await execute({ type: 'expire', number: ledger.orders }, held())
+
   const bytes = log.proposed.join('')
+
   const told = (each: Ledger) => ({
     ...{ orders: each.orders, units: each.units, format: each.format, seeded: each.seeded, index: each.appliedIndex },
     products: names.map(name => each.product(name)),
@@ -156,11 +175,13 @@ t.test('a ledger that is folded anew tells the same of everything', async t => {
     byState: each.ordersByState,
     keys: keys.map(key => each.entryOfKey(key)?.index ?? null),
   })
+
   const before = told(ledger)
   const states = ['held', 'placed', 'expired', 'cancelled'] as const
   for (const state of states) t.ok(before.states.includes(state), `some are ${state}, SEED=${seed}`)
   const counted = Object.fromEntries(states.map(state => [state, before.states.filter(each => each === state).length]))
   t.same(before.byState, counted, 'the orders in each state are counted')
+
   const openHolds = ({ holds }: Ledger) => holds.takeDue(Number.MAX_SAFE_INTEGER, 1e6).sort()
   const holds = openHolds(ledger)
   const again = new Ledger(index => log.lines(index, index), 99)
@@ -181,15 +202,18 @@ t.test('when an order was made is known to the millisecond, however far apart or
   const start = Date.UTC(2026, 0, 1)
   const stamps = [0, start, start + 1, start - 1, start - 23 * day, start + 24 * day, 0, start + 900 * day, 1, 2 ** 41]
   const { ledger, add } = ledgerOf([tux, { type: 'format', version: 2, key: 'format 2' }])
+
   for (const [at, stamp] of stamps.entries()) {
     const { key, ...order } = buy(at + 1, 1, `k${at}`) as Fact & { type: 'buy' }
     add(stamp === 0 ? { ...order, key } : { ...order, at: stamp, key })
   }
+
   const orders = stamps.map((_, at) => ledger.order(at + 1) as PlainOrder)
   t.same(
     orders.map(({ at }) => at ?? 0),
     stamps,
   )
+
   const seconds = stamps.map(at => at - (at % 1000))
   t.same(
     orders.map(({ number }) => ledger.created(number)),
@@ -207,15 +231,18 @@ t.test('after a restore numbers have a gap, and entries are at higher positions'
   add({ type: 'restored', lastOrder: 20, position: 99, key: 'restored 99' })
   add(buy(21, 2, 'c'))
   t.same([ledger.orders, ledger.lastOrder, ledger.times.zone], [3, 21, 'Europe/Berlin'])
+
   const there = Array.from({ length: 23 }, (_, number) => number).filter(number => ledger.order(number) !== null)
   t.same(there, [1, 11, 21])
   t.same([ledger.record(11)?.key, ledger.order(21)?.number, ledger.record(15)], ['b', 21, null])
+
   const { positions } = ledger
   const indexes = Array.from({ length: ledger.appliedIndex }, (_, at) => at + 1)
   t.same(
     indexes.map(index => positions.of(index)),
     [1, 2, 3, 50, 51, 52, 99, 100],
   )
+
   for (const index of indexes) t.equal(positions.indexAt(positions.of(index)), index)
   t.same([positions.indexAt(30), positions.indexAt(70)], [3, 6], 'whoever had read further reads all that is new')
 })
@@ -232,6 +259,7 @@ t.test('among thousands of gaps, each order is found under its own number', asyn
       numbers.push(number)
     }
   }
+
   const keys = Array.from({ length: ledger.lastOrder + 2 }, (_, number) => ledger.record(number)?.key)
   t.same(
     keys.flatMap((key, number) => (key === undefined ? [] : [[number, key]])),

@@ -24,6 +24,7 @@ async function startFeed(t: Test) {
     reach: (from: number, to: number) => logFile.reach(from, to),
     lines: (from: number, to: number) => logFile.read(from, to),
   }
+
   const feed = new LogFeed(log, systemClock)
   const server = createServer((_, response) => feed.add(response, 0))
   const socketPath = join(folder, 'feed.sock')
@@ -34,16 +35,19 @@ async function startFeed(t: Test) {
     server.close()
     logFile.close()
   })
+
   const answer = await new Promise<IncomingMessage>((resolve, reject) => {
     request({ socketPath }, resolve).on('error', reject).end()
     feed.advance()
   })
+
   return { logFile, feed, answer }
 }
 
 t.test('a reader that pauses gets the lines as they were committed, however much is appended meanwhile', async t => {
   const lines: string[] = []
   const { logFile, feed, answer } = await startFeed(t)
+
   const append = async (count: number) => {
     const entries = Array.from({ length: count }, () => {
       const index = lines.length + 1
@@ -51,10 +55,12 @@ t.test('a reader that pauses gets the lines as they were committed, however much
       lines.push(Buffer.from(entry.bytes).toString('latin1', entry.start, entry.end))
       return entry
     })
+
     logFile.append(entries)
     await logFile.flush()
     feed.advance()
   }
+
   let received = ''
   answer.setEncoding('latin1')
   answer.on('data', (chunk: string) => {
@@ -63,14 +69,17 @@ t.test('a reader that pauses gets the lines as they were committed, however much
   await append(10_000)
   await eventually('the reader is served', () => received.length > 10_000)
   answer.pause()
+
   for (let batch = 0; batch < 60; batch++) {
     await append(400)
     await new Promise(resolve => setImmediate(resolve))
     if (batch % 20 === 10) answer.resume()
     if (batch % 20 === 11) answer.pause()
   }
+
   answer.resume()
   const sent = lines.join('')
+
   // Between them stand heartbeats: empty lines.
   const withoutBeats = () => received.split('\n').filter(Boolean).join('\n')
   await eventually('all has come', () => withoutBeats().length >= sent.length - 1)
@@ -84,9 +93,11 @@ t.test('a reader that takes no more is sent no more, not even a heartbeat, until
     lines: (from: number, to: number) => Buffer.from(`${from}-${to}\n`),
   }
   const timers: (() => void)[] = []
+
   const elapse = () => {
     for (const fire of timers.splice(0)) fire()
   }
+
   const clock = { now: () => 0, setTimer: (fire: () => void) => timers.push(fire), clearTimer: () => {} }
   const feed = new LogFeed(log, clock)
   const sent: string[] = []
@@ -94,25 +105,37 @@ t.test('a reader that takes no more is sent no more, not even a heartbeat, until
   Object.assign(response, { write: (bytes: Buffer | string) => sent.push(String(bytes)) === 0, end: () => {} })
   feed.add(response as ServerResponse, 0)
   t.strictSame(sent, ['1-1\n'])
+
   log.appliedIndex = 3
   feed.advance()
   elapse()
   t.strictSame(sent, ['1-1\n'])
+
   response.emit('drain')
   t.strictSame(sent, ['1-1\n', '2-3\n'])
   feed.close()
 })
 
 t.test('the next reader gets new lines, though the last one left while lines were about to be sent', async t => {
-  const log = { appliedIndex: 0, reach: (_: number, to: number) => to, lines: (_: number, to: number) => Buffer.from(`${to}\n`) }
+  const log = {
+    appliedIndex: 0,
+    reach: (_: number, to: number) => to,
+    lines: (_: number, to: number) => Buffer.from(`${to}\n`),
+  }
   const clock = new FakeClock()
   const feed = new LogFeed(log, clock)
   const sent: string[] = []
+
   const join = () => {
-    const response = Object.assign(new EventEmitter(), { write: (bytes: Buffer) => sent.push(String(bytes)), end: () => {} })
+    const response = Object.assign(new EventEmitter(), {
+      write: (bytes: Buffer) => sent.push(String(bytes)),
+      end: () => {},
+    })
     feed.add(response as unknown as ServerResponse, 0)
+
     return response
   }
+
   const first = join()
   await clock.advance(logHeartbeatMs - 0.5)
   feed.advance()

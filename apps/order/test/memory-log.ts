@@ -83,12 +83,16 @@ export class MemoryLog implements ReplicatedLog {
 
   #commit(): void {
     if (this.held) return
+
     const from = this.appliedIndex
     this.appliedIndex = this.#lines.length
     const lines = this.#lines.slice(from).join('')
     if (lines !== '') this.onCommitted(new LineCursor(Buffer.from(lines, 'latin1')))
     const waiting = this.#waiting
     this.#waiting = waiting.filter(({ until }) => until > this.appliedIndex)
-    for (const { until, resolve } of waiting) if (until <= this.appliedIndex) resolve()
+
+    for (const { until, resolve } of waiting) {
+      if (until <= this.appliedIndex) resolve()
+    }
   }
 }

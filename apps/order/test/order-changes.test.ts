@@ -1,4 +1,12 @@
-import { type Command, type CommandResult, decode, encodeFact, LineCursor, type OrderFact, versionOf } from '@bazaar/contract'
+import {
+  type Command,
+  type CommandResult,
+  decode,
+  encodeFact,
+  LineCursor,
+  type OrderFact,
+  versionOf,
+} from '@bazaar/contract'
 import t, { type Test } from 'tap'
 import { OrderReader } from '../src/order-reader.ts'
 import { Ledger } from '../src/shop/ledger.ts'
@@ -19,10 +27,12 @@ async function shopOf(stock: Readonly<Record<string, number>>) {
   const change = (number: number, change: Change, ifMatch?: string) =>
     one({ type: 'change', key: `change-${keys++}`, number, change, ...(ifMatch !== undefined && { ifMatch }) })
   const left = () => Object.fromEntries(shop.ledger.products().map(({ name, quantity }) => [name, quantity]))
+
   const find = async (question: object): Promise<unknown> => {
     const page = await reader.read({ limit: 100, ...question })
     return (page as { orders: { number: number }[] }).orders.map(({ number }) => number)
   }
+
   return { ...shop, reader, one, order, change, left, find }
 }
 
@@ -32,21 +42,25 @@ t.test('orders whose customers are owed money are listed until all of it is give
   const { order, change, find, one, may } = await shopOf({ Tux: 99 })
   may.begin = 4
   const lines = [{ name: 'Tux', quantity: 2 }]
+
   // In format 2, a cancellation does not say whether the order was paid.
   await order(lines, { hold: 60 })
   await order(lines)
   await one({ type: 'buy', key: 'plain', name: 'Tux', quantity: 1 })
   for (const number of [1, 2, 3]) await change(number, { state: 'cancelled' })
   t.same(await find({ owed: true }), [2, 3], 'nobody has paid for order 1')
+
   await order(lines, { hold: 60, reference: 'unpaid' })
   await change(4, { state: 'cancelled' })
   await order(lines)
   await order(lines)
   await change(6, { lines: [{ name: 'Tux', returned: 1 }] })
   t.same(await find({ owed: true, before: 99 }), [6, 3, 2])
+
   await change(2, { refunded: price })
   await change(6, { refunded: price })
   t.same(await find({ owed: true }), [2, 3], 'order 2 has got back only a half')
+
   await change(6, { state: 'cancelled' })
   await change(2, { refunded: 2 * price })
   t.same(await find({ owed: true }), [3, 6])
@@ -56,13 +70,16 @@ t.test('an order is found by what it carries, whatever becomes of it', async t =
   const { order, change, find, ledger, reader, clock, one } = await shopOf({ Tux: 99 })
   await one({ type: 'buy', key: 'plain', name: 'Tux', quantity: 1 })
   t.equal(ledger.format, 2, 'what older releases read, they still can')
+
   const lines = [{ name: 'Tux', quantity: 1 }]
   const carried = { reference: 'WEB-"8812"', customer: 'c_ä😀', data: { channel: 'web', coupon: 'XMAS' } }
   t.match(await order(lines, { ...carried, hold: 60 }), { record: { number: 2, ...carried } })
   t.same([ledger.format, ledger.times.zone], [3, 'Europe/Berlin'])
+
   for (let number = 3; number <= 40; number++) {
     await order(lines, { reference: `WEB-${number}`, customer: `c_${number % 2}`, key: `\\ ${number}` })
   }
+
   t.same(await find({ reference: carried.reference }), [2])
   t.same(await find({ customer: carried.customer }), [2])
   t.same(await find({ customer: 'c_0', after: 30 }), [32, 34, 36, 38, 40])
@@ -74,11 +91,13 @@ t.test('an order is found by what it carries, whatever becomes of it', async t =
   t.same(await find({ reference: '8812', alike: true }), [2], 'people know a code by its number')
   t.same(await find({ reference: '8812' }), [])
   t.same([await find({ reference: 'c_1' }), await find({ customer: 'WEB-7' })], [[], []], 'each for itself')
+
   await clock.advance(30 * second)
   await change(2, { data: { coupon: null, 'parcel no.': '7' } })
   await change(2, { state: 'placed' })
   const now = { state: 'placed', reference: carried.reference, data: { channel: 'web', 'parcel no.': '7' } }
   t.match(await reader.read({ number: 2, withKey: true }), now)
+
   await change(2, { lines: [{ name: 'Tux', returned: 1 }] })
   t.match(await change(2, { state: 'cancelled' }), { record: { ...now, state: 'cancelled' } })
   const paid = ledger.record(2)?.paid as number
@@ -106,6 +125,7 @@ t.test('the list is asked for a product, or a time', async t => {
       [1, 4],
     ],
   )
+
   const day = { from: '2026-12-20', to: '2026-12-20' }
   t.same(await find(day), [2, 3], 'the day of the shop, which began at 23:00 in Greenwich')
   t.same(await find({ ...day, product: 'Kite', customer: 'c' }), [2])
@@ -117,11 +137,13 @@ t.test('a product on two lines counts as one', async t => {
   const { order, left } = await shopOf({ Tux: 5, Kite: 5 })
   const twice = (...quantities: number[]): Lines => quantities.map(quantity => ({ name: 'Tux', quantity }))
   t.match(await order(twice(3, 3)), refused('OUT_OF_STOCK', { short: [{ name: 'Tux', stock: 5 }] }))
+
   const kite = { name: 'Kite', quantity: 1 }
   const lines = [{ name: 'Tux', quantity: 2 }, kite, { name: 'Tux\u200b ', quantity: 1, price }]
   t.match(await order(lines, { key: 'cart' }), { record: { lines: [{ name: 'Tux', quantity: 3 }, kite] } })
   t.match(await order([...twice(3), kite], { key: 'cart' }), { record: { number: 1 } }, 'it is the same order')
   t.match(await order([...twice(1, 1), kite], { key: 'cart' }), refused('KEY_REUSED'))
+
   const free = [{ name: 'Tux', quantity: 1, price }, ...twice(1).map(line => ({ ...line, price: 0 }))]
   t.match(await order(free), refused('INVALID', { message: `lines must have one price for Tux, got ${price} and 0` }))
   t.match(await order(twice(1_000_000, 1)), refused('INVALID', { message: /1..1000000 Tux in all, got 1000001/ }))
@@ -137,12 +159,19 @@ t.test('a held basket changes in one step, and keeps its prices', async t => {
     ],
     { hold: 60 },
   )
+
   await one({ type: 'product', key: 'dearer', name: 'Tux', price: 99 })
+
   const sizes = (...lines: [string, number][]): Change => ({
     lines: lines.map(([name, quantity]) => ({ name, quantity })),
   })
-  t.match(await change(1, sizes(['Tux', 5], ['Fox', 4])), refused('OUT_OF_STOCK', { short: [{ name: 'Fox', stock: 3 }] }))
+
+  t.match(
+    await change(1, sizes(['Tux', 5], ['Fox', 4])),
+    refused('OUT_OF_STOCK', { short: [{ name: 'Fox', stock: 3 }] }),
+  )
   t.same(left(), { Tux: 2, Kite: 0, Fox: 3 }, 'all of it or nothing')
+
   const tux = { name: 'Tux', quantity: 5, price, returned: 0 }
   t.match(await change(1, sizes(['Kite', 0], ['Tux', 4], ['Fox', 2], ['Tux', 1])), {
     record: { state: 'held', lines: [tux, { name: 'Fox', quantity: 2 }] },
@@ -165,6 +194,7 @@ t.test('a held basket changes in one step, and keeps its prices', async t => {
     refused('INVALID'),
   )
   t.match(await change(1, { lines: [{ name: 'Tux', quantity: 1, price: 99 }] }), refused('PRICE_CHANGED'))
+
   await clock.advance(60 * second)
   await execute({ type: 'expire', number: 1 })
   t.same(
@@ -187,6 +217,7 @@ t.test('what comes too late changes nothing', async t => {
   t.match(await change(1, { state: 'placed', ifState: 'held' }, version), { record: { state: 'placed' } }, 'it is so')
   t.match(await change(1, { state: 'cancelled' }, version), refused('CHANGED', { code: 412 }))
   t.match(await change(1, { hold: 60 }, version), refused('CHANGED'), 'whatever else is wrong')
+
   const entries = ledger.appliedIndex
   const last = versionOf(ledger.record(1) as NonNullable<ReturnType<typeof ledger.record>>)
   t.match(await change(1, { state: 'cancelled' }, `"1-x", ${last}`), { record: { state: 'cancelled' } })
@@ -200,6 +231,7 @@ t.test('a repeated key is answered before any condition is judged', async t => {
   const ifMatch = record === undefined ? '' : versionOf(record)
   const paid: Command = { type: 'change', key: 'p', number: 1, change: { state: 'placed', ifState: 'held' }, ifMatch }
   t.match(await one(paid), { record: { state: 'placed' } })
+
   await change(1, { state: 'cancelled' })
   t.match(await one(paid), { record: { state: 'cancelled' } }, 'as the order is by now')
   const entry = log.proposed.map(line => decode(line)).find(entry => 'key' in entry && entry.key === 'p') as OrderFact
@@ -212,8 +244,12 @@ t.test('an order that no line of the log has room for is refused, and any other 
   const { log, order, change, ledger } = await shopOf(Object.fromEntries([...long, ...usual].map(name => [name, 9])))
   const linesOf = (names: readonly string[]) => names.map(name => ({ name, quantity: 1 }))
   const before = ledger.appliedIndex
-  t.match(await order(linesOf(long)), refused('INVALID', { message: /must take at most 98304 bytes in the log, got 1/ }))
+  t.match(
+    await order(linesOf(long)),
+    refused('INVALID', { message: /must take at most 98304 bytes in the log, got 1/ }),
+  )
   t.equal(ledger.appliedIndex, before)
+
   const carried = { reference: '😀'.repeat(255), customer: '😀'.repeat(255), data: { a: 'ä'.repeat(1000) } }
   t.match(await order(linesOf(usual), { hold: 60, ...carried }), { record: { number: 1 } })
   t.match(await change(1, { state: 'placed' }), { record: { state: 'placed' } })
@@ -230,7 +266,10 @@ t.test('an order carries so much, and no more', async t => {
   const { order, change } = await shopOf({ Tux: 9 })
   const lines = [{ name: 'Tux', quantity: 1 }]
   t.match(await order(lines, { data: texts(t, 20, 80) }), { record: { number: 1 } })
-  t.match(await order(lines, { data: texts(t, 20, 100) }), refused('INVALID', { message: /at most 2048 bytes, got 2171/ }))
+  t.match(
+    await order(lines, { data: texts(t, 20, 100) }),
+    refused('INVALID', { message: /at most 2048 bytes, got 2171/ }),
+  )
   t.match(await change(1, { data: { more: '' } }), refused('INVALID', { message: /at most 20 texts, got 21/ }))
   t.match(await change(1, { data: { more: '', t0: null } }), { record: { data: { more: '', t1: /^x+$/ } } })
 })
@@ -246,6 +285,7 @@ t.test('orders from before they carried anything tell when they were paid', asyn
   t.match(await change('c', { lines: [{ name: 'Tux', returned: 1 }] }), [{ record: { paid } }])
   t.match(await change('d', { state: 'cancelled' }), [{ record: { paid, updated: paid + second } }])
   t.match(ledger.record(1), { paid })
+
   const facts = log.proposed.map(line => decode(line)).filter(entry => entry.type === 'order')
   t.notOk(
     facts.some(fact => encodeFact(fact).includes('paid":')),
@@ -259,6 +299,7 @@ t.test('each customer gets so many, in however many orders at once', async t => 
   await order(tickets(3), { customer: 'early', hold: 60 })
   await order(tickets(2), { customer: 'early' })
   await one({ type: 'product', key: 'limit', name: 'Ticket', price, perCustomer: 2 })
+
   const tabs = Array.from({ length: 100 }, (_, at): Command => {
     return { type: 'order', key: `tab-${at}`, lines: tickets(1), customer: 'ann', ...(at % 2 === 0 && { hold: 60 }) }
   })
@@ -287,9 +328,11 @@ t.test('each customer gets so many, in however many orders at once', async t => 
   const again = new Ledger(index => log.lines(index, index), 7)
   const lines = new LineCursor(Buffer.from(log.proposed.join(''), 'latin1'))
   while (lines.next()) again.apply(lines)
+
   for (const customer of ['ann', 'early', 'bob']) {
     t.equal(again.limits.unitsOf('Ticket', customer), ledger.limits.unitsOf('Ticket', customer), customer)
   }
+
   await one({ type: 'product', key: 'free', name: 'Ticket', price, perCustomer: null })
   t.match(await order(tickets(50)), { record: {} })
   t.same(left().Tux, 4)
@@ -302,10 +345,12 @@ t.test('a request that comes again late undoes nothing that was asked for since'
   const packed = { type: 'change', key: 'L', number: 1, change: { data: { parcel: 'packed' } } } as const
   t.match(await one(three), { record: { lines: [{ quantity: 3 }] } }, 'there are three already')
   t.match(await one(packed), { record: { data: { parcel: 'packed' } } })
+
   await change(1, { lines: [{ name: 'Tux', quantity: 5 }] })
   await change(1, { data: { parcel: 'sent' } })
   const now = { record: { lines: [{ quantity: 5 }], data: { parcel: 'sent' } } }
   t.match([await one(three), await one(packed)], [now, now])
+
   await change(1, { state: 'placed' })
   const last = ledger.appliedIndex
   await change(1, { state: 'placed' })
@@ -315,9 +360,11 @@ t.test('a request that comes again late undoes nothing that was asked for since'
 t.test('an answer shows the order as its own request left it, and a repeated one as it is by now', async t => {
   const { order, execute } = await shopOf({ Tux: 99 })
   await order([{ name: 'Tux', quantity: 1 }], { hold: 60 })
+
   const asked = (key: string, state: 'placed' | 'cancelled'): Command => {
     return { type: 'change', key, number: 1, change: { state } }
   }
+
   const together = [asked('a', 'placed'), asked('b', 'placed'), asked('c', 'cancelled')]
   t.match(
     await execute(...together),
@@ -329,9 +376,11 @@ t.test('an answer shows the order as its own request left it, and a repeated one
 t.test('what a customer gives back makes room for the next order at once', async t => {
   const { one, execute } = await shopOf({ Ticket: 9 })
   await one({ type: 'product', key: 'limit', name: 'Ticket', price, perCustomer: 2 })
+
   const order = (key: string): Command => {
     return { type: 'order', key, lines: [{ name: 'Ticket', quantity: 2 }], customer: 'ann' }
   }
+
   await one(order('a'))
   const together = await execute({ type: 'change', key: 'b', number: 1, change: { state: 'cancelled' } }, order('c'))
   t.match(together, [{ record: { state: 'cancelled' } }, { record: { number: 2 } }])

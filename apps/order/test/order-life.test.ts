@@ -3,6 +3,7 @@ import t from 'tap'
 import { changeOrder, expireOrder, type OrderStep, type Shelf } from '../src/shop/order-life.ts'
 
 const now = 1_000_000
+
 /** Everything costs 5. */
 const shelf: Shelf = { nameOf: name => name, onSale: () => ({ price: 5 }) }
 
@@ -21,10 +22,12 @@ function say(change: () => OrderStep | null): string {
   try {
     const step = change()
     if (step === null) return 'as it is'
+
     const { state, until, lines } = step
     const counters = (['held', 'expired', 'returned'] as const).filter(name => step[name] !== 0)
     const counted = counters.map(name => `, ${name} ${step[name]}`).join('')
     const stock = lines.filter(({ stock }) => stock !== 0).map(({ name, stock }) => `, ${name} ${stock}`)
+
     return `${state}${until === 0 ? '' : ` until ${(until - now) / 1000} s`}${counted}${stock.join('')}`
   } catch (error) {
     if (error instanceof BazaarError) return `${error.reason}: ${error.message}`
@@ -43,6 +46,7 @@ const noneBack: OrderChange = { lines: [{ name: 'Tux', returned: 0 }] }
 const packed: OrderChange = { packed: true }
 const refunded: OrderChange = { refunded: 63.98 }
 const extras: OrderChange = { extras: [{ title: 'Shipping', price: 4.9 }] }
+
 const paidOthers: OrderChange = {
   ...{ state: 'placed', extras: [], data: { payment: 'pi' } },
   lines: [
@@ -126,6 +130,7 @@ t.test('only a hold ends by itself, and only when its time is up', async t => {
     say(() => expireOrder(order('held'), until)),
     'expired until 60 s, held -3, expired 3, Tux 2, Kite 1',
   )
+
   for (const state of ['placed', 'expired', 'cancelled'] as const) {
     t.equal(
       say(() => expireOrder(order(state), until + 1)),
@@ -142,10 +147,12 @@ t.test('returns say how many have come back in all, and never fewer', async t =>
     { name: 'Zoë', quantity: 1, price: 1, returned: 0 },
   ]
   const placed = order('placed', { lines })
+
   const returned = (...back: [name: string, returned: number][]): string => {
     const change = { lines: back.map(([name, returned]) => ({ name, returned })) }
     return say(() => changeOrder(placed, change, now, shelf))
   }
+
   t.equal(returned(['Tux', 2], ['Kite', 2]), 'placed, returned 3, Tux 1, Kite 2')
   t.equal(returned(['Tux', 1], ['Kite', 1]), 'placed, returned 1, Kite 1', 'what has come back already is no news')
   t.equal(returned(['Tux', 1]), 'as it is')
@@ -155,6 +162,7 @@ t.test('returns say how many have come back in all, and never fewer', async t =>
   t.equal(returned(['Fox', 1]), 'INVALID: order 7 has no line for "Fox"')
   t.equal(returned(['Tux', 1], ['Tux', 2]), 'INVALID: lines must name Tux once')
   t.equal(returned(['Zoë', 1], ['Zoe\u0308', 1]), 'INVALID: lines must name Zoë once')
+
   const step = changeOrder(placed, { lines: [{ name: 'Kite', returned: 3 }] }, now, shelf)
   t.same(step?.lines, [
     { ...lines[0], stock: 0 },

@@ -10,16 +10,19 @@ const one: OrderQuestion = { number: 1, withKey: false }
 async function readShop(stock: number) {
   const shop = await openShop({ Tux: stock })
   const barriers = { count: 0 }
+
   const barrier = (): Promise<void> => {
     barriers.count++
     return shop.log.barrier()
   }
+
   return { ...shop, barriers, reader: new OrderReader({ barrier }, shop.ledger) }
 }
 
 const basket = (key: string, quantity: number, hold?: number): Command => {
   return { type: 'order', key, lines: [{ name: 'Tux', quantity }], ...(hold !== undefined && { hold }) }
 }
+
 const change = (number: number, change: (Command & { type: 'change' })['change']): Command => {
   return { type: 'change', key: `change ${number} ${JSON.stringify(change)}`, number, change }
 }
@@ -29,6 +32,7 @@ t.test('so many queries wait to hear that there is no such order, and no more', 
   const reader = new OrderReader({ barrier: () => confirmed.promise }, new Ledger(() => Buffer.alloc(0), 1))
   const waiting = Array.from({ length: readsWaitingMax }, () => reader.read(one))
   await t.rejects(reader.read(one), { message: `${readsWaitingMax} queries wait already` })
+
   confirmed.resolve()
   t.equal(new Set(await Promise.all(waiting)).size, 1)
   t.equal(await reader.read(one), null, 'the next has a place again')
@@ -51,14 +55,17 @@ t.test('all who wait share a confirmation that was asked for after them', async 
   const first = [reader.read(one), reader.read(one)]
   await settled()
   t.equal(barriers.count, 1)
+
   const later = Array.from({ length: 100 }, () => reader.read(one))
   const paid = execute(change(1, { state: 'cancelled' }))
   await settled()
   t.equal(barriers.count, 1, 'those who came while it was under way wait for the next')
+
   log.release()
   await paid
   for (const order of await Promise.all([...first, ...later])) t.match(order, { number: 1 })
   t.equal(barriers.count, 2)
+
   log.depose()
   await t.rejects(reader.read(one), { name: 'BazaarError', reason: 'NOT_LEADER' })
   log.lead()
@@ -71,6 +78,7 @@ t.test('an order is found by its number and by the key that it was made under', 
   const created = wallClock()
   const plain = { number: 1, name: 'Tux', type: 'buy', quantity: 2, price, at: created }
   t.strictSame(await reader.read(one), plain)
+
   const record = {
     ...{ number: 1, state: 'placed', until: 0, created, key: 'plain' },
     lines: [{ name: 'Tux', quantity: 2, price, returned: 0 }],
@@ -79,11 +87,13 @@ t.test('an order is found by its number and by the key that it was made under', 
   }
   t.strictSame(await reader.read({ number: 1, withKey: true }), record)
   t.strictSame(await reader.read({ key: 'plain' }), record)
+
   const paid = change(2, { state: 'placed' })
   await execute(paid, change(1, { lines: [{ name: 'Tux', returned: 1 }] }))
   t.match(await reader.read({ key: 'cart' }), { number: 2, state: 'placed', key: 'cart' }, 'as it is by now')
   t.match(await reader.read(one), { lines: [{ returned: 1 }], plain: 'buy' })
   t.equal(await reader.read({ key: paid.key }), null, 'the key of a change made no order')
+
   for (const key of ['seed:Tux', 'format 2', 'nobody']) t.equal(await reader.read({ key }), null, key)
   t.equal(await reader.read({ number: 3, withKey: true }), null)
 })
@@ -92,6 +102,7 @@ t.test('the list of orders is read page by page, upwards and downwards', async t
   const { reader, execute } = await readShop(1000)
   const count = 25
   for (let order = 1; order <= count; order++) await execute(basket(`${order}`, 1, order % 5 === 0 ? 60 : undefined))
+
   const pages = async (question: Extract<OrderQuestion, { limit: number }>, cursor: 'after' | 'before') => {
     const found: number[][] = []
     for (let next = question[cursor] ?? null; found.length < 50; ) {
@@ -100,17 +111,24 @@ t.test('the list of orders is read page by page, upwards and downwards', async t
       next = page.next
       if (next === null) return found
     }
+
     return t.fail('the list has no end')
   }
+
   const numbers = Array.from({ length: count }, (_, at) => at + 1)
   t.same(await pages({ limit: 10 }, 'after'), [numbers.slice(0, 10), numbers.slice(10, 20), numbers.slice(20)])
   t.same(await pages({ limit: 25 }, 'after'), [numbers], 'no empty page after the last')
   t.same(await pages({ limit: 10, after: 20 }, 'after'), [numbers.slice(20)])
   t.same(await pages({ limit: 10, after: count }, 'after'), [[]])
   t.same(await pages({ limit: 2, state: 'held' }, 'after'), [[5, 10], [15, 20], [25]])
+
   const down = numbers.toReversed()
   t.same(await pages({ limit: 10, before: 26 }, 'before'), [down.slice(0, 10), down.slice(10, 20), down.slice(20)])
-  t.same(await pages({ limit: 10, before: 2 ** 53 - 1 }, 'before'), [down.slice(0, 10), down.slice(10, 20), down.slice(20)])
+  t.same(await pages({ limit: 10, before: 2 ** 53 - 1 }, 'before'), [
+    down.slice(0, 10),
+    down.slice(10, 20),
+    down.slice(20),
+  ])
   t.same(await pages({ limit: 3, before: 21, state: 'held' }, 'before'), [[20, 15, 10], [5]])
   t.same(await pages({ limit: 3, before: 1 }, 'before'), [[]])
 })
@@ -120,6 +138,7 @@ t.test('a page ends early where its orders are long, and goes on behind them', a
   const { ledger, log, execute } = await openShop(stock)
   const lines = Object.keys(stock).map(name => ({ name, quantity: 1 }))
   await execute(...Array.from({ length: 120 }, (_, at): Command => ({ type: 'order', key: `${at}`, lines })))
+
   const reader = new OrderReader(log, ledger)
   const first = (await reader.read({ limit: 1000 })) as OrderPage
   const second = (await reader.read({ limit: 1000, after: first.next as number })) as OrderPage

@@ -29,6 +29,7 @@ async function startMember(database: string, data: string, id: number): Promise<
     warn: message => warnings.push(message),
     fatal: error => failures.push(error),
   })
+
   const log = await open({
     end: { lastOrder: 0, position: 0, format: 1 },
     apply: line => void applied.push(line.text),
@@ -38,6 +39,7 @@ async function startMember(database: string, data: string, id: number): Promise<
     while (lines.next()) applied.push(lines.text)
   }
   await log.start()
+
   return { log, applied, warnings, failures, crash: () => log.stop() }
 }
 
@@ -50,6 +52,7 @@ t.test('PostgreSQL is a replicated log', { skip: postgresMissing }, async t => {
     const database = `shop${++databases}`
     server.sql(`CREATE DATABASE ${database}`)
     const running = new Set<DatabaseMember>()
+
     return {
       isInDatabase: true,
       async start(id) {
@@ -64,6 +67,7 @@ t.test('PostgreSQL is a replicated log', { skip: postgresMissing }, async t => {
           await log.stop()
           t.same(failures, [])
         }
+
         rmSync(data, { recursive: true })
       },
     }
@@ -80,9 +84,11 @@ t.test('with a synchronous standby', { skip: postgresMissing }, async t => {
     for (const server of [primary, standby]) server.end()
     rmSync(data, { recursive: true })
   })
+
   const leads = () => eventually('a leader', () => log.leadership.leading)
   const fact = (key: string): string => encodeFact({ type: 'stock', name: 'Tux', quantity: 1, key })
-  const propose = (key: string) => eventually(`${key} is committed`, () => log.propose([fact(key)]).catch((): null => null))
+  const propose = (key: string) =>
+    eventually(`${key} is committed`, () => log.propose([fact(key)]).catch((): null => null))
   const keys = () => applied.flatMap(line => /"key":"([^"]*)"/.exec(line)?.[1] ?? [])
 
   await t.test('what only the primary has counts for nothing, though it reports success', async t => {
@@ -96,6 +102,7 @@ t.test('with a synchronous standby', { skip: postgresMissing }, async t => {
     await t.rejects(proposed, { reason: 'NOT_LEADER' } as unknown as Error)
     t.match(warnings, [/canceling wait for synchronous replication/])
     t.equal(log.status.role, 'follower')
+
     standby.start()
     await propose('later')
     t.same(keys().slice(0, 1).concat(keys().slice(-1)), ['kept', 'later'])
@@ -107,6 +114,7 @@ t.test('with a synchronous standby', { skip: postgresMissing }, async t => {
     await propose('promoted')
     primary.set({ synchronous_standby_names: '' })
     primary.start()
+
     // Its session is gone, as after a fault of the network.
     standby.sql("SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE application_name LIKE 'bazaar order-1%'")
     await eventually('it steps down', () => !log.leadership.leading)
@@ -126,11 +134,14 @@ t.test('a database as its provider and others leave it', { skip: postgresMissing
     server.end()
     rmSync(data, { recursive: true })
   })
+
   const leads = () => eventually('a leader', () => log.leadership.leading)
   const fact = encodeFact({ type: 'stock', name: 'Tux', quantity: 1, key: 'some' })
+
   const setAll = (setting: string) =>
     server.sql(`ALTER DATABASE shop ${setting};
       SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE application_name LIKE 'bazaar %'`)
+
   await leads()
 
   await t.test('it may warn of transaction numbers with every write', async t => {
@@ -142,6 +153,7 @@ t.test('a database as its provider and others leave it', { skip: postgresMissing
     await client.query('CREATE TABLE others ()')
     await client.end()
     t.same(new Set(files), new Set(['varsup.c']), 'it does')
+
     await eventually('it leads anew', () => log.propose([fact]).catch((): null => null))
     const { term } = log.leadership
     for (let count = 0; count < 10; count++) await log.propose([fact])
@@ -153,6 +165,7 @@ t.test('a database as its provider and others leave it', { skip: postgresMissing
     const session = await Session.open(server.url, 'reader')
     await session.run('SELECT pg_sleep(0.2)')
     t.ok(session.isOpen)
+
     session.end(new Error('done'))
     server.sql('ALTER DATABASE shop RESET statement_timeout', 'postgres')
   })
@@ -171,17 +184,20 @@ t.test('a database as its provider and others leave it', { skip: postgresMissing
     const reader = new pg.Client({ connectionString: server.url, application_name: 'report' })
     await reader.connect()
     await reader.query('BEGIN; SELECT count(*) FROM orders')
+
     const restart = async () => {
       await crash()
       ;({ log, warnings, failures, crash } = await startMember(server.url, data, 1))
       await leads()
       await log.propose([fact])
     }
+
     await restart()
     t.match(warnings, [/^the view "orders" stays .* in use by bazaar \(report, process \d+\)$/])
     const version = "SELECT col_description('orders'::regclass, 1)"
     t.equal(server.sql(version), 'version 1')
     t.equal(server.sql('SELECT count(*) FROM orders'), '0', 'others read it, too')
+
     await reader.end()
     await restart()
     t.not(server.sql(version), 'version 1')
@@ -201,7 +217,11 @@ t.test('a database as its provider and others leave it', { skip: postgresMissing
         ...numbers,
       }),
     ])
-    t.equal(server.sql("SELECT title, quantity FROM stock WHERE name = 'Tea'"), 'Green tea|3', 'titles in orders are others')
+    t.equal(
+      server.sql("SELECT title, quantity FROM stock WHERE name = 'Tea'"),
+      'Green tea|3',
+      'titles in orders are others',
+    )
     t.equal(server.sql("SELECT total, extras -> 0 ->> 'title', refunded FROM orders"), '13.9|Shipping|0')
     t.same([warnings, failures], [[], []])
   })
@@ -216,6 +236,7 @@ t.test('who starts without a copy has all of it before it counts', { skip: postg
     rmSync(data, { recursive: true })
   })
   await eventually('a leader', () => first.log.leadership.leading)
+
   const name = 'Löwe \u{1f981} \\ "'
   const reason = 'older releases took \0 and half an emoji: \ud83e'
   const facts: Fact[] = [
@@ -223,11 +244,13 @@ t.test('who starts without a copy has all of it before it counts', { skip: postg
     { type: 'stock', name, quantity: -1, reason, key: 'stock' },
   ]
   await first.log.propose(facts.map(encodeFact))
+
   for (let count = 0; count <= linesFetchedMin; count += 1000) {
     const fact = (number: number): string =>
       encodeFact({ type: 'buy', number, name, quantity: 1, price: 9.5, at: number * 1000, key: `${number}` })
     await first.log.propose(Array.from({ length: 1000 }, (_, at) => fact(count + at + 1)))
   }
+
   const lines = first.applied.join('')
   await first.crash()
   rmSync(join(data, 'order-1'), { recursive: true })
@@ -235,6 +258,7 @@ t.test('who starts without a copy has all of it before it counts', { skip: postg
   const hasAll = ({ applied }: Member) =>
     eventually('it has all lines', () => applied.length > linesFetchedMin && applied.join('').startsWith(lines))
   await Promise.all(members.map(hasAll))
+
   // Another one has the copies of these to read.
   rmSync(join(data, 'order-2'), { recursive: true })
   await members[1]?.crash()
@@ -278,14 +302,19 @@ t.test('who starts without a copy has all of it before it counts', { skip: postg
     const newest = ['number', 'created_at'].map(column => `SELECT number FROM orders ORDER BY ${column} DESC LIMIT 3`)
     for (const query of newest) t.equal(server.sql(query), '21000\n20999\n20998')
     t.equal(server.sql('SELECT * FROM stock'), `${name}|9.5|28999|t||`)
+
     const history = 'SELECT what, change, quantity, number FROM stock_history ORDER BY index LIMIT 3'
     t.equal(server.sql(history), 'stocked|50000|50000|\nstocked|-1|49999|\nsold|-1|49998|1')
     t.equal(server.sql('SELECT sum(change) FROM stock_history'), '28999')
+
     for (const query of [...newest, 'SELECT * FROM stock', 'SELECT * FROM order_lines ORDER BY number DESC LIMIT 3']) {
-      const times = Array.from({ length: 5 }, () => /Execution Time: (\S+)/.exec(server.sql(`EXPLAIN ANALYZE ${query}`)))
+      const times = Array.from({ length: 5 }, () =>
+        /Execution Time: (\S+)/.exec(server.sql(`EXPLAIN ANALYZE ${query}`)),
+      )
       t.ok(Math.min(...times.map(time => Number(time?.[1]))) < 50, query)
     }
   })
+
   for (const { log, failures } of [...members, again]) {
     await log.stop()
     t.same(failures, [])

@@ -66,6 +66,7 @@ async function startMember(
     timestamp: () => 'now',
     warn: message => warnings.push(message),
   })
+
   const socketOf = (member: number): string => join(data, `${member}.sock`)
   const transport = given ?? new UnixTransport({ id, members, clock, socketOf })
   const log = new RaftLog({
@@ -79,10 +80,12 @@ async function startMember(
     random: Math.random,
     fatal: error => failures.push(error),
   })
+
   log.onCommitted = lines => {
     while (lines.next()) applied.push(lines.text)
   }
   await log.start()
+
   const stop = (): Promise<void> => log.stop()
   return { log, applied, warnings, failures, stop, crash: stop }
 }
@@ -124,15 +127,20 @@ async function cluster(disks: Partial<Record<number, Disk>> = {}) {
     rmSync(data, { recursive: true })
   })
   await eventually('votes for all', () => [...running.values()].every(hasVote))
-  const leader = () => eventually('a leader', () => [...running.values()].find(({ log }) => log.leadership.leading) ?? null)
+
+  const leader = () =>
+    eventually('a leader', () => [...running.values()].find(({ log }) => log.leadership.leading) ?? null)
   const path = (id: number): string => join(data, `order-${id}`, 'log.jsonl')
+
   const restart = async (id: number, meanwhile: () => void): Promise<RaftMember> => {
     await running.get(id)?.stop()
     meanwhile()
     const member = await startMember(data, id)
     running.set(id, member)
+
     return member
   }
+
   const identical = () =>
     eventually('identical files', () => {
       const hashes = members.map(id =>
@@ -140,32 +148,40 @@ async function cluster(disks: Partial<Record<number, Disk>> = {}) {
           .update(readFileSync(path(id)))
           .digest('hex'),
       )
+
       return new Set(hashes).size === 1
     })
+
   const propose = async (facts: string[]): Promise<void> => {
     while ((await (await leader()).log.propose(facts).catch(() => null)) === null);
   }
+
   const voteAgain = (id: number) => eventually('a vote again', () => hasVote(running.get(id) as RaftMember))
   return { data, running, leader, path, restart, identical, propose, voteAgain }
 }
 
-t.test('a replica whose log rotted sets it aside, does not vote until it has caught up, and ends identical', async t => {
-  const { path, restart, identical, propose, voteAgain } = await cluster()
-  await propose(Array.from({ length: 500 }, (_, at) => fact(`k${at}`)))
-  await identical()
-  for (const id of members) {
-    const member = await restart(id, () => {
-      const bytes = readFileSync(path(id))
-      const middle = bytes.length >> 1
-      bytes[middle] = (bytes[middle] as number) ^ 1
-      writeFileSync(path(id), bytes)
-    })
-    t.match(member.warnings, [/is bad from byte .* set aside as .*corrupt-now/])
-    await propose([fact(`after ${id}`)])
+t.test(
+  'a replica whose log rotted sets it aside, does not vote until it has caught up, and ends identical',
+  async t => {
+    const { path, restart, identical, propose, voteAgain } = await cluster()
+    await propose(Array.from({ length: 500 }, (_, at) => fact(`k${at}`)))
     await identical()
-    await voteAgain(id)
-  }
-})
+
+    for (const id of members) {
+      const member = await restart(id, () => {
+        const bytes = readFileSync(path(id))
+        const middle = bytes.length >> 1
+        bytes[middle] = (bytes[middle] as number) ^ 1
+        writeFileSync(path(id), bytes)
+      })
+      t.match(member.warnings, [/is bad from byte .* set aside as .*corrupt-now/])
+
+      await propose([fact(`after ${id}`)])
+      await identical()
+      await voteAgain(id)
+    }
+  },
+)
 
 t.test('who asks a replica how it voted is told each answer, and why it was a no', async t => {
   const { running, leader, propose, identical } = await cluster()
@@ -175,6 +191,7 @@ t.test('who asks a replica how it voted is told each answer, and why it was a no
   const [id] = [...running].find(([, member]) => member === first) as [number, RaftMember]
   running.delete(id)
   await first.stop()
+
   const second = await leader()
   const [voter] = [...running.values()].filter(member => member !== second)
   const { term } = second.log.leadership
@@ -195,6 +212,7 @@ t.test('a replica that lost its log says so at every start until others give it 
   for (const id of [2, 3]) await running.get(id)?.stop()
   t.match((await restart(1, () => rmSync(path(1)))).warnings, [/^log\.jsonl is gone: starting empty/])
   t.match((await restart(1, () => {})).warnings, [/^the log was lost before this start: starting empty/])
+
   for (const id of [2, 3]) await restart(id, () => {})
   await identical()
   await voteAgain(1)
@@ -209,11 +227,13 @@ t.test('a replica does not serve with another number of others than it was one o
     startMember(data, 1, realDisk, adapter => adapter, 5),
     { message: /belong to a shop with 3 replicas/ },
   )
+
   // What the version before the note made its checksum of: a deployment that is rolled back reads this one's files.
   const path = join(data, 'order-1', 'state.json')
   const { replicas, replicasCrc, crc, ...state } = JSON.parse(readFileSync(path, 'utf8'))
   const { term, vote, voting, syncedBytes, commitIndex } = state
   t.strictSame([Object.keys(state).length, replicas, typeof replicasCrc], [5, 3, 'string'])
+
   const checked = JSON.stringify({ term, vote, voting, syncedBytes, commitIndex })
   t.equal(crc, crc32(checked).toString(16).padStart(8, '0'))
   writeFileSync(path, JSON.stringify({ ...state, crc }))
@@ -226,6 +246,7 @@ t.test('a replica whose state is gone, or rotted, keeps its log but not its vote
   const { data, restart, propose, identical, voteAgain } = await cluster()
   await propose([fact('a')])
   await identical()
+
   for (const spoil of [(path: string) => rmSync(path), (path: string) => writeFileSync(path, '{"term":0,"vote":2}')]) {
     const member = await restart(1, () => spoil(join(data, 'order-1', 'state.json')))
     t.match(member.warnings, [/state.json is missing or damaged/])
@@ -233,6 +254,7 @@ t.test('a replica whose state is gone, or rotted, keeps its log but not its vote
     await identical()
     await voteAgain(1)
   }
+
   t.notOk(readdirSync(join(data, 'order-1')).some(name => name.includes('corrupt')))
 })
 
@@ -249,6 +271,7 @@ t.test('a state of before the log was written is as good as none', async t => {
   })
   await propose(Array.from({ length: 100 }, (_, at) => fact(`k${at}`)))
   await identical()
+
   const member = await restart(1, () => writeFileSync(file, old))
   t.match(member.warnings, [/^state\.json is older than log\.jsonl: this replica does not vote/])
   await propose([fact('b')])
@@ -263,6 +286,7 @@ t.test('a state of before the log was written is as good as none', async t => {
     writeFileSync(path(1), bytes)
   })
   t.match(rotten.warnings, [/how much was synced is forgotten: set aside/])
+
   await identical()
   await voteAgain(1)
 })
@@ -271,31 +295,40 @@ t.test('a bad line where the state is gone, too, cuts nothing off and founds no 
   const { data, running, path, restart, propose, identical, voteAgain } = await cluster()
   await propose(Array.from({ length: 100 }, (_, at) => fact(`k${at}`)))
   await identical()
+
   const spoil = (id: number) => {
     rmSync(join(data, `order-${id}`, 'state.json'))
     rmSync(join(data, `order-${id}`, 'log.ring'))
     const bytes = readFileSync(path(id))
     bytes[10] = (bytes[10] as number) ^ 1
     writeFileSync(path(id), bytes)
+
     return bytes
   }
+
   const aside = (id: number) => readFileSync(`${path(id)}.corrupt-now`)
   let spoilt = Buffer.alloc(0)
   const member = await restart(1, () => {
     spoilt = spoil(1)
   })
-  t.match(member.warnings, [/state.json is missing/, /is bad from byte 0 on, and how much was synced is forgotten: set aside/])
+  t.match(member.warnings, [
+    /state.json is missing/,
+    /is bad from byte 0 on, and how much was synced is forgotten: set aside/,
+  ])
   t.equal(member.warnings.length, 2)
   t.ok(aside(1).equals(spoilt), 'the log is set aside as it was')
+
   await identical()
   await voteAgain(1)
 
   for (const id of members) await running.get(id)?.stop()
   const lost = await Promise.all(members.map(id => restart(id, () => spoil(id))))
+
   // Each has heard the others once its term is no guess any more: had they founded a new shop, it would be now.
   const stateOf = (id: number) => JSON.parse(readFileSync(join(data, `order-${id}`, 'state.json'), 'utf8'))
   await eventually('all to have heard each other', () => members.every(id => stateOf(id).vote === null))
   const restarted = await Promise.all(members.map(id => restart(id, () => {})))
+
   for (const [these, warning] of [
     [lost, /set aside as .*corrupt-now/],
     [restarted, /^the log was lost before this start/],
@@ -312,13 +345,16 @@ t.test('a crash before a bad log is set aside changes nothing', async t => {
   await propose(Array.from({ length: 100 }, (_, at) => fact(`k${at}`)))
   await identical()
   await running.get(1)?.stop()
+
   const folder = join(data, 'order-1')
+
   const flip = (place: number) => {
     const bytes = readFileSync(path(1))
     bytes[place] = (bytes[place] as number) ^ 1
     writeFileSync(path(1), bytes)
     return bytes
   }
+
   const rename = () => Promise.reject(new Error('crash'))
   for (const lose of [() => rmSync(join(folder, 'state.json')), () => {}]) {
     lose()
@@ -328,6 +364,7 @@ t.test('a crash before a bad log is set aside changes nothing', async t => {
     t.ok(readFileSync(path(1)).equals(spoilt))
     t.match((await restart(1, () => {})).warnings.at(-1), /set aside/)
     t.ok(readFileSync(`${path(1)}.corrupt-now`).equals(spoilt))
+
     await identical()
     await voteAgain(1)
     await running.get(1)?.stop()
@@ -340,15 +377,18 @@ t.test('a log that goes bad while its replica knows no term founds no new shop e
   const alone = async () => startMember(data, 1, realDisk, undefined, 3)
   const folder = join(data, 'order-1')
   mkdirSync(folder, { recursive: true })
+
   const line = entryOf(1, 4, fact('a'))
   writeFileSync(join(folder, 'log.jsonl'), Buffer.from(line.bytes).subarray(line.start, line.end))
   await (await alone()).stop()
   const stateOf = () => JSON.parse(readFileSync(join(folder, 'state.json'), 'utf8'))
   t.match(stateOf(), { term: 0, vote: null, voting: false }, 'the state was lost, and nobody has told it yet')
+
   const bytes = readFileSync(join(folder, 'log.jsonl'))
   bytes[10] = (bytes[10] as number) ^ 1
   writeFileSync(join(folder, 'log.jsonl'), bytes)
   rmSync(join(folder, 'log.ring'))
+
   const member = await alone()
   t.match(member.warnings, [/set aside/])
   await member.stop()
@@ -361,9 +401,11 @@ t.test('an fsync that fails is final: the replica acknowledges nothing and asks 
   const disk = wrapped(real => faultyFile(real, { sync: () => (broken ? failure() : real.sync()) }))
   const { leader, propose } = await cluster({ 1: disk, 2: disk, 3: disk })
   await propose([fact('a')])
+
   const { log, failures } = await leader()
   broken = true
   await t.rejects(log.propose([fact('b')]))
+
   const [last] = await eventually('the leader to fail', () => (failures.length > 0 ? failures : null))
   t.match(last, /fdatasync of the log failed: i\/o error/)
 })
@@ -373,6 +415,7 @@ t.test('a note for which there was no room is made later', async t => {
   t.teardown(() => rmSync(data, { recursive: true }))
   const refused = new Map<number, number>()
   let full = false
+
   const spoiled = (adapter: StateAdapter, id: number): StateAdapter => ({
     read: () => adapter.read(),
     async write(state) {
@@ -381,22 +424,27 @@ t.test('a note for which there was no room is made later', async t => {
       await adapter.write(state)
     },
   })
+
   const running = await Promise.all(members.map(id => startMember(data, id, realDisk, adapter => spoiled(adapter, id))))
   const { log } = await eventually('a leader', () => running.find(({ log }) => log.leadership.leading) ?? null)
   const stateOf = (id: number) => JSON.parse(readFileSync(join(data, `order-${id}`, 'state.json'), 'utf8'))
+
   // A vote that found no room would hold its member up.
   const { term } = log.leadership
   const isSettled = (id: number) => stateOf(id).voting && stateOf(id).term === term
   await eventually('every vote to be saved', () => members.every(isSettled))
   full = true
+
   const index = await log.propose([fact('a')])
   const isRefused = (id: number) => (refused.get(id) ?? 0) >= index
   await eventually('every note to be refused', () => members.every(isRefused))
   full = false
   for (const member of running) await member.stop()
+
   for (const id of members) {
     t.ok(stateOf(id).commitIndex >= index, `order-${id}`)
   }
+
   await t.rejects(log.barrier(), { reason: 'NOT_LEADER' } as unknown as Error, 'nothing is confirmed after the end')
 })
 
@@ -412,6 +460,7 @@ function noted(): { sent: Message[]; transport: Transport } {
     stop: async () => {},
     release: async () => {},
   }
+
   return { sent, transport }
 }
 
@@ -429,6 +478,7 @@ async function followerByHand(t: Test) {
     saving: async (_state: StoredState | null) => {},
     note: () => {},
   }
+
   const disk = wrapped(real =>
     faultyFile(real, {
       sync() {
@@ -438,6 +488,7 @@ async function followerByHand(t: Test) {
       },
     }),
   )
+
   const state = (adapter: StateAdapter): StateAdapter => ({
     read: () => adapter.read(),
     async write(written) {
@@ -445,19 +496,23 @@ async function followerByHand(t: Test) {
       await adapter.write(written)
     },
   })
+
   const setTimer: Clock['setTimer'] = (callback, delayMs) => {
     if (delayMs !== noteMs) return systemClock.setTimer(callback, delayMs)
     hands.note = callback
     return null
   }
+
   const member = await startMember(data, 1, disk, state, members.length, transport, {
     now: () => hands.now(),
     setTimer,
     clearTimer: systemClock.clearTimer,
   })
+
   for (const from of [2, 3]) {
     transport.onMessage({ type: 'preVoteResponse', from, to: 1, term: 1, granted: false, lastIndex: 2 })
   }
+
   const append = (from: number, term: number, first = 1, commitIndex = 0): void => {
     const entries = [first, first + 1].map(index => entryOf(index, term, null))
     const place = {
@@ -468,8 +523,10 @@ async function followerByHand(t: Test) {
       commitIndex,
       round: 1,
     }
+
     transport.onMessage({ type: 'appendRequest', from, to: 1, term, ...place })
   }
+
   const syncsBegun = (count: number) => eventually(`sync ${count}`, () => syncs.length >= count)
   const acknowledged = () =>
     sent.flatMap(message => (message.type === 'appendResponse' && message.accepted ? [message.matchIndex] : []))
@@ -486,6 +543,7 @@ for (const ends of ['before the cut', 'after it']) {
       if (ends === 'before the cut') syncs[0]?.()
     }
     append(3, 2)
+
     // The ring forgets the first two.
     await syncsBegun(2)
     syncs[1]?.()
@@ -493,9 +551,11 @@ for (const ends of ['before the cut', 'after it']) {
     syncs[0]?.()
     await syncsBegun(3)
     t.strictSame(acknowledged(), [])
+
     syncs[2]?.()
     await eventually('the entries to be acknowledged', () => acknowledged().length > 0)
     t.strictSame(acknowledged(), [2])
+
     hands.isSlow = false
     await member.stop()
   })
@@ -507,6 +567,7 @@ t.test('a replica that stops waits for all that was appended, also during its la
   append(2, 1)
   await syncsBegun(1)
   append(2, 1, 3)
+
   const stopped = member.stop()
   hands.isSlow = false
   syncs[0]?.()
@@ -518,16 +579,20 @@ t.test('a replica that lacks what is committed elsewhere syncs now and then', as
   const { data, member, hands, append, acknowledged } = await followerByHand(t)
   let nowMs = systemClock.now()
   hands.now = () => nowMs
+
   const syncsOf = (act: () => void): number => {
     const before = hands.syncs
     act()
     return hands.syncs - before
   }
+
   const appendAll = (from: number, to: number) => {
     for (let first = from; first < to; first += 2) append(2, 1, first, 100)
   }
+
   append(2, 1, 1, 2)
   await eventually('a vote', () => hasVote(member))
+
   // Refused, once the vote is saved.
   await member.log.barrier().catch(() => {})
   t.equal(
@@ -535,6 +600,7 @@ t.test('a replica that lacks what is committed elsewhere syncs now and then', as
     1,
     'then once',
   )
+
   await eventually('its end', () => acknowledged().length > 1)
   t.strictSame(acknowledged(), [2, 4])
   const before = hands.syncs
@@ -550,6 +616,7 @@ t.test('a replica that lacks what is committed elsewhere syncs now and then', as
     1,
     'at once, when nothing lacks any more',
   )
+
   await eventually('its end', () => acknowledged().at(-1) === 100)
   nowMs += 20
   append(2, 1, 101, 200)
@@ -557,8 +624,13 @@ t.test('a replica that lacks what is committed elsewhere syncs now and then', as
     syncsOf(() => append(2, 1, 103, 200)),
     0,
   )
+
   await member.stop()
-  t.match(readFileSync(join(data, 'order-1', 'log.jsonl'), 'latin1'), /"index":104,/, 'and what waited at the end is kept')
+  t.match(
+    readFileSync(join(data, 'order-1', 'log.jsonl'), 'latin1'),
+    /"index":104,/,
+    'and what waited at the end is kept',
+  )
 })
 
 t.test('a disk that fails under a replica that lacks what is committed elsewhere ends it, or its stop', async t => {
@@ -570,16 +642,21 @@ t.test('a disk that fails under a replica that lacks what is committed elsewhere
     await eventually('the first entries', () => follower.acknowledged().length > 0)
     follower.append(2, 1, 3, 100)
     t.strictSame(follower.acknowledged(), [2])
+
     follower.hands.isBroken = true
+
     const pass = (ms: number) => {
       nowMs += ms
     }
+
     return { ...follower, pass }
   }
+
   const running = await deferred()
   running.pass(20)
   await eventually('the end', () => running.member.failures.length > 0)
   t.match(running.member.failures, [{ message: /^fdatasync of the log failed: EIO$/ }])
+
   const stopping = await deferred()
   await stopping.member.stop()
   t.strictSame(stopping.member.failures, [], 'what was not acknowledged need not be kept')
@@ -610,10 +687,12 @@ t.test('a state counts as saved once it is on disk itself, not the one before', 
   const begun = (count: number) => eventually(`write ${count}`, () => writes.length >= count)
   const first = file.save({ term: 1 })
   await begun(1)
+
   const second = file.save({ term: 2 })
   writes[0]?.()
   await first
   t.notOk(file.saved)
+
   await begun(2)
   writes[1]?.()
   await second
@@ -626,17 +705,20 @@ t.test('what comes while a vote cannot be saved waits, but not without end', asy
   const room = Promise.withResolvers<void>()
   const { sent, transport } = noted()
   let saves = 0
+
   const slow = (adapter: StateAdapter): StateAdapter => ({
     read: () => adapter.read(),
     // The first is a new replica's own.
     write: state => (++saves === 1 ? adapter.write(state) : room.promise.then(() => adapter.write(state))),
   })
+
   const member = await startMember(data, 1, realDisk, slow, members.length, transport)
   const from = { from: 2, to: 1, lastIndex: 0, lastTerm: 0 }
   transport.onMessage({ type: 'voteRequest', term: 5, ...from })
   transport.onMessage({ type: 'voteRequest', term: 5, ...from, from: 3 })
   for (let count = 0; count < 1000; count++) transport.onMessage({ type: 'preVoteRequest', term: 6, ...from })
   room.resolve()
+
   const answers = () => sent.filter(({ type }) => type === 'preVoteResponse').length
   await eventually('the rest to be answered', () => answers() > 0)
   t.ok(answers() <= messagesWaitingMax, `${answers()} answered`)
@@ -650,12 +732,14 @@ for (const code of ['ENOSPC', 'EDQUOT', 'EFBIG']) {
     const disk = wrapped(real => faultyFile(real, { append: appendUnlessFull(real, () => full, code) }))
     const { leader, propose, identical, running } = await cluster({ 1: disk, 2: disk, 3: disk })
     await propose([fact('a')])
+
     const { log } = await leader()
     full = true
     const waiting = log.propose([fact('b')])
     await eventually('the leader to see that the disk is full', () => !log.accepting)
     await log.barrier()
     t.match(log.lines(2, 2).toString('latin1'), /"key":"a"/, 'reads go on')
+
     full = false
     t.equal(await waiting, 3, 'what waited is committed when there is room')
     await eventually('the leader to see that there is room', () => log.accepting)
@@ -677,8 +761,10 @@ t.test('ticks are counted late, all together, and the replica wakes up only for 
       timer = null
     },
   }
+
   let looks = 0
   const ticker = new Ticker(clock, () => looks++)
+
   const pass = (ms: number) => {
     nowMs += ms
     if (timer !== null && timer.atMs <= nowMs) {
@@ -687,10 +773,12 @@ t.test('ticks are counted late, all together, and the replica wakes up only for 
       callback()
     }
   }
+
   const takes = (ms: number, expected: { looks: number; ticks: number }, message: string) => {
     pass(ms)
     t.same({ looks, ticks: ticker.take() }, expected, message)
   }
+
   ticker.lookAfter(3)
   takes(29.6, { looks: 0, ticks: 2 }, 'something else happened before: two ticks have passed')
   ticker.lookAfter(25)
@@ -724,10 +812,12 @@ t.test('ticks are counted late, all together, and the replica wakes up only for 
 t.test('a second process on the folder of a replica ends before it touches anything', async t => {
   const data = mkdtempSync(join(tmpdir(), 'bazaar-claim-'))
   const main = fileURLToPath(new URL('../src/main.ts', import.meta.url))
+
   const start = () => {
     const env = { BAZAAR_NAME: 'order-1', BAZAAR_DATA: data, BAZAAR_REPLICAS: '1' }
     return spawn(process.execPath, [main], { env, stdio: ['ignore', 'pipe', 'pipe'] })
   }
+
   const first = start()
   const ended = once(first, 'exit')
   t.teardown(async () => {
@@ -735,8 +825,10 @@ t.test('a second process on the folder of a replica ends before it touches anyth
     await ended
     rmSync(data, { recursive: true })
   })
+
   const log = join(data, 'order-1', 'log.jsonl')
   await eventually('the first has written', () => existsSync(log) && readFileSync(log).length > 0)
+
   // Even when it is stopped, and so cannot say that it is there.
   first.kill('SIGSTOP')
   const before = { log: readFileSync(log), inProgress: join(data, 'order-1', 'state.json.tmp') }
@@ -747,6 +839,7 @@ t.test('a second process on the folder of a replica ends before it touches anyth
   t.match(said.join(''), /order-1\.peer\.sock: another process listens there/)
   t.ok(readFileSync(log).equals(before.log))
   t.equal(readFileSync(before.inProgress, 'utf8'), 'of the first')
+
   rmSync(before.inProgress)
   // The first goes on, and gives its place up when it stops.
   first.kill('SIGCONT')
@@ -768,9 +861,11 @@ t.test('where every timer comes late, a silent leader is missed all the same', a
     for (const member of running) await member.stop()
     rmSync(data, { recursive: true })
   })
+
   const leads = ({ log }: RaftMember): boolean => log.leadership.leading
   await eventually('a leader, and votes for all', () => running.some(leads) && running.every(hasVote))
   const leader = running.findIndex(leads)
+
   // As of a process that was stopped: its connections stay open.
   for (const transport of transports.slice(leader, leader + 1)) transport.send = () => {}
   const others = running.toSpliced(leader, 1)

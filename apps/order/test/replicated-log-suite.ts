@@ -32,13 +32,16 @@ export async function replicatedLogSuite(t: Test, startHarness: () => Promise<Ha
   const cluster = async (t: Test) => {
     const harness = await startHarness()
     const members = new Map<number, Member>()
+
     const start = async (...ids: number[]) => {
       for (const id of ids) members.set(id, await harness.start(id))
     }
+
     const crash = async (id: number) => {
       await members.get(id)?.crash()
       members.delete(id)
     }
+
     const leader = () =>
       eventually('a leader that all follow', () => {
         const leaders = [...members].filter(([, { log }]) => log.leadership.leading)
@@ -46,6 +49,7 @@ export async function replicatedLogSuite(t: Test, startHarness: () => Promise<Ha
         const agreed = [...members.values()].every(({ log }) => log.leadership.leader === member?.log.leadership.leader)
         return leaders.length === 1 && member !== null && agreed ? { id, ...member } : null
       })
+
     /** Proposes until some leader commits it: a fact may be in twice, as the port says. */
     const propose = async (count = 1): Promise<void> => {
       for (;;) {
@@ -54,12 +58,14 @@ export async function replicatedLogSuite(t: Test, startHarness: () => Promise<Ha
         if (proposed !== null) return
       }
     }
+
     const converged = (): Promise<string[]> =>
       eventually('the same lines on all', () => {
         const [first, ...rest] = [...members.values()].map(({ applied }) => applied.join(''))
         const [member] = members.values()
         return first !== undefined && rest.every(lines => lines === first) ? (member?.applied ?? null) : null
       })
+
     t.teardown(() => harness.end())
     await start(1, 2, 3)
     await harness.founded()
@@ -76,6 +82,7 @@ export async function replicatedLogSuite(t: Test, startHarness: () => Promise<Ha
       [0, 2, 3].map(offset => (firsts[0] as number) + offset),
     )
     t.ok(log.appliedIndex >= (firsts[2] as number), 'applied before the proposal resolves')
+
     const lines = await converged()
     t.same(
       lines.map(line => decode(line).index),
@@ -105,6 +112,7 @@ export async function replicatedLogSuite(t: Test, startHarness: () => Promise<Ha
       const before = [...applied]
       await crash(id)
       await propose(3)
+
       const after = (await leader()).applied.slice(0, before.length)
       t.same(after, before, `round ${round}: the new leader has all of it`)
       await start(id)
@@ -126,6 +134,7 @@ export async function replicatedLogSuite(t: Test, startHarness: () => Promise<Ha
     await crash(other)
     await propose(1)
     t.ok((await converged()).length > 2500)
+
     await start(other)
     await converged()
   })
@@ -141,6 +150,7 @@ export async function replicatedLogSuite(t: Test, startHarness: () => Promise<Ha
     for (const other of others) await crash(other)
     await t.rejects(log.propose([fact()]), { reason: 'NOT_LEADER' } as unknown as Error)
     await t.rejects(log.barrier(), { reason: 'NOT_LEADER' } as unknown as Error)
+
     await start(...others)
     await propose()
     await converged()
@@ -154,10 +164,12 @@ export async function replicatedLogSuite(t: Test, startHarness: () => Promise<Ha
     const others = [...members.keys()].filter(other => other !== id)
     for (const other of others) await crash(other)
     await t.rejects(log.propose([fact(), fact()]))
+
     await crash(id)
     await start(...others)
     await propose(1)
     await start(id)
+
     const lines = await converged()
     t.ok(lines.length > count)
   })
@@ -176,6 +188,7 @@ export async function replicatedLogSuite(t: Test, startHarness: () => Promise<Ha
       [...members.values()].some(({ log }) => log.leadership.leading),
       'nobody leads',
     )
+
     await start(id)
     await eventually('the third has its log', () => (members.get(id)?.log.appliedIndex ?? 0) > 0)
     t.same(members.get(id)?.applied.slice(0, before.length), before)

@@ -47,6 +47,7 @@ t.test('while one batch is on its way the next gathers', async t => {
   const first = execute([buy('a')])
   const rest = [execute([buy('b')]), execute([buy('c')]), execute([buy('a')])]
   t.equal(log.proposed.length, 3, 'only the first is proposed')
+
   log.release()
   t.same(await first, [1])
   t.same(await Promise.all(rest), [[2], [3], [1]])
@@ -58,7 +59,11 @@ t.test('a refusal is answered only once it is confirmed', async t => {
   t.same(await execute([buy('a')]), [1])
   log.held = true
   const refused = execute([buy('a'), buy('b')])
-  t.notOk(await isSettled(refused), 'a leader that cannot reach a majority does not say no, not even beside what it may say')
+  t.notOk(
+    await isSettled(refused),
+    'a leader that cannot reach a majority does not say no, not even beside what it may say',
+  )
+
   log.depose()
   t.match(await refusal(refused), /^NOT_LEADER order-2/)
 })
@@ -69,6 +74,7 @@ t.test('a repeated key is answered from the log, without a new entry, once that 
   log.held = true
   const repeated = execute([buy('a', 2)])
   t.notOk(await isSettled(repeated), 'a deposed leader might not know what has become of the order')
+
   log.release()
   t.same(await repeated, [1])
   t.equal(log.proposed.length, 3)
@@ -94,28 +100,34 @@ t.test('what was in flight when leadership was lost is forgotten; the same keys 
   t.match(await refusal(lost), /^NOT_LEADER/)
   t.match(await refusal(waiting), /^NOT_LEADER/)
   t.match(await refusal(execute([buy('c')])), /^NOT_LEADER order-2/)
+
   log.held = false
   log.lead()
   t.same(await execute([buy('b'), buy('a')]), [1, 'OUT_OF_STOCK'])
   t.equal(ledger.product('Tux')?.quantity, 0)
 })
 
-t.test('a leader judges nothing before all that others have committed is applied, however often it has led', async t => {
-  const { log, execute } = await shop(1)
-  log.depose()
-  log.held = true
-  log.lead()
-  const bought = execute([buy('a')])
-  t.equal(log.proposed.length, 3, 'nothing is proposed after its no-op')
-  log.release()
-  t.same(await bought, [1])
-})
+t.test(
+  'a leader judges nothing before all that others have committed is applied, however often it has led',
+  async t => {
+    const { log, execute } = await shop(1)
+    log.depose()
+    log.held = true
+    log.lead()
+
+    const bought = execute([buy('a')])
+    t.equal(log.proposed.length, 3, 'nothing is proposed after its no-op')
+    log.release()
+    t.same(await bought, [1])
+  },
+)
 
 t.test('elections are counted, each once', async t => {
   const { log, sequencer } = await shop(1)
   t.equal(sequencer.elections, 1)
   log.depose()
   t.equal(sequencer.elections, 2, 'another one leads')
+
   log.lead()
   t.equal(sequencer.elections, 3)
 })
@@ -140,6 +152,7 @@ t.test('what cannot be judged, because the log cannot be read, is refused, and t
   const waiting = execute([buy('b')])
   t.match(await refusal(execute([buy('a', 2)])), /log.jsonl is bad/)
   t.same(await waiting, [2])
+
   reads.fail = false
   t.same(await execute([buy('c')]), [3])
 })
@@ -152,6 +165,7 @@ t.test('a queue that is full refuses, and a full disk refuses', async t => {
     sequencer.execute(Array.from({ length: 1024 }, (_, place) => buy(`${at}-${place}`))),
   )
   t.match(await refusal(execute([buy('one too many')])), /^OVERLOADED/)
+
   log.release()
   await Promise.all([first, ...many])
   log.accepting = false
@@ -169,6 +183,7 @@ t.test('a batch of long orders ends early, and the next goes on', async t => {
     return propose(facts)
   }
   log.held = true
+
   const first = execute({ type: 'order', key: 'first', lines })
   const others = Array.from({ length: 40 }, (_, at) => execute({ type: 'order', key: `${at}`, lines }))
   log.release()
@@ -177,6 +192,7 @@ t.test('a batch of long orders ends early, and the next goes on', async t => {
     numbers,
     Array.from({ length: 41 }, (_, at) => at + 1),
   )
+
   const bytes = Math.max(...log.proposed.map(({ length }) => length))
   t.same(batches, [1, 14, 14, 12], `of ${bytes} bytes each`)
 })

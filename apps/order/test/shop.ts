@@ -13,6 +13,7 @@ export async function openShop(stock: Readonly<Record<string, number>>, format: 
   const log = new MemoryLog()
   const reads = { fail: false }
   const clock = new FakeClock()
+
   /** What o'clock the leader believes it to be at the clock's 0, in ms since 1970. */
   const wall = { start: Date.UTC(2026, 0, 1) }
   const wallClock = () => wall.start + clock.now()
@@ -21,16 +22,19 @@ export async function openShop(stock: Readonly<Record<string, number>>, format: 
     return log.lines(index, index)
   }, 3)
   const hears = { applied: () => {} }
+
   /** Formats up to this one may begin when something needs them. */
   const may = { begin: format }
   const formats = { mayBegin: (version: number) => version <= may.begin, zone: 'Europe/Berlin' }
   const sequencer = new Sequencer({ log, ledger, onApplied: () => hears.applied(), wallClock, formats })
   log.lead()
+
   const products = Object.entries(stock).map(([name, quantity]): Command => {
     return { type: 'product', key: `seed:${name}`, name, price, quantity }
   })
   await sequencer.execute(products)
   if (format > 1) await sequencer.execute([{ type: 'format', version: 2 }])
   const execute = (...commands: (Command | OwnCommand)[]): Promise<CommandResult[]> => sequencer.execute(commands)
+
   return { log, may, formats, reads, clock, wall, wallClock, ledger, sequencer, hears, execute }
 }

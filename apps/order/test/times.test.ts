@@ -13,10 +13,15 @@ async function datedShop() {
   const shop = await openShop({ Tux: 1_000_000 }, 5)
   let keys = 0
   const zone = (): Zone => shop.ledger.times.zone ?? shop.formats.zone
+
   const buy = (count: number) =>
-    shop.execute(...Array.from({ length: count }, (): Command => ({ type: 'buy', key: `${keys++}`, name: 'Tux', quantity: 1 })))
+    shop.execute(
+      ...Array.from({ length: count }, (): Command => ({ type: 'buy', key: `${keys++}`, name: 'Tux', quantity: 1 })),
+    )
+
   const setRight = () => shop.execute({ type: 'clock', key: `${keys++}`, today: dayOf(shop.wallClock(), zone()) })
   const choose = (timeZone: string) => shop.execute({ type: 'clock', key: `${keys++}`, timeZone })
+
   const booksOf = (day: string): number[] => {
     const orders: number[] = []
     for (let after: string | null | undefined; after !== null; ) {
@@ -24,8 +29,10 @@ async function datedShop() {
       orders.push(...(part.payments ?? []).map(({ order }) => order))
       after = part.next
     }
+
     return orders
   }
+
   return { ...shop, zone, buy, setRight, choose, booksOf }
 }
 
@@ -35,6 +42,7 @@ t.test('whatever clocks and zones do, each sale is in one day, and a day that is
   const { wall, ledger, zone, buy, setRight, choose, booksOf } = await datedShop()
   const first = wall.start - dayMs
   await buy(1)
+
   const closed = new Map<string, number[]>()
   const rightTimes = new Map<number, number>()
   for (let round = 0; round < 30; round++) {
@@ -45,17 +53,22 @@ t.test('whatever clocks and zones do, each sale is in one day, and a day that is
       await buy(1 + random.below(200))
       if (random.chance(0.3)) await choose(random.pick(zones))
       wall.start -= aheadMs
-    } else if (random.chance(0.5)) await choose(random.pick(zones))
+    } else if (random.chance(0.5)) {
+      await choose(random.pick(zones))
+    }
+
     for (let times = 0; times < 2; times++) {
       wall.start += random.below(12 * hourMs)
       await buy(1 + random.below(100))
       rightTimes.set(ledger.lastOrder, wall.start)
     }
+
     if (isAhead) await setRight()
     const today = dayOf(wall.start, zone())
     const yesterday = dayOf(startOfDay(today, zone()) - 1, zone())
     if (!closed.has(yesterday)) closed.set(yesterday, booksOf(yesterday))
   }
+
   const count = Math.ceil((wall.start - first) / dayMs) + 3
   const books = new Map(
     Array.from({ length: count }, (_, at) => dayOf(first + at * dayMs, 'UTC')).map(day => [day, booksOf(day)]),
@@ -63,6 +76,7 @@ t.test('whatever clocks and zones do, each sale is in one day, and a day that is
   const all = Array.from({ length: ledger.lastOrder }, (_, at) => at + 1)
   t.equal([...books.values()].flat().join(), all.join(), `each sale once, SEED=${seed}`)
   t.same(new Map([...closed.keys()].map(day => [day, books.get(day)])), closed, `days that were over, SEED=${seed}`)
+
   const misplaced = [...rightTimes].filter(([number, ms]) => !books.get(dayOf(ms, zone()))?.includes(number))
   t.same(misplaced, [], `a sale by the right clock has its own day, SEED=${seed}`)
   const listOf = (day: string) =>
@@ -76,7 +90,12 @@ t.test('a change that waits behind the correction finds the right times', async 
   await execute({ type: 'order', key: 'hold', lines: [{ name: 'Tux', quantity: 1 }], hold: 60 })
   wall.start -= 400 * dayMs
   log.held = true
-  const waiting = [buy(1), setRight(), execute({ type: 'change', key: 'note', number: 1, change: { data: { a: 'b' } } })]
+
+  const waiting = [
+    buy(1),
+    setRight(),
+    execute({ type: 'change', key: 'note', number: 1, change: { data: { a: 'b' } } }),
+  ]
   log.release()
   await Promise.all(waiting)
   t.match(ledger.record(1), { created: wall.start, until: wall.start + 60_000 })

@@ -10,6 +10,7 @@ const second = 1000
 async function keptShop(t: Test, tickets: number, format: 1 | 2 = 2) {
   const shop = await openShop({ Ticket: tickets }, format)
   const { ledger, sequencer, clock, wallClock } = shop
+
   /** What the leader asks of itself, a batch at a time: commands without a key. */
   const asked: (readonly (Command | OwnCommand)[])[] = []
   const execute = sequencer.execute.bind(sequencer)
@@ -17,16 +18,19 @@ async function keptShop(t: Test, tickets: number, format: 1 | 2 = 2) {
     if (!('key' in (commands[0] as object))) asked.push(commands)
     return execute(commands)
   }
+
   const upkeep = new Upkeep({ ledger, sequencer, clock, wallClock, formats: shop.formats })
   t.teardown(() => upkeep.stop())
   upkeep.look()
   let keys = 0
+
   const hold = async (seconds: number, quantity = 1): Promise<number> => {
     const lines = [{ name: 'Ticket', quantity }]
     const [result] = await shop.execute({ type: 'order', key: `hold-${keys++}`, lines, hold: seconds })
     if (result?.error !== undefined) throw new Error(result.error.message)
     return result?.record?.number as number
   }
+
   const change = (number: number, change: (Command & { type: 'change' })['change']) =>
     shop.execute({ type: 'change', key: `change-${keys++}`, number, change })
   const stock = (): number | undefined => ledger.product('Ticket')?.quantity
@@ -38,13 +42,16 @@ t.test('a hold ends when its time is up, and its units go back', async t => {
   const long = await hold(120, 2)
   const short = await hold(60, 3)
   t.same([stock(), ledger.units], [5, { held: 5, expired: 0, returned: 0 }])
+
   await clock.advance(60 * second - 1)
   t.equal(ledger.stateOf(short), 'held')
   await clock.advance(1)
   t.same([ledger.stateOf(short), ledger.stateOf(long), stock()], ['expired', 'held', 8])
+
   await clock.advance(60 * second)
   t.same([ledger.stateOf(long), stock()], ['expired', 10])
   t.same(ledger.units, { held: 0, expired: 5, returned: 0 })
+
   const askedInAll = asked.length
   await clock.advance(3600 * second)
   t.equal(asked.length, askedInAll, 'then there is nothing to do')
@@ -55,6 +62,7 @@ t.test('a payment that is judged before the end of its hold wins', async t => {
   const number = await hold(60)
   await clock.advance(60 * second - 1)
   log.held = true
+
   const busy = hold(600)
   const paid = change(number, { state: 'placed' })
   await clock.advance(1)
@@ -71,6 +79,7 @@ t.test('a hold that is made longer ends later, and one made shorter sooner', asy
   await change(shorter, { hold: 60 })
   await clock.advance(60 * second)
   t.same([ledger.stateOf(longer), ledger.stateOf(shorter)], ['held', 'expired'])
+
   await clock.advance(540 * second)
   t.equal(ledger.stateOf(longer), 'expired')
 })
@@ -80,6 +89,7 @@ t.test('a clock that is set back ends a hold later, and does not forget it', asy
   const number = await hold(60)
   await clock.advance(60 * second - 1)
   const { start } = wall
+
   // The hold is due when the leader looks, and no more when it judges.
   const looks = ledger.holds.takeDue.bind(ledger.holds)
   ledger.holds.takeDue = (now, max) => {
@@ -90,6 +100,7 @@ t.test('a clock that is set back ends a hold later, and does not forget it', asy
   await clock.advance(1)
   t.equal(asked.length, 1)
   t.equal(ledger.stateOf(number), 'held')
+
   await clock.advance(30 * second)
   t.equal(ledger.stateOf(number), 'expired')
 })
@@ -101,6 +112,7 @@ t.test('while nothing can be stored, holds wait, and the leader does not ask for
   await clock.advance(11 * second)
   t.equal(ledger.stateOf(number), 'held')
   t.ok(asked.length > 5 && asked.length < 50, `asked ${asked.length} times in 10 s`)
+
   log.accepting = true
   await clock.advance(second)
   t.equal(ledger.stateOf(number), 'expired')
@@ -123,6 +135,7 @@ t.test('a new leader ends the holds that another one began', async t => {
   log.depose()
   await clock.advance(90 * second)
   t.equal(ledger.stateOf(number), 'held', 'without a leader nothing ends')
+
   log.lead()
   await clock.advance(second)
   t.equal(ledger.stateOf(number), 'expired')
@@ -132,13 +145,16 @@ t.test('every log comes to have format 2 once that may begin', async t => {
   const { log, clock, ledger, may, asked, execute } = await keptShop(t, 10, 1)
   await clock.advance(10 * second)
   t.same([asked.length, ledger.format], [0, 1])
+
   may.begin = 3
   await clock.advance(second)
   t.same([asked.length, ledger.format, ledger.times.zone], [1, 2, null])
+
   log.depose()
   log.lead()
   await clock.advance(10 * second)
   t.equal(asked.length, 1, 'and only once')
+
   const lines = [{ name: 'Ticket', quantity: 1 }]
   t.match(await execute({ type: 'order', key: 'a', lines }), [{ record: { number: 1, state: 'placed' } }])
 })

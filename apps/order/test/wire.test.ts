@@ -12,11 +12,13 @@ import { bytesTogetherMax } from '../src/log/replicated-log.ts'
 import { encode, MessageReader, UnixTransport } from '../src/raft-log/transport.ts'
 
 const entriesMax = 20
+
 const lineAt = (index: number): string => {
   const fact = encodeFact({ type: 'stock', name: 'Tux', quantity: index, key: `key-${index}` })
   const { bytes, start, end } = entryOf(index, 3, fact)
   return Buffer.from(bytes).toString('latin1', start, end)
 }
+
 const linesOf = (from: number, count: number) => Array.from({ length: count }, (_, at) => lineAt(from + at)).join('')
 
 const append = (prevIndex: number, count: number): Message => ({
@@ -34,7 +36,10 @@ const append = (prevIndex: number, count: number): Message => ({
 
 /** Messages with 0, 1, 2 … entries, as they stand on the wire, and what a reader makes of them. */
 const sent = [0, 1, 2, 7, 0, entriesMax].map((count, at) => ({ message: append(100 * at, count), count, at }))
-const wire = Buffer.concat(sent.map(({ message, count, at }) => encode(message, Buffer.from(linesOf(100 * at + 1, count)))))
+
+const wire = Buffer.concat(
+  sent.map(({ message, count, at }) => encode(message, Buffer.from(linesOf(100 * at + 1, count)))),
+)
 
 /** A message in a form that can be compared: the entries as their lines. */
 const shown = (message: Message) => {
@@ -42,8 +47,10 @@ const shown = (message: Message) => {
   const entries = message.entries.map(({ index, term, bytes, start, end }) => {
     return `${index} ${term} ${Buffer.from(bytes).toString('latin1', start, end)}`
   })
+
   return { prevIndex: message.prevIndex, count: message.count, entries }
 }
+
 const expected = sent.map(({ count, at }) => {
   const indexes = Array.from({ length: count }, (_, place) => 100 * at + 1 + place)
   return { prevIndex: 100 * at, count, entries: indexes.map(index => `${index} 3 ${lineAt(index)}`) }
@@ -59,6 +66,7 @@ t.test('messages are the same wherever the stream is cut', async t => {
     const got = read(new MessageReader(), [wire.subarray(0, cut), wire.subarray(cut)])
     if (JSON.stringify(got) !== JSON.stringify(expected)) t.fail(`cut at byte ${cut}`)
   }
+
   for (const length of [1, 2, 3, 64, 1000]) {
     const chunks = Array.from({ length: Math.ceil(wire.length / length) }, (_, at) =>
       wire.subarray(at * length, (at + 1) * length),
@@ -90,6 +98,7 @@ t.test('what is damaged, too long or without an end is refused', async t => {
       t.fail(`a bit flipped in byte ${at}`)
     } catch {}
   }
+
   t.throws(() => read(new MessageReader(2048), [encode(append(0, 20), Buffer.from(linesOf(1, 60)))]), /over the limit/)
   t.throws(() => read(new MessageReader(), [Buffer.from('not a message\n')]), SyntaxError)
   const endless = new MessageReader()
@@ -103,19 +112,23 @@ t.test('what is no message, or not whole, does not come through', async t => {
     const bytes = Buffer.from(`${JSON.stringify(message)}\n${lines}`)
     t.throws(() => read(new MessageReader(), [bytes]), why, bytes.toString('latin1', 0, 80))
   }
+
   const good = { ...append(0, 0), bytes: 0 }
   t.equal(new MessageReader().read(Buffer.from(`${JSON.stringify(good)}\n`)).length, 1)
   for (const type of [undefined, 'snapshotRequest', 'constructor']) refused({ ...good, type }, /no message is called/)
+
   for (const name of ['from', 'to', 'term', 'prevIndex', 'prevTerm', 'count', 'commitIndex', 'round', 'bytes']) {
     for (const value of [undefined, null, '1', -1, 0.5, 2 ** 53]) {
       refused({ ...good, [name]: value }, new RegExp(`appendRequest with ${name} `))
     }
   }
+
   // As long as the message is, so that a reader that goes back by it never ends.
   const length = JSON.stringify({ ...good, bytes: -100 }).length + 1
   refused({ ...good, bytes: -length }, /with bytes/)
   refused({ ...good, count: 1 }, /0 of 1 lines/)
   refused({ ...good, bytes: linesOf(1, 2).length }, /2 of 0 lines/, linesOf(1, 2))
+
   const { entries, ...rest } = good as typeof good & { entries: unknown }
   t.match(new MessageReader().read(Buffer.from(`${JSON.stringify(rest)}\n`)), [{ entries: [] }])
 })
@@ -132,11 +145,13 @@ t.test('who is not of this cluster, or speaks to another, is cut off', async t =
     await transport.release()
     rmSync(data, { recursive: true })
   })
+
   const say = async (envelope: { from: number; to: number }): Promise<void> => {
     const socket = connect(socketOf(2))
     socket.resume().end(encode({ ...append(0, 0), ...envelope }, Buffer.alloc(0)))
     await once(socket, 'close')
   }
+
   for (const envelope of [
     { from: 3, to: 2 },
     { from: 0, to: 2 },
@@ -146,6 +161,7 @@ t.test('who is not of this cluster, or speaks to another, is cut off', async t =
     await say(envelope)
     t.equal(received.length, 0, `from ${envelope.from} to ${envelope.to}`)
   }
+
   await say({ from: 1, to: 2 })
   t.match(received, [{ from: 1, to: 2 }])
 })
@@ -154,30 +170,37 @@ t.test('who is not of this cluster, or speaks to another, is cut off', async t =
 async function two(t: Test) {
   const data = mkdtempSync(join(tmpdir(), 'bazaar-wire-'))
   const socketOf = (member: number): string => join(data, `${member}.sock`)
+
   const make = (id: number) => {
     const transport = new UnixTransport({ id, members: [1, 2], clock: systemClock, socketOf })
     const received: { count: number; lines: string }[] = []
     const connected = new Set<number>()
+
     const onMessage = (message: Message) => {
       if (message.type !== 'appendRequest') return
       const lines = message.entries.map(({ bytes, start, end }) => Buffer.from(bytes).toString('latin1', start, end))
       received.push({ count: message.count, lines: lines.join('') })
     }
+
     const start = () => {
       transport.onMessage = onMessage
       transport.onConnected = member => connected.add(member)
       return transport.start()
     }
+
     return { transport, received, connected, start }
   }
+
   const [one, other] = [make(1), make(2)]
   t.teardown(async () => {
     for (const { transport } of [one, other]) {
       await transport.stop()
       await transport.release()
     }
+
     rmSync(data, { recursive: true })
   })
+
   await other.transport.claim()
   await one.start()
   await eventually('a connection', () => one.connected.has(2))
@@ -194,6 +217,7 @@ t.test('what is sent to a replica before it is started is heard then, as far as 
     one.transport.send(append(0, 0), Buffer.alloc(0))
     return other.received.at(-1)?.count === 0
   })
+
   const received = other.received.filter(({ count }) => count === 400).length
   t.ok(received > 0 && received < sent, `${received} of ${sent}`)
 })
@@ -210,6 +234,7 @@ t.test('who does not speak the protocol is hung up on', async t => {
 t.test('long messages that wait for a socket with no room arrive as they were sent', async t => {
   const { one, other } = await two(t)
   await other.start()
+
   // 1.7 MB at once, of which a socket takes a few hundred kilobytes.
   const counts = Array.from({ length: 40 }, (_, at) => [400, 1, 390][at % 3] as number)
   const texts = [1, 10_001].map(first => ({ first, text: linesOf(first, 400) }))
@@ -219,8 +244,10 @@ t.test('long messages that wait for a socket with no room arrive as they were se
       const last = lineAt(first + count - 1)
       const lines = text.slice(0, text.indexOf(last) + last.length)
       one.transport.send(append(first - 1, count), Buffer.from(lines))
+
       return { count, lines }
     })
+
     await eventually('all messages', () => other.received.length === counts.length)
     t.strictSame(other.received.splice(0), expected, `the ${round} time`)
   }

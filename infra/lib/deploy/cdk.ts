@@ -9,7 +9,11 @@ export function runBazaar(...words: string[]): Promise<number> {
 
 export async function cdk(region: string, context: Deployment['context'], command: readonly string[]): Promise<void> {
   const infra = join(root, 'infra')
-  const env = { ...process.env, PATH: [join(root, 'node_modules/.bin'), process.env.PATH].join(delimiter), AWS_REGION: region }
+  const env = {
+    ...process.env,
+    PATH: [join(root, 'node_modules/.bin'), process.env.PATH].join(delimiter),
+    AWS_REGION: region,
+  }
   const settings = Object.entries(context).flatMap(([key, value]) => ['--context', `${key}=${value}`])
   const words = [...command, ...settings, '--no-notices']
   const status = await runProgram(join(infra, 'node_modules/.bin/cdk'), words, { cwd: infra, env })

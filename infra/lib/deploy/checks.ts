@@ -46,6 +46,7 @@ async function checkOrders({ cloud, settings, machine }: Subject): Promise<strin
   const { database, adminToken, dataVolume, generation } = await continuationOf(settings, cloud)
   if (adminToken !== null) await cloud.parameter(adminToken)
   if (database === null) return `on ${dataVolume?.id ?? machine?.volume ?? 'a new volume'}`
+
   const address = await cloud.parameter(database)
   try {
     const place = `in ${serversOf(address).map(nameOfServer).join(', ')}`
@@ -60,7 +61,10 @@ async function checkVpc({ cloud }: Subject): Promise<string> {
   const Filters = [{ Name: 'is-default', Values: ['true'] }]
   const { Vpcs = [] } = await cloud.client.send(new ec2.DescribeVpcsCommand({ Filters }))
   if (Vpcs[0] !== undefined) return `${Vpcs[0].VpcId} in ${cloud.region}`
-  throw new DeployError(`${cloud.region} has no default VPC: make it with aws ec2 create-default-vpc --region ${cloud.region}`)
+
+  throw new DeployError(
+    `${cloud.region} has no default VPC: make it with aws ec2 create-default-vpc --region ${cloud.region}`,
+  )
 }
 
 async function checkInstanceType({ cloud, settings: { instanceType } }: Subject): Promise<string> {
@@ -68,17 +72,24 @@ async function checkInstanceType({ cloud, settings: { instanceType } }: Subject)
   const request = { LocationType: 'availability-zone', Filters } as const
   const { InstanceTypeOfferings = [] } = await cloud.client.send(new ec2.DescribeInstanceTypeOfferingsCommand(request))
   if (InstanceTypeOfferings.length > 0) return `${instanceType} in ${InstanceTypeOfferings.length} zones`
-  throw new DeployError(`${cloud.region} does not offer ${instanceType}: try --instance-type t3.micro, or another --region`)
+
+  throw new DeployError(
+    `${cloud.region} does not offer ${instanceType}: try --instance-type t3.micro, or another --region`,
+  )
 }
 
 /** Checks that the AWS account's quota allows one more Elastic IP address. */
 async function checkQuota({ cloud, settings, machine }: Subject): Promise<string> {
-  if (machine !== null || (await cloud.outputs(settings.stackName)).Url !== undefined) return 'the stack has its address'
+  if (machine !== null || (await cloud.outputs(settings.stackName)).Url !== undefined) {
+    return 'the stack has its address'
+  }
+
   const { AccountAttributes = [] } = await cloud.client.send(new ec2.DescribeAccountAttributesCommand({}))
   const { Addresses = [] } = await cloud.client.send(new ec2.DescribeAddressesCommand({}))
   const attribute = AccountAttributes.find(({ AttributeName }) => AttributeName === 'vpc-max-elastic-ips')
   const limit = Number(attribute?.AttributeValues?.[0]?.AttributeValue ?? Number.POSITIVE_INFINITY)
   if (Addresses.length < limit) return `${Addresses.length} Elastic IPs so far`
+
   throw new DeployError(
     `${Addresses.length} Elastic IPs are taken and the account's limit is ${limit}: release one of them, or ask AWS for more`,
   )
@@ -86,9 +97,11 @@ async function checkQuota({ cloud, settings, machine }: Subject): Promise<string
 
 async function checkKeyPair({ cloud, settings: { ssh } }: Subject): Promise<string> {
   if (ssh === null) return 'none asked for, so no ssh'
+
   const { KeyPairs = [] } = await cloud.client.send(new ec2.DescribeKeyPairsCommand({}))
   const names = KeyPairs.map(({ KeyName }) => KeyName ?? '')
   if (names.includes(ssh.keyPair)) return `${ssh.keyPair}, from ${ssh.from}`
+
   const known = names.length === 0 ? 'it has none' : `it has ${names.join(', ')}`
   throw new DeployError(`${cloud.region} has no key pair ${ssh.keyPair}: ${known}`)
 }
@@ -96,6 +109,7 @@ async function checkKeyPair({ cloud, settings: { ssh } }: Subject): Promise<stri
 /** Asks EC2 whether it would start this machine, but does not start it (`DryRun`). */
 async function checkPermission({ cloud, settings, machine }: Subject): Promise<string> {
   if (machine !== null) return `${machine.id} is there already`
+
   const { instanceType, instanceProfile, ssh } = settings
   const ImageId = settings.ami ?? (await newestImage(cloud))
   const request: ec2.RunInstancesCommandInput = {
@@ -107,6 +121,7 @@ async function checkPermission({ cloud, settings, machine }: Subject): Promise<s
     IamInstanceProfile: instanceProfile === null ? undefined : { Name: instanceProfile },
     KeyName: ssh?.keyPair,
   }
+
   try {
     await cloud.client.send(new ec2.RunInstancesCommand(request))
   } catch (error) {
@@ -114,6 +129,7 @@ async function checkPermission({ cloud, settings, machine }: Subject): Promise<s
     if (name === 'DryRunOperation') return `may run ${ImageId}`
     throw new DeployError(`EC2 would not run ${ImageId} as ${instanceType}: ${name}: ${message}`)
   }
+
   throw new DeployError('EC2 took a question for an order: look for an instance that should not be there')
 }
 
@@ -138,15 +154,22 @@ async function checkCredentials(cloud: Cloud): Promise<string> {
   })
   const minutes = expiration === undefined ? null : Math.floor((expiration.getTime() - Date.now()) / 60_000)
   if (minutes !== null && minutes < neededMinutes) {
-    throw new DeployError(`the credentials end in ${minutes} minutes, a deployment may take ${neededMinutes}: renew them`)
+    throw new DeployError(
+      `the credentials end in ${minutes} minutes, a deployment may take ${neededMinutes}: renew them`,
+    )
   }
+
   // A small request, only to find out whether AWS accepts the credentials.
   await cloud.client.send(new ec2.DescribeAccountAttributesCommand({})).catch(error => {
     const { name, message, $metadata } = error as ec2.EC2ServiceException
-    if ($metadata?.httpStatusCode === undefined) throw new DeployError(`EC2 in ${cloud.region} does not answer: ${message}`)
+    if ($metadata?.httpStatusCode === undefined) {
+      throw new DeployError(`EC2 in ${cloud.region} does not answer: ${message}`)
+    }
+
     throw new DeployError(`AWS refuses the credentials (${name}: ${message}): ${howToGetCredentials}`)
   })
   if (minutes !== null) return `valid in ${cloud.region} for ${Math.floor(minutes / 60)} h ${minutes % 60} min`
+
   return sessionToken === undefined
     ? `valid in ${cloud.region} until they are withdrawn`
     : `valid in ${cloud.region} now; they are temporary and do not say until when (a Learner Lab session lasts four hours)`

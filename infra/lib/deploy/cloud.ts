@@ -8,6 +8,7 @@ export type DeployedMachine = NonNullable<Awaited<ReturnType<Cloud['machine']>>>
 export type StoredVolume = Awaited<ReturnType<Cloud['dataVolumes']>>[number]
 
 const isLive: ec2.Filter = { Name: 'instance-state-name', Values: ['pending', 'running', 'stopping', 'stopped'] }
+
 /** How long EC2 may take to start a machine or detach a volume. */
 const waitSeconds = 300
 
@@ -27,17 +28,23 @@ export class Cloud {
   /** @param region if undefined, the region comes from the environment or from the profile of the AWS command line */
   static async in(region: string | undefined): Promise<Cloud> {
     // The SDK itself does not read AWS_DEFAULT_REGION, but other AWS tools do.
-    const client = new ec2.EC2Client({ region: region || process.env.AWS_REGION || process.env.AWS_DEFAULT_REGION || undefined })
+    const client = new ec2.EC2Client({
+      region: region || process.env.AWS_REGION || process.env.AWS_DEFAULT_REGION || undefined,
+    })
     const found = await client.config.region().catch(() => null)
     if (found === null) throw new DeployError('no region: say --region us-east-1, or set AWS_REGION')
+
     return new Cloud(client, found)
   }
 
   async parameter(Name: string): Promise<string> {
     const client = new SSMClient({ region: this.region, credentials: this.client.config.credentials })
-    const { Parameter } = await client.send(new GetParameterCommand({ Name, WithDecryption: true })).catch((error: Error) => {
-      throw new DeployError(`the parameter ${Name} in ${this.region} cannot be read: ${error}`)
-    })
+    const { Parameter } = await client
+      .send(new GetParameterCommand({ Name, WithDecryption: true }))
+      .catch((error: Error) => {
+        throw new DeployError(`the parameter ${Name} in ${this.region} cannot be read: ${error}`)
+      })
+
     return Parameter?.Value ?? ''
   }
 
@@ -54,6 +61,7 @@ export class Cloud {
       if (!error.message.includes('does not exist')) throw error
       return { Stacks: [] }
     })
+
     return Object.fromEntries(Stacks?.[0]?.Outputs?.map(({ OutputKey, OutputValue }) => [OutputKey, OutputValue]) ?? [])
   }
 
@@ -63,6 +71,7 @@ export class Cloud {
     const { Reservations = [] } = await this.client.send(new ec2.DescribeInstancesCommand({ Filters }))
     const instance = Reservations.flatMap(({ Instances = [] }) => Instances)[0]
     if (instance === undefined) return null
+
     const tag = (key: string) => instance.Tags?.find(({ Key }) => Key === key)?.Value ?? ''
     const [address, port, domain] = [await this.#address(instance), tag('bazaar:port'), tag('bazaar:domain')]
     const plainUrl = address && `http://${address}${port === '80' ? '' : `:${port}`}`
@@ -100,6 +109,7 @@ export class Cloud {
     const TagSpecifications = [{ ResourceType: 'snapshot' as const, Tags }]
     const request = { VolumeId: volume, Description: `Bazaar: the orders of ${stack}`, TagSpecifications }
     const { SnapshotId = '' } = await this.client.send(new ec2.CreateSnapshotCommand(request))
+
     return SnapshotId
   }
 
@@ -118,6 +128,7 @@ export class Cloud {
     const request = new ec2.CreateVolumeCommand({ ...volume, TagSpecifications })
     const { VolumeId = '' } = await this.client.send(request)
     await ec2.waitUntilVolumeAvailable({ client: this.client, maxWaitTime: waitSeconds }, { VolumeIds: [VolumeId] })
+
     return VolumeId
   }
 
@@ -128,6 +139,7 @@ export class Cloud {
     const isLatest = InstanceTypes[0]?.Hypervisor === 'nitro'
     const request = isLatest ? { InstanceId: id, Latest: true } : { InstanceId: id }
     const { Output = '' } = await this.client.send(new ec2.GetConsoleOutputCommand(request))
+
     return { text: Buffer.from(Output, 'base64').toString('utf8'), isLatest }
   }
 

@@ -41,6 +41,7 @@ async function formatOfCommit(repository: Repository, commit: string): Promise<n
           : 'with the key; is it pushed, and may the key read there?'
       throw new DeployError(`commit ${commit} cannot be fetched from ${repository.address} ${advice} git: ${said}`)
     })
+
     const source = await git('show', 'FETCH_HEAD:packages/client/src/log-entry.ts').catch(() => '')
     return Number(/^export const newestFormat = (\d+)$/m.exec(source)?.[1] ?? firstFormat)
   } finally {
@@ -51,12 +52,14 @@ async function formatOfCommit(repository: Repository, commit: string): Promise<n
 /** Writes the repository's deploy key or token to `file`, and returns the environment variables that make git use it. */
 function withKey({ address, key }: Repository, file: string): NodeJS.ProcessEnv {
   if (key === null) return {}
+
   const isForSsh = key.includes('PRIVATE KEY')
   if (isForSsh === /^https?:/.test(address)) {
     const needed = isForSsh ? 'an ssh address such as git@host:name.git' : 'an https address'
     const kind = isForSsh ? 'deploy key' : 'token'
     throw new DeployError(`the key does not fit ${address}: a ${kind} needs ${needed}; say it with --repository`)
   }
+
   const [, user = 'x-access-token', password] = /^(?:([^:]*):)?(.*)/s.exec(key) ?? []
   writeFileSync(file, isForSsh ? `${key.trim()}\n` : `username=${user}\npassword=${password}\n`, { mode: 0o600 })
   const anyHost = '-o StrictHostKeyChecking=no -o UserKnownHostsFile=/dev/null -o LogLevel=ERROR'
@@ -85,8 +88,10 @@ export async function checkLogFormat(repository: Repository, commit: string, mac
   const found = formats.length === 0 ? null : Math.max(...formats)
   const format = found ?? (await formatOfCommit(repository, machine.commit).catch(() => null))
   if (format === null) return 'unknown, as the shop does not answer and its commit is nowhere to be found'
+
   const readable = format === firstFormat ? firstFormat : await formatOfCommit(repository, commit)
   if (readable >= format) return `${format}, which the commit reads`
+
   const has = found === null ? 'does not answer, and its log may have' : 'has a log in'
   throw new DeployError(
     `the shop ${has} format ${format}, and commit ${commit} reads no newer one than ${readable}: choose a newer commit`,

@@ -18,6 +18,7 @@ export async function continuationOf(given: Settings, cloud: Cloud): Promise<Set
       `${given.stackName} has its orders ${place}: say --database ${option} (cdk: -c database=${option}). To move the orders, run bazaar backup and bazaar restore, destroy the stack, and deploy it again`,
     )
   }
+
   // Keeps the last deployment's setting for who may place orders, so that a private shop does not become public by accident.
   const variables = { ...(Orders && { BAZAAR_ORDERS: Orders }), ...given.variables }
   const settings = { ...given, variables, generation: Number(Generation) }
@@ -25,11 +26,13 @@ export async function continuationOf(given: Settings, cloud: Cloud): Promise<Set
     const taken = DataVolumeZone === undefined ? null : { id: DataVolumeId, zone: DataVolumeZone }
     return { ...settings, dataVolume: settings.generation === 1 ? (given.dataVolume ?? taken) : taken }
   }
+
   const wanted = given.dataVolume?.id ?? DataVolumeId
   const found = await cloud.dataVolumes(given.stackName, [wanted, DataVolumeId])
   const left = found.filter(({ state }) => !/^(deleting|deleted|error)$/.test(state))
   const dataVolume = left.find(({ id }) => id === wanted) ?? left[0] ?? null
   if (dataVolume !== null || Database !== null) return { ...settings, dataVolume, generation: settings.generation + 1 }
+
   throw new DeployError(
     `${InstanceId} and ${DataVolumeId} with the orders are gone: go on with bazaar deploy restore SNAPSHOT, or destroy the stack and deploy an empty shop`,
   )

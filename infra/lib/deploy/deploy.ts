@@ -20,29 +20,37 @@ export async function deploy(given: Deployment, wanted: 'any' | 'existing', ask:
   const deployment = await withType(given, machine, ask)
   const { settings } = deployment
   await runChecks(checksOfPlace, { cloud, settings, machine })
+
   // AWS's accounts for students (Learner Lab) stop the machine after each session. But a deployment needs a running machine.
   if (machine?.state === 'stopped') {
     console.log(`${machine.id} is stopped; starting it`)
     await cloud.start(machine.id)
   }
+
   saveSettings(deployment.context, ...(machine === null ? [newestImage] : []))
   console.log('deploying; the machine is done when its shop is open, which takes it five to ten minutes the first time')
   const { commit, repository } = settings
+
   // An existing machine keeps its Ubuntu image (AMI), because CloudFormation would replace the machine if the image changed.
   const image = machine === null ? {} : { ami: machine.imageId }
   const context = { ...deployment.context, commit, repository, ...image }
   const command = ['deploy', '--method', 'direct', '--require-approval', 'never', '--progress', 'events']
   await cdk(cloud.region, context, command).catch(async error => {
     const volumes = await cloud.dataVolumes(settings.stackName)
-    for (const volume of volumes) if (volume.state === 'available') console.log(kept(volume))
+    for (const volume of volumes) {
+      if (volume.state === 'available') console.log(kept(volume))
+    }
+
     throw error
   })
+
   const { Url: url = '', PlainUrl: plainUrl = '', Session: session = '' } = await cloud.outputs(settings.stackName)
   const status = await runBazaar('deploy', 'check', '--url', plainUrl, '--wait', openingLimit)
   console.log(`\nthe shop     ${url}\na session    ${session}\nlook-ups     bazaar deploy bench --p 0`)
   const noDomain = 'none: orders and the admin token can be read on their way; for HTTPS say --domain shop.example'
   const { domain } = settings
   console.log(`encryption   ${domain === null ? noDomain : await domainAdvice(domain, new URL(plainUrl).hostname)}`)
+
   return status
 }
 
@@ -52,6 +60,7 @@ async function withType(given: Deployment, machine: DeployedMachine | null, ask:
   if (context.instanceType !== undefined) return given
   const instanceType = machine?.type ?? (await usualType(settings, cloud, ask))
   if (instanceType === settings.instanceType) return given
+
   return { ...given, settings: { ...settings, instanceType }, context: { ...context, instanceType } }
 }
 
@@ -69,9 +78,11 @@ export async function usualType({ instanceType }: Settings, cloud: Cloud, ask: t
   const free = await freeTypes(cloud)
   const [smallest] = free
   if (smallest === undefined || free.includes(instanceType)) return instanceType
+
   console.log(`  free tier: this account's has ${smallest}, not ${instanceType}, which AWS's free plan refuses`)
   const answer = await ask(`Deploy on ${smallest} instead? (Y/n) `)
   if (answer !== null) return /^n/i.test(answer) ? instanceType : smallest
+
   console.log(`  if the account is on the free plan, say --instance-type ${smallest}`)
   return instanceType
 }
@@ -84,5 +95,6 @@ async function freeTypes(cloud: Cloud): Promise<string[]> {
   ]
   const { InstanceTypes = [] } = await cloud.client.send(new ec2.DescribeInstanceTypesCommand({ Filters }))
   const memory = ({ MemoryInfo }: ec2.InstanceTypeInfo) => MemoryInfo?.SizeInMiB ?? 0
+
   return InstanceTypes.sort((one, other) => memory(one) - memory(other)).map(({ InstanceType = '' }) => InstanceType)
 }

@@ -22,6 +22,7 @@ export async function deploymentOf({ context: given, command, words: [word] }: D
   const commit = name === undefined ? {} : { commit: commitOf(name) ?? name }
   const saved = Object.entries(readAll()).filter(([key]) => Object.hasOwn(contextKeys, key))
   const context: Deployment['context'] = { ...Object.fromEntries(saved), ...given, ...commit }
+
   return { settings: checked(context), cloud: await Cloud.in(context.region), context }
 }
 
@@ -37,7 +38,10 @@ function checked(context: Deployment['context']): Settings {
 
 export async function machineOf({ cloud, settings: { stackName } }: Deployment): Promise<DeployedMachine> {
   const machine = await cloud.machine(stackName)
-  if (machine === null) throw new DeployError(`there is no machine of ${stackName} in ${cloud.region}: bazaar deploy makes one`)
+  if (machine === null) {
+    throw new DeployError(`there is no machine of ${stackName} in ${cloud.region}: bazaar deploy makes one`)
+  }
+
   return machine
 }
 
@@ -45,6 +49,7 @@ export async function machineOf({ cloud, settings: { stackName } }: Deployment):
 const file = fileURLToPath(new URL('../../cdk.context.json', import.meta.url))
 
 export const takenVolume = /^(dataVolume|zone)$/
+
 /** Matches the key of the cached Ubuntu image id. We clear that cache for a new machine, because old images get withdrawn. */
 export const newestImage = /^ami:/
 

@@ -11,21 +11,25 @@ export async function destroy(deployment: Deployment, { yes, withData }: DeployO
   const [machine, volumes] = await Promise.all([cloud.machine(stackName), cloud.dataVolumes(stackName)])
   const ends = machine === null ? 'no machine' : `${machine.id} and its address`
   console.log(`${stackName} in ${cloud.region}: ${ends} will be deleted`)
+
   for (const { id, sizeGiB, zone } of volumes) {
     console.log(`${id} (${sizeGiB} GiB in ${zone}) with its orders will be ${withData ? 'deleted' : 'kept'}`)
   }
+
   const answer = yes ? stackName : await askPerson(`Type ${stackName} to go on: `)
   if (answer === null) throw new DeployError('nobody can be asked here: say --yes to destroy')
   if (answer !== stackName) {
     console.log('nothing was deleted')
     return 1
   }
+
   await cdk(cloud.region, { ...context, commit: settings.commit }, ['destroy', '--force'])
   saveSettings({}, newestImage)
   for (const volume of volumes) {
     if (withData) await cloud.deleteVolume(volume.id)
     console.log(withData ? `${volume.id} is deleted` : kept(volume))
   }
+
   if (withData) saveSettings({}, takenVolume)
   return 0
 }

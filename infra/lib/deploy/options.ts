@@ -19,12 +19,14 @@ const linesMax = 10_000
 
 const keys = Object.keys(contextKeys) as ContextKey[]
 const setting = { type: 'string', multiple: true, valueHint: 'VALUE', description: '' } as const
+
 const definitions = {
   ...(Object.fromEntries(keys.map(key => [key, setting])) as Record<ContextKey, typeof setting>),
   lines: option('N', 'with logs: how many lines to show, from the end', '60'),
   withData: flag('with destroy: also delete the volume with the orders'),
   yes: flag('do not ask'),
 }
+
 const word = { type: 'positional', optional: true, description: '' } as const
 
 export function readOptions(args: readonly string[]) {
@@ -35,9 +37,11 @@ export function readOptions(args: readonly string[]) {
     const names = Object.keys(commands).slice(1).join(', ')
     throw new CommandLineError(`no command "deploy ${first}": it is one of ${names}`)
   }
+
   const words = isNamed ? others : [...args]
   const help = words.includes('--help') || words.includes('-h')
   const takesWord = command === 'update' || command === 'restore'
+
   // `bazaar deploy bench` passes its arguments on to `bazaar bench`, so they are not parsed here.
   const own = help || command === 'bench' ? [] : words
   const { lines, withData, yes, ...given } = readArguments(takesWord ? { ...definitions, word } : definitions, own)

@@ -15,6 +15,7 @@ export async function backup(deployment: Deployment): Promise<number> {
   const machine = await machineOf(deployment)
   const { id, volume } = machine
   if (volume === null) throw new DeployError(`${id} has no volume with orders`)
+
   const snapshot = await cloud.createSnapshot(volume, settings.stackName, machine.zone)
   console.log(`${snapshot} has all that is on ${volume} at this moment; AWS copies it now`)
   await untilComplete(cloud, snapshot)
@@ -22,6 +23,7 @@ export async function backup(deployment: Deployment): Promise<number> {
 
 bazaar deploy destroy     # keeps the volume that is in use now
 bazaar deploy restore ${snapshot}`)
+
   return 0
 }
 
@@ -33,10 +35,15 @@ export async function untilComplete(cloud: Cloud, id: string, everyMs = pollMs, 
     const { state, progress, reason } = await cloud.snapshot(id)
     if (state === 'completed') return
     if (state === 'error') throw new DeployError(`${id} failed: ${reason}`)
+
     if (progress !== shown) console.log(`  ${progress} copied`)
     shown = progress
-    if (performance.now() > deadline)
-      throw new DeployError(`${id} is not complete after ${limitMs / 60_000} minutes; AWS goes on with it, and shows its state`)
+    if (performance.now() > deadline) {
+      throw new DeployError(
+        `${id} is not complete after ${limitMs / 60_000} minutes; AWS goes on with it, and shows its state`,
+      )
+    }
+
     await sleep(everyMs)
   }
 }
@@ -45,16 +52,20 @@ export async function restore(deployment: Deployment, snapshot = 'none', ask: ty
   if (!/^snap-[0-9a-f]{8,17}$/.test(snapshot)) {
     throw new CommandLineError(`restore needs the id of a snapshot, as deploy backup shows it, got ${snapshot}`)
   }
+
   const { cloud, settings, context } = deployment
   const machine = await cloud.machine(settings.stackName)
   if (machine !== null) {
     throw new DeployError(`${machine.id} has a volume: take it down with bazaar deploy destroy, which keeps it`)
   }
+
   const { zone } = await cloud.snapshot(snapshot)
   if (zone === null) throw new DeployError(`${snapshot} does not say its zone, as those of bazaar deploy backup do`)
+
   const id = await cloud.createVolume(snapshot, zone, settings.stackName)
   console.log(`${id} in ${zone} has the orders of ${snapshot}; should a later step fail, go on with
 bazaar deploy --data-volume ${id} --zone ${zone}`)
   const withVolume = { ...settings, dataVolume: { id, zone } }
+
   return deploy({ cloud, settings: withVolume, context: { ...context, dataVolume: id, zone } }, 'any', ask)
 }

@@ -11,11 +11,13 @@ export async function status(deployment: Deployment): Promise<number> {
   const since = launchTime?.toISOString() ?? 'unknown'
   console.log(`machine  ${id} ${state}, ${type} in ${zone}, ${imageId}, since ${since}`)
   console.log(`commit   ${commit}`)
+
   const ready = await answerOf(machine.plainUrl, '/ready')
   const readiness = ready?.ok === true ? 'is ready' : `is not ready (${ready?.status ?? 'no answer'})`
   console.log(`shop     ${machine.url === null ? 'has no address' : `${machine.url} ${readiness}`}`)
   const { replicas, catalogs } = await clusterAt(machine.plainUrl)
   for (const process of [...replicas, ...catalogs]) console.log(`         ${line(process)}`)
+
   return ready?.ok === true ? 0 : 1
 }
 
@@ -30,11 +32,13 @@ export async function logs(deployment: Deployment, lines: number): Promise<numbe
   const { text, isLatest } = await deployment.cloud.console(machine)
   const written = text.trimEnd()
   if (written !== '') console.log(written.split(/\r?\n/).slice(-lines).join('\n'))
+
   if (!isLatest) {
     console.error(
       `bazaar: of a ${machine.type} that is ${machine.state}, EC2 shows only the minutes after its last start or stop, and those late; for the rest, run journalctl on the machine`,
     )
   }
+
   return 0
 }
 

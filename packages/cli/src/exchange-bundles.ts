@@ -5,10 +5,12 @@ import { dirname, join } from 'node:path'
 export function exchangeBundles(root: string): void {
   const next = join(root, '.bazaar/next')
   if (!existsSync(next)) return
+
   for (const name of readdirSync(next, { recursive: true, encoding: 'utf8' })) {
     if (!statSync(join(next, name)).isFile()) continue
     mkdirSync(dirname(join(root, name)), { recursive: true })
     renameSync(join(next, name), join(root, name))
   }
+
   rmSync(next, { recursive: true })
 }

@@ -46,10 +46,12 @@ const commands: Record<string, Load> = {
 for (const [name, value = ''] of Object.entries(process.env)) {
   if (/^(?:BAZAAR_|ADMIN_TOKEN$)/.test(name)) process.env[name] = value.replace(/\r$/, '')
 }
+
 // If a service is called bazaar, Kubernetes sets BAZAAR_PORT to its address, such as `tcp://10.0.0.1:80`. This is not our port.
 if (process.env.BAZAAR_PORT?.startsWith('tcp:')) delete process.env.BAZAAR_PORT
 
 let outputFailed = false
+
 // A closed pipe (EPIPE, as in `bazaar up | head`) is harmless. Any other write error means that output was lost.
 process.stdout.on('error', (error: NodeJS.ErrnoException) => {
   if (error.code === 'EPIPE' || outputFailed) return
@@ -57,6 +59,7 @@ process.stdout.on('error', (error: NodeJS.ErrnoException) => {
   console.error(`bazaar: standard output cannot be written: ${error.message}`)
   process.exitCode = exitStatus.failed
 })
+
 process.stderr.on('error', () => {})
 const status = await main(process.argv.slice(2)).catch(explain)
 process.exitCode = outputFailed ? exitStatus.failed : status
@@ -70,11 +73,13 @@ async function main([name, ...words]: readonly string[]): Promise<number> {
     return exitStatus.usage
   }
   if (name === 'deploy') return (await import('./commands/deploy.ts')).runDeploy(words)
+
   const load = Object.hasOwn(commands, name) ? commands[name] : undefined
   if (load === undefined) {
     const names = [...Object.keys(commands), 'deploy']
     throw new CommandLineError(`no command ${JSON.stringify(name)}: it is one of ${names.join(', ')}`)
   }
+
   return runCommand(await load(), words)
 }
 
@@ -87,11 +92,14 @@ async function fromLaboratory(name: 'bench' | 'chaos'): Promise<CommandDefinitio
 /** Prints the error and returns the exit status. An error that points to a bug is printed with its stack. */
 function explain(error: unknown): number {
   if (isInterrupted()) return exitStatus.failed
+
   const kinds = [CommandLineError, ClusterError, ConnectionError, BazaarError, SocketPathError]
   // A failed system call, for example on a full disk, is no bug. Its message names the call and the file.
   const foreseen = kinds.some(kind => error instanceof kind) || (error instanceof Error && 'syscall' in error)
   console.error(foreseen ? `bazaar: ${errorText(error)}` : error)
-  const isUsage = error instanceof CommandLineError || (error instanceof ClusterError && error.reason === 'UNKNOWN_PROCESS')
+  const isUsage =
+    error instanceof CommandLineError || (error instanceof ClusterError && error.reason === 'UNKNOWN_PROCESS')
+
   return isUsage ? exitStatus.usage : exitStatus.failed
 }
 

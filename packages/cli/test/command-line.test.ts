@@ -62,6 +62,7 @@ t.test('a command takes what it knows and nothing else', async t => {
     name: 'CommandLineError',
     message: '--url is missing: where the shop is',
   })
+
   const refusals: [string[], RegExp][] = [
     [['order-1', '--date', 'x'], /Unknown option '--date'; it takes --data, --port, --hold/],
     [['order-1', '-d'], /Unknown option '-d'/],
@@ -72,7 +73,10 @@ t.test('a command takes what it knows and nothing else', async t => {
     [['order-1', 'order-2'], /unexpected argument "order-2"/],
     [[], /NAME is missing: which one/],
   ]
-  for (const [words, message] of refusals) t.throws(() => read(...words), { name: 'CommandLineError', message }, words.join(' '))
+
+  for (const [words, message] of refusals) {
+    t.throws(() => read(...words), { name: 'CommandLineError', message }, words.join(' '))
+  }
 })
 
 t.test('help shows every word and option with its default, on a terminal of 80 columns', async t => {
@@ -87,6 +91,7 @@ Usage: bazaar kill NAME [OPTIONS]
   --port N       which port
   --hold         keep it down`,
   )
+
   const description = 'so much is to be said of it that the line goes on and on'
   const args = { 'a-long-option': { type: 'string', valueHint: 'N', description, default: '1' } } as const
   t.equal(
@@ -103,10 +108,12 @@ Usage: bazaar up [OPTIONS]
 t.test('what was started with nohup goes on without its terminal; what it starts does not', async t => {
   const interruption = JSON.stringify(new URL('../src/terminal/interruption.ts', import.meta.url).href)
   const source = `import { interruptions } from ${interruption}; console.log(...interruptions, process.env.BAZAAR_NOHUP)`
+
   const said = (nohup: string) => {
     const env = { ...process.env, BAZAAR_NOHUP: nohup }
     return spawnSync(process.execPath, ['--input-type=module', '--eval', source], { env, encoding: 'utf8' }).stdout
   }
+
   t.equal(said('1'), 'SIGINT SIGTERM undefined\n')
   t.equal(said(''), 'SIGINT SIGTERM SIGHUP undefined\n')
 })
@@ -158,6 +165,7 @@ t.test('up checks its options before anything starts', async t => {
     stock: 7,
     adminToken: 'secret',
   })
+
   const refusals = {
     port: '65536',
     replicas: '4',
@@ -168,9 +176,11 @@ t.test('up checks its options before anything starts', async t => {
     host: '',
     products: '',
   }
+
   for (const [option, value] of Object.entries(refusals)) {
     t.throws(() => upOptions({ ...given, [option]: value }, ''), { name: 'CommandLineError', message: `--${option}` })
   }
+
   for (const [option, values] of Object.entries({
     cors: ['', 'shop.example', 'https://shop.example/cart', 'https://shop.example?', 'ftp://shop.example', 'null'],
     rateLimit: ['-1', '1.5', 'many'],
@@ -197,10 +207,12 @@ t.test('a mistyped variable is refused, and those of other programs are not', as
     PROT: 'PORT',
     DATAS: 'DATA',
   }
+
   for (const [name, meant] of Object.entries(mistyped)) {
     const message = `BAZAAR_${name} is the variable of no option: is it BAZAAR_${meant}?`
     t.throws(() => checkVariables(['HOME', `BAZAAR_${name}`]), { name: 'CommandLineError', message })
   }
+
   checkVariables(['BAZAAR_URL', 'BAZAAR_SERVICE_HOST', 'BAZAAR_PORT_80_TCP', 'BAZAAR_TLS_KEY', 'BAZAAR_DATA'])
   t.strictSame(warnings, [])
   checkVariables(['BAZAAR_HOME', 'BAZAAR_COLOUR'])
@@ -214,6 +226,7 @@ t.test('an address of a database is taken as it is, or refused without a word of
     'postgres://db.example/shop?user=shop@db&options=-csearch_path%3Dshop',
     'postgres:///shop?host=/var/run/postgresql',
   ]
+
   const read = (database: string) => settingValues({ database: shopSettings.database }, { database }).database
   for (const address of taken) t.equal(read(address), address)
   for (const secret of ['se#cret', 'se/cret', 'se?cret', '12#cret', '12?cret', 'se@c:r/et+=']) {
@@ -221,6 +234,7 @@ t.test('an address of a database is taken as it is, or refused without a word of
     t.equal(read(typed), typed)
     for (const server of serversOf(typed)) t.equal(decodeURIComponent(new URL(server).password), secret)
   }
+
   for (const wrong of ['shop:se%cret@db/shop', 'sh/op:secret@db/shop', 'shop:secret@db:port/shop']) {
     const message = /^(?!.*cret).* # .*%23/
     t.throws(() => read(`postgres://${wrong}`), { name: 'CommandLineError', message }, wrong)
@@ -234,6 +248,7 @@ t.test('certificate and key are read before anything starts, and what is wrong w
   const [cert, key] = [join(folder, 'cert.pem'), join(folder, 'key.pem')]
   writeFileSync(key, privateKey.export({ type: 'pkcs8', format: 'pem' }))
   writeFileSync(cert, rootCertificates[0] as string)
+
   const read = (tlsCert: string, tlsKey: string) => () => checkKeyPair({ tlsCert, tlsKey })
   t.throws(read(cert, key), { message: `--tls-cert and --tls-key cannot be used: ${key} is not the key of ${cert}` })
   t.throws(read(key, key), { message: /key\.pem has no certificate in PEM/ })
@@ -244,6 +259,7 @@ t.test('certificate and key are read before anything starts, and what is wrong w
 
 t.test('a process that keeps dying is not told about for ever', async t => {
   const line = noticeLines()
+
   const died = (lastWords: string, restartInMs: number): Notice => ({
     type: 'died',
     name: 'order-1',
@@ -252,6 +268,7 @@ t.test('a process that keeps dying is not told about for ever', async t => {
     lastWords,
     log: '/logs/order-1.log',
   })
+
   t.equal(line({ type: 'leader', name: 'order-2', term: 3 }, 0), 'order-2 leads (term 3)')
   t.equal(line(died('', 0), 0), 'order-1 ended with status 1; started again')
   t.equal(line({ type: 'up', name: 'order-1', pid: 9 }, 1), 'order-1 is back (pid 9)')
@@ -272,6 +289,7 @@ t.test('status is a table that lines up', async t => {
     appliedIndex: null,
     rssMiB: null,
   }
+
   const text = statusText({
     url: 'http://127.0.0.1:8080',
     data: '/d',
@@ -300,6 +318,7 @@ process    state  role    term  last  committed  applied  MiB  pid
 order-1    up     leader     2    14         14        –   78   11
 catalog-1  down   –          –     –          –        –    –    –`,
   )
+
   const nobody = { url: 'http://127.0.0.1:8080', data: '/d', leader: null, processes: [] }
   t.match(statusText(nobody), 'http://127.0.0.1:8080  nobody leads  /d')
   const follower = { ...unknown, name: 'order-1', pid: 11, state: 'up', leader: 'elsewhere' }
@@ -308,8 +327,9 @@ catalog-1  down   –          –     –          –        –    –    –
 
 t.test('a result that cannot be written names its file', async t => {
   t.throws(() => writeOutput(t.testdir(), 'text'), { message: /command-line.* cannot be written: EISDIR/ })
-  if (existsSync('/dev/full'))
+  if (existsSync('/dev/full')) {
     t.throws(() => writeOutput('/dev/full', 'text'), { message: /^\/dev\/full cannot be written: ENOSPC/ })
+  }
 })
 
 t.test('tables align their columns in text and in Markdown', async t => {
@@ -322,7 +342,11 @@ t.test('tables align their columns in text and in Markdown', async t => {
     ['name       count', '────────────────', 'a              1', 'long|name   1000'].join('\n'),
   )
   t.equal(textTable(['n', '<note'], [['1', '']]), 'n  note\n───────\n1', 'no line ends in blanks')
-  t.equal(textTable(['<note'], [['\u001b[2J\u009ba\r\nb\u202ec']]), 'note\n──────────\n [2J a b c', 'notes of customers are text')
+  t.equal(
+    textTable(['<note'], [['\u001b[2J\u009ba\r\nb\u202ec']]),
+    'note\n──────────\n [2J a b c',
+    'notes of customers are text',
+  )
   t.equal(
     markdownTable(['<name', 'count'], rows),
     ['| name | count |', '| --- | ---: |', '| a | 1 |', '| long\\|name | 1000 |'].join('\n'),
@@ -339,20 +363,24 @@ t.test('a progress bar redraws at most ten times a second and always at the end'
     () => now,
   )
   progress.stage('p = 0.8', 100)
+
   for (let step = 0; step < 100; step += 1) {
     now += 5
     progress.step()
   }
+
   t.equal(drawn.length, 6, 'once to begin, four times in half a second, and the end')
   t.match(drawn.at(-1), /p = 0\.8 {2}100 % ━{28}$/)
   progress.time('p = 0.4', 2)
   now += 1000
   progress.step()
   t.match(drawn.at(-1), /p = 0\.4 {3}50 % ━{14}─{14}$/, 'half of the time')
+
   columns = 20
   now += 1000
   progress.step()
   t.equal(drawn.at(-1), `\r\x1b[2Kp = 0.4  100 % ${'━'.repeat(4)}`, 'never more than one line')
+
   progress.stage('p = 0.6', 4)
   t.match(drawn.at(-1), /p = 0\.6 {4}0 %/, 'the next begins anew')
   now += 1000
@@ -368,14 +396,17 @@ t.test('a progress bar redraws at most ten times a second and always at the end'
 t.test('there is a bar only on a terminal that can take it away again', async t => {
   const written = (isTTY: boolean, terminal: string | undefined) => {
     let text = ''
+
     const write = (more: string) => {
       text += more
     }
+
     const progress = progressOn({ isTTY, columns: 80, write } as unknown as NodeJS.WriteStream, terminal)
     progress.stage('p = 0.8', 100)
     progress.clear()
     return text
   }
+
   t.match(written(true, 'xterm'), /p = 0\.8/)
   t.match(written(true, undefined), /p = 0\.8/)
   t.equal(written(true, 'dumb'), '')
@@ -398,6 +429,7 @@ t.test('an interruption takes the bar away for good, and waits for all that has 
     }
     process.kill(process.pid, 'SIGINT')
     setInterval(() => {}, 1000)`
+
   const { stdout, stderr, status } = spawnSync(process.execPath, ['--input-type=module', '--eval', source], {
     encoding: 'utf8',
   })
@@ -417,6 +449,7 @@ async function check(t: Test, answer: (route: string) => { status?: number; body
     const { status = 200, body } = answer([method, url, ...sent].join(' '))
     response.writeHead(status, { 'content-type': 'application/json' }).end(JSON.stringify(body))
   }).listen(0, '127.0.0.1')
+
   await once(server, 'listening')
   t.teardown(() => server.close())
   const said: string[] = []
@@ -428,6 +461,7 @@ async function check(t: Test, answer: (route: string) => { status?: number; body
   for (const { restore } of restores) restore()
   const status = process.exitCode
   process.exitCode = 0
+
   return { status, said: said.join('\n') }
 }
 
@@ -440,6 +474,7 @@ t.test('every process of the topology has a unit that restarts it, and the targe
   const units = processes.map(({ name }) => `bazaar-${name}.service`)
   t.same(files.map(({ name }) => name).sort(), ['bazaar.target', ...units].sort())
   t.match(textOf(files, 'bazaar.target'), `Wants=${units.join(' ')}`)
+
   for (const { name, entry, env } of processes) {
     const text = textOf(files, `bazaar-${name}.service`)
     t.match(text, `ExecStart=/opt/node ${entry}\n`)
@@ -447,7 +482,10 @@ t.test('every process of the topology has a unit that restarts it, and the targe
     t.match(text, '\nUser=bazaar\n')
     t.match(text, `\nReadWritePaths=${data}\n`)
     t.match(text, `\nConditionPathIsMountPoint=${data}\n`)
-    for (const [key, value] of Object.entries(env)) if (value !== '') t.match(text, `\nEnvironment="${key}=${value}"\n`)
+
+    for (const [key, value] of Object.entries(env)) {
+      if (value !== '') t.match(text, `\nEnvironment="${key}=${value}"\n`)
+    }
   }
 })
 
@@ -466,27 +504,38 @@ t.test('units are written once, and a change of one setting restarts only whom i
   t.teardown(() => rmSync(folder, { recursive: true }))
   const [to, own] = [join(folder, 'units'), join(folder, 'data')]
   for (const path of [to, own]) mkdirSync(path)
+
   const changed = async (...words: string[]): Promise<string[]> => {
     const lines: string[] = []
     const restore = t.intercept(console, 'log', { value: (line: string) => lines.push(line) })
     await runCommand(unitsCommand, ['--to', to, '--data', own, ...words])
     restore.restore()
+
     return lines
   }
+
   t.equal((await changed()).length, 6)
   t.same(await changed(), [])
   t.same(await changed('--cache', '5'), ['bazaar-frontend-1.service'])
   t.same(await changed('--cache', '5', '--restock', '10s'), ['bazaar-catalog-1.service'])
+
   const again = ['--cache', '5', '--restock', '10s']
   t.same(await changed(...again, '--orders', 'token'), ['bazaar-frontend-1.service'])
   t.same(await changed(...again), [], 'what was closed stays closed')
+
   const units = readdirSync(to).map(name => readFileSync(join(to, name), 'utf8'))
   t.notMatch(units.join(), await adminTokenOf(own), 'everybody may read a unit')
-  const notes = ['{damaged', '{"term":1,"replicas":7,"replicasCrc":"1ad5be0d"}', '{"replicas":3,"replicasCrc":"6dd28e9b"}']
+  const notes = [
+    '{damaged',
+    '{"term":1,"replicas":7,"replicasCrc":"1ad5be0d"}',
+    '{"replicas":3,"replicasCrc":"6dd28e9b"}',
+  ]
+
   for (const [number, state] of notes.entries()) {
     mkdirSync(join(own, `order-${number + 1}`))
     writeFileSync(join(own, `order-${number + 1}`, 'state.json'), state)
   }
+
   const before = readdirSync(to)
   await t.rejects(changed('--replicas', '5'), { message: /--replicas must stay 3, .* got 5$/ })
   rmSync(join(own, 'order-3'), { recursive: true })
@@ -496,22 +545,27 @@ t.test('units are written once, and a change of one setting restarts only whom i
 
 t.test('a shop that is deployed is waited for, and neither its stock nor its prices change', async t => {
   const asked: string[] = []
+
   const answer = (route: string) => {
     asked.push(route)
     const error = { code: 503, reason: 'NO_QUORUM', message: 'not yet' }
     if (route === 'GET /ready' && asked.length < 3) return { status: 503, body: { error } }
+
     const [old, hat] = [
       { name: 'Old', price: 0.125, quantity: 0 },
       { name: 'Hat', price: 9.5, quantity: 0 },
     ]
+
     return { body: { data: route === 'GET /products' ? [old, hat] : hat } }
   }
+
   t.same(await check(t, answer, '20s'), { status: 0, said: 'ready, with 2 products' })
   t.same(asked.splice(0), ['GET /ready', 'GET /ready', 'GET /ready', 'GET /products'])
   const data = t.testdir({ 'admin-token': 'secret\n' })
   t.intercept(process, 'env', { value: { ...process.env, BAZAAR_DATA: data } })
   t.same(await check(t, answer, '20s'), { status: 0, said: 'ready, with 2 products, and takes changes' })
   t.same(asked.slice(-2), ['GET /products', 'PUT /products/Hat {"price":9.5} Bearer secret'], 'on the machine itself')
+
   const closed = await check(t, () => ({ status: 503, body: {} }), '1ms')
   t.match(closed, { status: 1, said: /not ready after 0\.001 s \(GET http:\S+\/ready\)$/ })
 })
@@ -569,31 +623,38 @@ t.test('of a test file all assertions are counted, and each way to fail is told'
       /^the file left behind \S+\/lost-\w+, process \d+: sleep 1000$/,
     ],
   }
+
   const cwd = t.testdir(Object.fromEntries(Object.entries(files).map(([name, [text]]) => [`${name}.ts`, text])))
+
   const run = async ([name, [, passed, skipped, failure]]: [string, (typeof files)[string]]) => {
     const timeoutSeconds = name === 'endless' ? 1 : 60
     const result = await runTestFile(`${name}.ts`, { cwd, env: process.env, timeoutSeconds })
     t.match(result, { file: `${name}.ts`, passed, failed: 1, skipped, failures: [failure] }, name)
   }
+
   await Promise.all(Object.entries(files).map(run))
 })
 
 t.test('tokens are told once, listed without themselves, and taken back', async t => {
   const data = t.testdir()
+
   const token = async (...words: string[]): Promise<string> => {
     const lines: string[] = []
     const restore = t.intercept(console, 'log', { value: (line: string) => lines.push(line) })
     await runCommand(tokenCommand, [...words, '--data', data]).finally(restore.restore)
     return lines.join('\n')
   }
+
   const first = await token('add', 'checkout', '--may', 'orders,read')
   t.match(first, /^\S{32}$/)
   const second = await token('renew', 'Checkout', '--keep-old', '1h')
   t.not(second, first)
+
   const list = await token('list')
   t.match(list, /\nadmin +everything .*\ncheckout +orders, read +20\d\d-\d\d-\d\d +never$/)
   t.notMatch(list, second)
   t.equal(await token('renew', 'admin'), await adminTokenOf(data))
+
   const refusals: [words: string[], message: RegExp][] = [
     [['add', 'checkout', '--may', 'orders'], /there is a token checkout/],
     [['add', 'till'], /--may is missing: orders, stock, read/],
@@ -603,6 +664,7 @@ t.test('tokens are told once, listed without themselves, and taken back', async 
     [['remove'], /NAME is missing/],
     [['show'], /token takes add, list, remove, renew, got "show"/],
   ]
+
   for (const [words, message] of refusals) await t.rejects(token(...words), { message }, words.join(' '))
   t.equal(await token('remove', 'checkout'), '')
   t.notMatch(await token('list'), 'checkout')
@@ -612,33 +674,40 @@ t.test('a file of products may come through a pipe, and one that cannot be read 
   const folder = t.testdir({ 'bad.csv': 'name,price\nTux,x\nFox,y\n' })
   const pipe = join(folder, 'pipe')
   if (spawnSync('mkfifo', [pipe]).status !== 0) throw new Error('there is no mkfifo')
+
   const reading = readProductFile(pipe)
   writeFileSync(pipe, 'name,price,quantity\nTux,1,2\n')
   t.strictSame((await reading).products, [{ name: 'Tux', price: 1, quantity: 2 }])
+
   const refusals: [string, RegExp][] = [
     [join(folder, 'none.csv'), /^cannot read the products of .*none\.csv: ENOENT/],
     [folder, /EISDIR/],
     ['/dev/zero', /it is longer than 128 MiB/],
     [join(folder, 'bad.csv'), /bad\.csv:\n {2}row 2: the price "x" is not a number\n {2}row 3: /],
   ]
-  for (const [path, message] of refusals)
+
+  for (const [path, message] of refusals) {
     await t.rejects(readProductFile(path), { name: 'ClusterError', reason: 'PRODUCTS_UNREADABLE', message })
+  }
 })
 
-t.test('a spreadsheet has a line for each product and each extra of an order, whose totals are what was charged', async t => {
-  const order = {
-    ...{ number: 412, state: 'placed', createdAt: '2026-12-20T23:30:00.000Z', paidAt: null, currency: 'EUR' },
-    ...{ key: 'cart;=1+41;x', reference: '=A1', lines: [{ name: 'Tux', quantity: 2, price: 26, returned: 1 }] },
-    ...{ extras: [{ title: '10 % off', price: -5.2 }], total: 46.8, refund: 26, refunded: 20.79, packed: false },
-  } as const
-  t.equal(
-    orderSheet([order as never], 'Europe/Berlin'),
-    `\ufefforder,time,state,type,product,quantity,price,total,returned,key,reference,packed,refunded\r
+t.test(
+  'a spreadsheet has a line for each product and each extra of an order, whose totals are what was charged',
+  async t => {
+    const order = {
+      ...{ number: 412, state: 'placed', createdAt: '2026-12-20T23:30:00.000Z', paidAt: null, currency: 'EUR' },
+      ...{ key: 'cart;=1+41;x', reference: '=A1', lines: [{ name: 'Tux', quantity: 2, price: 26, returned: 1 }] },
+      ...{ extras: [{ title: '10 % off', price: -5.2 }], total: 46.8, refund: 26, refunded: 20.79, packed: false },
+    } as const
+    t.equal(
+      orderSheet([order as never], 'Europe/Berlin'),
+      `\ufefforder,time,state,type,product,quantity,price,total,returned,key,reference,packed,refunded\r
 412,2026-12-21 00:30:00,placed,buy,Tux,2,26,52,1,"cart;=1+41;x",'=A1,false,20.79\r
 412,2026-12-21 00:30:00,placed,extra,10 % off,1,-5.2,-5.2,0,"cart;=1+41;x",'=A1,false,\r
 `,
-  )
-})
+    )
+  },
+)
 
 t.test('a bookkeeper reads each payment in the time of the shop', async t => {
   const payment = { at: '2026-12-20T23:30:00.000Z', order: 412, reference: 'cart-7', amount: -20.79 }
@@ -648,6 +717,7 @@ t.test('a bookkeeper reads each payment in the time of the shop', async t => {
     sheet,
     '\ufefftime,order,reference,products,extras,amount,payment,Shipping\r\n2026-12-21 00:30:00,412,cart-7,2 Tux,Shipping 4.90,-20.79,cash,\r\n',
   )
+
   const german = paymentSheet([{ ...payment, ...things }], 'Europe/Berlin', ',')
   t.match(german, '00:30:00;412;cart-7;2 Tux;Shipping 4.90;-20,79;cash', 'as a German spreadsheet expects it')
 })
@@ -666,9 +736,11 @@ t.test('a bookkeeper gets a column for each text of the orders and for each extr
     ],
     'UTC',
   )
+
   const [headings, ...rows] = sheet.split('\r\n')
   t.match(headings, /,amount,payment,data: amount,constructor,tax,'=off,Shipping,extra: tax$/)
   t.match(rows, [/,9,cash,'=1\+1,,A19,,0\.3,1\.125$/, /,9,,,x,,-2,,$/])
+
   const coupons = Array.from({ length: 500 }, (_, order) => ({
     ...sale,
     order,
@@ -688,5 +760,8 @@ t.test('an owner says what a column is in one option for each', async t => {
       ['a=b', 'not used'],
     ],
   )
-  t.throws(() => columnsOption(['Montant']), /^--column must be 'HEADING=WHAT' with one of SKU, title, price, .*, got Montant$/)
+  t.throws(
+    () => columnsOption(['Montant']),
+    /^--column must be 'HEADING=WHAT' with one of SKU, title, price, .*, got Montant$/,
+  )
 })

@@ -12,10 +12,12 @@ t.test('the address of a database is in no unit, and orders are never left behin
   const folder = t.testdir({ units: {}, data: { 'order-1': {} } })
   const [to = '', data = '', secrets = ''] = ['units', 'data', 'secrets'].map(name => join(folder, name))
   const printed = t.capture(console, 'log')
+
   const changed = async (...words: string[]) => {
     await runCommand(unitsCommand, ['--to', to, '--data', data, '--secrets', secrets, ...words])
     return printed.args().flat()
   }
+
   const database = (password: string) => ['--database', `postgres://shop:${password}@db.example/shop`]
   await changed(...database('sesame'))
   t.notMatch(
@@ -25,6 +27,7 @@ t.test('the address of a database is in no unit, and orders are never left behin
     'sesame',
   )
   t.equal(statSync(secrets).mode & 0o777, 0o600)
+
   const replica = readFileSync(join(to, 'bazaar-order-1.service'), 'utf8')
   t.match(replica, '\nIPAddressDeny=169.254.169.254\n', 'a network, but not the credentials of the machine')
   t.notMatch(replica, 'PrivateNetwork')
@@ -45,6 +48,7 @@ t.test('the machine waits longer for a long log, also for one that grows meanwhi
   const copy = join(data, 'order-1/copy.jsonl')
   mkdirSync(join(data, 'order-1'))
   writeFileSync(copy, '')
+
   const server = createServer((_request, response) => {
     truncateSync(copy, 300_000)
     response.writeHead(503).end('{}')
@@ -52,9 +56,11 @@ t.test('the machine waits longer for a long log, also for one that grows meanwhi
   await once(server.listen(0, '127.0.0.1'), 'listening')
   t.teardown(() => server.close())
   t.intercept(process, 'env', { value: { ...process.env, BAZAAR_DATA: data } })
+
   const printed = t.capture(console, 'error')
   const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}`
   t.equal(await runCommand(checkCommand, ['--url', url, '--wait', '100ms']), 1)
+
   process.exitCode = 0
   t.match(printed.args().join(), 'not ready after 0.4 s')
 })

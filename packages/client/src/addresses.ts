@@ -3,6 +3,7 @@ import { networkInterfaces } from 'node:os'
 
 /** The names of network interfaces for containers, virtual machines and VPNs. Other machines nearby cannot use them. */
 const inside = /^(docker|br-|veth|virbr|vmnet|vboxnet|cni|podman|tun|tap|utun|wg|tailscale|vEthernet)/
+
 /** An address that a machine gives itself when no network has given it one. */
 const unassigned = /^169\.254\./
 const anyAddress = ['0.0.0.0', '::']

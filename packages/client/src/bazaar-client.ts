@@ -67,6 +67,7 @@ export interface OrderList {
 
 /** An event that carries an order's new state. `position` is the event id for resuming the stream. */
 export type OrderEvent = OrderDetails & { position: number }
+
 export interface Sales {
   data: ProductSales[]
   total: number
@@ -82,6 +83,7 @@ export interface Sales {
   from: string
   to: string
 }
+
 /** A product after a change. `index` is the change's log index; `position` is the event id for resuming the stream. */
 export type StockEvent = Product & { index: number; isOffSale?: boolean; position: number }
 
@@ -109,6 +111,7 @@ export class BazaarClient {
   constructor(url: string, options?: ClientOptions | number)
   /** @internal */
   constructor(requester: Requester)
+
   constructor(target: string | Requester, options: ClientOptions | number = {}) {
     const given = typeof options === 'number' ? { connections: options } : options
     this.#requester = typeof target === 'string' ? new PatientRequester(target, given) : target
@@ -120,6 +123,7 @@ export class BazaarClient {
     const answer = await this.#call('GET', path, undefined, options).catch(nullWhen('PRODUCT_NOT_FOUND'))
     if (answer === null) return { product: null, hit: false }
     const { data } = answer.body as { data: Product }
+
     return { product: data, hit: String(answer.headers['cache-status']).includes('hit') }
   }
 
@@ -152,6 +156,7 @@ export class BazaarClient {
   /** `POST /orders` for several products. The customer gets all of them or none. */
   orderBasket(request: BasketRequest, options?: CallOptions): Promise<OrderDetails>
   orderBasket(request: BasketRequest, token: string, key?: string, options?: CallOptions): Promise<OrderDetails>
+
   orderBasket(request: BasketRequest, first?: string | CallOptions, key?: string, options?: CallOptions) {
     return this.#data<OrderDetails>('POST', '/orders', request, first, { key }, options)
   }
@@ -175,19 +180,28 @@ export class BazaarClient {
     more: PaidWith,
     options: CallOptions & { withOrder: true },
   ): Promise<{ outcome: Outcome; order: OrderDetails }>
+
   paid(number: number, more?: PaidWith, options?: CallOptions): Promise<Outcome>
-  async paid(number: number, more: PaidWith = {}, given: string | (CallOptions & { withOrder?: true }) = {}): Promise<unknown> {
+
+  async paid(
+    number: number,
+    more: PaidWith = {},
+    given: string | (CallOptions & { withOrder?: true }) = {},
+  ): Promise<unknown> {
     const { withOrder, ...options } = typeof given === 'string' ? { token: given } : given
+
     const answerFor = async (state: OrderState, order?: OrderDetails) => {
       const outcome = state === 'placed' ? 'placed' : 'refund'
       return withOrder ? { outcome, order: order ?? (await this.findOrder(number, options)) } : outcome
     }
+
     for (let attempt = 1; ; attempt++) {
       try {
         const order = await this.changeOrder(number, { state: 'placed', ...more }, options)
         return answerFor(order.state, order)
       } catch (error) {
         if (!isRefusal(error)) throw error
+
         // The shop refused, for example because the order has expired and its goods are sold out. The customer gets a refund.
         // Cancel the order if it has expired: otherwise a duplicate notification could still mark it as paid after a restock.
         const end = { state: 'cancelled', ifState: 'expired' } as const
@@ -218,7 +232,12 @@ export class BazaarClient {
   }
 
   /** `POST /products/:name/stock`: adds units, removes them with a number below 0, or corrects the stock after a count. */
-  addStock(name: string, change: number | StockRequest, token?: string | CallOptions, options?: CallOptions): Promise<Product> {
+  addStock(
+    name: string,
+    change: number | StockRequest,
+    token?: string | CallOptions,
+    options?: CallOptions,
+  ): Promise<Product> {
     const body = typeof change === 'number' ? { quantity: change } : change
     return this.#data('POST', `/products/${encodeURIComponent(name)}/stock`, body, token, options)
   }

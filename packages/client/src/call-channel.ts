@@ -42,6 +42,7 @@ export class CallChannel<Asked, Result> {
   call(asked: Asked, timeoutMs: number = requestTimeoutMs): Promise<Result> {
     return new Promise((resolve, reject) => {
       if (this.#closed) return reject(this.#failure('closed'))
+
       const id = ++this.#lastId
       const timer = setTimeout(() => afterReading(() => this.#timedOut(id, timeoutMs)), timeoutMs)
       this.#pending.set(id, { resolve, reject, timer, responsesWhenSent: this.#responses })
@@ -81,10 +82,12 @@ export class CallChannel<Asked, Result> {
   #listen(socket: Duplex): void {
     const splitter = new LineSplitter(callLineBytesMax)
     this.#socket = socket
+
     const failed = (why: string): void => {
       if (this.#socket === socket) this.#fail(why)
       else socket.destroy()
     }
+
     socket.on('data', (chunk: Buffer) => {
       try {
         for (const line of splitter.push(chunk)) this.#answer(JSON.parse(line))
@@ -92,6 +95,7 @@ export class CallChannel<Asked, Result> {
         failed((error as Error).message)
       }
     })
+
     socket.on('end', () => failed('the peer ended the connection'))
     socket.on('error', error => failed(error.message))
     socket.on('close', () => failed('the connection was closed'))
@@ -109,6 +113,7 @@ export class CallChannel<Asked, Result> {
     if (pending === undefined) return undefined
     clearTimeout(pending.timer)
     this.#pending.delete(id)
+
     return pending
   }
 

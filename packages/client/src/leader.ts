@@ -1,13 +1,25 @@
-import { BazaarError, type Clock, elsewhere, expectFailure, type OrderStatus, pauseBetweenPolls, sleep } from '@bazaar/contract'
+import {
+  BazaarError,
+  type Clock,
+  elsewhere,
+  expectFailure,
+  type OrderStatus,
+  pauseBetweenPolls,
+  sleep,
+} from '@bazaar/contract'
 
 /** How long a replica may take to say whether it is the leader. It is short, because orders wait meanwhile. */
 export const roleTimeoutMs = 100
+
 /** The time limit of one search for the leader. After that, a caller with time left searches again. */
 const searchMs = 100
+
 /** The pauses between polls for the leader. They are short at first, because an election takes only about 150 ms. */
 const rolePolls = { firstMs: 5, maxMs: 100, share: 1 / 20 }
+
 /** The timeout for a replica's status. The search for the leader skips a replica that is slower. */
 const statusTimeoutMs = 250
+
 /** The pauses between polls while waiting for a leader. Each pause is `share` of the time waited so far, within the bounds. */
 const roundPauses = { firstMs: 10, maxMs: 200, share: 1 / 20 }
 
@@ -42,6 +54,7 @@ export class KnownLeader {
       await this.#search
       if (this.isElsewhere) break
     }
+
     return this.cutOff === null ? this.name : null
   }
 
@@ -72,6 +85,7 @@ export class KnownLeader {
         this.isElsewhere = false
         return
       }
+
       await sleep(this.#clock, pauseBetweenPolls(this.#clock.now() - this.#lostAt, rolePolls), over)
     }
   }
@@ -83,6 +97,7 @@ export class KnownLeader {
       if (this.name === null && status?.leader === elsewhere) this.isElsewhere = true
       this.trouble = status?.trouble ?? null
       if (status?.role !== 'leader' || status.term < this.#term) return false
+
       this.#term = status.term
       return true
     } catch (error) {
@@ -135,6 +150,7 @@ export function statusesOf<Status>(
       told.set(name, status)
       if (suffices([...told.values()])) resolve(new Map(told))
     })
+
     Promise.all(asked).then(() => resolve(told), reject)
   })
 }
@@ -145,10 +161,15 @@ export function statusesOf<Status>(
  * This is Raft's ReadIndex (thesis, 6.4). A new leader's commit index may be out of date, so this function waits until the
  * leader has committed all entries that it had when it was first asked.
  */
-export async function confirmedIndex(replicas: Peers<OrderStatus>, clock: Clock, signal: AbortSignal): Promise<number | null> {
+export async function confirmedIndex(
+  replicas: Peers<OrderStatus>,
+  clock: Clock,
+  signal: AbortSignal,
+): Promise<number | null> {
   const beganAtMs = clock.now()
   let term = 0
   let lastIndex = 0
+
   while (!signal.aborted) {
     const { leader } = await askForLeader(replicas, statusTimeoutMs)
     if (leader !== null) {
@@ -156,9 +177,12 @@ export async function confirmedIndex(replicas: Peers<OrderStatus>, clock: Clock,
         term = leader.term
         lastIndex = leader.lastIndex
       }
+
       if (leader.commitIndex >= lastIndex) return leader.commitIndex
     }
+
     await sleep(clock, pauseBetweenPolls(clock.now() - beganAtMs, roundPauses), signal)
   }
+
   return null
 }

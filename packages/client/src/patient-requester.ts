@@ -29,6 +29,7 @@ export class PatientRequester extends Requester {
     const headers = { ...key, ...options.headers }
     const deadline = performance.now() + (options.timeoutMs ?? this.#timeoutMs)
     let refusal: unknown = null
+
     for (let failures = 1; ; failures++) {
       const timeoutMs = Math.max(1, Math.min(deadline - performance.now(), attemptMaxMs))
       try {
@@ -36,6 +37,7 @@ export class PatientRequester extends Requester {
       } catch (error) {
         const pauseMs = pauseAfter(failures, pauses)
         if (!isPassing(error)) throw error
+
         // Remembers the last error response. If all retries fail, it is more useful to the caller than a timeout error.
         if (error instanceof BazaarError) refusal = error
         if (performance.now() + pauseMs >= deadline) throw refusal ?? error
@@ -74,12 +76,15 @@ export async function* shopEvents<Event extends object>(
       const stream = await requester.lines(path, { idleMs: silenceMaxMs, signal, headers })
       let id: number | undefined
       let isWanted = false
+
       for await (const chunk of stream) {
         failures = 0
         for (const line of linesOf(chunk)) {
-          if (line.startsWith('id: ')) id = Number(line.slice(4))
-          else if (line.startsWith('event: ')) isWanted = line.slice(7) === type
-          else if (line.startsWith('data: ') && isWanted && id !== undefined) {
+          if (line.startsWith('id: ')) {
+            id = Number(line.slice(4))
+          } else if (line.startsWith('event: ')) {
+            isWanted = line.slice(7) === type
+          } else if (line.startsWith('data: ') && isWanted && id !== undefined) {
             yield { ...(JSON.parse(line.slice(6)) as Event), position: id }
           } else if (line === '') {
             position = id ?? position

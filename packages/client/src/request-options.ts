@@ -32,17 +32,27 @@ export function optionsOf(...given: readonly (string | CallOptions | undefined)[
   const headers: Record<string, string> = {}
   for (const each of given) {
     const { key, token, ifMatch, headers: named, ...others } = typeof each === 'string' ? { token: each } : (each ?? {})
-    for (const [name, value] of Object.entries(others)) if (value !== undefined) options[name] = value
+    for (const [name, value] of Object.entries(others)) {
+      if (value !== undefined) options[name] = value
+    }
+
     if (key !== undefined) headers['idempotency-key'] = key
     if (ifMatch !== undefined) headers['if-match'] = ifMatch
     if (token) headers.authorization = `Bearer ${token}`
-    for (const [name, value] of Object.entries(named ?? {})) if (value !== undefined) headers[name.toLowerCase()] = value
+
+    for (const [name, value] of Object.entries(named ?? {})) {
+      if (value !== undefined) headers[name.toLowerCase()] = value
+    }
   }
+
   return { ...options, headers }
 }
 
 export function queryOf(query: object): URLSearchParams {
   const text = new URLSearchParams()
-  for (const [name, value] of Object.entries(query)) if (value !== undefined) text.set(name, String(value))
+  for (const [name, value] of Object.entries(query)) {
+    if (value !== undefined) text.set(name, String(value))
+  }
+
   return text
 }

@@ -15,20 +15,24 @@ async function shopThat(t: Test, ...answers: [Answer, ...Answer[]]) {
     answer(request, response)
   })
   await once(server.listen(0, '127.0.0.1'), 'listening')
+
   const shop = new BazaarClient(`http://127.0.0.1:${(server.address() as AddressInfo).port}`, { token: 'secret' })
   t.teardown(async () => {
     await shop.close()
     server.closeAllConnections()
     server.close()
   })
+
   return { shop, seen }
 }
 
 const dies: Answer = request => request.destroy()
+
 const says =
   (status: number, body: object): Answer =>
   (_, response) =>
     void response.writeHead(status, { 'content-type': 'application/json' }).end(JSON.stringify(body))
+
 const busy = says(503, { error: { code: 503, reason: 'NO_QUORUM', message: 'nobody leads' } })
 const held = { number: 7, state: 'held', lines: [] }
 
@@ -57,13 +61,16 @@ t.test('when its time is up, a call tells the last error', async t => {
 })
 
 t.test('events go on behind the last position after a lost connection', async t => {
-  const event = (id: number, type: string, data: object) => `id: ${id}\nevent: ${type}\ndata: ${JSON.stringify(data)}\n\n`
+  const event = (id: number, type: string, data: object) =>
+    `id: ${id}\nevent: ${type}\ndata: ${JSON.stringify(data)}\n\n`
+
   const stream =
     (...texts: string[]): Answer =>
     (_, response) => {
       response.writeHead(200, { 'content-type': 'text/event-stream' }).write(texts.join(''))
       setImmediate(() => response.destroy())
     }
+
   const { shop, seen } = await shopThat(
     t,
     stream('retry: 1000\nid: 4\n\n'),
@@ -71,11 +78,13 @@ t.test('events go on behind the last position after a lost connection', async t 
     stream(event(5, 'order', held), event(6, 'other', {}), event(7, 'order', held).slice(0, -1)),
     stream(event(7, 'order', { ...held, state: 'placed' })),
   )
+
   const told: [number, string][] = []
   for await (const { position, state } of shop.orderEvents({ after: 3 })) {
     told.push([position, state])
     if (state === 'placed') break
   }
+
   t.same(told.at(0), [5, 'held'])
   t.same(told.at(-1), [7, 'placed'])
   t.same(
@@ -86,14 +95,19 @@ t.test('events go on behind the last position after a lost connection', async t 
 
 t.test('whoever has paid gets the goods or the money back, whatever became of the order meanwhile', async t => {
   const order = (state: string) => says(200, { data: { ...held, state } })
-  const refuses = (reason: string, state?: string) => says(409, { error: { code: 409, reason, message: reason, state } })
+  const refuses = (reason: string, state?: string) =>
+    says(409, { error: { code: 409, reason, message: reason, state } })
   const stories: Record<string, [outcome: 'placed' | 'refund', ...answers: [Answer, ...Answer[]]]> = {
     'in time': ['placed', order('placed')],
     'again, after a refund': ['refund', order('cancelled')],
     'too late, and others have the units': ['refund', refuses('OUT_OF_STOCK'), order('cancelled')],
     'too late, and the customer has as many as he may': ['refund', refuses('CUSTOMER_LIMIT'), order('cancelled')],
     'of a cancelled order': ['refund', refuses('WRONG_STATE', 'cancelled'), order('cancelled')],
-    'while the same message gets units that came back': ['placed', refuses('OUT_OF_STOCK'), refuses('WRONG_STATE', 'placed')],
+    'while the same message gets units that came back': [
+      'placed',
+      refuses('OUT_OF_STOCK'),
+      refuses('WRONG_STATE', 'placed'),
+    ],
     'while the customer holds the basket anew': [
       'placed',
       refuses('OUT_OF_STOCK'),
@@ -101,13 +115,16 @@ t.test('whoever has paid gets the goods or the money back, whatever became of th
       order('placed'),
     ],
   }
+
   for (const [story, [outcome, ...answers]] of Object.entries(stories)) {
     const { shop, seen } = await shopThat(t, ...answers)
     t.equal(await shop.paid(7, { data: { payment: 'pi_3X' } }, { key: 'paid-7' }), outcome, story)
     t.equal(seen.length, answers.length, story)
+
     const keys = seen.map(({ headers }) => headers['idempotency-key'])
     t.same([keys[0], keys[2] ?? 'paid-7', keys[1] === 'paid-7'], ['paid-7', 'paid-7', false], story)
   }
+
   const { shop } = await shopThat(t, says(404, { error: { code: 404, reason: 'ORDER_NOT_FOUND', message: 'no such' } }))
   await t.rejects(shop.paid(7), { reason: 'ORDER_NOT_FOUND' }, 'of another shop')
 })

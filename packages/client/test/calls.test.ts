@@ -48,6 +48,7 @@ const methods = {
   cluster: (shop, given) => shop.cluster(given) satisfies Promise<ClusterStatus>,
   ready: (shop, given) => shop.ready(given) satisfies Promise<boolean>,
 } satisfies Record<Exclude<keyof BazaarClient, 'close'>, (shop: BazaarClient, given: Given) => Promise<unknown>>
+
 const changes = ['order', 'orderBasket', 'changeOrder', 'paid', 'putProduct', 'addStock', 'withdrawProduct']
 
 async function first(events: AsyncGenerator<unknown>): Promise<void> {
@@ -56,6 +57,7 @@ async function first(events: AsyncGenerator<unknown>): Promise<void> {
 
 const more = { 'x-more': 'more' }
 const nothing = { key: undefined, token: undefined, timeoutMs: undefined, signal: undefined }
+
 const ways: Record<string, CallOptions> = {
   'key and token': { key: 'K', token: 'T', headers: more },
   headers: { headers: { ...more, 'idempotency-key': 'K', authorization: 'Bearer T' } },
@@ -71,6 +73,7 @@ const ways: Record<string, CallOptions> = {
     headers: { ...more, 'idempotency-key': undefined, Authorization: undefined } as unknown as Record<string, string>,
   },
 }
+
 const given = ways['key and token']
 
 /** As programs for older clients give them, one after the other. */
@@ -89,6 +92,7 @@ const older: Record<string, (shop: BazaarClient) => Promise<unknown>> = {
 }
 
 const extras = [{ title: 'Shipping', price: 4.9 }]
+
 /** What may come together. */
 export const accepted: OrderChange[] = [
   { state: 'placed', lines: basket.lines, extras, data: { payment: 'pi_3X' }, ifState: 'held' },
@@ -97,6 +101,7 @@ export const accepted: OrderChange[] = [
   { state: 'cancelled', restock: false, ifState: 'placed' },
   ...[{ hold: 60 }, { refunded: 5 }, { packed: true }, { data: { packer: 'anna', note: null } }],
 ]
+
 /** What the compiler has to refuse. */
 export const refused = (shop: BazaarClient) => [
   // @ts-expect-error There is no such state.
@@ -114,20 +119,24 @@ export const refused = (shop: BazaarClient) => [
 ]
 
 let seen: IncomingHttpHeaders[] = []
+
 const server = createServer((request, response) => {
   seen.push(request.headers)
   const isStream = request.url?.startsWith('/events')
   const event = ['order', 'product'].map(type => `id: 4\nevent: ${type}\ndata: {}\n\n`).join('')
   response.end(isStream ? event : '{"data":{}}')
 })
+
 await once(server.listen(0, '127.0.0.1'), 'listening')
 const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}`
+
 const clients = {
   'a client with a token': new BazaarClient(url, { token: 'own' }),
   'a client without one': new BazaarClient(url),
   'a client with an empty one': new BazaarClient(url, { token: '' }),
   "the command line's client": new FrontendClient(url),
 }
+
 t.teardown(async () => {
   await Promise.all(Object.values(clients).map(client => client.close()))
   server.close()
@@ -151,8 +160,10 @@ t.test('a call has the key, the token and the headers that it was given, in whic
         t.same(arriving, ['K', 'Bearer T', 'more'], `${method} of ${whose}: ${way}`)
       }
     }
-    for (const [way, call] of Object.entries(older))
+
+    for (const [way, call] of Object.entries(older)) {
       t.same(await arrivingOf(() => call(shop)), ['K', 'Bearer T', 'more'], `${way}, of ${whose}`)
+    }
   }
 })
 
@@ -181,6 +192,7 @@ t.test("what is not given is the client's own: its token, and a new key for each
         const [key, token] = await arrivingOf(() => call(shop, given))
         const isKeyed = changes.includes(method) && !(shop instanceof FrontendClient)
         t.match(String(key), isKeyed ? /^[0-9a-f-]{36}$/ : /^undefined$/, `${method} of ${whose}`)
+
         if (isKeyed) t.notOk(keys.has(key))
         keys.add(key)
         t.equal(token, whose === 'a client with a token' ? 'Bearer own' : undefined, `${method} of ${whose}`)

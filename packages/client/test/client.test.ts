@@ -31,6 +31,7 @@ async function peer(t: Test, listener: RequestListener): Promise<string> {
     server.close()
     await rm(folder, { recursive: true })
   })
+
   return socket
 }
 
@@ -42,6 +43,7 @@ async function answering(t: Test, status: number, body: unknown, headers: Record
     headers: Record<string, unknown>
     body: string
   }[] = []
+
   const socket = await peer(t, (request, response) => {
     let text = ''
     request.on('data', chunk => {
@@ -53,6 +55,7 @@ async function answering(t: Test, status: number, body: unknown, headers: Record
       response.end(typeof body === 'string' ? body : JSON.stringify(body))
     })
   })
+
   return { socket, seen }
 }
 
@@ -61,7 +64,8 @@ function closing<T extends { close(): Promise<void> }>(t: Test, client: T): T {
   return client
 }
 
-const refusal = (reason: 'NOT_LEADER' | 'OUT_OF_STOCK', leader?: string) => new BazaarError(reason, `${reason} it is`, leader)
+const refusal = (reason: 'NOT_LEADER' | 'OUT_OF_STOCK', leader?: string) =>
+  new BazaarError(reason, `${reason} it is`, leader)
 
 tap.test('an order client', async t => {
   t.test('turns an error body into a BazaarError with the hint of who leads', async t => {
@@ -93,6 +97,7 @@ tap.test('an order client', async t => {
     const client = closing(t, new OrderClient(await peer(t, () => undefined)))
     const given = AbortSignal.abort(new Error('no longer wanted'))
     await t.rejects(client.status({ signal: given }), { message: 'no longer wanted' })
+
     const controller = new AbortController()
     const asked = client.status({ signal: controller.signal })
     controller.abort(new Error('changed my mind'))
@@ -120,11 +125,13 @@ tap.test('a stream of lines', async t => {
     })
     const log = await closing(t, new OrderClient(socket)).log(0)
     let text = ''
+
     for await (const lines of log) {
       t.equal(lines.at(-1), newline, 'only whole lines')
       text += lines.toString()
       if (text.endsWith('"}\n')) break
     }
+
     t.equal(text, '{"a":1}\n{"b":2}\n\n{"c":"é"}\n')
   })
 
@@ -135,10 +142,12 @@ tap.test('a stream of lines', async t => {
       response.on('close', () => clearInterval(heart))
     })
     let beats = 0
+
     for await (const _lines of await closing(t, new OrderClient(socket)).log(0, { idleMs: 700 })) {
       beats += 1
       if (beats === 10) break
     }
+
     t.equal(beats, 10)
   })
 
@@ -151,7 +160,10 @@ tap.test('a stream of lines', async t => {
     const closed = await peer(t, (_request, response) => void response.writeHead(200).end('{"index":1}\n'))
     await t.rejects(drain(closing(t, new CatalogClient(closed)).changes()), { message: /the stream ended/ })
 
-    const endless = await peer(t, (_request, response) => void response.writeHead(200).write('x'.repeat(lineBytesMax + 1)))
+    const endless = await peer(
+      t,
+      (_request, response) => void response.writeHead(200).write('x'.repeat(lineBytesMax + 1)),
+    )
     await t.rejects(drain(closing(t, new CatalogClient(endless)).changes()), {
       message: new RegExp(`more than ${lineBytesMax} bytes`),
     })
@@ -171,6 +183,7 @@ tap.test('a stream of lines', async t => {
     for await (const _lines of stream) break
     await gone
     t.strictSame(getEventListeners(controller.signal, 'abort'), [], 'and leaves nothing on his signal')
+
     const other = closing(t, new CatalogClient(socket)).changes({ signal: controller.signal })
     await other.next()
     controller.abort(new Error('enough'))
@@ -184,7 +197,10 @@ async function drain(chunks: AsyncIterable<unknown>): Promise<void> {
 
 tap.test('a catalog client asks for an index and tells at which index the answer was read', async t => {
   const list = await answering(t, 200, { index: 4, data: [product] })
-  t.same(await closing(t, new CatalogClient(list.socket)).productsText(2), { index: 4, data: JSON.stringify([product]) })
+  t.same(await closing(t, new CatalogClient(list.socket)).productsText(2), {
+    index: 4,
+    data: JSON.stringify([product]),
+  })
   t.equal(list.seen[0]?.url, '/products?index=2')
 })
 
@@ -198,6 +214,7 @@ tap.test('a front-end client speaks the public REST', async t => {
   t.same(await client.order({ name: 'Tux', quantity: 1 }, 'my-key'), order)
   t.match(orders.seen[0], { url: '/orders', headers: { 'idempotency-key': 'my-key' } })
   t.same(await client.getOrder(7), order)
+
   await client.putProduct('Tux', 9.5, 'secret')
   await client.addStock('Tux', 5, 'secret')
   t.match(orders.seen.at(-1), {
@@ -223,6 +240,7 @@ tap.test('an error of the catalogue survives its journey, and nothing else is ta
     leader: null,
     message: 'ask another',
   })
+
   for (const other of [null, 1, {}, { error: null }, { error: { reason: 'toString' } }, { error: 'no' }]) {
     t.equal(BazaarError.from(other), null)
   }
@@ -232,6 +250,7 @@ tap.test("the machine's clock sleeps, and wakes early when the signal aborts", a
   const before = systemClock.now()
   await sleep(systemClock, 5)
   t.ok(systemClock.now() - before >= 4)
+
   const controller = new AbortController()
   const slept = sleep(systemClock, 60_000, controller.signal)
   controller.abort()

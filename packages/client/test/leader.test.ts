@@ -1,4 +1,11 @@
-import { BazaarError, ConnectionError, elsewhere, type OrderStatus, pauseAfter, pauseBetweenPolls } from '@bazaar/contract'
+import {
+  BazaarError,
+  ConnectionError,
+  elsewhere,
+  type OrderStatus,
+  pauseAfter,
+  pauseBetweenPolls,
+} from '@bazaar/contract'
 import t from 'tap'
 import { FakeClock } from '../../contract/test/fake-clock.ts'
 import { agreedLeader, askForLeader, KnownLeader, leaderAmong, statusesOf } from '../src/leader.ts'
@@ -60,6 +67,7 @@ t.test('who stands by for another machine is told soon, and finds its own leader
   const found = leads.find(10_000)
   await clock.advance(200)
   t.strictSame([await found, leads.isElsewhere], [null, true])
+
   leader = 'a'
   const foundNow = leads.find(10_000)
   await clock.advance(100)
@@ -70,6 +78,7 @@ t.test('whoever asks for the leader waits for a majority and no longer', async t
   const [a, b] = [status('a', 2, 'a'), status('b', 2, 'a')]
   const replicas = replicasOf({ a: async () => a, b: async () => b, c: () => never })
   t.strictSame(await askForLeader(replicas, 100), { leader: a, statuses: [a, b] })
+
   const failing = replicasOf({ a: async () => a, b: () => Promise.reject(new ConnectionError('killed')) })
   t.strictSame(await askForLeader(failing, 100), { leader: null, statuses: [a] })
 })
@@ -84,14 +93,17 @@ t.test('while nobody leads, the replicas are asked ever less often, and a silent
   const clock = new FakeClock()
   let leader: string | null = null
   let asked = 0
+
   const tell = async () => {
     // Without a pause this would go on for ever.
     if (asked++ > 1000) throw new Error('asked without a pause')
     return status('order-2', 1, leader)
   }
+
   const found = new KnownLeader(replicasOf({ 'order-1': () => never, 'order-2': tell }), clock).find(10_000)
   await clock.advance(4000)
   t.ok(asked > 60 && asked < 200, `${asked} times`)
+
   leader = 'order-2'
   await clock.advance(200)
   t.equal(await found, 'order-2')
@@ -106,16 +118,19 @@ t.test('a leader that woke up in an old term is not believed; a cut-off candidat
     'order-2': async () => status('order-2', term, 'order-2'),
   })
   const leader = new KnownLeader(replicas, clock)
+
   const find = async (withinMs: number) => {
     const found = leader.find(clock.now() + withinMs)
     // The last pause may end after the deadline.
     await clock.advance(withinMs + 100)
     return found
   }
+
   t.equal(await find(1000), 'order-2')
   leader.failed('order-2', new ConnectionError('closed'))
   term = 4
   t.equal(await find(1000), null)
+
   term = 6
   t.equal(await find(1000), 'order-2')
 })
@@ -126,6 +141,7 @@ t.test('only who is taken for the leader fails as one, and a hint at itself or a
   const leader = new KnownLeader(replicas, new FakeClock())
   const hint = (name: string) => new BazaarError('NOT_LEADER', 'somebody else leads', name)
   t.equal(await leader.find(1000), 'order-3')
+
   leader.failed('order-1', hint('order-2'))
   t.equal(leader.name, 'order-3', 'another was asked before')
   for (const useless of ['order-3', 'order-9']) {
@@ -133,6 +149,7 @@ t.test('only who is taken for the leader fails as one, and a hint at itself or a
     t.equal(leader.name, null, useless)
     t.equal(await leader.find(1000), 'order-3')
   }
+
   leader.failed('order-3', hint('order-2'))
   t.equal(leader.name, 'order-2', 'a useful one is followed at once')
 })

@@ -30,10 +30,14 @@ export function checkFolder(data: string, machines: Machines | null): void {
   const { place } = jsonIn(machineFile(data))
   if (place !== undefined && (machines === null || place !== placeOf(machines))) {
     const advice = `only if the shop has never opened on these machines, delete ${machineFile(data)}`
-    refuseStart(`${data} belongs to ${place} in --machines: start it as that machine, or take an empty folder; ${advice}`)
+    refuseStart(
+      `${data} belongs to ${place} in --machines: start it as that machine, or take an empty folder; ${advice}`,
+    )
   }
-  if (machines !== null && jsonIn(join(data, 'store/settings.json')).marks?.length > 0)
+
+  if (machines !== null && jsonIn(join(data, 'store/settings.json')).marks?.length > 0) {
     refuseStart(`${data} has a store, which cannot run with --machines; to outlive its machine, it needs --database`)
+  }
 }
 
 /** Checks that the machines of a shop have the same settings and data. Machines that differ must not form a cluster. */
@@ -41,16 +45,22 @@ export function agreementOf(data: string, machines: Machines, settings: ClusterS
   const run = randomUUID()
   /** For each machine whose settings matched ours, its `run` id at that time. The id changes when the machine restarts. */
   const agreed = new Map<string, string>()
-  const note = (origin: string | null) => replaceFile(machineFile(data), JSON.stringify({ place: placeOf(machines), origin }))
+  const note = (origin: string | null) =>
+    replaceFile(machineFile(data), JSON.stringify({ place: placeOf(machines), origin }))
+
   const greeting = async (): Promise<Greeting> => {
     const { currency, orders, timeZone, restock, stock, adminToken } = settings
     const products = existsSync(listFile(data)) ? 'FILE' : ''
     const given = { machines: settings.machines, currency, orders, 'time-zone': timeZone, restock, stock, products }
-    const options = Object.fromEntries(Object.entries(given).map(([name, value]) => [name, String(value ?? '') || '(none)']))
+    const options = Object.fromEntries(
+      Object.entries(given).map(([name, value]) => [name, String(value ?? '') || '(none)']),
+    )
     const origin = jsonIn(machineFile(data)).origin ?? (firstLogIn(data) === undefined ? null : 'new')
     const tokenDigest = hash('sha256', adminToken || (await adminTokenOf(data)))
+
     return { machine: machines.own.name, run, options, tokenDigest, origin }
   }
+
   /** Writes `machine.json`: which machine owns this data folder, and a fingerprint of the log that the folder already has. */
   async function claimFolder(): Promise<void> {
     if (existsSync(machineFile(data))) return
@@ -58,22 +68,37 @@ export function agreementOf(data: string, machines: Machines, settings: ClusterS
     const end = log && (await buffer(createReadStream(log, { start: Math.max(0, statSync(log).size - logEndBytes) })))
     await note(end ? hash('sha256', end) : null)
   }
+
   /** How the other machine's setup differs, such as "has --currency EUR, but this machine has USD"; null if it matches. */
   async function differenceTo(other: Greeting): Promise<string | null> {
     const { options, tokenDigest, origin } = await greeting()
-    if (origin !== null && (other.origin ?? origin) !== origin) return 'has the orders of another shop in its data folder'
+    if (origin !== null && (other.origin ?? origin) !== origin) {
+      return 'has the orders of another shop in its data folder'
+    }
+
     // The other machine passed the checks below and has not restarted since. Do not check it again:
     // if the admin token was renewed on just one machine, the token check would prevent reconnecting.
     if (agreed.get(other.machine) === other.run) return null
+
     // Skips options that the other machine does not send, because it may run an older release.
-    const differing = Object.keys(options).filter(name => name in other.options && other.options[name] !== options[name])
-    const differences = differing.map(name => `has --${name} ${other.options[name]}, but this machine has ${options[name]}`)
-    if (other.tokenDigest !== tokenDigest) differences.push("has another owner's token (ADMIN_TOKEN, or the file admin-token)")
+    const differing = Object.keys(options).filter(
+      name => name in other.options && other.options[name] !== options[name],
+    )
+    const differences = differing.map(
+      name => `has --${name} ${other.options[name]}, but this machine has ${options[name]}`,
+    )
+
+    if (other.tokenDigest !== tokenDigest) {
+      differences.push("has another owner's token (ADMIN_TOKEN, or the file admin-token)")
+    }
+
     if (differences.length > 0) return differences.join('; it ')
+
     if (origin === null && other.origin !== null) await note(other.origin)
     agreed.set(other.machine, other.run)
     return null
   }
+
   // Both steps read and write `machine.json`, and other machines call at any moment, also while this machine starts.
   const inTurn = oneAtATime()
   return {

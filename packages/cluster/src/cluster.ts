@@ -19,6 +19,7 @@ import { type ClusterSettings, defaultSettings, type ProcessSpec, serviceOf, top
 /** If a process dies this many times before the shop has opened, the start has failed. */
 const deathsBeforeReadyMax = 3
 export const probeTimeoutMs = 1000
+
 /** With `--machines`: how long `up` waits for the other machines before it prints that it is still waiting for them. */
 const machinesWaitMs = 3000
 
@@ -55,9 +56,11 @@ export interface Cluster extends LocalControl {
 export async function startCluster(options: ClusterOptions): Promise<Cluster> {
   const data = await prepareDataFolder(options.data)
   const closers: (() => unknown)[] = []
+
   const closeAll = async (): Promise<void> => {
     for (const close of closers.toReversed()) await close()
   }
+
   let closed: Promise<void> | null = null
   const stop = (): Promise<void> => (closed ??= closeAll())
   try {
@@ -69,17 +72,23 @@ export async function startCluster(options: ClusterOptions): Promise<Cluster> {
 }
 
 /** Starts the shop. Adds a cleanup function to `closers` for each resource that it opens; the caller runs them in reverse. */
-async function launch(data: string, options: ClusterOptions, closers: (() => unknown)[]): Promise<Omit<Cluster, 'stop'>> {
+async function launch(
+  data: string,
+  options: ClusterOptions,
+  closers: (() => unknown)[],
+): Promise<Omit<Cluster, 'stop'>> {
   const { onNotice = () => {}, onOutput } = options
   const wanted = { ...defaultSettings, port: 0, ...options }
   const controlServer = await openControl(data)
   closers.push(controlServer.close)
+
   const machines = machinesOf(wanted)
   checkFolder(data, machines)
   checkStorage(data, wanted.database !== '')
   if (wanted.products !== null) await replaceFile(listFile(data), JSON.stringify(wanted.products))
   const publicPort = await openPublicPort(wanted.host, wanted.port)
   closers.push(publicPort.close)
+
   const url = frontendUrl(wanted.host, publicPort.port, wanted.tlsCert !== '')
   const adminToken = wanted.adminToken || (await adminTokenOf(data, machines?.secretFor('owner').toString('base64url')))
   const settings = { ...wanted, orders: await keptOrders(data, wanted.orders), port: publicPort.port }
@@ -87,15 +96,18 @@ async function launch(data: string, options: ClusterOptions, closers: (() => unk
   const specs = topology(settings, data, machines?.own.number).map(spec => onPublicPort(spec, publicPort))
   const supervisor = new Supervisor(specs, { data, onNotice, onOutput, isHealthy })
   let control = localControl(url, data, supervisor)
+
   if (machines !== null) {
     const links = new MachineLinks({ data, machines, agreement: agreementOf(data, machines, settings), onNotice })
     const ownServer = await openControl(data, controlSocketOf(machines.own.number))
     closers.push(ownServer.close, () => links.close())
     await links.open()
+
     // Nothing waits from here to `supervisor.start()`, so another machine cannot start one of these processes first.
     ownServer.serve(control)
     control = localControl(url, data, supervisor, processesOfAll(data, machines, links.troubles))
   }
+
   controlServer.serve(control)
   // Cleanup runs in reverse order. The port closes first, so that new clients are refused instead of left waiting.
   closers.push(() => supervisor.stop(), publicPort.close)
@@ -105,6 +117,7 @@ async function launch(data: string, options: ClusterOptions, closers: (() => unk
   const standby = await untilOpen({ ...control, data, readiness }, supervisor, options)
   const pidOf = (name: string) => supervisor.find(name).pid
   const forceStop = () => supervisor.forceStop()
+
   return { ...control, url, data, adminToken, orders: settings.orders, standby, readiness, pidOf, forceStop }
 }
 
@@ -124,22 +137,31 @@ async function untilOpen(
   let startingAtMs = startedAtMs
   const isOver = startPatience(readyTimeoutOf(data, names), readyTimeoutMs)
   let told: Readiness = { state: 'not ready', message: null }
+
   const isDecided = async () => {
     options.signal?.throwIfAborted()
     // Exit status 2 means wrong settings, so a restart would not help.
-    const dying = processes.find(({ deaths, howItDied }) => deaths >= deathsBeforeReadyMax || howItDied.endsWith('status 2'))
+    const dying = processes.find(
+      ({ deaths, howItDied }) => deaths >= deathsBeforeReadyMax || howItDied.endsWith('status 2'),
+    )
     if (dying !== undefined) throw new ClusterError('NOT_READY', `${dying.name} keeps dying: ${reasonOf(dying)}`)
+
     if (processes.at(-1)?.state === 'up') told = await readiness()
     if (processes.some(({ state }) => state !== 'up')) startingAtMs = performance.now()
+
     // If a shop on several machines is not ready in time, keep running: the other machines may start later and need this one.
     const waits = options.machine && told.state === 'not ready' && performance.now() - startingAtMs > machinesWaitMs
     if (waits) told = { state: 'standing by', message: told.message ?? 'the front-end does not answer' }
     return told.state !== 'not ready' || isOver(processes)
   }
+
   await until(isDecided, Number.POSITIVE_INFINITY)
   if (told.state !== 'not ready') return told.message
+
   const advice = adviceFor(await status())
-  const states = processes.map(({ name, state, lastWords }) => `${name} ${state}${lastWords === '' ? '' : ` (${lastWords})`}`)
+  const states = processes.map(
+    ({ name, state, lastWords }) => `${name} ${state}${lastWords === '' ? '' : ` (${lastWords})`}`,
+  )
   const reasons = [told.message, states.join(', '), advice].filter(text => text !== null)
   const seconds = Math.round((performance.now() - startedAtMs) / 1000)
   throw new ClusterError('NOT_READY', `not ready after ${seconds} s: ${reasons.join('; ')}`)
@@ -149,6 +171,7 @@ async function untilOpen(
 function adviceFor({ data, processes }: SupervisorStatus): string | null {
   const replicas = processes.filter(({ name }) => serviceOf(name) === 'order')
   const learners = replicas.filter(({ role }) => role === 'learner')
+
   // A replica that has lost its data becomes a learner. But all replicas of a new shop start as learners, too.
   const isNew = replicas.every(({ lastIndex }) => (lastIndex ?? 0) === 0)
   if (isNew || learners.length <= replicas.length / 2) return null

@@ -22,6 +22,7 @@ export async function openControl(data: string, socket = controlSocket) {
     const advice = 'stop it, or choose another folder with --data'
     throw new ClusterError('ALREADY_RUNNING', `a cluster runs on ${data} already; ${advice}`)
   }
+
   return {
     serve(by: Control): void {
       control = by
@@ -38,6 +39,7 @@ async function answer(control: Control | null, request: IncomingMessage, respons
   response.setHeader('content-type', 'application/json')
   const send = (code: number, body: unknown) => response.writeHead(code).end(JSON.stringify(body))
   const refuse = (error: ControlError) => send(error.code, { error })
+
   try {
     if (control === null) throw new ClusterError('NOT_RUNNING', 'the cluster is about to start')
     const body = await act(control, request)
@@ -53,8 +55,10 @@ async function act(control: Control, request: IncomingMessage): Promise<unknown>
   const url = URL.parse(request.url ?? '/', 'http://supervisor')
   if (url === null) return null
   if (request.method === 'GET' && url.pathname === '/status') return control.status()
+
   const [, name, action] = /^\/processes\/([^/]*)\/([a-z]+)$/.exec(url.pathname) ?? []
   if (request.method !== 'POST' || name === undefined || !actions.includes(action as Action)) return null
+
   const target = decode(name)
   if (action === 'kill') return { name: await control.kill(target, { keepDown: url.searchParams.has('hold') }) }
   return { name: await control[action as Exclude<Action, 'kill'>](target) }

@@ -30,8 +30,10 @@ export type Action = (typeof actions)[number]
 
 /** How long a command such as `kill leader` waits for an election to produce a leader. */
 export const leaderWaitMs = 5000
+
 /** How long the supervisor waits for a started process to respond, before it reports a failure. */
 export const startTimeoutMs = 10_000
+
 /** How long the client waits for the answer to an action. The supervisor always answers before this time is up. */
 export const actionTimeoutMs = leaderWaitMs + killAfterMs + startTimeoutMs + 1000
 
@@ -68,6 +70,7 @@ export function localControl(
     const told = await all.status()
     return { url, data, pid, leader: leaderAmong(told.processes)?.name ?? null, ...told }
   }
+
   const leader = async () => {
     const name = await until(async () => {
       const { leader } = await status()
@@ -76,21 +79,27 @@ export function localControl(
       return leader
     }, leaderWaitMs)
     if (name === null) throw new ClusterError('NO_LEADER', `no order replica led within ${leaderWaitMs} ms`)
+
     return name
   }
-  const act: Act = async (action, name, keepDown) => all.act(action, name === 'leader' ? await leader() : name, keepDown)
+
+  const act: Act = async (action, name, keepDown) =>
+    all.act(action, name === 'leader' ? await leader() : name, keepDown)
   return { ...controlBy(status, act), leader }
 }
 
 function processesOf(data: string, supervisor: Supervisor): ProcessGroup {
   return {
-    status: async () => ({ processes: await Promise.all(supervisor.processes.map(each => statusOfProcess(data, each))) }),
+    status: async () => ({
+      processes: await Promise.all(supervisor.processes.map(each => statusOfProcess(data, each))),
+    }),
     async act(action, name, keepDown = false) {
       const process = supervisor.find(name)
       if (action === 'kill') await process.kill(keepDown)
       else if (action === 'pause') process.pause()
       else if (action === 'resume') resume(process, supervisor.processes)
       else await untilUp(process, action)
+
       return name
     },
   }
@@ -101,6 +110,7 @@ function resume(process: ManagedProcess, all: readonly ManagedProcess[]): void {
   if (process.state === 'up' && paused.length > 0) {
     throw new ClusterError('WRONG_STATE', `${process.name} is not paused, but ${paused.join(', ')}`)
   }
+
   process.resume()
 }
 

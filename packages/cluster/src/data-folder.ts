@@ -15,6 +15,7 @@ import { jsonCrc, newToken, replaceFile, syncFolder } from '@bazaar/contract'
 import { ClusterError } from './errors.ts'
 
 export const controlSocket = 'supervisor'
+
 /** In a shop on several machines, the socket that controls only the processes of the machine with this number. */
 export const controlSocketOf = (machine: number): string => `${controlSocket}-${machine}`
 export const machineFile = (data: string): string => join(data, 'machine.json')
@@ -31,6 +32,7 @@ export async function prepareDataFolder(path: string): Promise<string> {
   } catch (error) {
     throw new ClusterError('DATA_NOT_WRITABLE', `cannot write to the data folder ${data}: ${(error as Error).message}`)
   }
+
   return data
 }
 
@@ -52,8 +54,10 @@ async function makeFolder(path: string): Promise<void> {
  */
 export function replicasOf(data: string): number | null {
   if (existsSync(machineFile(data))) return notedReplicasOf(data)
+
   const folders = replicaFolders(data)
   const isNew = !folders.some(name => existsSync(join(data, name, 'state.json')))
+
   // Old releases did not store the number of replicas, so it comes from the name of the last folder, such as `order-5`.
   // `| 1` rounds up to an odd number, because the count is always odd and the last folder may have been lost.
   return notedReplicasOf(data) ?? (isNew ? null : Number(folders.at(-1)?.slice(-1)) | 1)
@@ -74,10 +78,12 @@ export function logFileOf(data: string, replica: string): string {
 /** Throws `OTHER_STORAGE` if the orders are in files but the shop starts with a database, or the other way round. */
 export function checkStorage(data: string, isInDatabase: boolean): void {
   const has = (file: string) => replicaFolders(data).some(name => existsSync(join(data, name, file)))
+
   const refuse = (place: string, target: string) => {
     const advice = `to move them into ${target}, run bazaar backup, and bazaar restore with a new data folder`
     throw new ClusterError('OTHER_STORAGE', `the orders of ${data} are in ${place}; ${advice}`)
   }
+
   if (isInDatabase && has('log.jsonl')) refuse('its files, not in the database', 'the database')
   if (!isInDatabase && has('copy.jsonl')) refuse('a database: start it with --database', 'files')
 }
@@ -120,6 +126,7 @@ export async function keptOrders(data: string, chosen: 'open' | 'token' | null):
   const path = join(data, 'orders-setting')
   const kept = existsSync(path) ? readFileSync(path, 'utf8').trim() : 'open'
   if (chosen !== null && chosen !== kept) await replaceFile(path, `${chosen}\n`)
+
   // If the stored setting is unreadable, falls back to `token`, the safer choice: only customers with a token may order.
   return chosen ?? (kept === 'open' ? 'open' : 'token')
 }
@@ -134,7 +141,11 @@ export function listFile(data: string): string {
  */
 function readableToken(path: string): string {
   const unusable = (why: string) =>
-    new ClusterError('TOKEN_UNUSABLE', `the admin token in ${path} ${why}; if you delete this file, the shop makes a new token`)
+    new ClusterError(
+      'TOKEN_UNUSABLE',
+      `the admin token in ${path} ${why}; if you delete this file, the shop makes a new token`,
+    )
+
   try {
     const descriptor = openSync(path, constants.O_RDONLY | constants.O_NOFOLLOW | constants.O_NONBLOCK)
     try {
@@ -150,5 +161,6 @@ function readableToken(path: string): string {
     const { code, message } = error as NodeJS.ErrnoException
     throw unusable(code === 'ELOOP' ? 'is a link' : `cannot be read: ${message}`)
   }
+
   throw unusable('is not of visible ASCII characters alone')
 }

@@ -11,19 +11,29 @@ import type { Notice } from './managed-process.ts'
 
 /** TLS with a pre-shared key instead of certificates. Pre-shared keys work only with SHA-256 ciphers. */
 const tls = { minVersion: 'TLSv1.3', ciphers: 'TLS_AES_128_GCM_SHA256' } as const
+
 /** The interval between pings. Missed pings reveal a dead leader, so a short interval makes failover fast. */
 const pingMs = 100
+
 /** How many pings may go unanswered before a machine counts as down. A timer would raise false alarms if our process stalls. */
 const unansweredMax = 4
+
 /** The timeout for connecting to a machine. An incoming connection is also closed if no ping arrives for this long. */
 const silenceMaxMs = 1500
 const redialMs = 200
+
 /** How many incoming connections may be in the TLS handshake at once. Beyond that, the oldest one is closed. */
 const strangersMax = 64
+
 /** The limit on connections forwarded to one remote socket. HTTP/2 buffers up to 64 KiB per connection, so 8 MiB in all. */
 const connectionsMax = 128
 
-const socketsOf = ({ number }: ListedMachine): string[] => [`order-${number}`, `order-${number}.peer`, controlSocketOf(number)]
+const socketsOf = ({ number }: ListedMachine): string[] => [
+  `order-${number}`,
+  `order-${number}.peer`,
+  controlSocketOf(number),
+]
+
 const ignore = (): void => {}
 
 interface LinkParts {
@@ -80,17 +90,24 @@ export class MachineLinks {
       strangers.get(oldest)?.destroy()
       strangers.delete(oldest)
     })
+
     server.prependListener('secureConnection', socket => strangers.delete(addressOf(socket)))
     server.on('session', session => {
       const hangUp = () => session.destroy()
       const silence = setTimeout(hangUp, silenceMaxMs).unref()
       session.on('ping', () => silence.refresh())
-      session.on('stream', (stream, headers) => void this.#answer(session, stream.on('error', ignore), headers).catch(hangUp))
+      session.on(
+        'stream',
+        (stream, headers) => void this.#answer(session, stream.on('error', ignore), headers).catch(hangUp),
+      )
     })
+
     await once(server.listen({ host, port, signal: this.#closed.signal }), 'listening').catch(({ code, message }) => {
-      const why = code === 'EADDRNOTAVAIL' ? 'this machine does not have that address; is --machine its own name?' : message
+      const why =
+        code === 'EADDRNOTAVAIL' ? 'this machine does not have that address; is --machine its own name?' : message
       refuseStart(`cannot listen as machine ${name} on ${host}:${port}: ${why}`)
     })
+
     // Ignores a failed accept (too many open files, for example), because the other machine retries.
     server.on('error', ignore)
   }
@@ -103,14 +120,19 @@ export class MachineLinks {
       stream.respond()
       return join(connect(socketPath(data, socket)), stream)
     }
+
     const other: Greeting = JSON.parse(String(headers.greeting))
     const isSecond = (this.#runs.get(other.machine) ?? other.run) !== other.run
-    const trouble = (await agreement.differenceTo(other)) ?? (isSecond ? 'runs twice: the second one is turned away' : null)
-    if (trouble !== null) this.#tell(other.machine, trouble)
-    else {
+    const trouble =
+      (await agreement.differenceTo(other)) ?? (isSecond ? 'runs twice: the second one is turned away' : null)
+
+    if (trouble !== null) {
+      this.#tell(other.machine, trouble)
+    } else {
       this.#callers.get(other.machine)?.destroy()
       this.#callers.set(other.machine, session)
     }
+
     const greeting = JSON.stringify(await agreement.greeting())
     stream.respond({ ':status': trouble === null ? 200 : 409, greeting }, { endStream: true })
   }
@@ -119,6 +141,7 @@ export class MachineLinks {
     const { name, host, port } = machine
     const { signal } = this.#closed
     const pskCallback = () => ({ psk: this.#parts.machines.secretFor('link'), identity: 'bazaar' })
+
     // Trusts no certificate, so the other machine can authenticate only with the pre-shared key.
     const trust = { pskCallback, ca: [], checkServerIdentity: () => undefined }
     this.troubles.set(name, 'has not answered yet')
@@ -126,7 +149,9 @@ export class MachineLinks {
       const socket = connectTls({ ...tls, ...trust, host, port, ALPNProtocols: ['h2'] }).setNoDelay(true)
       const session = http2.connect('https://bazaar', { createConnection: () => socket }).on('error', ignore)
       const trouble = await this.#call(machine, session).catch(({ code, cause }) =>
-        /^ERR_SSL_.*ALERT/.test(cause?.code ?? code) ? 'has another --cluster-key' : `does not answer at ${host}:${port}`,
+        /^ERR_SSL_.*ALERT/.test(cause?.code ?? code)
+          ? 'has another --cluster-key'
+          : `does not answer at ${host}:${port}`,
       )
       session.destroy()
       socket.destroy()
@@ -145,11 +170,13 @@ export class MachineLinks {
     const askedAtMs = performance.now()
     const [headers] = await once(session.request({ greeting }).on('error', ignore).resume(), 'response', { signal })
     if (performance.now() - askedAtMs > roundTripMaxMs) return `needs more than ${roundTripMaxMs} ms to answer`
+
     const other: Greeting = JSON.parse(headers.greeting)
     const difference = await agreement.differenceTo(other)
     if (difference !== null) return difference
     if (other.machine !== machine.name) return `is not at its address: machine ${other.machine} answers there`
     if (headers[':status'] !== 200) return 'has a link to another machine with the name of this one'
+
     const servers: Server[] = []
     try {
       for (const name of socketsOf(machine)) servers.push(await proxyFor(data, name, session))
@@ -158,6 +185,7 @@ export class MachineLinks {
       this.#told.clear()
       this.#tell(machine.name, 'is linked')
       await untilSilent(session, this.#closed.signal)
+
       return 'has stopped answering'
     } finally {
       this.#runs.delete(machine.name)
@@ -182,6 +210,7 @@ async function proxyFor(data: string, name: string, session: ClientHttp2Session)
   })
   server.maxConnections = connectionsMax
   if (!(await claimSocket(server, socketPath(data, name)))) throw new Error(`another process listens as ${name}`)
+
   return server
 }
 

@@ -16,6 +16,7 @@ export type Notice =
 
 /** How long a process may take to stop before the supervisor kills it. A process that stops normally may need 5 s. */
 export const killAfterMs = 6000
+
 /** A process that was up for at least this long before it died is restarted without delay. */
 export const healthyAfterMs = 2000
 const restartPauses: Backoff = { firstMs: 100, maxMs: 5000 }
@@ -95,6 +96,7 @@ export class ManagedProcess {
   /** Resolves when the process is dead. With `keepDown`, it stays down until `start`, even if a restart was already planned. */
   async kill(keepDown: boolean): Promise<void> {
     if (keepDown && this.#restart !== null) return this.#cancelRestart()
+
     const child = this.#running()
     this.#stayDown ||= keepDown
     this.#youngDeaths = 0
@@ -150,6 +152,7 @@ export class ManagedProcess {
     this.#paused = false
     this.#healthySince = null
     log.forgetLastWords()
+
     try {
       // `detached` gives each process its own group. So Ctrl-C reaches only the supervisor, which stops the processes in order.
       const child: ChildProcess = spawn(program, [...first, this.spec.entry], {
@@ -158,12 +161,14 @@ export class ManagedProcess {
         stdio: ['pipe', 'pipe', 'pipe', ...(this.spec.descriptors ?? [])],
         detached: true,
       })
+
       this.#child = child
       // Hence the `?.` below: if too many files are open, `spawn` returns a child without stdin, stdout and stderr.
       child.stdin?.on('error', () => {})
       child.stdout?.on('data', (chunk: Buffer) => log.write(chunk))
       child.stderr?.on('data', (chunk: Buffer) => log.write(chunk))
       child.once('error', failed)
+
       // `close` comes later than `exit`, when all output of the process has been read.
       child.once('close', (code, signal) => this.#died(code, signal))
       void this.#watchHealth(child)
@@ -179,6 +184,7 @@ export class ManagedProcess {
     const isHealthy = async () => !this.#paused && (await this.#surroundings.isHealthy(this.name))
     await until(async () => isGone() || (await isHealthy()), Number.POSITIVE_INFINITY)
     if (isGone()) return
+
     this.#healthySince = performance.now()
     if (this.deaths > 0) this.#surroundings.onNotice({ type: 'up', name: this.name, pid: child.pid ?? 0 })
   }
@@ -191,15 +197,18 @@ export class ManagedProcess {
       this.#spawn()
       return
     }
+
     this.deaths += 1
     if (this.#healthySince !== null && performance.now() - this.#healthySince >= healthyAfterMs) this.#youngDeaths = 0
     const delayMs = restartDelayMs(this.#youngDeaths)
     this.#youngDeaths += 1
+
     const wasStarted = code === null || code >= 0
     const how = signal !== null ? `was killed by ${signal}` : wasStarted ? `ended with status ${code}` : 'did not start'
     const { onNotice, log } = this.#surroundings
     this.#wordsAtDeath = log.lastWords
     this.howItDied = how
+
     const lastWords = signal === null ? log.lastWords : ''
     onNotice({ type: 'died', name: this.name, how, restartInMs: delayMs, lastWords, log: log.path })
     if (delayMs === 0) this.#spawn()

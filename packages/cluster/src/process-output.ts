@@ -3,13 +3,17 @@ import { closeSync, existsSync, fstatSync, openSync, renameSync, writeSync } fro
 /** How many bytes a log file may have. Each process also keeps one older log file, so it needs up to twice as much. */
 export const logBytesMax = 4 * 1024 * 1024
 const lastWordsLengthMax = 500
+
 /** Matches the line with the error in the report that Node prints when a program crashes. */
 const errorLine = /^(?:Uncaught )?\w*Error\b/
+
 /** Matches lines of Node's crash report that do not help people: the stack, the error's members and Node's version. */
 const endOfCrashReport = /^(?:Node\.js v\d|[{}\]]|at )/
+
 /** The lowest level at which a log line reports a problem. In pino, the logger, 40 is a warning. */
 const problemLevelMin = 40
 const logLineStart = '{"level":'
+
 /** How many characters of an unfinished log line are kept until the rest arrives. */
 const lineLengthMax = 1 << 16
 
@@ -34,6 +38,7 @@ export class ProcessOutput {
     this.#rememberWhy(chunk)
     this.#alsoTo(chunk)
     if (this.#descriptor === null) return
+
     try {
       if (this.#bytes > 0 && this.#bytes + chunk.length > logBytesMax) this.#rotate(this.#descriptor)
       this.#bytes += writeSync(this.#descriptor, chunk)

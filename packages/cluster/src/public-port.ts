@@ -23,6 +23,7 @@ export async function openPublicPort(host: string, port: number): Promise<Public
     const [first = host, ...others] = await addressesOf(host)
     const further = await Promise.all(others.map(other => bindIfPossible(other, free)))
     const sockets = [...bind(first, free), ...further.flat()]
+
     return {
       port: free,
       descriptors: sockets.map(each => each.fd()),
@@ -80,6 +81,7 @@ function bindOnOldNode(host: string, port: number): Bound {
   const handle = new TCP(constants.SERVER)
   const error = isIPv6(host) ? handle.bind6(host, port, 0) : handle.bind(host, port)
   if (error !== 0) throw new Error(`error ${error} of the system`)
+
   return { fd: () => handle.fd, close: () => handle.close() }
 }
 
@@ -111,5 +113,6 @@ function explain(error: unknown, port: number): string {
   if (code === 'EADDRINUSE') return `the port is in use; choose another with --port`
   if (code === 'EACCES') return `this user may not use port ${port}; choose one above 1023 with --port`
   if (code === 'EADDRNOTAVAIL' || code === 'ENOTFOUND') return `this machine does not have that address`
+
   return message
 }

@@ -4,6 +4,7 @@ export function shellWord(text: string): string {
 }
 
 const called = process.env.BAZAAR_CALLED ?? 'bazaar'
+
 /** What users should type to run this program, for hints in messages. In an npm project, that takes `npx`. */
 export const bazaar = /node_modules\/\.bin\/bazaar$/.test(called) ? 'npx --no -- bazaar' : shellWord(called)
 

@@ -4,8 +4,10 @@ import type { ManagedProcess } from './managed-process.ts'
 
 /** How long a shop without orders may take to open. */
 export const readyTimeoutMs = 30_000
+
 /** How much longer a shop may take for each MiB of its log, because each replica first reads the whole log. */
 const recoveryMsPerMiB = 200
+
 /** How many times longer than usual a start may take on a slow machine. */
 const slownessMax = 10
 
@@ -25,9 +27,11 @@ export function startPatience(timeoutMs: number, idleMs: number, processorMsOf =
   let endsAtMs = startedAtMs + (existsSync('/proc/self/stat') ? idleMs : timeoutMs)
   let knownMs = 0
   let allCameUp = false
+
   return (processes: readonly Pick<ManagedProcess, 'pid' | 'state'>[]): boolean => {
     const now = performance.now()
     if (allCameUp) return now >= endsAtMs
+
     const starting = processes.filter(({ state }) => state !== 'up')
     allCameUp = starting.length === 0
     const times = (allCameUp ? processes : starting).map(({ pid }) => (pid === null ? 0 : processorMsOf(pid)))
@@ -36,6 +40,7 @@ export function startPatience(timeoutMs: number, idleMs: number, processorMsOf =
     const slowness = Math.min(slownessMax, Math.max(1, (now - startedAtMs) / Math.max(1, processorMs)))
     if (allCameUp) endsAtMs = now + timeoutMs * slowness
     else if (processorMs !== knownMs && !isOverdue) endsAtMs = now + idleMs
+
     knownMs = processorMs
     return now >= endsAtMs
   }

@@ -45,6 +45,7 @@ export interface SupervisorStatus {
 export async function logFormatOf({ data, processes }: SupervisorStatus): Promise<number> {
   const replicas = processes.filter(({ name, state }) => serviceOf(name) === 'order' && state === 'up')
   const answers = await Promise.all(replicas.map(({ name }) => askStatus(data, name)))
+
   // Replicas of old releases know only format 1, and do not report a format.
   const formats = answers.flatMap(answer => (answer === null ? [] : (answer.format ?? 1)))
   if (formats.length === 0) throw new ClusterError('NO_LEADER', 'no order replica tells which format its log has')
@@ -57,10 +58,19 @@ export async function statusOfProcess(
 ): Promise<ProcessStatus> {
   const { name, pid, state } = known
   const told = state === 'up' ? await askStatus(data, name) : null
-  const { role = null, term = null, lastIndex = null, commitIndex = null, appliedIndex = null, rssMiB = null } = told ?? {}
+  const {
+    role = null,
+    term = null,
+    lastIndex = null,
+    commitIndex = null,
+    appliedIndex = null,
+    rssMiB = null,
+  } = told ?? {}
+
   // Only replicas have a `role`. The leader that a front-end reports is ignored.
   const leader = role === null ? null : (told?.leader ?? null)
-  const trouble = told?.trouble ?? (told?.diskFull ? 'its disk is full' : role === 'leader' ? (told?.clockWarning ?? null) : null)
+  const trouble =
+    told?.trouble ?? (told?.diskFull ? 'its disk is full' : role === 'leader' ? (told?.clockWarning ?? null) : null)
   return { name, pid, state, role, leader, term, lastIndex, commitIndex, appliedIndex, rssMiB, trouble }
 }
 
@@ -79,7 +89,11 @@ export interface Question {
 }
 
 /** Sends one request to a process on a connection of its own, so that a request that hangs cannot block others. */
-export async function askProcess(target: string, path: string, { method = 'GET', timeoutMs, token }: Question): Promise<Answer> {
+export async function askProcess(
+  target: string,
+  path: string,
+  { method = 'GET', timeoutMs, token }: Question,
+): Promise<Answer> {
   const requester = new Requester(target, 1)
   const headers: Record<string, string> = token === undefined ? {} : { authorization: `Bearer ${token}` }
   return requester.send(method, path, undefined, { timeoutMs, headers }).finally(() => requester.close())

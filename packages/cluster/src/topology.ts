@@ -62,9 +62,11 @@ export function topology(settings: ClusterSettings, data: string, machine?: numb
       MALLOC_ARENA_MAX: '1',
       ...(machine !== undefined && { BAZAAR_ON_MACHINES: '1' }),
     }
+
     const entry = fileURLToPath(new URL(`../../../apps/${service}/dist/bundle.js`, import.meta.url))
     return { name, entry, env: { ...common, ...envOf[service] } }
   }
+
   const catalogEnv: Record<string, string> = { BAZAAR_STOCK: String(settings.stock) }
   if (settings.restock !== null) catalogEnv.BAZAAR_RESTOCK_MS = String(settings.restock)
   if (settings.products !== null) catalogEnv.BAZAAR_PRODUCTS = listFile(data)
@@ -74,6 +76,7 @@ export function topology(settings: ClusterSettings, data: string, machine?: numb
     BAZAAR_CLASS: settings.isOfClass ? '1' : '0',
     ADMIN_TOKEN: settings.adminToken,
   }
+
   if (settings.isTryout || settings.isOfClass) frontendEnv.BAZAAR_SUPERVISOR = controlSocket
   const envOf = {
     order: { BAZAAR_DATABASE: settings.database, BAZAAR_TIME_ZONE: settings.timeZone },
@@ -81,6 +84,7 @@ export function topology(settings: ClusterSettings, data: string, machine?: numb
     frontend: frontendEnv,
   }
   if (machine !== undefined) return namesOn(machine).map(spec)
+
   return [...namesOf('order', settings.replicas), ...namesOf('catalog', settings.catalogs), 'frontend-1'].map(spec)
 }
 

@@ -31,6 +31,7 @@ async function freeAddress(): Promise<string> {
   await once(server, 'listening')
   const { port } = server.address() as { port: number }
   await new Promise(resolve => server.close(resolve))
+
   return `127.0.0.1:${port}`
 }
 
@@ -39,7 +40,13 @@ const newList = async (): Promise<string[]> => [
   `b=${await freeAddress()}`,
   `c=${await freeAddress()}`,
 ]
-const settingsOf = (given: Partial<ClusterSettings>) => ({ ...defaultSettings, clusterKey, adminToken: 'secret', ...given })
+
+const settingsOf = (given: Partial<ClusterSettings>) => ({
+  ...defaultSettings,
+  clusterKey,
+  adminToken: 'secret',
+  ...given,
+})
 
 /** The links of one machine, without the processes of a shop. `files` are written into its data folder first. */
 async function start(t: Test, given: Partial<ClusterSettings>, files: Record<string, string> = {}) {
@@ -49,11 +56,18 @@ async function start(t: Test, given: Partial<ClusterSettings>, files: Record<str
   const machines = machinesOf(settings) as Machines
   const said: string[] = []
   const agreement = agreementOf(data, machines, settings)
-  const links = new MachineLinks({ data, machines, agreement, onNotice: notice => said.push(Object.values(notice).join(' ')) })
+  const links = new MachineLinks({
+    data,
+    machines,
+    agreement,
+    onNotice: notice => said.push(Object.values(notice).join(' ')),
+  })
+
   t.teardown(() => links.close())
   await links.open()
   const says = async (news: RegExp) =>
     t.ok(await until(() => said.some(line => news.test(line)), patienceMs), `${news} in ${said}`)
+
   return { data, links, said, says, port: machines.own.port }
 }
 
@@ -73,11 +87,21 @@ t.test('settings that do not fit together are refused, with the reason', async t
     [{ isOfClass: true }, /--class/],
     [{ clusterKey: keyFile('short', 'secret\n') }, /32 characters or more, got 6/],
   ]
-  for (const [given, message] of wrong)
+
+  for (const [given, message] of wrong) {
     t.throws(() => machinesOf(settingsOf({ machines, machine: 'a', ...given })), { reason: 'WRONG_MACHINES', message })
-  t.strictSame(machinesOf(settingsOf({ machines, machine: 'b' }))?.own, { name: 'b', host: 'fd00::2', port: 7000, number: 2 })
-  for (const words of ['10.0.0.1:7000', 'a=10.0.0.1', 'a=10.0.0.1:0', 'a=10.0.0.1:70000', 'a=fd00::2:7000'])
+  }
+
+  t.strictSame(machinesOf(settingsOf({ machines, machine: 'b' }))?.own, {
+    name: 'b',
+    host: 'fd00::2',
+    port: 7000,
+    number: 2,
+  })
+
+  for (const words of ['10.0.0.1:7000', 'a=10.0.0.1', 'a=10.0.0.1:0', 'a=10.0.0.1:70000', 'a=fd00::2:7000']) {
     t.equal(machineIn(words), null, words)
+  }
 })
 
 t.test('a data folder belongs to one machine, and a store stays on a single machine', async t => {
@@ -85,6 +109,7 @@ t.test('a data folder belongs to one machine, and a store stays on a single mach
   const as = (machine: string) => machinesOf(settingsOf({ machines, machine }))
   const { data } = await start(t, { machines, machine: 'a' })
   t.doesNotThrow(() => checkFolder(data, as('a')))
+
   for (const other of [as('b'), null]) t.throws(() => checkFolder(data, other), /belongs to machine 1 of 3/)
   await t.rejects(start(t, { machines, machine: 'a' }), /cannot listen as machine a .*in use/, 'the same name twice')
   write(join(data, 'store/settings.json'), '{"marks":["x"]}')
@@ -93,23 +118,34 @@ t.test('a data folder belongs to one machine, and a store stays on a single mach
 
 t.test('a machine that is called by both others while it starts joins one shop, and remembers which', async t => {
   const list = await newList()
+
   const agreementAs = (machine: string, data = mkdtempSync(join(root, 'data-'))) => {
     const settings = settingsOf({ machines: list, machine })
     return { data, ...agreementOf(data, machinesOf(settings) as Machines, settings) }
   }
+
   const greetingOf = async (machine: string, origin: string) => ({ ...(await agreementAs(machine).greeting()), origin })
   for (const [origin, difference] of [
     ['shop 1', null],
     ['shop 2', 'has the orders of another shop in its data folder'],
   ] as const) {
     const [a, b, c] = [await greetingOf('a', 'shop 1'), agreementAs('b'), await greetingOf('c', origin)]
-    t.strictSame(await Promise.all([b.claimFolder(), b.differenceTo(a), b.differenceTo(c)]), [undefined, null, difference])
+    t.strictSame(await Promise.all([b.claimFolder(), b.differenceTo(a), b.differenceTo(c)]), [
+      undefined,
+      null,
+      difference,
+    ])
     t.match(await agreementAs('b', b.data).greeting(), { origin: 'shop 1' }, 'also after a restart')
   }
+
   const [b, empty] = [agreementAs('b'), await agreementAs('c').greeting()]
   t.equal(await b.differenceTo(empty), null)
   t.equal(await b.differenceTo(await greetingOf('a', 'shop 1')), null)
-  t.match(await b.differenceTo({ ...empty, origin: 'shop 2' }), /another shop/, 'a machine that was empty when they first met')
+  t.match(
+    await b.differenceTo({ ...empty, origin: 'shop 2' }),
+    /another shop/,
+    'a machine that was empty when they first met',
+  )
 })
 
 t.test('machines that differ get no link, and both say why', async t => {
@@ -122,6 +158,7 @@ t.test('machines that differ get no link, and both say why', async t => {
     [{}, /has --products/, { 'listed-products.json': '[]' }],
     [{}, /has the orders of another shop/, { 'order-1/log.jsonl': 'other orders' }],
   ]
+
   for (const [given, news, files] of differences) {
     const machines = await newList()
     const a = await start(t, { machines, machine: 'a' }, { 'order-1/log.jsonl': 'orders' })
@@ -144,9 +181,12 @@ async function linked(t: Test, serve: (socket: Socket) => void) {
   const machines = await newList()
   const a = await start(t, { machines, machine: 'a' })
   const b = await start(t, { machines, machine: 'b' })
-  const replica = createServer(socket => serve(socket.on('error', () => {}).unref())).listen(socketPath(b.data, 'order-2'))
+  const replica = createServer(socket => serve(socket.on('error', () => {}).unref())).listen(
+    socketPath(b.data, 'order-2'),
+  )
   t.teardown(() => void replica.close())
   await a.says(/b is linked/)
+
   return { a, b, machines, call: () => connect(socketPath(a.data, 'order-2')).on('error', () => {}) }
 }
 
@@ -154,10 +194,12 @@ async function echo(socket: Socket, bytes: Buffer): Promise<Buffer> {
   const chunks: Buffer[] = []
   let length = 0
   socket.write(bytes)
+
   for await (const chunk of socket) {
     length += chunks[chunks.push(chunk) - 1]?.length ?? 0
     if (length >= bytes.length) break
   }
+
   return Buffer.concat(chunks)
 }
 
@@ -169,10 +211,12 @@ t.test('a link carries many connections, and one that nobody reads holds up no o
   let taken = 0
   for (let count = 0; count < 32; count++) unread.write(mebibyte, () => taken++)
   await until(() => connections === 1, patienceMs)
+
   const texts = Array.from({ length: 16 }, () => randomBytes(1 << 19))
   const echoes = await Promise.all(texts.map(text => echo(call(), text)))
   t.ok(echoes.every((each, at) => each.equals(texts[at] as Buffer)))
   t.ok(taken <= 1, `${taken} MiB have left the writer`)
+
   // HTTP/2 would close the link after a thousand resets.
   for (let count = 0; count < 1200; count++) await echo(call(), Buffer.from('x'))
   t.equal(a.said.filter(line => line.startsWith('machine b')).at(-1), 'machine b is linked')
@@ -180,7 +224,10 @@ t.test('a link carries many connections, and one that nobody reads holds up no o
   await once(open, 'connect')
   b.links.close()
   await once(open.resume(), 'close')
-  t.ok(await until(() => !existsSync(socketPath(a.data, 'order-2')), patienceMs), 'the sockets of a lost machine are gone')
+  t.ok(
+    await until(() => !existsSync(socketPath(a.data, 'order-2')), patienceMs),
+    'the sockets of a lost machine are gone',
+  )
   unread.destroy()
 })
 
@@ -189,17 +236,28 @@ t.test('without the key, nobody gets a word out of the port, or keeps a machine 
   const a = await start(t, { machines, machine: 'a' })
   const answerTo = (text: string) => buffer(connect(a.port, '127.0.0.1').end(text)).catch(() => Buffer.alloc(0))
   const alertBytes = 7
-  for (const text of ['GET /status HTTP/1.1\r\n\r\n', 'PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n'])
+
+  for (const text of ['GET /status HTTP/1.1\r\n\r\n', 'PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n']) {
     t.ok((await answerTo(text)).length <= alertBytes)
+  }
+
   for (const key of [{}, { pskCallback: () => ({ psk: randomBytes(32), identity: 'bazaar' }) }]) {
-    const socket = connectTls({ host: '127.0.0.1', port: a.port, rejectUnauthorized: false, ALPNProtocols: ['h2'], ...key })
+    const socket = connectTls({
+      host: '127.0.0.1',
+      port: a.port,
+      rejectUnauthorized: false,
+      ALPNProtocols: ['h2'],
+      ...key,
+    })
     await t.rejects(once(socket, 'secureConnect'), { code: /^ERR_SSL_.*ALERT/ })
   }
+
   const closed: number[] = []
   const idle = Array.from({ length: 200 }, (_, at) => connect(a.port, '127.0.0.1').on('close', () => closed.push(at)))
   for (const socket of idle) socket.on('error', () => {}).resume()
   const b = await start(t, { machines, machine: 'b' })
   await b.says(/a is linked/)
+
   const [heard, latest] = [b.said.length, connect(a.port, '127.0.0.1').resume()]
   await once(latest, 'close')
   t.equal(closed.length, idle.length, 'idle callers are sent away')

@@ -12,6 +12,7 @@ t.test('a port that is taken is said to be, with what to do', async t => {
     reason: 'PORT_IN_USE',
     message: `cannot listen on 127.0.0.1:${port}: the port is in use; choose another with --port`,
   })
+
   const opened = await openPublicPort('127.0.0.1', 0)
   await t.rejects(openPublicPort('127.0.0.1', opened.port), { reason: 'PORT_IN_USE' }, 'nor do two shops share one')
   opened.close()

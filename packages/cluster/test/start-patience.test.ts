@@ -12,20 +12,24 @@ t.test('nobody gives up on a process that gets on, and soon on one that does not
 t.test('only the work of a process that starts counts, and only as much as its log can need', async t => {
   let nowMs = 0
   t.capture(performance, 'now', () => nowMs)
+
   const givesUpAtMs = (timeoutMs: number, processorMsOf: (pid: number) => number) => {
     nowMs = 0
     const isOver = startPatience(timeoutMs, 5000, processorMsOf)
     while (!isOver([replica, frontend])) nowMs += 1000
     return nowMs
   }
+
   t.equal(
     givesUpAtMs(370_000, pid => (pid === frontend.pid ? nowMs : 10)),
     5000,
     'the replica hangs beside a busy front-end',
   )
+
   const spins = () => nowMs
   t.equal(givesUpAtMs(30_000, spins), 64_000, 'an endless loop with an empty log')
   t.equal(givesUpAtMs(370_000, spins), 744_000, 'ten million orders')
+
   const ticks = () => nowMs / 100
   t.equal(givesUpAtMs(30_000, ticks), 604_000, 'only its timers run')
 })

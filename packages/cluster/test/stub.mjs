@@ -6,17 +6,21 @@ const { BAZAAR_NAME: name, BAZAAR_DATA: data, BAZAAR_CACHE, ADMIN_TOKEN, STUB } 
 process.stdin.resume().on('end', () => process.exit(0))
 const inherited = { BAZAAR_CACHE, ADMIN_TOKEN }
 console.log(JSON.stringify({ name, cwd: process.cwd(), supervised: process.env.BAZAAR_SUPERVISED, ...inherited }))
+
 if (STUB === 'crash') {
   console.error('no such thing as luck')
   process.exit(3)
 }
+
 process.on('SIGTERM', () => {
   if (STUB === 'stubborn') return
   console.log('asked to end')
   process.exit(0)
 })
+
 const socket = `${data}/${name}.sock`
 rmSync(socket, { force: true })
+
 const status = {
   role: name === 'order-2' ? 'leader' : 'follower',
   term: 4,
@@ -25,4 +29,5 @@ const status = {
   appliedIndex: 6,
   rssMiB: 50,
 }
+
 createServer((_request, response) => response.end(JSON.stringify(status))).listen(socket)

@@ -52,6 +52,7 @@ function supervise(t: Test, data: string, specs: ProcessSpec[]) {
   const isHealthy = (name: string) => isWell(socketPath(data, name), '/health', 1000)
   const supervisor = new Supervisor(specs, { data, isHealthy, onNotice: notice => notices.push(notice) })
   t.teardown(() => supervisor.stop())
+
   return { supervisor, notices }
 }
 
@@ -94,6 +95,7 @@ t.test('a token is made once, and one that opens no door is told by its file', a
   const token = await adminTokenOf(data)
   t.equal(await adminTokenOf(data), token)
   t.strictSame([readFileSync(path, 'utf8'), statSync(path).mode & 0o777], [`${token}\n`, 0o600])
+
   for (const spoilt of ['\0'.repeat(33), 'two\nlines\n']) {
     writeFileSync(path, spoilt)
     await t.rejects(adminTokenOf(data), {
@@ -101,6 +103,7 @@ t.test('a token is made once, and one that opens no door is told by its file', a
       message: RegExp(`${path} is not of visible ASCII`),
     })
   }
+
   rmSync(path)
   mkdirSync(path)
   await t.rejects(adminTokenOf(data), { reason: 'TOKEN_UNUSABLE', message: RegExp(`${path} cannot be read: EISDIR`) })
@@ -112,6 +115,7 @@ t.test('a token is neither read nor written through a link', async t => {
   const other = join(data, 'secret')
   writeFileSync(other, 'secret')
   symlinkSync(other, `${path}.new`)
+
   const token = await adminTokenOf(data)
   t.strictSame([readFileSync(other, 'utf8'), await adminTokenOf(data)], ['secret', token])
   rmSync(path)
@@ -127,15 +131,18 @@ t.test('a killed process is back at once, a held one only when it is started', a
   const data = folder(t)
   const ofTheSupervisor = { BAZAAR_CACHE: 'off', ADMIN_TOKEN: 'secret' }
   t.intercept(process, 'env', { value: { ...process.env, ...ofTheSupervisor } })
+
   const { supervisor, notices } = supervise(t, data, [specOf(data, 'order-1')])
   supervisor.start()
   const order = supervisor.find('order-1')
   await eventually(t, 'it comes up', () => order.state === 'up')
+
   const first = order.pid
 
   await order.kill(false)
   await eventually(t, 'it comes up again', () => order.state === 'up' && order.pid !== first)
   t.match(notices[0], { type: 'died', name: 'order-1', how: 'was killed by SIGKILL', restartInMs: 0, lastWords: '' })
+
   await eventually(t, 'which is noticed', () => notices.some(({ type }) => type === 'up'))
   await order.kill(false)
   await eventually(t, 'and again', () => order.state === 'up')
@@ -152,9 +159,11 @@ t.test('a killed process is back at once, a held one only when it is started', a
   t.equal(order.state, 'down')
   t.throws(() => order.pause(), { reason: 'WRONG_STATE', message: 'order-1 is down' })
   t.equal(await until(() => order.state !== 'down', 300), null, 'it stays down')
+
   order.start()
   t.equal(order.state, 'starting')
   t.throws(() => order.start(), { message: /is running/ })
+
   await eventually(t, 'until it is started', () => order.state === 'up')
   const log = readFileSync(join(data, 'logs', 'order-1.log'), 'utf8')
   const said = JSON.parse(log.split('\n')[0] ?? '')
@@ -170,21 +179,25 @@ t.test('a paused process does not answer, and goes on when it is resumed', async
   order.pause()
   t.throws(() => order.pause(), { reason: 'WRONG_STATE', message: /paused/ })
   t.notOk(await isWell(socketPath(data, 'order-2'), '/health', 200))
+
   const paused = (await localControl('http://127.0.0.1', data, supervisor).status()).processes
   t.match(paused, [
     { name: 'order-1', state: 'up', role: 'follower' },
     { state: 'paused', role: null, rssMiB: null },
   ])
   t.equal(leaderAmong(paused), null)
+
   const { resume } = localControl('http://127.0.0.1', data, supervisor)
   await t.rejects(resume('order-1'), { reason: 'WRONG_STATE', message: 'order-1 is not paused, but order-2' })
   t.throws(() => order.start(), { reason: 'WRONG_STATE', message: 'order-2 is paused: resume it, or kill it' })
   t.equal(await resume('order-2'), 'order-2')
   t.throws(() => order.resume(), { message: /is not paused/ })
   await t.rejects(resume('order-1'), { message: /order-1 is not paused$/ })
+
   await eventually(t, 'it answers', () => isWell(socketPath(data, 'order-2'), '/health', 200))
   const resumed = (await localControl('http://127.0.0.1', data, supervisor).status()).processes
   t.equal(leaderAmong(resumed)?.name, 'order-2')
+
   const newer = { ...resumed[0], name: 'order-3', role: 'leader', term: 5 } as (typeof resumed)[number]
   t.equal(leaderAmong([...resumed, newer])?.name, 'order-3', 'the other does not know yet')
 })
@@ -200,13 +213,16 @@ t.test('a crash loop slows down and says why', async t => {
     [0, 100, 200],
   )
   t.match(notices[2], { how: 'ended with status 3', lastWords: 'no such thing as luck', log: /catalog-1\.log$/ })
+
   const catalog = supervisor.find('catalog-1')
   await eventually(t, 'it waits', () => catalog.state === 'down')
   await t.rejects(catalog.kill(false), { reason: 'WRONG_STATE', message: 'catalog-1 is down' })
+
   await catalog.kill(true)
   t.equal(await until(() => catalog.state !== 'down', 500), null, 'it can be held down between two deaths')
   catalog.start()
   t.equal(catalog.lastWords, 'no such thing as luck', 'until the next says something')
+
   await eventually(t, 'it waits again', () => catalog.state === 'down')
   spec.env.STUB = ''
   catalog.start()
@@ -220,6 +236,7 @@ t.test('a process that cannot be started for a while is started as soon as it ca
   supervisor.start()
   const order = supervisor.find('order-1')
   await eventually(t, 'it comes up', () => order.state === 'up')
+
   const aside = `${data}-aside`
   t.teardown(() => rmSync(aside, { recursive: true, force: true }))
   renameSync(data, aside)
@@ -227,6 +244,7 @@ t.test('a process that cannot be started for a while is started as soon as it ca
   await order.kill(false)
   await eventually(t, 'it is tried again', () => notices.length > 2)
   t.match(notices[1], { how: 'did not start', restartInMs: 100, lastWords: /^cannot start .*: spawn ENOTDIR$/ })
+
   rmSync(data)
   renameSync(aside, data)
   await eventually(t, 'it comes up again', () => order.state === 'up')
@@ -252,6 +270,7 @@ t.test('a supervisor with too many open files goes on, and starts what died once
      supervisor.start()
      setTimeout(() => process.kill(supervisor.processes[0].pid, 'SIGKILL'), 0)`,
   )
+
   const limited = ['-c', 'ulimit -n 100; exec "$@"', 'sh', process.execPath, script]
   const parent = spawn('sh', limited, { stdio: ['ignore', 'pipe', 'inherit'] })
   t.teardown(() => parent.kill('SIGKILL'))
@@ -277,17 +296,20 @@ t.test('a process that was healthy for a while is restarted at once, however oft
   const { supervisor, notices } = supervise(t, data, [specOf(data, 'order-1')])
   supervisor.start()
   const order = supervisor.find('order-1')
+
   const dies = async (times: number) => {
     await eventually(t, `it runs after ${times - 1} deaths`, () => order.pid !== null)
     process.kill(order.pid as number, 'SIGKILL')
     await eventually(t, `it dies ${times} times`, () => order.deaths === times)
   }
+
   await dies(1)
   await dies(2)
   await eventually(t, 'it is up again', () => order.state === 'up')
   const upAt = performance.now()
   await eventually(t, 'for a while', () => performance.now() - upAt >= healthyAfterMs)
   await dies(3)
+
   const delaysMs = notices.flatMap(notice => (notice.type === 'died' ? notice.restartInMs : []))
   t.strictSame(delaysMs, [0, 100, 0])
 })
@@ -298,6 +320,7 @@ t.test('stop ends what ignores SIGTERM and what is paused', async t => {
   const { supervisor } = supervise(t, data, specs)
   supervisor.start()
   await eventually(t, 'all are up', () => supervisor.processes.every(({ state }) => state === 'up'))
+
   const pids = supervisor.processes.map(({ pid }) => pid ?? 0)
   supervisor.find('frontend-1').pause()
   await supervisor.stop()
@@ -310,6 +333,7 @@ t.test('what is stopped at once is not asked, and does not come back', async t =
   const specs = [specOf(data, 'order-1', { STUB: 'stubborn' }), specOf(data, 'catalog-1', { STUB: 'crash' })]
   const { supervisor, notices } = supervise(t, data, specs)
   supervisor.start()
+
   const order = supervisor.find('order-1')
   await eventually(t, 'one is up, one waits', () => order.state === 'up' && notices.length > 3)
   await eventually(t, 'for its restart', () => supervisor.find('catalog-1').state === 'down')
@@ -320,12 +344,17 @@ t.test('what is stopped at once is not asked, and does not come back', async t =
 
 t.test('what is killed or started while all is stopped does not come back', async t => {
   const data = folder(t)
-  const { supervisor, notices } = supervise(t, data, [specOf(data, 'order-1', { STUB: 'stubborn' }), specOf(data, 'order-2')])
+  const { supervisor, notices } = supervise(t, data, [
+    specOf(data, 'order-1', { STUB: 'stubborn' }),
+    specOf(data, 'order-2'),
+  ])
   supervisor.start()
   await eventually(t, 'all are up', () => supervisor.processes.every(({ state }) => state === 'up'))
+
   const stopped = supervisor.stop()
   await eventually(t, 'one has stopped', () => supervisor.find('order-2').state === 'down')
   t.throws(() => supervisor.find('order-2').start(), { reason: 'WRONG_STATE', message: /the shop closes$/ })
+
   await supervisor.find('order-1').kill(false)
   await stopped
   t.ok(supervisor.processes.every(({ state }) => state === 'down'))
@@ -339,10 +368,12 @@ t.test('who waits for a start or a leader is told when there will be none, and k
   const timers = () => process.getActiveResourcesInfo().filter(resource => resource === 'Timeout').length
   const timersBefore = timers()
   t.equal(await control.start('catalog-1'), 'catalog-1')
+
   const stopped = { reason: 'WRONG_STATE', message: 'order-1 was stopped before it answered' }
   const refusedStart = t.rejects(control.start('order-1'), stopped)
   await control.pause('order-1')
   await control.kill('order-1', { keepDown: true })
+
   const nobody = { reason: 'NO_LEADER', message: 'nobody leads: the shop closes' }
   const refusedKill = t.rejects(control.kill('leader'), nobody)
   await supervisor.stop()
@@ -356,6 +387,7 @@ t.test('the door is closed before what is behind it', async t => {
   const { supervisor } = supervise(t, data, specs)
   supervisor.start()
   await eventually(t, 'all are up', () => supervisor.processes.every(({ state }) => state === 'up'))
+
   const stopped = supervisor.stop()
   t.equal(await until(() => supervisor.find('order-1').state === 'down', 300), null, 'requests may be under way')
   await supervisor.find('frontend-1').kill(false)
@@ -380,10 +412,12 @@ t.test('nothing outlives a supervisor that was killed, not even a paused process
        console.log(JSON.stringify(supervisor.processes.map(({ pid }) => pid)))
      }, 300)`,
   )
+
   const parent = spawn(process.execPath, [script], { stdio: ['ignore', 'pipe', 'inherit'] })
   const [line] = await once(parent.stdout, 'data')
   const pids = JSON.parse(String(line)) as number[]
   t.ok(pids.length === 2 && pids.every(isAlive))
+
   parent.kill('SIGKILL')
   await eventually(t, 'all are gone', () => !pids.some(isAlive))
 })
@@ -393,36 +427,49 @@ t.test('a log starts anew when it is full and keeps one predecessor', async t =>
   const earlier = new ProcessOutput(path)
   earlier.write(Buffer.alloc(logBytesMax - 1, 'a'))
   earlier.close()
+
   const log = new ProcessOutput(path)
   log.write(Buffer.from('b\n\n'))
   t.equal(readFileSync(path, 'utf8'), 'b\n\n')
   t.equal(log.lastWords, 'b')
-  log.write(Buffer.from('node:internal/loader:1\n\nError: no module x\n    at y (z)\n  code: 1\n}\n\nNode.js v24.0.0\n'))
+
+  log.write(
+    Buffer.from('node:internal/loader:1\n\nError: no module x\n    at y (z)\n  code: 1\n}\n\nNode.js v24.0.0\n'),
+  )
   log.write(Buffer.from('\nNode.js v24.0.0\n'))
   t.equal(log.lastWords, 'Error: no module x')
+
   const logged = (line: object) => log.write(Buffer.from(`${JSON.stringify(line)}\n`))
   logged({ level: 60, name: 'order-1', msg: 'cannot go on: Error: fdatasync: EIO\n    at a (b)' })
   logged({ level: 30, name: 'order-1', msg: 'nothing wrong' })
   t.equal(log.lastWords, 'cannot go on: Error: fdatasync: EIO', 'a service logs JSON')
+
   logged({ level: 40, msg: 'a warning' })
   t.equal(log.lastWords, 'a warning')
   log.write(Buffer.from(`Error: first\nUncaught Error: ${'x'.repeat(600)}\nand so on\n`))
   t.equal(log.lastWords, `Uncaught Error: ${'x'.repeat(484)}`, 'the last error, shortened')
+
   logged({ level: 60, err: { type: 'RangeError', message: 'too far', stack: 'RangeError: too far' }, msg: 'too far' })
   t.equal(log.lastWords, 'RangeError: too far')
-  for (const piece of ['{"level":60,"msg":"in two', ' pieces"}\n{"level":30,"msg":"x"}\n']) log.write(Buffer.from(piece))
+  for (const piece of ['{"level":60,"msg":"in two', ' pieces"}\n{"level":30,"msg":"x"}\n']) {
+    log.write(Buffer.from(piece))
+  }
+
   t.equal(log.lastWords, 'in two pieces')
   for (const piece of [`{"level":60,"msg":"${'x'.repeat(65_536)}`, '"}\n']) log.write(Buffer.from(piece))
   t.equal(log.lastWords, '"}', 'a line without an end is not waited for')
+
   log.forgetLastWords()
   logged({ level: 30, msg: 'listening' })
   t.equal(log.lastWords, '', 'what an earlier one said is no reason of the next')
+
   log.write(Buffer.from('{"level":60,"msg":"cut o'))
   log.forgetLastWords()
   log.write(Buffer.from('Error: of the next\n'))
   t.equal(log.lastWords, 'Error: of the next', 'nor the beginning of its first line')
   t.equal(readFileSync(`${path}.1`).length, logBytesMax - 1)
   t.equal(statSync(path).mode & 0o777, 0o600)
+
   log.close()
   const next = openSync(`${path}.next`, 'a')
   log.write(Buffer.from('too late'))
@@ -443,6 +490,7 @@ t.test('a log that somebody removed is there again once it would have been full'
   t.teardown(() => log.close())
   log.write(Buffer.alloc(logBytesMax, 'a'))
   rmSync(path)
+
   const filesBefore = readdirSync('/proc/self/fd').length
   log.write(Buffer.from('b\n'))
   t.equal(readFileSync(path, 'utf8'), 'b\n')
@@ -467,11 +515,13 @@ t.test('the control socket', async t => {
       throw new Error('boom')
     },
   }
+
   const client = connectCluster(data)
   await t.rejects(client.status(), { reason: 'NOT_RUNNING', message: /nothing runs on/ })
   const server = await openControl(data)
   t.equal(statSync(socketPath(data, 'supervisor')).mode & 0o777, 0o600)
   await t.rejects(client.status(), { reason: 'NOT_RUNNING', message: /about to start/ })
+
   server.serve(control)
 
   t.strictSame(await client.status(), { url: 'http://x', data, leader: null, pid: 7, processes: [] })
@@ -484,6 +534,7 @@ t.test('the control socket', async t => {
     ['pause', 'a/b ?'],
   ])
   await t.rejects(client.resume('order-9'), { reason: 'UNKNOWN_PROCESS', message: /it is one of leader, order-1/ })
+
   const unforeseen = await client.start('order-1').catch((error: Error) => error)
   t.match(unforeseen, { name: 'Error', message: /answered 500 to POST \/processes\/order-1\/start and said: boom$/ })
   const path = socketPath(data, 'supervisor')
@@ -499,6 +550,7 @@ t.test('the control socket', async t => {
     const refused = { status: 404, body: { error: { code: 404, reason: 'ROUTE_NOT_FOUND', message: `no ${route}` } } }
     t.match(await askProcess(path, route, { method, timeoutMs: 1000 }), refused, `${method} ${route}`)
   }
+
   t.equal(calls.length, 3, 'which does nothing')
 
   await t.rejects(openControl(data), { reason: 'ALREADY_RUNNING', message: /a cluster runs on/ })
@@ -514,9 +566,11 @@ t.test('the control socket', async t => {
   await once(deaf, 'listening')
   linkSync(`${path}.old`, path)
   await t.rejects(client.status(), { name: 'ConnectionError' }, 'somebody is there')
+
   deaf.close()
   await once(deaf, 'close')
   await t.rejects(client.status(), { reason: 'NOT_RUNNING', message: /nothing runs on/ }, 'a dead one left it behind')
+
   await (await openControl(data)).close()
   t.notOk(existsSync(path), 'what it left is replaced')
 })

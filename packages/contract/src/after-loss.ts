@@ -3,8 +3,10 @@ import { type Fact, formatFact } from './log-entry.ts'
 
 /** After a restore, skip at least this many order numbers, because orders lost since the backup may have used them. */
 const gapMin = 1000
+
 /** After a data loss, the skipped order numbers end at a multiple of this, so that people notice the gap. */
 const gapUnit = 100
+
 /** After a data loss, event ids jump to the next multiple of this, far above any id that a client has seen. */
 const positionsUnit = 1e9
 

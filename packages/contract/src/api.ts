@@ -3,13 +3,16 @@ import { nameLengthMax, namePattern, priceMax, quantityMax } from './limits.ts'
 
 /** The maximum length of an idempotency key. Keys are limited because the log stores them for ever. */
 export const keyLengthMax = 255
+
 /** The default size limit for request bodies. An order fits even if all its characters are escaped. */
 export const bodyBytesMax = 16 * 1024
+
 /** The maximum number of lines (products) in one order. */
 export const linesMax = 100
 export const ordersPerPageMax = 1000
 export const holdSecondsMax = 30 * 24 * 60 * 60
 export const reasonLengthMax = 200
+
 /** How many custom text fields (`data`) an order may have, and their maximum total size as JSON. */
 export const dataTextsMax = 20
 export const dataBytesMax = 2048
@@ -23,9 +26,12 @@ export const Name = Type.String({
   pattern: namePattern,
   description: `1–${nameLengthMax} characters without control characters`,
 })
+
 export const Quantity = Type.Integer({ minimum: 1, maximum: quantityMax })
+
 /** A price in the shop's currency, such as 25.99. */
 export const Price = Type.Number({ minimum: 0, maximum: priceMax })
+
 /** Whether the customer buys units from the shop, or gives units back (`sell`). */
 export const Side = Type.Union([Type.Literal('buy'), Type.Literal('sell')])
 
@@ -41,6 +47,7 @@ export const Product = strictObject({
   /** The article number; missing if it equals the name. Sent only to authenticated clients. */
   sku: Type.Optional(Name),
 })
+
 export type Product = Static<typeof Product>
 
 /** How many seconds the shop keeps units for a customer who has not paid yet. */
@@ -51,14 +58,18 @@ export const Code = Type.String({
   pattern: '^[^\\p{Cc}\\p{Cs}]{1,255}$',
   description: '1–255 characters without control characters',
 })
+
 const DataName = '^[^\\p{Cc}\\p{Cs}]{1,64}$'
 const DataText = Type.String({ pattern: '^\\P{Cs}*$', description: 'text' })
+
 export const OrderData = Type.Record(Type.String({ pattern: DataName }), DataText, {
   maxProperties: dataTextsMax,
   additionalProperties: false,
   description: `an object with at most ${dataTextsMax} texts`,
 })
+
 export type OrderData = Record<string, string>
+
 /** A change to the custom text fields (`data`) of an order. Null removes a field. */
 const DataChange = Type.Record(Type.String({ pattern: DataName }), Type.Union([DataText, Type.Null()]), {
   minProperties: 1,
@@ -66,6 +77,7 @@ const DataChange = Type.Record(Type.String({ pattern: DataName }), Type.Union([D
   additionalProperties: false,
   description: 'an object with texts to set, and null for each text to remove',
 })
+
 /** An amount in an order that is not for a product: shipping, taxes or, below 0, a discount. */
 export const Extra = strictObject({
   title: Type.String({
@@ -74,8 +86,10 @@ export const Extra = strictObject({
   }),
   price: Type.Number({ minimum: -priceMax, maximum: priceMax }),
 })
+
 export type Extra = Static<typeof Extra>
 const Extras = Type.Array(Extra, { maxItems: extrasMax })
+
 /** Whether an order is packed for shipping. Paid orders with `false` appear on the list of orders to pack. */
 const Packed = Type.Boolean()
 
@@ -96,6 +110,7 @@ export const OrderRequest = strictObject({
   packed: Type.Optional(Packed),
   ...carried,
 })
+
 export type OrderRequest = Static<typeof OrderRequest>
 
 export const LineRequest = strictObject({ name: Name, quantity: Quantity, price: Type.Optional(Price) })
@@ -109,6 +124,7 @@ export const BasketRequest = strictObject({
   packed: Type.Optional(Packed),
   ...carried,
 })
+
 export type BasketRequest = Static<typeof BasketRequest>
 
 /** `held`: reserved until the customer pays. `placed`: sold. `expired`: not paid in time, so the units are back in stock. */
@@ -118,9 +134,11 @@ export const OrderState = Type.Union([
   Type.Literal('expired'),
   Type.Literal('cancelled'),
 ])
+
 export type OrderState = Static<typeof OrderState>
 
 const Units = Type.Integer({ minimum: 0, maximum: quantityMax })
+
 const ChangedLine = strictObject({
   name: Name,
   returned: Type.Optional(Units),
@@ -144,11 +162,15 @@ export const OrderChange = strictObject({
   /** A precondition: the change is refused if the order is in another state, unless the change has already been applied. */
   ifState: Type.Optional(OrderState),
 })
+
 export type OrderChange = Static<typeof OrderChange>
 
 /** An `OrderChange` that must have the field `Name`, may have the fields `With` and `ifState`, and has no other fields. */
-type Asking<Name extends keyof OrderChange, With extends keyof OrderChange = never> = Required<Pick<OrderChange, Name>> &
+type Asking<Name extends keyof OrderChange, With extends keyof OrderChange = never> = Required<
+  Pick<OrderChange, Name>
+> &
   Pick<OrderChange, With | 'ifState'> & { [Other in Exclude<keyof OrderChange, Name | With | 'ifState'>]?: never }
+
 type Fitting =
   | (Asking<'state', 'lines' | 'extras' | 'data'> & { state: 'placed' })
   | (Asking<'state', 'restock'> & { state: 'cancelled' })
@@ -158,6 +180,7 @@ type Fitting =
   | Asking<'refunded'>
   | Asking<'packed'>
   | Asking<'data'>
+
 /**
  * Makes it a compile error to combine fields that the shop does not accept in one request, such as `hold` and `packed`. A value
  * of the general type `OrderChange` passes, because the compiler cannot know which fields it has.
@@ -172,6 +195,7 @@ export const Order = strictObject({
   quantity: Quantity,
   price: Price,
 })
+
 export type Order = Static<typeof Order>
 
 /** One product in an order: its current title, its unit price at order time, and how many units the customer has `returned`. */
@@ -182,6 +206,7 @@ export const OrderLine = strictObject({
   price: Price,
   returned: Type.Integer({ minimum: 0 }),
 })
+
 export type OrderLine = Static<typeof OrderLine>
 
 /** An order as clients see it. Only requests with a token get `version`, `key`, `reference`, `customer` and `data`. */
@@ -195,7 +220,8 @@ export const OrderDetails = Type.Object({
   updatedAt: Type.Union([Type.String(), Type.Null()]),
   version: Type.Optional(
     Type.String({
-      description: 'Send this as `If-Match` when you change the order. If the order has changed since, the change is refused.',
+      description:
+        'Send this as `If-Match` when you change the order. If the order has changed since, the change is refused.',
     }),
   ),
   key: Type.Optional(Type.String()),
@@ -214,11 +240,13 @@ export const OrderDetails = Type.Object({
   quantity: Type.Optional(Quantity),
   price: Type.Optional(Price),
 })
+
 export type OrderDetails = Static<typeof OrderDetails>
 
 /** How many units of a product each customer may have; null for no limit. */
 export const PerCustomer = Type.Union([Quantity, Type.Null()])
 const orNull = <Schema extends TSchema>(schema: Schema) => Type.Optional(Type.Union([schema, Type.Null()]))
+
 /** The fields of a product update. A missing field is kept, null removes it. `quantity` is used only for a new product. */
 const wanted = {
   price: Type.Optional(Price),
@@ -227,23 +255,30 @@ const wanted = {
   quantity: Type.Optional(Type.Integer({ minimum: 0, maximum: quantityMax })),
   sku: Type.Optional(Name),
 }
+
 export const ProductRequest = Type.Object(wanted, {
   ...strict,
   minProperties: 1,
   description: 'an object with at least one of price, title, perCustomer, quantity and sku',
 })
+
 export type ProductRequest = Static<typeof ProductRequest>
+
 /** Kept for programs that were written for the first releases and import this name from the client package. */
 export const PriceRequest = Type.Pick(ProductRequest, ['price', 'perCustomer'])
 export const NamedProductRequest = strictObject({ name: Name, ...wanted })
 export type NamedProductRequest = Static<typeof NamedProductRequest>
+
 /** How many units come into the stock or, below 0, leave it. */
 export const StockChange = Type.Integer({ minimum: -quantityMax, maximum: quantityMax, not: { const: 0 } })
+
 export const Reason = Type.String({
   pattern: `^[^\\p{Cc}\\p{Cs}]{1,${reasonLengthMax}}$`,
   description: `1–${reasonLengthMax} characters without control characters`,
 })
+
 const OnShelf = Type.Integer({ minimum: 0, maximum: Number.MAX_SAFE_INTEGER })
+
 /**
  * The body of `POST /products/:name/stock`. It has either `quantity`, the units to add, or the result of a stocktake:
  * `counted` is how many units were found on the shelf, and `seen` is how many the shop showed when the stocktake began.
@@ -254,4 +289,5 @@ export const StockRequest = strictObject({
   seen: Type.Optional(OnShelf),
   reason: Type.Optional(Reason),
 })
+
 export type StockRequest = Static<typeof StockRequest>

@@ -17,12 +17,14 @@ export async function claimSocket(server: Server, path: string): Promise<boolean
     }
     if (!(await clearSocket(path))) return false
   }
+
   return false
 }
 
 /** Removes the socket file of a dead process. Returns false if a server is listening on the socket. */
 export async function clearSocket(path: string): Promise<boolean> {
   if (await isServed(path)) return false
+
   cleared += 1
   // A short name, because the system allows only short paths for sockets.
   const aside = join(dirname(path), `.${process.pid}-${cleared}`)
@@ -32,6 +34,7 @@ export async function clearSocket(path: string): Promise<boolean> {
     if ((error as NodeJS.ErrnoException).code === 'ENOENT') return true
     throw error
   }
+
   try {
     // A server may have taken the socket between the first check and the rename. If so, put the socket file back.
     const isAlive = await isServed(aside)
@@ -81,6 +84,7 @@ export class SocketPathError extends Error {
 export function socketPath(dataFolder: string, name: string): string {
   const absolute = join(dataFolder, `${name}.sock`)
   if (Buffer.byteLength(absolute) <= socketPathBytesMax) return absolute
+
   const fromHere = relative(process.cwd(), absolute)
   if (Buffer.byteLength(fromHere) <= socketPathBytesMax) return fromHere
   throw new SocketPathError(

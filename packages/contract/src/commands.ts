@@ -36,6 +36,7 @@ const Versions = Type.String({ pattern: '^[\\x20-\\x7e]{1,1000}$', description: 
 
 /** Limits the page size of a product's history, so that a single request cannot block the leader for long. */
 export const changesPerPageMax = 1000
+
 /**
  * A pagination cursor, `INDEX-VALUE`. INDEX is the log index at which the next page continues. VALUE is the stock at that point
  * in a product's history, or a timestamp in a sales report.
@@ -88,10 +89,12 @@ export const Command = Type.Union([
   /** Records that all of the shop's initial products have been created. */
   strictObject({ type: Type.Literal('seeded'), key: Key }),
 ])
+
 export type Command = Static<typeof Command>
 
 /** The result of a command. A read at log index `index` or later sees the command's effect. */
 export type CommandResult = Accepted | { error: ErrorBody['error'] }
+
 export type Accepted = {
   index: number
   order?: PlainOrder
@@ -145,6 +148,7 @@ export const OrderQuestion = Type.Union([
     to: Type.Optional(Type.String()),
   }),
 ])
+
 export type OrderQuestion = Static<typeof OrderQuestion>
 
 export type SalesQuestion = Extract<OrderQuestion, { soldFrom: string }>
@@ -177,6 +181,7 @@ interface Answers {
   soldFrom: SalesPart
   limit: OrderPage
 }
+
 export type OrderAnswer<Question extends OrderQuestion> = Question extends unknown
   ? Answers[keyof Question & keyof Answers]
   : never

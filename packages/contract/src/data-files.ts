@@ -44,7 +44,12 @@ export async function giveToOwnerOfFolder(path: string): Promise<void> {
  * Replaces a small file, or makes it. Even after a power cut, the file has the old text or the new one, and nothing in between.
  * Two calls for one path must not overlap, because they share a temporary file.
  */
-export async function replaceFile(path: string, text: string | Uint8Array, mode = 0o600, disk = documentDisk): Promise<void> {
+export async function replaceFile(
+  path: string,
+  text: string | Uint8Array,
+  mode = 0o600,
+  disk = documentDisk,
+): Promise<void> {
   const next = `${path}.new`
   try {
     await disk.create(next, text, mode)
@@ -77,15 +82,20 @@ export async function readDocument<Data>(path: string, empty: Data): Promise<Dat
     return JSON.parse(await readFile(path, 'utf8'))
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code === 'ENOENT') return empty
+
     const { message, syscall = 'read' } = error as NodeJS.ErrnoException
-    throw Object.assign(new Error(`${path} cannot be read: ${error instanceof SyntaxError ? 'it is not JSON' : message}`), {
-      syscall,
-    })
+    throw Object.assign(
+      new Error(`${path} cannot be read: ${error instanceof SyntaxError ? 'it is not JSON' : message}`),
+      {
+        syscall,
+      },
+    )
   }
 }
 
 /** A lock file that is older than this was left by a dead process, because changing a file takes only milliseconds. */
 const changeMaxMs = 5000
+
 /** How often to check whether another process has released the lock file. */
 const lookMs = 20
 

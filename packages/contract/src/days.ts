@@ -54,12 +54,14 @@ export function dayOf(ms: number, zone: Zone): string {
     if (ms < zone.since) return dayOf(ms, zone.before)
     return [dayOf(ms, zone.name), dayOf(zone.since, zone.before)].sort()[1] as string
   }
+
   let format = formats.get(zone)
   if (format === undefined) {
     const digits = { year: 'numeric', month: '2-digit', day: '2-digit' } as const
     format = new Intl.DateTimeFormat('en', { ...digits, timeZone: zone, calendar: 'gregory', numberingSystem: 'latn' })
     formats.set(zone, format)
   }
+
   const parts = Object.fromEntries(format.formatToParts(ms).map(({ type, value }) => [type, value]))
   return `${parts.year?.padStart(4, '0')}-${parts.month}-${parts.day}`
 }
@@ -73,6 +75,7 @@ export function startOfDay(day: string, zone: Zone): number {
     if (dayOf(between, zone) < day) before = between
     else after = between
   }
+
   return after
 }
 
@@ -90,6 +93,7 @@ export function spanOf(from: string | undefined, to: string | undefined, zone: Z
   const start = from === undefined ? Number.NEGATIVE_INFINITY : startOf(from)
   if (to === undefined) return [start, Number.POSITIVE_INFINITY]
   if (!dayPattern.test(to)) return [start, Date.parse(to)]
+
   const next = new Date(Date.parse(`${to}T00:00Z`) + 24 * msPerHour).toISOString().slice(0, 10)
   return [start, startOfDay(next, zone)]
 }

@@ -14,6 +14,7 @@ export function readKeyPair(files: KeyPairFiles): { cert: Buffer; key: Buffer } 
   const certificate = parse(`${files.cert} has no certificate in PEM`, () => new X509Certificate(cert))
   const privateKey = parse(`${files.key} has no private key in PEM without a passphrase`, () => createPrivateKey(key))
   if (!certificate.checkPrivateKey(privateKey)) throw new Error(`${files.key} is not the key of ${files.cert}`)
+
   const { createSecureContext } = process.getBuiltinModule('node:tls')
   parse(`${files.cert} and ${files.key} cannot be used for TLS`, () => createSecureContext({ cert, key }))
   return { cert, key }

@@ -11,6 +11,7 @@ export const ListedProduct = strictObject({
   sku: Type.Optional(Name),
   perCustomer: Type.Optional(Quantity),
 })
+
 export type ListedProduct = Static<typeof ListedProduct>
 
 /** What changed when a shop was started with a list of products (`up --products`). */

@@ -27,6 +27,7 @@ import type { Extra, Order, OrderChange, OrderData, OrderLine, OrderState } from
  * An entry of the type `format` marks where a new version begins.
  */
 export type LogEntry = { index: number; term: number } & Fact
+
 export type Fact =
   | { type: 'noop' }
   | { type: 'seeded'; key: string }
@@ -119,7 +120,13 @@ const formatMarks: Readonly<Record<number, Pick<FormatFact, 'release' | 'key'>>>
 }
 
 export function formatFact(version: number, shop: { readonly zone: string }): FormatFact {
-  return { type: 'format', version, zone: version < 3 ? undefined : shop.zone, key: `format ${version}`, ...formatMarks[version] }
+  return {
+    type: 'format',
+    version,
+    zone: version < 3 ? undefined : shop.zone,
+    key: `format ${version}`,
+    ...formatMarks[version],
+  }
 }
 
 /** The idempotency key of the command that made the entry; '' if the leader wrote the entry by itself. */
@@ -212,8 +219,10 @@ export interface LoggedOrder extends OrderRecord {
 export function loggedOrderOf(entry: LogEntry): LoggedOrder | null {
   const record = orderRecordOf(entry)
   if (record === null) return null
+
   const { index } = entry
   if (entry.type !== 'order') return { ...record, index, updated: record.created, paid: record.created }
+
   const { at, data, dataAt } = entry
   return { ...record, index, updated: at, paid: paidBy(entry), data, dataAt }
 }
@@ -233,14 +242,17 @@ export function orderRecordOf(fact: Fact): OrderRecord | null {
   if (fact.type === 'order') {
     const { number, state, until, created, key, orderKey = key, plain, reference, customer } = fact
     const { extras, refunded, packed } = fact
+
     // A product that was removed from the order is logged with quantity 0, to record that its units went back into stock.
     const lines = fact.lines.flatMap(({ name, quantity, price, returned }) =>
       quantity === 0 ? [] : { name, quantity, price, returned },
     )
     const marks = { reference, customer }
+
     return { number, state, until, created, key: orderKey, lines, plain, ...marks, extras, refunded, packed }
   }
   if (fact.type !== 'buy' && fact.type !== 'sell') return null
+
   const { number, name, type, quantity, price, key, at = 0 } = fact
   const lines = [{ name, quantity, price, returned: 0 }]
   return { number, state: 'placed', until: 0, created: at, key, lines, plain: type }
@@ -253,6 +265,7 @@ export function heldChangeOf(
 ): number {
   if (state === 'held') return -line.stock
   if (held >= 0) return 0
+
   // The whole reservation is released. An order is 'placed' once it is paid, and the customer may have paid for fewer units
   // than were reserved. So the reservation was the units bought (`quantity`) plus the units put back into stock (`stock`).
   return state === 'placed' ? -line.quantity - line.stock : -line.quantity

@@ -6,7 +6,10 @@ const decimalsMax = 9
 /** The total price of order lines. Adds whole cents (or finer units if needed) to avoid floating-point errors. */
 export function sumOf<Line extends { price: number }>(lines: readonly Line[], unitsOf: (line: Line) => number): number {
   let scale = 100
-  for (const { price } of lines) while (!isWhole(price, scale) && scale < 10 ** decimalsMax) scale *= 10
+  for (const { price } of lines) {
+    while (!isWhole(price, scale) && scale < 10 ** decimalsMax) scale *= 10
+  }
+
   let sum = 0
   for (const line of lines) sum += Math.round(line.price * scale) * unitsOf(line)
   return sum / scale

@@ -18,7 +18,9 @@ export class Positions {
   }
 
   step({ index, position, since }: PositionStep): void {
-    if (since !== undefined || position !== this.of(index)) this.steps.push({ index, position, ...(since && { since }) })
+    if (since !== undefined || position !== this.of(index)) {
+      this.steps.push({ index, position, ...(since && { since }) })
+    }
   }
 
   /** The cut-off date that was given to `restore --since`: orders finished earlier are gone. Undefined if none were dropped. */

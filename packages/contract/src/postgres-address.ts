@@ -1,8 +1,10 @@
 const example = 'postgres://user:password@host:5432/name'
+
 /** Splits a PostgreSQL URL into credentials, hosts and the rest. Special characters in the password must be percent-encoded. */
 const form = /^(postgres(?:ql)?:\/\/(?:[^/?#]*@)?)([^/?#@]*)((?:\/[^?#@]*)?(?:\?\w+=[^#]*)?)$/
 const server = /^(\[[^\]]*\]|[^:]*)(:\d+)?$/
 const halfEncoded = /%(?![0-9a-f]{2})/i
+
 /** Matches user and password in a database URL, even if the password is not percent-encoded: it ends at the last `@`. */
 const typed = /^(postgres(?:ql)?:\/\/[^/?#@:]+:)(.+)(?=@[^@]*$)/
 
@@ -15,8 +17,11 @@ export function serversOf(url: string): string[] {
   const areHosts =
     each.every(host => server.test(host)) && addresses.every(address => URL.canParse(address.replace('@/', '@host/')))
   if (start === '' || halfEncoded.test(start) || !areHosts) {
-    throw new Error(`must be an address such as ${example}; in user and password, / ? # @ % are written %2F %3F %23 %40 %25`)
+    throw new Error(
+      `must be an address such as ${example}; in user and password, / ? # @ % are written %2F %3F %23 %40 %25`,
+    )
   }
+
   return addresses
 }
 

@@ -2,7 +2,18 @@ import Type, { type Static } from 'typebox'
 import { Extra, Name, OrderData, type OrderLine, Price } from './api.ts'
 import { moneyOf } from './money.ts'
 
-const words = ['stocked', 'counted', 'held', 'expired', 'sold', 'cancelled', 'returned', 'price', 'off sale', 'on sale'] as const
+const words = [
+  'stocked',
+  'counted',
+  'held',
+  'expired',
+  'sold',
+  'cancelled',
+  'returned',
+  'price',
+  'off sale',
+  'on sale',
+] as const
 
 /**
  * What one log entry did to a product. `change` is how many units it added to the stock, and `quantity` is the stock after it.
@@ -19,6 +30,7 @@ export const ProductChange = Type.Object({
   quantity: Type.Integer({ minimum: 0 }),
   price: Type.Optional(Price),
 })
+
 export type ProductChange = Static<typeof ProductChange>
 
 export interface ProductChanges {
@@ -53,6 +65,7 @@ export const Payment = Type.Object({
   /** The order's custom text fields as they are today. Only for tokens with the permission `orders`. */
   data: Type.Optional(OrderData),
 })
+
 export type Payment = Static<typeof Payment>
 
 export const ProductSales = Type.Object({
@@ -63,6 +76,7 @@ export const ProductSales = Type.Object({
   total: Type.Number({ minimum: 0 }),
   refund: Type.Number({ minimum: 0 }),
 })
+
 export type ProductSales = Static<typeof ProductSales>
 
 export const ExtraSales = Type.Object({ title: Type.String(), total: Type.Number() })
@@ -88,5 +102,6 @@ export function addedExtras(each: readonly ExtraSales[], count: number, otherExt
   const extras = Array.from(titles, ([title, those]) => ({ title, total: moneyOf(those.map(({ total }) => total)) }))
   extras.sort((one, other) => Math.abs(other.total) - Math.abs(one.total))
   const rest = extras.splice(count).map(({ total }) => total)
+
   return { extras, otherExtras: moneyOf([otherExtrasSoFar, ...rest]) }
 }

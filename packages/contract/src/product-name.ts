@@ -1,5 +1,6 @@
 /** Invisible characters: soft hyphens, zero-width spaces, byte-order marks, and marks that change the direction of text. */
 const invisible = /[\u00ad\u061c\u180e\u200b\u200e\u200f\u202a-\u202e\u2060-\u206f\ufeff]/g
+
 /** Matches zero-width joiners that have no visible effect, such as those next to Latin letters. Joiners within emoji stay. */
 const idleJoiners = new RegExp(
   ['(?<![^X])[\u200c\u200d]+', '[\u200c\u200d]+(?![^X])']
@@ -9,6 +10,7 @@ const idleJoiners = new RegExp(
 )
 
 const ascii = /^[\0-\x7f]*$/
+
 /** Matches ASCII names without spaces at the ends. Most names are like this, and `productName` does not change them. */
 const usual = /^[\x21-\x7e](?:[\x20-\x7e]*[\x21-\x7e])?$/
 
@@ -58,6 +60,7 @@ export class Titles<Item extends Titled> {
         this.#items.set(read, this.#items.has(read) ? null : item)
       }
     }
+
     return this.#items.get(productName(title)) ?? undefined
   }
 }

@@ -10,9 +10,11 @@ export const replicasMax = 9
 export const catalogsMax = 9
 export const cacheEntriesMax = 1_000_000
 export const portMax = 65_535
+
 /** The largest rate limit that the owner can set: how many requests one IP address may send in a second. */
 export const rateLimitMax = 1_000_000
 export const restockMaxMs = 24 * 60 * 60 * 1000
+
 /** The longest acceptable network round-trip time between a shop's machines. A slower machine is treated as down. */
 export const roundTripMaxMs = 250
 const itemsMax = 100
@@ -25,6 +27,7 @@ export interface Setting<Value> {
   /** Converts the user's text. Throws an Error such as "must be a file"; the caller puts the setting's name before it. */
   read(words: string): Value
 }
+
 type Settings = Readonly<Record<string, Setting<unknown>>>
 export type SettingValues<Known extends Settings> = { [Name in keyof Known]: ReturnType<Known[Name]['read']> }
 
@@ -163,6 +166,7 @@ export function readSettings<Known extends Settings>(
       return refuse(name, (error as Error).message)
     }
   }
+
   const values = Object.entries(settings).map(([name, each]) => [name, valueFor(name, each)])
   return Object.fromEntries(values) as SettingValues<Known>
 }
@@ -171,7 +175,10 @@ export function usualValues<Known extends Settings>(settings: Known): SettingVal
   return Object.fromEntries(Object.entries(settings).map(([name, { usual }]) => [name, usual])) as SettingValues<Known>
 }
 
-export function variablesOf<Known extends Settings>(settings: Known, values: SettingValues<Known>): Record<string, string> {
+export function variablesOf<Known extends Settings>(
+  settings: Known,
+  values: SettingValues<Known>,
+): Record<string, string> {
   return Object.fromEntries(Object.keys(settings).map(name => [variableName(name), String(values[name] ?? '')]))
 }
 
@@ -207,7 +214,9 @@ function number(hint: string, help: string, usual: number, min: number, max: num
 }
 
 function choice<Word extends string, Usual extends Word | null>(words: readonly Word[], help: string, usual: Usual) {
-  return setting<Word | Usual>(words.join('|'), help, usual, words.join(' or '), given => words.find(word => word === given))
+  return setting<Word | Usual>(words.join('|'), help, usual, words.join(' or '), given =>
+    words.find(word => word === given),
+  )
 }
 
 function list(hint: string, help: string, rule: string, read: (item: string) => string | undefined) {
@@ -240,7 +249,9 @@ function integer(words: string, min: number, max: number): number | undefined {
 function originOf(words: string): string | undefined {
   const url = URL.parse(words)
   if (words === '*') return words
-  const isOrigin = url !== null && /^https?:$/.test(url.protocol) && url.href === `${url.origin}/` && !/[?#]/.test(words)
+  const isOrigin =
+    url !== null && /^https?:$/.test(url.protocol) && url.href === `${url.origin}/` && !/[?#]/.test(words)
+
   return isOrigin ? url.origin : undefined
 }
 

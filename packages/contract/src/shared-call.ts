@@ -18,6 +18,7 @@ export class SharedCall<Result> {
     this.#next = null
     const result = this.#call()
     this.#current = result
+
     return result
   }
 }

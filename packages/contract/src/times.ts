@@ -3,6 +3,7 @@ import type { LogEntry } from './log-entry.ts'
 
 /** A time difference above this many ms means a wrong clock. Smaller differences are normal between machines. */
 export const jumpMinMs = 60_000
+
 /** Limits the memory that a faulty clock can use up: beyond this many backward jumps, the oldest jump is forgotten. */
 const stepsBackMax = 1000
 
@@ -40,13 +41,16 @@ export class Times {
   apply(entry: LogEntry): void {
     if (entry.type === 'format') this.#applyZone(entry)
     if (!('at' in entry) || entry.at === undefined) return
+
     const { index, at } = entry
     if (at < this.#previous - jumpMinMs && this.#stepsBack.push({ from: this.#previous, to: at }) > stepsBackMax) {
       this.#stepsBack.shift()
     }
+
     this.#previous = at
     if ('number' in entry && at > this.latest) this.latest = at
     if (entry.type !== 'clock') return
+
     const steps = this.#stepsBack.splice(0).filter(({ from, to }) => from > at && to <= at)
     this.#corrections.push({ index, at, steps: steps.sort((one, other) => one.from - other.from) })
     this.latest = Math.min(this.latest, at)
@@ -55,8 +59,10 @@ export class Times {
 
   #applyZone({ zone: name, since, chosenBy }: LogEntry & { type: 'format' }): void {
     if (name === undefined) return
+
     this.zone ??= name
     if (since === undefined || chosenBy === undefined) return
+
     this.zoneOfKey.set(chosenBy, name)
     if (typeof this.zone === 'string' || name !== zoneName(this.zone)) this.zone = { name, since, before: this.zone }
     this.latest = Math.max(this.latest, since)
@@ -73,15 +79,19 @@ export class Times {
     for (const { index: place, at, steps } of this.#corrections) {
       if (index < place && ms > at) ms = steps.find(({ from }) => from >= ms)?.to ?? at
     }
+
     return ms
   }
 
   corrected(entry: LogEntry): LogEntry {
     if (!this.isBeforeCorrection(entry.index) || !('at' in entry) || entry.at === undefined) return entry
+
     const right = (ms: number): number => this.rightTime(entry.index, ms)
     if (entry.type !== 'order') return { ...entry, at: right(entry.at) }
+
     const { at, created, paid, state, until } = entry
     const times = { at: right(at), created: right(created), paid: paid && right(paid) }
+
     // The expiry of an open reservation lies in the future even with a correct clock, so it is left as it is.
     return { ...entry, ...times, until: state === 'held' ? until : right(until) }
   }

@@ -22,6 +22,7 @@ export interface StoredToken {
 
 /** The name of the owner's token, which no other token may have. The owner's token is stored in a file of its own. */
 export const ownerName = 'admin'
+
 /** How many tokens a shop may have. Tokens are for programs and for people who help in the shop, not for customers. */
 export const tokensMax = 1000
 export const keepOldSecondsMax = 30 * 24 * 60 * 60
@@ -53,10 +54,12 @@ export function addToken(data: string, name: string, may: readonly TokenRight[],
     const rule = 'letters, digits, ".", "_" and "-", at most 32, a letter or digit first'
     throw new BazaarError('INVALID', `name must be ${rule}, got ${JSON.stringify(name)}`)
   }
+
   return change(data, tokens => {
     const known = isSame(name, ownerName) ? ownerName : find(tokens, name)?.name
     if (known !== undefined) throw new BazaarError('INVALID', `name must be new: there is a token ${known} already`)
     if (tokens.length >= tokensMax) throw new BazaarError('INVALID', `a shop may have at most ${tokensMax} tokens`)
+
     const token = newToken()
     const rights = [...new Set(may)]
     tokens.push({ name, may: rights, digest: digestOf(token), since: Date.now(), isPerson: isPerson || undefined })
@@ -72,6 +75,7 @@ export function renewToken(data: string, name: string, keepOldSeconds = 0): Prom
     const until = Date.now() + keepOldSeconds * 1000
     if (keepOldSeconds > 0) known.old = { digest: known.digest, until }
     else delete known.old
+
     Object.assign(known, { digest: digestOf(token), since: Date.now() })
     return token
   })

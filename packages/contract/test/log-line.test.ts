@@ -44,22 +44,31 @@ t.test('a line of the log', async t => {
     { type: 'format', version: 2, key: 'format 2' },
     { type: 'withdrawn', name: awkward, key: 'gone' },
   ]
+
   for (const fact of facts) {
     const line = seal(12, 3, encodeFact(fact))
     t.match(line, /^[\x20-\x7e]+\n$/, 'is one line of ASCII')
     t.equal(JSON.stringify(JSON.parse(`{${encodeFact(fact)}}`)), JSON.stringify(fact), 'has its members in their order')
     t.same(JSON.parse(line), { index: 12, term: 3, ...fact, crc: line.slice(-11, -3) }, 'is JSON that anybody reads')
+
     const { crc: _, ...read } = { crc: '', ...decode(line) } as LogEntry & { crc: string }
     t.same(read, { index: 12, term: 3, ...fact }, 'reads back as it was written')
     t.same(decode(line.trimEnd()), decode(line), 'with its newline or without')
     t.same(open(line), { index: 12, term: 3 }, 'passes its own checksum')
   }
-  const longest = seal(2 ** 40, 2 ** 40, encodeFact({ ...buy(2 ** 40, 1e6, '"'.repeat(255)), name: '🦊'.repeat(64) } as Fact))
+
+  const longest = seal(
+    2 ** 40,
+    2 ** 40,
+    encodeFact({ ...buy(2 ** 40, 1e6, '"'.repeat(255)), name: '🦊'.repeat(64) } as Fact),
+  )
   t.ok(longest.length <= firstFormatBytesMax, 'is never longer than the limit')
+
   const withKeyOf = (length: number) => seal(1, 1, encodeFact(buy(1, 1, 'k'.repeat(length))))
   const roomForKey = logLineBytesMax - withKeyOf(0).length
   t.same(open(withKeyOf(roomForKey)), { index: 1, term: 1 })
   t.equal(open(withKeyOf(roomForKey + 1)), null, 'does not pass if it is')
+
   const greatest = Number.MAX_SAFE_INTEGER
   const last = seal(greatest, greatest, encodeFact(buy(greatest, 1, 'k')))
   t.same(open(last), { index: greatest, term: greatest }, 'the greatest numbers are read to the last digit')
@@ -69,10 +78,19 @@ t.test('a line of the log', async t => {
     if (open(withKeyOf(length))?.index !== 1) t.fail(`a line with a key of ${length} characters did not pass`)
   }
 
-  for (const frame of ['{"indeX":7,"term":1,', '["index":7,"term":1,', '{"index"=7,"term":1,', '{"index":7,"Term":1,']) {
+  for (const frame of [
+    '{"indeX":7,"term":1,',
+    '["index":7,"term":1,',
+    '{"index"=7,"term":1,',
+    '{"index":7,"Term":1,',
+  ]) {
     const body = `${frame}"type":"noop"`
     const crc = crc32(body).toString(16).padStart(8, '0')
-    t.equal(open(`${body},"crc":"${crc}"}\n`), null, `a line that begins with ${frame} does not pass, whatever its checksum`)
+    t.equal(
+      open(`${body},"crc":"${crc}"}\n`),
+      null,
+      `a line that begins with ${frame} does not pass, whatever its checksum`,
+    )
   }
 
   const line = seal(1, 1, encodeFact(buy(1, 1, 'k')))
@@ -81,13 +99,32 @@ t.test('a line of the log', async t => {
       const flipped = line.slice(0, at) + String.fromCharCode(line.charCodeAt(at) ^ (1 << bit)) + line.slice(at + 1)
       if (open(flipped) !== null) t.fail(`bit ${bit} of byte ${at} flipped and nobody saw: ${flipped}`)
     }
+
     if (open(line.slice(0, at)) !== null) t.fail(`a line cut at ${at} passed`)
   }
+
   t.pass('a flipped bit or a cut is seen, wherever it is')
 })
 
 /** Characters that a line escapes, that end something in it, or that look like its members. */
-const pieces = ['"', '\\', '🦊', 'é', '\u2028', '{', '}],', '"}', ',"stock":-9', ',"key":"', ' ', 'a', 'Z', '7', '\u007f']
+const pieces = [
+  '"',
+  '\\',
+  '🦊',
+  'é',
+  '\u2028',
+  '{',
+  '}],',
+  '"}',
+  ',"stock":-9',
+  ',"key":"',
+  ' ',
+  'a',
+  'Z',
+  '7',
+  '\u007f',
+]
+
 const keyPieces = ['"', '\\', '{', '}],', ',"lines":[', ' ', 'a', 'Z', '7', '~']
 
 function randomText(random: Random, from: readonly string[], lengthMax: number): string {
@@ -106,6 +143,7 @@ function randomOrder(random: Random): OrderFact {
     returned: random.pick([0, 1, 1_000_000]),
     stock: random.pick([0, 1, -1, 1_000_000, -1_000_000]),
   }))
+
   return {
     type: 'order',
     number: 1 + random.below(2 ** 40),
@@ -131,6 +169,7 @@ function shuffled<T extends object>(random: Random, value: T): T {
     const other = random.below(at + 1)
     ;[members[at], members[other]] = [members[other], members[at]] as [[string, unknown], [string, unknown]]
   }
+
   return Object.fromEntries(members) as T
 }
 
@@ -138,6 +177,7 @@ t.test('earlier releases find the members of an order in their places', async t 
   const seed = Number(process.env.SEED ?? Date.now() % 1e9)
   const random = new Random(seed)
   const members = 'type number state until at held expired returned key lines reference customer'
+
   for (let round = 0; round < 300; round++) {
     const fact = { ...randomOrder(random), reference: 'A-1', customer: '7' }
     const lines = fact.lines.map(line => shuffled(random, line))
@@ -146,6 +186,7 @@ t.test('earlier releases find the members of an order in their places', async t 
     t.same(written, fact, `SEED=${seed}`)
     t.same([...places, Object.keys(written).slice(0, 12).join(' ')], ['name quantity price returned stock', members])
   }
+
   const bought = encodeFact(shuffled(random, { ...buy(1, 2, 'k'), at: 5 }))
   t.equal(bought, '"type":"buy","number":1,"name":"Tux","quantity":2,"price":25.99,"at":5,"key":"k"')
 })
@@ -163,6 +204,7 @@ t.test('an order with a hundred names of 64 characters fits in a line', async t 
     ...{ created: longest, orderKey: key, plain: 'sell', before: longest, hold: 30 * 24 * 60 * 60 },
     change: { lines: Array(linesMax).fill({ name, returned: most }), restock: false },
   }
+
   const line = seal(longest, longest, encodeFact(fact))
   t.ok(line.length <= logLineBytesMax, `${line.length} of ${logLineBytesMax} bytes`)
   t.same(open(line), { index: longest, term: longest })

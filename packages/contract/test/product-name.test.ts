@@ -2,9 +2,23 @@ import { productName } from '@bazaar/contract'
 import t from 'tap'
 
 t.test('a name is one name, however it was typed', async t => {
-  const lamps = ['Lamp 2', ' Lamp 2 ', 'Lamp\u00a02', '\tLamp\u202f2\r\n', '\ufeffLamp\u3000\u200b2', 'La\u00admp 2\u200e']
+  const lamps = [
+    'Lamp 2',
+    ' Lamp 2 ',
+    'Lamp\u00a02',
+    '\tLamp\u202f2\r\n',
+    '\ufeffLamp\u3000\u200b2',
+    'La\u00admp 2\u200e',
+  ]
   t.strictSame([...new Set(lamps.map(productName))], ['Lamp 2'])
-  const foxes = ['F\u00fcchsin', 'Fu\u0308chsin', 'Fu\u200b\u0308chsin', 'Fu\u0308ch\u200dsin', '\u200dF\u00fcchsin\u200c']
+
+  const foxes = [
+    'F\u00fcchsin',
+    'Fu\u0308chsin',
+    'Fu\u200b\u0308chsin',
+    'Fu\u0308ch\u200dsin',
+    '\u200dF\u00fcchsin\u200c',
+  ]
   t.strictSame([...new Set(foxes.map(productName))], ['F\u00fcchsin'])
 })
 
@@ -15,7 +29,9 @@ t.test('what can be seen stays: case, doubled spaces, and joiners that join', as
 
 t.test('the form of a form is itself', async t => {
   const parts = ['a', 'u\u0308', '\u0308', ' ', '\u00a0', '\u200b', '\u200d', '\u200c', '🚀', 'ب', '\ufeff', '\u2028']
-  const texts = parts.flatMap(one => parts.flatMap(two => parts.flatMap(three => parts.map(four => one + two + three + four))))
+  const texts = parts.flatMap(one =>
+    parts.flatMap(two => parts.flatMap(three => parts.map(four => one + two + three + four))),
+  )
   const unstable = texts.filter(text => productName(productName(text)) !== productName(text))
   t.strictSame(unstable, [])
 })

@@ -6,6 +6,7 @@ const measured = (perSecond: number) => {
   const times = { count: 100, mean: 1, ci95: 0.1, p50: 1000 / perSecond, p90: 2, p99: 3, max: 4 }
   return { ...times, perSecond, cpuMs: 1, clientCpuMs: 0.1 }
 }
+
 const result: AgainstResult = {
   loads: [
     {
@@ -28,6 +29,7 @@ t.test('the report says how many times as many orders the shop takes', async t =
   t.match(text, /64 connections, one hot product +9,500 +1,000 +9\.5 +500 +19\.0 +8,000 +8\.0\n/)
   t.match(json, { loads: [{ times: { bazaar: 9.5, bazaarOnTwo: 19, onPostgres: 8 } }], passed: true })
   t.notMatch(JSON.stringify(json), /cpuMs/i, 'the processor time of the database is not known')
+
   const doubled = { ...result, orders: { acknowledged: 700, counted: 701 } }
   t.match(againstReport(doubled), { text: /FAILED$/, failures: [/not taken each order once/] })
 })
@@ -38,8 +40,12 @@ t.test(
   async t => {
     const database = await PostgresServer.create()
     t.teardown(() => database.end())
-    const [service] = await startUsual(database, ['Tux', 'Whale'], { add: step => t.teardown(step), waitsForWork: false })
+    const [service] = await startUsual(database, ['Tux', 'Whale'], {
+      add: step => t.teardown(step),
+      waitsForWork: false,
+    })
     database.sql("UPDATE products SET stock = 3 WHERE name = 'Tux'", 'usual')
+
     const order = async (key: string, quantity: number, name = 'Tux') => {
       const headers = { 'content-type': 'application/json', 'idempotency-key': key }
       const answer = await fetch(`${service?.url}/orders`, {
@@ -47,8 +53,10 @@ t.test(
         headers,
         body: JSON.stringify({ name, quantity }),
       })
+
       return { status: answer.status, body: await answer.json() }
     }
+
     const orders = [await order('a', 2), await order('a', 2), await order('b', 2), await order('c', 1)]
     t.strictSame(
       orders.map(({ status }) => status),
@@ -63,6 +71,7 @@ t.test(
     const rush = await Promise.all(keys.map(key => order(key, 1, 'Whale')))
     t.equal(rush.filter(({ status }) => status === 200).length, 40)
     t.strictSame(rush.slice(0, 30), rush.slice(30), 'both answers to a customer are the same')
+
     const sold = "SELECT (SELECT stock FROM products WHERE name = 'Whale'), count(*) FROM orders WHERE name = 'Whale'"
     t.equal(database.sql(sold, 'usual'), '0|20')
   },

@@ -95,6 +95,7 @@ t.test('options are read, and every mistake is named with its option, rule and v
     ratePerSecond: 100,
   })
   t.match(parseBenchOptions({ ...given, url: 'http://shop.example:8080/' }), { url: 'http://shop.example:8080' })
+
   const mistakes: [Partial<BenchArguments>, RegExp][] = [
     [{ p: '0,1.2' }, /--p must be a number 0\.\.1, got "1\.2"/],
     [{ p: '' }, /--p must be a number 0\.\.1, got ""/],
@@ -127,6 +128,7 @@ t.test('options are read, and every mistake is named with its option, rule and v
     [{ json: '-', csv: '-' }, /each result needs a file of its own, got - twice/],
     [{ seed: '-1' }, /--seed must be an integer/],
   ]
+
   for (const [mistake, message] of mistakes) {
     t.throws(
       () => parseBenchOptions({ limits: false, replacement: false, ...mistake }),
@@ -134,6 +136,7 @@ t.test('options are read, and every mistake is named with its option, rule and v
       String(message),
     )
   }
+
   parseBenchOptions({ ...given, json: `${folder}/kept.json` })
   t.strictSame(readdirSync(folder), ['kept.json'], 'trying whether a file can be written leaves nothing')
   t.equal(readFileSync(`${folder}/kept.json`, 'utf8'), 'kept')
@@ -157,6 +160,7 @@ t.test('the benchmark measures each cache and probability and verifies what it o
   t.equal(result.stock?.actual, result.stock?.expected)
   t.equal(result.stock?.wrong, 0)
   t.ok(benchmarkPassed(result))
+
   const deployed = await runBenchmark(parseBenchOptions({ ...given, iterations: '5', url: 'http://x' }), shopsIn(shops))
   t.equal(deployed.stock, null, 'others may have ordered at a deployment too')
   t.equal(shops.size, 0, 'every shop was closed')
@@ -164,16 +168,19 @@ t.test('the benchmark measures each cache and probability and verifies what it o
 
 t.test('a running shop is as before: it gets back what was bought, or nothing is bought', async t => {
   const few = defaultProducts.map(product => ({ ...product, quantity: 5 }))
+
   const measure = async (p: string, takesBack: boolean) => {
     const options = parseBenchOptions({ ...given, p, url: 'http://shop' })
     const shop = new FakeShop({ products: few, takesBack })
     const result = await runBenchmark(options, cache => shop.venue(cache, 2)).catch((error: Error) => error)
     return { result, orders: shop.orders.length, stock: [...shop.stock.values()] }
   }
+
   const samples = await measure('0,0.8', true)
   t.ok(benchmarkPassed(samples.result as BenchmarkResult))
   t.match(samples, { result: { runs: [{ soldOut: 0 }, { soldOut: 0, refused: 0 }] }, stock: few })
   t.ok(samples.orders > 100)
+
   const message = /^http:\/\/shop is not measured: it takes nothing back, .* With --p 0, only look-ups are measured$/
   t.match(await measure('0,0.8', false), { result: { name: 'ConnectionError', message }, orders: 0, stock: few })
   const lookups = await measure('0', false)
@@ -184,12 +191,16 @@ t.test('a running shop is as before: it gets back what was bought, or nothing is
 t.test('errors, mismatches and a wrong stock make it fail', async t => {
   t.ok(benchmarkPassed(example))
   t.notOk(benchmarkPassed({ ...example, runs: [{ ...run(0, 'on', 1, null), errors: 1 }] }))
-  t.notOk(benchmarkPassed({ ...example, verified: { orders: 1, mismatches: 1, unread: 0, examples: ['order 1: gone'] } }))
+  t.notOk(
+    benchmarkPassed({ ...example, verified: { orders: 1, mismatches: 1, unread: 0, examples: ['order 1: gone'] } }),
+  )
   t.notOk(benchmarkPassed({ ...example, stock: { expected: 5, actual: 6, wrong: 1 } }))
+
   const untold = { ...example, stock: { expected: 5, actual: null, wrong: null } }
   t.match(benchmarkText(untold), /\nstock: could not be read\n\nthe stock is not as the orders leave it\nFAILED$/)
   const swapped = { ...example, stock: { expected: 5, actual: 5, wrong: 2 } }
   t.match(benchmarkText(swapped), /\nstock: 5 units, but 5 expected, wrong for 2 products\n\n.*\nFAILED$/)
+
   const bad = {
     ...example,
     warmUp: { iterations: 1, orders: 0, errors: 0, errorMessages: [] },
@@ -205,11 +216,13 @@ t.test('errors, mismatches and a wrong stock make it fail', async t => {
 
 t.test('an error of the warm-up is told and fails the check; a shop that answers nothing is not measured', async t => {
   const options = parseBenchOptions({ ...given, p: '0,0', iterations: '5', url: 'http://x' })
-  const failing = (failures: number) => (cache: Venue['cache']) => Object.assign(new FakeShop(), { failures }).venue(cache, 2)
+  const failing = (failures: number) => (cache: Venue['cache']) =>
+    Object.assign(new FakeShop(), { failures }).venue(cache, 2)
   const result = await runBenchmark(options, failing(2))
   t.match(result, { warmUp: { iterations: 400, errors: 2 }, runs: [{ errors: 0 }, { errors: 0 }] })
   t.notOk(benchmarkPassed(result))
   t.match(benchmarkText(result), /\n2 requests failed\nerror: connection reset\nFAILED$/)
+
   const nothing = runBenchmark(options, failing(Number.POSITIVE_INFINITY))
   await t.rejects(nothing, { message: 'the shop failed while warming up: connection reset' })
 })
@@ -239,7 +252,10 @@ t.test('a run in which much was sold out is not compared, and says why', async t
     runs: [run(0.6, 'on', 0.4, 1.5), { ...run(0.8, 'on', 0.4, 1.5), refused: 300, soldOut: 500 }],
   })
   t.match(text, /\nhttp:\/\/shop\.example, from clients on 2 × Test CPU/)
-  t.match(text, /\n\nat p 0\.8 cache on, 800 of 1,000 iterations were sold out or failed: the average is not compared\n\n/)
+  t.match(
+    text,
+    /\n\nat p 0\.8 cache on, 800 of 1,000 iterations were sold out or failed: the average is not compared\n\n/,
+  )
 })
 
 t.test('nor does a figure of a run in which much was sold out stand beside others', async t => {
@@ -275,22 +291,30 @@ t.test('what was asked for is told as it was, and how far a rate was from what w
   const runs = [run(0.2, 'on', 1, 1), run(0.2, 'on', 2, 1), run(0.2, 'off', 4, 1), run(0.2, 'off', 8, 1)]
   const twice = evaluationMarkdown({ ...evaluation, benchmark: { ...example, runs } })
   t.match(twice, '| 0.2 | 1.20±0.010 | 4.20±0.010 | 57.47 |\n| 0.2 | 2.20±0.010 | 8.20±0.010 |', 'the same p twice')
+
   const tiny = { ...example, runs: [run(0.00001, 'on', 1, 1)], ratePerSecond: 0.00001 }
   t.match(benchmarkJson(tiny), { runs: [{ p: 0.00001 }], ratePerSecond: 0.00001 })
   t.match(benchmarkCsv(tiny), /^0\.00001,on,/m)
+
   const timed = { ...example, runs: [{ ...run(0.2, 'on', 1, 1), iterations: 1161 }] }
   t.match(benchmarkJson(timed), { runs: [{ iterations: 232 }] }, 'the clients of a timed run differ by some')
   t.match(benchmarkCsv(timed), /^0\.2,on,5,232,1000,/m)
+
   const open = { ...run(0.2, 'on', 1, 1), lateStarts: 900, missedStarts: 500 }
   const missed = { ...example, runs: [open], ratePerSecond: 20_000 }
   t.match(benchmarkText(missed), /^ *p .* errors +late +never\n.*\n0\.2 .* 0 +900 +500$/m)
   t.match(benchmarkCsv(missed), /,lateStarts,missedStarts\n.*,900,500\n/s)
+
   const rare = { ...example, runs: [{ ...run(0, 'on', 1, null), iterations: 2, perSecond: 0.4 }] }
   t.match(benchmarkJson(rare), { runs: [{ iterations: 1, perSecond: 0.4 }] })
   t.match(benchmarkText(rare), /^0 {2}on +0\.4 +83 %/m)
   t.match(benchmarkText({ ...example, runs, ratePerSecond: 0.3 }), /at 0\.3 a second \(open loop\)/)
+
   const unread = { orders: 1_133, mismatches: 0, unread: 2_000, examples: [] }
-  t.match(benchmarkText({ ...example, verified: unread }), /1,133 orders read back, .*, 0 differ, 2,000 could not be read/)
+  t.match(
+    benchmarkText({ ...example, verified: unread }),
+    /1,133 orders read back, .*, 0 differ, 2,000 could not be read/,
+  )
   t.notOk(benchmarkPassed({ ...example, verified: unread }))
 })
 
@@ -333,18 +357,25 @@ t.test('the CSV has a column for each figure and a line for each run', async t =
 t.test('the plot names its axes with units, has a legend, and follows the colour scheme', async t => {
   const svg = linePlotSvg(benchmarkPlot(example))
   const texts = [...svg.matchAll(/<text[^>]*>([^<]+)<\/text>/g)].map(([, text]) => text)
-  for (const text of ['average latency (ms)', 'p, the probability that an order follows a look-up', 'look-up + order']) {
+  for (const text of [
+    'average latency (ms)',
+    'p, the probability that an order follows a look-up',
+    'look-up + order',
+  ]) {
     t.ok(texts.includes(text), text)
   }
+
   t.ok(texts.includes('order, no cache'))
   t.match(svg, /^<svg [^>]*xmlns="http:\/\/www.w3.org\/2000\/svg"/)
   t.match(svg, /@media \(prefers-color-scheme:dark\)/)
   t.notMatch(svg, /NaN|undefined/)
   t.equal(svg, linePlotSvg(benchmarkPlot(example)), 'the same result gives the same file')
+
   const third = linePlotSvg(benchmarkPlot({ ...example, runs: [run(1 / 3, 'on', 1, 1)] }))
   t.match(third, />0\.333<\/text>/, 'a label that would not fit is rounded')
   const rare = linePlotSvg(benchmarkPlot({ ...example, runs: [run(0.00001, 'on', 1, 1)] }))
   t.match(rare, />0\.00001<\/text>/, 'and a small one is not 0')
+
   const cpu = 'Processor of Many Words & Marks™ with 96 Cores @ 2.50GHz'
   const long = linePlotSvg(benchmarkPlot({ ...example, machine: { ...machine, cpu } }))
   t.match(
@@ -352,6 +383,7 @@ t.test('the plot names its axes with units, has a legend, and follows the colour
     />5 clients, 4,000 iterations, seed 1, bars: .* · 2 × Processor of Many Words &amp; Marks.*…<\/text>/,
     'what is too long is cut',
   )
+
   const png = (await loadPngRenderer())(svg)
   t.strictSame([...png.subarray(1, 4)], [...Buffer.from('PNG')])
   t.equal(png.readUInt32BE(16), 1520, 'twice the width of the drawing')
@@ -395,6 +427,7 @@ t.test('the plot is drawn to scale, in the colours of its legend', async t => {
       { name: 'off', color: 'orange', dashed: true, points: [{ x: 1, y: 5 }] },
     ],
   }
+
   const svg = linePlotSvg(spec)
   t.match(svg, 'd="M398,259L712,137.5"', 'both axes begin at 0, and the upper one ends at a round number')
   t.match(svg, /<g [^>]*stroke="#1f62c8" aria-label="rule"><line y2="232" y1="286" x2="398" x1="398"/, 'the interval')
@@ -404,20 +437,25 @@ t.test('the plot is drawn to scale, in the colours of its legend', async t => {
   t.match(svg, /^<svg (?=[^>]*role="img")[^>]*aria-label="Tux"/, 'what a screen reader says')
   t.match(svg, '>Tux &amp; &lt;Whale&gt;</text>')
   t.match(svg, /<rect width="760" height="450" rx="8" fill="#ffffff">/, 'its own paper, whatever it lies on')
+
   for (const dark of ['[fill="#ffffff"]{fill:#0d1117}', '[stroke="#1f62c8"]{stroke:#6cabff}']) t.match(svg, dark)
   t.equal(svg.match(/<style/g)?.length, 1)
+
   const ticksOf = (text: string, axis: string) => {
     const labels = new RegExp(`aria-label="${axis}-axis tick label">(.*?)</g>`).exec(text)?.[1] ?? ''
     return [...labels.matchAll(/>([^<]+)</g)].map(([, label]) => label)
   }
+
   t.strictSame(ticksOf(svg, 'x'), ['0', '0.5', '1'])
   t.strictSame(ticksOf(svg, 'y'), ['0', '2', '4', '6', '8', '10'])
   const cutShort = linePlotSvg({ ...spec, series: [{ name: 'on', color: 'blue', points: [{ x: 0.5, y: 5 }] }] })
   t.match(cutShort, / cx="398" \/>/, 'the axis is as long where the last runs had no answer')
+
   const dots = (count: number) => {
     const curve = Array.from({ length: count }, (_, x) => ({ x, y: x }))
     return linePlotSvg({ ...spec, series: [{ name: 'on', color: 'blue', points: curve }] }).match(/<circle/g)?.length
   }
+
   t.strictSame([dots(30), dots(31)], [31, 1], 'a curve has none but that of its legend')
 })
 
@@ -478,7 +516,11 @@ t.test('an order that is not in the log exactly once fails the limits, however s
       })
     }
   }
-  t.match(limitsReport({ ...limits, disturbance: 0.4 }, null).text, /Disturbed: other programs took 40 % of the processor time/)
+
+  t.match(
+    limitsReport({ ...limits, disturbance: 0.4 }, null).text,
+    /Disturbed: other programs took 40 % of the processor time/,
+  )
 })
 
 const growth: GrowthResult = {
@@ -507,7 +549,12 @@ t.test('growth is judged by its goals', async t => {
     ['growthStore'],
   )
   t.match(limitsReport(limits, growth).text, /\n\nMISSED, .*: the shop’s memory, MiB\nFAILED$/)
-  t.match(limitsReport({ ...limits, disturbance: 0.4 }, growth).text, /FAILED$/, 'whatever disturbed the machine before')
+  t.match(
+    limitsReport({ ...limits, disturbance: 0.4 }, growth).text,
+    /FAILED$/,
+    'whatever disturbed the machine before',
+  )
+
   const disturbed = { ...growth, disturbance: 0.4 }
   const unjudged = limitsReport(limits, disturbed)
   t.match(unjudged.text, /\nThe goals of growth are not judged/)
@@ -516,30 +563,41 @@ t.test('growth is judged by its goals', async t => {
   t.match(limitsReport(limits, growth).json, {
     ratios: { growthStore: { value: 1300, goal: 600, better: 'below', met: false } },
   })
+
   const few = growthFigures({ ...growth, stored: 50_000 })
   const caughtUp = ['growthCatchUp', 'growthMeanwhile']
   t.notOk(
     caughtUp.some(name => name in few),
     'nothing can be measured while a few orders are fetched',
   )
+
   const tenMillion = growthFigures({ stored: 10_000_000, restartMs: 2000, memory: growth.memory, disturbance: 0 })
   t.strictSame(
     Object.entries(tenMillion).map(([name, { goal }]) => [name, goal]),
     [['growthRestart', 15]],
     'with ten million it has to restart in 15 s; their memory has no goal',
   )
+
   const dear = { ...growth.order, many: measured(1.05, 5000, 0.15) }
   t.match(growthFigures({ ...growth, order: dear }).growthOrderCpu, { value: 0.15 / 0.1 })
   t.match(limitsReport(limits, growth).text, /fetched 1,001,234 orders in 8\.0 s, its start included/)
-  const none = growthFigures({ ...growth, restartMs: Number.NaN, catchUp: { ...growth.catchUp, perSecond: Number.NaN } })
-  for (const figure of [none.growthRestart, none.growthCatchUp])
+
+  const none = growthFigures({
+    ...growth,
+    restartMs: Number.NaN,
+    catchUp: { ...growth.catchUp, perSecond: Number.NaN },
+  })
+
+  for (const figure of [none.growthRestart, none.growthCatchUp]) {
     t.match(figure, { met: false, verdict: 'MISSED' }, 'a figure that is no number meets no goal')
+  }
 })
 
 const beside = (connections: number, products: number, rates: number[]) => {
   const [bazaar, usual, usualOnTwo, onPostgres] = rates.map(perSecond => measured(1, perSecond))
   return { connections, products, bazaar, usual, usualOnTwo, onPostgres } as AgainstResult['loads'][number]
 }
+
 const probabilities = [0, 0.2, 0.4, 0.6, 0.8]
 
 const evaluation: Evaluation = {
@@ -588,6 +646,7 @@ const evaluation: Evaluation = {
 t.test('the evaluation tells what a reader wants to know first, in few words', async t => {
   const text = evaluationMarkdown(evaluation)
   t.matchSnapshot(text)
+
   // A real machine has a longer name, and may be disturbed.
   const words = text.match(/\S+/g)?.length ?? 0
   t.ok(words <= 830, `${words} words`)
@@ -633,6 +692,7 @@ t.test('the evaluation’s pictures have axes with units and a point for each fi
       [80, 100],
     ],
   )
+
   const unanswered = failoverPlot({ ...evaluation.failover, failoversMs: [60, null] })
   t.match(unanswered, { subtitle: /^2 kills/, series: [{ points: [{ x: 60, y: 50 }] }] }, 'one is not over')
   const svg = linePlotSvg(failover)
@@ -702,6 +762,7 @@ t.test('the picture fits a terminal, however long the names are', async t => {
     held: long,
     evicted: null,
   }))
+
   const lines = replacementText(long, 2, hits as ReplacementStep[]).split('\n')
   t.equal(Math.max(...lines.map(line => line.length)), 80)
   t.ok(lines.includes(`Whale of the northern s…  ${'─'.repeat(54)}`), lines.join('\n'))
@@ -760,6 +821,7 @@ async function fakeCluster(t: Test) {
       return { ...leaderStatus, appliedIndex }
     },
   }
+
   for (const [name, status] of Object.entries(answers)) {
     const server = createServer((_, response) => {
       response.setHeader('content-type', 'application/json').end(JSON.stringify(status()))
@@ -767,20 +829,24 @@ async function fakeCluster(t: Test) {
     await new Promise<void>(resolve => server.listen(socketPath(data, name), resolve))
     t.teardown(() => server.close())
   }
+
   const note = (action: string) => async (name: string, how?: object) => {
     state.asked.push([action, name, ...(how === undefined ? [] : [JSON.stringify(how)])].join(' '))
     if (action !== 'start') return name
+
     t.notOk(existsSync(`${data}/order-2`), 'it starts without its folder')
     mkdirSync(`${data}/order-2`)
     state.told.push(0)
     return name
   }
+
   const cluster = {
     data,
     leader: async () => 'order-1',
     kill: note('kill'),
     start: note('start'),
   } as unknown as Cluster
+
   return { cluster, state }
 }
 
@@ -795,6 +861,7 @@ t.test('catching up is over when the log is as long as the leader’s, and clien
       perSecond = 2000
     },
   } as unknown as Meter
+
   const applied = [5, 6, 7]
   state.applied = () => applied.shift() as number
   const { orders, elapsedMs, ordersPerSecond, ...rest } = await measureCatchUp(cluster, 'order-2', load)

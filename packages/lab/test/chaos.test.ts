@@ -49,10 +49,15 @@ t.test('chaos options are read, and mistakes are named', async t => {
   const options = parseChaosOptions({ ...given, seed: '4' }, no)
   t.strictSame(options.faults, ['kill', 'pause'])
   t.strictSame([options.seed, options.seconds, options.failovers], [4, 30, null])
-  t.ok(new Set([1, 2, 3].map(() => parseChaosOptions(given, no).seed)).size > 1, 'without a seed, each run has a new one')
+  t.ok(
+    new Set([1, 2, 3].map(() => parseChaosOptions(given, no).seed)).size > 1,
+    'without a seed, each run has a new one',
+  )
+
   const all = { seconds: '30', clients: '5', target: 'leader' }
   t.strictSame(parseChaosOptions(all, no).faults, ['kill', 'down', 'pause', 'both'])
   t.strictSame(parseChaosOptions(all, () => true).faults, faultKinds)
+
   const failover = parseChaosOptions({ failover: '100' }, no)
   t.strictSame([failover.faults, failover.targets, failover.failovers], [['kill'], ['leader'], 100])
   const mistakes: [Partial<typeof given> & { failover?: string; json?: string }, RegExp][] = [
@@ -64,6 +69,7 @@ t.test('chaos options are read, and mistakes are named', async t => {
     [{ failover: '0' }, /--failover must be an integer/],
     [{ failover: '9' }, /--failover cannot be used with --seconds/],
   ]
+
   for (const [mistake, message] of mistakes) {
     t.throws(() => parseChaosOptions({ ...given, ...mistake }, no), { name: 'CommandLineError', message })
   }
@@ -74,9 +80,11 @@ t.test('one seed makes one plan, within its bounds', async t => {
     const planned = faultPlan(faultKinds, faultTargets, seededRandom(seed))
     return Array.from({ length: 500 }, () => planned.next().value)
   }
+
   const [one, again, other] = [1, 1, 2].map(seed => JSON.stringify(plan(seed)))
   t.equal(one, again)
   t.not(one, other)
+
   const holdMaxMs = { kill: 0, down: 2000, pause: 5000, both: 1000, eio: 0, enospc: 2000 }
   const outside = plan(3).filter(({ fault, holdMs, afterMs }) => {
     const holdMinMs = Math.min(100, holdMaxMs[fault])
@@ -100,52 +108,63 @@ const names = ['order-1', 'order-2', 'order-3', 'catalog-1', 'frontend-1']
 /** A cluster that only notes what is done to it; `order-3` leads. */
 function noteCluster(t: Test): { cluster: Cluster; done: string[]; fail: typeof failSystemCalls } {
   const done: string[] = []
+
   const note = (what: string) => async (name: string) => {
     done.push(`${what} ${name}`)
     return name
   }
+
   const processes = names.map(name => ({ name, state: 'up', rssMiB: 50 }))
   const cluster = {
     data: '/data',
     pidOf: (name: string) => names.indexOf(name) + 100 * done.filter(what => what === `EIO ${name}`).length,
     leader: async () => 'order-3',
     status: async () => ({ processes }) as unknown as SupervisorStatus,
-    kill: async (name: string, options?: { keepDown?: boolean }) => note(options?.keepDown ? 'keep down' : 'kill')(name),
+    kill: async (name: string, options?: { keepDown?: boolean }) =>
+      note(options?.keepDown ? 'keep down' : 'kill')(name),
     pause: note('pause'),
     resume: note('resume'),
     start: note('start'),
   } as unknown as Cluster
+
   const fail: typeof failSystemCalls = async (pid, calls, error, paths) => {
     const name = names[pid as number] as string
     done.push(`${error} ${name}`)
     t.same(paths, [`/data/${name}/log.jsonl`, `/data/${name}/log.ring`])
     t.ok(calls.length > 0)
+
     return async () => void done.push(`end ${name}`)
   }
+
   return { cluster, done, fail }
 }
 
 t.test('the injector finds its targets and brings them back', async t => {
   const { cluster, done, fail } = noteCluster(t)
   const injector = faultInjector(cluster, names, seededRandom(1), fail)
+
   const inject = async (fault: FaultKind, target: FaultTarget, holdMs: number) => {
     const faults: InjectedFault[] = []
     await injector({ fault, target, holdMs }, faults)
     return faults[0] as InjectedFault
   }
+
   const killed = await inject('kill', 'leader', 0)
   t.match(killed, { names: ['order-3'], leaderKilled: true })
   t.ok(killed.to > killed.from)
   t.match(await inject('down', 'catalog', 1), { names: ['catalog-1'], leaderKilled: false })
   t.match(await inject('pause', 'leader', 1), { names: ['order-3'], leaderKilled: false })
   t.strictSame(done, ['kill order-3', 'keep down catalog-1', 'start catalog-1', 'pause order-3', 'resume order-3'])
+
   for (let turn = 0; turn < 20; turn += 1) {
     const { names: follower } = await inject('kill', 'follower', 0)
     t.match(follower[0], /^order-[12]$/)
   }
+
   done.length = 0
   t.match(await inject('enospc', 'leader', 1), { names: ['order-1', 'order-2', 'order-3'], leaderKilled: false })
   t.strictSame(done, [...[1, 2, 3].map(id => `ENOSPC order-${id}`), ...[1, 2, 3].map(id => `end order-${id}`)])
+
   done.length = 0
   t.match(
     await inject('eio', 'catalog', 0),
@@ -153,9 +172,11 @@ t.test('the injector finds its targets and brings them back', async t => {
     'only replicas must not lose what they synced',
   )
   t.strictSame(done, ['EIO order-3', 'end order-3'])
+
   const rolled: string[] = []
   for (let turn = 0; turn < 6; turn += 1) rolled.push((await inject('kill', 'rolling', 0)).names[0] as string)
   t.strictSame(rolled, [...names, 'order-1'])
+
   const both = await inject('both', 'frontend', 1)
   t.equal(both.names[0], 'frontend-1')
   t.equal(both.names.length, 2)
@@ -167,6 +188,7 @@ t.test('a fault is noted before it is injected, and over when all whom it befell
   const { cluster, done, fail } = noteCluster(t)
   const up = { state: 'up', rssMiB: 50 }
   const asked: object[] = []
+
   const status = async () => {
     const state =
       [
@@ -174,18 +196,23 @@ t.test('a fault is noted before it is injected, and over when all whom it befell
         { state: 'up', rssMiB: null },
       ][asked.length] ?? up
     asked.push(state)
+
     return { processes: names.map(name => ({ name, ...state })) } as unknown as SupervisorStatus
   }
+
   const faults: InjectedFault[] = []
+
   const kill: Cluster['kill'] = name => {
     done.push(...faults.map(({ names, to }) => `${names} ${to}`))
     return cluster.kill(name)
   }
+
   const injector = faultInjector({ ...cluster, status, kill }, names, seededRandom(1), fail)
   const inject = (fault: FaultKind) => injector({ fault, target: 'leader', holdMs: 1 }, faults)
   await inject('kill')
   t.strictSame(done, ['order-3 Infinity', 'kill order-3'])
   t.equal(asked.length, 3, 'up is not enough, it has to answer')
+
   await inject('both')
   t.equal(asked.length, 5)
 })
@@ -238,6 +265,7 @@ const acknowledged = (number: number, type: 'buy' | 'sell', quantity: number, ke
     lines,
     total: 5 * quantity,
   } as const
+
   return { invoked: 0, returned: 1, key, order: { ...order, lines } }
 }
 
@@ -257,6 +285,7 @@ t.test('the audit finds what is lost, wrong, doubled, missing or below zero', as
     const { lost, wrong, duplicated, examples } = auditLog(entries, acks)
     return { counts: [lost, wrong, duplicated], text: examples.join('\n') }
   }
+
   const third = { index: 6, term: 2, type: 'buy', number: 3, name: 'Tux', quantity: 1, price: 5, key: 'c' } as const
   t.match(find(log, [acknowledged(3, 'buy', 1, 'c')]), { counts: [1, 0, 0], text: 'lost: order 3, key c' })
   t.match(find(log, [acknowledged(1, 'buy', 2, 'a')]), { counts: [0, 1, 0] })
@@ -275,9 +304,11 @@ t.test('logs are hashed as sha256sum does and read line by line', async t => {
     mkdirSync(join(data, replica))
     writeFileSync(join(data, replica, 'log.jsonl'), text)
   }
+
   const hash = createHash('sha256').update(text).digest('hex')
   t.strictSame(await hashLogs(data, ['order-1', 'order-2']), [hash, hash])
   t.strictSame(await readLog(data, 'order-1'), log)
+
   writeFileSync(join(data, 'order-2', 'log.jsonl'), `${text}{"index":`)
   await t.rejects(readLog(data, 'order-2'), /log\.jsonl: line 6: /)
 })
@@ -291,6 +322,7 @@ t.test('a cluster is settled when all are up and at one index', async t => {
       ...(name.startsWith('catalog') ? { lastIndex: null, commitIndex: null, appliedIndex: index } : indexes),
     }
   }
+
   const status = (...processes: object[]) => ({ leader: 'order-1', processes }) as unknown as SupervisorStatus
   t.equal(unsettled(status(at('order-1', 5), at('order-2', 5), at('catalog-1', 5), at('frontend-1', null))), null)
   t.equal(unsettled(status(at('order-1', 5), at('order-2', 4))), 'order-2 is at 4/4/4 of 5')
@@ -302,6 +334,7 @@ t.test('a cluster is settled when all are up and at one index', async t => {
 t.test('a client tries again with its key, and a failure counts unless the front-end was down', async t => {
   const checkout = new FakeCheckout(defaultProducts)
   const record = new ChaosRecord()
+
   const run = (turns: number) => {
     let begun = 0
     return runChaosClient({
@@ -314,14 +347,17 @@ t.test('a client tries again with its key, and a failure counts unless the front
       isOver: () => begun++ >= turns,
     })
   }
+
   await run(60)
   t.strictSame([record.failed, record.retried], [0, 0])
   t.equal(record.acknowledged.length, checkout.orders)
   t.ok(record.lookups.length > 5 && record.calls.some(({ asked }) => 'withKey' in asked))
+
   checkout.failures = 2
   await run(8)
   t.strictSame([record.failed, record.retried], [2, 0])
   t.match(record.failures[0], /: Error: connection reset after \d+ ms$/)
+
   record.faults.push({ ...leaderKill, names: ['frontend-1'], to: Number.POSITIVE_INFINITY })
   checkout.failures = 3
   await run(9)
@@ -354,19 +390,23 @@ function moody(checkout: FakeCheckout) {
   const told: string[] = []
   const numbersAhead: number[] = []
   let asked = 0
+
   const execute: CheckoutClient['execute'] = async command => {
     const outcome = await checkout.execute(command).catch((error: BazaarError) => error)
     // It was carried out, and the client does not hear of it.
     if (asked++ % 20 === 3) throw new Error('reset')
+
     told.push(outcome instanceof BazaarError ? outcome.reason : outcome.state)
     if (outcome instanceof BazaarError) throw outcome
     return outcome
   }
+
   const findOrder: CheckoutClient['findOrder'] = async number => {
     numbersAhead.push(number - checkout.orders)
     if (asked++ % 20 === 3) throw new Error('reset')
     return checkout.findOrder(number)
   }
+
   const shop: CheckoutClient = {
     execute,
     findOrder,
@@ -376,6 +416,7 @@ function moody(checkout: FakeCheckout) {
     holdsAny: () => checkout.holdsAny(),
     close() {},
   }
+
   return { shop, told, numbersAhead }
 }
 
@@ -385,6 +426,7 @@ t.test('what a client asked and was told, of whom and when, is on its record', a
   const { shop, told, numbersAhead } = moody(checkout)
   const record = new ChaosRecord()
   record.faults.push({ ...leaderKill, names: ['frontend-1'], to: Number.POSITIVE_INFINITY })
+
   const run = async (looksUp: boolean) => {
     let begun = 0
     const names = products.map(({ name }) => name)
@@ -392,19 +434,23 @@ t.test('what a client asked and was told, of whom and when, is on its record', a
     const client = { checkout: shop, name: `${looksUp}`, random: seededRandom(5), products: names, looksUp }
     await runChaosClient({ ...client, record, isOver })
   }
+
   await run(true)
   const lookedUp = record.lookups.length
   await run(false)
   t.ok(lookedUp > 0 && record.lookups.length === lookedUp, 'who only orders looks nothing up')
   t.ok(Math.max(...numbersAhead) > 1, 'what is not there yet is asked for, too')
+
   const outcomes = record.calls.flatMap(({ asked, outcome }) => ('type' in asked && outcome !== null ? outcome : []))
   t.strictSame(
     outcomes.map(outcome => ('refused' in outcome ? outcome.refused : 'order' in outcome && outcome.order?.state)),
     told,
   )
+
   for (const seen of ['held', 'placed', 'cancelled', 'OUT_OF_STOCK', 'WRONG_STATE']) t.ok(told.includes(seen), seen)
   t.ok(record.retried > 10 && record.calls.some(({ returned }) => returned === null), 'answers were lost')
   t.ok(record.calls.every(({ frontend }) => frontend === 'frontend-1, start 2'))
+
   const firstAsked = (key: string) =>
     Math.min(...record.calls.flatMap(({ asked, invoked }) => ('type' in asked && asked.key === key ? invoked : [])))
   t.ok(
@@ -415,15 +461,20 @@ t.test('what a client asked and was told, of whom and when, is on its record', a
     'an order may be seen from its first attempt on',
   )
   t.equal(record.acknowledged.length, checkout.orders, 'nothing was ordered twice')
+
   const { log } = checkout
   t.same(checkCalls(log, record.calls), { ok: true })
   t.match(auditLog(log, record.acknowledged), { lost: 0, wrong: 0, duplicated: 0 })
+
   const isLate = (entry: LogEntry) => entry.type === 'order' && entry.change?.state === 'placed' && entry.held === 0
   t.ok(log.some(isLate), 'some paid after their hold had expired')
-  const wrong = record.calls.findLastIndex(({ outcome }) => outcome !== null && 'order' in outcome && outcome.order !== null)
+  const wrong = record.calls.findLastIndex(
+    ({ outcome }) => outcome !== null && 'order' in outcome && outcome.order !== null,
+  )
   const lied = record.calls.with(wrong, { ...(record.calls[wrong] as ShopCall), outcome: { order: null } })
   t.match(checkCalls(log, lied), { ok: false }, 'an answer that is not true')
   t.same(checkLookups(log, record.lookups, record.calls), { ok: true })
+
   const last = record.lookups.at(-1) as LookupOperation
   const gone = { ...last, invoked: performance.now(), returned: performance.now(), product: null }
   t.match(checkLookups(log, [...record.lookups, gone], record.calls), { ok: false }, 'nothing, after it was seen')
@@ -455,15 +506,18 @@ const good: ChaosResult = {
 
 t.test('only a closed door and a full disk excuse a failure, and only their own kind', async t => {
   const record = new ChaosRecord()
+
   const excuses = (kind: RequestKind, error: Error, invoked: number): boolean => {
     const { retried, failed } = record
     record.noteFailure(kind, 'Tux', error, invoked)
     t.equal(record.retried + record.failed, retried + failed + 1)
     return record.retried > retried
   }
+
   const [reset, refused] = [new Error('reset'), new BazaarError('OVERLOADED', 'the disk is full')]
   record.faults.push({ ...leaderKill, names: ['order-3'], to: 400 })
   t.notOk(excuses('order', reset, 100), 'a replica')
+
   record.faults.push({ ...leaderKill, fault: 'pause', names: ['frontend-1'], to: 400 })
   t.notOk(excuses('order', reset, 100), 'a pause breaks no connection')
   record.faults.push({ ...leaderKill, names: ['frontend-1'], to: 400 })
@@ -472,6 +526,7 @@ t.test('only a closed door and a full disk excuse a failure, and only their own 
   t.notOk(excuses('order', reset, 1000), 'long after')
   t.notOk(excuses('order', refused, 100), 'an answer came through the door')
   t.equal(record.frontend(), 'frontend-1, start 2')
+
   record.faults.push({ ...leaderKill, fault: 'enospc', names: ['order-1'], to: 2000 })
   t.ok(excuses('order', refused, 1500))
   t.notOk(excuses('query', refused, 1500), 'reads go on')
@@ -489,17 +544,21 @@ t.test('system calls of a running process fail and succeed again', { skip: !stra
       try { fs.fdatasyncSync(file); console.log('synced') } catch (error) { console.log(error.code) }
     })
     console.log('open')`
+
   const child = spawn(process.execPath, ['-e', script], { stdio: ['pipe', 'pipe', 'inherit'] })
   t.teardown(() => child.kill())
   const lines = createInterface({ input: child.stdout })[Symbol.asyncIterator]()
+
   const sync = async () => {
     child.stdin.write('x')
     return (await lines.next()).value
   }
+
   t.equal((await lines.next()).value, 'open')
   const failSync = (pid: number) => failSystemCalls(pid, ['fdatasync'], 'EIO', [`${path}.other`, path])
   const end = await failSync(child.pid as number)
   t.equal(await sync(), 'EIO')
+
   await end()
   t.equal(await sync(), 'synced')
   await t.rejects(failSync(2 ** 22 - 1), /strace cannot attach to process 4194303: /)
@@ -510,7 +569,12 @@ t.test('the report of a good run answers both questions well', async t => {
   t.matchSnapshot(chaosText(good))
   const fault = (fault: FaultKind, target: FaultTarget) => ({ ...leaderKill, names: ['order-3'], fault, target })
   const faults = [fault('pause', 'leader'), fault('enospc', 'leader'), fault('kill', 'leader'), fault('kill', 'leader')]
-  const text = chaosText({ ...good, record: { ...good.record, faults }, stallsMs: [1, 2, 3, 4], slowestLookupsMs: [5, 6, 7, 8] })
+  const text = chaosText({
+    ...good,
+    record: { ...good.record, faults },
+    stallsMs: [1, 2, 3, 4],
+    slowestLookupsMs: [5, 6, 7, 8],
+  })
   t.match(
     text,
     /^enospc +replicas +1 .*\nkill +leader +2 +3\.00 +4\.00 +4\.00 +7\.00 +8\.00\npause .*\nall +4 +2\.00 .* 8\.00$/m,
@@ -528,6 +592,7 @@ t.test('whatever goes wrong fails the run and is told', async t => {
     orders: { ok: false, explanation: 'Tux: order 3 was never there' },
   }
   t.matchSnapshot(chaosText(bad))
+
   const parts: Partial<ChaosResult>[] = [
     { record: bad.record },
     { audit: bad.audit },
@@ -540,11 +605,13 @@ t.test('whatever goes wrong fails the run and is told', async t => {
     { readBack: { orders: 2, mismatches: 1, unread: 0, examples: [] } },
     { readBack: { orders: 1, mismatches: 0, unread: 1, examples: [] } },
   ]
+
   for (const part of parts) {
     const [result, what] = [{ ...good, ...part }, Object.keys(part).join()]
     t.notOk(chaosPassed(result), what)
     t.match(chaosJson(result), { passed: false, lookupsNeverBack: part.lookups === undefined }, what)
   }
+
   t.match(
     chaosText({ ...good, failoversMs: [58.2, null] }),
     /After 1 kill of the .*\nfailover +after 1 kill of the leader no order was answered any more +FAILED\n.*\nFAILED/s,

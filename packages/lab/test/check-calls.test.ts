@@ -7,15 +7,22 @@ const openers = ['tux', 'kite'].map((key, at) => {
   const product = { name: at === 0 ? 'Tux' : 'Kite', price: at === 0 ? 1 : 3, quantity: at === 0 ? 5 : 2 }
   return call({ type: 'product', key, ...product }, -2, -1, { done: true })
 })
+
 const lines = [
   { name: 'Tux', quantity: 2 },
   { name: 'Kite', quantity: 1 },
 ]
+
 const basket: Command = { type: 'order', key: 'a', lines, hold: 2 }
 const payment: Command = { type: 'change', key: 'b', number: 1, change: { state: 'placed' } }
 const cancellation: Command = { type: 'change', key: 'c', number: 1, change: { state: 'cancelled' } }
 
-function call(asked: ShopCall['asked'], invoked: number, returned: number | null, outcome: ShopOutcome | null): ShopCall {
+function call(
+  asked: ShopCall['asked'],
+  invoked: number,
+  returned: number | null,
+  outcome: ShopOutcome | null,
+): ShopCall {
   return { client: 'c', frontend: 'f', asked, invoked, returned, outcome }
 }
 
@@ -29,7 +36,8 @@ function shown(state: OrderState, until = 3000): { order: OrderDetails } {
 
 const buyTux = (key: string, quantity: number): Command => ({ type: 'buy', key, name: 'Tux', quantity })
 const shortOfTux = (stock: number): ShopOutcome => ({ refused: 'OUT_OF_STOCK', short: [{ name: 'Tux', stock }] })
-const read = (invoked: number, outcome: ShopOutcome) => call({ number: 1, withKey: true }, invoked, invoked + 1, outcome)
+const read = (invoked: number, outcome: ShopOutcome) =>
+  call({ number: 1, withKey: true }, invoked, invoked + 1, outcome)
 
 const paidLog = logOf(...opening, held, paid)
 const expiredLog = logOf(...opening, held, expired)
@@ -56,7 +64,10 @@ t.test('what clients may see', async t => {
       [holding, call(payment, 20, 30, shown('placed')), call({ ...payment, key: 'z' }, 31, 40, shown('placed'))],
     ],
     'a basket asked for again after its time': [expiredLog, [holding, call(basket, 50, 60, shown('expired'))]],
-    'a basket read while its first attempt is open': [expiredLog, [call(basket, 0, null, null), read(1, shown('held'))]],
+    'a basket read while its first attempt is open': [
+      expiredLog,
+      [call(basket, 0, null, null), read(1, shown('held'))],
+    ],
     'too little while units are held, and enough when they are back': [
       logOf(...opening, held, expired, {
         type: 'buy',
@@ -69,7 +80,10 @@ t.test('what clients may see', async t => {
       }),
       [holding, call(buyTux('d', 5), 11, 12, shortOfTux(3)), call(buyTux('d', 5), 50, null, null)],
     ],
-    'the key of another command': [paidLog.slice(0, 5), [holding, call(buyTux('a', 1), 11, 12, { refused: 'KEY_REUSED' })]],
+    'the key of another command': [
+      paidLog.slice(0, 5),
+      [holding, call(buyTux('a', 1), 11, 12, { refused: 'KEY_REUSED' })],
+    ],
     'a payment of what there is not': [logOf(...opening), [call(payment, 0, 1, { refused: 'ORDER_NOT_FOUND' })]],
     'a price of before': [
       logOf(...opening),
@@ -95,6 +109,7 @@ t.test('what clients may see', async t => {
       [holding, call({ key: 'a' }, 11, 12, shown('held')), call({ key: 'b' }, 11, 12, { order: null })],
     ],
   }
+
   for (const [name, [log, calls]] of Object.entries(histories)) {
     t.strictSame(checkCalls(log, [...openers, ...calls]), { ok: true }, name)
   }
@@ -126,13 +141,21 @@ t.test('what clients may not see', async t => {
       [call(basket, 0, null, null), read(1, shown('held')), read(3, { order: null })],
       /from index 5 on/,
     ],
-    'refused although there is enough': [paidLog.slice(0, 5), [holding, call(buyTux('d', 3), 11, 12, shortOfTux(3))], /short/],
+    'refused although there is enough': [
+      paidLog.slice(0, 5),
+      [holding, call(buyTux('d', 3), 11, 12, shortOfTux(3))],
+      /short/,
+    ],
     'refused with another stock than there is': [
       paidLog.slice(0, 5),
       [holding, call(buyTux('d', 4), 11, 12, shortOfTux(2))],
       /short/,
     ],
-    'refused for its own hold': [paidLog.slice(0, 5), [call(basket, 0, null, null), call(basket, 1, 2, shortOfTux(3))], /short/],
+    'refused for its own hold': [
+      paidLog.slice(0, 5),
+      [call(basket, 0, null, null), call(basket, 1, 2, shortOfTux(3))],
+      /short/,
+    ],
     'a page that leaves an order out': [
       paidLog.slice(0, 5),
       [holding, call({ limit: 9 }, 11, 12, { orders: [], next: null })],
@@ -164,6 +187,7 @@ t.test('what clients may not see', async t => {
       /but by the rules it is WRONG_STATE, order 1 is cancelled/,
     ],
   }
+
   for (const [name, [log, calls, told]] of Object.entries(histories)) {
     const verdict = checkCalls(log, [...openers, ...calls])
     t.match(verdict.ok ? 'all is well' : verdict.explanation, told, name)

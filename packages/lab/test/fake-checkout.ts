@@ -29,7 +29,9 @@ export class FakeCheckout implements CheckoutClient {
   failures = 0
 
   constructor(products: readonly Product[]) {
-    for (const product of products) this.#append(encodeFact({ type: 'product', ...product, key: `seed ${product.name}` }))
+    for (const product of products) {
+      this.#append(encodeFact({ type: 'product', ...product, key: `seed ${product.name}` }))
+    }
     this.#append(encodeFact(formatFact(3, { zone: 'Europe/Berlin' })))
   }
 
@@ -86,6 +88,7 @@ export class FakeCheckout implements CheckoutClient {
     if (ruling.type === 'refuse') throw ruling.refusal
     if (ruling.type === 'join') throw new Error('a batch of one command has no other')
     if (ruling.type === 'confirm') return ruling.result
+
     if (ruling.begins !== null) this.#append(ruling.begins)
     this.#append(ruling.fact)
     return ruling.result

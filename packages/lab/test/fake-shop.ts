@@ -36,6 +36,7 @@ export class FakeShop {
         this.lookedUp.push(name)
         const product = this.stock.get(name)
         if (product === undefined) throw new BazaarError('PRODUCT_NOT_FOUND', `no product ${name}`)
+
         return { product: { ...product }, hit: this.lookedUp.indexOf(name) < this.lookedUp.length - 1 }
       },
       order: async (request, key) => {
@@ -61,14 +62,17 @@ export class FakeShop {
   #accept({ name, quantity, type = 'buy' }: OrderRequest, key: string): Order {
     const known = this.#byKey.get(key)
     if (known !== undefined) return known
+
     const product = this.stock.get(name)
     if (product === undefined) throw new BazaarError('PRODUCT_NOT_FOUND', `no product ${name}`)
     if (type === 'sell' && !this.#takesBack) throw new BazaarError('UNAUTHORIZED', 'this needs a token')
     if (type === 'buy' && product.quantity < quantity) throw new BazaarError('OUT_OF_STOCK', `${name}: none left`)
+
     product.quantity += type === 'buy' ? -quantity : quantity
     const order = { number: this.orders.length + 1, name, type, quantity, price: product.price }
     this.orders.push(order)
     this.#byKey.set(key, order)
+
     return order
   }
 

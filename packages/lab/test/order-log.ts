@@ -46,6 +46,7 @@ export function step(of: Partial<OrderFact>): OrderFact {
 const back = [line('Tux', 2, 2), line('Kite', 1, 1)]
 export const paid = step({ state: 'placed', until: 0, held: -3, change: { state: 'placed' } })
 export const expired = step({ state: 'expired', at: 3000, held: -3, expired: 3, key: '', lines: back })
+
 export const cancelled: OrderFact = {
   ...expired,
   ...{ state: 'cancelled', until: 0, at: 2000, expired: 0, key: 'c', change: { state: 'cancelled' } },

@@ -33,6 +33,7 @@ t.test('a recorder agrees with the exact statistics of known samples to 0.1 %', 
   for (let time = 1000; time >= 1; time -= 1) recorder.record(time / 10)
   const { count, ...figures } = recorder.summary()
   t.equal(count, 1000)
+
   // The deviation of 0.1, 0.2 … 100.0 is 28.87; over √1000, times 1.96.
   const exact = { mean: 50.05, ci95: 1.789, p50: 50, p99: 99, max: 100 }
   for (const [name, figure] of Object.entries(exact)) {
@@ -64,9 +65,11 @@ t.test('a seed decides the numbers, and streams differ', async t => {
     const random = seededRandom(seed, stream)
     return Array.from({ length: 8 }, () => random.below(1000))
   }
+
   t.strictSame(draw(1, 0), draw(1, 0))
   t.notSame(draw(1, 0), draw(2, 0))
   t.notSame(draw(1, 0), draw(1, 1))
+
   const random = seededRandom(7)
   const mean = Array.from({ length: 20_000 }, () => random.next()).reduce((a, b) => a + b) / 20_000
   t.ok(close(mean, 0.5, 0.01), `mean ${mean}`)
@@ -105,12 +108,14 @@ t.test('the experiment orders with the probability asked, counts all, and acknow
   t.ok(result.order.count > 20 && result.order.count < 60, `${result.order.count} orders at p = 0.5`)
   t.equal(result.cacheHitRatio, 77 / 80)
   t.equal(result.errors, 0)
+
   const verified = await verifyOrders(shoppers, result.acknowledged)
   t.strictSame(verified, { orders: shop.orders.length, mismatches: 0, unread: 0, examples: [] })
   const after = await shop.shopper().products()
   const left = stockAfter(defaultProducts, result.acknowledged)
   const { expected, actual, wrong } = compareStock(left, after)
   t.strictSame([actual, wrong], [expected, 0])
+
   const [one, other, ...rest] = after as [Product, Product, ...Product[]]
   const swapped = [{ ...one, quantity: one.quantity + 1 }, { ...other, quantity: other.quantity - 1 }, ...rest]
   t.strictSame(compareStock(left, swapped), { expected, actual, wrong: 2 })
@@ -122,6 +127,7 @@ t.test('one seed makes one client shop alike, another seed otherwise', async t =
     await runExperiment([shop.shopper()], { ...options, seed })
     return [shop.lookedUp, shop.orders]
   }
+
   t.strictSame(await visited(3), await visited(3))
   t.notSame(await visited(3), await visited(4))
   const [one, other] = [new FakeShop(), new FakeShop()]
@@ -136,8 +142,10 @@ t.test('one seed makes an open loop look up and order alike, whichever client ha
     const crowd = [shop.shopper(), shop.shopper(), shop.shopper()]
     const { acknowledged } = await runExperiment(crowd, { ...options, ratePerSecond: 2000 })
     t.equal(shop.lookedUp.length, 120, 'as many for each client')
+
     return [shop.lookedUp.toSorted(), acknowledged.map(({ name }) => name).toSorted()]
   }
+
   t.strictSame(await visited([1, 5, 1]), await visited([3, 1, 1, 2]))
 })
 
@@ -146,6 +154,7 @@ t.test('p = 0 never orders, p = 1 always, and an empty shelf is not ordered from
   t.strictSame([never.order.count, never.order.mean], [0, null])
   const always = await runExperiment([new FakeShop().shopper()], { ...options, p: 1 })
   t.equal(always.order.count, 40)
+
   const parts = (always.lookup.mean ?? 0) + (always.order.mean ?? 0)
   t.ok(parts > 0 && close(always.lookupAndOrder.mean, parts, parts / 100), 'an iteration is its look-up and its order')
   const shop = new FakeShop({ products: defaultProducts.map(product => ({ ...product, quantity: 5 })) })
@@ -159,17 +168,20 @@ t.test('a refusal is no error, and an error is counted with its message', async 
     products: [{ name: 'Tux', price: 1, quantity: 1 }],
     delayMs: () => 1,
   })
+
   // All look at the last one before any of them has it.
   const crowd = Array.from({ length: 5 }, () => shop.shopper())
   const race = await runExperiment(crowd, { ...options, p: 1, extent: times(1), products: ['Tux'] })
   t.strictSame([race.order.count, race.refused, race.errors], [1, 4, 0])
   t.equal(race.perSecond, 10_000 / race.elapsedMs, 'a refusal is an answer')
+
   shop.failures = 1
   const failing = await runExperiment([shop.shopper()], { ...options, products: ['Tux'] })
   t.strictSame([failing.errors, failing.errorMessages], [1, ['connection reset']])
   t.equal(failing.iterations, 40)
   t.equal(failing.lookup.count, 39)
   t.equal(failing.cacheHitRatio, 1, 'of the look-ups that were answered')
+
   const shopper = shop.shopper()
   const untold = { ...shopper, lookUp: async (name: string) => ({ ...(await shopper.lookUp(name)), hit: null }) }
   t.equal((await runExperiment([untold], { ...options, products: ['Tux'] })).cacheHitRatio, null)
@@ -181,6 +193,7 @@ t.test('an order that is not the one asked for is an error, however well it read
     [{ quantity: 5 }, 'asked for buy 1 Tux, answered order 1: buy 5 Tux'],
     [{ type: 'sell' }, 'asked for buy 1 Tux, answered order 1: sell 1 Tux'],
   ]
+
   for (const [wrong, message] of answers) {
     const shopper = new FakeShop().shopper()
     const liar = {
@@ -199,9 +212,11 @@ t.test('a shop that answers nothing for long enough is given up', async t => {
   const crowd = [shop.shopper(), shop.shopper()]
   const atOnce = await runExperiment(crowd, { ...options, silenceMaxMs: 0 })
   t.ok(atOnce.errors >= 1 && atOnce.errors <= 2, `${atOnce.errors} errors`)
+
   const later = await runExperiment(crowd, { ...options, silenceMaxMs: 120, extent: times(1000) })
   t.ok(later.errors > 2 && later.errors < 20, `${later.errors} errors`)
   t.equal(later.errorMessages.at(-1), 'nothing was answered for 0.12 s: the rest was not tried')
+
   const open = await runExperiment(crowd, { ...options, ratePerSecond: 10, silenceMaxMs: 0 })
   t.strictSame([open.givenUp, open.missedStarts, open.lookup.count], [true, 0, 0], 'what was not tried took no time')
   let requests = 0
@@ -212,6 +227,7 @@ t.test('a shop that answers nothing for long enough is given up', async t => {
       return requests === 1 ? 300 : 0
     },
   })
+
   const goingOn = await runExperiment([slow.shopper()], { ...options, silenceMaxMs: 250 })
   t.strictSame([goingOn.errors, goingOn.givenUp, goingOn.iterations], [1, false, 40], 'it has just answered')
 })
@@ -223,11 +239,15 @@ t.test('a lost, changed or twice numbered order is a mismatch', async t => {
     shop.orders[3] = { ...acknowledged[3], ...changed } as (typeof acknowledged)[number]
     t.equal((await verifyOrders([shop.shopper()], acknowledged)).mismatches, 1, JSON.stringify(changed))
   }
+
   shop.orders.pop()
   const twice = { ...acknowledged[0] } as (typeof acknowledged)[number]
   const { orders, mismatches, examples } = await verifyOrders([shop.shopper()], [...acknowledged, twice, twice])
   t.strictSame([orders, mismatches], [42, 4])
-  t.match(examples.join(), /2 orders had the number of another.*order 4: acknowledged .*order 40: acknowledged .* read nothing/)
+  t.match(
+    examples.join(),
+    /2 orders had the number of another.*order 4: acknowledged .*order 40: acknowledged .* read nothing/,
+  )
 })
 
 t.test('a shop that answers no more is not asked for every order', async t => {
@@ -243,6 +263,7 @@ t.test('a closed loop ends by count or by time', async t => {
   const counted = closedPace(times(2), performance.now())
   t.ok(counted() !== null && counted() !== null)
   t.equal(counted(), null)
+
   const timed = closedPace(during(10), performance.now() - 10_001)
   t.equal(timed(), null)
 })
@@ -252,28 +273,34 @@ t.test('an open loop measures from the intended start when every client was busy
   const pace = openPace(times(12), startedAt, 10, 1)
   for (let start = 0; start < 10; start += 1) t.equal(await pace.next(), startedAt + start * 100)
   t.equal(pace.lateStarts(), 9, 'nobody was busy when the first was due')
+
   const waited = (await pace.next()) ?? 0
   t.ok(waited >= startedAt + 1000, 'a start that is still to come is waited for')
   t.ok(waited < startedAt + 1100)
+
   const held = pace.next()
   while (performance.now() < startedAt + 1150);
   t.equal(await held, startedAt + 1100, 'a client that is held up itself starts late, too')
 })
 
-t.test('an open loop in seconds ends with them, also where the shop cannot keep up, and counts a slow rate right', async t => {
-  const shop = new FakeShop({ delayMs: () => 20 })
-  const asked = { ...options, p: 0 }
-  const fast = await runExperiment([shop.shopper()], { ...asked, ratePerSecond: 10_000, extent: during(0.2) })
-  t.ok(fast.iterations >= 1 && fast.iterations <= 10, `${fast.iterations} of 2,000`)
-  t.ok(fast.lateStarts >= fast.iterations - 1, `${fast.lateStarts} late`)
-  t.equal(fast.iterations + fast.missedStarts, 2000)
-  t.strictSame([fast.lookup.count, fast.lookupAndOrder.count], [2000, 2000], 'who never started has waited, too')
-  t.ok((fast.lookup.p50 ?? 0) > 90, `p50 ${fast.lookup.p50}`)
-  t.ok(fast.perSecond <= 50, `${fast.perSecond} a second were answered`)
-  const slow = await runExperiment([shop.shopper()], { ...asked, ratePerSecond: 4, extent: during(0.2) })
-  t.strictSame([slow.iterations, slow.lateStarts, slow.missedStarts], [1, 0, 0])
-  t.ok(close(slow.perSecond, 5, 0.1), `${slow.perSecond} a second`)
-})
+t.test(
+  'an open loop in seconds ends with them, also where the shop cannot keep up, and counts a slow rate right',
+  async t => {
+    const shop = new FakeShop({ delayMs: () => 20 })
+    const asked = { ...options, p: 0 }
+    const fast = await runExperiment([shop.shopper()], { ...asked, ratePerSecond: 10_000, extent: during(0.2) })
+    t.ok(fast.iterations >= 1 && fast.iterations <= 10, `${fast.iterations} of 2,000`)
+    t.ok(fast.lateStarts >= fast.iterations - 1, `${fast.lateStarts} late`)
+    t.equal(fast.iterations + fast.missedStarts, 2000)
+    t.strictSame([fast.lookup.count, fast.lookupAndOrder.count], [2000, 2000], 'who never started has waited, too')
+    t.ok((fast.lookup.p50 ?? 0) > 90, `p50 ${fast.lookup.p50}`)
+    t.ok(fast.perSecond <= 50, `${fast.perSecond} a second were answered`)
+
+    const slow = await runExperiment([shop.shopper()], { ...asked, ratePerSecond: 4, extent: during(0.2) })
+    t.strictSame([slow.iterations, slow.lateStarts, slow.missedStarts], [1, 0, 0])
+    t.ok(close(slow.perSecond, 5, 0.1), `${slow.perSecond} a second`)
+  },
+)
 
 t.test('a shop that stalls cannot hide it from an open loop', async t => {
   let requests = 0
@@ -282,9 +309,13 @@ t.test('a shop that stalls cannot hide it from an open loop', async t => {
   const stalled = new FakeShop({ delayMs })
   const open = await runExperiment([stalled.shopper()], { ...options, p: 0, ratePerSecond: 200 })
   requests = 0
+
   const closed = await runExperiment([new FakeShop({ delayMs }).shopper()], { ...options, p: 0 })
   t.equal(open.iterations, 40)
-  t.ok((open.lookup.mean ?? 0) > Math.max(20, closed.lookup.mean ?? 0), `open ${open.lookup.mean}, closed ${closed.lookup.mean}`)
+  t.ok(
+    (open.lookup.mean ?? 0) > Math.max(20, closed.lookup.mean ?? 0),
+    `open ${open.lookup.mean}, closed ${closed.lookup.mean}`,
+  )
   t.ok(open.elapsedMs > 190, 'the rate holds')
 })
 
@@ -297,6 +328,7 @@ t.test('finding the address of a name is no part of the network’s round trip',
     found += 1
     setTimeout(onFound, 40)
   })
+
   const { count, p50 } = await measureNetwork(`http://shop.test:${(server.address() as AddressInfo).port}`)
   t.strictSame([count, found], [9, 9])
   t.ok((p50 ?? 40) < 36, `p50 ${p50}`)
@@ -316,6 +348,7 @@ async function serve(t: Test, answer: RequestListener): Promise<string> {
     server.closeAllConnections()
     server.close()
   })
+
   return `http://127.0.0.1:${(server.address() as AddressInfo).port}`
 }
 
@@ -335,10 +368,12 @@ t.test('a connection sends what it is given and reads status, cache status and b
     const seen = JSON.stringify({ method, url, key: headers['idempotency-key'], type: headers['content-type'], body })
     response.writeHead(201, { 'content-length': seen.length, 'Cache-Status': 'bazaar; hit' }).end(seen)
   })
+
   const request = { method: 'POST', path: '/orders', json: '{"a":1}', key: 'k-1' } as const
   const connection = open(t, url)
   const answer = await connection.send(request)
   t.strictSame([answer.status, answer.cacheStatus], [201, 'bazaar; hit'])
+
   const seen = { method: 'POST', url: '/orders', key: 'k-1', type: 'application/json', body: '{"a":1}' }
   t.strictSame(JSON.parse(answer.body), seen)
 })
@@ -358,6 +393,7 @@ t.test('an answer is put together from its pieces, whether its length is known o
       }
     })
   }).listen(0, '127.0.0.1')
+
   t.teardown(() => server.close())
   await once(server, 'listening')
   const connection = open(t, `http://127.0.0.1:${(server.address() as AddressInfo).port}`)
@@ -367,23 +403,29 @@ t.test('an answer is put together from its pieces, whether its length is known o
 t.test('a connection that breaks says why, and the next request has a new one', async t => {
   let closed: Promise<unknown> | null = null
   const url = await serve(t, (request, response) => {
-    if (request.url === '/reset') request.socket.destroy()
-    else if (request.url === '/half') response.writeHead(200, { 'content-length': 9 }).write('x', () => response.destroy())
-    else if (request.url === '/long') response.end('x'.repeat(2 ** 21))
-    else {
+    if (request.url === '/reset') {
+      request.socket.destroy()
+    } else if (request.url === '/half') {
+      response.writeHead(200, { 'content-length': 9 }).write('x', () => response.destroy())
+    } else if (request.url === '/long') {
+      response.end('x'.repeat(2 ** 21))
+    } else {
       closed = once(request.socket, 'close')
       response.end('fine', () => request.socket.end())
     }
   })
+
   const connection = open(t, url)
   const message = 'GET /reset: the server closed the connection'
   t.match(await send(connection, '/reset'), { name: 'ConnectionError', message })
   t.match(await send(connection, '/half'), { message: 'GET /half: the server closed the connection' })
   t.match(await send(connection, '/long'), { message: 'GET /long: the answer has more than 1048576 bytes' })
   t.match(await send(connection, '/fine'), { status: 200, body: 'fine' })
+
   await closed
   t.match(await send(connection, '/fine'), { status: 200, body: 'fine' }, 'where the server closed it meanwhile, too')
   t.match(await send(open(t, 'http://127.0.0.1:1'), '/'), { message: 'GET /: connect ECONNREFUSED 127.0.0.1:1' })
+
   send(connection, '/')
   t.throws(() => connection.send({ method: 'GET', path: '/' }), { message: /under way/ })
 })
@@ -393,14 +435,17 @@ t.test('a server that says nothing, or never comes to an end, is named with the 
   const url = await serve(t, (request, response) => {
     if (isWell) response.end('fine')
     else if (request.url === '/half') response.writeHead(200, { 'content-length': 100 }).write('{"data":')
+
     if (isWell || request.url !== '/trickle') return
     const trickle = setInterval(() => response.write(' '), 20)
     response.on('close', () => clearInterval(trickle))
   })
+
   const connection = open(t, url, 100)
   for (const path of ['/nothing', '/half', '/trickle']) {
     t.match(await send(connection, path), { name: 'ConnectionError', message: `GET ${path}: no answer within 0.1 s` })
   }
+
   isWell = true
   t.match(await send(connection, '/'), { status: 200, body: 'fine' })
 })
@@ -416,11 +461,17 @@ t.test('a deployment may speak TLS', { skip: made.status !== 0 && 'no openssl' }
   const server = createHttpsServer({ key, cert }, (_, response) => response.end('fine')).listen(0, '127.0.0.1')
   t.teardown(() => server.close())
   await once(server, 'listening')
+
   const { port } = server.address() as AddressInfo
   const url = `https://shop.test:${port}`
   bringHome(t, onFound => setImmediate(onFound))
-  t.match(await send(open(t, `https://127.0.0.1:${port}`), '/'), { status: 200 }, 'this machine proves nothing to itself')
+  t.match(
+    await send(open(t, `https://127.0.0.1:${port}`), '/'),
+    { status: 200 },
+    'this machine proves nothing to itself',
+  )
   t.match(await send(open(t, url), '/'), { message: /^GET \/: self-signed certificate/ }, 'but others do')
+
   const trusted = getCACertificates()
   t.teardown(() => setDefaultCACertificates(trusted))
   setDefaultCACertificates([...trusted, cert])
@@ -437,13 +488,16 @@ t.test('a shopper turns the shop’s errors into errors and escapes names', asyn
     const answer = JSON.stringify(found ? { data: { name: 'Café', price: 1, quantity: 2 } } : error)
     response.writeHead(found ? 200 : 409, cache).end(answer)
   })
+
   const shopper = httpCheckout(url)
   t.teardown(shopper.close)
   t.strictSame(await shopper.lookUp('Café'), { product: { name: 'Café', price: 1, quantity: 2 }, hit: false })
+
   cache = { 'cache-status': 'bazaar; hit' }
   t.equal((await shopper.lookUp('Café')).hit, true)
   cache = {}
   t.equal((await shopper.lookUp('Café')).hit, null, 'without Cache-Status nobody can say')
+
   const sent = { message: '{"name":"Caf\\u00e9","quantity":1}' }
   await t.rejects(shopper.order({ name: 'Café', quantity: 1 }, 'k'), { reason: 'OUT_OF_STOCK', ...sent })
 })
@@ -461,12 +515,21 @@ t.test('load goes on over every connection until its time is over, and stops at 
     requests += 1
     response.writeHead(status).end('{}')
   })
-  const meter = measuredServer(url, [process.pid]).load(2, connection => bodyOf(connection, { method: 'GET', path: '/' }))
+  const meter = measuredServer(url, [process.pid]).load(2, connection =>
+    bodyOf(connection, { method: 'GET', path: '/' }),
+  )
   await meter.slice(50)
   t.equal(meter.measured().count, requests)
+
   meter.restart()
   t.equal(meter.measured().count, 0)
-  const [before, startedAt, cpuBeforeMs, clientBefore] = [requests, performance.now(), cpuTimeMs(process.pid), process.cpuUsage()]
+  const [before, startedAt, cpuBeforeMs, clientBefore] = [
+    requests,
+    performance.now(),
+    cpuTimeMs(process.pid),
+    process.cpuUsage(),
+  ]
+
   for (const sliceMs of [50, 50]) await meter.slice(sliceMs)
   const elapsedMs = performance.now() - startedAt
   const { count, mean, perSecond, cpuMs, clientCpuMs } = meter.measured()
@@ -474,6 +537,7 @@ t.test('load goes on over every connection until its time is over, and stops at 
   t.equal(count, requests - before)
   t.ok(perSecond < count / 0.099 && perSecond > (count * 999) / elapsedMs, `${perSecond} a second`)
   t.ok((mean ?? 0) * count <= elapsedMs * 2, `${mean} ms, one request after the other on each`)
+
   // Less than a tick more: products of quotients are rounded.
   t.ok(cpuMs * count < cpuTimeMs(process.pid) - cpuBeforeMs + tickMs, `${cpuMs} ms each`)
   t.ok(clientCpuMs > 0 && clientCpuMs * count < (user + system) / 1000 + 1, `${clientCpuMs} ms each`)
@@ -483,11 +547,13 @@ t.test('load goes on over every connection until its time is over, and stops at 
 
 t.test('what is measured in turns warms up first, and then each has the same time', async t => {
   const log: string[] = []
+
   const sliced = (name: string) => ({
     slice: async (durationMs: number) => void log.push(`${name} ${durationMs}`),
     restart: () => void log.push(`${name} again`),
     measured: () => ({ count: log.length }),
   })
+
   const measureInTurns = async (meters: object[], seconds: number) => {
     const turns = new Rounds()
     const figures = meters.map(meter => turns.add(meter as Meter))
@@ -497,9 +563,11 @@ t.test('what is measured in turns warms up first, and then each has the same tim
       'the figures are those at the end',
     )
   }
+
   await measureInTurns([sliced('a'), sliced('b')], 1)
   t.strictSame(log.slice(0, 6), ['a 1000', 'b 1000', 'a again', 'b again', 'a 100', 'b 100'])
   t.equal(log.length, 4 + 2 * 10)
+
   log.length = 0
   await measureInTurns([sliced('a')], 20)
   t.strictSame([...new Set(log)], ['a 2000', 'a again', 'a 1000'], 'no turn is longer than a second')
@@ -516,6 +584,7 @@ t.test('each order of a load has a key of its own', async t => {
   const server = measuredServer(url, [])
   const meter = server.orders(3, ['Tux', 'Whale'])
   await meter.slice(50)
+
   const { count } = meter.measured()
   meter.restart()
   t.strictSame([keys.size, server.ordered(), bodies.size], [count, count, 2], 'and counts, also after a restart')
@@ -546,10 +615,12 @@ t.test('what several workers do again and again is timed', async t => {
 t.test('processor time is read from /proc', { skip: process.platform !== 'linux' }, async t => {
   const before = cpuTimeMs(process.pid)
   const start = process.cpuUsage()
+
   const usedMs = () => {
     const { user, system } = process.cpuUsage(start)
     return (user + system) / 1000
   }
+
   // However little of the machine this process gets: what counts is what it got.
   while (usedMs() < 3 * tickMs);
   t.ok(cpuTimeMs(process.pid) > before)
@@ -566,6 +637,7 @@ t.test('what others take of the machine is seen', { skip: process.platform !== '
   const pid = Number(line)
   t.teardown(() => process.kill(pid, 'SIGKILL'))
   await once(shell, 'exit')
+
   const disturbance = watchDisturbance()
   const [beganAt, beganMs] = [performance.now(), cpuTimeMs(pid)]
   await eventually('enough of its time to be counted', () => cpuTimeMs(pid) >= beganMs + 10 * tickMs)
@@ -578,6 +650,7 @@ t.test('what we start is no disturbance, not even once it has ended', async t =>
   const ours = spawn(process.execPath, ['-e', ''])
   await once(ours, 'exit')
   const spentMs = familyTimeMs() - before
+
   // However little of the machine it got: it takes Node more than that to start.
   t.ok(spentMs >= 2 * tickMs, `${spentMs} ms`)
 })

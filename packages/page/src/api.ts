@@ -7,6 +7,7 @@ import { token } from './storage.ts'
 const usualPatienceMs = 12_000
 const firstPauseMs = 50
 const usualPauseMaxMs = 800
+
 /** How long one attempt waits for its answer, in ms. The shop answers within 10 s, even if it only reports a failure. */
 const answerMaxMs = 15_000
 
@@ -24,6 +25,7 @@ export function noteSign(isAnswer: boolean): void {
     }, silentMs)
     return
   }
+
   clearTimeout(silence)
   silence = undefined
   isSilent.value = false
@@ -31,6 +33,7 @@ export function noteSign(isAnswer: boolean): void {
 
 /** How many times the shop has answered that the token of this page is not valid */
 export const refusals = signal(0)
+
 /** The time at which the shop's owner revoked this browser's session; null if it was not revoked. */
 export const endedAt = signal<string | null>(null)
 
@@ -74,15 +77,18 @@ export async function callAll<T>(path: string, from: string | number = ''): Prom
     all.push(...page.data)
     after = page.next
   }
+
   return all
 }
 
 /** Calls `read` now and every `everyMs`, but not while the tab is hidden. Returns a function that stops the polling. */
 export function readEvery(everyMs: number, read: () => unknown): () => void {
   let isOver = false
+
   const repeat = async () => {
     while (!isOver) await Promise.allSettled([document.hidden || read(), delay(everyMs)])
   }
+
   void repeat()
   return () => {
     isOver = true
@@ -121,6 +127,7 @@ export async function attempt<T>(method: string, path: string, options: AttemptO
     ...(ifMatch !== undefined && { 'if-match': ifMatch }),
     ...(body !== undefined && { 'content-type': body instanceof Blob ? body.type : 'application/json' }),
   }
+
   noteSign(false)
   try {
     const response = await fetch(besidePage(path), {
@@ -129,14 +136,22 @@ export async function attempt<T>(method: string, path: string, options: AttemptO
       signal: AbortSignal.timeout(answerMaxMs),
       ...(body !== undefined && { body: body instanceof Blob ? body : JSON.stringify(body) }),
     })
+
     const answer = await response.json()
     noteSign(true)
     if (response.ok) return answer as T
-    const { reason = 'UNREACHABLE', message, ...details } = (answer as { error?: Partial<ErrorBody['error']> }).error ?? {}
+
+    const {
+      reason = 'UNREACHABLE',
+      message,
+      ...details
+    } = (answer as { error?: Partial<ErrorBody['error']> }).error ?? {}
+
     if (response.status === 401 && as === token.value) {
       endedAt.value = details.ended ?? null
       refusals.value++
     }
+
     // The token is no longer valid. So this reads again without a token, and the user still sees what everybody may see.
     if (response.status === 401 && as !== null && method === 'GET') return attempt<T>(method, path, { as: null })
     return new ShopRefusal(reason, message ?? `the shop answered ${response.status}`, details, response.status)
@@ -165,8 +180,10 @@ const togetherMax = 4
 
 export async function together<Item>(items: readonly Item[], action: (item: Item) => Promise<unknown>): Promise<void> {
   const left = [...items]
+
   const worker = async () => {
     for (let item = left.shift(); item !== undefined; item = left.shift()) await action(item)
   }
+
   await Promise.all(Array.from({ length: togetherMax }, worker))
 }

@@ -32,6 +32,7 @@ export function App() {
     document.title = `${packs > 0 ? `(${count(packs)}) ` : ''}${rooms[view][2]} · Bazaar`
   }, [view, packs])
   useEffect(() => (mayPack ? readEvery(countedEveryMs, readToPack) : undefined), [mayPack])
+
   const { short, stop } = shopState.value
   return (
     <>
@@ -74,7 +75,8 @@ export function App() {
 }
 
 /** Whether a view appears in the navigation. The cluster view is a demo, so it is hidden once the shop has real products. */
-const isShown = (view: ViewName): boolean => view !== 'start' && mayEnter(view) && (view !== 'cluster' || hasOnlySamples.value)
+const isShown = (view: ViewName): boolean =>
+  view !== 'start' && mayEnter(view) && (view !== 'cluster' || hasOnlySamples.value)
 
 function Me() {
   const { by = say('owner'), may } = facts.value ?? { may: [] }
@@ -118,6 +120,7 @@ function View() {
   const { view } = route.value
   const [Room, right, , why] = rooms[view]
   if (right === 'nothing' || mayEnter(view)) return <Room />
+
   return (
     <>
       <Top head={why} />
@@ -137,6 +140,7 @@ function OutboxNotes() {
   const known = told.filter(note => waiting.length < 2 || !isUnknown(note))
   const names = waiting.slice(0, namedMax).map(({ change }) => change.what)
   if (waiting.length > namedMax) names.push('…')
+
   return (
     <div class="outbox" role="status">
       {waiting.length > 1 && (
@@ -148,7 +152,10 @@ function OutboxNotes() {
         </div>
       )}
       {known.map(note => (
-        <div key={note.change.key} class={`refused ${isUnknown(note) ? 'unknown' : note.state === 'done' ? 'done' : ''}`}>
+        <div
+          key={note.change.key}
+          class={`refused ${isUnknown(note) ? 'unknown' : note.state === 'done' ? 'done' : ''}`}
+        >
           <Words {...wordsOf(note)} />
           {!isUnknown(note) && <Button class="bare" onClick={() => closeNote(note)} label={say('Close')} />}
         </div>
@@ -175,10 +182,14 @@ function wordsOf({ state, change, order, refusal }: Note): { head: string; more:
     doubt: [doubt, justWait],
     silent: [doubt, `${say('The shop does not answer, and this page goes on asking.')} ${search}`],
     'signed out': [doubt, say('The shop has another token now. Sign in, and the page goes on asking.')],
-    done: [say('Done, once: {what}.', { what }), order === undefined ? '' : say('Order {number} is safe.', { number: order })],
+    done: [
+      say('Done, once: {what}.', { what }),
+      order === undefined ? '' : say('Order {number} is safe.', { number: order }),
+    ],
     refused: [say('Not done: {what}.', { what }), refusal ? reasonsOf(refusal).join(' ') : ''],
     'too late': [say('It is too late to ask whether this was done: {what}.', { what }), search],
   }
+
   const [head, more] = words[state]
   return { head, more }
 }

@@ -30,6 +30,7 @@ export function ZoneButton() {
     isChoosing.value = true
     scrollTo(0, 0)
   }
+
   return <Button class="bare" onClick={open} label={say('Time zone {zone}', { zone: zoneName(zone.value) })} />
 }
 
@@ -55,12 +56,23 @@ export function ClockNote() {
       </Form>
     )
   }
+
   const [shops, own] = [zoneName(zone.value), ownZone()]
   if (isChoosing.value || (typeof zone.value === 'string' && shops !== own)) {
     return (
-      <Form class="card" aria-label={say('Time zone {zone}', { zone: shops })} onSend={field => chooseZone(field('zone'))}>
+      <Form
+        class="card"
+        aria-label={say('Time zone {zone}', { zone: shops })}
+        onSend={field => chooseZone(field('zone'))}
+      >
         <b>{say('The days of the shop begin at midnight in {zone}. Where is the shop?', { zone: shops })}</b>
-        <TextField label={say('Days that are over stay as they are.')} name="zone" list="zones" defaultValue={own} required />
+        <TextField
+          label={say('Days that are over stay as they are.')}
+          name="zone"
+          list="zones"
+          defaultValue={own}
+          required
+        />
         <datalist id="zones">
           {Intl.supportedValuesOf('timeZone').map(name => (
             <option key={name} value={name} />
@@ -73,5 +85,6 @@ export function ClockNote() {
       </Form>
     )
   }
+
   return null
 }

@@ -10,6 +10,7 @@ export function setClock(shopMs: number): void {
   aheadMs = shopMs - Date.now()
   now.value = shopMs
 }
+
 setInterval(() => {
   now.value = Date.now() + aheadMs
 }, 1000)

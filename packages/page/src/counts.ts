@@ -4,7 +4,8 @@ const counts = new Intl.NumberFormat(language)
 
 export const count = (number: number): string => counts.format(Math.round(number))
 
-export const amount = (number: number, one: string, many = `${one}s`): string => `${count(number)} ${number === 1 ? one : many}`
+export const amount = (number: number, one: string, many = `${one}s`): string =>
+  `${count(number)} ${number === 1 ? one : many}`
 
 /** A cache of number formats by currency, because the page formats thousands of amounts */
 const formats = new Map<string, Intl.NumberFormat>()
@@ -13,6 +14,7 @@ const formats = new Map<string, Intl.NumberFormat>()
 export function moneyFormat(currency: string): Intl.NumberFormat {
   const known = formats.get(currency)
   if (known !== undefined) return known
+
   const two = { minimumFractionDigits: 2, maximumFractionDigits: 2 }
   const format = new Intl.NumberFormat(language, currency === '' ? two : { style: 'currency', currency })
   formats.set(currency, format)

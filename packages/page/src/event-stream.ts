@@ -20,11 +20,13 @@ interface Follower {
  */
 export function followEvents(path: string, follower: Follower): () => void {
   let running = new AbortController()
+
   const look = () => {
     running.abort()
     running = new AbortController()
     if (!document.hidden) void follow(path, follower, running.signal)
   }
+
   document.addEventListener('visibilitychange', look)
   look()
   return () => {
@@ -39,15 +41,18 @@ async function follow(path: string, follower: Follower, stopped: AbortSignal): P
     const close = () => connection.abort()
     stopped.onabort = close
     let silence = setTimeout(close, silenceMaxMs)
+
     const heard = () => {
       noteSign(true)
       clearTimeout(silence)
       silence = setTimeout(close, silenceMaxMs)
     }
+
     try {
       const events = await connect(path, connection.signal, heard)
       await follower.onOpen()
       pause = firstPauseMs
+
       for (let next = await events.read(); !next.done; next = await events.read()) {
         heard()
         follower.onEvent(next.value)
@@ -55,6 +60,7 @@ async function follow(path: string, follower: Follower, stopped: AbortSignal): P
     } catch {
       // The error does not matter: the page connects again, and `onOpen` then reads the current state.
     }
+
     clearTimeout(silence)
     close()
     if (!stopped.aborted) follower.onClose?.()
@@ -67,6 +73,7 @@ async function connect(path: string, signal: AbortSignal, onComment: () => void)
   // If the token is no longer valid, connects again without a token. The next API request reports the sign-out to the user.
   const { ok, status, body } = first.status === 401 ? await fetch(besidePage(path), { signal }) : first
   if (!ok || body === null) throw new Error(`answered ${status}`)
+
   const text = body.pipeThrough(new TextDecoderStream() as ReadableWritablePair<string, Uint8Array<ArrayBuffer>>)
   return text.pipeThrough(new EventSourceParserStream({ onComment })).getReader()
 }

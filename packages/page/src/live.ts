@@ -27,6 +27,7 @@ interface ShopFacts {
 }
 
 export const products = signal<ReadonlyMap<string, Product>>(new Map())
+
 /** True once the page has read the products. Before that, an empty list does not mean that the shop is empty. */
 export const areProductsKnown = signal(false)
 const cluster = signal<ClusterStatus | null>(null)
@@ -37,10 +38,13 @@ const replica = computed(() => {
   const up = cluster.value?.replicas.filter(each => each.role !== 'down') ?? []
   return up.find(({ role }) => role === 'leader') ?? up[0]
 })
+
 /** The time zone as a JSON string, so that an equal zone in a new status object does not cause a re-render. */
 const zoneText = computed(() => JSON.stringify(replica.value?.chosenZone ?? replica.value?.zone ?? ownZone()))
+
 /** The shop's time zone, which decides when a day begins. Until it has loaded, this is the browser's time zone. */
 export const zone = computed<Zone>(() => JSON.parse(zoneText.value))
+
 /** If the shop's clock once ran ahead, records may be dated in the future. This is the latest such date, in ms since 1970. */
 export const datedUntil = computed(() => replica.value?.datedUntil)
 export const today = computed(() => dayOf(now.value, zone.value))
@@ -49,16 +53,19 @@ export const today = computed(() => dayOf(now.value, zone.value))
 export const samples = computed(() =>
   [...products.value.values()].filter(({ name, title }) => title === undefined && facts.value?.samples.includes(name)),
 )
+
 /** True if all products are samples, which means that the shop is not in real use yet */
 export const hasOnlySamples = computed(() => areProductsKnown.value && samples.value.length === products.value.size)
 
 export const ownUrl = new URL('.', location.href).href
 const isOwnHost = (url: string): boolean => /^https?:\/\/(localhost|127\.|\[::1\])/.test(url)
+
 /** The shop's address for other devices; null if only this computer reaches the shop */
 export const outerUrl = computed(() => [ownUrl, `${facts.value?.address}/`].find(url => !isOwnHost(url)) ?? null)
 
 export const isOwner = computed(() => facts.value?.isOwner === true)
 export const may = (right: TokenRight): boolean => facts.value?.may.includes(right) === true
+
 /** True if this page's token is no longer valid. Open panels stay until the user signs in or continues as a visitor. */
 export const isSignedOut = signal(false)
 
@@ -107,10 +114,12 @@ export const invitation = keptSignal<Invitation | null>('invitation', null)
 export function takeFromAddress(): void {
   const [, kind, encoded] = /^#(code|token)=(.+)$/.exec(location.hash) ?? []
   if (encoded === undefined) return
+
   history.replaceState(null, '', location.pathname)
   const text = decodeURIComponent(encoded)
-  if (kind === 'code') invitation.value = { code: text, key: newKey() }
-  else {
+  if (kind === 'code') {
+    invitation.value = { code: text, key: newKey() }
+  } else {
     keepToken(text)
     if (facts.peek() !== null) void signIn(text)
   }
@@ -122,9 +131,14 @@ export async function enterWith({ code, key }: Invitation): Promise<void> {
   const sent = { key, body: { code, device }, as: null }
   const enter = () => ask<{ data: { token: string } }>('POST', '/sessions', sent)
   const refusal = await refusalOf(async () => keepToken((await enter()).data.token, true))
+
   // A sign-in link works only once. A user who is already signed in may open it again, so the shop's refusal is then ignored.
-  if (refusal && (refusal.reason === 'UNREACHABLE' || token.peek() === null))
-    throw refusal.status === 401 ? new ShopRefusal('UNREACHABLE', say('This link was used already, or is too old.')) : refusal
+  if (refusal && (refusal.reason === 'UNREACHABLE' || token.peek() === null)) {
+    throw refusal.status === 401
+      ? new ShopRefusal('UNREACHABLE', say('This link was used already, or is too old.'))
+      : refusal
+  }
+
   invitation.value = null
   await readFacts()
 }
@@ -134,6 +148,7 @@ export async function signIn(given: string): Promise<boolean> {
   if (data.may.length === 0) return false
   keepToken(given)
   take(data)
+
   return true
 }
 
@@ -146,8 +161,9 @@ export async function signOut(): Promise<void> {
 export async function readFacts(): Promise<void> {
   const { data } = await call<{ data: ShopFacts }>('/page/shop')
   const isRefused = token.value !== null && data.may.length === 0
-  if (isRefused && (facts.value?.may.length ?? 0) > 0) isSignedOut.value = true
-  else {
+  if (isRefused && (facts.value?.may.length ?? 0) > 0) {
+    isSignedOut.value = true
+  } else {
     if (isRefused) keepToken(null)
     take(data)
   }
@@ -170,10 +186,12 @@ let shownAtMs = 0
 /** Shows a product change, throttled: changes within `drawMs` of the last redraw are shown together. */
 function changed(change: Change): void {
   if (changes.push(change) > 1) return
+
   const show = () => {
     shownAtMs = performance.now()
     takeProducts(changes.splice(0))
   }
+
   setTimeout(show, Math.max(0, shownAtMs + drawMs - performance.now()))
 }
 
@@ -182,12 +200,14 @@ export function takeProducts(seen: readonly Partial<Change>[]): void {
   const next = new Map(products.value)
   for (const { index: _, name, price, quantity, ...more } of seen) {
     if (name === undefined) continue
-    if (price === undefined || quantity === undefined) next.delete(name)
-    else {
+    if (price === undefined || quantity === undefined) {
+      next.delete(name)
+    } else {
       next.set(name, { name, price, quantity, onShelf: quantity + heldOf(next.get(name)), ...more })
       stale.add(name)
     }
   }
+
   products.value = next
 }
 
@@ -202,8 +222,10 @@ export const heldOf = (product: Product | undefined): number =>
 
 /** The names of changed products to fetch again, because change events never include the physical stock count (`onShelf`). */
 const stale = new Set<string>()
+
 /** The most product names that the shop accepts in one request */
 const askedTogetherMax = 100
+
 /** How often changed products are fetched again: often enough for somebody who is counting stock */
 const askedEveryMs = 1000
 
@@ -212,6 +234,7 @@ export const followShelves = (): (() => void) =>
   readEvery(askedEveryMs, async () => {
     const names = [...stale].slice(0, askedTogetherMax)
     if (names.length === 0) return
+
     for (const name of names) stale.delete(name)
     const query = names.map(name => `name=${encodeURIComponent(name)}`).join('&')
     const { data } = await call<{ data: Product[] }>(`/products?${query}`)
@@ -228,22 +251,34 @@ export const shopState = computed<ShopState>(() => {
     const cure = say('Look whether this computer is online. What you type is kept here, and sent later.')
     return { short: say('Not connected'), stop: { head: say('This page does not reach the shop.'), cure } }
   }
+
   const up = seen.replicas.filter(replica => replica.role !== 'down')
   const [copies, down] = [seen.replicas.length, seen.replicas.length - up.length]
   const full = up.filter(({ diskFull }) => diskFull).length
   const trouble = up.find(({ trouble }) => trouble !== undefined)?.trouble
+
   const stopped = (why: string, cure: string): ShopState => ({
     short: say('Cannot sell'),
     stop: { head: say('The shop cannot sell: {why}.', { why }), cure },
   })
-  if (seen.leader === null && trouble !== undefined) return stopped(trouble, say('Selling goes on by itself after that.'))
+
+  if (seen.leader === null && trouble !== undefined) {
+    return stopped(trouble, say('Selling goes on by itself after that.'))
+  }
+
   const makeRoom = say('Delete something that you do not need from the shop’s computer. Selling goes on by itself.')
   if (full * 2 >= copies && full > 0) return stopped(say('the disk is full'), makeRoom)
+
   const off = say('{down} of {copies} copies are off', { down, copies })
   if (seen.leader === null && down * 2 >= copies) return stopped(off, say('Start them again. No order is lost.'))
   if (seen.leader === null) return { short: say('Orders wait for a moment') }
-  if (seen.catalogs.every(({ role }) => role === 'down')) return { short: say('Selling. The list of products is starting again') }
+  if (seen.catalogs.every(({ role }) => role === 'down')) {
+    return { short: say('Selling. The list of products is starting again') }
+  }
+
   return { short: down > 0 ? say('Selling. {off}', { off }) : say('All is well') }
 })
 
-export const isLive = computed(() => isConnected.value && cluster.value?.catalogs.some(({ role }) => role !== 'down') === true)
+export const isLive = computed(
+  () => isConnected.value && cluster.value?.catalogs.some(({ role }) => role !== 'down') === true,
+)

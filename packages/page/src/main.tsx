@@ -14,6 +14,7 @@ import { handleKey } from './ui/work.tsx'
 addEventListener('unhandledrejection', event => {
   if (event.reason instanceof ShopRefusal) event.preventDefault()
 })
+
 addEventListener('keydown', handleKey)
 for (const kind of ['dragover', 'dragleave', 'drop'] as const) addEventListener(kind, handleDrop)
 keepLanguage()

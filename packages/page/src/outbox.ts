@@ -6,18 +6,24 @@ import { say } from './say.ts'
 import { ofTab, storageKeyOf, token } from './storage.ts'
 
 const storageKey = storageKeyOf('outbox')
+
 /** After how many ms the page says that it still waits for an answer */
 const slowMs = 1000
+
 /** After how many ms the page says that the shop does not answer */
 const silentMs = 30_000
+
 /** How long a write request is retried, in ms. Later, the user may no longer want the request to be carried out. */
 const sentAgainMs = 10 * 60_000
+
 /** How long the server remembers a write request's idempotency key, in ms. After that, the outcome cannot be looked up. */
 const rememberedMs = 24 * 60 * 60_000
+
 /** How long the page retries a write request that the server rejects unprocessed, for example when overloaded, in ms */
 const patienceMs = 12_000
 const firstPauseMs = 50
 const pauseMaxMs = 2000
+
 /** How many messages about finished changes the page keeps. Older ones disappear by themselves. */
 const knownNotesMax = 3
 
@@ -47,6 +53,7 @@ export interface Note {
 
 /** The notifications that tell the user the status of write requests, newest last */
 export const notes = signal<readonly Note[]>([])
+
 /** Functions to call with the outcome of each change, even after a reload of the page. `answer` is null after a refusal. */
 export const whenKnown: ((change: SentChange, answer: unknown) => void)[] = []
 
@@ -57,7 +64,13 @@ export const isAsking = (path: string): boolean =>
   notes.value.some(note => isUnknown(note) && (note.change.path === path || note.change.path.startsWith(`${path}/`)))
 
 /** Sends a write request, and retries it under one idempotency key so that it is applied at most once. @throws ShopRefusal */
-export function send<T>(what: string, method: SentChange['method'], path: string, body?: unknown, ifMatch?: string): Promise<T> {
+export function send<T>(
+  what: string,
+  method: SentChange['method'],
+  path: string,
+  body?: unknown,
+  ifMatch?: string,
+): Promise<T> {
   const known = { key: newKey(), token: token.value, by: nameNow(), sinceMs: Date.now(), isInDoubt: false }
   return follow<T>({ method, path, body, ifMatch, what, ...known })
 }
@@ -97,11 +110,16 @@ async function outcomeOf<T>(change: SentChange): Promise<T> {
   for (let pause = firstPauseMs; ; pause = Math.min(pauseMaxMs, pause * 2)) {
     const ageMs = Date.now() - sinceMs
     const isLookedUp = ageMs > sentAgainMs
+
     // Gives up if the server cannot tell whether an earlier attempt worked. It forgets idempotency keys after a day,
     // and stores none for bulk updates of products.
     if (ageMs > rememberedMs || (isLookedUp && path === '/products')) throw new ShopRefusal('TOO_LATE', '')
-    const answer = isLookedUp ? await lookUp<T>(change) : await attempt<T>(method, path, { body, key, ifMatch, as: change.token })
+
+    const answer = isLookedUp
+      ? await lookUp<T>(change)
+      : await attempt<T>(method, path, { body, key, ifMatch, as: change.token })
     if (!(answer instanceof ShopRefusal)) return answer
+
     const { reason, status } = answer
     // These error codes mean that the server did not process this attempt, so the attempt certainly changed nothing.
     const isUnheard = ['TOO_MANY_REQUESTS', 'UPGRADING', 'STANDBY'].includes(reason)
@@ -109,6 +127,7 @@ async function outcomeOf<T>(change: SentChange): Promise<T> {
     const isSignedOut = change.isInDoubt && (status === 401 || status === 403)
     if (!isWorthRepeating(answer) && !isSignedOut) throw answer
     if (!change.isInDoubt && ageMs > patienceMs) throw answer
+
     if (isSignedOut && nameNow() === change.by) change.token = token.value
     if (change.isInDoubt) note({ change, state: isSignedOut ? 'signed out' : ageMs > silentMs ? 'silent' : 'doubt' })
     await delay(pause)
@@ -129,6 +148,7 @@ async function lookUp<T>({ path, key, token }: SentChange): Promise<T | ShopRefu
   if (!(answer instanceof ShopRefusal)) return answer
   if (answer.reason === 'PRODUCT_NOT_FOUND') return new ShopRefusal('NOT_THERE', say('The shop never got the request.'))
   if (answer.reason !== 'KEY_REUSED') return answer
+
   const found = await attempt<{ data: unknown[] }>('GET', `/orders?key=${key}`, { as: token })
   return { data: found instanceof ShopRefusal ? {} : (found.data[0] ?? {}) } as T
 }

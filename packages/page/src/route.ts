@@ -3,6 +3,7 @@ import { takeFromAddress } from './live.ts'
 
 export const views = ['shop', 'pack', 'orders', 'day', 'products', 'online', 'access', 'cluster', 'start'] as const
 export type View = (typeof views)[number]
+
 /** Older names of views, which saved links still have */
 const otherNames: Readonly<Record<string, View>> = { people: 'access', state: 'cluster' }
 
@@ -16,6 +17,7 @@ interface Route {
 
 /** The current route, parsed from the URL's hash: `#orders/7` opens order 7. */
 export const route = signal<Route>({ view: 'shop', at: null, step: null })
+
 /** Stands in the route in place of a product name, to open the "new product" panel. No real name has a line break. */
 export const newItem = '\n'
 

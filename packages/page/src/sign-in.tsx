@@ -9,6 +9,7 @@ export function SignIn({ what }: { what: string }) {
   const submit = async (field: Fields) => {
     if (!(await signIn(field('token')))) throw new ShopRefusal('UNREACHABLE', say('that is not this shop’s token'))
   }
+
   return (
     <Form class="card sign-in" onSend={submit}>
       <h2>{what}</h2>
@@ -33,6 +34,7 @@ export function Welcome({ link }: { link: Invitation }) {
   const goOn = () => {
     invitation.value = null
   }
+
   return (
     <Form class="card sign-in" onSend={() => enterWith(link)}>
       <h2>{say('Welcome to this shop.')}</h2>

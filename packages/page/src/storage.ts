@@ -31,10 +31,12 @@ export function keptSignal<Value>(what: string, first: Value, area = ofTab): Sig
   const isGroup = first instanceof Map || first instanceof Set
   const Kind = (first as object | null)?.constructor as new (items: unknown) => Value
   const write = (value: Value): string => JSON.stringify(isGroup ? [...(value as Iterable<unknown>)] : value)
+
   const read = (): Value => {
     const stored = JSON.parse(area.getItem(key) ?? write(first))
     return isGroup ? new Kind(stored) : stored
   }
+
   const kept = signal(read())
   /** The last stored text. An unchanged value is not written again, because that could overwrite another tab's change. */
   let known = write(kept.peek())
@@ -49,6 +51,7 @@ export function keptSignal<Value>(what: string, first: Value, area = ofTab): Sig
     known = write(value)
     kept.value = value
   })
+
   return kept
 }
 

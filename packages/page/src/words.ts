@@ -11,14 +11,17 @@ function inShop(options: Intl.DateTimeFormatOptions): (at: number) => string {
   const writer = computed(() => timeWriter(zone.value, dateLanguage, options))
   return at => writer.value(at)
 }
+
 const times = inShop({ timeStyle: 'medium' })
 const dates = inShop({ day: 'numeric', month: 'short', hour: '2-digit', minute: '2-digit' })
 const clocks = inShop({ timeStyle: 'short' })
+
 /** Returns a formatter for dates such as `2026-12-21`. It uses UTC, because `Date` parses such dates as UTC. */
 const inWords = (options: Intl.DateTimeFormatOptions) => {
   const format = new Intl.DateTimeFormat(dateLanguage, { ...options, timeZone: 'UTC' })
   return (day: string) => format.format(new Date(day))
 }
+
 const weekdays = inWords({ weekday: 'long' })
 const days = inWords({ day: 'numeric', month: 'long' })
 const shortDays = inWords({ weekday: 'short', day: 'numeric', month: 'short' })

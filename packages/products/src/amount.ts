@@ -21,6 +21,7 @@ export function readAmount(text: string, fileMark: DecimalMark | null): Amount |
   const plain = text.normalize('NFKC').replaceAll('−', '-').replaceAll('’', "'").trim()
   const [, before = '', digits, after = ''] = /^(\D*)(\d(?:.*\d)?)(\D*)$/.exec(plain) ?? []
   if (digits === undefined) return null
+
   // Splits the prefix into currency, sign and decimal point. The dot in `Rs.500` belongs to the currency: it is 500, not 0.5.
   const [, left = '', sign = '', mark = ''] = /^(.*?)\s*([+-]?)((?<!\p{L})[.,])?$/u.exec(before.trimEnd()) ?? []
   // Drops the `,-` of `9,-`, which means 9.00. A bare `9-` is rejected, because some bookkeepers mean minus 9 by it.
@@ -28,6 +29,7 @@ export function readAmount(text: string, fileMark: DecimalMark | null): Amount |
   const currency = currencyOf(left === '' ? right : left)
   const number = readDigits(mark + digits, fileMark)
   if (number === null || currency === null || (left !== '' && right !== '')) return null
+
   return { ...number, value: sign === '-' && number.value !== null ? -number.value : number.value, currency }
 }
 
@@ -39,8 +41,10 @@ function readDigits(written: string, fileMark: DecimalMark | null): Digits | nul
     const isWhole = mantissa.length >= Number(exponent)
     return { value: isWhole ? Number(text.replace(',', '.')) : null, decimalMark: markOf(point) }
   }
+
   const [, whole = '', mark, decimals = ''] = /^([\d.,]*?)(?:([.,])(\d+))?$/.exec(text) ?? []
   if (mark === undefined) return /^\d+$/.test(text) ? { value: Number(text), decimalMark: null } : null
+
   const other = mark === '.' ? ',' : '.'
   const asGroups = { value: Number(text.replaceAll(mark, '')), decimalMark: markOf(other) }
   if (/^\d*$/.test(whole)) {
@@ -50,6 +54,7 @@ function readDigits(written: string, fileMark: DecimalMark | null): Digits | nul
   }
   if (isGrouped(text, mark)) return asGroups
   if (!isGrouped(whole, other)) return null
+
   return { value: Number(`${whole.replaceAll(other, '')}.${decimals}`), decimalMark: markOf(mark) }
 }
 
@@ -59,6 +64,7 @@ function isGrouped(text: string, mark: DecimalMark | string): boolean {
   const lengths = groups.map(group => (/^\d+$/.test(group) ? group.length : 0))
   const isUsual = /^\d{1,3}$/.test(first) && lengths.every(length => length === 3)
   const isIndian = /^\d{1,2}$/.test(first) && lengths.pop() === 3 && lengths.every(length => length === 2)
+
   return groups.length > 0 && (isUsual || isIndian)
 }
 
@@ -68,6 +74,7 @@ function markOf(text: string | undefined): DecimalMark | null {
 
 /** Informal currency names, each with its currency symbol. */
 const otherWords = { euro: '€', fr: 'CHF', sfr: 'CHF', руб: '₽' }
+
 /** Maps each currency code, symbol or name, in lower case, to the currency's symbol. Built on first use. */
 let currencies: Map<string, string> | null = null
 
@@ -76,6 +83,7 @@ function currencyOf(text: string): string | null {
   if (text === '') return ''
   currencies ??= new Map([...Intl.supportedValuesOf('currency').flatMap(wordsOf), ...Object.entries(otherWords)])
   const word = text.toLowerCase().replace(/\.$/, '')
+
   // `US$` and `A$` count as `$`.
   return currencies.get(word) ?? currencies.get(word.replace(/^[a-z]{1,2}(?=\p{Sc}$)/u, '')) ?? null
 }

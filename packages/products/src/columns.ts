@@ -15,9 +15,11 @@ export const columnMeanings = {
   variant: 'variant',
   'not used': null,
 } as const satisfies Record<string, Field | null>
+
 export type ColumnMeaning = keyof typeof columnMeanings
 
 export type ToldColumns = ReadonlyMap<string, ColumnMeaning>
+
 /** The meanings that the owner assigned to column headings in earlier imports, the newest first. */
 export type RememberedColumns = readonly (readonly [heading: string, meaning: ColumnMeaning])[]
 const rememberedMax = 200
@@ -64,33 +66,43 @@ const several: readonly Field[] = ['choices', 'variant', 'attribute', 'published
 const currencies = new Set(Intl.supportedValuesOf('currency'))
 
 /** Maps a row of headings to product fields, such as the price. Throws if two headings compete for the same field. */
-export function readHeadings(row: readonly string[], toldColumns: ToldColumns, remembered: RememberedColumns): Headings {
+export function readHeadings(
+  row: readonly string[],
+  toldColumns: ToldColumns,
+  remembered: RememberedColumns,
+): Headings {
   const columns = Object.fromEntries(fields.map(field => [field, []])) as unknown as Columns
   const free = new Set([...row.keys()].filter(column => row[column] !== ''))
+
   const take = (field: Field | null, found: readonly number[]) => {
     if (field !== null) columns[field].push(...found)
     for (const column of found) free.delete(column)
   }
+
   for (const [at, heading] of row.entries()) {
     const meaning = toldColumns.get(heading)
     if (meaning !== undefined) take(columnMeanings[meaning], [at])
   }
+
   const told = new Set(fields.filter(field => columns[field].length > 0))
   for (const [heading, meaning] of remembered) {
     const [field, at] = [columnMeanings[meaning], row.indexOf(heading)]
     if (free.has(at) && (field === null || several.includes(field) || columns[field].length === 0)) take(field, [at])
   }
+
   const settled = new Set(fields.filter(field => columns[field].length > 0))
   const words = row.map(plainWord)
   for (const [word, field] of exporterOf(words)) {
     const found = [...free].filter(column => isNamed(words[column] ?? '', word))
     if (field !== '-' && !settled.has(field)) take(field, found)
   }
+
   // Two spellings of each heading: in full, and without text in brackets. The full spelling is matched first.
   const spellings = [words, row.map(bareWord)]
   for (const field of fields) {
     for (const line of ownWords[field]) {
       if (columns[field].length > 0) break
+
       const found = [...new Set(line.split(' ').flatMap(word => columnsNamed(word, spellings, free)))]
       const [one, other] = found
       if (one !== undefined && other !== undefined && !several.includes(field)) {
@@ -98,9 +110,11 @@ export function readHeadings(row: readonly string[], toldColumns: ToldColumns, r
         const reason = phrase('the columns {one} and {other} could both be the {field}', given)
         throw new Error(`${reason}: ${howToTell(String(row[other]), 'not used')}`)
       }
+
       take(field, found)
     }
   }
+
   // If the file has no column with regular prices, the sale prices are the products' prices.
   if (columns.price.length === 0) columns.price = columns.salePrice.splice(0)
   return { columns, told }
@@ -111,7 +125,9 @@ export function nameOfField(field: Field | null): string {
 }
 
 export function howToTell(heading: string, meaning: ColumnMeaning): string {
-  return phrase('say on the page what each column is, or add --column {option}', { option: shown(`${heading}=${meaning}`) })
+  return phrase('say on the page what each column is, or add --column {option}', {
+    option: shown(`${heading}=${meaning}`),
+  })
 }
 
 export function describeColumns(row: readonly string[], columns: Columns, rows: readonly string[][]): FileColumn[] {
@@ -139,10 +155,12 @@ function isNamed(heading: string, word: string): boolean {
 function columnsNamed(word: string, spellings: readonly string[][], free: ReadonlySet<number>): number[] {
   const [name, beside] = word.split('+')
   if (beside !== undefined && !spellings.some(headings => headings.includes(beside))) return []
+
   for (const headings of spellings) {
     const found = [...free].filter(column => headings[column] === name)
     if (found.length > 0) return found
   }
+
   return []
 }
 

@@ -22,14 +22,19 @@ function* parseCsv(text: string, separator: string): Generator<string[]> {
   const end = `(${separator === '|' ? '\\|' : separator}|\\r\\n|\\n|\\r|$)`
   const cell = new RegExp(` *(?:"([^"]*(?:""[^"]*)*)" *${end}|([^${separator}\\r\\n]*)${end})`, 'y')
   let row: string[] = []
+
   for (let number = 1; cell.lastIndex < text.length || row.length > 0; ) {
     const [, quoted, quotedEnd, plain = '', plainEnd] = cell.exec(text) as RegExpExecArray
     if (plain.startsWith('"') && plain.split('"').length % 2 === 0) {
-      const cure = phrase('a value in quotes ends with a quotation mark, and has two for each one that belongs to the value')
+      const cure = phrase(
+        'a value in quotes ends with a quotation mark, and has two for each one that belongs to the value',
+      )
       throw new Error(phrase('row {number}: a quotation mark is missing or too many: {cure}', { number, cure }))
     }
+
     row.push((quoted?.replaceAll('""', '"') ?? plain).trim())
     if ((quotedEnd ?? plainEnd) === separator) continue
+
     yield row
     row = []
     number++
@@ -43,13 +48,16 @@ function* parseCsv(text: string, separator: string): Generator<string[]> {
 export function csvText(rows: readonly (readonly (string | number)[])[], decimalMark: DecimalMark = '.'): string {
   const quoted = (text: string) =>
     /[",;|\t\r\n]|[^\p{L}\p{N}'][=+@＝＋－＠-]/u.test(text) ? `"${text.replaceAll('"', '""')}"` : text
-  const written = (cell: string | number) => (typeof cell === 'string' ? quoted(cell) : String(cell).replace('.', decimalMark))
+  const written = (cell: string | number) =>
+    typeof cell === 'string' ? quoted(cell) : String(cell).replace('.', decimalMark)
   const separator = decimalMark === ',' ? ';' : ','
+
   return `\ufeff${rows.map(row => `${row.map(written).join(separator)}\r\n`).join('')}`
 }
 
 const months =
   'jan(?:uary)?|feb(?:ruary)?|mar(?:ch)?|apr(?:il)?|may|june?|july?|aug(?:ust)?|sept?(?:ember)?|oct(?:ober)?|nov(?:ember)?|dec(?:ember)?'
+
 /**
  * Texts that a spreadsheet would take for a formula, number, date, time or boolean. For example, a product called `Mar 5` would
  * become a date, and a 20-digit SKU would lose its last digits.
@@ -60,8 +68,10 @@ const mistaken = [
   new RegExp(`^(?=.*\\d)(?:\\d{1,4}[\\s./-]*)?(?:${months})\\.?(?:[\\s./,-]*\\d{1,4}){0,2}$`, 'i'),
   /^(?:true|false)$/i,
 ]
+
 /** Old exports mistook texts like `Marbles` for dates (Mar) and prefixed an apostrophe. Imports use this to strip it. */
-const likeMonth = /^(?:\d{1,4}[\s./-]*)?(?:jan|feb|mar|apr|may|jun|jul|aug|sep|oct|nov|dec)[a-z]*\.?(?:[\s./,-]*\d{1,4}){0,2}$/i
+const likeMonth =
+  /^(?:\d{1,4}[\s./-]*)?(?:jan|feb|mar|apr|may|jun|jul|aug|sep|oct|nov|dec)[a-z]*\.?(?:[\s./,-]*\d{1,4}){0,2}$/i
 
 /** Prefixes an apostrophe to a text that a spreadsheet would otherwise run as a formula or turn into a number or date. */
 export function asText(text: string): string {

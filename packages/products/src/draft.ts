@@ -32,12 +32,16 @@ export class Unreadable extends Error {}
 const wholeName = new RegExp(namePattern, 'u')
 
 /** Returns the products that have no mistakes, and the mistakes in all other products, such as `row 5: the price is missing`. */
-export function checkProducts(drafts: readonly Draft[], decimals: number): { products: FileProduct[]; mistakes: string[] } {
+export function checkProducts(
+  drafts: readonly Draft[],
+  decimals: number,
+): { products: FileProduct[]; mistakes: string[] } {
   const places = new Map<string, string>()
   const mistakes: string[] = []
   const products = drafts.flatMap(draft => {
     const { place, fault, name, title, price, quantity, perCustomer } = draft
     const product: FileProduct = { name: typeof name === 'string' ? productName(name) : '', price: price as number }
+
     // Collapses whitespace, because a title from a spreadsheet cell may contain line breaks.
     if (title !== undefined) product.title = productName(String(title).replaceAll(/\s+/g, ' '))
     if (quantity !== undefined) product.quantity = quantity as number
@@ -45,19 +49,26 @@ export function checkProducts(drafts: readonly Draft[], decimals: number): { pro
     const found = [
       fault,
       mistakeIn(name, () => textMistake(fieldNames.name, name, product.name)),
-      title === undefined ? null : textMistake(fieldNames.title, title, typeof title === 'string' ? (product.title ?? '') : ''),
+      title === undefined
+        ? null
+        : textMistake(fieldNames.title, title, typeof title === 'string' ? (product.title ?? '') : ''),
       mistakeIn(price, () => priceMistake(price, decimals)),
       mistakeIn(quantity, () => countMistake(fieldNames.quantity, quantity, 0)),
       mistakeIn(perCustomer, () => countMistake(fieldNames.perCustomer, perCustomer, 1)),
     ]
+
     const earlier = places.get(product.name)
-    if (earlier !== undefined && product.name !== '')
+    if (earlier !== undefined && product.name !== '') {
       found.push(phrase('{name} stands in {earlier} already: remove one', { name: shown(product.name), earlier }))
-    else places.set(product.name, place)
+    } else {
+      places.set(product.name, place)
+    }
+
     const wrong = found.filter(mistake => mistake !== null)
     for (const mistake of wrong) mistakes.push(`${place}: ${mistake}`)
     return wrong.length === 0 ? [product] : []
   })
+
   return { products, mistakes }
 }
 
@@ -67,8 +78,11 @@ function mistakeIn(value: unknown, mistake: () => string | null): string | null 
 
 function textMistake(field: string, written: unknown, text: string): string | null {
   if (written === undefined || written === '') return phrase('the {field} is missing', { field })
-  if (text.includes('\ufffd')) return phrase('the {field} {text} has lost a letter, where the � is', { field, text: shown(text) })
+  if (text.includes('\ufffd')) {
+    return phrase('the {field} {text} has lost a letter, where the � is', { field, text: shown(text) })
+  }
   if (wholeName.test(text)) return null
+
   const given = { field, max: nameLengthMax, got: shown(written) }
   return phrase('the {field} must be 1..{max} characters without control characters, got {got}', given)
 }
@@ -77,8 +91,10 @@ const decimalWords = [phrase('no decimals'), phrase('one decimal'), phrase('two 
 
 function priceMistake(price: unknown, decimals: number): string | null {
   if (price === undefined) return phrase('the {field} is missing', { field: fieldNames.price })
+
   // The `toFixed` comparison rejects a price with more decimals than the currency has.
-  const isPrice = typeof price === 'number' && price >= 0 && price <= priceMax && Number(price.toFixed(decimals)) === price
+  const isPrice =
+    typeof price === 'number' && price >= 0 && price <= priceMax && Number(price.toFixed(decimals)) === price
   const given = { max: priceMax, decimals: decimalWords[decimals], got: shown(price) }
   return isPrice ? null : phrase('the price must be a number 0..{max} with at most {decimals}, got {got}', given)
 }
@@ -86,11 +102,17 @@ function priceMistake(price: unknown, decimals: number): string | null {
 function countMistake(field: string, count: unknown, min: number): string | null {
   const isCount = Number.isInteger(count) && (count as number) >= min && (count as number) <= quantityMax
   if (count === undefined || isCount) return null
-  return phrase('the {field} must be a whole number {min}..{max}, got {got}', { field, min, max: quantityMax, got: shown(count) })
+  return phrase('the {field} must be a whole number {min}..{max}, got {got}', {
+    field,
+    min,
+    max: quantityMax,
+    got: shown(count),
+  })
 }
 
 /** How many mistakes or products one message shows. */
 const shownMax = 10
+
 /** How many characters of a value a message shows. */
 const valueLengthMax = 60
 

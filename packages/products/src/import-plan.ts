@@ -44,6 +44,7 @@ export function planImport(
   const plan: ImportPlan = { changes: [], counts: [], gone: [], lines: [] }
   const remarks: Remark[] = []
   const known = matched(file, shop)
+
   for (const wanted of file) {
     const held = known.get(wanted)
     if (held === undefined) {
@@ -52,9 +53,11 @@ export function planImport(
       remarks.push([kind, shown(textOf(wanted))])
       continue
     }
+
     const { name, title = name, price, perCustomer, quantity, onShelf: seen = quantity } = held
     const before = { title, price, perCustomer }
     const change = { name }
+
     for (const [field, kind] of Object.entries(compared) as [keyof typeof compared, string][]) {
       const [from, to] = [before[field], wanted[field]]
       if (to === undefined || to === from) continue
@@ -62,16 +65,20 @@ export function planImport(
       const texts = field === 'title' ? [shown(title), shown(to)] : [`${shown(title)} ${from ?? 'none'}`, to]
       remarks.push([kind, texts.join(' → ')])
     }
+
     if (wanted.title !== undefined && wanted.name !== name && wanted.name !== held.sku) {
       Object.assign(change, { sku: wanted.name })
       remarks.push(['article numbers from now on', `${shown(title)} ${wanted.name}`])
     }
+
     if (Object.keys(change).length > 1) plan.changes.push(change)
     if (wanted.quantity === undefined || wanted.quantity === seen) continue
+
     if (counted) plan.counts.push({ name, counted: wanted.quantity, seen })
     const kind = counted ? 'counted' : 'quantities not taken (--counted takes them)'
     remarks.push([kind, `${shown(title)} ${seen} → ${wanted.quantity}`])
   }
+
   const kept = new Set(known.values())
   for (const held of shop) {
     if (kept.has(held)) continue
@@ -79,6 +86,7 @@ export function planImport(
     const kind = removeOthers ? 'off sale from now on' : 'still sold, though the file leaves them out'
     remarks.push([kind, shown(textOf(held))])
   }
+
   return { ...plan, lines: remarkLines(remarks) }
 }
 
@@ -92,19 +100,24 @@ function matched(file: readonly FileProduct[], shop: readonly ShopProduct[]): Ma
   const bySku = new Map(shop.map(held => [held.sku, held]))
   const byTitle = Map.groupBy(shop, ({ title }) => title)
   const found = new Map<FileProduct, ShopProduct>()
+
   for (const wanted of file) {
     const held = byName.get(wanted.name) ?? bySku.get(wanted.name)
     if (held !== undefined) found.set(wanted, held)
   }
+
   const taken = new Set(found.values())
   for (const wanted of file) {
     if (found.has(wanted)) continue
+
     const [held, other] = wanted.title === undefined ? (byTitle.get(wanted.name) ?? []) : [byName.get(wanted.title)]
     if (held === undefined || other !== undefined || taken.has(held)) continue
     if (wanted.title !== undefined && held.sku !== undefined) continue
+
     taken.add(held)
     found.set(wanted, held)
   }
+
   return found
 }
 

@@ -5,15 +5,19 @@ import { phrase } from './phrase.ts'
 
 /** The largest size of an unpacked workbook. A list of 100,000 products with many columns is smaller. */
 const unpackedBytesMax = 256 * 1024 * 1024
+
 /** The limit on a sheet's size, as rows times columns. Empty cells count, because they take memory, too. */
 const cellsMax = 20_000_000
+
 /** Sheets with more rows are refused, because reading them would take minutes. */
 const rowsMax = 200_000
+
 /** Finds rows without a value in the XML of a sheet. A sheet has thousands of them if somebody has coloured whole columns. */
 const emptyRows = /<row [^>]*(?:\/>|>\s*(?:<c [^>]*\/>\s*)*<\/row>)/g
 
 /** A file counts as UTF-16 if at least this share of its bytes are zero. In UTF-16, each ASCII character has a zero byte. */
 const zerosMin = 0.1
+
 /** Patterns of garbled text (mojibake), which appears if a file in another encoding is decoded as windows-1252. */
 const implausible = [
   // Cyrillic or Greek text that is wrongly read as windows-1252, such as `Êóêëà`.
@@ -42,8 +46,10 @@ export async function openProductFile(bytes: Uint8Array, fileName: string, decim
   const start = String.fromCharCode(...bytes.subarray(0, 4))
   if (start === 'PK\x03\x04') return { sheets: await workbookSheets(bytes, decimals), list: null, isGuessed: false }
   if (start === '\xd0\xcf\x11\xe0') throw new Error(phrase('it is a workbook of Excel before 2007: save it as .xlsx'))
+
   const { text, isGuessed } = decodeText(bytes)
   if (text.trim() === '') throw new Error(phrase('it is empty'))
+
   const isJSON = /\.json$/i.test(fileName) || /^\s*[[{]/.test(text)
   return isJSON ? { sheets: [], list: parseJSON(text), isGuessed } : { sheets: csvSheets(text), list: null, isGuessed }
 }
@@ -66,8 +72,11 @@ function decodeText(bytes: Uint8Array): { text: string; isGuessed: boolean } {
     const text = new TextDecoder('windows-1252').decode(bytes)
     const line = text.split(/\r\n|\r|\n/).findIndex(line => implausible.some(pattern => pattern.test(line)))
     if (line === -1) return { text, isGuessed: true }
+
     throw new Error(
-      phrase('line {line} has letters that are not UTF-8: save it as UTF-8, in Excel as "CSV UTF-8"', { line: line + 1 }),
+      phrase('line {line} has letters that are not UTF-8: save it as UTF-8, in Excel as "CSV UTF-8"', {
+        line: line + 1,
+      }),
     )
   }
 }
@@ -77,8 +86,12 @@ function utf16Of(bytes: Uint8Array): 'utf-16le' | 'utf-16be' | null {
   if (bytes[0] === 0xff && bytes[1] === 0xfe) return 'utf-16le'
   if (bytes[0] === 0xfe && bytes[1] === 0xff) return 'utf-16be'
   if (!bytes.includes(0)) return null
+
   const zeros = [0, 0]
-  for (const [at, byte] of bytes.entries()) if (byte === 0) zeros[at % 2] = (zeros[at % 2] ?? 0) + 1
+  for (const [at, byte] of bytes.entries()) {
+    if (byte === 0) zeros[at % 2] = (zeros[at % 2] ?? 0) + 1
+  }
+
   const [even = 0, odd = 0] = zeros
   if (Math.max(even, odd) < zerosMin * bytes.length || bytes.length === 0) return null
   return odd > even ? 'utf-16le' : 'utf-16be'
@@ -97,21 +110,32 @@ async function workbookSheets(bytes: Uint8Array, decimals: number): Promise<Shee
       priceAt: (row, column) => textOf(rounded(data[row]?.[column], decimals)),
     }))
   } catch (error) {
-    throw new Error(phrase('its workbook cannot be read: {why}: save it once more, or as CSV', { why: (error as Error).message }))
+    throw new Error(
+      phrase('its workbook cannot be read: {why}: save it once more, or as CSV', { why: (error as Error).message }),
+    )
   }
 }
 
 /** Unpacks the parts of a workbook that contain values. Throws if they are too large. */
 function unpack(bytes: Uint8Array): Record<string, Uint8Array> {
   let size = 0
+
   const filter = ({ name, originalSize }: UnzipFileInfo) => {
     if (!/\.(?:xml|rels)$/i.test(name)) return false
+
     size += originalSize
-    if (size > unpackedBytesMax) throw new Error(phrase('it unpacks to more than {max} MiB', { max: unpackedBytesMax / 2 ** 20 }))
+    if (size > unpackedBytesMax) {
+      throw new Error(phrase('it unpacks to more than {max} MiB', { max: unpackedBytesMax / 2 ** 20 }))
+    }
+
     return true
   }
+
   const parts: Record<string, Uint8Array> = unzipSync(bytes, { filter })
-  for (const [name, part] of Object.entries(parts)) if (/worksheets\/[^/]+$/.test(name)) parts[name] = filledRows(part)
+  for (const [name, part] of Object.entries(parts)) {
+    if (/worksheets\/[^/]+$/.test(name)) parts[name] = filledRows(part)
+  }
+
   return parts
 }
 
@@ -120,20 +144,27 @@ function filledRows(sheet: Uint8Array): Uint8Array {
   const text = new TextDecoder().decode(sheet).replaceAll(emptyRows, '')
   let [rows, columns, last] = [0, 0, '']
   const cells = text.matchAll(/ r="(([A-Z]{1,3})(\d+))"/g)
+
   for (const [, cell = '', letters = '', row] of cells) {
     const column = [...letters].reduce((sum, letter) => sum * 26 + letter.charCodeAt(0) - 64, 0)
     if (column > columns || Number(row) > rows) last = cell
     rows = Math.max(rows, Number(row))
     columns = Math.max(columns, column)
   }
-  if (rows * columns > cellsMax) throw new Error(phrase('a cell stands far from all others, at {last}: delete it', { last }))
+
+  if (rows * columns > cellsMax) {
+    throw new Error(phrase('a cell stands far from all others, at {last}: delete it', { last }))
+  }
   if (rows > rowsMax) throw new Error(phrase('it has {rows} rows, and may have {rowsMax}', { rows, rowsMax }))
+
   return new TextEncoder().encode(text)
 }
 
 /** Rounds a price as a spreadsheet displays it: 23.680999999999997 becomes 23.68, and 2.675 becomes 2.68. */
 function rounded(value: unknown, decimals: number): unknown {
-  return typeof value === 'number' ? Math.round(Number((value * 10 ** decimals).toPrecision(15))) / 10 ** decimals : value
+  return typeof value === 'number'
+    ? Math.round(Number((value * 10 ** decimals).toPrecision(15))) / 10 ** decimals
+    : value
 }
 
 function textOf(value: unknown): string {

@@ -36,17 +36,23 @@ export function readProducts({ sheets, list, isGuessed }: OpenedFile, options: R
   try {
     const table = sheets.length === 0 ? null : findTable(sheets, told, remembered)
     columns = table?.fileColumns ?? []
-    const { drafts, remarks } = table === null ? { drafts: listDrafts(list), remarks: [] } : draftsOf(table, today, decimals)
+    const { drafts, remarks } =
+      table === null ? { drafts: listDrafts(list), remarks: [] } : draftsOf(table, today, decimals)
     if (drafts.length === 0) throw new Error(phrase('it has no products'))
+
     const { products: others, mistakes } = checkProducts(drafts, decimals)
     if (mistakes.length > 0) {
       throw new UnreadableProducts(belowEachOther(mistakes), { columns, others, rows: drafts.length - others.length })
     }
+
     const accented = others.map(({ name, title = name }) => title).find(text => /[^\0-\x7f]/.test(text))
     if (isGuessed && accented !== undefined) {
       const title = shown(accented)
-      remarks.push(phrase('read as windows-1252, so that one is {title}: if that is wrong, save the file as UTF-8', { title }))
+      remarks.push(
+        phrase('read as windows-1252, so that one is {title}: if that is wrong, save the file as UTF-8', { title }),
+      )
     }
+
     const has = (field: 'title' | 'quantity' | 'available') => (table?.columns[field].length ?? 1) > 0
     const isPriceList = !has('title') && !has('quantity') && !has('available')
     return { products: others, remarks, columns, isPriceList, isForOtherShop: isForOtherShop(columns) }
@@ -58,17 +64,24 @@ export function readProducts({ sheets, list, isGuessed }: OpenedFile, options: R
 
 function listDrafts(list: unknown): Draft[] {
   const example = '[{"name":"Tux","price":25.99,"quantity":3}]'
-  if (!Array.isArray(list))
+  if (!Array.isArray(list)) {
     throw new Error(phrase('it must be a list such as {example}, got {got}', { example, got: shown(list) }))
-  if (list.length > listedProductsMax) {
-    throw new Error(phrase('it has {all} products, and a shop takes {max}', { all: list.length, max: listedProductsMax }))
   }
+  if (list.length > listedProductsMax) {
+    throw new Error(
+      phrase('it has {all} products, and a shop takes {max}', { all: list.length, max: listedProductsMax }),
+    )
+  }
+
   return list.map((item: unknown, at): Draft => {
     const fields: Record<string, unknown> = typeof item === 'object' ? { ...item } : {}
     const { name, title, price, quantity, perCustomer, ...others } = fields
     const [other] = Object.keys(others)
     const fault =
-      other === undefined ? null : phrase('{other} is none of name, title, price, quantity, perCustomer', { other: shown(other) })
+      other === undefined
+        ? null
+        : phrase('{other} is none of name, title, price, quantity, perCustomer', { other: shown(other) })
+
     return { place: phrase('product {number}', { number: at + 1 }), fault, name, title, price, quantity, perCustomer }
   })
 }

@@ -12,6 +12,7 @@ export type SheetReader = (typeof sheetReaders)[number]
 
 const skuOf = ({ name, sku = name }: ShopProduct) => withHTMLSigns(sku)
 const titleOf = ({ name, title = name }: ShopProduct) => withHTMLSigns(title)
+
 /** All units on the shelf, including those that are reserved, or sold but not yet packed. */
 const shelfOf = ({ quantity, onShelf = quantity }: ShopProduct) => onShelf
 const freeOf = ({ quantity }: ShopProduct) => quantity
@@ -58,6 +59,7 @@ function shopifyColumns(products: readonly ShopProduct[]): Column[] {
     taken.add(unique)
     handles.set(product, unique)
   }
+
   return [
     ['Title', titleOf],
     ['URL handle', product => handles.get(product) ?? ''],
@@ -105,16 +107,30 @@ export function paymentSheet(payments: readonly Payment[], zone: Zone, decimalMa
   const clock = wallClock(zone)
   const titles = commonest(payments.flatMap(({ extras }) => extras.map(({ title }) => title)))
   const names = commonest(payments.flatMap(({ data = {} }) => Object.keys(data))).filter(name => name !== 'payment')
-  const rows = payments.map(({ at, order, reference = '', lines, extras, amount, data = {}, payment = data.payment ?? '' }) => {
-    const products = lines.map(({ name, quantity }) => `${quantity} ${name}`).join(', ')
-    const others = extras.map(({ title, price }) => `${title} ${amountText(price)}`).join(', ')
-    const sums = titles.map(title => {
-      const prices = extras.flatMap(extra => (extra.title === title && amount >= 0 ? extra.price : []))
-      return prices.length === 0 ? '' : moneyOf(prices)
-    })
-    const texts = names.map(name => (Object.hasOwn(data, name) ? asText(data[name] ?? '') : ''))
-    return [clock(at), order, asText(reference), asText(products), asText(others), amount, asText(payment), ...texts, ...sums]
-  })
+  const rows = payments.map(
+    ({ at, order, reference = '', lines, extras, amount, data = {}, payment = data.payment ?? '' }) => {
+      const products = lines.map(({ name, quantity }) => `${quantity} ${name}`).join(', ')
+      const others = extras.map(({ title, price }) => `${title} ${amountText(price)}`).join(', ')
+      const sums = titles.map(title => {
+        const prices = extras.flatMap(extra => (extra.title === title && amount >= 0 ? extra.price : []))
+        return prices.length === 0 ? '' : moneyOf(prices)
+      })
+      const texts = names.map(name => (Object.hasOwn(data, name) ? asText(data[name] ?? '') : ''))
+
+      return [
+        clock(at),
+        order,
+        asText(reference),
+        asText(products),
+        asText(others),
+        amount,
+        asText(payment),
+        ...texts,
+        ...sums,
+      ]
+    },
+  )
+
   const headings = ['time', 'order', 'reference', 'products', 'extras', 'amount', 'payment']
   for (const name of names) headings.push(headings.includes(name) ? `data: ${name}` : asText(name))
   for (const title of titles) headings.push(headings.includes(asText(title)) ? `extra: ${title}` : asText(title))

@@ -7,17 +7,23 @@ import type { ProductRow, ProductTable } from './table.ts'
 
 /** Matches the name of a totals row at the end of a table, in several languages. */
 const sumName = /^(?:grand )?(?:total|totaal|totale|sum|summe|gesamt|insgesamt|somme|suma|soma|somma)\b/i
+
 /** Matches the placeholder variant name that Shopify and Square give a product without variants. */
 const onlyVariant = /^(?:default title|regular)?$/i
+
 /** Values in WooCommerce's "Type" column that mark a parent row. Customers can buy only the parent's child products. */
 const groupType = /^(?:variable|grouped)\b/i
+
 /** Yes and no in files from other shop programs. They are in seven languages, because spreadsheets may translate them. */
 const yes = /^(?:1|y|yes|true|ja|wahr|oui|vrai|s[ií]|verdadero|vero|waar|sim|verdadeiro)$/i
 const no = /^(?:n|no|false|nein|falsch|non|faux|falso|nee|onwaar|n[aã]o)$/i
+
 /** What other shop programs write for a product that is not for sale. */
 const unpublished = /^(?:draft|archived|inactive|unlisted|private|pending)$/i
+
 /** What other shop programs write for a product that is out of stock. Some shops still take orders for such a product. */
 const soldOut = /^(?:0|out.?of.?stock|(?:on)?backorder|preorder)$/i
+
 /** A number that a spreadsheet has shortened in a narrow column: 4006381333931 becomes 4.00638E+12. */
 const shortened = /^\d(?:[.,]\d+)?E\+?\d+$/i
 
@@ -36,11 +42,16 @@ export function draftsOf(table: ProductTable, today: string, decimals: number): 
     const hasChoices = row.all('choices').some(text => text !== '')
     const sku = hasChoices ? '' : row.text('sku')
     const name = sku || title
-    if (hasChoices) remarks.push([phrase('one product, since the file has no stock for each of its variations'), shown(name)])
+
+    if (hasChoices) {
+      remarks.push([phrase('one product, since the file has no stock for each of its variations'), shown(name)])
+    }
+
     const cure = phrase('make its column wider, or format it as text, and save the file again')
     const lost = () => phrase('the number {sku} has lost its last digits: {cure}', { sku: shown(sku), cure })
     const price = priceOf(row)
     const limit = row.text('perCustomer')
+
     return {
       place: phrase('row {row}', { row: row.row }),
       fault: row.fault,
@@ -51,6 +62,7 @@ export function draftsOf(table: ProductTable, today: string, decimals: number): 
       perCustomer: limit === '' ? undefined : numberOf('perCustomer', limit),
     }
   })
+
   return { drafts: withoutSum(drafts), remarks: remarkLines([...remarks, ...leftOut]) }
 
   /** The sale price on the days of the sale, otherwise the regular price. */
@@ -65,11 +77,14 @@ export function draftsOf(table: ProductTable, today: string, decimals: number): 
       })
       throw new Error(phrase('{reason}: {cure} if the sale is on', { reason, cure: howToTell(heading, 'sale price') }))
     }
+
     const [starts = '', ends = row.text('saleEnds')] = row.text('saleStarts').split(/\/(?=\d{4}-)/)
     const day = [starts, ends].find(date => date !== '' && !/^\d{4}-\d\d-\d\d/.test(date))
-    if (day !== undefined)
+    if (day !== undefined) {
       return new Unreadable(phrase('the day {day} of its sale must be written as {today}', { day: shown(day), today }))
+    }
     if (starts.slice(0, 10) > today || (ends !== '' && ends.slice(0, 10) < today)) return inOneCurrency(row, regular)
+
     remarks.push([phrase('their price is that of a sale'), shown(row.text('title') || row.text('sku'))])
     return inOneCurrency(row, sale)
   }
@@ -79,8 +94,12 @@ export function draftsOf(table: ProductTable, today: string, decimals: number): 
     const sign = readAmount(text, fileMark)?.currency || readAmount(`1 ${row.text('currency')}`, null)?.currency || ''
     currency ||= sign
     if (sign === '' || sign === currency) return text
+
     return new Unreadable(
-      phrase('the price {price} is not in {currency}, as others are: a shop has one currency', { price: shown(text), currency }),
+      phrase('the price {price} is not in {currency}, as others are: a shop has one currency', {
+        price: shown(text),
+        currency,
+      }),
     )
   }
 
@@ -91,21 +110,28 @@ export function draftsOf(table: ProductTable, today: string, decimals: number): 
       const available = row.text('available')
       if (soldOut.test(available) || no.test(available)) return 0
       if (columns.quantity.length + columns.available.length === 0) return undefined
+
       // An empty quantity is an error, except in another shop's export, where it means that stock is not tracked.
       const isExport = [columns.available, columns.group, columns.variant, columns.type].some(each => each.length > 0)
       const isTrackedByShopify = available === 'shopify'
-      if (!isExport || isTrackedByShopify) return new Unreadable(phrase('the {field} is missing', { field: fieldNames.quantity }))
+      if (!isExport || isTrackedByShopify) {
+        return new Unreadable(phrase('the {field} is missing', { field: fieldNames.quantity }))
+      }
+
       remarks.push([phrase('without a stock in the file'), shown(name)])
       return undefined
     }
     if (texts.includes('parent')) {
       return new Unreadable(phrase('its stock is shared with other variations of the product: give each its own'))
     }
+
     const units = texts.map(text => numberOf('quantity', text))
     const unreadable = units.find(value => value instanceof Unreadable)
     if (unreadable !== undefined) return unreadable
+
     const sum = (units as number[]).reduce((sum, value) => sum + value, 0)
     if (sum >= 0) return sum
+
     remarks.push([phrase('more of them were ordered than were there, so they begin with none'), shown(name)])
     return 0
   }
@@ -113,15 +139,25 @@ export function draftsOf(table: ProductTable, today: string, decimals: number): 
   function numberOf(field: 'price' | 'quantity' | 'perCustomer', text: string): number | Unreadable {
     const given = { field: fieldNames[field], text: shown(text) }
     if (text === '') return new Unreadable(phrase('the {field} is missing', given))
+
     const amount = readAmount(text, fileMark)
     if (amount === null || (field !== 'price' && amount.currency !== '')) {
       return new Unreadable(phrase('the {field} {text} is not a number', given))
     }
+
     const cure =
-      field === 'price' ? phrase('write it with two decimals, such as 1234.00') : phrase('write it in digits alone, such as 1234')
+      field === 'price'
+        ? phrase('write it with two decimals, such as 1234.00')
+        : phrase('write it in digits alone, such as 1234')
+
     // In a currency with three decimals, such as the dinar, the separator in `1.275` is a decimal point.
-    if (amount.value === null && field === 'price' && decimals === 3) return Number(text.replace(',', '.').replace(/[^\d.]/g, ''))
-    return amount.value ?? new Unreadable(phrase('the {field} {text} can be read in two ways: {cure}', { ...given, cure }))
+    if (amount.value === null && field === 'price' && decimals === 3) {
+      return Number(text.replace(',', '.').replace(/[^\d.]/g, ''))
+    }
+
+    return (
+      amount.value ?? new Unreadable(phrase('the {field} {text} can be read in two ways: {cure}', { ...given, cure }))
+    )
   }
 }
 
@@ -129,6 +165,7 @@ export function draftsOf(table: ProductTable, today: string, decimals: number): 
 function productsOf({ rows, columns }: ProductTable, leftOut: Remark[]): { row: ProductRow; title: string }[] {
   const found: { row: ProductRow; title: string; isEnabled: boolean }[] = []
   const firstOfGroup = new Map<string, ProductRow>()
+
   // In old PrestaShop exports, 1 in the column `enabled` means "sold out". So the column is trusted only after a row
   // shows the normal meaning, for example 1 for a product that is in stock.
   let isEnabledKnown = false
@@ -136,24 +173,34 @@ function productsOf({ rows, columns }: ProductTable, leftOut: Remark[]): { row: 
     const group = row.text('group')
     const first = (group !== '' && firstOfGroup.get(group)) || row
     firstOfGroup.set(group, first)
+
     // If a product has several pictures, Shopify writes an extra row for each picture after the first.
     const isPicture = first !== row && row.text('variant') === ''
     if (row.text('price') === '' && (isPicture || groupType.test(row.text('type')))) continue
+
     const title = titleOf(row, first)
     const published = row.all('published').map((text, at) => text || first.all('published')[at])
     if (published.some(isUnpublished) || yes.test(row.text('archived'))) {
       leftOut.push([phrase('left out, since they are not for sale there'), shown(row.text('sku') || title)])
       continue
     }
+
     const isEnabled = row.text('enabled') !== '0'
     if (isEnabled === Number(row.text('quantity')) > 0) isEnabledKnown = true
     found.push({ row, title, isEnabled })
-    if (found.length > listedProductsMax)
+    if (found.length > listedProductsMax) {
       throw new Error(phrase('it has more than {max} products, which is what a shop takes', { max: listedProductsMax }))
+    }
   }
+
   if (columns.enabled.length === 0 || !isEnabledKnown) return found
-  for (const { row, title, isEnabled } of found)
-    if (!isEnabled) leftOut.push([phrase('left out, since they are not for sale there'), shown(row.text('sku') || title)])
+
+  for (const { row, title, isEnabled } of found) {
+    if (!isEnabled) {
+      leftOut.push([phrase('left out, since they are not for sale there'), shown(row.text('sku') || title)])
+    }
+  }
+
   return found.filter(({ isEnabled }) => isEnabled)
 }
 
@@ -169,6 +216,7 @@ function titleOf(row: ProductRow, first: ProductRow): string {
   const attributes = /^variation\b/i.test(row.text('type')) ? row.all('attribute') : []
   const variant = [...row.all('variant'), ...attributes].filter(text => !onlyVariant.test(text)).join(', ')
   const isSaid = title.endsWith(variant) && !/[\p{L}\p{N}]/u.test(title.at(-variant.length - 1) ?? '')
+
   return isSaid ? title : [title, variant].filter(text => text !== '').join(' - ')
 }
 
@@ -184,11 +232,16 @@ function decimalMarkOf(products: readonly { row: ProductRow }[]): DecimalMark | 
 function withoutSum(drafts: readonly Draft[]): Draft[] {
   const last = drafts.at(-1)
   if (last === undefined || drafts.length < 3 || !sumName.test(String(last.name))) return [...drafts]
+
   const isSum = (field: 'price' | 'quantity') => {
     const sum = drafts.slice(0, -1).reduce((sum, draft) => sum + Number(draft[field]), 0)
     return Math.abs(sum - Number(last[field])) < 0.005
   }
+
   if (!isSum('price') && !isSum('quantity')) return [...drafts]
-  const name = new Unreadable(phrase('{name} seems to be the sum of the rows above it: remove it', { name: shown(last.name) }))
+
+  const name = new Unreadable(
+    phrase('{name} seems to be the sum of the rows above it: remove it', { name: shown(last.name) }),
+  )
   return [...drafts.slice(0, -1), { ...last, name }]
 }

@@ -40,6 +40,7 @@ export function findTable(sheets: readonly Sheet[], told: ToldColumns, remembere
   let refusal: unknown = null
   const none = phrase('no row has the headings of a table of products: name, price and quantity')
   let nearest = { score: 0, error: new UnreadableProducts(none, {}) }
+
   for (const sheet of sheets) {
     try {
       const top = firstRows(sheet)
@@ -52,26 +53,35 @@ export function findTable(sheets: readonly Sheet[], told: ToldColumns, remembere
           checkTold(fileColumns, told)
           return { ...headings, fileColumns, rows: rowsOf(sheet, { at, texts: cells, columns }) }
         }
+
         const score = 1000 * Object.values(columns).flat().length + fileColumns.length
         if (fileColumns.length < 2 || score <= nearest.score || cells.some(cell => readAmount(cell, null))) continue
+
         const missing = isNamed ? 'price' : 'title'
         const unused = fileColumns.filter(({ meaning }) => meaning === 'not used').map(({ heading }) => heading)
         const given = { row: at + 1, field: fieldNames[missing], unused: listed(unused.map(shown)) }
         const cure = howToTell(unused[0] ?? '', missing)
-        const message = phrase('row {row}: none of its columns is known to be the {field}: {unused}; {cure}', { ...given, cure })
+        const message = phrase('row {row}: none of its columns is known to be the {field}: {unused}; {cure}', {
+          ...given,
+          cure,
+        })
         nearest = { score, error: new UnreadableProducts(message, { columns: fileColumns }) }
       }
     } catch (error) {
       refusal ??= error
     }
   }
+
   if (refusal === null && nearest.score > 0) checkTold(nearest.error.columns, told)
   throw refusal ?? nearest.error
 }
 
 function firstRows(sheet: Sheet): string[][] {
   const rows: string[][] = []
-  for (const row of sheet.rows()) if (rows.push(row) === rowsAboveMax) break
+  for (const row of sheet.rows()) {
+    if (rows.push(row) === rowsAboveMax) break
+  }
+
   return rows
 }
 
@@ -91,18 +101,26 @@ function* rowsOf(
   for (const cells of rows()) {
     index++
     if (index === headings.at || cells.every(cell => cell === '')) continue
+
     const at = index
-    const cellOf = (field: Field, column: number) => (priceAt && /price$/i.test(field) ? priceAt(at, column) : cells[column])
-    const all = (field: Field) => headings.columns[field].map(column => withoutHTMLSigns(fromText(cellOf(field, column) ?? '')))
+    const cellOf = (field: Field, column: number) =>
+      priceAt && /price$/i.test(field) ? priceAt(at, column) : cells[column]
+    const all = (field: Field) =>
+      headings.columns[field].map(column => withoutHTMLSigns(fromText(cellOf(field, column) ?? '')))
     const row = { row: index + 1, fault: null, all, text: (field: Field) => all(field)[0] ?? '' }
     if (index < headings.at) {
-      if (isProduct(row)) yield { ...row, fault: phrase('it stands above the headings of row {row}', { row: headings.at + 1 }) }
+      if (isProduct(row)) {
+        yield { ...row, fault: phrase('it stands above the headings of row {row}', { row: headings.at + 1 }) }
+      }
       continue
     }
+
     // Finds a value in a column without a heading. This happens when an unquoted comma splits a value and shifts the rest.
     const stray = cells.find((cell, column) => cell !== '' && (headings.texts[column] ?? '') === '')
     const quotes =
-      separator === null ? '' : phrase(', or write a value that has {separator} in it in quotes', { separator: shown(separator) })
+      separator === null
+        ? ''
+        : phrase(', or write a value that has {separator} in it in quotes', { separator: shown(separator) })
     const fault = phrase('{stray} has no heading above it: give the column one', { stray: shown(stray) }) + quotes
     yield stray === undefined ? row : { ...row, fault }
   }

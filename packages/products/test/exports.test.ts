@@ -3,6 +3,7 @@ import { type FileProduct, openProductFile, planImport, productSheet, readProduc
 
 const today = '2026-12-21'
 const read = async (text: string) => readProducts(await openProductFile(Buffer.from(text), 'export.csv'), { today })
+
 const mistakeOf = async (text: string) => {
   try {
     return JSON.stringify((await read(text)).products)
@@ -26,7 +27,12 @@ old,Old tee,,Acme,Shirts,,false,Title,Default Title,,,OLD,shopify,5,deny,2.00,,,
       { name: 'TEE-M-R', title: 'Tee "Sun" - M, Red', price: 24.9, quantity: 0 },
       { name: 'Wrapping', price: 2 },
     ],
-    remarks: [/^not used/, /^more of them .* none: "TEE-M-R"$/, /^without a stock .*: "Wrapping"$/, /^left out, .*"OLD"$/],
+    remarks: [
+      /^not used/,
+      /^more of them .* none: "TEE-M-R"$/,
+      /^without a stock .*: "Wrapping"$/,
+      /^left out, .*"OLD"$/,
+    ],
   },
   'Shopify since 2025': {
     file: `Title,URL handle,Description,Type,Published on online store,Status,SKU,Barcode,Option1 name,Option1 value,Price,Compare-at price,Inventory tracker,Inventory quantity,Continue selling when out of stock
@@ -134,10 +140,14 @@ t.test('what an export leaves open is refused, with its row and value', async t 
   const refusals: [string, RegExp][] = [
     [`${woo}simple,A,One,1,2,,,5\nsimple,A,Two,1,2,,,5\n`, /^row 3: "A" stands in row 2 already: remove one$/],
     [`${woo}variation,A,One,1,parent,,,5\n`, /^row 2: its stock is shared with other variations/],
-    [`${woo}simple,A,One,1,2,4,24.12.2026,5\n`, /^row 2: the day "24.12.2026" of its sale must be written as 2026-12-21$/],
+    [
+      `${woo}simple,A,One,1,2,4,24.12.2026,5\n`,
+      /^row 2: the day "24.12.2026" of its sale must be written as 2026-12-21$/,
+    ],
     ['Handle,Title,Variant Inventory Tracker,Variant Price\ntee,Tee,shopify,5\n', /^row 2: the quantity is missing$/],
     ['Title,Price,Currency code,Quantity\nA,1,EUR,1\nB,2,USD,1\n', /^row 3: the price "2" is not in €, as others are/],
   ]
+
   for (const [file, reason] of refusals) t.match(await mistakeOf(file), reason)
 })
 
@@ -154,6 +164,7 @@ t.test('what was exported is imported without a difference, and text stays text 
   t.equal(sheet.split('\r\n')[2], `'1984,"Orwell's &amp;amp; ""1984""",12,3,`)
   const { products, remarks } = await read(sheet)
   t.strictSame(remarks, [])
+
   const { lines, ...plan } = planImport(products, shop, { counted: true, removeOthers: true })
   t.strictSame([lines, plan], [[], { changes: [], counts: [], gone: [] }])
   t.match(productSheet(shop.slice(3, 4)), /^\ufeffname,price,quantity\r\n'Mar 5,1000,1\r\n$/)
@@ -179,11 +190,13 @@ t.test('a spreadsheet neither computes nor converts a text, and only what it wou
     "'Marbles": "''Marbles",
     "'t Hof": "'t Hof",
   }
+
   for (const [text, cell] of Object.entries(texts)) {
     const sheet = productSheet([{ name: text, price: 1, quantity: 2 }])
     t.equal(sheet, `\ufeffname,price,quantity\r\n${cell},1,2\r\n`)
     if (!text.includes('\t')) t.equal((await read(sheet)).products[0]?.name, text, 'it comes back')
   }
+
   const old = await read("name,price,quantity\n'Marbles,1,2\n")
   t.equal(old.products[0]?.name, 'Marbles', 'as released programs wrote it')
 })
@@ -211,6 +224,7 @@ t.test('an import changes what the file says, stock only where it was counted, a
       `still sold, though the file leaves them out: ${JSON.stringify(shop[1]?.title)}, "'=1+1", "Old tea"`,
     ],
   })
+
   const { counts, gone } = planImport(file, shop, { counted: true, removeOthers: true })
   t.strictSame(counts, [
     { name: 'TEA-07', counted: 39, seen: 40 },

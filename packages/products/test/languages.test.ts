@@ -26,6 +26,7 @@ const wooCommerce = {
   'Portuguese of Portugal':
     'Tipo,REF,Nome,Publicado,Data de início do preço promocional,Data de término do preço promocional,Em stock?,Stock,Preço promocional,Preço normal,Atributo 1 nome,Atributo 1 valor(es)',
 }
+
 const wooRows = `
 variation,TS-1,T-Shirt,1,2027-03-01 0:00:00,2027-03-31 23:59:59,1,3,"5,00","14,90",Color,Red
 simple,TEA,Green tea,1,2026-12-01 0:00:00,2026-12-31 23:59:59,1,40,"5,50","7,00",,
@@ -49,7 +50,12 @@ for (const [language, headings] of Object.entries(wooCommerce)) {
       { name: 'LATE', price: 3, title: 'On its way', quantity: 0 },
       { name: 'FREE', price: 3, title: 'Not counted' },
     ])
-    t.match(remarks, [/^not used: "[^"]+"$/, /a sale: "Green tea"$/, /"FREE"$/, /^left out, .*: "DRAFT", "PRIVATE", "REVIEW"$/])
+    t.match(remarks, [
+      /^not used: "[^"]+"$/,
+      /a sale: "Green tea"$/,
+      /"FREE"$/,
+      /^left out, .*: "DRAFT", "PRIVATE", "REVIEW"$/,
+    ])
   })
 }
 
@@ -59,7 +65,10 @@ const prestaShop: Record<string, [headings: string, price: string]> = {
     '"Product ID";Image;Name;Reference;Category;"Price (tax excl.)";"Price (tax incl.)";Quantity;Status;Position',
     '€23.88',
   ],
-  French: ['"Product ID";Image;Nom;Référence;Catégorie;"Montant HT";"Montant TTC";Quantité;État;Position', '23,88\u00a0€'],
+  French: [
+    '"Product ID";Image;Nom;Référence;Catégorie;"Montant HT";"Montant TTC";Quantité;État;Position',
+    '23,88\u00a0€',
+  ],
   Spanish: [
     '"Product ID";Imagen;Nombre;Referencia;Categoría;"Precio (imp. excl.)";"Precio (imp. incl.)";Cantidad;Estado;Posición',
     '23,88\u00a0€',
@@ -77,6 +86,7 @@ for (const [language, [headings, price]] of Object.entries(prestaShop)) {
     const mug = (id: number, quantity: number) => ({ name: `demo_${id}`, price: 23.88, title: `Mug ${id}`, quantity })
     const { products } = await read(`${headings}\n${row(1, 300, 1)}${row(2, 5, 0)}${row(3, 0, 1)}`)
     t.strictSame(products, [mug(1, 300), mug(3, 0)], 'the second is disabled')
+
     // Up to version 8 the column says whether a product is sold out: 1 where it is.
     const older = await read(`${headings}\n${row(1, 300, 0)}${row(2, 5, 0)}${row(3, 0, 1)}`)
     t.strictSame(older.products, [mug(1, 300), mug(2, 5), mug(3, 0)])
@@ -92,6 +102,7 @@ t.test('an owner says what a column is, and sees what each is taken for', async 
     { heading: 'Stan', meaning: 'not used', example: '3' },
     { heading: 'Kolor', meaning: 'not used', example: 'red' },
   ])
+
   const told = new Map([['Nazwa', 'title'] as const, ['Cena', 'price'] as const, ['Stan', 'quantity'] as const])
   const { products, columns } = readProducts(file, { told })
   t.strictSame(products, [{ name: 'Tux', price: 12.5, quantity: 3 }])
@@ -99,10 +110,15 @@ t.test('an owner says what a column is, and sees what each is taken for', async 
     columns.map(({ meaning }) => meaning),
     ['title', 'price', 'quantity', 'not used'],
   )
-  t.throws(() => readProducts(file, { told: new Map([['Cana', 'price']]) }), /^no column is called "Cana"; there are "Nazwa",/)
+  t.throws(
+    () => readProducts(file, { told: new Map([['Cana', 'price']]) }),
+    /^no column is called "Cana"; there are "Nazwa",/,
+  )
+
   const sale = await openProductFile(Buffer.from('Name,Net,Gross,Sale price\nTux,10,12,9\n'), 'sale.csv')
   const isOn = new Map([['Gross', 'price'] as const, ['Sale price', 'sale price'] as const])
   t.match(readProducts(sale, { told: isOn }).products, [{ price: 9 }])
+
   const isOff = new Map([['Gross', 'price'] as const, ['Sale price', 'not used'] as const])
   t.match(readProducts(sale, { told: isOff }).products, [{ price: 12 }])
 })
@@ -131,5 +147,9 @@ t.test('a column that was told once is known in later files', async t => {
     10,
     'and most of all that for this file',
   )
-  await t.rejects(priceIn('Name,Netto,Akcja\nTux,10,8\n'), /if the sale is on/, 'that a sale was on says nothing about today')
+  await t.rejects(
+    priceIn('Name,Netto,Akcja\nTux,10,8\n'),
+    /if the sale is on/,
+    'that a sale was on says nothing about today',
+  )
 })

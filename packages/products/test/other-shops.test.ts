@@ -20,6 +20,7 @@ function rowsOf(sheet: string): Record<string, string>[] {
       quoted === undefined ? plain : quoted.replaceAll('""', '"'),
     ),
   )
+
   return rows.map(cells => Object.fromEntries(headings.map((heading, at) => [heading, cells[at] ?? ''])))
 }
 
@@ -34,6 +35,7 @@ t.test('Shopify takes an export as its documents say what it needs', async t => 
   )
   t.match(rows[2], { Title: 'Old mug', SKU: '4006381333931' }, 'a number stays what it is')
   t.match(rows[3], { Title: '-10 % lamp', SKU: '=1+1' })
+
   for (const row of rows) {
     t.match(row, { 'Option1 name': 'Title', 'Option1 value': 'Default Title' }, 'it has one variant')
     t.match(row, { 'Inventory tracker': 'shopify', 'Continue selling when out of stock': 'DENY', Status: 'Active' })
@@ -54,6 +56,7 @@ t.test('an export for another shop comes back without a difference', async t => 
     const file = await openProductFile(Buffer.from(productSheet(shop, reader)), 'export.csv')
     const { products, isForOtherShop } = readProducts(file)
     t.equal(isForOtherShop, reader !== 'spreadsheet', 'an export for another shop is no count of the shelf')
+
     const { lines } = planImport(products, shop, { counted: !isForOtherShop, removeOthers: true })
     const kept = ['quantities not taken (--counted takes them): "Green tea; 100 g" 40 → 38']
     t.strictSame(lines, isForOtherShop ? kept : [], reader)
@@ -82,6 +85,7 @@ t.test('another shop sells what is free here, and nothing that is held or paid',
     { name: 'ALL-PAID', price: 2, quantity: 0, onShelf: 3 },
     { name: 'UNTOUCHED', price: 3, quantity: 1200 },
   ]
+
   for (const reader of ['shopify', 'woocommerce'] as const) {
     const sold = rowsOf(productSheet(products, reader)).map(row => [
       row.SKU,

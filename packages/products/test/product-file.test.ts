@@ -6,6 +6,7 @@ import { openProductFile, readProducts } from '../src/index.ts'
 const today = '2026-12-21'
 const read = async (content: string | Uint8Array, name = 'products.csv') =>
   readProducts(await openProductFile(typeof content === 'string' ? Buffer.from(content) : content, name), { today })
+
 /** What is wrong with a file. */
 const mistakesOf = async (content: string | Uint8Array, name?: string) => {
   try {
@@ -20,16 +21,19 @@ const products = [
   { name: 'Lego, 3 pieces', price: 9.5, quantity: 3 },
   { name: 'Barbie "Dream"', price: 8, quantity: 0 },
 ]
+
 const clean = `name,price,quantity
 Füchsin,1250.50,1200
 "Lego, 3 pieces",9.50,3
 "Barbie ""Dream""",8.00,0
 `
+
 const german = `Bezeichnung;Preis;Bestand
 Füchsin;1.250,50;1.200
 Lego, 3 pieces;9,50;3
 "Barbie ""Dream""";8,00;0
 `
+
 const utf16be = (text: string) => Buffer.from(text, 'utf16le').swap16()
 const tabs = clean.replaceAll(/,(?! )/g, '\t')
 
@@ -73,6 +77,7 @@ t.test('what was not taken as it stands is said', async t => {
   t.strictSame((await read(clean)).remarks, [])
   t.match((await read(forms['in windows-1252'] as Buffer)).remarks, [/^read as windows-1252, .* "Füchsin"/])
   t.match((await read('name,price,quantity,colour\nTux,1,2,x')).remarks, ['not used: "colour"'])
+
   const odd = await read('name,price,quantity,a\u009b2Jb\u202ec\nTux,1,2,x')
   t.match(odd.remarks, ['not used: "a\\u009b2Jb\\u202ec"'], 'a terminal obeys none of it')
   t.match((await read('SKU,Name,Price,Colour,Pack\nC-1,A chair,13,white,4\n')).remarks, ['not used: "Colour", "Pack"'])
@@ -81,18 +86,46 @@ t.test('what was not taken as it stands is said', async t => {
 
 t.test('a number is read in every usual spelling, and one that has two meanings in none', async t => {
   const spellings: Record<string, string[]> = {
-    1234.5: ['1234.5', '1234,50', '1.234,50', '1,234.50', '1 234,5', "1'234.50", '1’234.50', '1.2345E+03', '１２３４.５'],
+    1234.5: [
+      '1234.5',
+      '1234,50',
+      '1.234,50',
+      '1,234.50',
+      '1 234,5',
+      "1'234.50",
+      '1’234.50',
+      '1.2345E+03',
+      '１２３４.５',
+    ],
     1234: ['1234', '1 234', '1234.-', '1234,– €', 'CHF 1’234.–', 'Rs.1234', 'US$1,234.00', '1234 kr.', '1234 EUR'],
     123456: ['1,23,456.00', '1,23,456', '123.456,0'],
     0.5: ['.5', '$.50', '0,5'],
     '-3': ['-3', '−3', '- 3'],
   }
-  for (const [value, texts] of Object.entries(spellings))
+
+  for (const [value, texts] of Object.entries(spellings)) {
     for (const text of texts) t.equal(readAmount(text, null)?.value, Number(value), text)
+  }
+
   for (const text of ['1.234', '1,234', '1.234 €', '1.23E+05']) t.match(readAmount(text, null), { value: null }, text)
   t.equal(readAmount('1.234', ',')?.value, 1234, 'the rest of the file tells')
   t.equal(readAmount('1.234', '.')?.value, null, 'but no price has three decimals')
-  const none = ['', 'n/a', '3-', '(3)', '1.2.3', '12 34', '1,23,45', '3 pcs', 'about 3', '9.99/kg', '12:30', '2026-11-05']
+
+  const none = [
+    '',
+    'n/a',
+    '3-',
+    '(3)',
+    '1.2.3',
+    '12 34',
+    '1,23,45',
+    '3 pcs',
+    'about 3',
+    '9.99/kg',
+    '12:30',
+    '2026-11-05',
+  ]
+
   for (const text of none) t.equal(readAmount(text, null), null, text)
 })
 
@@ -130,6 +163,7 @@ Robot,12,50,3
   row 8: the quantity must be a whole number 0..1000000, got 1000001
   and 3 more`,
   )
+
   const list = [
     { name: 'Tux', price: '1' },
     { name: ' Tux', price: 1, color: 'red' },
@@ -158,8 +192,14 @@ t.test('a file that would be misread is refused, with the reason', async t => {
     [`Tux,1,2\n${heads}Fox,1,2\n`, /^row 1: it stands above the headings of row 2/],
     ['Nazwa;Cena;Sztuk\nTux;1;2\n', /^row 1: none .* the title: "Nazwa", "Cena", "Sztuk"; .* --column "Nazwa=title"$/],
     ['Naam;Cena\nTux;1\n', /^row 1: none of its columns is known to be the price: "Cena"; .* --column "Cena=price"$/],
-    ['name,price,sale price\nTux,5,4\n', /^the column "sale price" has prices of a sale, and none .* its days: .* is on$/],
-    ['SKU;Name;Price\n4,00638E+12;Pen;2\n', /^row 2: the number "4,00638E\+12" has lost its last digits: make its column/],
+    [
+      'name,price,sale price\nTux,5,4\n',
+      /^the column "sale price" has prices of a sale, and none .* its days: .* is on$/,
+    ],
+    [
+      'SKU;Name;Price\n4,00638E+12;Pen;2\n',
+      /^row 2: the number "4,00638E\+12" has lost its last digits: make its column/,
+    ],
     ['name,price,qty,stock\nTux,1,2,3\n', /^the columns "qty" and "stock" could both be the quantity/],
     [`${heads}Tux,1,2\nFox,2,3\nTotal,3,5\n`, /^row 4: "Total" seems to be the sum of the rows above it: remove it$/],
     [`${heads}Tux,1,2\n"Fox,2,3\n`, /^row 3: a quotation mark is missing or too many/],
@@ -174,8 +214,12 @@ t.test('a file that would be misread is refused, with the reason', async t => {
     [`{"a":`.repeat(100_000) + 1 + '}'.repeat(100_000), /^it must be a list such as \[.*\], got {"…$/],
     ['[{\n]', /^[^\n]*JSON[^\n]*$/],
     ['// mine\n[]', /JSON/, 'products.json'],
-    [JSON.stringify(Array(100_001).fill({ name: 'Tux', price: 1 })), /^it has 100001 products, and a shop takes 100000$/],
+    [
+      JSON.stringify(Array(100_001).fill({ name: 'Tux', price: 1 })),
+      /^it has 100001 products, and a shop takes 100000$/,
+    ],
   ]
+
   for (const [content, reason, name] of refusals) t.match(await mistakesOf(content, name), reason)
 })
 
@@ -196,6 +240,7 @@ function workbook(...sheets: string[]): Uint8Array {
       ]),
     ),
   }
+
   return zipSync(Object.fromEntries(Object.entries(parts).map(([name, part]) => [name, Buffer.from(part)])))
 }
 
@@ -204,11 +249,13 @@ t.test('the first sheet of a workbook that has products is read, and none fills 
   const headings = `<row r="2">${['A', 'B', 'C', 'D', 'E', 'F'].map((column, at) => `<c r="${column}2" t="s"><v>${at}</v></c>`).join('')}</row>`
   const cells = (values: string) => `<row r="4">${values}</row>`
   const one = '<c r="A4" t="s"><v>7</v></c><c r="B4" t="s"><v>6</v></c><c r="C4"><v>14.900000000000001</v></c>'
+
   // 46447 is the first of March 2027.
   const sale = '<c r="D4"><v>3</v></c><c r="E4"><v>5</v></c><c r="F4" s="1"><v>46447</v></c>'
   t.strictSame((await read(workbook(notes, headings + cells(one + sale)), 'list.xlsx')).products, [
     { name: '0012', price: 14.9, title: 'Füchsin & Co', quantity: 3 },
   ])
+
   const barcode = `${one}${sale}`.replace('<c r="A4" t="s"><v>7</v></c>', '<c r="A4"><v>4006381333931</v></c>')
   t.match((await read(workbook(headings + cells(barcode)))).products, [{ name: '4006381333931' }])
   for (const [held, price] of [
@@ -217,14 +264,28 @@ t.test('the first sheet of a workbook that has products is read, and none fills 
     ['1.0049999999999999', 1.01],
   ] as const) {
     const calculated = `<c r="A4"><v>100.125</v></c><c r="C4"><v>${held}</v></c><c r="D4"><v>3</v></c>`
-    t.strictSame((await read(workbook(headings + cells(calculated)))).products, [{ name: '100.125', price, quantity: 3 }], held)
+    t.strictSame(
+      (await read(workbook(headings + cells(calculated)))).products,
+      [{ name: '100.125', price, quantity: 3 }],
+      held,
+    )
   }
+
   const coloured = '<row r="1048576" s="1"><c r="A1048576" s="1"/><c r="XFD1048576" s="1"/></row>'
-  t.equal((await read(workbook(headings + cells(one + sale) + coloured))).products.length, 1, 'a cell may have only a format')
+  t.equal(
+    (await read(workbook(headings + cells(one + sale) + coloured))).products.length,
+    1,
+    'a cell may have only a format',
+  )
+
   const long = '<row r="200001"><c r="A200001"><v>1</v></c></row>'
   t.match(await mistakesOf(workbook(headings + cells(one) + long)), /it has 200001 rows, and may have 200000/)
   const stray = '<row r="1048576"><c r="XFD1048576"><v>1</v></c></row>'
-  t.match(await mistakesOf(workbook(headings + cells(one) + stray)), /a cell stands far from all others, at XFD1048576: delete/)
+  t.match(
+    await mistakesOf(workbook(headings + cells(one) + stray)),
+    /a cell stands far from all others, at XFD1048576: delete/,
+  )
+
   const bomb = zipSync({ 'xl/workbook.xml': Buffer.alloc(257 * 2 ** 20) })
   t.match(await mistakesOf(bomb), /it unpacks to more than 256 MiB/)
 })

@@ -4,6 +4,7 @@ import { quorumSize } from './voting.ts'
 
 /** Ticks between pre-vote retries after the leader disconnects. Other members refuse until they notice the disconnect too. */
 export const hintRetryTicks = 2
+
 /** How many quick pre-vote retries a candidate makes before it falls back to the normal election timeout. */
 export const hintRetriesMax = 5
 
@@ -40,6 +41,7 @@ export class Candidate implements RoleHandler {
     } else {
       this.#member.timer.restart()
     }
+
     this.#ask()
   }
 
@@ -84,10 +86,14 @@ export class Candidate implements RoleHandler {
     this.#member.enterTerm(this.#member.term + 1)
     this.#member.voteFor(this.#member.id)
     this.#member.timer.restart()
+
     // After a leader disconnects, several members may stand for election at once and split the vote. To recover from a split
     // quickly, this election times out after about a tenth of the usual time.
     const { hintRetries, electionTicks } = this.#member.options
-    if (hintRetries !== undefined && this.#retriesLeft > 0) this.#member.timer.remaining -= Math.floor(0.9 * electionTicks)
+    if (hintRetries !== undefined && this.#retriesLeft > 0) {
+      this.#member.timer.remaining -= Math.floor(0.9 * electionTicks)
+    }
+
     this.#ask()
   }
 }

@@ -56,6 +56,7 @@ export class Leader implements RoleHandler {
 
   propose(payloads: readonly string[]): void {
     if (payloads.length === 0) return
+
     const { options, log, term } = this.#member
     const first = log.lastIndex + 1
     this.#member.append(payloads.map((payload, position) => options.seal(first + position, term, payload)))
@@ -80,11 +81,13 @@ export class Leader implements RoleHandler {
       this.#transitions.follow()
       return
     }
+
     for (const follower of this.#followers) {
       follower.tick()
       if (this.#ticksToHeartbeat <= 0) this.#replicate(follower)
       else this.#replicateSoon(follower)
     }
+
     if (this.#ticksToHeartbeat <= 0) this.#heartbeat()
   }
 
@@ -119,10 +122,12 @@ export class Leader implements RoleHandler {
     assert(response.round <= this.#round, `no round after ${this.#round} was started`, response.round)
     follower.heardAt = this.#ticks
     follower.round = Math.max(follower.round, response.round)
+
     if (follower.isCurrent(response.round)) {
       if (response.accepted) this.#accepted(follower, response.matchIndex)
       else this.#refused(follower, response)
     }
+
     this.#confirmReads()
   }
 
@@ -189,6 +194,7 @@ export class Leader implements RoleHandler {
     const prevIndex = follower.nextIndex - 1
     const prevTerm = log.termAt(prevIndex)
     assert(prevTerm !== null, `the leader sends only entries of its log of ${log.lastIndex}`, prevIndex)
+
     const range = { prevIndex, prevTerm, count, entries: noEntries, commitIndex, round: this.#round }
     this.#member.send({ type: 'appendRequest', from, to: follower.member, term, ...range })
     follower.sent(count)
@@ -209,10 +215,12 @@ export class Leader implements RoleHandler {
   /** Before reads are answered, checks that this member still leads: sends heartbeats, which a majority must answer. */
   #confirmReads(): void {
     if (this.#reads.idle) return
+
     if (this.#reads.startRound(this.#round + 1)) {
       this.#round += 1
       this.#heartbeat()
     }
+
     const echoed = majorityValue([this.#round, ...this.#followers.map(follower => follower.round)])
     if (this.#reads.confirm(echoed)) this.#confirmReads()
   }
@@ -258,6 +266,7 @@ export class Reads {
     if (this.#current !== null || this.#waiting.length === 0 || log.termAt(commitIndex) !== term) return false
     this.#current = { round, index: commitIndex, ids: this.#waiting }
     this.#waiting = []
+
     return true
   }
 

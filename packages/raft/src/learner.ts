@@ -41,6 +41,7 @@ export class Learner extends LedRole implements RoleHandler {
     if (this.member.knowsTerm) return true
     if (!this.#census.complete || this.#census.highestTerm === 0) return false
     this.#recallTerm()
+
     return true
   }
 
@@ -61,10 +62,12 @@ export class Learner extends LedRole implements RoleHandler {
     this.replication.tick()
     if (!this.replication.settled) this.replication.forgetLeader()
     this.#ticksToCensus -= 1
+
     if (this.#ticksToCensus <= 0) {
       this.#ticksToCensus = this.member.options.heartbeatTicks
       for (const other of this.member.others) this.#ask(other)
     }
+
     this.graduate()
   }
 
@@ -145,6 +148,7 @@ export class Census {
     // Pre-vote requests and granted pre-votes carry the sender's term plus 1 (Raft thesis, section 9.6).
     const ahead = type === 'preVoteRequest' || (type === 'preVoteResponse' && message.granted)
     this.#terms.set(from, Math.max(this.#terms.get(from) ?? 0, ahead ? message.term - 1 : message.term))
+
     // An append response says nothing about whether the sender's log is empty. An append request comes from a leader,
     // whose log is never empty. All other messages carry `lastIndex`.
     if (type === 'appendResponse') return

@@ -14,6 +14,7 @@ export class Log {
     this.lastIndex = lastIndex
     this.#runs = runs.map(({ from, term }) => ({ from, term }))
     assert(runs.length > 0 ? runs[0]?.from === 1 : lastIndex === 0, 'the first run of terms starts at index 1', runs[0])
+
     for (const [position, run] of runs.entries()) {
       const before = runs[position - 1]
       assert(run.from <= lastIndex, `a run of terms starts within the log of ${lastIndex}`, run)

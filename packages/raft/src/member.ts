@@ -63,6 +63,7 @@ export class Member {
     this.voting = hardState.voting
     this.commitIndex = Math.min(options.commitIndex, lastIndex)
     this.durableIndex = lastIndex
+
     // True if the member has lost its stored term. Only then may its log have entries of a newer term than `hardState.term`.
     const forgetful = !hardState.voting && !this.knowsTerm
     const { lastTerm } = this.log
@@ -153,12 +154,14 @@ export class Member {
       reads: this.#reads.length > 0 ? this.#reads : nothing,
       readsRefused: this.#readsRefused.length > 0 ? this.#readsRefused : nothing,
     }
+
     this.#hardStateChanged = false
     this.#truncateFrom = null
     this.#append = nothing
     if (this.#send.length > 0) this.#send = []
     if (this.#reads.length > 0) this.#reads = []
     if (this.#readsRefused.length > 0) this.#readsRefused = []
+
     return effects
   }
 }

@@ -96,6 +96,7 @@ export class Raft {
         this.#role.closed?.(event.member)
         break
     }
+
     return this.#member.takeEffects()
   }
 
@@ -103,10 +104,12 @@ export class Raft {
     const { id, others } = this.#member
     assert(message.to === id && others.includes(message.from), `a message goes from a member to ${id}`, message)
     const learner = this.#role instanceof Learner ? this.#role : null
+
     if (learner === null || learner.recollect(message)) this.#checkTerm(message)
     // A member without saved state must not vote, but its refusal tells how long its log is.
     // If all logs turn out to be empty, the cluster is new, and its members may begin to vote.
     else if (message.type === 'preVoteRequest') answerPreVote(this.#member, message, true)
+
     learner?.graduate()
   }
 
@@ -117,8 +120,10 @@ export class Raft {
       answerPreVote(this.#member, message, this.#role.settled)
       return
     }
+
     // While a leader is alive, vote requests are ignored (Raft thesis, section 4.2.3). Those of an old term are rejected below.
     if (type === 'voteRequest' && this.#role.settled && term >= this.#member.term) return
+
     // A granted pre-vote carries only a proposed term, which this member must not adopt.
     const entered = type !== 'preVoteResponse' || !message.granted
     if (entered && term > this.#member.term) this.#enterTerm(term)

@@ -53,6 +53,7 @@ export class Replication {
       this.#refuse(request)
       return
     }
+
     if (prevIndex + count > this.#matched) this.#store(request)
     this.#leaderCommit = Math.max(this.#leaderCommit, request.commitIndex)
     this.#member.commit(Math.min(this.#leaderCommit, this.#matched))
@@ -69,10 +70,12 @@ export class Replication {
     const { log } = this.#member
     let known = Math.max(this.#matched - prevIndex, 0)
     while (known < count && log.termAt(prevIndex + known + 1) === entries[known]?.term) known += 1
+
     if (known < count) {
       if (prevIndex + known < log.lastIndex) this.#member.truncate(prevIndex + known + 1)
       this.#member.append(known === 0 ? entries : entries.slice(known))
     }
+
     this.#matched = prevIndex + count
   }
 

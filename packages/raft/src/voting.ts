@@ -8,6 +8,7 @@ export function answerVote(member: Member, request: VoteRequest): boolean {
   const granted = voting && free && log.isCoveredBy(request.lastIndex, request.lastTerm)
   if (granted && vote === null) member.voteFor(request.from)
   member.send({ type: 'voteResponse', from: id, to: request.from, term, granted, lastIndex: log.lastIndex })
+
   return granted
 }
 
@@ -33,9 +34,14 @@ export function majorityValue(values: readonly number[]): number {
   let best = Number.NEGATIVE_INFINITY
   for (const candidate of values) {
     if (candidate <= best) continue
+
     let reached = 0
-    for (const value of values) if (value >= candidate) reached += 1
+    for (const value of values) {
+      if (value >= candidate) reached += 1
+    }
+
     if (reached >= size) best = candidate
   }
+
   return best
 }

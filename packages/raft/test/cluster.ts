@@ -62,7 +62,10 @@ export function textOf({ bytes, start, end }: Entry): string {
 /** The runs of terms of a log. */
 function termRunsOf(entries: readonly Entry[]): TermRun[] {
   const runs: TermRun[] = []
-  for (const { index, term } of entries) if (runs.at(-1)?.term !== term) runs.push({ from: index, term })
+  for (const { index, term } of entries) {
+    if (runs.at(-1)?.term !== term) runs.push({ from: index, term })
+  }
+
   return runs
 }
 
@@ -89,7 +92,13 @@ export class Cluster {
     this.#tuning = tuning
     this.#observe = observe
     this.replicas = new Map(this.members.map(id => [id, this.#newReplica(id, disk(id))]))
-    for (const from of this.members) for (const to of this.members) if (from !== to) this.queues.set(`${from}-${to}`, [])
+
+    for (const from of this.members) {
+      for (const to of this.members) {
+        if (from !== to) this.queues.set(`${from}-${to}`, [])
+      }
+    }
+
     for (const id of this.members) this.start(id)
   }
 
@@ -159,6 +168,7 @@ export class Cluster {
   step(id: MemberId, event: Event): void {
     const replica = this.replica(id)
     if (replica.raft === null) return
+
     if (event.type === 'read') replica.readFloors.set(event.id, this.committed.length)
     const { role: before, ticksToDue } = replica.raft
     const effects = replica.raft.step(event)
@@ -201,11 +211,16 @@ export class Cluster {
       const [from, to] = waiting[0].split('-').map(Number)
       this.deliver(from ?? 0, to ?? 0)
     }
+
     throw new Error(`the cluster still talks after ${deliveriesMax} deliveries`)
   }
 
   /** Ticks before the one that is due may be given late, so they must do nothing. */
-  #checkNothingDone({ raft, id }: Replica, before: string, { hardState, truncateFrom, append, send, reads }: Effects): void {
+  #checkNothingDone(
+    { raft, id }: Replica,
+    before: string,
+    { hardState, truncateFrom, append, send, reads }: Effects,
+  ): void {
     const done = hardState !== null || truncateFrom !== null || append.length + send.length + reads.length > 0
     if (done || raft?.role !== before) throw new Error(`${before} ${id} did something at a tick before the one due`)
   }
@@ -221,11 +236,13 @@ export class Cluster {
   #send(replica: Replica, message: Message): void {
     const connection = `${message.from}-${message.to}`
     if (this.cut.has(connection) || this.replica(message.to).raft === null) return
+
     const { queues } = this
     if (message.type !== 'appendRequest') {
       queues.get(connection)?.push(message)
       return
     }
+
     const entries = replica.log.slice(message.prevIndex, message.prevIndex + message.count)
     queues.get(connection)?.push({ ...message, entries })
   }
@@ -233,20 +250,26 @@ export class Cluster {
   #checkedHardState(replica: Replica, next: HardState): HardState {
     const last = replica.disk.hardState
     if (next.term < last.term) throw new Error(`term of ${replica.id} falls from ${last.term} to ${next.term}`)
+
     const given = last.vote !== null && last.vote !== unknownVote
     const changed = next.term === last.term && given && next.vote !== last.vote
     if (changed) throw new Error(`${replica.id} votes twice in term ${next.term}: ${last.vote}, ${next.vote}`)
+
     return next
   }
 
   /** Election safety and leader completeness. */
   #checkLeader(replica: Replica, term: number): void {
     const other = this.#leaders.get(term)
-    if (other !== undefined && other !== replica.id) throw new Error(`two leaders in term ${term}: ${other}, ${replica.id}`)
+    if (other !== undefined && other !== replica.id) {
+      throw new Error(`two leaders in term ${term}: ${other}, ${replica.id}`)
+    }
+
     this.#leaders.set(term, replica.id)
     for (const [position, entry] of this.committed.entries()) {
       // Votes that arrive late may make a leader of a term that is over; it cannot commit anything.
       if ((this.#committedIn[position] ?? 0) >= term) continue
+
       const own = replica.log[entry.index - 1]
       if (own?.term !== entry.term || textOf(own) !== textOf(entry)) {
         throw new Error(`leader ${replica.id} of term ${term} lacks the committed entry ${entry.index}`)
@@ -257,9 +280,11 @@ export class Cluster {
   /** State machine safety. */
   #checkCommit(replica: Replica, commitIndex: number): void {
     if (commitIndex < replica.commitIndex) throw new Error(`commit index of ${replica.id} falls to ${commitIndex}`)
+
     for (let index = replica.commitIndex + 1; index <= commitIndex; index += 1) {
       const own = replica.log[index - 1]
       if (own === undefined) throw new Error(`${replica.id} commits ${index} without having it`)
+
       const agreed = this.committed[index - 1]
       if (agreed === undefined) {
         this.committed.push(own)
@@ -268,6 +293,7 @@ export class Cluster {
         throw new Error(`${replica.id} commits another entry ${index}: ${JSON.stringify([own, agreed])}`)
       }
     }
+
     replica.commitIndex = commitIndex
   }
 
@@ -279,6 +305,7 @@ export class Cluster {
       if (index < floor) throw new Error(`read ${id} of ${replica.id} sees ${index}, not ${floor}`)
       replica.readFloors.delete(id)
     }
+
     for (const id of readsRefused) {
       if (!replica.readFloors.delete(id)) throw new Error(`read ${id} of ${replica.id} is answered twice`)
     }

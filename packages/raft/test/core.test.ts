@@ -53,15 +53,18 @@ test('the log grows and is truncated by whole runs and parts of them', async t =
   const log = new Log(0, [])
   for (const [position, term] of [1, 1, 2, 2, 5].entries()) log.append({ index: position + 1, term })
   t.equal(log.lastIndex, 5)
+
   log.truncate(4)
   t.same([log.lastIndex, log.lastTerm, log.termAt(4)], [3, 2, null])
   log.truncate(3)
   t.same([log.lastIndex, log.lastTerm], [2, 1])
+
   log.append({ index: 3, term: 6 })
   t.same(
     [1, 2, 3].map(index => log.termAt(index)),
     [1, 1, 6],
   )
+
   log.truncate(1)
   t.same([log.lastIndex, log.lastTerm], [0, 0])
 })
@@ -93,20 +96,24 @@ function ticksToReplace(lose: (cluster: Cluster, leader: MemberId, random: () =>
     const tuning = { ...defaultTuning, ...failover, random }
     const cluster = new Cluster(3, tuning, () => ({ hardState, entries: [] }))
     const leads = (id: MemberId) => cluster.replica(id).raft?.role === 'leader' && !cluster.replica(id).paused
+
     const pass = (): void => {
       for (const id of [...cluster.members].sort(() => random() - 0.5)) {
         if (!cluster.replica(id).paused) cluster.step(id, { type: 'tick' })
         cluster.settle()
       }
     }
+
     const ticksUntilLed = (): number => {
       const ticksMax = 200
       for (let ticks = 0; ticks < ticksMax; ticks += 1) {
         if (cluster.members.some(leads)) return ticks
         pass()
       }
+
       throw new Error(`no leader within ${ticksMax} ticks, seed ${seed}`)
     }
+
     // Another first leader than the preferred one, in half of the runs.
     if (random() < 0.5) cluster.replica(3).paused = true
     ticksUntilLed()
@@ -114,6 +121,7 @@ function ticksToReplace(lose: (cluster: Cluster, leader: MemberId, random: () =>
     for (let ticks = 0; ticks < 20; ticks += 1) pass()
     const leader = cluster.members.find(leads)
     if (leader === undefined) throw new Error(`no leader, seed ${seed}`)
+
     lose(cluster, leader, random)
     return ticksUntilLed()
   })
@@ -131,6 +139,7 @@ test('a leader to which nothing is proposed sends fewer heartbeats, and as many 
       if (effects.send.some(({ type, to }) => type === 'appendRequest' && to === 1)) sentAt.push(tick)
     },
   )
+
   /** The ticks, counted from the first, at which the least preferred member is sent something. */
   const passTicks = (count: number): number[] => {
     sentAt.length = 0
@@ -138,8 +147,10 @@ test('a leader to which nothing is proposed sends fewer heartbeats, and as many 
       for (const id of cluster.members) cluster.step(id, { type: 'tick' })
       cluster.settle()
     }
+
     return [...sentAt]
   }
+
   passTicks(60)
   t.equal(cluster.replica(3).raft?.role, 'leader')
   const idle = passTicks(32)
@@ -147,6 +158,7 @@ test('a leader to which nothing is proposed sends fewer heartbeats, and as many 
     idle.slice(1).map((at, place) => at - (idle[place] as number)),
     [8, 8, 8],
   )
+
   passTicks(8 - (32 - (idle.at(-1) as number)))
   tick = 0
   cluster.step(3, { type: 'propose', payloads: ['something'] })
@@ -172,6 +184,7 @@ test('a paused leader is replaced within two election timeouts', async t => {
     cluster.replica(leader).paused = true
   })
   t.ok(Math.max(...ticks) <= 2 * failover.electionTicks, `${Math.max(...ticks)} ticks at most`)
+
   const average = ticks.reduce((sum, value) => sum + value, 0) / ticks.length
   t.comment(`${average} ticks on average`)
 })
@@ -181,6 +194,7 @@ test('whatever happens, one log is agreed on, and once all is mended it grows', 
   const runs = Number(process.env.RUNS ?? 1000)
   const actions = Number(process.env.ACTIONS ?? 1000)
   t.comment(`SEED=${seed} RUNS=${runs} ACTIONS=${actions}`)
+
   let committed = 0
   for (let run = seed; run < seed + runs; run += 1) {
     const simulation = new Simulation(run)
@@ -192,8 +206,10 @@ test('whatever happens, one log is agreed on, and once all is mended it grows', 
       t.fail(`SEED=${run} RUNS=1 ACTIONS=${actions}: ${(error as Error).stack}`)
       return
     }
+
     committed += simulation.cluster.committed.length
   }
+
   t.comment(`${committed} entries committed`)
   t.ok(committed > runs)
 })

@@ -34,7 +34,11 @@ export class Scenario {
     const rule = lines.indexOf('----')
     const commands = rule < 0 ? lines : lines.slice(0, rule)
     this.#trace = []
-    for (const line of commands) if (!line.startsWith('#')) this.#playLine(line.trim())
+
+    for (const line of commands) {
+      if (!line.startsWith('#')) this.#playLine(line.trim())
+    }
+
     if (rule < 0 && this.#trace.length === 0) return block
     return [...commands, '----', ...this.#trace].join('\n')
   }
@@ -44,6 +48,7 @@ export class Scenario {
     this.#quiet = words[0] === 'quietly'
     if (this.#quiet) words.shift()
     const [command = '', ...parameters] = words
+
     try {
       this.#run(command, parameters)
     } catch (error) {
@@ -83,6 +88,7 @@ export class Scenario {
       persist: () => cluster.persist(first, second || cluster.replica(first).log.length),
       receive: () => this.#receive(first, parameters[1] ?? '', fieldsOf(parameters.slice(2))),
     }
+
     const run = commands[command]
     if (run === undefined) throw new Error(`no command ${command}`)
     run()
@@ -97,6 +103,7 @@ export class Scenario {
       () => emptyDisk(voting),
       (replica, event, effects) => this.#observe(replica, event, effects),
     )
+
     for (const replica of this.#cluster.replicas.values()) this.#states.set(replica.id, stateOf(replica))
   }
 
@@ -119,6 +126,7 @@ export class Scenario {
       this.#tick(id, 1)
       if (this.#cluster.replica(id).raft?.role !== 'follower') return
     }
+
     throw new Error(`${id} does not campaign within ${ticksMax} ticks`)
   }
 
@@ -166,7 +174,9 @@ export class Scenario {
     for (const id of ids) {
       const replica = this.#cluster.replica(id)
       const { raft, log, commitIndex, disk } = replica
-      const terms = log.map(entry => (textOf(entry) === '' ? `${entry.term}` : `${entry.term}:${textOf(entry)}`)).join(' ')
+      const terms = log
+        .map(entry => (textOf(entry) === '' ? `${entry.term}` : `${entry.term}:${textOf(entry)}`))
+        .join(' ')
       const state = raft === null ? 'is down' : stateOf(replica)
       const durable = disk.entries.length === log.length ? '' : `, durable ${disk.entries.length}`
       this.#trace.push(`${id} ${state}, commit ${commitIndex}, log [${terms}]${durable}`)
@@ -180,12 +190,14 @@ export class Scenario {
     const changed = this.#states.get(id) !== state
     this.#states.set(id, state)
     if (this.#quiet) return
+
     const { hardState, truncateFrom, append, send, commitIndex, reads, readsRefused } = effects
     const note = (text: string) => this.#trace.push(`${id} ${text}`)
     if (hardState !== null) {
       const { term, vote, voting } = hardState
       note(`saves term ${term}, vote ${vote ?? 'free'}${voting ? '' : ', not voting'}`)
     }
+
     if (changed) note(state)
     if (truncateFrom !== null) note(`truncates from ${truncateFrom}`)
     if (append.length > 0) note(`appends ${append.map(({ index, term }) => `${index}/${term}`).join(' ')}`)
@@ -230,6 +242,7 @@ function handmade(to: MemberId, type: string, fields: Record<string, string>): M
   const { from = 0, term = 0, commit = 0, round = 1, upTo = 0, last = 0 } = numbersOf(fields)
   const pair = (text = '0/0') => text.split('/').map(Number) as [number, number]
   const envelope = { from, to, term }
+
   switch (type) {
     case 'append': {
       const [prevIndex, prevTerm] = pair(fields.after)
@@ -276,7 +289,8 @@ function contentOf(message: Message): string {
       return `vote ${message.granted ? 'granted' : 'denied'}, last ${message.lastIndex}`
     case 'appendRequest': {
       const { prevIndex, prevTerm, count, commitIndex, round } = message
-      const entries = count === 0 ? 'nothing' : count === 1 ? `${prevIndex + 1}` : `${prevIndex + 1}…${prevIndex + count}`
+      const entries =
+        count === 0 ? 'nothing' : count === 1 ? `${prevIndex + 1}` : `${prevIndex + 1}…${prevIndex + count}`
       return `append ${entries} after ${prevIndex}/${prevTerm}, commit ${commitIndex}, round ${round}`
     }
     case 'appendResponse': {

@@ -4,12 +4,14 @@ import { Cluster, defaultTuning, textOf } from './cluster.ts'
 /** A small seeded generator (xorshift32): uniform in [0, 1). */
 export function generator(seed: number): () => number {
   let state = Math.imul(seed + 1, 0x9e3779b1) | 1
+
   const next = (): number => {
     state ^= state << 13
     state ^= state >>> 17
     state ^= state << 5
     return (state >>> 0) / 0x1_0000_0000
   }
+
   for (let warmUp = 0; warmUp < 8; warmUp += 1) next()
   return next
 }
@@ -55,6 +57,7 @@ export class Simulation {
       jitterTicks: this.#oneOf([0, 2, 6]),
       idleHeartbeatTicks: Math.min(electionTicks - 1, this.#oneOf([2, 4])),
     }
+
     const { members, fresh, jitterTicks, idleHeartbeatTicks } = this.weather
     const tuning = { ...defaultTuning, electionTicks, jitterTicks, idleHeartbeatTicks, random }
     const hardState: HardState = { term: 0, vote: null, voting: !fresh }
@@ -71,6 +74,7 @@ export class Simulation {
     if (this.#random() < trouble) this.#trouble()
     if (this.#random() < calm) this.#flow()
     const dice = this.#random()
+
     if (dice < 0.01) this.#tickAll()
     else if (dice < 0.6) this.#deliver()
     else if (dice < 0.75) this.#tick()
@@ -87,18 +91,27 @@ export class Simulation {
       replica.paused = false
       if (replica.raft === null) cluster.start(replica.id)
     }
-    for (const from of cluster.members) for (const to of cluster.members) if (from !== to) cluster.connect(from, to)
+
+    for (const from of cluster.members) {
+      for (const to of cluster.members) {
+        if (from !== to) cluster.connect(from, to)
+      }
+    }
+
     const ticksMax = 400
     for (let tick = 0; tick < ticksMax; tick += 1) {
       this.#calm()
       if (tick > 50 && this.#leader() !== null && this.#agreed()) break
     }
+
     const leader = this.#leader()
     if (leader === null) throw new Error(`no leader ${ticksMax} ticks after everything was mended`)
+
     cluster.step(leader, { type: 'propose', payloads: ['last'] })
     cluster.step(leader, { type: 'read', id: ++this.#reads })
     for (let tick = 0; tick < 10; tick += 1) this.#calm()
     if (!this.#agreed()) throw new Error(`the logs differ ${ticksMax} ticks after everything was mended`)
+
     const last = cluster.committed.at(-1)
     if (last === undefined || textOf(last) !== 'last') throw new Error('the last proposal is not committed')
     for (const { id, readFloors, raft } of cluster.replicas.values()) {
@@ -121,7 +134,9 @@ export class Simulation {
   }
 
   #tickAll(): void {
-    for (const { id, paused } of this.cluster.replicas.values()) if (!paused) this.cluster.step(id, { type: 'tick' })
+    for (const { id, paused } of this.cluster.replicas.values()) {
+      if (!paused) this.cluster.step(id, { type: 'tick' })
+    }
   }
 
   #agreed(): boolean {
@@ -139,6 +154,7 @@ export class Simulation {
   #deliver(): void {
     const waiting = [...this.cluster.queues].filter(([, queue]) => queue.length > 0)
     if (waiting.length === 0) return
+
     const [connection, queue] = this.#oneOf(waiting)
     const [from = 0, to = 0] = connection.split('-').map(Number)
     if (this.cluster.replica(to).paused) return
@@ -146,6 +162,7 @@ export class Simulation {
       queue.shift()
       return
     }
+
     const position = this.#random() < this.weather.reordering ? this.#below(queue.length) : 0
     this.cluster.deliver(from, to, position, this.#random() < this.weather.duplication)
   }
@@ -195,6 +212,7 @@ export class Simulation {
       () => this.#reconnect(),
       () => this.#pause(id),
     ]
+
     if (this.#random() < 0.5) this.#oneOf(troubles)()
     else this.#mend()
   }
@@ -214,8 +232,10 @@ export class Simulation {
   #crash(id: MemberId): void {
     const { raft, log, disk } = this.cluster.replica(id)
     if (raft === null) return
+
     const durable = disk.entries.findLastIndex((entry, position) => log[position] === entry) + 1
     const truncated = disk.entries.length > durable
+
     // A truncation that was not synced may come undone; a tail that was not synced may survive in part.
     this.cluster.crash(id, truncated && this.#random() < 0.5 ? null : durable + this.#below(log.length - durable + 1))
     for (const other of this.cluster.members) {
@@ -225,6 +245,7 @@ export class Simulation {
 
   #restart(id: MemberId): void {
     if (this.cluster.replica(id).raft !== null) return
+
     this.cluster.start(id)
     for (const other of this.cluster.members) {
       if (other === id) continue
@@ -237,6 +258,7 @@ export class Simulation {
   #lose(id: MemberId): void {
     const others = [...this.cluster.replicas.values()].filter(replica => replica.id !== id)
     if (others.length === 0 || others.some(({ disk }) => !disk.hardState.voting)) return
+
     this.cluster.crash(id)
     const loss = this.#oneOf(['wipe', 'rot', 'forget', 'lose'] as const)
     this.cluster[loss](id)
@@ -263,9 +285,11 @@ export class Simulation {
   #cutOrHeal(): void {
     const [from, to] = this.#pair()
     if (from === to) return
+
     const connection = `${from}-${to}`
     if (this.cluster.cut.has(connection)) this.cluster.cut.delete(connection)
     else this.cluster.cut.add(connection)
+
     if (this.#random() < 0.5) this.cluster.step(from, { type: 'closed', member: to })
   }
 

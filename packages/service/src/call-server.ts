@@ -13,8 +13,10 @@ import { internalError } from './error-handler.ts'
 
 /** How many channels (connections on which other processes send calls) may be open at once. Further ones are refused. */
 export const channelsMax = 64
+
 /** How many response bytes a caller may leave unread before its connection is closed. */
 const unsentBytesMax = 8 << 20
+
 /** How long callers may take to read their last answers when the server stops. */
 export const lastAnswersMaxMs = 1000
 
@@ -67,7 +69,9 @@ export class CallServer {
     })
     socket.on('end', () => socket.end())
     socket.write(`HTTP/1.1 101 Switching Protocols\r\nconnection: upgrade\r\nupgrade: ${kind.protocol}\r\n\r\n`)
+
     const splitter = new LineSplitter(callLineBytesMax)
+
     const take = (chunk: Buffer): void => {
       try {
         for (const line of splitter.push(chunk)) void this.#answer(socket, callOf(line), execute, callerGone.signal)
@@ -76,11 +80,17 @@ export class CallServer {
         socket.destroy()
       }
     }
+
     if (head.length > 0) take(head)
     socket.on('data', take)
   }
 
-  async #answer(socket: Duplex, { id, call }: CallLine<unknown>, execute: Execute, callerGone: AbortSignal): Promise<void> {
+  async #answer(
+    socket: Duplex,
+    { id, call }: CallLine<unknown>,
+    execute: Execute,
+    callerGone: AbortSignal,
+  ): Promise<void> {
     this.#count(socket, 1)
     const answer = await execute(call, callerGone).then(
       (result): AnswerLine<unknown> => ({ id, result }),
@@ -88,6 +98,7 @@ export class CallServer {
     )
     this.#count(socket, -1)
     if (socket.destroyed) return
+
     socket.write(`${JSON.stringify(answer)}\n`)
     if (socket.writableLength > unsentBytesMax) socket.destroy()
     else if (this.#stopping) this.#endIfIdle(socket)

@@ -65,11 +65,15 @@ export interface Rule {
 function explainViolation(violations: readonly Violation[], place: string): string {
   const violation = violations.at(-1)
   if (violation === undefined) return `${place} is not valid`
+
   const { keyword, instancePath, params, parentSchema = {}, data } = violation
   const field = instancePath === '' ? place : instancePath.slice(1).replaceAll('/', '.')
   const within = instancePath === '' ? '' : `${field}.`
   if (keyword === 'required') return explainMissing(within, String(params.missingProperty), parentSchema)
-  if (keyword === 'additionalProperties') return `${within}${fieldName(String(params.additionalProperty))} is not a known field`
+  if (keyword === 'additionalProperties') {
+    return `${within}${fieldName(String(params.additionalProperty))} is not a known field`
+  }
+
   // The message omits the value of a secret (`writeOnly`), so that the secret does not end up in the log.
   const got = parentSchema.writeOnly === true ? '' : `, got ${show(data)}`
   return `${field} must be ${describeRule(parentSchema, data)}${got}`
@@ -86,11 +90,13 @@ function describeRule(rule: Rule, value?: unknown): string {
   if (rule.const !== undefined) return JSON.stringify(rule.const)
   if (rule.anyOf !== undefined) return rule.anyOf.map(each => describeRule(each)).join(' or ')
   if (rule.type === 'integer' || rule.type === 'number') {
-    const whole = rule.type === 'integer' && typeof value === 'number' && !Number.isInteger(value) ? 'a whole number ' : ''
+    const whole =
+      rule.type === 'integer' && typeof value === 'number' && !Number.isInteger(value) ? 'a whole number ' : ''
     return whole + describeRange(rule, rule.type === 'integer' ? 'a whole number' : 'a number')
   }
   if (rule.type === 'array') return `an array of ${rule.minItems ?? 0}..${rule.maxItems ?? ''} items`
   if (rule.pattern !== undefined) return `text like ${rule.pattern}`
+
   return rule.type === 'string' ? 'text' : rule.type === 'object' ? 'an object' : String(rule.type)
 }
 

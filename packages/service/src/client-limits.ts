@@ -4,10 +4,13 @@ import { TimedResponse } from './durations.ts'
 
 /** How many pipelined requests may queue on one connection. Node keeps 8 KB of memory for each. */
 const waitingMax = 128
+
 /** How many pipelined requests may queue on all connections together. */
 const waitingTogetherMax = 4096
+
 /** How long a client may stop reading a large response before it is disconnected, to free the response's memory. */
 const unreadMaxMs = 5000
+
 /** The timeout `unreadMaxMs` applies only to responses with more than this many bytes still buffered. */
 const unreadBytesMin = 16 * 1024
 
@@ -24,11 +27,13 @@ export class UnansweredRequests {
       if (answers.length > waitingMax || this.#waiting >= waitingTogetherMax) return false
       this.#waiting++
     }
+
     answers.push(answer)
     answer.on('finish', () => {
       if (answers.length > 1) this.#waiting--
       answers.shift()
     })
+
     return true
   }
 
@@ -44,6 +49,7 @@ export class UnansweredRequests {
       this.#waiting -= Math.max(0, answers.length - 1)
       answers.length = 0
     })
+
     return answers
   }
 }
@@ -55,9 +61,11 @@ export class LimitedResponse<Request extends IncomingMessage = IncomingMessage> 
     super.end(...parts)
     const { socket } = this
     if (socket === null || socket.writableLength <= unreadBytesMin) return this
+
     const usualMs = socket.timeout ?? 0
     // An idle timeout: it restarts whenever the client reads something.
     socket.setTimeout(unreadMaxMs)
+
     // Restores the old timeout. Node sets its keep-alive timeout in its own 'finish' listener, so that listener must run last.
     return this.prependOnceListener('finish', () => socket.setTimeout(usualMs))
   }

@@ -28,6 +28,7 @@ export function readConfig<T extends TProperties>(
     const text = environment[name]
     if (text !== undefined && text !== '') values[name] = isNumber(rule, text) ? Number(text) : text
   }
+
   try {
     return Object.freeze(checkOf(schema, 'the environment')(values))
   } catch (error) {

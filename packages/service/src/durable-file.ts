@@ -33,6 +33,7 @@ export class DurableJSONFile<T> implements Adapter<T> {
       if ((error as NodeJS.ErrnoException).code === 'ENOENT') return null
       throw error
     }
+
     try {
       return JSON.parse(text) as T
     } catch (cause) {
@@ -48,6 +49,7 @@ export class DurableJSONFile<T> implements Adapter<T> {
 
   async #replace(): Promise<void> {
     if (this.#failure !== null) throw this.#failure.error
+
     const text = this.#text
     // Clears the field so that the JSON text, which can be large, is freed after the write.
     this.#text = ''

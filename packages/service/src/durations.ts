@@ -50,9 +50,11 @@ export class TimedResponse<Request extends IncomingMessage = IncomingMessage> ex
         durations = new Histogram(bounds)
         byStatus.set(this.statusCode, durations)
       }
+
       durations.observe((performance.now() - this.#beganAt) / 1000)
       this.timedRoute = null
     }
+
     return super.end(...parts)
   }
 }
@@ -66,10 +68,12 @@ export class RequestDurations {
     app.addHook('onRoute', route => {
       const timedRoute: TimedRoute = { method: String(route.method), route: route.url, byStatus: new Map() }
       this.#routes.push(timedRoute)
+
       const begin = (_request: FastifyRequest, reply: FastifyReply, done: () => void): void => {
         ;(reply.raw as TimedResponse).timedRoute = timedRoute
         done()
       }
+
       route.onRequest = [begin, ...[route.onRequest ?? []].flat()]
     })
   }

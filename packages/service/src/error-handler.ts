@@ -20,19 +20,26 @@ const reasonOfStatus: Readonly<Record<number, ErrorReason>> = {
 export function answerError(error: FastifyError | BazaarError, request: FastifyRequest, reply: FastifyReply): void {
   const known = toBazaarError(error, request)
   const requestId = requestIdOf(request.headers)
-  if (known.reason === 'INTERNAL') request.log.error({ err: error, requestId, method: request.method, url: request.url })
+  if (known.reason === 'INTERNAL') {
+    request.log.error({ err: error, requestId, method: request.method, url: request.url })
+  }
+
   if ((known.code === 503 || known.code === 429) && !reply.hasHeader('retry-after')) {
     reply.header('retry-after', retryAfterSeconds)
   }
+
   reply.header('cache-control', 'no-store').header(requestIdHeader, requestId)
   // Closes the connection if an oversized body is still arriving, because the rest of that body will never be read.
   const length = Number(request.headers['content-length'] ?? 0)
   const isTooLong = known.reason === 'BODY_TOO_LARGE' || length > (request.routeOptions.bodyLimit ?? bodyBytesMax)
-  if (request.raw.complete) reply.removeHeader('connection')
-  else if (isTooLong || reply.hasHeader('connection')) {
+
+  if (request.raw.complete) {
+    reply.removeHeader('connection')
+  } else if (isTooLong || reply.hasHeader('connection')) {
     reply.header('connection', 'close')
     refuseWhatFollows(request.raw)
   }
+
   reply.code(known.code).send(known.toBody())
 }
 
@@ -43,10 +50,12 @@ export function internalError(): BazaarError {
 
 function toBazaarError(error: FastifyError | BazaarError, request: FastifyRequest): BazaarError {
   if (error instanceof BazaarError) return error
+
   const { statusCode } = error
   if (statusCode === undefined || statusCode < 400 || (statusCode >= 500 && statusCode !== 503)) {
     return internalError()
   }
+
   return new BazaarError(reasonOfStatus[statusCode] ?? 'INVALID', messageOf(error, request))
 }
 
@@ -72,19 +81,27 @@ const broken = new WeakSet<Socket>()
  * Sends an error for a malformed, oversized or timed-out request, and closes the connection. Earlier requests on the connection
  * get their responses first, so that the client does not mistake the error for one of them (RFC 9112, 9.3.2).
  */
-export function answerBrokenHTTP(error: Error & { code?: string }, socket: Socket, unanswered: UnansweredRequests): void {
+export function answerBrokenHTTP(
+  error: Error & { code?: string },
+  socket: Socket,
+  unanswered: UnansweredRequests,
+): void {
   if (error.code === 'ECONNRESET') return void socket.destroy()
   if (broken.has(socket)) return
+
   broken.add(socket)
+
   const end = () => {
     if (!socket.writable) return
     if (error.code === 'HPE_HEADER_OVERFLOW') {
       const tooLarge = new BazaarError('HEADERS_TOO_LARGE', `headers must be at most ${maxHeaderSize} bytes`)
       return endWithError(socket, 'Request Header Fields Too Large', tooLarge)
     }
+
     const notHTTP = new BazaarError('INVALID', `request must be valid HTTP, and come whole and in time: ${error.code}`)
     endWithError(socket, 'Bad Request', notHTTP)
   }
+
   const answer = unanswered.lastAnswer(socket)
   if (answer === undefined) end()
   else answer.once('finish', end)
@@ -94,27 +111,33 @@ export function answerBrokenHTTP(error: Error & { code?: string }, socket: Socke
 const needlessSlashes = /\/(?=\/)|(?<=.)\/$/g
 
 /** Answers unknown routes with 404, or 405 if the path has other methods (RFC 9110, 15.5.6). Call this before adding routes. */
-export function answerUnknownRoute<T extends Pick<FastifyInstance, 'addHook' | 'setNotFoundHandler'>>(service: T): void {
+export function answerUnknownRoute<T extends Pick<FastifyInstance, 'addHook' | 'setNotFoundHandler'>>(
+  service: T,
+): void {
   const methodsOfPath = new Map<string, Set<string>>()
   service.addHook('onRoute', ({ url, method }) => {
     const methods = methodsOfPath.get(url) ?? new Set()
     methodsOfPath.set(url, methods)
     for (const each of [method].flat()) methods.add(each)
   })
+
   const refuse = (request: FastifyRequest, reply: FastifyReply): never => {
     const path = request.url.split('?', 1)[0] as string
     const methods = new Set<string>()
     for (const [pattern, known] of methodsOfPath) {
       if (matches(pattern, path.replaceAll(needlessSlashes, ''))) for (const method of known) methods.add(method)
     }
+
     // 404 if no route has this path, or if a wildcard route matched both path and method but declined the request.
     if (methods.size === 0 || methods.has(request.method)) {
       throw new BazaarError('ROUTE_NOT_FOUND', `no route for ${request.method} ${path}`)
     }
+
     const allow = [...methods].sort().join(', ')
     reply.header('allow', allow)
     throw new BazaarError('METHOD_NOT_ALLOWED', `${path} takes ${allow}, not ${request.method}`)
   }
+
   // A hook that rejects unknown routes before the body is parsed, so that a body error cannot hide the 404. It is typed as
   // `object`, because Fastify's types do not allow this hook here.
   const beforeBody: object = {

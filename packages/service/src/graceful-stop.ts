@@ -5,10 +5,13 @@ import type { Turns } from './turns.ts'
 
 /** How long a stopping service keeps answering with `Connection: close`, so that keep-alive clients can leave cleanly. */
 const lastRequestsMs = 900
+
 /** How long a stopping service holds back responses before it closes its port. Waiting clients open no new connections. */
 const heldMs = 100
+
 /** How long idle connections stay open after the port is closed, because a request may be on its way. */
 const idleMs = 150
+
 /** How long clients that have just connected may take to send their first request after the port is closed. */
 const firstRequestsMs = 1000
 const sweepIntervalMs = 10
@@ -33,6 +36,7 @@ export class GracefulStop {
       this.#hasBegun = true
       turns.wakeAll()
       const isPublic = typeof server.address() === 'object'
+
       if (isPublic && (await openConnections(server)) > 0) {
         await eventLoopTurns(lastRequestsMs)
         // A client that connects just as the port closes gets a connection reset. Clients reconnect after each response now,
@@ -40,8 +44,10 @@ export class GracefulStop {
         this.#held = []
         await eventLoopTurns(heldMs)
       }
+
       const closeIdle = server.closeIdleConnections.bind(server)
       let closedMs = isPublic ? 0 : firstRequestsMs
+
       // Disables Node's own closing of idle connections, which would lose requests that are still in transit.
       if (isPublic) server.closeIdleConnections = () => {}
       sweep = setInterval(() => {
@@ -52,6 +58,7 @@ export class GracefulStop {
         if (closedMs > firstRequestsMs) turns.closeSilent()
       }, sweepIntervalMs)
     })
+
     service.addHook('onClose', async () => clearInterval(sweep))
   }
 
@@ -65,7 +72,9 @@ export class GracefulStop {
 /** Sleeps for `ms` in short steps, so that incoming requests are read in between. A busy process may take twice as long. */
 async function eventLoopTurns(ms: number): Promise<void> {
   const latestMs = performance.now() + 2 * ms
-  for (let sleptMs = 0; sleptMs < ms && performance.now() < latestMs; sleptMs += sweepIntervalMs) await sleep(sweepIntervalMs)
+  for (let sleptMs = 0; sleptMs < ms && performance.now() < latestMs; sleptMs += sweepIntervalMs) {
+    await sleep(sweepIntervalMs)
+  }
 }
 
 function openConnections(server: Server): Promise<number> {

@@ -20,6 +20,7 @@ const allowedMethods = 'GET, HEAD, POST, PUT, PATCH, DELETE'
 
 /** The header with the id of a request, which clients may choose. An error has the same id in the answer and in the log. */
 export const requestIdHeader = 'x-request-id'
+
 /** The ids that a client may choose for its requests. They have only visible ASCII characters, because they get into the log. */
 const usableId = /^[\x21-\x7e]{1,128}$/
 
@@ -48,18 +49,23 @@ const closing = new WeakSet<Socket>()
  */
 export function createHTTPServer(options: HTTPServerOptions): Server {
   const { answer, timeouts, turns, unanswered, stop, keyPair, admitsHost } = options
+
   const listener: RequestListener = (request, response) => {
     const { socket } = request
     if (socket.destroyed || closing.has(socket)) return
+
     // Drops a connection with too many pipelined requests. An error response would be mistaken for an earlier request's response.
     if (!unanswered.add(request, response)) return void socket.destroy()
+
     turns.begin(request, response)
     const error = hostError(request, admitsHost)
     if (error === null) return stop.begin(response, () => answer(request, response))
+
     const { head, body } = closingAnswer(error, requestIdOf(request.headers))
     refuseWhatFollows(request)
     response.writeHead(error.code, head).end(body)
   }
+
   const all = { ...timeouts, requireHostHeader: false, ServerResponse: LimitedResponse }
   const server = keyPair === null ? createServer(all, listener) : createSecureServer(all, keyPair, listener)
   server.on(keyPair === null ? 'connection' : 'secureConnection', (socket: Socket) => turns.welcome(socket))
@@ -70,6 +76,7 @@ export function createHTTPServer(options: HTTPServerOptions): Server {
     const error = new BazaarError('METHOD_NOT_ALLOWED', `this server takes ${allowedMethods}, not CONNECT`)
     endWithError(socket, 'Method Not Allowed', error, { allow: allowedMethods })
   })
+
   // A client that closes its side of the connection after its last request still gets the answer.
   return Object.assign(server, { httpAllowHalfOpen: true }).setTimeout(options.idleMs)
 }
@@ -78,10 +85,13 @@ function hostError({ rawHeaders, httpVersion, socket }: IncomingMessage, admitsH
   // Uses `rawHeaders` (name, value, name, value, …), because `headers` keeps only the first of several `Host` headers.
   const hosts = rawHeaders.filter((_, at) => at % 2 === 1 && isHost(rawHeaders[at - 1] as string))
   const [host] = hosts
+
   // In HTTP/1.0, a request needs no `Host` header.
-  if (hosts.length > 1 || (host === undefined && httpVersion !== '1.0'))
+  if (hosts.length > 1 || (host === undefined && httpVersion !== '1.0')) {
     return new BazaarError('INVALID', `request must have one Host header, and has ${hosts.length}`)
+  }
   if (host === undefined || admitsHost(host, socket)) return null
+
   const rule = `on this machine Host must be localhost or an IP address, got ${JSON.stringify(host)}`
   return new BazaarError('WRONG_HOST', `${rule}; --cors http://${host} allows it`)
 }
@@ -126,6 +136,7 @@ function closingAnswer(error: BazaarError, requestId = requestIdOf()): { head: H
     [requestIdHeader]: requestId,
     connection: 'close',
   }
+
   return { head, body }
 }
 
@@ -141,10 +152,12 @@ function createSecureServer(options: ServerOptions, files: KeyPairFiles, listene
   const { createServer } = process.getBuiltinModule('node:https')
   const handshakeTimeout = options.requestTimeout ?? 0
   const server = createServer({ ...options, ...readKeyPair(files), handshakeTimeout }, listener)
+
   // Disallows half-open connections. Otherwise a client that leaves during the TLS handshake would block the shutdown.
   server.prependListener('connection', (socket: Socket) => {
     socket.allowHalfOpen = false
   })
+
   // The connection is closed without an answer, because a client that does not speak TLS would not understand one.
   return server.on('tlsClientError', (_error, socket) => socket.destroy())
 }

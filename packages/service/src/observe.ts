@@ -33,10 +33,12 @@ export interface Metrics {
 /** Adds `GET /metrics` in the text format of Prometheus (0.0.4). Use it only on internal sockets, and not for the public. */
 export function metricsRoute(app: Service): Metrics {
   const metrics: { type: keyof Metrics; name: string; help: string; read: () => Measured }[] = []
+
   const add =
     (type: keyof Metrics): AddMetric<Measured> =>
     (name, help, read) =>
       metrics.push({ type, name, help, read })
+
   const [gauge, counter, histogram] = [add('gauge'), add('counter'), add('histogram')]
   gauge('process_resident_memory_bytes', 'Resident memory in bytes.', rssBytes)
   counter('process_cpu_seconds_total', 'User and system CPU time in seconds.', cpuSeconds)
@@ -53,8 +55,10 @@ export function metricsRoute(app: Service): Metrics {
       `# TYPE ${name} ${type}`,
       ...samplesOf(name, read()),
     ])
+
     return `${lines.join('\n')}\n`
   })
+
   return { gauge, counter, histogram }
 }
 
@@ -72,6 +76,7 @@ function samplesOfHistogram(name: string, labels: Labels, { bounds, counts, sum 
     count += more
     return sample(`${name}_bucket`, { ...labels, le: bounds[place] ?? '+Inf' }, count)
   })
+
   return [...buckets, sample(`${name}_sum`, labels, sum), sample(`${name}_count`, labels, count)]
 }
 

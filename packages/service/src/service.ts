@@ -12,11 +12,14 @@ import { Turns } from './turns.ts'
 
 /** How long a client may take to send a whole request, in ms. */
 export const usualRequestTimeoutMs = 10_000
+
 /** The number of checks for timed-out requests within one timeout. By default, Node would check only every 30 s. */
 const timeoutChecks = 10
+
 /** The idle timeout of a connection during a request. It must exceed the 10 s that an order may take. */
 export const connectionTimeoutMs = 30_000
 const keepAliveTimeoutMs = 60_000
+
 /** The router's length limit for a path parameter. It is so high that the route's schema, not the router, rejects long names. */
 export const paramLengthMax = 16 * 1024
 
@@ -50,6 +53,7 @@ export function buildService(options: ServiceOptions): Service {
     connectionsCheckingInterval: requestTimeoutMs / timeoutChecks,
     keepAliveTimeout: keepAliveTimeoutMs,
   }
+
   const log = pino({ level: 'warn', name, timestamp: pino.stdTimeFunctions.isoTime })
   const service = fastify({
     // Fastify's request logging is off, because it costs a sixth of a read request's CPU time even when nothing is logged.
@@ -59,7 +63,8 @@ export function buildService(options: ServiceOptions): Service {
     // Fastify need not look for `__proto__` and `constructor`, because strict schemas refuse them like any unknown field.
     onProtoPoisoning: 'ignore',
     onConstructorPoisoning: 'ignore',
-    serverFactory: answer => createHTTPServer({ answer, timeouts, idleMs, turns, unanswered, stop, keyPair, admitsHost }),
+    serverFactory: answer =>
+      createHTTPServer({ answer, timeouts, idleMs, turns, unanswered, stop, keyPair, admitsHost }),
     trustProxy: trustedProxies.length > 0 && [...trustedProxies],
     // Requests on open connections are still answered while the service stops.
     return503OnClosing: false,
@@ -68,12 +73,15 @@ export function buildService(options: ServiceOptions): Service {
     frameworkErrors: answerError,
     clientErrorHandler: (error, socket) => answerBrokenHTTP(error, socket, unanswered),
   }).withTypeProvider<TypeBoxTypeProvider>()
+
   service.log = log
   service.setValidatorCompiler(({ schema, httpPart = 'request' }) => requestCheckOf(schema, httpPart))
+
   // Removes Fastify's parser for plain text, so that the shop answers a request with a body of the type text/plain with 415.
   service.removeContentTypeParser('text/plain')
   service.setErrorHandler(answerError)
   answerUnknownRoute(service)
   stop.follow(service, turns)
+
   return service
 }

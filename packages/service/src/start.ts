@@ -36,10 +36,12 @@ export async function startService({ listeners, supervised, onStop }: StartOptio
       log.fatal({ err })
       process.exit(1)
     }
+
     // `??=` makes the shutdown run only once, because a signal and the end of standard input often arrive together.
     stopping ??= Promise.all(listeners.map(({ app }) => app.close())).then(() => onStop?.())
     await stopping
   })
+
   if (supervised) stopWithStandardInput(grace.close)
   for (const { app, listen: where } of listeners) await listen(app, where)
 }
@@ -85,6 +87,7 @@ async function acceptFor(server: Server, fd: number): Promise<Server> {
   acceptor.once('error', reject)
   acceptor.listen({ fd }, backlog, resolve)
   await promise
+
   return acceptor
 }
 

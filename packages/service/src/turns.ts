@@ -3,12 +3,16 @@ import type { Socket } from 'node:net'
 
 /** With this many requests in one event loop turn, the server is busy, and pauses each connection after its response. */
 const crowdMin = 256
+
 /** How many paused connections are resumed per event loop turn. */
 const wokenTogether = 16
+
 /** How many paused connections are resumed per event loop turn while new clients are connecting. Low, to favour new clients. */
 const wokenBesideNewcomers = 4
+
 /** When measuring how busy the server is, a new connection counts as this many requests: more are often waiting behind it. */
 const requestsPerNewcomer = 32
+
 /** How long an overloaded server may pause a connection. After that, an overload error is better than more waiting. */
 const restMaxMs = 2000
 const lookMs = 5
@@ -43,6 +47,7 @@ export class Turns {
     const isReader = method === 'GET' || method === 'HEAD'
     const resting = isReader ? this.#pausedReaders : this.#pausedWriters
     if (resting.size === 0 && this.#begun < crowdMin && (isReader || this.#hasRoom())) return
+
     response.once('finish', () => this.#rest(socket, resting))
   }
 

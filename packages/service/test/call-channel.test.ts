@@ -18,10 +18,12 @@ import { CallServer } from '@bazaar/service'
 import tap, { type Test } from 'tap'
 
 const named = (name: string): Command => ({ type: 'buy', key: `key of ${name}`, name, quantity: 1 })
+
 const resultOf = ({ key }: Command): CommandResult => ({
   index: key.length,
   product: { name: key, price: 1, quantity: 1 },
 })
+
 const resultsOf = async (commands: unknown) => (commands as Command[]).map(resultOf)
 const upgrade = `GET /commands HTTP/1.1\r\nhost: x\r\nconnection: upgrade\r\nupgrade: ${commandCalls.protocol}\r\n\r\n`
 
@@ -38,6 +40,7 @@ async function listening(t: Test) {
     server.close()
     await rm(folder, { recursive: true })
   })
+
   return { socket, server, connections }
 }
 
@@ -54,9 +57,12 @@ async function misbehaving(t: Test, onUpgrade: (connection: Socket) => void) {
   const { socket, server, connections } = await listening(t)
   server.on('upgrade', (_request, connection: Socket) => {
     connection.on('error', () => undefined)
-    connection.write(`HTTP/1.1 101 Switching Protocols\r\nconnection: upgrade\r\nupgrade: ${commandCalls.protocol}\r\n\r\n`)
+    connection.write(
+      `HTTP/1.1 101 Switching Protocols\r\nconnection: upgrade\r\nupgrade: ${commandCalls.protocol}\r\n\r\n`,
+    )
     onUpgrade(connection)
   })
+
   return { client: clientOf(t, socket), connections }
 }
 
@@ -74,10 +80,12 @@ async function conversation(socket: string, ...chunks: (string | Buffer)[]): Pro
     received += chunk
   })
   connection.on('error', () => undefined)
+
   for (const chunk of chunks) {
     await new Promise(resolve => connection.write(chunk, resolve))
     await new Promise(resolve => setImmediate(resolve))
   }
+
   await once(connection, 'close')
   return received
 }
@@ -95,9 +103,11 @@ tap.test('calls travel together on one connection, and each has its own results'
   })
   const names = Array.from({ length: 40 }, (_, at) => `Tüx ${'€'.repeat(at * 200)}`)
   const asked = names.map(name => client.execute([named(name), named(`${name}!`)]))
+
   for (const [at, results] of (await Promise.all(asked)).entries()) {
     t.strictSame(results, [named(`${names[at]}`), named(`${names[at]}!`)].map(resultOf))
   }
+
   order += 'quick '
   late.resolve()
   t.strictSame(await slow, [resultOf(named('late'))])
@@ -115,6 +125,7 @@ tap.test('calls of two kinds have a connection each', async t => {
       execute: async (asked: unknown) => ((asked as { number: number }).number === 7 ? order : null),
     },
   ]
+
   new CallServer(server, served, t.error)
   const client = clientOf(t, socket)
   t.strictSame(
@@ -127,6 +138,7 @@ tap.test('calls of two kinds have a connection each', async t => {
   )
   t.equal(connections.length, 2)
   t.match(await conversation(socket, upgrade.replace('/commands', '/queries')), /^HTTP\/1.1 400 /)
+
   await client.close()
   await t.rejects(client.ask({ number: 7, withKey: false }), { name: 'ConnectionError', message: /closed/ })
 })
@@ -149,12 +161,14 @@ tap.test('a call without an answer gives up the connection, and the next call ha
   )
   await client.execute([named('first')])
   answers = false
+
   const other = client.execute([named('other')], { timeoutMs: 60_000 })
   await t.rejects(client.execute([named('x')], { timeoutMs: 20 }), {
     name: 'ConnectionError',
     message: /no answer within 20 ms/,
   })
   await t.rejects(other, ConnectionError, 'what else was under way is unknown too')
+
   const [first] = connections as [Socket]
   if (!first.destroyed) await once(first, 'close')
   answers = true
@@ -169,6 +183,7 @@ tap.test('a call that waits for long takes no others with it while they are answ
   })
   const waiting = client.execute([], { timeoutMs: 60_000 })
   waiting.catch(() => undefined)
+
   const late = client.execute([], { timeoutMs: 1_000 })
   await client.execute([named('x')])
   await t.rejects(late, { name: 'ConnectionError', message: /no answer within 1000 ms/ })
@@ -180,10 +195,12 @@ tap.test('a connection that is refused, cut, ended or full of nonsense rejects w
   const { client: early, socket: place, server: late } = await channel(t)
   await new Promise(resolve => late.close(resolve))
   await t.rejects(early.execute([]), { name: 'ConnectionError', message: /ENOENT/ })
+
   await new Promise<void>(resolve => late.listen(place, resolve))
   t.strictSame(await early.execute([]), [], 'once there is somebody')
   const { client: unheard } = await misbehaving(t, () => undefined)
   await t.rejects(unheard.execute([], { timeoutMs: 20 }), { message: /no answer within 20 ms/ })
+
   const ends: [string, (connection: Socket) => void, RegExp][] = [
     ['cut', connection => connection.destroy(), /closed|ended/],
     ['ended', connection => connection.end(), /the peer ended the connection/],
@@ -191,10 +208,12 @@ tap.test('a connection that is refused, cut, ended or full of nonsense rejects w
     ['null', connection => connection.write('null\n'), /null/],
     ['endless', connection => connection.write('x'.repeat(callLineBytesMax + 1)), /more than \d+ bytes/],
   ]
+
   for (const [name, end, message] of ends) {
     const { client } = await misbehaving(t, connection => connection.once('data', () => end(connection)))
     await t.rejects(client.execute([named('x')]), { name: 'ConnectionError', message }, name)
   }
+
   const { socket, server } = await listening(t)
   server.on('upgrade', (_request, connection: Socket) => void connection)
   await t.rejects(clientOf(t, socket).execute([], { timeoutMs: 20 }), { message: /no answer within 20 ms/ })
@@ -224,6 +243,7 @@ tap.test('lines may come in any pieces, and with the upgrade itself', async t =>
   const cut = line.indexOf('ü') + 1
   const connection = connect(socket)
   connection.write(Buffer.concat([Buffer.from(upgrade), line, line.subarray(0, cut)]))
+
   let received = ''
   for await (const chunk of connection) {
     received += chunk
@@ -232,6 +252,7 @@ tap.test('lines may come in any pieces, and with the upgrade itself', async t =>
       connection.write(line.subarray(cut))
     }
   }
+
   t.match(received, /^HTTP\/1.1 101 .*\r\n\r\n(?:\{"id":7,"result":\[\]\}\n){2}$/s)
 })
 
@@ -239,8 +260,13 @@ tap.test('what is not of the protocol ends the connection, and nothing else', as
   const { client, socket, bugs } = await channel(t)
   const lines = ['<html>\n', 'null\n', '[]\n', '{"call":[]}\n', '{"id":"1"}\n', '\n']
   for (const line of [...lines, 'x'.repeat(callLineBytesMax + 1)]) {
-    t.match(await conversation(socket, upgrade, line), /^HTTP\/1.1 101 [^\n]*\n[^{]*$/, JSON.stringify(line.slice(0, 20)))
+    t.match(
+      await conversation(socket, upgrade, line),
+      /^HTTP\/1.1 101 [^\n]*\n[^{]*$/,
+      JSON.stringify(line.slice(0, 20)),
+    )
   }
+
   t.match(await conversation(socket, upgrade.replace('/commands', '/log')), /^HTTP\/1.1 400 /)
   t.match(await conversation(socket, upgrade.replace(commandCalls.protocol, 'websocket')), /^HTTP\/1.1 400 /)
   t.strictSame(await client.execute([named('x')]), [resultOf(named('x'))])
@@ -249,16 +275,20 @@ tap.test('what is not of the protocol ends the connection, and nothing else', as
 
 tap.test('channels have a limit, and those who leave make room', async t => {
   const { socket, connections } = await channel(t)
+
   const open = async () => {
     const connection = connect(socket)
     connection.on('error', () => undefined)
     connection.write(upgrade)
     const [head] = await once(connection, 'data')
+
     return { connection, head: String(head) }
   }
+
   const opened = await Promise.all(Array.from({ length: 64 }, open))
   for (const { head } of opened) t.match(head, /^HTTP\/1.1 101 /)
   t.match((await open()).head, /^HTTP\/1.1 503 /)
+
   opened[0]?.connection.destroy()
   await once(connections[0] as Socket, 'close')
   t.match((await open()).head, /^HTTP\/1.1 101 /)
@@ -270,6 +300,7 @@ tap.test('a caller that does not take its answers is cut off', async t => {
   const caller = connect(socket).pause()
   t.teardown(() => caller.destroy())
   caller.write(`${upgrade}{"id":1,"call":[]}\n`)
+
   const [connection] = await accepted
   await once(connection, 'close')
   t.ok(connection.bytesWritten > 0)
@@ -285,9 +316,11 @@ tap.test('a server that stops answers what is under way, takes nothing new, and 
   const asked = client.execute([])
   await begun.promise
   commands.stop()
+
   const closed = new Promise(resolve => server.close(resolve))
   answer.resolve([])
   t.strictSame(await asked, [])
+
   await closed
   await t.rejects(client.execute([]), ConnectionError)
 })
@@ -296,6 +329,7 @@ tap.test('a server that stops does not wait for callers that do not take their l
   const { socket, commands, server } = await channel(t, commands =>
     (commands as Command[]).length === 0 ? new Promise<never>(() => undefined) : resultsOf(commands),
   )
+
   // One idle, one with a call that is never answered, and one refused that had more to say: none closes its own end.
   const callers = [upgrade, `${upgrade}{"id":1,"call":[]}\n`, `${upgrade.replace('/commands', '/log')}more`]
   for (const text of callers) {
@@ -305,6 +339,7 @@ tap.test('a server that stops does not wait for callers that do not take their l
     connection.write(text)
     await once(connection, 'readable')
   }
+
   commands.stop()
   await new Promise(resolve => server.close(resolve))
   t.pass('closed')

@@ -12,11 +12,13 @@ async function shop(t: Test, hasRoom = () => true) {
   const app = buildService({ name: 'shop', hasRoom })
   const held = Promise.withResolvers<void>()
   const asked: string[] = []
+
   const answer = async ({ url }: { url: string }): Promise<object> => {
     asked.push(url)
     if (url === '/held') await held.promise
     return {}
   }
+
   app.get('/*', answer)
   app.post('/*', answer)
   await app.listen({ host: '127.0.0.1', port: 0 })
@@ -26,6 +28,7 @@ async function shop(t: Test, hasRoom = () => true) {
     for (const socket of sockets) socket.destroy()
     await app.close()
   })
+
   const client = () => {
     const socket = connect((app.server.address() as AddressInfo).port, '127.0.0.1').setEncoding('latin1')
     let text = ''
@@ -34,8 +37,10 @@ async function shop(t: Test, hasRoom = () => true) {
     })
     socket.on('error', () => {})
     sockets.push(socket)
+
     return { socket, answers: () => text.split('HTTP/1.1 200').length - 1 }
   }
+
   return { asked, client, release: held.resolve }
 }
 
@@ -45,6 +50,7 @@ t.test('who sends more at once than may wait is cut off, and takes no time of ot
   greedy.socket.write(get('/held') + get('/more').repeat(2000))
   await once(greedy.socket, 'close')
   t.equal(asked.length, 1 + 128, 'what came after the last that may wait was not carried out')
+
   const other = client()
   other.socket.write(get('/products'))
   await eventually('another client is served', () => other.answers() === 1)
@@ -65,6 +71,7 @@ t.test('in a crowd every client has its answers, and the next ones', async t => 
     for (const { socket } of clients) socket.write(get('/products'))
     await eventually(`answers to request ${round}`, () => clients.every(each => each.answers() === round))
   }
+
   t.equal(asked.length, 3000)
 })
 
@@ -75,11 +82,13 @@ t.test('without room for orders their clients wait to be read, and those who onl
   buyer.socket.write(post('/first'))
   await eventually('who came before it was known is answered', () => buyer.answers() === 1)
   buyer.socket.write(post('/second'))
+
   const reader = client()
   for (let round = 1; round <= 3; round++) {
     reader.socket.write(get('/products'))
     await eventually('who looks is answered', () => reader.answers() === round)
   }
+
   t.notOk(asked.includes('/second'))
   hasRoom = true
   await eventually('the order is taken once there is room', () => buyer.answers() === 2)

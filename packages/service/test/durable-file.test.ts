@@ -44,6 +44,7 @@ class SimulatedDisk implements DocumentDisk {
     this.#call('rename')
     const file = this.#files.get(from)
     if (file === undefined) throw failure('ENOENT')
+
     this.#files.delete(from)
     this.#files.set(to, file)
     this.#call('syncFolder')
@@ -62,35 +63,43 @@ class SimulatedDisk implements DocumentDisk {
 
 const path = '/data/state.json'
 
-t.test('a power cut at any moment leaves one whole write, and never less than the last one that was confirmed', async t => {
-  for (let crashAt = 0; ; crashAt += 1) {
-    const disk = new SimulatedDisk()
-    const file = new DurableJSONFile<number>(path, disk)
-    let confirmed = 0
-    disk.fault = () => {
-      if (disk.calls.length === crashAt) throw failure('CRASH')
+t.test(
+  'a power cut at any moment leaves one whole write, and never less than the last one that was confirmed',
+  async t => {
+    for (let crashAt = 0; ; crashAt += 1) {
+      const disk = new SimulatedDisk()
+      const file = new DurableJSONFile<number>(path, disk)
+      let confirmed = 0
+      disk.fault = () => {
+        if (disk.calls.length === crashAt) throw failure('CRASH')
+      }
+
+      for (const value of [1, 2, 3]) {
+        const written = await file.write(value).then(
+          () => true,
+          () => false,
+        )
+        if (!written) break
+
+        confirmed = value
+      }
+
+      for (const text of disk.afterCrash(path)) {
+        const found = text === undefined ? 0 : JSON.parse(text)
+        t.ok(found === confirmed || found === confirmed + 1, `crash at call ${crashAt}: found ${found} of ${confirmed}`)
+      }
+
+      if (confirmed === 3) break
     }
-    for (const value of [1, 2, 3]) {
-      const written = await file.write(value).then(
-        () => true,
-        () => false,
-      )
-      if (!written) break
-      confirmed = value
-    }
-    for (const text of disk.afterCrash(path)) {
-      const found = text === undefined ? 0 : JSON.parse(text)
-      t.ok(found === confirmed || found === confirmed + 1, `crash at call ${crashAt}: found ${found} of ${confirmed}`)
-    }
-    if (confirmed === 3) break
-  }
-})
+  },
+)
 
 t.test('a file that cannot be read is named', async t => {
   const folder = mkdtempSync(join(tmpdir(), 'bazaar-'))
   t.teardown(() => rmSync(folder, { recursive: true }))
   const path = join(folder, 'state.json')
   mkdirSync(path)
+
   const file = new DurableJSONFile(path)
   await t.rejects(file.read(), { code: 'EISDIR', message: RegExp(path) })
 })
@@ -100,10 +109,12 @@ t.test('writes at the same time are merged; the last one wins and settles last',
   const file = new DurableJSONFile<{ value: number }>(path, disk)
   const settled: number[] = []
   const data = { value: 0 }
+
   const write = (value: number) => {
     data.value = value
     return file.write(data).then(() => settled.push(value))
   }
+
   const writes = [write(0)]
   while (!disk.calls.includes('write')) await Promise.resolve()
   for (let value = 1; value < 20; value++) writes.push(write(value))
@@ -124,17 +135,21 @@ t.test('a full disk may be tried again, any other failure is final', async t => 
   disk.fault = call => {
     if (call === 'write') throw failure('ENOSPC')
   }
+
   const error = await file.write('lost').catch(error => error)
   t.ok(isDiskFull(error))
   t.equal(await file.read(), 'old')
   t.strictSame(disk.afterCrash(`${path}.new`)[1], undefined)
+
   disk.fault = () => {}
   await file.write('new')
   t.equal(await file.read(), 'new')
+
   disk.fault = call => {
     if (call === 'syncFolder') throw failure('EIO')
   }
   await t.rejects(file.write('unsure'), { code: 'EIO' })
+
   disk.fault = () => {}
   await t.rejects(file.write('refused'), { code: 'EIO' }, 'nobody knows what is on disk')
 })
@@ -144,6 +159,7 @@ t.test('on real files: absent is null, damaged is an error, leftovers are replac
   t.teardown(() => rmSync(folder, { recursive: true }))
   const real = join(folder, 'state.json')
   writeFileSync(`${real}.new`, '{"half":')
+
   const file = new DurableJSONFile<{ term: number }>(real)
   t.equal(await file.read(), null)
   await file.write({ term: 7 })
@@ -151,6 +167,7 @@ t.test('on real files: absent is null, damaged is an error, leftovers are replac
   t.equal(readFileSync(real, 'utf8'), '{"term":7}\n')
   t.equal(statSync(real).mode & 0o777, 0o600)
   t.strictSame(readdirSync(folder), ['state.json'])
+
   writeFileSync(real, '{"term":')
   await t.rejects(file.read(), CorruptFileError)
   const nowhere = new DurableJSONFile<number>(join(folder, 'absent', 'state.json'))

@@ -12,6 +12,7 @@ await runMain(async () => {
       FIXTURE_FILE: Type.Optional(Type.String()),
     }),
   )
+
   const app = buildService({ name: config.BAZAAR_NAME })
   app.get('/slow', async () => {
     console.log('asked')
@@ -24,6 +25,7 @@ await runMain(async () => {
     })
     return {}
   })
+
   app.get('/bug', async () => {
     throw new Error('something failed')
   })
@@ -31,6 +33,7 @@ await runMain(async () => {
     reply.send({ done: true })
     throw new Error('something failed after the answer')
   })
+
   const file = config.FIXTURE_FILE === undefined ? null : new DurableJSONFile<string>(config.FIXTURE_FILE)
   app.get('/write', async () => {
     try {
@@ -40,6 +43,7 @@ await runMain(async () => {
       return (error as NodeJS.ErrnoException).code
     }
   })
+
   const publicApp = buildService({ name: config.BAZAAR_NAME })
   publicApp.get('/', () => {
     // As long as a turn of the event loop takes on a busy machine, several new connections wait for the next.
@@ -54,5 +58,6 @@ await runMain(async () => {
     supervised: config.BAZAAR_SUPERVISED === 1,
     onStop: async () => console.log('stopped'),
   })
+
   console.log('port', (publicApp.server.address() as AddressInfo).port, 'listening')
 })

@@ -13,6 +13,7 @@ const hasStrace = spawnSync('strace', ['-V']).status === 0
 const children = new Set<ChildProcess>()
 const folder = mkdtempSync(join(tmpdir(), 'bazaar-service-'))
 const socket = join(folder, 'order-1.sock')
+
 t.teardown(() => {
   for (const child of children) child.kill('SIGKILL')
   rmSync(folder, { recursive: true })
@@ -33,6 +34,7 @@ function start(environment: Record<string, string> = {}, wrapper: readonly strin
     stdio: 'pipe',
   })
   children.add(child)
+
   let output = ''
   const grown = new Set<() => void>()
   for (const stream of [child.stdout, child.stderr]) {
@@ -41,18 +43,22 @@ function start(environment: Record<string, string> = {}, wrapper: readonly strin
       for (const look of grown) look()
     })
   }
+
   const ended = once(child, 'close').then(([code]) => {
     children.delete(child)
     return code as number | null
   })
+
   const said = (word: string): Promise<void> => {
     const spoken = new Promise<void>(resolve => {
       const look = () => output.includes(word) && resolve()
       grown.add(look)
       look()
     })
+
     return Promise.race([spoken, ended.then(() => {})])
   }
+
   return { child, output: () => output, said, ended }
 }
 
@@ -66,6 +72,7 @@ t.test('a service asked to stop answers what it was asked before, and takes its 
   const service = start()
   await service.said('listening')
   t.equal(statSync(socket).mode & 0o777, 0o600)
+
   const slow = get('/slow')
   await service.said('asked')
   service.child.kill('SIGTERM')
@@ -81,6 +88,7 @@ t.test('who comes before the port of a service closes has an answer', async t =>
   const url = `http://127.0.0.1:${/port (\d+)/.exec(service.output())?.[1]}`
   const failures: string[] = []
   let answers = 0
+
   const ask = async (): Promise<boolean> => {
     try {
       await (await fetch(url)).json()
@@ -91,9 +99,13 @@ t.test('who comes before the port of a service closes has an answer', async t =>
       return failures.push(`${cause}`) > 0
     }
   }
+
   const client = async () => {
-    while (await ask()) if (answers === 50) service.child.kill('SIGTERM')
+    while (await ask()) {
+      if (answers === 50) service.child.kill('SIGTERM')
+    }
   }
+
   await Promise.all(Array.from({ length: 16 }, client))
   t.strictSame(failures, [])
   t.ok(answers > 50)
@@ -117,14 +129,17 @@ t.test('a service that was killed leaves a socket that the next one replaces', a
   first.child.kill('SIGKILL')
   await first.ended
   t.ok(existsSync(socket))
+
   const second = start()
   await second.said('listening')
+
   // Only one that is supervised stops with it.
   second.child.stdin?.destroy()
   const third = start()
   t.equal(await third.ended, 1)
   t.match(third.output(), /another process listens there/)
   t.equal((await get('/slow')).status, 200, 'the second still has its socket')
+
   second.child.kill('SIGTERM')
   await second.ended
 })
@@ -143,6 +158,7 @@ t.test('what fails in a request is on the log, before its answer and after it', 
   await service.said('listening')
   t.equal((await get('/bug')).status, 500)
   t.equal((await get('/late-bug')).status, 200)
+
   await service.said('after the answer')
   service.child.kill('SIGTERM')
   await service.ended
@@ -168,13 +184,16 @@ const faults = [
   { fault: 'fsync:error=EIO', code: 'EIO' },
   { fault: 'rename:error=EIO', code: 'EIO' },
 ]
+
 const skip = hasStrace ? false : 'strace is not installed'
+
 for (const { fault, code } of faults) {
   t.test(`${fault} leaves the old file and no temporary one`, { skip }, async t => {
     const data = mkdtempSync(join(folder, 'fault-'))
     const file = join(data, 'state.json')
     writeFileSync(file, '"older"\n')
     writeFileSync(`${file}.new`, '"half')
+
     // Only calls that touch the temporary file are broken; -P follows them by path and descriptor.
     const wrapper = ['strace', '-f', '-qq', '-o', '/dev/null', '-P', `${file}.new`, '-e', `inject=${fault}`]
     const service = start({ FIXTURE_FILE: file, BAZAAR_SUPERVISED: '1' }, wrapper)
@@ -182,6 +201,7 @@ for (const { fault, code } of faults) {
     t.equal((await get('/write')).body, code)
     t.strictSame(readdirSync(data), ['state.json'])
     t.equal(readFileSync(file, 'utf8'), '"older"\n')
+
     service.child.stdin?.destroy()
     await service.ended
   })

@@ -31,6 +31,7 @@ function buildShop() {
   })
   healthRoute(app)
   metricsRoute(app).gauge('answer', 'The answer.', () => 42)
+
   // What the tests provoke is logged at `error`; keep it out of the report.
   app.log.level = 'silent'
   return app
@@ -45,6 +46,7 @@ t.test('a request that is not whole in time is answered so, wherever it stops', 
   app.post('/orders', async () => ({}))
   t.teardown(() => app.close())
   await app.listen({ host: '127.0.0.1', port: 0 })
+
   const { port } = app.server.address() as AddressInfo
   const whole = 'POST /orders HTTP/1.1\r\nhost: x\r\ncontent-type: application/json\r\ncontent-length: 9\r\n\r\n{"a":'
   const answers = await Promise.all(
@@ -54,6 +56,7 @@ t.test('a request that is not whole in time is answered so, wherever it stops', 
       return (await socket.toArray()).join('')
     }),
   )
+
   for (const answer of answers) t.match(answer, /^HTTP\/1\.1 400 .*in time: ERR_HTTP_REQUEST_TIMEOUT"}}$/s)
 })
 
@@ -62,6 +65,7 @@ t.test('what a plugin refuses says when to come back, as the catalogue has it', 
   for (const statusCode of [429, 503]) {
     app.get(`/${statusCode}`, async () => Promise.reject(Object.assign(new Error('not now'), { statusCode })))
   }
+
   for (const [code, reason] of [
     [429, 'TOO_MANY_REQUESTS'],
     [503, 'OVERLOADED'],
@@ -70,6 +74,7 @@ t.test('what a plugin refuses says when to come back, as the catalogue has it', 
     t.match(response.json(), { error: { code, reason, message: 'not now' } })
     t.equal(response.headers['retry-after'], '1')
   }
+
   await app.close()
 })
 
@@ -110,12 +115,14 @@ t.test('every mistake of a client has its place in the catalogue of errors', asy
     [{ method: 'GET', url: '/leader' }, 421, 'NOT_LEADER', 'this replica does not lead'],
     [{ method: 'GET', url: '/full' }, 503, 'OVERLOADED', 'too much to do'],
   ]
+
   for (const [request, code, reason, message] of cases) {
     const response = await app.inject(request)
     t.match(response.json(), { error: { code, reason, message } }, `${request.method} ${request.url} ${reason}`)
     t.equal(response.statusCode, code)
     t.equal(response.headers['retry-after'], code === 503 ? '1' : undefined)
   }
+
   t.equal((await app.inject({ method: 'DELETE', url: '/products/Tux?a=b' })).headers.allow, 'GET, HEAD, PUT')
   t.equal((await app.inject({ method: 'GET', url: '/leader' })).json().error.leader, 'order-3')
   await app.close()
@@ -134,10 +141,12 @@ t.test('an error names its request, in the answer and in the log', async t => {
   const app = buildShop()
   const logged: unknown[] = []
   app.log.error = (line: unknown) => logged.push(line)
+
   const idFor = async (given?: string) => {
     const headers = given === undefined ? {} : { 'x-request-id': given }
     return (await app.inject({ url: '/products/Tux', headers })).headers['x-request-id']
   }
+
   t.equal(await idFor('cart-8812'), 'cart-8812')
   for (const unusable of ['', 'a b', 'é', 'x'.repeat(129)]) t.match(await idFor(unusable), /^[0-9a-f-]{36}$/)
   const own = await idFor()
@@ -153,12 +162,14 @@ t.test('what never comes to a route is answered with an error body and a closed 
   t.teardown(() => app.close())
   await app.listen({ host: '127.0.0.1', port: 0 })
   const { port } = app.server.address() as AddressInfo
+
   const answerTo = async (text: string): Promise<[head: string, body: string]> => {
     const socket = connect(port, '127.0.0.1').setEncoding('utf8')
     socket.write(text)
     const [head = '', body = ''] = (await socket.toArray()).join('').split('\r\n\r\n')
     return [head, body]
   }
+
   for (const [text, status, reason, message] of [
     ['hello?\r\n\r\n', '400 Bad Request', 'INVALID', /^request must be valid HTTP, and come whole and in time: /],
     ['GET /health HTTP/1.1\r\n\r\n', '400 Bad Request', 'INVALID', 'request must have one Host header, and has 0'],
@@ -172,7 +183,11 @@ t.test('what never comes to a route is answered with an error body and a closed 
     t.equal(/^allow: GET, HEAD, POST, PUT, PATCH, DELETE$/im.test(head), reason === 'METHOD_NOT_ALLOWED')
     t.match(JSON.parse(body), { error: { code: Number.parseInt(status, 10), reason, message } })
   }
-  const fine = ['GET /health HTTP/1.0\r\n\r\n', 'GET /health HTTP/1.1\r\nhost: host\r\nexpect: x\r\nconnection: close\r\n\r\n']
+
+  const fine = [
+    'GET /health HTTP/1.0\r\n\r\n',
+    'GET /health HTTP/1.1\r\nhost: host\r\nexpect: x\r\nconnection: close\r\n\r\n',
+  ]
   for (const text of fine) t.match((await answerTo(text))[0], /^HTTP\/1\.1 200 /)
 })
 
@@ -185,11 +200,13 @@ t.test('what was sent behind a refused request is carried out and answered, or n
   })
   t.teardown(() => app.close())
   await app.listen({ host: '127.0.0.1', port: 0 })
+
   const { port } = app.server.address() as AddressInfo
   const send = (name: string, head: string, body: string) =>
     `POST /orders/${name} HTTP/1.1\r\n${head}\r\ncontent-type: application/json\r\n${body}`
   const whole = (body: string) => `content-length: ${body.length}\r\n\r\n${body}`
   const chunk = `transfer-encoding: chunked\r\n\r\n${(20_000).toString(16)}\r\n${' '.repeat(20_000)}\r\n0\r\n\r\n`
+
   for (const [name, refused] of [
     ['no JSON', send('refused', 'host: x', whole('{'))],
     ['too long', send('refused', 'host: x', whole(' '.repeat(20_000)))],
@@ -200,6 +217,7 @@ t.test('what was sent behind a refused request is carried out and answered, or n
     const socket = connect(port, '127.0.0.1').setEncoding('utf8')
     const order = send('a', 'host: x', whole('{}'))
     socket.write(`${refused}${order}${order}${send('b', 'host: x\r\nconnection: close', whole('{}'))}`)
+
     const text = (await socket.toArray()).join('')
     const answers = text.match(/(?<=HTTP\/1\.1 )\d+/g)
     if (answers?.length === 1) t.match(text, /^connection: close\r$/im, `${name}: nothing follows, and it says so`)
@@ -214,25 +232,30 @@ t.test('who has not sent all yet when it is refused can go on sending, and read 
   await app.listen({ host: '127.0.0.1', port: 0 })
   const { port } = app.server.address() as AddressInfo
   const tooLong = `POST /orders HTTP/1.1\r\nhost: a\r\n${jsonHeader}content-length: 999999\r\n\r\n`
+
   for (const text of ['CONNECT a:443 HTTP/1.1\r\nhost: a\r\n\r\n', 'hello?\r\n\r\n', tooLong]) {
     const socket = connect({ port, host: '127.0.0.1', allowHalfOpen: true })
     socket.write(text)
     socket.resume()
     await once(socket, 'end')
+
     const failures: unknown[] = []
     for (let more = 0; more < 20; more += 1) {
       const failure = await new Promise(resolve => socket.write(Buffer.alloc(16_384), resolve))
       if (failure) failures.push(failure)
     }
+
     t.strictSame(failures, [], text)
     const closed = once(socket, 'close')
     socket.end()
     await closed
   }
+
   const socket = connect({ port, host: '127.0.0.1', allowHalfOpen: true })
   socket.write('hello?\r\n\r\n')
   socket.resume()
   await once(socket, 'end')
+
   const connections = () => new Promise(resolve => app.server.getConnections((_error, count) => resolve(count)))
   await eventually('but not for ever', async () => (await connections()) === 0)
   socket.destroy()
@@ -243,6 +266,7 @@ t.test('who resets a connection instead of reading the answer harms nobody else'
   t.teardown(() => app.close())
   await app.listen({ host: '127.0.0.1', port: 0 })
   const { port } = app.server.address() as AddressInfo
+
   for (const text of ['CONNECT a:443 HTTP/1.1\r\nhost: a\r\n\r\n', 'hello?\r\n\r\n', 'GET /health HTTP/1.1\r\n\r\n']) {
     for (let attempt = 0; attempt < 50; attempt += 1) {
       const socket = connect(port, '127.0.0.1')
@@ -251,6 +275,7 @@ t.test('who resets a connection instead of reading the answer harms nobody else'
       socket.resetAndDestroy()
     }
   }
+
   const response = await fetch(`http://127.0.0.1:${port}/health`)
   t.equal(response.status, 200, await response.text())
 })
@@ -271,6 +296,7 @@ t.test('a process out of file descriptors tells its memory all the same', async 
     throw Object.assign(new Error('EMFILE: too many open files, uv_resident_set_memory'), { code: 'EMFILE' })
   })
   t.ok(rssMiB() > 10)
+
   const app = buildShop()
   t.match((await app.inject('/metrics')).body, /^process_resident_memory_bytes \d+$/m)
   await app.close()
@@ -286,6 +312,7 @@ t.test('the configuration is read by its schema', async t => {
   const config = readConfig(schema, { ...given, PORT: '80', NOTE: '', OTHER: 'x' })
   t.strictSame(config, { ...given, BAZAAR_REPLICAS: 3, BAZAAR_ON_MACHINES: 0, BAZAAR_SUPERVISED: 0, PORT: 80 })
   t.ok(Object.isFrozen(config))
+
   const mistakes: [Record<string, string>, string][] = [
     [{ BAZAAR_DATA: '/data' }, 'BAZAAR_NAME is missing: it must be a name such as order-1'],
     [{ ...given, BAZAAR_DATA: 'data' }, 'BAZAAR_DATA must be an absolute path, got "data"'],
@@ -293,6 +320,7 @@ t.test('the configuration is read by its schema', async t => {
     [{ ...given, PORT: '0x50' }, 'PORT must be 0..65535, got "0x50"'],
     [{ ...given, PORT: '65536' }, 'PORT must be 0..65535, got 65536'],
   ]
+
   for (const [environment, message] of mistakes) {
     t.throws(() => readConfig(schema, environment), new ConfigError(message), message)
   }

@@ -9,10 +9,13 @@ import type { SupervisorClient } from '../supervisor.ts'
 /** How often to poll the replicas after a kill or pause. A longer interval could miss the leader election. */
 const lookMs = 100
 const quietSlowdown = 4
+
 /** How long a killed replica stays down, so that everybody sees that two of three replicas are enough. */
 const downMs = 2500
+
 /** In the classroom game, students take turns at killing a replica. This is how long one turn lasts. */
 const turnMs = 20_000
+
 /** The shortest time for which the teacher's screen shows the latest order, so that students can read it. */
 const tellMs = 2000
 const faultsKept = 5
@@ -77,6 +80,7 @@ export class Lesson {
     const others = this.#recent.filter(order => order.number !== number)
     this.#recent = [...others, { name, number }].slice(-recentKept)
     if (performance.now() - this.#lastAtMs < tellMs) return
+
     this.#lastAtMs = performance.now()
     this.#last = { customer, name, number }
   }
@@ -97,15 +101,18 @@ export class Lesson {
   /** Kills a replica and restarts it after `downMs`. A student may do this only when it is his turn. */
   async kill(name: string, visitor: Visitor): Promise<void> {
     if (!/^order-\d$/.test(name)) throw new BazaarError('INVALID', `name must be that of a replica, got ${name}`)
+
     const challenge = this.#challenge
     if (visitor !== 'wall') {
       if (challenge?.turn !== visitor) throw new BazaarError('FORBIDDEN', 'it is not your turn to kill')
       challenge.turn = null
     }
+
     await this.#parts.supervisor.act(name, 'kill', { keepDown: true })
     if (challenge !== null) challenge.kills++
     this.#noticed(name, 'killed', visitor)
     this.#tell()
+
     // This fails if somebody has started the replica in the meantime, which does no harm.
     setTimeout(() => void this.#parts.supervisor.act(name, 'start').catch(() => {}), downMs)
   }
@@ -117,11 +124,13 @@ export class Lesson {
     const timer = setInterval(async () => {
       const isQuiet = this.#faults.every(({ isOver }) => isOver) && looks++ % quietSlowdown > 0
       if (isLooking || isQuiet || this.#readers.all === 0) return
+
       isLooking = true
       // Errors are ignored here, because the supervisor does not answer while it is stopping.
       await this.#look().catch(() => {})
       isLooking = false
     }, lookMs)
+
     return () => clearInterval(timer)
   }
 
@@ -131,11 +140,13 @@ export class Lesson {
     const [processes, { replicas }] = await Promise.all([supervisor.processes(), cluster.status()])
     const known = new Map(this.#known.replicas.map(replica => [replica.name, replica]))
     const up = replicas.filter((replica): replica is OrderStatus & { lag: number } => replica.role !== 'down')
+
     for (const { name, pid, state } of processes.filter(({ name }) => known.has(name))) {
       const before = this.#pids.get(name)
       if (state === 'paused' && known.get(name)?.isUp) this.#noticed(name, 'paused', null)
       else if (pid !== before && before != null) this.#noticed(name, 'killed', null)
     }
+
     this.#pids = new Map(processes.map(({ name, pid }) => [name, pid]))
     const leader = leaderAmong(up)?.name ?? null
     this.#lastLeader = leader ?? this.#lastLeader
@@ -148,12 +159,14 @@ export class Lesson {
         return { name, isUp: true, orders: status.orders }
       }),
     }
+
     // Marks outages as over once all replicas are up and have a leader. A poll that began before the latest outage is ignored.
     for (const fault of beganMs > this.#faultAtMs ? this.#faults : []) {
       if (fault.isOver) continue
       fault.leader = leader
       fault.isOver = leader !== null && this.#known.replicas.every(({ isUp }) => isUp)
     }
+
     this.#passTurn()
     this.#tell()
   }
@@ -165,6 +178,7 @@ export class Lesson {
       known.by ??= by
       return
     }
+
     const wasLeader = this.#lastLeader === name
     const leader = wasLeader ? null : this.#known.leader
     const id = Date.now()
@@ -177,8 +191,10 @@ export class Lesson {
   #passTurn(): void {
     const challenge = this.#challenge
     if (challenge === null || this.#faults.some(({ isOver }) => !isOver)) return
+
     const isHere = challenge.turn !== null && this.#readers.of(challenge.turn) > 0
     if (isHere && performance.now() - this.#turnAtMs < turnMs) return
+
     const waiting = [...this.#readers.counts.keys()]
       .filter(visitor => typeof visitor === 'number')
       .sort((one, other) => one - other)
@@ -198,8 +214,10 @@ export class Lesson {
       faults: this.#faults,
       challenge: this.#challenge,
     }
+
     const text = JSON.stringify(state)
     if (text === this.#told) return
+
     this.#told = text
     this.#parts.publish(state)
   }

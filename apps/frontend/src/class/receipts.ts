@@ -2,12 +2,16 @@ import { createHmac, timingSafeEqual } from 'node:crypto'
 import type { OrderQueries } from '../orders/queries.ts'
 
 /** Checks the orders that a student's phone has stored (`held`), and returns the numbers of those that the shop has lost. */
-export async function missingOrders(queries: Pick<OrderQueries, 'ask'>, held: readonly ConfirmedOrder[]): Promise<number[]> {
+export async function missingOrders(
+  queries: Pick<OrderQueries, 'ask'>,
+  held: readonly ConfirmedOrder[],
+): Promise<number[]> {
   const gone: number[] = []
   for (const { number, key } of held) {
     const order = await queries.ask({ number, withKey: true })
     if (order === null || !('key' in order) || order.key !== key) gone.push(number)
   }
+
   return gone
 }
 

@@ -21,7 +21,9 @@ export function followKeyPair(app: Service, files: KeyPairFiles): Certificate {
     ;(app.server as Server).setSecureContext(pair)
     return new X509Certificate(pair.cert)
   }
+
   const certificate: Certificate = { served: serve(), trouble: null }
+
   const renew = () => {
     try {
       certificate.served = serve()
@@ -29,13 +31,16 @@ export function followKeyPair(app: Service, files: KeyPairFiles): Certificate {
     } catch (error) {
       certificate.trouble = `${(error as Error).message}, so the front-end cannot start again`
     }
+
     const { subject, subjectAltName = subject, validTo } = certificate.served
     const state = certificate.trouble === null ? 'now serves the' : `${certificate.trouble}; it still serves the old`
     app.log.warn(`${state} certificate for ${subjectAltName}, which ends ${validTo}`)
   }
+
   for (const path of [files.cert, files.key]) {
     watchFile(path, { interval: lookMs, persistent: false }, renew)
     app.addHook('onClose', async () => unwatchFile(path, renew))
   }
+
   return certificate
 }

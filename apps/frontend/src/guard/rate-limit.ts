@@ -8,8 +8,10 @@ import { Tally } from './tally.ts'
 
 /** How many clients the limit remembers, with about 100 bytes for each. */
 export const clientsMax = 65_536
+
 /** The time window of the rate limit. A client may send all requests of one window in a single burst. */
 const windowMs = 1000
+
 /** The tolerance for floating-point rounding errors when times are compared. */
 const roundingMs = 0.001
 
@@ -67,10 +69,12 @@ function isIn(address = '', networks: readonly string[]): boolean {
 /** Returns the key that identifies a client for limits: its IPv4 address, or the /64 prefix of its IPv6 address. */
 export function clientAt(address = ''): string {
   if (isIPv4(address)) return address
+
   // Strips the port, which some proxies append to the address.
   const [, long, short] = /^(?:\[(.*)\]|([^:]*)):\d+$/.exec(address) ?? []
   const text = long ?? short ?? address
   if (!ipaddr.isValid(text)) return ''
+
   const parsed = ipaddr.process(text)
   return parsed.kind() === 'ipv4' ? parsed.toString() : parsed.toByteArray().slice(0, 8).join('.')
 }

@@ -7,8 +7,10 @@ import type { TSchema } from 'typebox'
 import { aboutOf } from '../routes/about.ts'
 
 const jsonType = 'application/json'
+
 /** Matches the JSON content type. Parameters such as `charset` are allowed and ignored (RFC 8259, 11). */
 const isCalledJSON = /^application\/json *(;|$)/i
+
 /**
  * Matches Unicode text-direction characters, raw or JSON-escaped.
  * Also matches an escaped backslash, so that the plain text `\\u202a` is not mistaken for such a character.
@@ -26,15 +28,18 @@ export function readAllAsJSON(app: Service): void {
   app.addHook('onRequest', (request, _reply, done) => {
     // Skips GET requests, which have no body. This saves time, because Node builds `request.headers` only on first use.
     if (request.method === 'GET') return done()
+
     const { headers } = request
     const type = headers['content-type']
     if (type === jsonType) return done()
+
     // Whether a browser would have sent a CORS preflight. A JSON content type or an `Idempotency-Key` header triggers one.
     const hasAsked = isCalledJSON.test(type ?? '') || headers['idempotency-key'] !== undefined
     if (headers.origin !== undefined && !hasAsked && hasBody(headers) && isForeign(headers)) {
       const rule = `content-type must be ${jsonType} on a page of ${headers.origin}`
       return done(new BazaarError('UNSUPPORTED_MEDIA_TYPE', `${rule}, got ${JSON.stringify(type ?? null)}`))
     }
+
     if (type !== undefined || hasBody(headers)) headers['content-type'] = jsonType
     done()
   })
@@ -56,9 +61,11 @@ function refuseLooseJSON(app: Service): void {
   app.addContentTypeParser(jsonType, { parseAs: 'buffer' }, (request, bytes: Buffer, done) => {
     const refusal = refusalOf(request.headers)
     if (refusal !== null) return done(refusal)
+
     // Some clients send the content type of JSON with every request, even without a body.
     if (bytes.length === 0 && request.method === 'DELETE') return done(null, undefined)
     if (!isUtf8(bytes)) return done(new BazaarError('INVALID', 'body must be UTF-8, and is not'))
+
     const text = bytes.toString().replace(turns, found => (found === '\\\\' ? found : ''))
     parse(request, text, (error: Error | null, body?: unknown) => {
       if (error !== null) done(error)
@@ -72,11 +79,15 @@ function refuseLooseJSON(app: Service): void {
 function refusalOf(headers: IncomingHttpHeaders): BazaarError | null {
   const { 'content-encoding': content = 'identity', 'transfer-encoding': transfer = 'chunked' } = headers
   if (content.toLowerCase() !== 'identity') {
-    return new BazaarError('UNSUPPORTED_MEDIA_TYPE', `body must come without a content-encoding, got ${JSON.stringify(content)}`)
+    return new BazaarError(
+      'UNSUPPORTED_MEDIA_TYPE',
+      `body must come without a content-encoding, got ${JSON.stringify(content)}`,
+    )
   }
   if (transfer.toLowerCase() !== 'chunked') {
     return new BazaarError('NOT_IMPLEMENTED', `transfer-encoding must be chunked, got ${JSON.stringify(transfer)}`)
   }
+
   return null
 }
 
@@ -92,10 +103,14 @@ function fieldsIn(body: unknown): number {
   while (open.length > 0) {
     const value = open.pop()
     if (typeof value !== 'object' || value === null) continue
+
     const inner = Object.values(value)
     if (!Array.isArray(value)) fields += inner.length
-    for (const each of inner) if (typeof each === 'object') open.push(each)
+    for (const each of inner) {
+      if (typeof each === 'object') open.push(each)
+    }
   }
+
   return fields
 }
 
@@ -110,21 +125,26 @@ export function readQueries(app: Service): void {
   app.addHook('onRoute', route => {
     const { properties = {} } = (route.schema?.querystring ?? {}) as { properties?: Record<string, TSchema> }
     const isDocumented = 'id' in aboutOf(route)
+
     const mistakeIn = (query: Record<string, unknown>): Error | undefined => {
       for (const name of Object.keys(query)) {
         const known = properties[name] as { type?: string } | undefined
         if (known === undefined && isDocumented) {
           return new BazaarError('INVALID', `querystring.${name.slice(0, 80)} is not a known field`)
         }
+
         const given = query[name]
         if (known?.type === 'integer' && whole.test(String(given))) query[name] = Number(given)
         else if (typeof given === 'string') query[name] = given.replace(/[\u202a-\u202e\u2066-\u2069]/g, '')
       }
+
       return undefined
     }
+
     const read = (request: FastifyRequest, _reply: FastifyReply, done: (error?: Error) => void): void => {
       done(request.url.includes('?') ? mistakeIn(request.query as Record<string, unknown>) : undefined)
     }
+
     route.preValidation = [read, ...[route.preValidation ?? []].flat()]
   })
 }

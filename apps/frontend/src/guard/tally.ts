@@ -16,6 +16,7 @@ export class Tally<Client> {
       if (this.of(client) + by > 0) this.counts.set(client, this.of(client) + by)
       else this.counts.delete(client)
     }
+
     count(1)
     open.once('close', () => count(-1))
   }

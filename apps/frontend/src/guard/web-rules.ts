@@ -16,18 +16,22 @@ const ipAddress = /^(\d+(\.\d+){3}|\[.*\])$/
 export function ownHosts(origins: readonly string[]): (host: string, socket: Socket) => boolean {
   const admitted = new Set(origins.map(origin => origin.replace(/^https?:\/\//, '')))
   const machine = hostname().toLowerCase()
+
   const isForeign = (host: string): boolean => {
     const name = host.replace(/:\d+$/, '')
     return !ipAddress.test(name) && !ownName.test(name) && name !== machine && !admitted.has(host) && !admitted.has('*')
   }
+
   /** The last `Host` that was allowed. Most requests have the same one, so they need no further check. */
   let last = ''
   return (given, socket) => {
     const { localAddress = '', localPort } = socket
     if (!/^(127\.|::1$|::ffff:127\.)/.test(localAddress) || given === last) return true
+
     const host = given.toLowerCase()
     const port = /:(\d+)$/.exec(host)?.[1] ?? ('encrypted' in socket ? '443' : '80')
     if (Number(port) === localPort && isForeign(host)) return false
+
     last = given
     return true
   }
@@ -45,6 +49,7 @@ export function admitOrigins(app: Service, origins: readonly string[]): void {
   const admitted = new Set(origins)
   const admits = (origin: string | undefined): origin is string =>
     origin !== undefined && (admitted.has(origin) || admitted.has('*'))
+
   // Sets the CORS headers on the raw server, because headers from Fastify hooks are lost for event streams and malformed paths.
   app.server.prependListener('request', ({ headers: { origin } }: IncomingMessage, response: ServerResponse) => {
     response.setHeader('vary', 'Origin')
@@ -52,6 +57,7 @@ export function admitOrigins(app: Service, origins: readonly string[]): void {
     response.setHeader('access-control-allow-origin', origin)
     response.setHeader('access-control-expose-headers', '*')
   })
+
   app.addHook('onRequest', ({ method, headers }, reply, done) => {
     const asksFirst = method === 'OPTIONS' && headers['access-control-request-method'] !== undefined
     if (!asksFirst || !admits(headers.origin)) return done()

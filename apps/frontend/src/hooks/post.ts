@@ -15,6 +15,7 @@ export async function postChange(hook: Hook, data: OrderEvent, clock: Clock, sig
   // Keeps webhooks from reaching the private network (SSRF). Checked before each delivery, because DNS records can change.
   const { all, inside } = await addressesOf(hook.url)
   if (inside !== undefined && !hook.mayBeInside) throw new Error(`${inside} is in this machine's own network`)
+
   // `position` is the event's sequence number. A restore from a backup may reuse it, so the time is added to keep the id unique.
   const id = `msg_${data.position}_${timeOfChange(data).toString(36)}`
   const seconds = Math.floor(Date.now() / 1000)
@@ -27,10 +28,20 @@ export async function postChange(hook: Hook, data: OrderEvent, clock: Clock, sig
     'webhook-timestamp': seconds,
     'webhook-signature': `v1,${createHmac('sha256', key).update(`${id}.${seconds}.${body}`).digest('base64')}`,
   }
+
   const send = hook.url.startsWith('https:') ? secureRequest : plainRequest
   return new Promise((resolve, reject) => {
-    const request = send(hook.url, { method: 'POST', headers, signal, lookup: (_host, _options, found) => found(null, all) })
-    const timer = clock.setTimer(() => request.destroy(new Error(`no answer within ${answerMaxMs / 1000} s`)), answerMaxMs)
+    const request = send(hook.url, {
+      method: 'POST',
+      headers,
+      signal,
+      lookup: (_host, _options, found) => found(null, all),
+    })
+
+    const timer = clock.setTimer(
+      () => request.destroy(new Error(`no answer within ${answerMaxMs / 1000} s`)),
+      answerMaxMs,
+    )
     let outcome: number | Error | undefined
     request.on('response', answer => {
       outcome = answer.resume().statusCode

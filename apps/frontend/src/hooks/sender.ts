@@ -8,8 +8,10 @@ import { postChange, timeOfChange } from './post.ts'
 /** How often to check whether the webhook file has changed and whether the leader is on this machine. */
 const lookMs = 500
 const pauses = { firstMs: 1000, maxMs: 30 * 60_000 }
+
 /** A webhook is stopped after this many failed attempts. With the pauses between them, that takes about three days. */
 const attemptsMax = 155
+
 /** The HTTP status with which a receiver unsubscribes. */
 const gone = 410
 
@@ -60,16 +62,21 @@ export class HookSender {
       end.abort()
       this.#running.delete(edition)
     }
+
     for (const hook of hooks) {
       if (this.#running.has(hook.edition)) continue
+
       const end = new AbortController()
       this.#running.set(hook.edition, { hook, end })
-      this.#follow(hook, AbortSignal.any([signal, end.signal])).catch(error => this.#parts.warn(`a hook: ${error.stack}`))
+      this.#follow(hook, AbortSignal.any([signal, end.signal])).catch(error =>
+        this.#parts.warn(`a hook: ${error.stack}`),
+      )
     }
   }
 
   async #follow(hook: Hook, signal: AbortSignal): Promise<void> {
     if (hook.stuck?.isStopped) return
+
     const { index, sinceMs } = await this.#placeOf(hook, signal)
     for await (const { changes } of this.#parts.orderEvents.after(index, signal)) {
       for (const { entry, event } of changes) {
@@ -87,13 +94,20 @@ export class HookSender {
     const { orderEvents, positions, leading, warn } = this.#parts
     const index = positions.indexAt(after)
     if (afterAt === undefined) return { index, sinceMs: 0 }
+
     if (positions.has(after) && index <= ((await leading(signal)) ?? 0)) {
       for await (const { changes, last } of orderEvents.after(index - 1, signal)) {
-        if (changes[0]?.entry.index === index && timeOfChange(changes[0].event) === afterAt) return { index, sinceMs: 0 }
+        if (changes[0]?.entry.index === index && timeOfChange(changes[0].event) === afterAt) {
+          return { index, sinceMs: 0 }
+        }
         if (last >= index) break
       }
     }
-    if (!signal.aborted) warn(`the hook to ${new URL(url).host} has got changes that were lost in a restore: compare the orders`)
+
+    if (!signal.aborted) {
+      warn(`the hook to ${new URL(url).host} has got changes that were lost in a restore: compare the orders`)
+    }
+
     return positions.has(after) ? { index: 0, sinceMs: afterAt } : { index, sinceMs: 0 }
   }
 
@@ -109,26 +123,36 @@ export class HookSender {
         await this.#saving.result()
         return true
       }
+
       const reason = typeof answer === 'number' ? `answered ${answer}` : answer.message || String(answer.code)
       const { since = Date.now(), attempts = 0 } = hook.stuck ?? {}
       const isStopped = answer === gone || attempts + 1 >= attemptsMax
       hook.stuck = { position: event.position, order: event.number, since, attempts: attempts + 1, reason, isStopped }
+
       // The message names only the host, because the rest of the URL may be a secret.
-      warn(`the hook to ${new URL(hook.url).host} ${isStopped ? 'has stopped' : 'is stuck'}: ${reason}; see bazaar hooks`)
+      warn(
+        `the hook to ${new URL(hook.url).host} ${isStopped ? 'has stopped' : 'is stuck'}: ${reason}; see bazaar hooks`,
+      )
       await this.#saving.result()
       if (isStopped) return false
+
       await sleep(clock, pauseAfter(attempts + 1, pauses), signal)
     }
   }
 }
 
 /** Returns a function that waits until the leader is one of `own`, the replicas on this machine. */
-export function leadingOf(replicas: Replicas<'status'>, own: Replicas<'status'>, clock: Clock): HookSenderParts['leading'] {
+export function leadingOf(
+  replicas: Replicas<'status'>,
+  own: Replicas<'status'>,
+  clock: Clock,
+): HookSenderParts['leading'] {
   return async signal => {
     for (; !signal.aborted; await sleep(clock, lookMs, signal)) {
       const { leader } = await askForLeader(replicas, lookMs)
       if (leader !== null && own.has(leader.name)) return leader.lastIndex
     }
+
     return null
   }
 }

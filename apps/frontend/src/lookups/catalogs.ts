@@ -35,7 +35,10 @@ export class Catalogs {
   }
 
   /** Calls `ask` with one catalog after another until one responds. Throws NO_QUORUM if none does before `deadline`. */
-  async read<T>(ask: (catalog: CatalogReads, options: { timeoutMs: number }) => Promise<T>, deadline: number): Promise<T> {
+  async read<T>(
+    ask: (catalog: CatalogReads, options: { timeoutMs: number }) => Promise<T>,
+    deadline: number,
+  ): Promise<T> {
     const patience = { clock: this.#clock, deadline, quickAttempts: this.#catalogs.length }
     const answer = await askUntil(patience, () => {
       this.#refuseIfCutOff()
@@ -47,6 +50,7 @@ export class Catalogs {
       })
     })
     if (answer !== undefined) return answer
+
     throw new BazaarError('NO_QUORUM', `no catalog answered within ${this.#limits.lookupDeadlineMs / 1000} s`)
   }
 

@@ -24,7 +24,14 @@ export interface FeedParts {
 }
 
 /** Follows the changes that a catalog reports. When the connection breaks, it goes on with the next catalog. */
-export async function followChanges({ catalogs, clock, listeners, feedTimeoutMs, signal, isCutOff }: FeedParts): Promise<void> {
+export async function followChanges({
+  catalogs,
+  clock,
+  listeners,
+  feedTimeoutMs,
+  signal,
+  isCutOff,
+}: FeedParts): Promise<void> {
   for (let attempt = 0; !signal.aborted; attempt++) {
     let up = false
     try {
@@ -41,6 +48,7 @@ export async function followChanges({ catalogs, clock, listeners, feedTimeoutMs,
     } finally {
       for (const listener of listeners) listener.feedDown()
     }
+
     await sleep(clock, feedPauseMs, signal)
   }
 }

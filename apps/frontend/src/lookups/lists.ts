@@ -6,6 +6,7 @@ import { Tally } from '../guard/tally.ts'
 /** The memory limit for all product lists that clients are downloading. It fits eight lists of 100,000 products. */
 const allBytesMax = 48 * 1024 * 1024
 const longBytes = 256 * 1024
+
 /** How many large product lists one IP address may download at the same time. */
 const ofAddressMax = 8
 
@@ -21,8 +22,10 @@ export class ListsUnderWay {
   /** Counts a download of the product list. Throws OVERLOADED if the client's IP address already has too many downloads. */
   begin(address: string, response: ServerResponse): void {
     const own = this.#ofAddresses.of(address)
-    if (own >= ofAddressMax && this.#lastLength > longBytes)
+    if (own >= ofAddressMax && this.#lastLength > longBytes) {
       throw new BazaarError('OVERLOADED', `this address is reading ${own} lists already`)
+    }
+
     this.#ofAddresses.add(address, response)
   }
 
@@ -32,14 +35,17 @@ export class ListsUnderWay {
       this.#turn = this.#turn.then(() => nextTurn())
       await this.#turn
     }
+
     // A response that has already closed is not tracked, because no further `close` event would come to remove it.
     if (response.closed) return list
+
     const readers = this.#readers.get(list) ?? this.#add(list)
     readers.add(response)
     response.once('close', () => {
       readers.delete(response)
       if (readers.size === 0 && this.#readers.delete(list)) this.#bytes -= list.length
     })
+
     return list
   }
 
@@ -51,6 +57,7 @@ export class ListsUnderWay {
       bytes -= old.length
       for (const response of slow) response.destroy()
     }
+
     const readers = new Set<ServerResponse>()
     this.#readers.set(list, readers)
     this.#bytes += list.length

@@ -40,7 +40,14 @@ const pathParameters: Readonly<Record<string, TSchema>> = {
 }
 
 /** The errors that any request may get (`usualErrors`), and those that only requests with a body may get (`bodyErrors`). */
-const usualErrors: readonly PublicReason[] = ['INVALID', 'WRONG_HOST', 'TOO_MANY_REQUESTS', 'HEADERS_TOO_LARGE', 'INTERNAL']
+const usualErrors: readonly PublicReason[] = [
+  'INVALID',
+  'WRONG_HOST',
+  'TOO_MANY_REQUESTS',
+  'HEADERS_TOO_LARGE',
+  'INTERNAL',
+]
+
 const bodyErrors: readonly PublicReason[] = ['BODY_TOO_LARGE', 'UNSUPPORTED_MEDIA_TYPE', 'NOT_IMPLEMENTED']
 
 const readErrors: readonly PublicReason[] = ['NO_QUORUM', 'OVERLOADED', 'STANDBY']
@@ -59,6 +66,7 @@ export function openAPIDocument(routes: readonly DescribedRoute[]): object {
     const path = route.url.replaceAll(/:(\w+)/g, '{$1}')
     paths[path] = { ...paths[path], [String(route.method).toLowerCase()]: described(route) }
   }
+
   return {
     openapi: '3.1.0',
     info: { title: 'Bazaar', version: '1.0.0', description, license: { name: 'MIT', identifier: 'MIT' } },
@@ -80,7 +88,8 @@ export function openAPIDocument(routes: readonly DescribedRoute[]): object {
         token: {
           type: 'http',
           scheme: 'bearer',
-          description: 'The token from the file `admin-token` in the data folder, or one that you made with `bazaar token add`.',
+          description:
+            'The token from the file `admin-token` in the data folder, or one that you made with `bazaar token add`.',
         },
       },
     },
@@ -91,7 +100,9 @@ function described({ method, url, operation, schema = {} }: DescribedRoute): obj
   const { id, summary, description, needs, body = schema.body, bodies = {} } = operation
   const isRead = method === 'GET'
   const isAboutGoods = aboutGoods.test(url)
-  const [tag = 'shop'] = /^\/(tokens|sessions|invitations)\b/.test(url) ? ['tokens'] : (aboutGoods.exec(url)?.slice(1) ?? [])
+  const [tag = 'shop'] = /^\/(tokens|sessions|invitations)\b/.test(url)
+    ? ['tokens']
+    : (aboutGoods.exec(url)?.slice(1) ?? [])
   const headers = isAboutGoods && !isRead ? keyHeader : (operation.headers ?? {})
   const errors = [...(operation.errors ?? []), ...(isAboutGoods ? (isRead ? readErrors : writeErrors) : [])]
   const inPath = Array.from(url.matchAll(/:(\w+)/g), ([, name = '']) => [name, pathParameters[name]] as const)
@@ -104,6 +115,7 @@ function described({ method, url, operation, schema = {} }: DescribedRoute): obj
     ...Object.entries(headers).map(([name, schema]) => parameter(name, 'header', schema)),
   ]
   const examples = Object.fromEntries(Object.entries(bodies).map(([name, value]) => [name, { value }]))
+
   return {
     operationId: id,
     tags: [tag],
@@ -133,6 +145,7 @@ function answersOf(
     ...(hasBody ? bodyErrors : []),
     ...errors,
   ]
+
   const byStatus = Map.groupBy(new Set(reasons), reason => statusOf[reason])
   const asJSON = answerAsJSON && { 'application/json': { schema: withNames(answerAsJSON) } }
   return {
@@ -169,9 +182,11 @@ let nameOf: ReadonlyMap<string, string> | undefined
 function withNames(schema: unknown, own?: string): unknown {
   nameOf ??= new Map(Object.entries(named).map(([name, schema]) => [JSON.stringify(schema), name]))
   if (typeof schema !== 'object' || schema === null) return schema
+
   const name = nameOf.get(JSON.stringify(schema))
   if (name !== undefined && name !== own) return { $ref: `#/components/schemas/${name}` }
   if (Array.isArray(schema)) return schema.map(each => withNames(each))
+
   const words = wordsOf(schema)
   if (words !== null) return words
   return Object.fromEntries(Object.entries(schema).map(([key, value]) => [key, withNames(value)]))

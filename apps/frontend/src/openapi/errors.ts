@@ -27,7 +27,8 @@ export const errorTexts: Readonly<Record<PublicReason, string>> = {
   TOO_MANY_REQUESTS: 'This client sends too many requests.',
   INTERNAL: 'The shop made a mistake. Its log shows the cause, with the same request id.',
   NOT_IMPLEMENTED: 'The shop does not support this `Transfer-Encoding`.',
-  NO_QUORUM: 'Too few processes are running. If you repeat the order with the same key, you learn whether it was placed.',
+  NO_QUORUM:
+    'Too few processes are running. If you repeat the order with the same key, you learn whether it was placed.',
   OVERLOADED: 'The shop has too much to do, or its disk is full.',
   PAYMENT_DOWN: 'Stripe does not answer, or refuses the request. Nothing was ordered.',
   STANDBY: 'Another machine with the same database is selling.',

@@ -1,14 +1,25 @@
 import type { KnownLeader, Replicas } from '@bazaar/client'
-import { type Accepted, BazaarError, type Clock, type Command, type CommandResult, pauseAfter, sleep } from '@bazaar/contract'
+import {
+  type Accepted,
+  BazaarError,
+  type Clock,
+  type Command,
+  type CommandResult,
+  pauseAfter,
+  sleep,
+} from '@bazaar/contract'
 import { isTransient, reasonNotToWait, retryPauses } from '../retry.ts'
 import { earlyMin, Gathering } from './gathering.ts'
 
 /** The most line items of orders in one request to the leader. That many take about 1 MiB in the log. */
 const linesPerRequestMax = 2048
+
 /** The most commands in one request to the leader. Larger requests would make clients wait longer. */
 export const commandsTogetherMax = 256
+
 /** How much each command in a request adds to the request's timeout. */
 const commandMs = 1
+
 /** How long a command is retried after an UPGRADING error. A new shop gives this error briefly while its replicas start. */
 const upgradeWaitMs = 1000
 
@@ -81,6 +92,7 @@ export class CommandSender {
       if (this.pending >= this.#limits.ordersWaitingMax) {
         return reject(new BazaarError('OVERLOADED', `${this.pending} orders are waiting already`))
       }
+
       this.pending++
       const deadline = this.#parts.clock.now() + this.#limits.orderDeadlineMs
       this.#waiting.push({ command, deadline, sent: false, resolve, reject })
@@ -98,11 +110,13 @@ export class CommandSender {
 
   async #deliver(commands: Waiting[]): Promise<void> {
     let isUnderWay = true
+
     const sendNext = (): void => {
       if (isUnderWay) this.#requestsInFlight--
       isUnderWay = false
       this.#sendWaiting()
     }
+
     // The callback runs when the leader responds, before the clients get their results.
     // If the queue is long, it sends the next batch right then, so that the leader is not idle.
     let unanswered = await this.#attempt(commands, () => {
@@ -110,6 +124,7 @@ export class CommandSender {
     })
     if (isUnderWay && unanswered.length === 0) this.#gathering.begin(commands.length, this.#waiting.length)
     sendNext()
+
     for (let failures = 1; unanswered.length > 0; failures++) {
       if (failures > 1) await sleep(this.#parts.clock, pauseAfter(failures - 1, retryPauses))
       unanswered = await this.#attempt(unanswered)
@@ -125,9 +140,11 @@ export class CommandSender {
       for (const waiting of batch) this.#refuse(waiting, refusal)
       return []
     }
+
     const live = batch.filter(waiting => waiting.deadline > clock.now() || this.#expire(waiting))
     const replica = name === null ? undefined : replicas.get(name)
     if (name === null || replica === undefined || live.length === 0) return live
+
     const again = live.some(waiting => waiting.sent)
     for (const waiting of live) waiting.sent = true
     try {
@@ -135,12 +152,14 @@ export class CommandSender {
       const timeoutMs = this.#limits.attemptTimeoutMs + commands.length * commandMs
       const results = await replica.execute(commands, { timeoutMs })
       onResults()
+
       return live.filter((waiting, at) => !this.#answered(waiting, results[at], name))
     } catch (error) {
       leader.failed(name, error)
       // Keep retrying if a retry gets OVERLOADED: that error means "nothing was ordered", but the first attempt may have worked.
       const isOverload = error instanceof BazaarError && error.reason === 'OVERLOADED'
       if (isTransient(error) || (again && isOverload)) return live
+
       for (const waiting of live) this.#refuse(waiting, error)
       return []
     }
@@ -155,13 +174,16 @@ export class CommandSender {
       waiting.resolve(result)
       return true
     }
+
     const error = BazaarError.from(result) ?? new BazaarError('INTERNAL', result.error.message)
     if (isTransient(error)) {
       this.#parts.leader.failed(replica, error)
       return false
     }
+
     const waited = this.#limits.orderDeadlineMs - (waiting.deadline - this.#parts.clock.now())
     if (error.reason === 'UPGRADING' && waited < upgradeWaitMs) return false
+
     this.#refuse(waiting, error)
     return true
   }
@@ -177,6 +199,7 @@ export class CommandSender {
     const why = this.#parts.leader.trouble ?? `no majority of order replicas answered within ${seconds} s`
     const message = `${why}: repeat it with the same Idempotency-Key`
     this.#refuse(waiting, new BazaarError('NO_QUORUM', message))
+
     return false
   }
 }
@@ -189,6 +212,7 @@ function countTogether(waiting: readonly Waiting[]): number {
     if (waiting[place - 1]?.command.type === 'clock') return true
     return place === commandsTogetherMax || (place > 0 && lines > linesPerRequestMax)
   })
+
   return end === -1 ? waiting.length : end
 }
 

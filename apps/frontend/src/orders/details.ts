@@ -1,4 +1,12 @@
-import { callerOf, type LoggedOrder, type OrderDetails, type PlainOrder, sumOf, totalOf, versionOf } from '@bazaar/contract'
+import {
+  callerOf,
+  type LoggedOrder,
+  type OrderDetails,
+  type PlainOrder,
+  sumOf,
+  totalOf,
+  versionOf,
+} from '@bazaar/contract'
 
 const dateOfOrder = dates()
 const dateOfEnd = dates()
@@ -8,10 +16,12 @@ const dateOfUpdate = dates()
 /** An order as the API returns it. Only callers with a token see its idempotency key, which lets one replay the order. */
 export function orderDetails(order: PlainOrder | LoggedOrder, forInsiders: boolean, currency: string): OrderDetails {
   if (!('state' in order)) return orderDetails(loggedOf(order), false, currency)
+
   const { number, state, until, created, updated, paid, key, lines, plain, reference, customer, data } = order
   const { extras, refunded = 0, packed } = order
   const [line] = plain === undefined ? [] : lines
   const insiders = forInsiders ? { version: versionOf(order), key: callerOf(key).key, reference, customer, data } : {}
+
   return {
     number,
     name: line?.name,
@@ -36,7 +46,18 @@ export function orderDetails(order: PlainOrder | LoggedOrder, forInsiders: boole
 
 function loggedOf({ number, name, title, type, quantity, price, at = 0 }: PlainOrder): LoggedOrder {
   const lines = [{ name, title, quantity, price, returned: 0 }]
-  return { number, state: 'placed', until: 0, created: at, updated: at, paid: at, lines, plain: type, key: '', index: 0 }
+  return {
+    number,
+    state: 'placed',
+    until: 0,
+    created: at,
+    updated: at,
+    paid: at,
+    lines,
+    plain: type,
+    key: '',
+    index: 0,
+  }
 }
 
 /** Returns a formatter for times. It caches its last result, because successive orders often have the same time. */

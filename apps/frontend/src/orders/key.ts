@@ -13,15 +13,18 @@ export const keyHeader = {
 }
 
 const visible = new RegExp(`^[\\x21-\\x7e]{1,${keyLengthMax}}$`)
+
 /** A quoted text (RFC 9651, 3.3.3). Only `\"` and `\\` are escaped. */
 const quoted = /^"((?:[\x20-\x21\x23-\x5b\x5d-\x7e]|\\["\\])*)"$/
 
 /** Parses an `Idempotency-Key` header, quoted or not. Throws INVALID unless the key is 1–255 visible ASCII characters. */
 export function idempotencyKey(header: string | string[] | undefined): string | null {
   if (header === undefined) return null
+
   const text = String(header)
   const key = text.startsWith('"') ? quoted.exec(text)?.[1]?.replace(/\\(.)/g, '$1') : text
   if (key !== undefined && visible.test(key)) return key
+
   const shown = JSON.stringify(text.length > 80 ? `${text.slice(0, 80)}…` : text)
   throw new BazaarError(
     'INVALID',

@@ -76,13 +76,16 @@ export class OrderEvents {
         ? []
         : { entry, event: { ...orderDetails(order, true, currency), position: positions.of(entry.index) } }
     })
+
     const lines = changes.flatMap(({ event }) => event.lines)
     if (lines.length === 0) return changes
+
     // During an upgrade, a replica of the older release refuses this query. The order lines then get no product titles.
     const titles = await replica
       .ask({ titlesOf: lines.map(({ name }) => name) })
       .catch(error => (isTransient(error) ? Promise.reject(error) : []))
     for (const [at, line] of lines.entries()) line.title = titles[at] ?? undefined
+
     return changes
   }
 }

@@ -29,7 +29,10 @@ export class OrderQueries {
 
   /** @throws BazaarError OVERLOADED if too many queries wait; NO_QUORUM on timeout; STANDBY if this machine is a standby */
   async ask<Question extends OrderQuestion>(question: Question): Promise<OrderAnswer<Question>> {
-    if (this.#pending >= queriesMax) throw new BazaarError('OVERLOADED', `${this.#pending} order queries are waiting already`)
+    if (this.#pending >= queriesMax) {
+      throw new BazaarError('OVERLOADED', `${this.#pending} order queries are waiting already`)
+    }
+
     this.#pending++
     try {
       return await this.#untilDeadline(question)
@@ -47,6 +50,7 @@ export class OrderQueries {
       const name = await leader.find(deadline)
       const refusal = name === null ? reasonNotToWait(leader) : null
       if (refusal !== null) throw refusal
+
       const replica = name === null ? undefined : replicas.get(name)
       if (name === null || replica === undefined) return undefined
       return replica.ask(question, { timeoutMs }).catch(error => {
@@ -55,6 +59,7 @@ export class OrderQueries {
       })
     })
     if (answer !== undefined) return answer
+
     const why = leader.trouble === null ? '' : `: ${leader.trouble}`
     throw new BazaarError('NO_QUORUM', `no order replica could answer within ${orderDeadlineMs / 1000} s${why}`)
   }

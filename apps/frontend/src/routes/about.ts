@@ -3,7 +3,14 @@ import type { TSchema } from 'typebox'
 import type { PublicReason } from '../openapi/errors.ts'
 
 /** The permission that a route needs. A `where closed` route is public unless the shop requires a token for ordering. */
-export type Need = 'nothing' | 'orders where closed' | 'orders or stock where closed' | 'orders' | 'stock' | 'read' | 'owner'
+export type Need =
+  | 'nothing'
+  | 'orders where closed'
+  | 'orders or stock where closed'
+  | 'orders'
+  | 'stock'
+  | 'read'
+  | 'owner'
 
 interface OfThePage {
   readonly needs: Need

@@ -23,6 +23,7 @@ import { about } from './about.ts'
 import { orderNumber } from './orders.ts'
 
 const Page = Type.String({ pattern: '^cs_\\w{1,250}$', description: 'the id of a payment page, which begins with cs_' })
+
 const CheckoutBody = strictObject({
   lines: Type.Array(LineRequest, { minItems: 1, maxItems: linesMax }),
   delivery: Type.Optional(Type.String({ title: 'The title of a way of delivery. Without it, the first one counts.' })),
@@ -34,13 +35,18 @@ const CheckoutBody = strictObject({
   ),
   instead: Type.Optional(Page),
 })
+
 const Withdrawal = strictObject({
   page: Type.Optional(Page),
   number: Type.Optional(Type.Integer({ minimum: 1 })),
   email: Type.Optional(Type.String({ maxLength: 320 })),
-  name: Type.Optional(Type.String({ maxLength: 200, pattern: '^[^\\p{Cc}\\p{Cs}]*$', description: 'one line of text' })),
+  name: Type.Optional(
+    Type.String({ maxLength: 200, pattern: '^[^\\p{Cc}\\p{Cs}]*$', description: 'one line of text' }),
+  ),
 })
+
 const text = Type.String()
+
 const CustomersOrder = Type.Object({
   number: Type.Integer(),
   state: Type.Union(['unpaid', 'paid', 'packed', 'refunded', 'ended'].map(state => Type.Literal(state))),
@@ -76,6 +82,7 @@ export function checkoutRoutes(app: Service, { guard }: Pick<AppParts, 'guard'>,
       const key = idempotencyKey(request.headers['idempotency-key']) ?? randomUUID()
       const home = homeOf(request, given, guard.cors ?? [])
       const visitor = { home, client: clientOf(request), language: languageOf(request) }
+
       return { data: await checkout.begin({ key, ...wanted, ...visitor }) }
     },
   )
@@ -151,8 +158,13 @@ function stateOf({ state, packed, refunded = 0, lines, extras }: LoggedOrder, is
 function homeOf({ protocol, host }: FastifyRequest, given: string | undefined, sites: readonly string[]): string {
   const url = URL.parse(given ?? `${protocol}://${host}/`)
   const isOwn = url !== null && /^https?:$/.test(url.protocol) && (url.host === host || sites.includes(url.origin))
-  if (!isOwn)
-    throw new BazaarError('INVALID', `home must be a page of this shop or of a site in --cors, got ${JSON.stringify(given)}`)
+  if (!isOwn) {
+    throw new BazaarError(
+      'INVALID',
+      `home must be a page of this shop or of a site in --cors, got ${JSON.stringify(given)}`,
+    )
+  }
+
   url.searchParams.delete('paid')
   url.hash = ''
   return url.href

@@ -18,6 +18,7 @@ const heldMax = 500
 
 const Text = Type.String({ maxLength: 200 })
 const OnePurchase = Type.Object({ name: Text }, { additionalProperties: false })
+
 const Held = Type.Object({
   orders: Type.Array(
     Type.Object({
@@ -28,6 +29,7 @@ const Held = Type.Object({
     { maxItems: heldMax },
   ),
 })
+
 const Code = Type.Object({ code: Text })
 const Victim = Type.Object({ name: Text })
 const Challenge = Type.Object({ isOn: Type.Boolean() })
@@ -41,18 +43,25 @@ export function classRoutes(app: Service, parts: AppParts, supervisor: Superviso
   const signatures = new Signatures(notes.data.secret)
   const lesson = new Lesson({ ...parts, supervisor, notes, url, publish: state => events.publish('class', state) })
   app.addHook('preClose', async () => endWatch())
+
   const endWatch = lesson.watch()
 
   const sessions = new Sessions(parts.data)
   access.visitorWith = pass => signatures.customerWith(pass)
+
   const known = (request: FastifyRequest): Visitor => {
     const { visitor } = access.callerOf(request)
-    if (visitor === undefined) throw new BazaarError('UNAUTHORIZED', 'Authorization must be Bearer with a pass of this class')
+    if (visitor === undefined) {
+      throw new BazaarError('UNAUTHORIZED', 'Authorization must be Bearer with a pass of this class')
+    }
+
     return visitor
   }
+
   const teacher = (request: FastifyRequest) => {
     if (known(request) !== 'wall') throw new BazaarError('FORBIDDEN', 'this is for the teacher at the wall')
   }
+
   const timed = async <Result>(action: Promise<Result>): Promise<Result> => {
     const beganMs = performance.now()
     const result = await action
@@ -63,8 +72,9 @@ export function classRoutes(app: Service, parts: AppParts, supervisor: Superviso
   servePage(app, '/', () => 'class')
   servePage(app, '/class', () => 'class')
   app.addHook('onRequest', (request, reply, done) => {
-    if (request.method === 'GET' && request.routeOptions.url === '/events')
+    if (request.method === 'GET' && request.routeOptions.url === '/events') {
       lesson.enter(access.callerOf(request).visitor, reply.raw)
+    }
     done()
   })
 
@@ -82,6 +92,7 @@ export function classRoutes(app: Service, parts: AppParts, supervisor: Superviso
       if (order === undefined) throw new Error(`the leader sold ${name} without an order`)
       const { number } = order
       lesson.ordered(customer, order.name, number)
+
       return { data: { number, name: order.name, key, receipt: signatures.receiptOf({ number, key }) } }
     })
   })

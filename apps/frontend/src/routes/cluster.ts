@@ -28,7 +28,8 @@ export function clusterRoutes(app: Service, { cluster, access, metrics, commands
       needs: 'owner',
       id: 'setClock',
       summary: 'Change the time zone, or set the dates right after a clock was ahead',
-      description: "`today` confirms the date of the shop's clock: sales and holds with a later time then move back, for good.",
+      description:
+        "`today` confirms the date of the shop's clock: sales and holds with a later time then move back, for good.",
       headers: keyHeader,
       bodies: { 'Change the time zone': { timeZone: 'Europe/Berlin' }, 'Set the dates right': { today: '2026-12-20' } },
       answer: dataOf(Type.Object({ timeZone: short, today: short })),
@@ -39,6 +40,7 @@ export function clusterRoutes(app: Service, { cluster, access, metrics, commands
       const asked = today === undefined ? timeZone !== undefined && { timeZone } : timeZone === undefined && { today }
       if (asked === false) throw new BazaarError('INVALID', 'the body must have either timeZone or today')
       await underKey(request, reply, key => commands.submit({ type: 'clock', key, ...asked }))
+
       return { data: asked }
     },
   )

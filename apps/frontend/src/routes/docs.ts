@@ -17,6 +17,7 @@ export function docsRoutes(app: Service): void {
     // HEAD routes are left out of the OpenAPI document: they are only Fastify's automatic copies of the GET routes.
     if ('id' in operation && route.method !== 'HEAD') described.push({ ...route, operation })
   })
+
   let text: Buffer | undefined
   let viewer: Buffer | undefined
   app.get(

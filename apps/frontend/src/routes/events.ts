@@ -14,12 +14,14 @@ import { about } from './about.ts'
 
 /** How often the cluster status is polled while `GET /events` has subscribers. */
 export const clusterPollMs = 500
+
 /**
  * The most clients that may stream order events at once, because each makes a replica read its log.
  * The same limit applies separately to clients that fetch the events as paginated JSON.
  */
 const orderReadersMax = 16
 const usualPage = 100
+
 /** How long one JSON page of events may take to collect, so that the client gets a response before its own timeout. */
 const pageMaxMs = 10_000
 
@@ -41,7 +43,9 @@ const Query = Type.Object({
         'The event id to start after, if you send no `Last-Event-ID`. With 0, you first get every product, or every change of every order.',
     }),
   ),
-  limit: Type.Optional(Type.Integer({ minimum: 1, maximum: ordersPerPageMax, title: `Page size (default ${usualPage}).` })),
+  limit: Type.Optional(
+    Type.Integer({ minimum: 1, maximum: ordersPerPageMax, title: `Page size (default ${usualPage}).` }),
+  ),
 })
 
 const aboutEvents = about({
@@ -74,14 +78,30 @@ export function eventRoutes(app: Service, { events, orderEvents, cluster, access
   const tokenChecks = new Map<ServerResponse, () => boolean>()
   const readers = { stream: 0, page: 0 }
   let known = ''
+
   const poll = async () => {
-    for (const [sink, isGood] of tokenChecks) if (!isGood()) sink.destroy()
+    for (const [sink, isGood] of tokenChecks) {
+      if (!isGood()) sink.destroy()
+    }
+
     if (events.subscribers === 0) return
+
     const status = await cluster.status()
-    const digest = JSON.stringify(status, ['leader', 'term', 'replicas', 'catalogs', 'name', 'role', 'zone', 'datedUntil'])
+    const digest = JSON.stringify(status, [
+      'leader',
+      'term',
+      'replicas',
+      'catalogs',
+      'name',
+      'role',
+      'zone',
+      'datedUntil',
+    ])
+
     if (digest !== known) events.publish('cluster', access.shown(status))
     known = digest
   }
+
   const timers = [setInterval(() => void poll(), clusterPollMs), setInterval(() => events.heartbeat(), heartbeatMs)]
   app.addHook('preClose', async () => {
     for (const timer of timers) clearInterval(timer)
@@ -93,42 +113,55 @@ export function eventRoutes(app: Service, { events, orderEvents, cluster, access
     const isAboutOrders = orders !== undefined
     if (isAboutOrders) access.need('orders', request, reply)
     if (request.method === 'HEAD') return void reply.headers(streamHeaders).send()
+
     const sink = reply.raw
     const wanted = lastEventId(request.headers['last-event-id']) ?? begin ?? null
     const isLost = wanted !== null && !positions.has(wanted)
+
     const open = () => {
       reply.hijack()
       if (access.isSignedIn(request)) {
         tokenChecks.set(sink, () => (isAboutOrders ? access.may('orders', request) : access.isSignedIn(request)))
         sink.once('close', () => tokenChecks.delete(sink))
       }
+
       // The event stream never ends, so further requests pipelined on this connection are refused.
       refuseWhatFollows(request.raw)
       sink.writeHead(200, streamHeaders)
+
       // Treat a half-closed connection as a client that has left: real clients keep their side open.
       request.socket.once('end', () => sink.destroy())
     }
+
     if (isAboutOrders) {
       if (isLost) throw new BazaarError('INVALID', lostEvents(wanted, positions))
+
       const kind = wantsPage(request.headers.accept) ? 'page' : 'stream'
       const last = wanted === null || kind === 'page' ? await lastIndexOf(cluster) : 0
       const from = wanted === null ? last : positions.indexAt(wanted)
-      if (readers[kind] >= orderReadersMax)
+      if (readers[kind] >= orderReadersMax) {
         throw new BazaarError('OVERLOADED', 'too many readers of the orders are connected already')
+      }
+
       readers[kind]++
       if (kind === 'page') return pageOf(orderEvents, { from, last, limit }, positions).finally(() => readers.page--)
+
       open()
       // Send an event id at once, so that the client can resume from here even if it is disconnected before the first order.
       sink.write(`retry: 1000\nid: ${positions.of(from)}\n\n`)
       await streamOrders(orderEvents, from, sink).catch(error => request.log.error({ err: error }))
       readers.stream--
+
       return void sink.destroy()
     }
+
     takePlace(places, access.callerOf(request).may.length > 0 ? null : clientAt(request.ip), sink)
     open()
+
     // After a restore from a backup, the client may have seen changes that no longer exist. Index 0 resends every product.
     const after = wanted === null ? null : isLost ? 0 : positions.indexAt(wanted)
     events.subscribe(sink, after).catch(() => sink.destroy())
+
     // Forget the last cluster status, so that the next poll sends it to the new subscriber even if it is unchanged.
     known = ''
     return void sink.on('close', () => events.unsubscribe(sink))
@@ -151,10 +184,14 @@ async function pageOf(
 ) {
   const data: OrderEvent[] = []
   if (from >= last) return { data, next: positions.of(from) }
+
   for await (const part of orders.after(from, AbortSignal.timeout(pageMaxMs))) {
-    for (const { event } of part.changes) if (data.push(event) === limit) return { data, next: event.position }
+    for (const { event } of part.changes) {
+      if (data.push(event) === limit) return { data, next: event.position }
+    }
     if (part.last >= last) return { data, next: positions.of(part.last) }
   }
+
   throw new BazaarError('NO_QUORUM', `no order replica sent its log within ${pageMaxMs / 1000} s`)
 }
 
@@ -163,9 +200,11 @@ async function streamOrders(orders: OrderEvents, from: number, sink: ServerRespo
   const closing = new AbortController()
   sink.once('close', () => closing.abort())
   if (sink.closed) return
+
   let wroteAt = performance.now()
   for await (const { changes } of orders.after(from, closing.signal)) {
     if (changes.length === 0 && performance.now() - wroteAt < heartbeatMs) continue
+
     wroteAt = performance.now()
     const texts = changes.map(
       ({ event: { position, ...order } }) => `id: ${position}\nevent: order\ndata: ${JSON.stringify(order)}\n\n`,
@@ -187,21 +226,35 @@ function lostEvents(wanted: number, positions: Positions): string {
 
 async function lastIndexOf(cluster: ClusterOverview): Promise<number> {
   if (cluster.cutOff !== null) throw cluster.cutOff
-  const indexes = (await cluster.status()).replicas.flatMap(replica => (replica.role === 'down' ? [] : replica.commitIndex))
+
+  const indexes = (await cluster.status()).replicas.flatMap(replica =>
+    replica.role === 'down' ? [] : replica.commitIndex,
+  )
   if (indexes.length === 0) throw new BazaarError('NO_QUORUM', 'no order replica answers')
+
   return Math.max(...indexes)
 }
 
 /** How many of the event stream's connection slots are reserved for clients with a token. */
 const placesForTokens = 64
+
 /** The most event streams from one IP address, so that one client cannot take all slots. */
 const placesOfAddressMax = subscribersMax / 2
 
 /** Takes a connection slot for an event stream, or throws OVERLOADED. `address` is null for clients with a token. */
 function takePlace(places: Tally<string | null>, address: string | null, sink: ServerResponse): void {
-  if (places.all >= subscribersMax || (address !== null && places.all - places.of(null) >= subscribersMax - placesForTokens))
+  if (
+    places.all >= subscribersMax ||
+    (address !== null && places.all - places.of(null) >= subscribersMax - placesForTokens)
+  ) {
     throw new BazaarError('OVERLOADED', `${places.all} readers of events are connected already`)
-  if (address !== null && places.of(address) >= placesOfAddressMax)
-    throw new BazaarError('OVERLOADED', `${places.of(address)} readers of events from this address are connected already`)
+  }
+  if (address !== null && places.of(address) >= placesOfAddressMax) {
+    throw new BazaarError(
+      'OVERLOADED',
+      `${places.of(address)} readers of events from this address are connected already`,
+    )
+  }
+
   places.add(address, sink)
 }

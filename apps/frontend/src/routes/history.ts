@@ -22,13 +22,17 @@ const usualPage = 50
 
 /** The most payments in one response: about one day of a large shop. */
 const paymentsMax = 200_000
+
 /** How many kinds of extra charges, such as shipping, the sales report lists by title. The rest are summed up. */
 const titlesShown = 50
+
 /** The most distinct titles of extra charges, such as "Shipping", that the sales report keeps in memory while it adds them up. */
 const titlesMax = 10_000
 
 const HistoryQuery = Type.Object({
-  limit: Type.Optional(Type.Integer({ minimum: 1, maximum: changesPerPageMax, title: `Page size (default ${usualPage}).` })),
+  limit: Type.Optional(
+    Type.Integer({ minimum: 1, maximum: changesPerPageMax, title: `Page size (default ${usualPage}).` }),
+  ),
   before: Type.Optional(
     Type.String({
       pattern: '^[1-9][0-9]{0,15}-[0-9]{1,15}$',
@@ -37,6 +41,7 @@ const HistoryQuery = Type.Object({
     }),
   ),
 })
+
 const SalesQuery = Type.Object({
   from: Type.String({ title: 'The first day, such as 2026-12-20, or a time such as 2026-12-20T18:00+01:00.' }),
   to: Type.Optional(
@@ -63,6 +68,7 @@ export function historyRoutes(app: Service, { queries, access, currency }: AppPa
     async ({ params, query }) => {
       const { limit = usualPage } = query
       const data: ProductChange[] = []
+
       // Each query reads only a part of the log, so that the leader can take orders in between.
       for (let { before } = query; ; ) {
         const answer = await queries.ask({ changesOf: params.name, count: limit - data.length, before })
@@ -97,6 +103,7 @@ export function historyRoutes(app: Service, { queries, access, currency }: AppPa
     async request => {
       const { query } = request
       const { from = '', to: last } = askedSpan(query)
+
       // `to` defaults to now if `from` is a time, and to the same day if `from` is a date.
       const to = last ?? (from.includes('T') ? new Date(Date.now() + 1).toISOString() : from)
       const hasPayments = query.payments !== undefined
@@ -105,18 +112,26 @@ export function historyRoutes(app: Service, { queries, access, currency }: AppPa
       const payments: Payment[] = []
       const days = { soldFrom: from, soldTo: to, payments: hasPayments || undefined }
       let money: ExtrasOfDays = { extras: [], otherExtras: 0 }
+
       for (let after: string | null | undefined; after !== null; ) {
         const answer = await queries.ask({ ...days, after })
         sales.push(...answer.sales)
+
         // The defaults are for leaders of older releases, which do not send these fields.
         const { extras = [], otherExtras = 0, refunded = 0 } = answer
         refunds.push(refunded)
         payments.push(...(answer.payments ?? []))
-        if (payments.length > paymentsMax)
-          throw new BazaarError('INVALID', `payments must be requested for a shorter time: there are over ${paymentsMax}`)
+        if (payments.length > paymentsMax) {
+          throw new BazaarError(
+            'INVALID',
+            `payments must be requested for a shorter time: there are over ${paymentsMax}`,
+          )
+        }
+
         money = addedExtras([...money.extras, ...extras], titlesMax, moneyOf([money.otherExtras, otherExtras]))
         after = answer.next
       }
+
       const total = sumOf(sales, sold)
       const shown = access.may('orders', request) ? payments : payments.map(({ data: _, ...payment }) => payment)
       return {
@@ -140,12 +155,16 @@ export function askedSpan({ from, to }: { from?: string; to?: string }): { from?
   const span: Record<string, string> = {}
   for (const [name, given] of Object.entries({ from, to })) {
     if (given === undefined) continue
+
     const text = given.replace(/ (?=\d\d:?\d\d$)/, '+')
     const rule = 'a day such as 2026-12-20, or a time with its offset such as 2026-12-20T18:00+01:00'
-    if (!isDayOrMoment(text))
+    if (!isDayOrMoment(text)) {
       throw new BazaarError('INVALID', `${name} must be ${rule}, got ${JSON.stringify(given.slice(0, 80))}`)
+    }
+
     span[name] = text
   }
+
   return span
 }
 

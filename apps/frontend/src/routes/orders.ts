@@ -37,7 +37,9 @@ const ListQuery = Type.Object(
   {
     after: cursor(0, 'Only orders with a higher number, in rising order.'),
     before: cursor(1, 'Only orders with a lower number, newest first.'),
-    limit: Type.Optional(Type.Integer({ minimum: 1, maximum: ordersPerPageMax, title: `Page size (default ${usualPage}).` })),
+    limit: Type.Optional(
+      Type.Integer({ minimum: 1, maximum: ordersPerPageMax, title: `Page size (default ${usualPage}).` }),
+    ),
     state: Type.Optional(OrderState),
     reference: Type.Optional(Code),
     customer: Type.Optional(Code),
@@ -85,13 +87,16 @@ export function orderRoutes(
   { commands, queries, events, access, underKey, currency, priceDecimals }: AppParts,
 ): void {
   const shown = (order: PlainOrder | LoggedOrder, forInsiders: boolean) => orderDetails(order, forInsiders, currency)
+
   const versioned = (reply: FastifyReply, order: LoggedOrder) => {
     reply.header('etag', versionOf(order))
     return { data: shown(order, true) }
   }
+
   const checkExtras = (extras: readonly Extra[] = []): void => {
     for (const { price } of extras) checkPrice(price, priceDecimals, 'extras.price')
   }
+
   app.post(
     '/orders',
     about({
@@ -121,14 +126,19 @@ export function orderRoutes(
         checkExtras(basket.extras)
         const { record } = await underKey(request, reply, key => commands.submit({ type: 'order', key, ...basket }))
         if (record === undefined) throw new Error('the leader accepted a basket without an order')
+
         return versioned(reply, record)
       }
+
       const { type = 'buy', name, quantity, price } = checkOrder(request.body)
       if (type === 'sell' && !access.maySell(name, request)) access.need('stock', request, reply)
       if (type === 'buy' && !access.mayBuy(quantity, request)) access.need('orders', request, reply)
-      const { order, record } = await underKey(request, reply, key => commands.submit({ type, key, name, quantity, price }))
+      const { order, record } = await underKey(request, reply, key =>
+        commands.submit({ type, key, name, quantity, price }),
+      )
       const placed = record ?? order
       if (placed === undefined) throw new Error(`the leader accepted ${type} ${name} without an order`)
+
       const { number } = placed
       // Older clients expect the order number as `order_number` or `transaction_number`.
       return { data: { ...shown(placed, false), order_number: number, transaction_number: number } }
@@ -147,14 +157,17 @@ export function orderRoutes(
     async request => {
       const { key, packed, alike, owed, ...page } = request.query
       if (key !== undefined) {
-        if (Object.keys(request.query).length > 1)
+        if (Object.keys(request.query).length > 1) {
           throw new BazaarError('INVALID', 'key must be the only parameter, and come once')
+        }
+
         const order = await queries.ask({ key: keyOf(access.callerOf(request).by, idempotencyKey(key) as string) })
         return { data: order === null ? [] : [shown(order, true)], next: null }
       }
       if (page.after !== undefined && page.before !== undefined) {
         throw new BazaarError('INVALID', 'after and before must not come together: a page goes up or down')
       }
+
       const { orders, next } = await queries.ask({
         limit: usualPage,
         ...page,
@@ -163,6 +176,7 @@ export function orderRoutes(
         owed: owed === undefined ? undefined : true,
         alike: alike === undefined ? undefined : true,
       })
+
       return { data: orders.map(order => shown(order, true)), next }
     },
   )
@@ -187,6 +201,7 @@ export function orderRoutes(
         const why = since === undefined ? '' : `; orders that were finished before ${since} were put away`
         throw new BazaarError('ORDER_NOT_FOUND', `${number}: no such order${why}`)
       }
+
       // Order numbers can be guessed, so a token is needed, except for `plain` orders: one product, and no customer data.
       if ('state' in order && order.plain === undefined) access.need('orders', request, reply)
       return 'state' in order && withKey ? versioned(reply, order) : { data: shown(order, withKey) }
@@ -227,16 +242,19 @@ export function orderRoutes(
       checkChange(change)
       checkExtras(change.extras)
       checkPrice(change.refunded ?? 0, priceDecimals, 'refunded')
+
       const bringsBack = change.state === 'cancelled' || change.lines?.some(({ returned }) => returned !== undefined)
       if (change.restock !== undefined && bringsBack !== true) {
         throw new BazaarError('INVALID', 'restock must be left out if no units come back')
       }
+
       const ifMatch = versionsIn(request.headers['if-match'])
       const { record, order } = await underKey(request, reply, key =>
         commands.submit({ type: 'change', key, number, change, ifMatch }),
       )
       if (record !== undefined) return versioned(reply, record)
       if (order === undefined) throw new Error(`the leader changed order ${number} and did not return it`)
+
       return { data: shown(order, true) }
     },
   )
@@ -247,6 +265,7 @@ function basketOf(body: unknown): BasketRequest | null {
   if (typeof body !== 'object' || body === null) return null
   if ('lines' in body) return checkBasket(body)
   if (!fullFormatFields.some(member => member in body)) return null
+
   const { type = 'buy', name, quantity, price, ...rest } = checkOrder(body)
   if (type === 'buy') return { lines: [{ name, quantity, price }], ...rest }
   throw new BazaarError('INVALID', `${Object.keys(rest).join(' and ')} must be left out if type is "sell"`)
@@ -267,6 +286,7 @@ function checkChange(change: OrderChange): void {
   const names = Object.keys(together) as (keyof typeof together)[]
   const [first, ...others] = names.filter(name => change[name] !== undefined)
   if (first === undefined) throw new BazaarError('INVALID', `body must have one of ${names.join(', ')}`)
+
   const fitting: readonly string[] = change.state === 'cancelled' ? [] : together[first]
   const strange = others.find(name => !fitting.includes(name))
   if (strange !== undefined) throw new BazaarError('INVALID', `${first} and ${strange} must come in two requests`)

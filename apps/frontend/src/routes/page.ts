@@ -21,16 +21,23 @@ const cachedPagesMax = 20
 const open = about({ needs: 'nothing' })
 const samples = defaultProducts.map(({ name }) => name)
 
-export function servePage(app: Service, url: string, named: () => PageName, headOf?: (request: FastifyRequest) => string): void {
+export function servePage(
+  app: Service,
+  url: string,
+  named: () => PageName,
+  headOf?: (request: FastifyRequest) => string,
+): void {
   const read = new Map<PageName, ReadonlyMap<string, PageFiles>>()
   const heads = new LRUCache<string, PageFiles>({ max: cachedPagesMax })
   app.get(url, open, (request, reply) => {
     const { accept = '*/*', 'accept-encoding': codings = '', 'if-none-match': known } = request.headers
     const { 'accept-language': languages = '' } = request.headers
     if (!/text\/html|text\/\*|\*\/\*/.test(accept)) throw new BazaarError('ROUTE_NOT_FOUND', `no route for GET ${url}`)
+
     const name = named()
     const pages = read.get(name) ?? readPages(name)
     read.set(name, pages)
+
     // If the visitor chooses a language in the menu, the page sends `?lang=de`.
     const { lang = '' } = request.query as { lang?: unknown }
     const plain = inLanguage(pages, `${lang},${languages}`)
@@ -43,9 +50,11 @@ export function servePage(app: Service, url: string, named: () => PageName, head
       vary: 'accept, accept-encoding, accept-language',
       'x-content-type-options': 'nosniff',
     })
+
     // Only the admin UI ('page') gets this header, because it causes a browser warning if the page is served over plain HTTP.
     if (name === 'page') reply.header('cross-origin-opener-policy', 'same-origin')
     if (known?.includes(files.etag)) return reply.code(304).send()
+
     // Encodings with a weight, such as `gzip;q=0.5`, are ignored. Browsers send no weights.
     const offered = codings.split(',').map(coding => coding.trim())
     const coding = (['br', 'gzip'] as const).find(each => offered.includes(each)) ?? 'identity'
@@ -64,6 +73,7 @@ function withHead(page: PageFiles, head: string, known: LRUCache<string, PageFil
     files = { ...page, etag, bodies: { br: brotliCompressSync(html), gzip: gzipSync(html), identity: html } }
     known.set(key, files)
   }
+
   return files
 }
 
@@ -71,6 +81,7 @@ function withHead(page: PageFiles, head: string, known: LRUCache<string, PageFil
 export function pageRoutes(app: Service, parts: AppParts): void {
   const { access, cluster, queries, currency } = parts
   const { host = '127.0.0.1', port = 0, keyPair = null } = parts.guard
+
   /** Caches the cluster status as JSON. The key says whether the caller has a token. */
   const sights = new Map<boolean, { atMs: number; json: Promise<string> }>()
 
@@ -82,6 +93,7 @@ export function pageRoutes(app: Service, parts: AppParts): void {
     const caller = { by, may: may.filter(right => right !== 'owner'), session, isOwner, hasControl }
     const address = networkUrls(host, port, keyPair !== null)[0]
     const hasStore = parts.services?.store.exists === true
+
     return { data: { now: Date.now(), currency, address, ordersNeedToken, hasStore, samples, ...caller } }
   })
 
@@ -100,11 +112,13 @@ export function pageRoutes(app: Service, parts: AppParts): void {
     const caller = access.callerOf(request)
     const isInsider = caller.may.length > 0
     let sight = sights.get(isInsider)
+
     if (sight === undefined || performance.now() - sight.atMs > sightMaxAgeMs) {
       const json = cluster.status().then(status => JSON.stringify({ data: access.shown(status, caller) }))
       sight = { atMs: performance.now(), json }
       sights.set(isInsider, sight)
     }
+
     reply.type('application/json; charset=utf-8')
     return sight.json
   })
@@ -131,6 +145,7 @@ function readPages(name: PageName): ReadonlyMap<string, PageFiles> {
     const bodies = { br: read('html.br'), gzip: read('html.gz'), identity: read('html') }
     return [language, { ...JSON.parse(read('json').toString()), bodies }]
   })
+
   return new Map(pages)
 }
 

@@ -24,6 +24,7 @@ import { about } from './about.ts'
 /** The content type for responses that are serialized already, which Fastify would otherwise send as text/plain. */
 const jsonType = 'application/json; charset=utf-8'
 const productsPerPage = 100
+
 /** The most products in one paginated response. These responses are not cached, so they must be short. */
 const productsPerPageMax = 1000
 const cacheStatus = 'cache-status'
@@ -35,6 +36,7 @@ const checkName = checkOf(Name, 'name')
 
 /** The most products that one request may ask for by name, because each name costs a look-up. */
 const namesMax = 100
+
 const PageQuery = Type.Object({
   name: Type.Optional(
     Type.Union([Name, Type.Array(Name, { maxItems: namesMax })], {
@@ -102,6 +104,7 @@ function productRoutesAt(
         return { data: found.filter(product => product !== null) }
       }
       if (isPage) return cache.page(after, limit ?? productsPerPage, inside, isOffSale)
+
       if (!inside) lists.begin(clientAt(request.ip), reply.raw)
       const json = await lists.sent(await cache.list(inside), reply.raw)
       reply.header('content-type', jsonType).header(cacheStatus, miss)
@@ -124,6 +127,7 @@ function productRoutesAt(
       if (request.headers.authorization !== undefined && access.may('read', request)) return insider(cache, name, reply)
       const json = cache.get(name)
       if (json === undefined) return fetched(cache, name, reply)
+
       return reply.header('content-type', jsonType).header(cacheStatus, hit).send(json)
     },
   )
@@ -193,6 +197,7 @@ async function fetched(cache: Cache, name: string, reply: FastifyReply): Promise
   reply.header(cacheStatus, known === undefined ? miss : hit)
   const json = known ?? (await cache.fetch(name))
   if (json === null) throw new BazaarError('PRODUCT_NOT_FOUND', `${name}: no such product`)
+
   reply.header('content-type', jsonType)
   return json
 }
@@ -218,6 +223,7 @@ function stockChange({ quantity, counted, seen, reason }: StockRequest) {
   if (quantity !== undefined || counted === undefined || seen === undefined) {
     throw new BazaarError('INVALID', 'body must have quantity, or counted and seen together')
   }
+
   const difference = counted - seen
   if (Math.abs(difference) <= quantityMax) return { quantity: difference, counted, reason }
   throw new BazaarError('INVALID', `counted must be within ${quantityMax} of seen, got ${counted} and ${seen}`)
@@ -250,7 +256,9 @@ export function productListRoutes(app: Service, { commands, underKey, priceDecim
           ],
         },
         answer: Type.Object({
-          data: Type.Array(Type.Union([Product, Type.Object({ name: Type.Optional(Type.String()), ...ErrorAnswer.properties })])),
+          data: Type.Array(
+            Type.Union([Product, Type.Object({ name: Type.Optional(Type.String()), ...ErrorAnswer.properties })]),
+          ),
         }),
       }),
     },
@@ -259,7 +267,9 @@ export function productListRoutes(app: Service, { commands, underKey, priceDecim
         Promise.all(
           request.body.map(async (product, place) => {
             try {
-              return shown(await commands.submit(putCommand(checkProduct(product), keyInList(key, place), priceDecimals))).data
+              return shown(
+                await commands.submit(putCommand(checkProduct(product), keyInList(key, place), priceDecimals)),
+              ).data
             } catch (error) {
               if (!(error instanceof BazaarError)) throw error
               const { name } = Object(product) as { name?: unknown }
@@ -269,6 +279,7 @@ export function productListRoutes(app: Service, { commands, underKey, priceDecim
           }),
         ),
       )
+
       return { data }
     },
   )
@@ -280,6 +291,7 @@ function putCommand({ name: typed, ...wanted }: NamedProductRequest, key: string
   const { price, title, sku, ...others } = wanted
   if (price !== undefined) checkPrice(price, decimals)
   if (price !== undefined && Object.keys(wanted).length === 1) return { type: 'product', key, name, price }
+
   return {
     type: 'put',
     key,

@@ -13,25 +13,34 @@ import { checkPrice } from './products.ts'
 
 /** The body limit of `PUT /store`. It leaves room for several pages of terms and conditions. */
 const storeBytesMax = 512 * 1024
+
 /** How long the store's product list is cached. */
 const listMaxAgeMs = 1000
 
 const countryNames = new Intl.DisplayNames('en', { type: 'region', fallback: 'none' })
+
 /** Countries that Stripe does not take in delivery addresses (https://docs.stripe.com/api/checkout/sessions/create). */
 const notServed = new Set('AS CC CU CX FM HM IR KP MH MP NF PW SD SY UM VI'.split(' '))
 
 type Named = { Params: { name: string } }
 
-export function storeRoutes(app: Service, { cache, access, priceDecimals, machine }: AppParts, services: StoreServices): void {
+export function storeRoutes(
+  app: Service,
+  { cache, access, priceDecimals, machine }: AppParts,
+  services: StoreServices,
+): void {
   const { store, pictures, letters, payments } = services
+
   const shown = (isOwner: boolean) => {
     const { texts: _, marks: __, isOpen, ...settings } = store.settings
     const told = { ...settings, currency: store.currency, state: store.state, now: Date.now(), isTest: store.isTest }
     if (!isOwner) return { data: told }
+
     const { secrets, isTest, stripe, isCopy } = store
     const { account, since, mail } = secrets ?? {}
     const money = secrets && { account, since, isTest, trouble: stripe?.trouble ?? null }
     const sender = mail ? { ...mail, password: undefined, trouble: letters.trouble } : null
+
     return { data: { ...told, isOpen, isCopy, stripe: money, mail: sender } }
   }
 
@@ -70,21 +79,27 @@ export function storeRoutes(app: Service, { cache, access, priceDecimals, machin
     },
     async ({ body }) => {
       // A shop on several machines refuses a Stripe key: only this machine would have it, so the others would take unpaid orders.
-      if (body.key !== undefined && machine !== undefined)
+      if (body.key !== undefined && machine !== undefined) {
         throw new BazaarError('INVALID', 'key cannot be used: a shop that runs with --machines has no store')
+      }
+
       for (const { price, countries } of body.delivery ?? []) {
         checkPrice(price, priceDecimals, 'delivery.price')
         const wrong = countries.find(code => countryNames.of(code) === undefined || notServed.has(code))
-        if (wrong !== undefined)
+        if (wrong !== undefined) {
           throw new BazaarError('INVALID', `delivery.countries must be countries that Stripe knows, got ${wrong}`)
+        }
       }
+
       const change = { ...body }
       if (body.opens) change.opens = timeIn(body.opens)
+
       // The owner's page never gets the stored e-mail password. If the page sends no password, the stored one stays.
       if (body.mail) change.mail = { password: store.secrets?.mail?.password, ...body.mail }
       if (change.mail) await checkAccount(change.mail)
       await store.change(change)
       list = null
+
       return shown(true)
     },
   )
@@ -96,24 +111,29 @@ export function storeRoutes(app: Service, { cache, access, priceDecimals, machin
     for (const { lines } of payments.unpaid.values()) {
       for (const { name, quantity } of lines) held.set(name, (held.get(name) ?? 0) + quantity)
     }
+
     const products = data.map(product => {
       const { name } = product
       const version = pictures.versionOf(name)
       const picture = version && `products/${encodeURIComponent(name)}/picture?v=${version}`
       return { ...product, inBaskets: held.get(name) ?? 0, text: store.settings.texts[name], picture }
     })
+
     const json = Buffer.from(JSON.stringify({ data: products, state: store.state, now: Date.now() }))
     list = { madeAt: performance.now(), json, zipped: gzipSync(json) }
     return list
   })
+
   app.get('/store/products', about({ needs: 'nothing' }), async (request, reply) => {
-    const { json, zipped } = list !== null && performance.now() - list.madeAt < listMaxAgeMs ? list : await lists.result()
+    const { json, zipped } =
+      list !== null && performance.now() - list.madeAt < listMaxAgeMs ? list : await lists.result()
     reply.headers({
       'cache-control': 'public, max-age=1',
       'content-type': 'application/json; charset=utf-8',
       vary: 'accept-encoding',
     })
     if (!/\bgzip\b/.test(String(request.headers['accept-encoding']))) return json
+
     reply.header('content-encoding', 'gzip')
     return zipped
   })
@@ -135,21 +155,27 @@ export function storeRoutes(app: Service, { cache, access, priceDecimals, machin
     return product.name
   }
 
-  app.get<Named>('/products/:name/picture', about({ needs: 'nothing' }), async ({ params: { name }, query, headers }, reply) => {
-    const picture = await pictures.read(name)
-    if (picture === null) throw new BazaarError('PRODUCT_NOT_FOUND', `${name}: no picture`)
-    const etag = `"${pictures.versionOf(name)}"`
-    // An address with `?v=` names one version of the picture, so browsers may keep the picture for a year.
-    const isLasting = (query as { v?: string }).v !== undefined
-    reply.headers({
-      'cache-control': isLasting ? 'public, max-age=31536000, immutable' : 'public, max-age=60',
-      'content-security-policy': "default-src 'none'",
-      'x-content-type-options': 'nosniff',
-      etag,
-    })
-    if (headers['if-none-match'] === etag) return reply.code(304).send()
-    return reply.type(picture.type).send(picture.bytes)
-  })
+  app.get<Named>(
+    '/products/:name/picture',
+    about({ needs: 'nothing' }),
+    async ({ params: { name }, query, headers }, reply) => {
+      const picture = await pictures.read(name)
+      if (picture === null) throw new BazaarError('PRODUCT_NOT_FOUND', `${name}: no picture`)
+
+      const etag = `"${pictures.versionOf(name)}"`
+      // An address with `?v=` names one version of the picture, so browsers may keep the picture for a year.
+      const isLasting = (query as { v?: string }).v !== undefined
+      reply.headers({
+        'cache-control': isLasting ? 'public, max-age=31536000, immutable' : 'public, max-age=60',
+        'content-security-policy': "default-src 'none'",
+        'x-content-type-options': 'nosniff',
+        etag,
+      })
+      if (headers['if-none-match'] === etag) return reply.code(304).send()
+
+      return reply.type(picture.type).send(picture.bytes)
+    },
+  )
 
   app.delete<Named>('/products/:name/picture', about({ needs: 'stock' }), async ({ params: { name } }) => {
     await pictures.remove(name)
@@ -166,7 +192,9 @@ export function storeRoutes(app: Service, { cache, access, priceDecimals, machin
   void app.register(async inner => {
     // Pictures come as plain bytes, not as JSON, so their route needs a parser of its own.
     inner.removeAllContentTypeParsers()
-    inner.addContentTypeParser('*', { parseAs: 'buffer' }, (_request: FastifyRequest, bytes: Buffer, done) => done(null, bytes))
+    inner.addContentTypeParser('*', { parseAs: 'buffer' }, (_request: FastifyRequest, bytes: Buffer, done) =>
+      done(null, bytes),
+    )
     inner.put<Named & { Body: Buffer }>(
       '/products/:name/picture',
       {
@@ -199,6 +227,7 @@ export function storeHead(services: StoreServices | null): (request: FastifyRequ
     const lines = Object.entries({ ...told, ...picture }).map(
       ([key, value]) => `<meta property="og:${key}" content="${safe(value)}">`,
     )
+
     return [`<title>${safe(name)}</title>`, `<meta name="description" content="${safe(text)}">`, ...lines].join('\n')
   }
 }

@@ -26,6 +26,7 @@ const Rights = Type.Array(Type.Union(tokenRights.map(right => Type.Literal(right
   maxItems: tokenRights.length,
   description: `a list of ${tokenRights.join(', ')}`,
 })
+
 const strict = { additionalProperties: false }
 const text = Type.String()
 const nameOrNull = Type.Union([text, Type.Null()], { description: "The name of the token; null for the owner's." })
@@ -34,6 +35,7 @@ const Seconds = Type.Integer({ minimum: 0, maximum: keepOldSecondsMax })
 const RenewBody = Type.Object({ keepOldFor: Type.Optional(Seconds) }, strict)
 const NewToken = Type.Object({ name: text, may: Type.Optional(Rights), token: text })
 const Named = Type.Object({ name: text })
+
 const Listed = Type.Object({
   name: text,
   may: Rights,
@@ -41,6 +43,7 @@ const Listed = Type.Object({
   lastUsed: Type.Union([text, Type.Null()], { description: 'The day of the last use, or null.' }),
   isPerson: Type.Boolean({ description: 'Whether it was made by an invitation.' }),
 })
+
 const InvitationBody = Type.Object(
   {
     name: Type.Optional(text),
@@ -50,11 +53,14 @@ const InvitationBody = Type.Object(
   },
   strict,
 )
+
 const Invitation = Type.Object({ name: nameOrNull, until: text })
+
 const SessionBody = Type.Object(
   { code: Type.String({ maxLength: 200 }), device: Type.Optional(Type.String({ maxLength: 100 })) },
   strict,
 )
+
 const ListedSession = Type.Object({
   id: text,
   name: nameOrNull,
@@ -68,6 +74,7 @@ const isoOf = (ms: number): string => new Date(ms).toISOString()
 
 export function tokenRoutes(app: Service, { data, access }: AppParts): void {
   const sessions = new Sessions(data)
+
   /** Awaits a change and reloads the tokens, so that the change is in effect before the client gets the response. */
   const changed = async <Result>(change: Promise<Result>): Promise<Result> => {
     const result = await change
@@ -154,13 +161,16 @@ export function tokenRoutes(app: Service, { data, access }: AppParts): void {
       errors: ['TOKEN_NOT_FOUND'],
     }),
     async ({ body: { name, may, validFor = usualSeconds, wall = false } }) => {
-      if (name === undefined && may !== undefined)
+      if (name === undefined && may !== undefined) {
         throw new BazaarError('INVALID', 'may must come with a name: a link without one has all rights of the owner')
+      }
+
       if (name !== undefined && may !== undefined) await changed(addToken(data, name, may, true))
       const token = name === undefined ? undefined : await tokenCalled(data, name)
       const of = token?.digest ?? access.ownerDigest
       const until = Date.now() + validFor * 1000
       const known = { of, name: token?.name ?? null, until, isWall: wall || undefined }
+
       return { data: { name: known.name, until: isoOf(until), code: await sessions.invite(known) } }
     },
   )
@@ -202,6 +212,7 @@ export function tokenRoutes(app: Service, { data, access }: AppParts): void {
       const invitations = file.invitations.filter(({ of, until, isWall }) => {
         return !isWall && until > Date.now() && access.admits(of)
       })
+
       return {
         data: open.map(({ digest: _, of: __, since, ...session }) => ({ ...session, since: isoOf(since) })),
         invitations: invitations.map(({ name, until }) => ({ name, until: isoOf(until) })),
@@ -216,7 +227,8 @@ export function tokenRoutes(app: Service, { data, access }: AppParts): void {
       needs: 'read',
       id: 'signOut',
       summary: 'End a session',
-      description: 'Everybody can end their own session, with the id `this`. Only the owner can end the sessions of others.',
+      description:
+        'Everybody can end their own session, with the id `this`. Only the owner can end the sessions of others.',
       answer: dataOf(Type.Object({ id: text })),
     }),
     async (request, reply) => {

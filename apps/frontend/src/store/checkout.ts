@@ -10,14 +10,19 @@ import { type PageRequest, type PaymentPage, StripeError } from './stripe.ts'
 
 /** How long goods stay reserved, in seconds. It outlasts Stripe's payment page (24 h), so nobody pays for sold-out goods. */
 const holdSeconds = 25 * 60 * 60
+
 /** How long a request waits for Stripe's payment page, in ms. After that, the customer is told to retry. */
 const waitMaxMs = 25_000
+
 /** The most unpaid orders from one IP address. The limit is generous, because a whole school may share one address. */
 const unpaidOfClientMax = 12
+
 /** The most customers whose payment pages are being opened at the same time. Further customers are asked to try again later. */
 const openingsMax = 5_000
+
 /** How many Stripe payment page ids are cached with their order numbers. A hit saves a request to Stripe. */
 const numbersMax = 10_000
+
 /** Stripe's error codes for a total that is too small or too large. */
 const wrongSums = ['amount_too_small', 'amount_too_large']
 
@@ -75,15 +80,18 @@ export class Checkout {
     if (opening === undefined) {
       this.#admit(request.client)
       opening = this.#open(request).finally(() => this.#openings.delete(id))
+
       // Prevents an unhandled rejection if opening the page fails after the customer's request has timed out.
       opening.catch(() => {})
       this.#openings.set(id, opening)
     }
+
     let timer: NodeJS.Timeout | undefined
     const late = new Promise<never>((_, reject) => {
       const why = 'your units are kept, and it is your turn soon: repeat the request with the same Idempotency-Key'
       timer = setTimeout(() => reject(new BazaarError('OVERLOADED', why)), waitMaxMs)
     })
+
     return Promise.race([opening, late]).finally(() => clearTimeout(timer))
   }
 
@@ -92,9 +100,13 @@ export class Checkout {
     const known = this.#numbers.get(id)
     const before = known === undefined ? null : await this.#parts.orders.find(known)
     if (before !== null && wasPaid(before)) return { order: before, isPaid: true, isSlow: false }
+
     const page = await this.#parts.payments.stripe.page(id, true).catch(unlessMissing)
     const order = page === null ? null : await this.#parts.payments.settle(page)
-    if (page === null || order === null) throw new BazaarError('ORDER_NOT_FOUND', 'this shop has no order with this page')
+    if (page === null || order === null) {
+      throw new BazaarError('ORDER_NOT_FOUND', 'this shop has no order with this page')
+    }
+
     this.#numbers.set(id, order.number)
     const isSlow = page.status === 'complete' && order.state === 'held'
     return { order, isPaid: page.status === 'complete' && page.payment_status !== 'unpaid', isSlow }
@@ -104,26 +116,42 @@ export class Checkout {
   async addressOf(number: number) {
     const id = (await this.#parts.orders.find(number))?.data?.page
     if (id === undefined) return null
-    const { customer_details: customer, collected_information: collected } = await this.#parts.payments.stripe.page(id, true)
+
+    const { customer_details: customer, collected_information: collected } = await this.#parts.payments.stripe.page(
+      id,
+      true,
+    )
     const { name, address } = collected?.shipping_details ?? {}
     const { email = null, phone = null } = customer ?? {}
+
     return { name: name ?? customer?.name ?? null, email, phone, address: address ?? null }
   }
 
   /** Records that a customer withdraws from a purchase, and e-mails a receipt. A second call returns the first call's time. */
-  async withdraw({ page: id, number, email, name = '' }: Withdrawal): Promise<{ number: number; at: string; isMailed: boolean }> {
+  async withdraw({
+    page: id,
+    number,
+    email,
+    name = '',
+  }: Withdrawal): Promise<{ number: number; at: string; isMailed: boolean }> {
     const unknown = new BazaarError('ORDER_NOT_FOUND', 'no order has this number and this e-mail address')
     const named = number === undefined ? undefined : (await this.#parts.orders.find(number))?.data?.page
     const known = id ?? named
     const page = known === undefined ? null : await this.#parts.payments.stripe.page(known, true).catch(unlessMissing)
     if (page === null) throw unknown
     if (id === undefined && email?.trim().toLowerCase() !== page.customer_details?.email?.toLowerCase()) throw unknown
+
     const order = await this.#parts.payments.settle(page)
     if (order === null) throw unknown
-    if (!wasPaid(order)) throw new BazaarError('WRONG_STATE', `order ${order.number} was not paid: there is no contract`)
+    if (!wasPaid(order)) {
+      throw new BazaarError('WRONG_STATE', `order ${order.number} was not paid: there is no contract`)
+    }
+
     const at = order.data?.withdrawn ?? new Date().toISOString()
-    if (order.data?.withdrawn === undefined)
+    if (order.data?.withdrawn === undefined) {
       await this.#parts.orders.change(order.number, { data: { withdrawn: at } }, 'withdrawn')
+    }
+
     return { number: order.number, at, isMailed: await this.#parts.letters.receipt(order, page, { name, at }) }
   }
 
@@ -134,8 +162,12 @@ export class Checkout {
     if (state !== 'open') throw new BazaarError('STORE_CLOSED', 'this store is closed')
     if (this.#openings.size >= openingsMax) throw new BazaarError('OVERLOADED', `${openingsMax} customers wait already`)
     if (client === '') return
+
     let own = 0
-    for (const each of this.#parts.payments.unpaid.values()) if (each.client === client) own++
+    for (const each of this.#parts.payments.unpaid.values()) {
+      if (each.client === client) own++
+    }
+
     if (own < unpaidOfClientMax) return
     throw new BazaarError('TOO_MANY_REQUESTS', `${own} baskets from this network are not paid yet: pay one, or wait`)
   }
@@ -148,6 +180,7 @@ export class Checkout {
       const titles = ways.map(({ title }) => JSON.stringify(title)).join(', ')
       throw new BazaarError('INVALID', `delivery must be one of ${titles}, got ${JSON.stringify(request.delivery)}`)
     }
+
     // Even free delivery is added to the order, because the packer needs to know the delivery method.
     const extras: Extra[] = way === undefined ? [] : [{ title: way.title, price: way.price }]
     const instead = request.instead === undefined ? null : await this.#leave(request.instead)
@@ -156,6 +189,7 @@ export class Checkout {
     const { unpaid } = this.#parts.payments
     if (instead !== null) unpaid.delete(instead)
     if (order.state !== 'held') throw overBefore(order)
+
     const never = Number.POSITIVE_INFINITY
     const entry: Unpaid = { page: null, until: never, askAt: never, client, lines: order.lines, isOurs: true }
     unpaid.set(number, entry)
@@ -165,11 +199,13 @@ export class Checkout {
       throw refusalOf(error)
     })
     if (page.url === null) throw overBefore(order)
+
     const now = Date.now()
     // The payment deadline counts from now or, on a retry, from the order's creation, so that retries cannot extend it.
     const from = order.data?.page === undefined ? now : order.created
     Object.assign(entry, { page: page.id, until: from + payMinutes * 60_000, askAt: now + askEveryMs })
     this.#numbers.set(page.id, number)
+
     return { page: page.id, url: page.url, number, total: totalOf(order) }
   }
 
@@ -180,6 +216,7 @@ export class Checkout {
     const isOurs = this.#numbers.has(id) || (known !== null && this.#parts.payments.numberIn(known.metadata) !== null)
     const page = isOurs ? await stripe.closePage(id, true) : null
     if (page?.status !== 'complete') return this.#parts.payments.numberIn(page?.metadata ?? null)
+
     const order = await this.#parts.payments.settle(page)
     if (order === null || !wasPaid(order)) return null
     throw new BazaarError('ALREADY_PAID', `order ${order.number} is paid: this is its page`)
@@ -188,8 +225,10 @@ export class Checkout {
   async #pageOf(order: LoggedOrder, request: CheckoutRequest, countries: readonly string[]): Promise<PaymentPage> {
     const { stripe } = this.#parts.payments
     if (order.data?.page !== undefined) return stripe.page(order.data.page, true)
+
     const wanted = this.#requestFor(order, request, countries)
     const page = await stripe.openPage(wanted, hash('sha256', `${wanted.metadata.shop} ${order.key}`))
+
     // Saves the Stripe page's id in the order before the customer gets its URL, so that the shop finds the payment after a crash.
     await this.#parts.orders.change(order.number, { data: { page: page.id }, ifState: 'held' }, 'page')
     return page
@@ -198,6 +237,7 @@ export class Checkout {
   #requestFor(order: LoggedOrder, { home, language }: CheckoutRequest, countries: readonly string[]): PageRequest {
     const currency = this.#parts.store.currency
     const metadata = { order: String(order.number), shop: this.#parts.store.secrets?.marks[0] ?? '', language }
+
     const item = ({ title, price, quantity = 1 }: Extra & { quantity?: number }) => ({
       quantity,
       price_data: {
@@ -206,6 +246,7 @@ export class Checkout {
         product_data: { name: title },
       },
     })
+
     return {
       mode: 'payment',
       success_url: `${home}${home.includes('?') ? '&' : '?'}paid={CHECKOUT_SESSION_ID}`,
@@ -231,7 +272,10 @@ function overBefore(order: LoggedOrder): BazaarError {
 /** The error that a customer gets if Stripe opens no payment page. */
 function refusalOf(error: unknown): unknown {
   if (!(error instanceof StripeError)) return error
-  if (wrongSums.includes(error.stripeCode)) return new BazaarError('INVALID', `Stripe does not take this sum: ${error.message}`)
+  if (wrongSums.includes(error.stripeCode)) {
+    return new BazaarError('INVALID', `Stripe does not take this sum: ${error.message}`)
+  }
+
   return new BazaarError('PAYMENT_DOWN', 'this store cannot take money right now')
 }
 

@@ -11,8 +11,10 @@ import { de } from './words/de.ts'
 import { en, type Letter, type LetterWords } from './words/en.ts'
 
 const languages: Readonly<Record<string, LetterWords>> = { en, de }
+
 /** The most e-mails that are being sent or wait for the next attempt. */
 const waitingMax = 5_000
+
 /** The delay before the first retry of an e-mail, in ms. It doubles with each retry, so all retries take about a day. */
 const firstPauseMs = 20_000
 const attemptsMax = 13
@@ -40,6 +42,7 @@ export class Letters {
     const isDone = data?.mail !== undefined || state !== 'placed'
     if (isDone || this.#waiting.has(number) || this.#waiting.size >= waitingMax) return
     if (this.#parts.store.secrets?.mail == null) return
+
     this.#waiting.add(number)
     void this.#confirm(number, page)
       .catch(error => this.#parts.warn(`the confirmation of order ${number}: ${error.message}`))
@@ -61,6 +64,7 @@ export class Letters {
         await sleep(firstPauseMs * 2 ** (attempt - 1), undefined, { ref: false })
       }
     }
+
     await this.#parts.orders.change(number, { data: { mail: outcome.slice(0, 200) } }, 'mail')
   }
 
@@ -90,6 +94,7 @@ export class Letters {
     const link = page.success_url?.replace('{CHECKOUT_SESSION_ID}', page.id) ?? ''
     const bill = { number: order.number, store: name, lines: [...lines, ...extras], total, hasVAT, link }
     const foot = pages.map(({ title, text }) => `${title}\n\n${text}`).join('\n\n')
+
     return { words, bill, foot }
   }
 
@@ -98,10 +103,12 @@ export class Letters {
     const email = page.customer_details?.email
     if (account == null) throw new Error('the store has no account for e-mails')
     if (email == null) throw new Error('Stripe has no e-mail address of this customer')
+
     if (this.#open?.account !== account) {
       this.#open?.transporter.close()
       this.#open = { account, transporter: connectTo(account) }
     }
+
     const domain = account.from.split('@').at(-1)
     try {
       await this.#open.transporter.sendMail({
@@ -112,6 +119,7 @@ export class Letters {
         // After a crash the same e-mail may be sent twice. Mail programs show only one of two e-mails with the same id.
         messageId: `<${id}@${domain}>`,
       })
+
       this.trouble = null
     } catch (error) {
       this.trouble = (error as Error).message

@@ -46,6 +46,7 @@ export class StoreOrders {
     // So a customer id is made up for each order, and the limit in effect applies per order.
     const isLimited = products.some(product => product?.perCustomer !== undefined)
     const customer = isLimited ? `${keyStart}${key}`.slice(0, 255) : undefined
+
     // Sends the old order's cancellation and the new order back to back, so that nobody else can buy the goods in between.
     const ended = instead === null ? null : this.change(instead, { state: 'cancelled', ifState: 'held' }, 'instead')
     const held = this.#shop.commands.submit({
@@ -57,6 +58,7 @@ export class StoreOrders {
       hold,
       packed: false,
     })
+
     await ended?.catch(expectFailure)
     return recordOf(await held)
   }

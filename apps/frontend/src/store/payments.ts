@@ -8,10 +8,13 @@ import { chargeOf, intentOf, type PaymentPage, paymentOf, type Stripe, StripeErr
 /** How often the shop polls Stripe for an unpaid order, in ms. This is the fallback if Stripe's payment event is missed. */
 export const askEveryMs = 60_000
 const refundAttemptsMax = 5
+
 /** A bank debit takes up to 14 working days to clear, so its goods get the longest possible reservation (30 days, in seconds). */
 const slowSeconds = holdSecondsMax
+
 /** A reservation longer than this (in ms) has already been extended to wait for a slow bank debit. */
 const usualMaxMs = 2 * 24 * 60 * 60 * 1000
+
 /** The states of a payment at Stripe after its bank debit has failed. */
 const failed = ['requires_payment_method', 'canceled']
 
@@ -78,22 +81,27 @@ export class Payments {
     if (wasPaid(order)) {
       letters.confirm(order, page)
       const payment = paymentOf(page)
+
       // If staff marked the order as paid and the customer also paid at Stripe, the payment id is not saved yet. Refunds need it.
       const isUnknown = payment !== null && page.payment_status === 'paid' && order.data.payment === undefined
       return isUnknown ? orders.change(number, { data: { payment } }, 'known') : order
     }
     if (page.status === 'expired') return this.#end(order)
     if (page.status !== 'complete') return order
+
     // Stripe's events do not say whether the payment has been refunded, so the full payment page is fetched to find out.
     const current = typeof page.payment_intent === 'string' ? await this.stripe.page(page.id) : page
     if (current.payment_status === 'unpaid') return hasFailed ? this.#end(order) : this.#wait(order, current)
+
     const charge = chargeOf(current)
     if (charge?.refunded) return this.#end(order)
+
     const placed = order.state === 'cancelled' ? null : await this.#place(order, current)
     if (placed === null) {
       await this.#giveAllBack(current)
       return orders.find(number)
     }
+
     letters.confirm(placed, current)
     return charge !== null && charge.amount_refunded > 0 ? this.#noteRefund(placed, charge.amount_refunded) : placed
   }
@@ -113,11 +121,13 @@ export class Payments {
     const took = page.amount_total ?? total
     const data: NonNullable<OrderChange['data']> = { payment: paymentOf(page) ?? 'none' }
     if (took !== total) data.took = `${fromMinorUnits(took, store.currency)} ${(page.currency ?? '').toUpperCase()}`
+
     try {
       return await orders.change(number, { state: 'placed', data }, 'paid')
     } catch (error) {
       if (!isRefusal(error)) throw error
     }
+
     try {
       await orders.change(number, { state: 'cancelled', ifState: 'expired' }, 'late')
       return null
@@ -165,13 +175,17 @@ export class Payments {
       if (order === null || page === undefined || payment === undefined) {
         throw new BazaarError('ORDER_NOT_FOUND', `${number}: no order that was paid in the store has this number`)
       }
+
       const wanted = toMinorUnits(total, store.currency)
       const sum = amountOf(order, store.currency)
-      if (wanted > sum)
+      if (wanted > sum) {
         throw new BazaarError('INVALID', `total must be at most ${fromMinorUnits(sum, store.currency)}, got ${total}`)
+      }
+
       if (cancel && order.state !== 'cancelled') {
         order = await orders.change(number, { state: 'cancelled', restock: order.packed !== true }, 'cancel')
       }
+
       const noted = toMinorUnits(order.refunded ?? 0, store.currency)
       await this.#refund(async () => {
         const charge = chargeOf(await this.stripe.page(page))
@@ -179,6 +193,7 @@ export class Payments {
         if (wanted <= before) return null
         return { payment, amount: wanted - before, key: `${number}-${before}-${wanted}` }
       })
+
       return this.#noteRefund(order, wanted)
     })
   }
@@ -212,7 +227,9 @@ export class Payments {
    * Requests a refund from Stripe, with retries. A failed attempt may still have refunded money, so the amount is recomputed
    * before each attempt. Each attempt has a new idempotency key, because Stripe would replay its error for the old key.
    */
-  async #refund(refundStillDue: () => Promise<{ payment: string; amount: number | null; key: string } | null>): Promise<void> {
+  async #refund(
+    refundStillDue: () => Promise<{ payment: string; amount: number | null; key: string } | null>,
+  ): Promise<void> {
     const mark = this.#parts.store.secrets?.marks[0]
     for (let attempt = 1; ; attempt++) {
       const refund = await refundStillDue()
@@ -236,6 +253,7 @@ export class Payments {
       return step()
     })()
     this.#steps.set(number, own)
+
     try {
       return await own
     } finally {

@@ -7,6 +7,7 @@ import { LRUCache } from 'lru-cache'
 
 /** The largest picture that the shop takes, in bytes. The owner's page makes larger pictures smaller before it sends them. */
 export const pictureBytesMax = 1024 * 1024
+
 /** How many bytes of pictures stay in memory, because many customers read the same pictures at the same time. */
 const memoryBytesMax = 16 * 1024 * 1024
 
@@ -22,6 +23,7 @@ export class Pictures {
   readonly #folder: string
   /** The version of each picture, by file name. The version changes whenever the file does. */
   readonly #versions: Map<string, string>
+
   readonly #read = new LRUCache<string, Picture>({
     maxSize: memoryBytesMax,
     sizeCalculation: ({ bytes }) => bytes.length,
@@ -63,8 +65,10 @@ export class Pictures {
   async #readFile(file: string): Promise<Picture | null> {
     const version = this.#versions.get(file)
     if (version === undefined) return null
+
     const known = this.#read.get(version)
     if (known !== undefined) return known
+
     const bytes = await readFile(join(this.#folder, file))
     const picture = { type: typeOf(bytes) ?? 'application/octet-stream', bytes }
     this.#read.set(version, picture)
@@ -76,9 +80,11 @@ export class Pictures {
     if (typeOf(bytes) === null) {
       throw new BazaarError('UNSUPPORTED_MEDIA_TYPE', 'body must be a picture: JPEG, PNG or WebP')
     }
+
     const file = fileOf(product)
     const path = join(this.#folder, file)
     await mkdir(this.#folder, { recursive: true, mode: 0o700 })
+
     // Two people may store a picture of the same product at the same time, so one write waits for the other.
     await this.#inTurn(() => replaceFile(path, bytes))
     this.#versions.delete(file)

@@ -25,5 +25,6 @@ export function storeServices(open: OpenStore, shop: ShopParts, warn: (message: 
   const payments = new Payments({ store, orders, letters })
   const checkout = new Checkout({ store, orders, payments, letters })
   const upkeep = new StoreUpkeep({ store, orders, payments, warn })
+
   return { ...open, orders, letters, payments, checkout, upkeep }
 }

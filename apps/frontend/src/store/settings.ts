@@ -7,10 +7,12 @@ const pagesMax = 10
 const deliveryMax = 20
 const countriesMax = 250
 
-const line = (maxLength: number) => Type.String({ maxLength, pattern: '^[^\\p{Cc}\\p{Cs}]*$', description: 'one line of text' })
+const line = (maxLength: number) =>
+  Type.String({ maxLength, pattern: '^[^\\p{Cc}\\p{Cs}]*$', description: 'one line of text' })
 export const text = (maxLength: number) => Type.String({ maxLength, pattern: '^\\P{Cs}*$', description: 'text' })
 
 const Country = Type.String({ pattern: '^[A-Z]{2}$', description: 'a code of ISO 3166, such as DE' })
+
 const Delivery = strictObject({
   title: Type.String({ pattern: '^[^\\p{Cc}\\p{Cs}]{1,100}$', description: '1–100 characters' }),
   text: Type.Optional(line(200)),
@@ -31,7 +33,9 @@ const shown = {
   hasVAT: Type.Boolean(),
   payMinutes: Type.Number({ exclusiveMinimum: 0, maximum: 60 }),
 }
+
 const forOwner = Type.Optional(Type.Unknown({ description: 'Only the owner gets this.' }))
+
 export const ShownStore = Type.Object({
   ...shown,
   currency: Type.String(),
@@ -52,10 +56,15 @@ const MailAccount = strictObject({
   password: Type.Optional(line(1000)),
   from: Type.String({ pattern: '^[^\\s@<>"]{1,64}@[^\\s@<>"]{1,255}$', description: 'an e-mail address' }),
 })
+
 export type MailAccount = Static<typeof MailAccount>
 
 /** Stripe's secret API key. `writeOnly` keeps a rejected value out of the error message. */
-const Key = Type.String({ pattern: '^[sr]k_\\w{1,250}$', description: 'a secret key of Stripe: sk_… or rk_…', writeOnly: true })
+const Key = Type.String({
+  pattern: '^[sr]k_\\w{1,250}$',
+  description: 'a secret key of Stripe: sk_… or rk_…',
+  writeOnly: true,
+})
 
 /** The body of `PUT /store`. Settings that the body leaves out stay as they are. */
 export const StoreChange = Type.Object(
@@ -68,6 +77,7 @@ export const StoreChange = Type.Object(
   },
   { additionalProperties: false, writeOnly: true },
 )
+
 export type StoreChange = Static<typeof StoreChange>
 
 /** The storefront's settings. They go into backups, so secrets such as the Stripe key must not be stored here. */

@@ -51,8 +51,13 @@ export class Store {
     const [{ ino }] = await Promise.all([stat(data), store.#settings.read(), store.#secrets.read()])
     store.#inode = ino
     store.#settings.data = { ...newSettings, ...store.settings }
-    if (store.secrets !== null && store.secrets.folder !== ino) await store.#begin({ ...store.secrets, folder: ino, marks: [] })
-    else store.#connect()
+
+    if (store.secrets !== null && store.secrets.folder !== ino) {
+      await store.#begin({ ...store.secrets, folder: ino, marks: [] })
+    } else {
+      store.#connect()
+    }
+
     return store
   }
 
@@ -88,6 +93,7 @@ export class Store {
     if (this.stripe === null) return this.exists ? 'closed' : 'none'
     if (!isOpen) return 'closed'
     if (opens !== null && Date.parse(opens) > Date.now()) return 'soon'
+
     return this.stripe.isDown ? 'down' : 'open'
   }
 
@@ -100,19 +106,23 @@ export class Store {
   async change({ key, mail, oldIsGone, ...settings }: StoreChange): Promise<void> {
     // Once set, by `--currency` or by an earlier change, the currency cannot be changed.
     const currency = this.currency || (settings.currency ?? '')
-    if (settings.currency !== undefined && settings.currency !== currency)
+    if (settings.currency !== undefined && settings.currency !== currency) {
       throw new BazaarError('INVALID', `currency must stay ${currency}, got ${settings.currency}`)
+    }
+
     if (key !== undefined) {
       if (currency === '') throw new BazaarError('INVALID', 'currency is missing: a store needs one, such as EUR')
       await this.#begin({ ...(await this.#checked(key)), mail: this.secrets?.mail ?? null })
       settings.isOpen ??= true
     }
+
     if (mail !== undefined || oldIsGone === true) {
       const { secrets } = this
       if (secrets === null) throw new BazaarError('INVALID', 'key is missing: the store first needs the key of Stripe')
       const marks = oldIsGone ? [...new Set([...secrets.marks, ...this.settings.marks])] : secrets.marks
       await this.#write(this.#secrets, { ...secrets, marks, mail: mail === undefined ? secrets.mail : mail })
     }
+
     await this.#save({ ...settings, currency })
   }
 

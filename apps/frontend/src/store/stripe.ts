@@ -4,15 +4,19 @@ import { BazaarError } from '@bazaar/contract'
 
 /** The most requests per second that the shop sends to Stripe. Stripe's own rate limit is 25 in test mode. */
 const requestsPerSecond = 20
+
 /** How long Stripe may take for one answer, in ms. Some answers take 5 s. */
 const answerMaxMs = 12_000
+
 /** How long a request is retried if Stripe does not answer, in ms. After that, the caller gets an error. */
 const patienceMs = 40_000
+
 /** How long a request for Stripe's events is retried, in ms. It is short, so that the shop notices an outage soon. */
 const eventsPatienceMs = 6_000
 const pauseMs = 300
 const connectionsMax = 100
 const openAttemptsMax = 4
+
 /** How long the store takes no orders after Stripe has refused to open a payment page, in ms. Then the store tries again. */
 const refusedMs = 10_000
 export const eventsPerPage = 100
@@ -71,6 +75,7 @@ export interface Charge {
 }
 
 type Texts<Name extends string> = Readonly<Record<Name, string | null>>
+
 type Recipient = Texts<'name'> & {
   readonly address: Texts<'line1' | 'line2' | 'postal_code' | 'city' | 'state' | 'country'> | null
 }
@@ -93,6 +98,7 @@ export const pageEvents = [
   'checkout.session.async_payment_succeeded',
   'checkout.session.async_payment_failed',
 ] as const
+
 export const moneyEvents = ['charge.refunded', 'charge.dispute.created'] as const
 
 export class StripeError extends BazaarError {
@@ -207,6 +213,7 @@ export class Stripe {
     const { data } = await this.#ask<{ data: StripeEvent[] }>('GET', `events?${query}`, {
       patienceMs: eventsPatienceMs,
     })
+
     return data
   }
 
@@ -218,6 +225,7 @@ export class Stripe {
       if (error instanceof StripeError) return null
       throw error
     })
+
     this.#troubles.delete('account')
     return account?.settings?.dashboard?.display_name ?? null
   }
@@ -233,20 +241,24 @@ export class Stripe {
     const headers: Record<string, string> = { authorization: this.#authorization }
     if (body !== undefined) headers['content-type'] = 'application/x-www-form-urlencoded'
     if (key !== undefined) headers['idempotency-key'] = key
+
     for (let deadline: number | undefined; ; await sleep(pauseMs)) {
       await this.#turn(isUrgent)
       deadline ??= performance.now() + (asking.patienceMs ?? patienceMs)
       let failure: BazaarError
+
       try {
         const answer = await this.#requester.send(method, `/v1/${path}`, body, { headers, timeoutMs: answerMaxMs })
         if (answer.status < 400) {
           for (const each of ['network', 'key', kind]) this.#troubles.delete(each)
           return answer.body as Body
         }
+
         failure = new StripeError(answer)
       } catch (error) {
         failure = new BazaarError('PAYMENT_DOWN', `Stripe does not answer: ${(error as Error).message}`)
       }
+
       const isFinal = failure instanceof StripeError && !failure.isBusy && !(failure.isDoubtful && method === 'GET')
       if (isFinal || performance.now() > deadline) throw this.#noted(failure, kind)
     }
@@ -260,6 +272,7 @@ export class Stripe {
       const about = !isStripes ? 'network' : error.status === 401 ? 'key' : kind
       this.#troubles.set(about, { message: error.message, atMs: performance.now() })
     }
+
     return error
   }
 
@@ -278,6 +291,7 @@ export class Stripe {
       next?.()
       await sleep(1000 / requestsPerSecond)
     }
+
     this.#isPacing = false
   }
 }

@@ -8,19 +8,26 @@ import { eventsPerPage, moneyEvents, pageEvents, paymentOf, type StripeEvent } f
 
 /** The pause between two polls of Stripe's events and of the unpaid orders, in ms. */
 const lookEveryMs = 2_000
+
 /** How often to search for unpaid orders that this process does not know yet, such as orders placed on another machine. */
 const searchEveryMs = 60_000
+
 /** How far back the shop looks for payments after a start, in ms. A payment page is open for a day at most. */
 const pageMaxMs = 25 * 60 * 60 * 1000
+
 /** How far back the shop looks for refunds and disputes after a start, in ms. Stripe keeps its events for 30 days. */
 const moneyMaxMs = 30 * 24 * 60 * 60 * 1000
+
 /** How far back a routine poll of Stripe's events reaches, in ms. Polls overlap, because an event may appear late. */
 const overlapMs = 10 * 60_000
 const eventPagesMax = 100
+
 /** How many ids of handled Stripe events are remembered, so that no event is handled twice. */
 const doneMax = 20_000
+
 /** How long an order may be without a payment page, in ms. After that, its checkout must have crashed, and it is cancelled. */
 const openingMaxMs = 2 * 60_000
+
 /** The most payment pages that are fetched from Stripe in parallel. */
 const togetherMax = 50
 const slowAskEveryMs = 60 * 60 * 1000
@@ -48,6 +55,7 @@ export class StoreUpkeep {
 
   async run(signal: AbortSignal): Promise<void> {
     const { store, warn } = this.#parts
+
     const repeat = async (work: () => Promise<void>): Promise<void> => {
       while (!signal.aborted) {
         if (store.secrets !== this.#secrets) this.#beginAnew()
@@ -55,6 +63,7 @@ export class StoreUpkeep {
         await sleep(lookEveryMs, undefined, { signal }).catch(() => {})
       }
     }
+
     await Promise.all([
       repeat(() => this.#follow()),
       repeat(async () => {
@@ -75,12 +84,14 @@ export class StoreUpkeep {
   /** Finds unpaid orders that this process does not track yet: those from before its start, and those of other machines. */
   async #search(): Promise<void> {
     if (performance.now() - this.#searchedAt < searchEveryMs) return
+
     const now = Date.now()
     // The first search includes cancelled orders: a customer may have paid for one while this process was down.
     const states = this.#hasSearched ? (['held', 'expired'] as const) : (['held', 'expired', 'cancelled'] as const)
     for (const state of states) {
       for await (const order of this.#parts.orders.inState(state, now - moneyMaxMs)) this.#found(order, now)
     }
+
     this.#hasSearched = true
     this.#searchedAt = performance.now()
   }
@@ -89,6 +100,7 @@ export class StoreUpkeep {
     const { payments, store } = this.#parts
     const isOver = paid > 0 || (state === 'cancelled' && now - created > pageMaxMs)
     if (isOver || payments.unpaid.has(number)) return
+
     const page = data?.page ?? null
     const until = created + (page === null ? openingMaxMs : store.settings.payMinutes * 60_000)
     payments.unpaid.set(number, { page, until, askAt: now, client: '', lines, isOurs: false })
@@ -101,6 +113,7 @@ export class StoreUpkeep {
     const isDue = ({ until, askAt }: Unpaid): boolean =>
       Math.min(until, askAt) <= now || (Number.isFinite(askAt) && askAt > now + slowAskEveryMs)
     const due = [...this.#parts.payments.unpaid].filter(([, unpaid]) => isDue(unpaid))
+
     for (let at = 0; at < due.length; at += togetherMax) {
       await Promise.all(due.slice(at, at + togetherMax).map(([number, unpaid]) => this.#ask(number, unpaid, now)))
     }
@@ -118,16 +131,22 @@ export class StoreUpkeep {
         let page = await (isOver && unpaid.isOurs ? stripe.closePage(unpaid.page) : stripe.page(unpaid.page))
         let order = await payments.settle(page)
         unpaid.isOurs ||= order !== null
+
         if (page.status === 'open' && order !== null && (order.state !== 'held' || isOver)) {
           page = await stripe.closePage(unpaid.page)
           order = await payments.settle(page)
         }
+
         if (order?.state === 'held') {
           // A checkout that is complete but unpaid is a bank debit, which takes days. So it gets no deadline and rarer polls.
-          if (page.status === 'complete') Object.assign(unpaid, { until: Number.POSITIVE_INFINITY, askAt: now + slowAskEveryMs })
+          if (page.status === 'complete') {
+            Object.assign(unpaid, { until: Number.POSITIVE_INFINITY, askAt: now + slowAskEveryMs })
+          }
+
           return
         }
       }
+
       if (payments.unpaid.get(number) === unpaid) payments.unpaid.delete(number)
     } catch (error) {
       warn(`order ${number} of the store: ${(error as Error).message}`)
@@ -145,6 +164,7 @@ export class StoreUpkeep {
     const { stripe } = this.#parts.payments
     const since = Math.floor((Date.now() - backMs) / 1000)
     let last: string | undefined
+
     for (let page = 0; page < eventPagesMax; page++) {
       const events = await stripe.events(types, since, last)
       const news = events.filter(({ id }) => !this.#done.has(id))
@@ -174,6 +194,8 @@ export class StoreUpkeep {
       const payment = paymentOf(dispute) ?? ''
       const number = payments.numberIn((await payments.stripe.payment(payment)).metadata)
       if (number !== null) await payments.disputed(number, payment, reason)
-    } else await payments.settle(event.data.object, event.type === 'checkout.session.async_payment_failed')
+    } else {
+      await payments.settle(event.data.object, event.type === 'checkout.session.async_payment_failed')
+    }
   }
 }

@@ -51,8 +51,10 @@ export interface DiskFile {
 
 /** After an fsync this slow, the next fsync runs in a background thread, so that a slow disk does not block the event loop. */
 const syncInPlaceMaxMs = 4
+
 /** An fsync of more bytes than this runs in a background thread, so that a replica can keep receiving entries meanwhile. */
 const syncInPlaceMaxBytes = 1 << 15
+
 /** How long the syncs of this process took, in seconds. */
 export const syncDurations = new Histogram([0.0001, 0.0002, 0.0005, 0.001, 0.002, 0.005, 0.01, 0.05, 0.1, 0.5, 1])
 const rewriteChunkBytes = 1 << 18
@@ -99,6 +101,7 @@ class RealFile implements DiskFile {
       ftruncateSync(this.#descriptor, this.#size)
       throw error
     }
+
     this.#size += bytes.length
   }
 
@@ -110,20 +113,24 @@ class RealFile implements DiskFile {
     if (this.#scratch.length < length) this.#scratch = Buffer.allocUnsafeSlow(length)
     const wanted = Math.min(length, Math.max(0, this.#size - offset))
     let done = 0
+
     while (done < wanted) {
       const count = readSync(this.#descriptor, this.#scratch, done, wanted - done, offset + done)
       if (count === 0) break
       done += count
     }
+
     return this.#scratch.subarray(0, done)
   }
 
   sync(): Promise<void> | null {
     if (this.#syncMs >= syncInPlaceMaxMs || this.#bytesToSync > syncInPlaceMaxBytes) return this.syncInThread()
+
     const startedAt = performance.now()
     fdatasyncSync(this.#descriptor)
     this.#bytesToSync = 0
     this.#synced(startedAt)
+
     return null
   }
 
@@ -207,10 +214,12 @@ export class LogSync {
   /** Runs fsync in a background thread. If it fails, the caller must exit, because a failed fsync cannot be retried safely. */
   inThread(): Promise<void> {
     if (this.#underWay === null) return this.#start(() => this.#file.syncInThread()) as Promise<void>
+
     this.#next ??= this.#underWay.then(() => {
       this.#next = null
       return this.inThread()
     })
+
     return this.#next
   }
 
@@ -230,6 +239,7 @@ export class LogSync {
     const syncing = sync()
     if (syncing === null) this.#end()
     else this.#underWay = syncing.then(() => this.#end())
+
     return this.#underWay
   }
 

@@ -10,9 +10,11 @@ import type { Ring } from './ring.ts'
 
 /** How many of the newest lines are cached at least, so that they can be sent to other processes without reading the file. */
 export const recentLinesMin = 1024
+
 /** How many bytes recovery reads at a time: enough for the longest line. */
 const recoveryChunkBytes = 2 * logLineBytesMax
 const stretchEntries = 1 << 16
+
 /** Larger writes skip the write-ahead file `log.ring`, because a replica that is catching up would quickly fill that file. */
 export const ringWriteBytesMax = 1 << 15
 
@@ -92,7 +94,11 @@ export class LogFile {
    * @param term the Raft term in which `syncedBytes` was saved; a newer term in the log means that `syncedBytes` is outdated
    * @throws RotError if synced data is damaged or missing ("Protocol-Aware Recovery", FAST '18)
    */
-  async recover(syncedBytes: number | null, onLine: (line: LineCursor) => void, term = Number.POSITIVE_INFINITY): Promise<void> {
+  async recover(
+    syncedBytes: number | null,
+    onLine: (line: LineCursor) => void,
+    term = Number.POSITIVE_INFINITY,
+  ): Promise<void> {
     // A line that is cut off at the end of one chunk is read again at the start of the next chunk.
     while (this.#recoverLines(this.#file.read(this.#bytes, recoveryChunkBytes), onLine) > 0);
     const goodBytes = this.#bytes
@@ -103,8 +109,10 @@ export class LogFile {
     if (syncedBytes !== null && goodBytes < syncedBytes && !(ringHasAll && this.#file.size >= syncedBytes)) {
       throw new RotError(`${bad}, though ${syncedBytes} bytes were synced`)
     }
+
     const isForgotten = syncedBytes === null || this.lastTerm > term
     if (isForgotten && !ringHasAll) throw new RotError(`${bad}, and how much was synced is forgotten`)
+
     // Overwrites the damaged end of the log with the copy from the write-ahead file.
     // Truncating first and then appending would be unsafe: a crash in between could lose synced data.
     const over = lost.subarray(0, this.#file.size - goodBytes)
@@ -113,10 +121,12 @@ export class LogFile {
     if (lost.length > over.length) this.#file.append(lost.subarray(over.length))
     this.#writtenIndex = this.lastIndex
     this.#recent = new RecentBytes(this.#bytes, this.#recentSizes.roomBytes)
+
     // Writes the unsynced end of the file again. After a failed fsync, Linux treats cached bytes as written though they never
     // reached the disk, so another fsync alone would skip them ("Can Applications Recover from fsync Failures?", ATC '20).
     this.#file.rewrite(syncedBytes ?? 0)
     await this.#sync.inThread().catch(failSync)
+
     // Clears the write-ahead file, because the next recovery could mistake its old lines for a continuation of the log.
     await this.#ring?.clear()
   }
@@ -131,6 +141,7 @@ export class LogFile {
       onLine(line)
       good = line.end
     }
+
     return good
   }
 
@@ -141,21 +152,26 @@ export class LogFile {
     for (const entry of entries) {
       assert.equal(entry.index, this.lastIndex + 1, 'the log has no gaps')
       this.#push(entry, entry.end - entry.start)
+
       // Entries that follow each other in the same buffer, as in a message from the leader, are copied together.
       if (entry.bytes !== bytes || entry.start !== end) {
         this.#recent.append(bytes, start, end)
         bytes = entry.bytes
         start = entry.start
       }
+
       end = entry.end
     }
+
     this.#recent.append(bytes, start, end)
   }
 
   /** Adds whole lines in memory and calls `onLine` for each line. @throws RotError if a line is damaged */
   appendLines(lines: Buffer, onLine: (line: LineCursor) => void): void {
     this.#recent.append(lines, 0, lines.length)
-    if (this.#recoverLines(lines, onLine) < lines.length) throw new RotError(`the line after index ${this.lastIndex} is damaged`)
+    if (this.#recoverLines(lines, onLine) < lines.length) {
+      throw new RotError(`the line after index ${this.lastIndex} is damaged`)
+    }
   }
 
   #push({ index, term }: Place, bytes: number): void {
@@ -180,10 +196,12 @@ export class LogFile {
       this.#writtenIndex = last
       inRing = this.#putInRing(lines)
     }
+
     const { lastIndex } = this
     const kept = Math.min(this.#writtenIndex, lastIndex - this.#recentSizes.linesMin) + 1
     if (kept > 0) this.#recent.forget(this.offsetOf(kept))
     const done = (): number => lastIndex
+
     try {
       const syncing = inRing ? (this.#ring as Ring).sync() : this.#sync.soon()
       return syncing === null ? done() : syncing.then(done, failSync)
@@ -199,12 +217,14 @@ export class LogFile {
     const { syncedBytes } = this
     if (this.#ring === null || lines.length > ringWriteBytesMax || size - syncedBytes > this.#ring.bytes) return false
     if (start !== Math.max(syncedBytes, this.#ringedBytes)) return false
+
     try {
       this.#ring.write(start, lines)
     } catch (error) {
       if (!isDiskFull(error)) throw error
       return false
     }
+
     this.#ringedBytes = size
     return true
   }
@@ -230,10 +250,12 @@ export class LogFile {
     while ((this.#termRuns.at(-1)?.from ?? 0) >= index) this.#termRuns.pop()
     const { size } = this.#file
     if (this.#bytes >= size) return
+
     this.#sync.cut({ bytes: this.#bytes, index: index - 1 })
     this.#ringedBytes = Math.min(this.#ringedBytes, this.#bytes)
     this.#file.truncate(this.#bytes)
     await this.#sync.inThread().catch(failSync)
+
     // Erases the dropped lines from the write-ahead file too. Otherwise recovery could put them back into the log.
     await this.#ring?.erase(this.#bytes, size)
   }
@@ -264,12 +286,17 @@ export class LogFile {
     const [start, end] = [this.offsetOf(from), this.offsetOf(to + 1)]
     const recentStart = this.#recent.start
     if (start >= recentStart) return this.#recent.read(start, end)
+
     const older = this.#file.read(start, Math.min(end, recentStart) - start)
     const bytes = end <= recentStart ? older : Buffer.concat([older, this.#recent.read(recentStart, end)])
     const line = new LineCursor(bytes)
+
     for (let index = from; index <= to; index++) {
-      if (!line.next() || !line.verify() || line.index !== index) throw new RotError(`log.jsonl is bad at index ${index}`)
+      if (!line.next() || !line.verify() || line.index !== index) {
+        throw new RotError(`log.jsonl is bad at index ${index}`)
+      }
     }
+
     return bytes
   }
 

@@ -4,6 +4,7 @@ import { ConfigError } from '@bazaar/service'
 
 /** The most log lines that are sent, written or applied at a time: about 60 KiB if the lines have the usual length. */
 export const linesTogetherMax = 400
+
 /** The most bytes of log lines that are sent, written or applied at a time. A line larger than this is handled on its own. */
 export const bytesTogetherMax = 1 << 20
 

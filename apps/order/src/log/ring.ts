@@ -3,6 +3,7 @@ import type { Disk, DiskFile } from './disk.ts'
 
 /** The size of the write-ahead file `log.ring`: enough for a fraction of a second of orders at full load. */
 export const ringBytes = 1 << 20
+
 /** The free disk space needed to create the optional write-ahead file, as a multiple of that file's size. */
 const roomMin = 64
 const prefillChunkBytes = 1 << 16
@@ -29,6 +30,7 @@ export class Ring {
   static async open(disk: Disk, path: string, bytes = ringBytes): Promise<Ring | null> {
     const file = await disk.open(path)
     if (file.size === bytes) return new Ring(file, bytes)
+
     file.truncate(0)
     try {
       if ((await disk.room(path)) >= roomMin * bytes) {
@@ -40,6 +42,7 @@ export class Ring {
       if (!isDiskFull(error)) throw error
       file.truncate(0)
     }
+
     file.close()
     return null
   }
@@ -68,6 +71,7 @@ export class Ring {
   async erase(from: number, to: number): Promise<void> {
     const length = Math.min(to - from, this.bytes)
     if (length <= 0) return
+
     try {
       this.write(from, blank(length))
     } catch (error) {
@@ -75,6 +79,7 @@ export class Ring {
       this.#bytes = 0
       this.#file.truncate(0)
     }
+
     await this.sync()
   }
 

@@ -8,8 +8,10 @@ import { copyText, statements } from './statements.ts'
 
 /** At startup, a replica downloads the log in bulk if it is more than this many lines behind. Otherwise polling catches up. */
 export const linesFetchedMin = 20_000
+
 /** How many bytes are read at once from another replica's copy of the log: enough for the longest line. */
 const bytesTogether = 1 << 18
+
 /** How often a starting replica checks on another replica that is downloading the log from the database for both. */
 const waitMs = 10
 
@@ -39,19 +41,25 @@ interface FetchOptions {
 /** Downloads the lines missing from the local copy. One replica per machine queries the database; the others read its file. */
 export async function fetchLog(session: Session, { copy, fold, place, otherCopies }: FetchOptions): Promise<void> {
   if (!(await hasEntry(session, copy, copy.lastIndex))) return
+
   const last = Number((await session.query(statements.look)).rows[0]?.[4])
   const scratch = Buffer.allocUnsafeSlow(bytesTogether)
   let isReader = false
+
   const take = (lines: Buffer): void => {
     copy.appendLines(lines, line => fold.apply(line))
     void copy.flush()
   }
+
   while (last - copy.lastIndex > linesFetchedMin) {
     const near = isReader ? null : linesIn(otherCopies, copy.offsetOf(copy.lastIndex + 1), scratch)
-    if (near !== null) take(near)
+    if (near !== null) {
+      take(near)
+    }
     // Each row is a block of log lines in quotes, followed by a newline. `subarray` strips the quotes and that newline.
-    else if (isReader) await session.copy(copyText(copy.lastIndex, last), row => take(row.subarray(1, -2)))
-    else {
+    else if (isReader) {
+      await session.copy(copyText(copy.lastIndex, last), row => take(row.subarray(1, -2)))
+    } else {
       isReader = (await session.query(statements.lockReader, [place])).rows[0]?.[0] === true
       if (!isReader) await sleep(systemClock, waitMs)
     }
@@ -65,6 +73,7 @@ function linesIn(copies: readonly string[], offset: number, bytes: Buffer): Buff
     const end = bytes.subarray(0, length).lastIndexOf(newline) + 1
     if (end > 0) return bytes.subarray(0, end)
   }
+
   return null
 }
 

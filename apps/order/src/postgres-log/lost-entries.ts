@@ -29,15 +29,18 @@ export class LostEntries {
     await replaceFile(join(this.#folder, noteName), JSON.stringify(await this.#furthest(this.#fold.end)))
     const { lastIndex } = copy
     let [kept, lost] = [0, lastIndex]
+
     while (lost - kept > 1) {
       const between = Math.floor((kept + lost) / 2)
       if (await hasEntry(session, copy, between)) kept = between
       else lost = between
     }
+
     const path = join(this.#folder, `lost-${new Date().toISOString().replaceAll(':', '')}.jsonl`)
     for (let from = lost; from <= lastIndex; from = copy.reach(from, lastIndex) + 1) {
       await appendFile(path, copy.read(from, copy.reach(from, lastIndex)), { mode: 0o600, flush: true })
     }
+
     await copy.truncate(lost)
     return `the database no longer has the entries ${lost} to ${lastIndex}, which are now in ${path}; their order numbers are not used again`
   }
@@ -47,6 +50,7 @@ export class LostEntries {
     const { end } = this.#fold
     const { lastOrder, position } = await this.#furthest(end)
     if (lastOrder === end.lastOrder && position === end.position) return []
+
     // Leaves a gap as a safety margin, because the database may have lost even newer orders that no replica had copied yet.
     const nextOrder = lastOrder === end.lastOrder ? lastOrder + 1 : numberAfterLoss(lastOrder)
     return factsAfterLoss({ ...end, position }, nextOrder).map(encodeFact)
@@ -61,6 +65,7 @@ export class LostEntries {
       lastOrder = Math.max(lastOrder, note.lastOrder ?? 0)
       position = Math.max(position, note.position ?? 0)
     }
+
     return { lastOrder, position }
   }
 }

@@ -26,29 +26,36 @@ export function openPostgresLog({ name, replicas, data, database, warn, fatal }:
     await mkdir(folder, { recursive: true, mode: 0o700 })
     const copyOf = (member: string): string => join(data, member, 'copy.jsonl')
     const copy = await openLocalCopy(copyOf(name), fold)
+
     const openSession = async (): Promise<Session> => {
       const session = await Session.open(database, applicationName(name))
       await makeTables(session)
       return session
     }
+
     const place = placeOf(data)
     const views = new Views(warn)
     const members = Array.from({ length: replicas }, (_, at) => `order-${at + 1}`)
     const otherCopies = members.filter(member => member !== name).map(copyOf)
+
     try {
       const session = await openSession()
       await fetchLog(session, { copy, fold, place, otherCopies })
       await views.renew(session)
+
       // Opening a second session also tests for a connection pooler that shares sessions, which the shop cannot use:
       // the call throws if it gets the first session's server connection again.
       const second = await openSession().finally(() => session.end(new Error('done')))
-      indexTimes(second).catch(({ message }: Error) => warn(`the index that sorts orders by time is not made yet: ${message}`))
+      indexTimes(second).catch(({ message }: Error) =>
+        warn(`the index that sorts orders by time is not made yet: ${message}`),
+      )
     } catch (error) {
       if (error instanceof ConfigError) throw error
       if (isRefusal(error)) throw new ConfigError(refusalIn(error as Error))
       // The replica starts all the same, and `SessionKeeper` tries again until the database answers.
       warn(`the database cannot be used now: ${(error as Error).message}`)
     }
+
     const folders = members.map(member => join(data, member))
     const lost = new LostEntries(folder, folders, fold)
     return new PostgresLog({ name, place, openSession, copy, fold, lost, views, warn, fatal })

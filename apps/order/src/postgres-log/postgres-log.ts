@@ -2,7 +2,13 @@ import { BazaarError, systemClock as clock, elsewhere, LineCursor, sleep } from 
 import type { Entry } from '@bazaar/raft'
 import { isDiskFull } from '@bazaar/service'
 import { entryOf, type LogFile } from '../log/log-file.ts'
-import { bytesTogetherMax, type Fold, type Leadership, type LogStatus, type ReplicatedLog } from '../log/replicated-log.ts'
+import {
+  bytesTogetherMax,
+  type Fold,
+  type Leadership,
+  type LogStatus,
+  type ReplicatedLog,
+} from '../log/replicated-log.ts'
 import { hasEntry } from './local-copy.ts'
 import type { LostEntries } from './lost-entries.ts'
 import type { Session } from './session.ts'
@@ -13,17 +19,23 @@ import type { Views } from './views.ts'
 
 /** How often a replica polls the database for new log lines and for the current leader. */
 export const pollMs = 25
+
 /** After this long without a new log line, polling slows down to `restPollMs`. */
 const restAfterMs = 2000
 const restPollMs = 250
+
 /** The leader's heartbeat interval: it writes to the database at least this often, to show that it is alive. */
 export const beatMs = 300
+
 /** The timeout for a leader's write. When it expires, the leader steps down, because another replica may soon take over. */
 export const writeTimeoutMs = 1500
+
 /** How long a leader may write nothing before another replica takes over. */
 export const leaseMs = 2000
+
 /** How often the leader checks whether the database's full disk has free space again. */
 const fullRetryMs = 500
+
 /** How often the leader checks which log formats the other replicas can read, and whether the database has lost log entries. */
 const askIntervalMs = 500
 const linesReadTogether = 8192
@@ -88,6 +100,7 @@ export class PostgresLog implements ReplicatedLog {
       turn: session => this.#turn(session),
       onEnd: () => this.#leave(),
     })
+
     this.appliedIndex = options.copy.lastIndex
     this.#lastIndex = options.copy.lastIndex
   }
@@ -122,9 +135,11 @@ export class PostgresLog implements ReplicatedLog {
     const { term } = this.leadership
     const first = this.#lastIndex + 1
     this.#lastIndex += facts.length
+
     const entries = facts.map((fact, place) => entryOf(first + place, term, fact))
     const count = await this.#write(session, () => this.#append(session, term, entries))
     if (count !== entries.length) throw this.#deposed(session)
+
     copy.append(entries)
     this.#apply()
     return first
@@ -184,6 +199,7 @@ export class PostgresLog implements ReplicatedLog {
         this.#lastIndex = this.appliedIndex
         throw new BazaarError('OVERLOADED', troubleIn(error))
       }
+
       session.end(error as Error)
       throw this.#notLeader()
     }
@@ -233,7 +249,10 @@ export class PostgresLog implements ReplicatedLog {
     const isOlder = session.timeline < this.#timeline
     this.#timeline = Math.max(this.#timeline, session.timeline)
     if (await hasEntry(session, copy, copy.lastIndex)) return
-    if (isOlder) return session.end(new Error(`a standby has replaced this server, which lacks entry ${copy.lastIndex}`))
+    if (isOlder) {
+      return session.end(new Error(`a standby has replaced this server, which lacks entry ${copy.lastIndex}`))
+    }
+
     warn(await lost.setAside(session, copy))
     this.#keeper.stop()
     fatal(new Error('the database has lost entries: this member starts again without them'))
@@ -251,8 +270,10 @@ export class PostgresLog implements ReplicatedLog {
       await this.#lookForRoom(session)
       await views.addUp(session, this.appliedIndex, true)
       await sleep(clock, pollMs, stopping)
+
       return
     }
+
     await this.#follow(session)
     const hasMore = await views.addUp(session, this.appliedIndex, false)
     const isQuiet = !hasMore && clock.now() - this.#newLinesAtMs > restAfterMs
@@ -261,8 +282,10 @@ export class PostgresLog implements ReplicatedLog {
 
   async #askOthers(session: Session): Promise<void> {
     if (clock.now() - this.#askedAtMs < askIntervalMs) return
+
     this.formatsRead = Number((await session.query(statements.formats)).rows[0]?.[0])
     this.#askedAtMs = clock.now()
+
     // If the database has lost orders, their order numbers must not be reused. Only a newly elected leader skips them,
     // so end the database session to force an election.
     if ((await this.#options.lost.factsDue()).length > 0) session.end(new Error('another member knows of lost entries'))
@@ -274,12 +297,14 @@ export class PostgresLog implements ReplicatedLog {
     const [term, last] = [Number(rows[0]?.[0]), Number(rows[0]?.[4])]
     const [, name, leaderPlace, beats, , isGone] = rows[0] as NonNullable<(typeof rows)[0]>
     await this.#catchUp(session, last)
+
     const now = clock.now()
     const mark = `${term} ${beats} ${last}`
     if (mark !== this.#seen.mark) this.#seen = { mark, atMs: now }
     const hasNeverHadLeader = leaderPlace === ''
     const mayTakeOverAtOnce = isGone === true && (leaderPlace === place || hasNeverHadLeader)
     if (mayTakeOverAtOnce || now - this.#seen.atMs > leaseMs) return this.#stand(session, term)
+
     // Forget a "disk full" error from this replica's time as leader: a follower makes no write that would clear the error.
     this.#full = null
     const leader = leaderPlace === place ? `${name}` : isGone === true ? null : elsewhere
@@ -302,17 +327,20 @@ export class PostgresLog implements ReplicatedLog {
     const term = seen + 1
     const { rows } = await session.query(statements.lock, [term])
     if (rows[0]?.[0] !== true) return this.#checkStandby(session)
+
     if (seen > 0) await session.query(statements.evict, [seen])
     const taken = await session.query(statements.takeLead, [seen, term, name, place], writeTimeoutMs)
     if (taken.count !== 1) {
       await session.query(statements.unlock, [term])
       return
     }
+
     // Retry until this term's first entry is stored. That entry takes the log index that the old leader would write next,
     // so a late write by the old leader fails.
     for (;;) {
       const found = (await session.query(statements.look)).rows[0]
       if (Number(found?.[0]) !== term) return
+
       await this.#catchUp(session, Number(found?.[4]))
       const facts = [null, ...(await lost.factsDue())]
       const entries = facts.map((fact, at) => entryOf(this.appliedIndex + 1 + at, term, fact))
@@ -322,15 +350,20 @@ export class PostgresLog implements ReplicatedLog {
           // The database's disk is full. Stepping down would not help, so send a heartbeat and try again later.
           await session.query(statements.beat, [term], writeTimeoutMs)
           await sleep(clock, fullRetryMs, this.#keeper.stopping)
-        } else if (!isKeyTaken(error)) throw error
+        } else if (!isKeyTaken(error)) {
+          throw error
+        }
+
         return 0
       })
       if (count !== entries.length) continue
+
       this.#confirmedAtMs = sentAtMs
       copy.append(entries)
       this.#apply()
       await this.#askOthers(session)
       if (session.isOpen) this.#lead({ leading: true, leader: name, term })
+
       return
     }
   }
@@ -348,6 +381,7 @@ export class PostgresLog implements ReplicatedLog {
     this.#saveCopy()
     this.#newLinesAtMs = clock.now()
     this.#lastIndex = Math.max(this.#lastIndex, copy.lastIndex)
+
     while (this.appliedIndex < copy.lastIndex) {
       const to = this.reach(this.appliedIndex + 1, copy.lastIndex)
       const lines = this.lines(this.appliedIndex + 1, to)

@@ -27,6 +27,7 @@ CREATE TABLE IF NOT EXISTS bazaar_stock (
 
 /** Matches the JSON escapes that PostgreSQL rejects: NUL and unpaired surrogates. Older releases may have stored them. */
 const unreadable = String.raw`\\u0000|\\ud[89ab]..(?!\\ud[c-f])|(?<!\\ud[89ab]..)\\ud[c-f]..`
+
 /** SQL that parses a log line as JSON. Unicode escapes that PostgreSQL would reject are first replaced with U+FFFD. */
 const jsonOf = (line: string): string =>
   String.raw`(CASE strpos(${line}, '\u') WHEN 0 THEN ${line} ELSE regexp_replace(${line}, '${unreadable}', '\\ufffd', 'g') END)::json`
@@ -34,14 +35,17 @@ const json = jsonOf('line')
 
 /** SQL for a time that is stored in ms since 1970. A 0 becomes NULL. */
 const time = (ms: string): string => `to_timestamp(nullif(${ms}, 0) / 1000.0)`
+
 /** SQL that extracts a JSON field from a log line without parsing: the text between `"name":` and the next comma. */
 const member = (name: string): string => `nullif(split_part(split_part(line, '"${name}":', 2), ',', 1), '')`
 const word = (name: string): string => `(trim('"' FROM ${member(name)}) COLLATE "default")`
+
 /**
  * SQL for an order's creation time in ms. The search includes the timestamp's first digit, 1, so that it cannot match
  * a client's own field such as `"created":"today"`.
  */
 const created = `('1' || nullif(split_part(split_part(line, '"created":1', 2), ',', 1), ''))`
+
 /** SQL for the column `created_at`. The index `bazaar_log_created` must use the same expression to speed up queries. */
 const createdAt = time(`(CASE ${word('type')} WHEN 'order' THEN ${created} ELSE ${member('at')} END)::bigint`)
 
@@ -162,6 +166,7 @@ WHERE item.quantity IS DISTINCT FROM 0`,
 
 /** Raise this version when a view changes. `CREATE OR REPLACE VIEW` can only add columns at the end, so keep the old ones. */
 const version = 3
+
 /** The text for `COMMENT ON VIEW`, by which Bazaar recognizes its own views. Older releases expect exactly this text. */
 const ownComment = 'Bazaar 1'
 
@@ -197,6 +202,7 @@ CREATE INDEX IF NOT EXISTS bazaar_log_number ON bazaar_log (number, index) WHERE
 
 /** SQL that tells whether the index on `created_at` is missing or was never finished. */
 export const isUnsortedText = `SELECT coalesce((SELECT NOT indisvalid FROM pg_index WHERE indexrelid = to_regclass('bazaar_log_created')), true)`
+
 /** The statements that build the index on `created_at` without blocking writes. They cannot run inside a transaction. */
 export const sortText = [
   'SET lock_timeout = 0',

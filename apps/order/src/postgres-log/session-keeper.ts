@@ -51,8 +51,10 @@ export class SessionKeeper {
           this.session.end(error as Error)
           throw error
         }
+
         this.#complain(error as Error)
       }
+
       failures++
       await sleep(systemClock, pauseAfter(failures, retries), this.stopping)
     }
@@ -62,6 +64,7 @@ export class SessionKeeper {
     const { openSession, begin, turn, onEnd } = this.#options
     const session = await openSession()
     if (this.stopping.aborted) return session.end(new Error('stopped'))
+
     this.session = session
     session.onEnd = why => {
       this.session = null
@@ -69,6 +72,7 @@ export class SessionKeeper {
       onEnd()
     }
     await begin(session)
+
     while (session.isOpen) {
       await turn(session)
       onSuccess()

@@ -5,8 +5,10 @@ import { type DatabaseError, pooler, readOnly, standby } from './troubles.ts'
 
 /** The timeout for connecting. It is short, because a failover waits until each server has answered or timed out. */
 const connectTimeoutMs = 1000
+
 /** How long a server may take to answer, unless the caller gives another limit. */
 const answerTimeoutMs = 10_000
+
 /** How long a statement may wait for a row that another session has locked. */
 const lockTimeoutMs = 1000
 
@@ -64,8 +66,10 @@ export class Session {
     const sessions = await Promise.allSettled(servers.map(server => Session.#connect(server, applicationName)))
     const open = sessions.flatMap(session => (session.status === 'fulfilled' ? session.value : []))
     if (open.length > 0) return open.length > 1 ? newestOf(open) : (open[0] as Session)
+
     const reasons = sessions.map(session => (session as PromiseRejectedResult).reason as DatabaseError)
     const text = reasons.map(({ message, code }, at) => `${nameOfServer(servers[at] as string)}: ${message || code}`)
+
     // The combined error gets a code only if all servers, apart from standbys, failed with the same code.
     const codes = new Set(reasons.flatMap(({ code }) => (code === standby.code ? [] : code)))
     throw Object.assign(new Error(text.join('; ')), { code: codes.size === 1 ? [...codes][0] : undefined })
@@ -79,15 +83,18 @@ export class Session {
       keepAlive: true,
       application_name: applicationName,
     })
+
     // Without a listener, an error event would end the process. This listener does nothing, because the query reports the error.
     client.on('error', () => {})
     try {
       await client.connect()
-      const text = "SELECT pg_is_in_recovery(), current_setting('transaction_read_only'), current_setting('bazaar.mark', true)"
+      const text =
+        "SELECT pg_is_in_recovery(), current_setting('transaction_read_only'), current_setting('bazaar.mark', true)"
       const { rows } = await client.query({ text, rowMode: 'array' })
       if (rows[0]?.[0] !== false) throw standby
       if (rows[0]?.[1] !== 'off') throw readOnly
       if (rows[0]?.[2] === 'set') throw pooler
+
       await client.query(settings)
       return new Session(client, await timelineOf(client))
     } catch (error) {
@@ -121,6 +128,7 @@ export class Session {
 
   end(why: Error): void {
     if (this.#failure !== null) return
+
     this.#failure = why
     close(this.#client)
     for (const reject of this.#rejections) reject(why)
@@ -146,9 +154,11 @@ export class Session {
               this.end(error as Error)
             }
           }
+
           this.#client.query(query)
         }),
     )
+
     await copied.finally(() => clearTimeout(silence))
   }
 
@@ -167,9 +177,11 @@ export class Session {
   #next<Result>(query: () => Promise<Result>, mayFail?: RegExp): Promise<Result> {
     return new Promise((resolve, reject) => {
       if (this.#failure !== null) return reject(this.#failure)
+
       this.#rejections.add(reject)
       this.#last = this.#last.then(async () => {
         if (this.#failure !== null) return
+
         try {
           const result = await query()
           if (this.#failure === null) resolve(result)
@@ -177,6 +189,7 @@ export class Session {
           if (mayFail?.test((error as DatabaseError).code ?? '') !== true) this.end(error as Error)
           reject(error as Error)
         }
+
         this.#rejections.delete(reject)
       })
     })
@@ -195,14 +208,18 @@ async function newestOf(sessions: readonly Session[]): Promise<Session> {
         return { session, term: Number(rows[0]?.[0] ?? 0), index: Number(rows[0]?.[1] ?? 0) }
       }),
     )
+
     ranked.sort((a, b) => b.term - a.term || b.index - a.index || b.session.timeline - a.session.timeline)
     newest = ranked[0]?.session as Session
+
     // Remembers this server as newer than the others. If it fails later and only an outdated server answers, the replica
     // then refuses the outdated server instead of giving up the entries that are missing there.
     newest.timeline = Math.max(...sessions.map(other => other.timeline + (other === newest ? 0 : 1)))
     return newest
   } finally {
-    for (const session of sessions) if (session !== newest) session.end(new Error('another server is newer'))
+    for (const session of sessions) {
+      if (session !== newest) session.end(new Error('another server is newer'))
+    }
   }
 }
 

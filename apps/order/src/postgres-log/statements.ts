@@ -3,11 +3,13 @@ import { countText, renewText, viewNames } from './schema.ts'
 
 /** SQL for the OID of the table `bazaar_leader`. It keeps apart the advisory locks of shops that share a database. */
 const lockClass = `('bazaar_leader'::regclass::oid::bigint % 2147483647)::int`
+
 /** SQL for the two keys of the advisory lock that the leader holds: one for the shop, and one for the term. */
 const lockOf = (term: string): string => `${lockClass}, (${term} % 2147483647)::int`
 
 const readsFormat = ' reads format '
 const memberName = (member: string): string => `bazaar ${member}`
+
 /** The `application_name` of a replica's sessions. It tells the leader the newest log format that the replica can read. */
 export const applicationName = (member: string): string => `${memberName(member)}${readsFormat}${newestFormat}`
 

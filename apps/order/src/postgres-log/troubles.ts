@@ -4,15 +4,18 @@ export type DatabaseError = Error & { readonly code?: string | undefined }
 const errorOf = (code: string, message: string): DatabaseError => Object.assign(new Error(message), { code })
 
 export const standby = errorOf('STANDBY', 'a standby, which takes no writes')
+
 export const readOnly = errorOf(
   '25006',
   'the database is read-only: its provider may have made it so because its disk is nearly full',
 )
+
 export const standbyMissing = errorOf(
   'NO_STANDBY',
   'the database waits for a standby that does not answer: start the standby, or, to sell with the orders on one server only, ' +
     "run these two commands in psql: ALTER SYSTEM SET synchronous_standby_names = ''; SELECT pg_reload_conf();",
 )
+
 export const pooler = errorOf(
   'POOLER',
   "the address is that of a pooler, such as PgBouncer, which shares sessions among its clients: use the database's direct address, " +
@@ -43,6 +46,7 @@ export function troubleIn(error: unknown): string {
   if (isPooler(error)) return pooler.message
   if (isRefusal(error)) return 'the database refuses the user or the name that the shop gives: bazaar logs says why'
   const known = [readOnly, standbyMissing].find(({ code }) => code === codeOf(error))
+
   return known?.message ?? 'the database cannot be reached, or does not answer'
 }
 

@@ -5,11 +5,14 @@ import { refuseOlderThan, statements } from './statements.ts'
 
 /** How many log entries the cache table `bazaar_stock` may lag behind. Kept small, because a lag slows down stock queries. */
 const uncountedMax = 200
+
 /** Normally a follower updates the table `bazaar_stock`. The leader steps in when the table is this many log entries behind. */
 const uncountedByLeaderMax = 4000
 const entriesPerStockUpdate = 1000
+
 /** How long to wait before trying again to replace a view that somebody was reading. */
 const viewRetryMs = 5000
+
 /** How long the database may take to make an index. An hour is enough for hundreds of millions of orders. */
 const indexTimeoutMs = 60 * 60 * 1000
 
@@ -26,6 +29,7 @@ export async function indexTimes(session: Session): Promise<void> {
     const { rows } = await session.query({ name: 'unsorted', text: isUnsortedText })
     if (rows[0]?.[0] === true) for (const text of sortText) await session.run(text, indexTimeoutMs)
   }
+
   session.end(new Error('done'))
 }
 
@@ -49,6 +53,7 @@ export class Views {
   /** Creates missing views and replaces outdated views. A view that is in use is skipped, and a later call retries it. */
   async renew(session: Session): Promise<void> {
     if (this.#old.size === 0 || systemClock.now() - this.#triedAtMs < viewRetryMs) return
+
     this.#triedAtMs = systemClock.now()
     for (const name of this.#old) {
       try {
@@ -78,14 +83,17 @@ export class Views {
   async addUp(session: Session, lastIndex: number, isLeading: boolean): Promise<boolean> {
     const most = isLeading ? uncountedByLeaderMax : uncountedMax
     if (lastIndex - this.#countedIndex <= most) return false
+
     const counted = Number((await session.query(statements.counted)).rows[0]?.[0])
     this.#countedIndex = counted
     if (lastIndex - counted <= most) return false
+
     const counting = session.query(statements.count, [counted, Math.min(counted + entriesPerStockUpdate, lastIndex)])
     await counting.catch(({ message }: Error) => {
       this.#countedIndex = lastIndex
       this.#complain(`the view "stock" gets slower, because new entries cannot be added up: ${message}`)
     })
+
     return true
   }
 

@@ -20,6 +20,7 @@ export class Ballots {
 
   note(asked: Message, answers: readonly Message[], raft: Pick<Raft, 'isCoveredBy'>): void {
     if (asked.type !== 'voteRequest' && asked.type !== 'preVoteRequest') return
+
     const isFirstRound = asked.type === 'preVoteRequest'
     const answer = answers.find(({ type }) => type === (isFirstRound ? 'preVoteResponse' : 'voteResponse'))
     const granted = answer !== undefined && 'granted' in answer && answer.granted

@@ -16,6 +16,7 @@ export function openRaftLog({ id, replicas, data, isOnMachines, warn, fatal }: L
       clock: systemClock,
       socketOf: member => socketPath(data, `${nameOf(member)}.peer`),
     })
+
     await transport.claim()
     const { logFile, stateFile } = await openReplicaFiles(join(data, nameOf(id)), {
       replicas,
@@ -23,10 +24,22 @@ export function openRaftLog({ id, replicas, data, isOnMachines, warn, fatal }: L
       timestamp: () => new Date().toISOString().replaceAll(':', ''),
       warn,
     })
+
     const { random } = Math
     // Replicas refuse to vote until they notice that the leader is dead. Across machines that takes longer, so a candidate
     // repeats its request up to 40 times (0.8 s).
     const hintRetries = isOnMachines ? 40 : undefined
-    return new RaftLog({ id, members, nameOf, logFile, stateFile, transport, clock: systemClock, random, hintRetries, fatal })
+    return new RaftLog({
+      id,
+      members,
+      nameOf,
+      logFile,
+      stateFile,
+      transport,
+      clock: systemClock,
+      random,
+      hintRetries,
+      fatal,
+    })
   }
 }

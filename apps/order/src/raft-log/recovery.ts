@@ -38,38 +38,47 @@ export async function recover(options: RecoveryOptions): Promise<{ logFile: LogF
   const logExists = await disk.exists(logPath)
   const { file: stateFile, found } = await StateFile.open(options.stateAdapter, options.replicas)
   if (!found && logExists) warn('state.json is missing or damaged: this replica does not vote until it has caught up')
+
   if (found && !logExists) {
     warn('log.jsonl is gone: starting empty; this replica does not vote until it has caught up')
     await stateFile.save(lost(stateFile.state))
   }
+
   const { voting, term, vote } = stateFile.state
   const ring = await Ring.open(disk, options.ringPath, options.ringBytes)
+
   // If the log file is gone, clears its write-ahead file too, so that lines of the lost log do not get into the new log.
   if (!logExists) await ring?.clear()
   const { commitIndex, syncedBytes } = stateFile.state
   const file = await disk.open(logPath)
   let logFile = new LogFile(file, ring, options.recentSizes)
+
   // Whether the state file has a real Raft term and vote. False for a new replica, or after the state file was lost.
   const knowsTerm = term > 0 && vote !== unknownVote
   // A term is saved in the state file before it is used. So if the log has a newer term, the state file is outdated.
   const isOld = () => knowsTerm && logFile.lastTerm > term
   let index = 0
   let isSetAside = false
+
   try {
     const onLine = (line: LineCursor) => {
       if (++index <= commitIndex) options.fold.apply(line)
       // Refuse to start if an uncommitted entry switches to a log format that this release cannot read.
       else if (line.text.includes('"type":"format"')) refuseNewer(decode(line.text))
     }
+
     await logFile.recover(knowsTerm ? syncedBytes : null, onLine, term)
   } catch (error) {
     if (!(error instanceof RotError)) throw error
+
     const aside = `${logPath}.corrupt-${options.timestamp()}`
     warn(`${error.message}: set aside as ${aside}; starting empty; this replica does not vote until it has caught up`)
     options.fold.reset()
     file.close()
+
     const isForgetful = !knowsTerm || isOld()
     const save = () => stateFile.save(lost(stateFile.state, logFile.lastTerm))
+
     // Rename before saving, or a crash in between could let the damaged log pass as valid at the next start.
     // Exception: if only the log has the latest Raft term, save first, or a crash in between would lose that term.
     if (isForgetful) await save()
@@ -79,14 +88,17 @@ export async function recover(options: RecoveryOptions): Promise<{ logFile: LogF
     await ring?.clear()
     logFile = new LogFile(await disk.open(logPath), ring, options.recentSizes)
   }
+
   if (logExists && !isSetAside && !voting && term > 0 && logFile.lastIndex === 0) {
     warn('the log was lost before this start: starting empty; this replica does not vote until it has caught up')
   }
+
   if (isOld()) {
     warn('state.json is older than log.jsonl: this replica does not vote until it has caught up')
     options.fold.reset()
     await stateFile.save(unknownState)
   }
+
   if (!found) await stateFile.save({})
   return { logFile, stateFile }
 }
@@ -110,6 +122,7 @@ export async function openReplicaFiles(
   const logPath = join(folder, 'log.jsonl')
   const ringPath = join(folder, 'log.ring')
   const stateAdapter = new DurableJSONFile<StoredState | null>(join(folder, 'state.json'))
+
   return { logPath, ...(await recover({ disk: realDisk, logPath, ringPath, stateAdapter, ...options })) }
 }
 
@@ -145,7 +158,10 @@ export class StateFile {
    *
    * @throws Error if the state belongs to a shop with another number of replicas
    */
-  static async open(adapter: Adapter<StoredState | null>, replicas: number): Promise<{ file: StateFile; found: boolean }> {
+  static async open(
+    adapter: Adapter<StoredState | null>,
+    replicas: number,
+  ): Promise<{ file: StateFile; found: boolean }> {
     const low = new Low<StoredState | null>(adapter, null)
     try {
       await low.read()
@@ -153,12 +169,15 @@ export class StateFile {
       if (!(error instanceof CorruptFileError)) throw error
       low.data = null
     }
+
     const found = low.data !== null && low.data.crc === checksum(low.data)
     const noted = low.data?.replicas ?? replicas
+
     // Refuses to change the number of replicas: a majority of the new set might lack orders that were already confirmed.
     if (noted !== replicas && low.data?.replicasCrc === jsonCrc(noted)) {
       throw new Error(`the data belong to a shop with ${noted} replicas, and cannot be used with ${replicas}`)
     }
+
     return { file: new StateFile(low, found ? stateOf(low.data as StoredState) : unknownState, replicas), found }
   }
 

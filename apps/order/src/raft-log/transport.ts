@@ -22,8 +22,10 @@ export interface Transport {
 
 /** The delay before reconnecting. It is short, because the leader may need this connection for a majority. */
 const reconnectMs = 20
+
 /** The most unsent bytes buffered per replica. Further messages are dropped, so that a paused replica cannot fill the memory. */
 const unsentBytesMax = 8 << 20
+
 /** The most incoming connections. Each other replica needs only one, but dead processes may have left connections open. */
 const connectionsMax = 64
 
@@ -71,7 +73,10 @@ export class UnixTransport implements Transport {
     if (!this.#server.listening) await this.claim()
     this.#started = true
     for (const socket of this.#incoming) socket.resume()
-    for (const member of members) if (member !== id) this.#connect(member)
+
+    for (const member of members) {
+      if (member !== id) this.#connect(member)
+    }
   }
 
   async stop(): Promise<void> {
@@ -92,6 +97,7 @@ export class UnixTransport implements Transport {
   #connect(member: MemberId): void {
     const { clock, socketOf } = this.#options
     if (this.#stopped) return
+
     const socket = connect(socketOf(member))
     this.#outgoing.set(member, socket)
     socket.on('connect', () => this.onConnected(member))
@@ -105,6 +111,7 @@ export class UnixTransport implements Transport {
 
   #accept(socket: Socket): void {
     if (this.#stopped) return void socket.destroy()
+
     const reader = new MessageReader()
     let member: MemberId | null = null
     this.#incoming.add(socket)
@@ -119,6 +126,7 @@ export class UnixTransport implements Transport {
         socket.destroy()
       }
     })
+
     socket.on('error', () => {})
     socket.on('close', () => {
       this.#incoming.delete(socket)
@@ -130,7 +138,9 @@ export class UnixTransport implements Transport {
   /** Throws on a wrong sender or recipient. A leftover process of an earlier, larger cluster may still be sending messages. */
   #checkAddress({ from, to }: Message): void {
     const { id, members } = this.#options
-    if (to !== id || from === id || !members.includes(from)) throw new Error(`member ${id} got a message from ${from} to ${to}`)
+    if (to !== id || from === id || !members.includes(from)) {
+      throw new Error(`member ${id} got a message from ${from} to ${to}`)
+    }
   }
 }
 
@@ -140,6 +150,7 @@ export class UnixTransport implements Transport {
 const headBytesMax = 1024
 
 const ofEveryMessage = ['from', 'to', 'term', 'bytes']
+
 /** For each type of message, the names of the JSON fields that must be whole numbers, 0 or more. */
 const numbersOf: ReadonlyMap<unknown, readonly string[]> = new Map(
   Object.entries({
@@ -178,27 +189,33 @@ export class MessageReader {
     this.#chunks.push(chunk)
     this.#received += chunk.length
     if (this.#received < this.#needed) return []
+
     const received = this.#chunks.length === 1 ? chunk : Buffer.concat(this.#chunks)
     const messages: Message[] = []
     let start = 0
     this.#needed = 0
+
     for (let end = received.indexOf(newline); end > 0; end = received.indexOf(newline, start)) {
       const message = messageOf(received.toString('latin1', start, end))
       const { bytes } = message
       const linesEnd = end + 1 + bytes
-      if (!(linesEnd - start <= this.#bytesMax))
+      if (!(linesEnd - start <= this.#bytesMax)) {
         throw new Error(`a message of ${linesEnd - start} bytes, over the limit of ${this.#bytesMax}`)
+      }
       if (received.length < linesEnd) {
         this.#needed = linesEnd - start
         break
       }
+
       const lines = received.subarray(end + 1, linesEnd)
       messages.push(message.type === 'appendRequest' ? { ...message, entries: entriesOf(lines, message) } : message)
       start = linesEnd
     }
+
     this.#chunks = start < received.length ? [received.subarray(start)] : []
     this.#received -= start
     if (this.#received > this.#bytesMax) throw new Error(`a message without an end after ${this.#received} bytes`)
+
     return messages
   }
 }
@@ -207,11 +224,14 @@ function messageOf(head: string): Message & { bytes: number } {
   const message = JSON.parse(head) as Record<string, unknown>
   const numbers = numbersOf.get(message.type)
   if (numbers === undefined) throw new Error(`no message is called ${message.type}`)
+
   for (const name of numbers) {
     const number = message[name]
-    if (!Number.isSafeInteger(number) || (number as number) < 0)
+    if (!Number.isSafeInteger(number) || (number as number) < 0) {
       throw new Error(`${message.type} with ${name} ${number}: must be a whole number from 0 on`)
+    }
   }
+
   return message as unknown as Message & { bytes: number }
 }
 
@@ -223,6 +243,7 @@ function entriesOf(lines: Buffer, { from, count }: AppendRequest): Entry[] {
     const { index, term, start, end } = line
     entries.push({ index, term, bytes: lines, start, end })
   }
+
   if (entries.length !== count) throw new Error(`${entries.length} of ${count} lines from member ${from}`)
   return entries
 }

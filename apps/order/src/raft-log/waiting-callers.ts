@@ -31,6 +31,7 @@ export class WaitingCallers {
       this.#proposals.shift()
       next.caller.resolve(next.first)
     }
+
     for (const [id, { caller, index }] of this.#reads) {
       if (index > appliedIndex) continue
       this.#reads.delete(id)

@@ -35,6 +35,7 @@ export type Ruling =
   | { type: 'join' }
   | { type: 'confirm'; result: Accepted }
   | { type: 'refuse'; refusal: BazaarError }
+
 type Acceptance = { type: 'accept'; begins: string | null; fact: string; result: Accepted }
 
 /**
@@ -124,6 +125,7 @@ export class Batch {
       const rule = `names and texts must take at most ${lengthMax} bytes in the log`
       throw new BazaarError('INVALID', `${rule}, got ${text.length}: order fewer products at a time`)
     }
+
     const begins = this.#begin(formatOf(fact))
     this.#lastIndex++
     if ('number' in fact && fact.number > this.#lastOrder) this.#lastOrder = fact.number
@@ -136,6 +138,7 @@ export class Batch {
     if (!this.#formats.mayBegin(version)) throw new BazaarError('UPGRADING', upgrading)
     this.format = version
     this.#lastIndex++
+
     return encodeFact(formatFact(version, { zone: zoneName(this.zone) }))
   }
 
@@ -153,6 +156,7 @@ export class Batch {
   fence(): Ruling {
     const { isFenced, format, positions } = this.ledger
     if (isFenced || this.format !== format) return this.confirm()
+
     const position = positions.of(this.#lastIndex + 1)
     // Pick an entry that makes older releases fail: those before format 3 do not know the type `restored`, and later ones
     // cannot read the entry that `formatFact` builds for a newer format.

@@ -15,14 +15,20 @@ export function judgeClock(batch: Batch, command: Command & { type: 'clock' }): 
       const why = `today is ${today} in ${zoneName(batch.zone)} by the shop's clock, not ${command.today}`
       throw new BazaarError('INVALID', `${why}: if that is wrong, set the clock of the shop's machine first`)
     }
+
     return latest > batch.now ? batch.accept({ type: 'clock', at: batch.now, key }, {}) : batch.confirm()
   }
+
   const zone = zoneNamed(command.timeZone)
-  if (zone === undefined)
+  if (zone === undefined) {
     throw new BazaarError('INVALID', `timeZone must be ${zoneRule}, got ${JSON.stringify(command.timeZone)}`)
+  }
   if (zoneOfKey.get(key) === zone) return batch.confirm()
   if (zoneOfKey.has(key)) throw keyReused(key)
-  if (zoneOfKey.size >= zoneChoicesMax) throw new BazaarError('INVALID', `timeZone can be set ${zoneChoicesMax} times at most`)
+  if (zoneOfKey.size >= zoneChoicesMax) {
+    throw new BazaarError('INVALID', `timeZone can be set ${zoneChoicesMax} times at most`)
+  }
+
   // `since` is when the time zone takes effect. A new shop or an unchanged zone needs no such date and gets 0 ("always"),
   // which older releases can read too.
   const isNewShop = latest === 0 && batch.nextOrder === batch.ledger.lastOrder + 1

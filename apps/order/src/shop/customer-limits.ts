@@ -31,8 +31,9 @@ export class CustomerLimits {
   /** Sets or removes a product's purchase limit. If the product never had a limit, orders before `nextOrder` are exempt. */
   set(name: string, perCustomer: number | null, nextOrder: number): void {
     const limit = this.#limits.get(name)
-    if (limit !== undefined) limit.perCustomer = perCustomer
-    else if (perCustomer !== null) {
+    if (limit !== undefined) {
+      limit.perCustomer = perCustomer
+    } else if (perCustomer !== null) {
       this.#limits.set(name, { perCustomer, firstOrder: nextOrder, units: new Map(), older: new Map() })
     }
   }
@@ -54,6 +55,7 @@ function add({ firstOrder, older, units }: Limit, order: number, customer: strin
     counted = Math.max(given, -since)
     older.set(order, since + counted)
   }
+
   const sum = (units.get(customer) ?? 0) + counted
   if (sum === 0) units.delete(customer)
   else units.set(customer, sum)
@@ -85,8 +87,10 @@ export class BatchCustomers {
       const limit = stock < 0 ? this.limitOf(name) : null
       if (limit === null) continue
       if (customer === undefined) throw customerMissing(name, limit)
+
       const units = this.#applied.unitsOf(name, customer) + (this.#given.get(`${name}\n${customer}`) ?? 0)
       if (units - stock <= limit) continue
+
       const left = Math.max(0, limit - units)
       const message = `${name}: at most ${limit} for each customer, and this one may have ${left} more`
       throw new BazaarError('CUSTOMER_LIMIT', message, undefined, { name, left })

@@ -36,25 +36,32 @@ export class HistoryReader {
   read(typed: string, count: number, before?: string): ProductChanges | null {
     const product = this.#ledger.product(this.#ledger.stock.nameOf(typed))
     if (product === null) return null
+
     const changes: ProductChange[] = []
     let [index = 0, quantity = 0] = before?.split('-').map(Number) ?? [this.#ledger.appliedIndex + 1, product.quantity]
     index = Math.min(index, this.#ledger.appliedIndex + 1)
+
     for (let blocks = 0; index > product.since; ) {
       if (blocks === blocksTogetherMax) return { changes, next: `${index}-${quantity}` }
+
       const first = Math.max(product.since, index - 1 - ((index - 1) % blockEntries))
       if (this.#ledger.touched.has(first, product.mark)) {
         blocks++
         for (const entry of this.#entriesAbout(product.name, first, index - 1)) {
           const change = this.toldBy(entry, product)
           if (change === null) continue
+
           changes.push({ ...whenAndWho(entry), ...change, quantity })
           quantity -= change.change
-          if (changes.length === count)
+          if (changes.length === count) {
             return { changes, next: entry.index > product.since ? `${entry.index}-${quantity}` : null }
+          }
         }
       }
+
       index = first
     }
+
     return { changes, next: null }
   }
 
@@ -70,8 +77,10 @@ export class HistoryReader {
         entries.push(decode(lines.toString('latin1', lines.lastIndexOf(newline, at) + 1, end)))
         at = lines.indexOf(written, end)
       }
+
       from = to + 1
     }
+
     return entries.reverse().map(entry => this.#ledger.times.corrected(entry))
   }
 
@@ -106,12 +115,15 @@ function changeByOrder(entry: OrderFact, name: string): StockChange | null {
   const { number, state, lines, change } = entry
   const line = lines.find(line => line.name === name)
   if (line === undefined) return null
+
   const stockChange = (what: ProductChange['what']) => ({ what, order: number, change: line.stock })
   if (isSale(entry)) return stockChange('sold')
+
   // An expiry is logged without a `change` field, because no client asked for it.
   if (state === 'expired' && change === undefined) return stockChange('expired')
   if (change?.state === 'cancelled') return stockChange('cancelled')
   if (line.stock === 0) return null
+
   return stockChange(state === 'held' ? 'held' : 'returned')
 }
 

@@ -47,6 +47,7 @@ export class Holds {
       const number = this.#queue.pop() as number
       if (!earliest.has(number)) earliest.set(number, until)
     }
+
     for (const [number, until] of earliest) this.#queue.push(number, until)
     this.#sweepAt = Math.max(sweepMin, 2 * earliest.size)
   }

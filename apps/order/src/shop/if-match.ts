@@ -14,6 +14,7 @@ const idleEntriesMax = 100
 export function isMatch(ifMatch: string, order: LoggedOrder, ledger: Ledger): boolean {
   const versions = ifMatch.split(',').map(version => version.trim())
   if (versions.includes('*') || versions.includes(versionOf(order))) return true
+
   let index = ledger.record(order.number)?.index
   for (let count = 0; index !== undefined && count <= idleEntriesMax; count++) {
     const entry = ledger.entryAt(index)
@@ -22,6 +23,7 @@ export function isMatch(ifMatch: string, order: LoggedOrder, ledger: Ledger): bo
     if (versions.includes(versionOf(earlier))) return true
     index = entry.type === 'order' ? entry.before : undefined
   }
+
   return false
 }
 

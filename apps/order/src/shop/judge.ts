@@ -57,15 +57,19 @@ export class Judge {
     const batch = this.#batch
     const earlier = this.#accepted.get(key)
     if (earlier !== undefined) {
-      if (isDeepStrictEqual(requestOf(command, batch.orderedName), requestOf(earlier, batch.orderedName))) return { type: 'join' }
+      if (isDeepStrictEqual(requestOf(command, batch.orderedName), requestOf(earlier, batch.orderedName))) {
+        return { type: 'join' }
+      }
       throw keyReused(key)
     }
+
     const entry = batch.ledger.entryOfKey(key)
     if (entry !== null) {
       if (!isRepeatOf(entry, command, batch)) throw keyReused(key)
       if ('number' in entry) return batch.confirmOrder(entry.number)
       return 'name' in entry ? batch.confirmProduct(entry.name) : batch.confirm()
     }
+
     const ruling = this.#judgeNew(command)
     if (ruling.type === 'accept') this.#accepted.set(key, command)
     return ruling
@@ -98,8 +102,10 @@ export class Judge {
     const { price } = product
     if (seen !== undefined && seen !== price) throw priceChanged([{ name, price }])
     if (type === 'buy' && product.quantity < quantity) throw outOfStock([{ name, quantity, stock: product.quantity }])
+
     const limit = type === 'buy' ? batch.customers.limitOf(name) : null
     if (limit !== null) throw customerMissing(name, limit)
+
     const stock = product.quantity + (type === 'buy' ? -quantity : quantity)
     const order: PlainOrder = { number: batch.nextOrder, name, type, quantity, price }
     if (batch.format >= 2) order.at = batch.now
@@ -108,6 +114,7 @@ export class Judge {
     const answer = isBare ? { order, stock } : { order, stock, products: [productOf(name, after)] }
     const ruling = batch.accept({ ...order, key }, answer)
     batch.setProduct(name, after)
+
     return ruling
   }
 
@@ -122,6 +129,7 @@ export class Judge {
     })
     const changed = lines.filter(({ price }, at) => price !== (wanted[at]?.price ?? price))
     if (changed.length > 0) throw priceChanged(changed)
+
     checkTotal(lines, extras)
     const isHeld = hold > 0
     const quantities = lines.map(({ quantity }) => quantity)
@@ -153,6 +161,7 @@ export class Judge {
     if (ifMatch !== undefined && !isMatch(ifMatch, order, this.#batch.ledger) && !this.#isSoAlready(order, change)) {
       throw new BazaarError('CHANGED', `order ${number} has changed since: read it again`)
     }
+
     const step = this.stepOf(order, change) ?? (mayBeUndone(order, change) ? unchanged(order) : null)
     if (step === null) return this.#batch.confirmOrder(number)
     return this.#step(order, step, { key, change: withoutCondition(change) })
@@ -199,11 +208,13 @@ export class Judge {
       toPack: toPack.some(units => units !== 0) ? toPack : undefined,
       extras: extras.length > 0 ? extras : undefined,
     }
+
     // The fields `paid` and `broken` were added in version 3 of the log format, so they are left out of older logs.
     if (Math.max(this.#batch.format, formatOf(fact)) >= 3) {
       if (paid !== 0 || order.state === 'placed' || step.state === 'cancelled') fact.paid = paid
       if (change?.restock === false) fact.broken = brokenUnits(order, step)
     }
+
     return this.#accept(fact, order)
   }
 
@@ -217,10 +228,14 @@ export class Judge {
       const held = product.held + heldChangeOf(fact, line)
       return { ...product, name, quantity: product.quantity + added, held, added }
     })
+
     const short = products.flatMap(({ name, quantity, isOffSale, added }) =>
-      added < 0 && (quantity < 0 || isOffSale) ? { name, quantity: -added, stock: isOffSale ? 0 : quantity - added } : [],
+      added < 0 && (quantity < 0 || isOffSale)
+        ? { name, quantity: -added, stock: isOffSale ? 0 : quantity - added }
+        : [],
     )
     if (short.length > 0) throw outOfStock(short)
+
     batch.customers.check(fact)
     const shown = products.filter(({ isOffSale, added }) => !isOffSale && added !== 0)
     const answer = { products: shown.map(product => productOf(product.name, product)) }
@@ -230,6 +245,7 @@ export class Judge {
     for (const product of products) batch.setProduct(product.name, product)
     batch.customers.count(fact)
     ruling.result.record = batch.setOrder(fact, old)
+
     return ruling
   }
 

@@ -48,11 +48,13 @@ function stepOf(order: LoggedOrder, change: OrderChange, now: number, shelf: She
   if (change.hold !== undefined) return hold(order, now + change.hold * 1000)
   if (change.refunded !== undefined) return refund(order, change.refunded)
   if (change.packed !== undefined) return pack(order, change.packed)
+
   const quantities = lines.flatMap(({ quantity, ...line }) => (quantity === undefined ? [] : { ...line, quantity }))
   const returns = lines.flatMap(({ name, returned }) => (returned === undefined ? [] : { name, returned }))
   if (quantities.length + returns.length !== lines.length || (quantities.length > 0 && returns.length > 0)) {
     throw new BazaarError('INVALID', 'lines must all have quantity, or all have returned')
   }
+
   return returns.length > 0 ? takeBack(order, returns, restock) : editOrder(order, change, quantities, shelf)
 }
 
@@ -84,10 +86,16 @@ function turned(order: LoggedOrder, state: OrderState, until = 0): OrderStep {
 /** Whether an order in this state keeps its units out of the stock. */
 const hasUnits = (state: OrderState): boolean => state === 'held' || state === 'placed'
 
-function editOrder(order: LoggedOrder, change: OrderChange, quantities: readonly LineRequest[], shelf: Shelf): OrderStep | null {
+function editOrder(
+  order: LoggedOrder,
+  change: OrderChange,
+  quantities: readonly LineRequest[],
+  shelf: Shelf,
+): OrderStep | null {
   const { number, extras: extrasBefore = [] } = order
   const { state = order.state, extras = extrasBefore } = change
   if (order.state === 'cancelled' && change.state !== undefined) throw wrongState(order, 'placed')
+
   const wanted = new Map(addedUp(quantities, shelf.nameOf).map(line => [line.name, line]))
   const kept = order.lines.map(line => ({ ...line, quantity: wanted.get(line.name)?.quantity ?? line.quantity }))
   const added = [...wanted.values()].filter(line => {
@@ -97,10 +105,13 @@ function editOrder(order: LoggedOrder, change: OrderChange, quantities: readonly
   const isOther = isResized || !isDeepStrictEqual(extras, extrasBefore)
   const data = noted(order, change.data ?? {})
   if (!isOther && state === order.state && isDeepStrictEqual(data, { ...order.data })) return null
-  if (isOther && order.state !== 'held' && (order.state !== 'expired' || state !== 'placed'))
+  if (isOther && order.state !== 'held' && (order.state !== 'expired' || state !== 'placed')) {
     throw wrongState(order, 'given other units or extras: only a held order can')
-  if (isResized && change.extras === undefined && extras.length > 0)
+  }
+  if (isResized && change.extras === undefined && extras.length > 0) {
     throw new BazaarError('INVALID', `extras must come with lines: order ${number} has some for the lines before`)
+  }
+
   const lines = [
     ...kept,
     ...added.map(({ name, quantity }) => ({ name, quantity, price: shelf.onSale(name).price, returned: 0 })),
@@ -108,6 +119,7 @@ function editOrder(order: LoggedOrder, change: OrderChange, quantities: readonly
   if (isOther) checkBasket(number, lines, extras)
   const changed = lines.filter(({ name, price }) => (wanted.get(name)?.price ?? price) !== price)
   if (changed.length > 0) throw priceChanged(changed)
+
   return {
     state,
     until: state === 'placed' ? 0 : order.until,
@@ -147,8 +159,12 @@ function refund(order: LoggedOrder, refunded: number): OrderStep | null {
   const { refunded: before = 0 } = order
   if (refunded <= before) return null
   if (order.plain === 'sell' || !wasPaid(order)) throw wrongState(order, 'refunded: it was not paid')
+
   const total = totalOf(order)
-  if (refunded > total) throw new BazaarError('INVALID', `refunded must be at most ${total}, the total, got ${refunded}`)
+  if (refunded > total) {
+    throw new BazaarError('INVALID', `refunded must be at most ${total}, the total, got ${refunded}`)
+  }
+
   return { ...unchanged(order), refunded }
 }
 
@@ -164,15 +180,21 @@ function noted(order: LoggedOrder, change: NonNullable<OrderChange['data']>): Or
     if (text === null) delete data[name]
     else data[name] = text
   }
+
   if (!isDeepStrictEqual(data, { ...order.data })) checkData(data)
   return data
 }
 
 export function checkData(data: OrderData): void {
   const count = Object.keys(data).length
-  if (count > dataTextsMax) throw new BazaarError('INVALID', `data must have at most ${dataTextsMax} texts, got ${count}`)
+  if (count > dataTextsMax) {
+    throw new BazaarError('INVALID', `data must have at most ${dataTextsMax} texts, got ${count}`)
+  }
+
   const bytes = Buffer.byteLength(JSON.stringify(data))
-  if (bytes > dataBytesMax) throw new BazaarError('INVALID', `data must have at most ${dataBytesMax} bytes, got ${bytes}`)
+  if (bytes > dataBytesMax) {
+    throw new BazaarError('INVALID', `data must have at most ${dataBytesMax} bytes, got ${bytes}`)
+  }
 }
 
 /** Records a customer's return. `asked` has, for each product, the total units returned so far, including earlier returns. */
@@ -188,12 +210,15 @@ function takeBack(
       throw new BazaarError('INVALID', `lines.returned must be 0..${line.quantity} for ${line.name}, got ${returned}`)
     }
     if (returnedOf.has(line)) throw new BazaarError('INVALID', `lines must name ${line.name} once`)
+
     returnedOf.set(line, returned)
   }
+
   const backOf = (line: OrderLine): number => (returnedOf.get(line) ?? line.returned) - line.returned
   const returned = order.lines.reduce((sum, line) => sum + backOf(line), 0)
   if (order.lines.every(line => backOf(line) === 0)) return null
   if (order.state !== 'placed' || order.plain === 'sell') throw wrongState(order, 'returned')
+
   const fallen = order.lines.find(line => backOf(line) < 0)
   if (fallen !== undefined) {
     const { name, returned } = fallen
@@ -204,10 +229,12 @@ function takeBack(
       { state: order.state },
     )
   }
+
   const lines = order.lines.map(line => {
     const back = backOf(line)
     return { ...line, returned: line.returned + back, stock: restock ? back : 0 }
   })
+
   return { ...unchanged(order), returned, lines }
 }
 

@@ -13,8 +13,10 @@ import type { Ledger } from './ledger.ts'
 
 /** The most orders scanned in memory for one page of results, so that a search with few hits does not delay other requests. */
 const scannedMax = 200_000
+
 /** How many orders may be read from the log for one page of results. */
 const readMax = 2_000
+
 /** A page of results ends early once its orders have this many line items in total. */
 const linesPerPageMax = 5_000
 
@@ -25,18 +27,23 @@ export function listOrders(ledger: Ledger, question: PageQuestion, zone: Zone): 
   const { mayFit, fits } = filterOf(ledger, question, zone)
   const orders: LoggedOrder[] = []
   let [lines, scanned, read, last] = [0, 0, 0, 0]
+
   for (const number of candidates(ledger, question)) {
     const isFull = orders.length >= question.limit || lines >= linesPerPageMax
     if (isFull || scanned >= scannedMax || read >= readMax) return { orders, next: last }
+
     last = number
     scanned++
     if (!mayFit(number)) continue
+
     read++
     const order = ledger.record(number) as LoggedOrder
     if (!fits(order)) continue
+
     orders.push(order)
     lines += order.lines.length
   }
+
   return { orders, next: null }
 }
 
@@ -45,13 +52,18 @@ function* candidates(ledger: Ledger, question: PageQuestion): Iterable<number> {
   const { after = 0, before, reference, customer, packed } = question
   const isAscending = before === undefined
   const text = reference ?? customer
+
   if (text !== undefined) {
     const marked = ledger.finder.find(reference === undefined ? 'customer' : 'reference', text)
     const onPage = marked.filter(number => (isAscending ? number > after : number < before))
     yield* isAscending ? onPage.reverse() : onPage
-  } else if (isAscending && packed === false) yield* ledger.toPack(after)
-  else if (isAscending) for (let number = after + 1; number <= ledger.lastOrder; number++) yield number
-  else for (let number = Math.min(before - 1, ledger.lastOrder); number >= 1; number--) yield number
+  } else if (isAscending && packed === false) {
+    yield* ledger.toPack(after)
+  } else if (isAscending) {
+    for (let number = after + 1; number <= ledger.lastOrder; number++) yield number
+  } else {
+    for (let number = Math.min(before - 1, ledger.lastOrder); number >= 1; number--) yield number
+  }
 }
 
 /** Builds two filters: `mayFit` is a quick pre-check by order number; `fits` checks the order as read from the log. */
@@ -61,12 +73,14 @@ function filterOf(ledger: Ledger, question: PageQuestion, zone: Zone) {
   const name = product === undefined ? undefined : ledger.stock.nameOf(product)
   const isSame = (text: string | undefined, asked: string | undefined): boolean =>
     asked === undefined || text === asked || (alike === true && text !== undefined && folded(text) === folded(asked))
+
   return {
     mayFit(number: number): boolean {
       const stateNow = ledger.stateOf(number)
       if (stateNow === null || (state !== undefined && stateNow !== state)) return false
       if (owed && !ledger.mayBeOwed(number)) return false
       const second = ledger.created(number)
+
       return second + 1000 > start && second < end
     },
     fits: (order: LoggedOrder): boolean =>

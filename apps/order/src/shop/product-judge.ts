@@ -27,19 +27,23 @@ export function judgeProduct(batch: Batch, command: ProductCommand): Ruling {
       const fact = { type: 'withdrawn' as const, name, at: batch.now, key: command.key }
       const ruling = batch.accept(fact, { gone: productOf(name, product) })
       batch.setProduct(name, { ...product, isOffSale: true })
+
       return ruling
     }
     default: {
       const { type, quantity, key } = command
       const known = batch.onSale(name)
       if (type === 'restock' && known.quantity > 0) return batch.confirmProduct(name)
+
       const { counted, reason } = type === 'stock' ? command : {}
       const product = { ...known, quantity: known.quantity + quantity }
       if (product.quantity < 0) throw tooFewToTake(name, -quantity, known)
+
       const fact: Fact = { type: 'stock', name, quantity, counted, reason, at: undefined, key }
       fact.at = batch.timeOf(fact)
       const ruling = batch.accept(fact, { product: productOf(name, product) })
       batch.setProduct(name, product)
+
       return ruling
     }
   }
@@ -50,10 +54,12 @@ function set(batch: Batch, fact: ProductFact): Ruling {
   if (known === null && batch.productCount >= listedProductsMax) {
     throw new BazaarError('INVALID', `a shop has at most ${listedProductsMax} products: ${fact.name} cannot be added`)
   }
+
   const product = withFact(known, fact)
   const ruling = batch.accept({ ...fact, at: batch.timeOf(fact) }, { product: productOf(fact.name, product) })
   if (known === null) batch.productCount++
   batch.setProduct(fact.name, product)
   if (fact.perCustomer !== undefined) batch.customers.setLimit(fact.name, fact.perCustomer)
+
   return ruling
 }

@@ -8,11 +8,16 @@ export function outOfStock(lines: readonly { name: string; quantity: number; sto
 }
 
 /** The error for removing more units than are in stock. Units reserved for customers cannot be removed. */
-export function tooFewToTake(name: string, quantity: number, { quantity: stock, held }: Readonly<Stocked>): BazaarError {
+export function tooFewToTake(
+  name: string,
+  quantity: number,
+  { quantity: stock, held }: Readonly<Stocked>,
+): BazaarError {
   const refusal = outOfStock([{ name, quantity, stock }])
   if (held === 0) return refusal
   const where = `GET /orders?state=held&product=${encodeURIComponent(name)}`
   const message = `${refusal.message}, and ${held} held for customers: ${where} lists their orders`
+
   return new BazaarError('OUT_OF_STOCK', message, undefined, { ...refusal.details, held })
 }
 
@@ -24,7 +29,10 @@ export function priceChanged(lines: readonly { name: string; price: number }[]):
 }
 
 export function customerMissing(name: string, perCustomer: number): BazaarError {
-  return new BazaarError('INVALID', `customer is missing: ${name} is sold to each customer ${perCustomer} times at most`)
+  return new BazaarError(
+    'INVALID',
+    `customer is missing: ${name} is sold to each customer ${perCustomer} times at most`,
+  )
 }
 
 /** The idempotency key belongs to an earlier request that asked for something else. */

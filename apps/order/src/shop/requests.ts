@@ -32,15 +32,18 @@ function productsByTitle(asked: readonly string[], stored: readonly string[], ba
   const left = new Set(stored)
   for (const typed of asked) left.delete(batch.nameOf(typed))
   const products = new Map<string, string>()
+
   for (const typed of asked) {
     const title = batch.nameOf(typed)
     if (batch.product(title) !== null || products.has(title)) continue
+
     const today = batch.orderedName(typed)
     const [first = today] = left
     const name = left.has(today) ? today : first
     left.delete(name)
     products.set(title, name)
   }
+
   return products
 }
 
@@ -55,9 +58,11 @@ export function requestOf(command: Command, nameOf: (typed: string) => string): 
   }
   if ('timeZone' in command) return { type: command.type, timeZone: command.timeZone }
   if (!('name' in command)) return { type: command.type }
+
   const { type } = command
   const name = nameOf(command.name)
   if (type === 'buy' || type === 'sell') return { type, name, quantity: command.quantity }
+
   return { type: type === 'put' ? 'product' : type, name, ...pickFields(command) }
 }
 
@@ -71,10 +76,12 @@ export function requestIn(entry: Exclude<LogEntry, { type: 'noop' }>, again: Com
     return change === undefined ? basketIn(entry) : { type: 'change', number, change }
   }
   if (!('name' in entry)) return { type: entry.type }
+
   const { type, name } = entry
   if (type === 'buy' || type === 'sell') return { type, name, quantity: entry.quantity }
   if (type === 'withdrawn') return { type: 'withdraw', name, ...pickFields({}) }
   if (type === 'stock') return { type: again.type === 'restock' ? 'restock' : type, name, ...pickFields(entry) }
+
   const fields = pickFields(entry)
   const hadPrice = again.type !== 'put' || again.price !== undefined
   return { type, name, ...fields, price: hadPrice ? fields.price : undefined }
@@ -111,11 +118,14 @@ export function addedUp(lines: readonly Line[], nameOf: (typed: string) => strin
     if (earlier?.price !== undefined && seen !== earlier.price) {
       throw new BazaarError('INVALID', `lines must have one price for ${name}, got ${earlier.price} and ${seen}`)
     }
+
     const sum = quantity + (earlier?.quantity ?? 0)
     if (sum > quantityMax) {
       throw new BazaarError('INVALID', `lines must have 1..${quantityMax} ${name} in all, got ${sum}`)
     }
+
     sums.set(name, { name, quantity: sum, price: seen })
   }
+
   return [...sums.values()]
 }

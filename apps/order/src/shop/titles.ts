@@ -7,5 +7,6 @@ export function withTitles<Order extends PlainOrder | LoggedOrder>(order: Order,
     const title = ledger.product(line.name)?.title ?? null
     return title === null ? line : { ...line, title }
   }
+
   return 'lines' in order ? { ...order, lines: order.lines.map(titled) } : titled(order as Order & PlainOrder)
 }

@@ -2,6 +2,7 @@ import { firstWhere, SmallColumn } from '../columns.ts'
 
 /** How many successive entries of the log form a block. */
 export const blockEntries = 128
+
 /** The size of the Bloom filter that records which products occur in one block of log entries. */
 const filterBits = 1024
 
@@ -16,7 +17,9 @@ export class TouchedBlocks {
   readonly #latest: number[] = []
 
   add(index: number, hash: number): void {
-    for (let bits = hash; bits !== 0; bits >>>= 10) this.#filters.set(blockOf(index) * filterBits + (bits % filterBits), 1)
+    for (let bits = hash; bits !== 0; bits >>>= 10) {
+      this.#filters.set(blockOf(index) * filterBits + (bits % filterBits), 1)
+    }
   }
 
   /** Whether the product with this hash may occur in the block of log entries that contains `index` (Bloom filter). */

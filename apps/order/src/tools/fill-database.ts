@@ -10,6 +10,7 @@ import { makeTables, Views } from '../postgres-log/views.ts'
  */
 
 const batchBytes = 1 << 20
+
 /** The timeout of one SQL statement. It is long because COMMIT waits until the whole log has reached the standby database. */
 const batchTimeoutMs = 120_000
 
@@ -18,20 +19,26 @@ async function run(session: Session): Promise<void> {
   await new Views(message => console.error(`bazaar: ${message}`)).renew(session)
   await session.run('BEGIN; LOCK TABLE bazaar_log IN EXCLUSIVE MODE')
   if ((await session.query(statements.lineAt, [1])).rows.length > 0) throw new Error('the database has a shop already')
+
   let lastIndex = 0
   let lastTerm = 0
   let gathered: Buffer[] = []
   let bytes = 0
+
   const write = async (): Promise<void> => {
     const lines = Buffer.concat(gathered)
     const cursor = new LineCursor(lines)
     const first = lastIndex + 1
     while (cursor.next() && cursor.verify()) [lastIndex, lastTerm] = [cursor.index, cursor.term]
-    if (lastIndex >= first)
+
+    if (lastIndex >= first) {
       await session.query(statements.fill, [first, lines.toString('latin1', 0, lines.length - 1)], batchTimeoutMs)
+    }
+
     gathered = []
     bytes = 0
   }
+
   const splitter = new LineSplitter(logLineBytesMax)
   for await (const chunk of process.stdin) {
     const lines = splitter.pushBytes(chunk as Buffer)
@@ -39,6 +46,7 @@ async function run(session: Session): Promise<void> {
     bytes += lines.length
     if (bytes >= batchBytes) await write()
   }
+
   await write()
   // Stores the last term of the log, because the next leader's term must be higher.
   await session.query(statements.takeLead, [0, lastTerm, '', ''])
@@ -52,6 +60,7 @@ async function run(session: Session): Promise<void> {
 class StoredError extends Error {}
 
 let session: Session | null = null
+
 try {
   session = await Session.open(databaseConfig(), 'bazaar restore')
   await run(session)

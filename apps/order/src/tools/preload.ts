@@ -26,7 +26,11 @@ async function open(data: string, name: string, replicas: number) {
     timestamp: () => String(Date.now()),
     warn: message => console.error(`${name}: ${message}`),
   })
-  for (let index = ledger.appliedIndex + 1; index <= logFile.lastIndex; index++) apply(ledger, logFile.read(index, index))
+
+  for (let index = ledger.appliedIndex + 1; index <= logFile.lastIndex; index++) {
+    apply(ledger, logFile.read(index, index))
+  }
+
   return { logPath, logFile, ledger, stateFile }
 }
 
@@ -38,12 +42,15 @@ function apply(ledger: Ledger, lines: Buffer): void {
 async function append({ logFile, ledger }: Replica, orders: number): Promise<void> {
   const names = ledger.products().map(({ name }) => name)
   if (names.length === 0) throw new Error('the log has no products: start the cluster once, then preload')
+
   const term = logFile.termRuns.at(-1)?.term ?? 1
+
   const add = (fact: Fact): void => {
     const entry = entryOf(logFile.lastIndex + 1, term, encodeFact(fact))
     logFile.append([entry])
     apply(ledger, logFile.read(entry.index, entry.index))
   }
+
   for (let done = 0; done < orders; done++) {
     const name = names[done % names.length] as string
     const { price, quantity } = ledger.product(name) as { price: number; quantity: number }
@@ -52,6 +59,7 @@ async function append({ logFile, ledger }: Replica, orders: number): Promise<voi
     add({ type: 'buy', number, name, quantity: 1, price, key: `preload-${number}` })
     if (done % entriesPerFlush === 0) await logFile.flush()
   }
+
   await logFile.flush()
   await logFile.checkpoint()
 }
@@ -69,22 +77,27 @@ async function preload(data: string, orders: number, replicas: number): Promise<
   const opened = await Promise.all(names.map(name => open(data, name, names.length)))
   const longest = opened.reduce((one, other) => (other.logFile.lastIndex > one.logFile.lastIndex ? other : one))
   await append(longest, orders)
+
   const { logFile, ledger } = longest
   for (const { logPath, stateFile } of opened) {
     if (logPath !== longest.logPath) await copyDurably(longest.logPath, logPath)
     await stateFile.save({ voting: true, syncedBytes: logFile.syncedBytes, commitIndex: logFile.lastIndex })
   }
+
   console.log(JSON.stringify({ orders: ledger.orders, lastIndex: logFile.lastIndex, bytes: logFile.syncedBytes }))
 }
 
 const { values } = parseArgs({
   options: { data: { type: 'string' }, orders: { type: 'string' }, replicas: { type: 'string', default: '3' } },
 })
+
 const { data, orders, replicas } = values
+
 if (data === undefined || !/^[1-9][0-9]*$/.test(orders ?? '') || !/^[1-9]$/.test(replicas)) {
   console.error('usage: preload --data FOLDER --orders N [--replicas 3]')
   process.exit(2)
 }
+
 await preload(data, Number(orders), Number(replicas)).catch(error => {
   // If a system call failed, for example on a full disk, its message is enough. Otherwise the stack is needed, too.
   console.error(error.syscall === undefined ? error : `bazaar: ${error.message}`)

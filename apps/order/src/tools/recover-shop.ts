@@ -2,7 +2,16 @@ import { once } from 'node:events'
 import { appendFile, copyFile, link, readdir, rm, stat } from 'node:fs/promises'
 import { createServer, type Server } from 'node:net'
 import { basename, dirname, join } from 'node:path'
-import { claimSocket, clearSocket, decode, encodeFact, factsAfterLoss, numberAfterLoss, seal, socketPath } from '@bazaar/contract'
+import {
+  claimSocket,
+  clearSocket,
+  decode,
+  encodeFact,
+  factsAfterLoss,
+  numberAfterLoss,
+  seal,
+  socketPath,
+} from '@bazaar/contract'
 import { ConfigError } from '@bazaar/service'
 import { openFile, realDisk, UnsyncedFile } from '../log/disk.ts'
 import { LogFile } from '../log/log-file.ts'
@@ -62,6 +71,7 @@ async function* claim(data: string, names: readonly string[]): AsyncGenerator<Se
     const socket = basename(file, '.sock')
     if (!(await clearSocket(socketPath(data, socket)))) throw refuse(socket)
   }
+
   for (const socket of ['supervisor', ...names.map(name => `${name}.peer`)]) {
     const server = createServer()
     if (!(await claimSocket(server, socketPath(data, socket)))) throw refuse(socket)
@@ -77,9 +87,11 @@ async function examine(data: string, name: string, replicas: number): Promise<Re
     timestamp: () => timestamp,
     warn: () => {},
   })
+
   const log = remainsIn(logPath, logFile)
   logFile.close()
   const { voting: votes, commitIndex } = stateFile.state
+
   // A voting replica has a complete log. If the log has entries although `commitIndex` is 0, the state file was lost.
   // That log counts as complete too, which is wrong only if the replica was still catching up with a leader.
   const isWhole = votes || (commitIndex === 0 && log.lastIndex > 0)
@@ -93,6 +105,7 @@ function describe({ name, votes, isWhole, log, newest }: Replica): string {
     lastIndex === 0 ? 'an empty log' : `${orders} orders, up to entry ${lastIndex}`
   const aside = newest === log ? '' : `; ${holds(newest)}, in ${basename(newest.path)}`
   const doubt = isWhole || log.lastIndex === 0 ? '' : ' (perhaps not all that it had)'
+
   return `${name}: ${holds(log)}${doubt}, ${votes ? 'a vote' : 'no vote'}${aside}`
 }
 
@@ -103,8 +116,10 @@ async function recoverShop(data: string, names: readonly string[], acceptLoss: b
   const count = (test: (replica: Replica) => boolean): number => replicas.filter(test).length
   const isMajority = (members: number): boolean => members > names.length / 2
   if (isMajority(count(({ votes }) => votes))) return 'nothing to recover: a majority has a vote'
+
   const newest = replicas.map(replica => replica.newest).reduce(newer)
   if (newest.lastIndex === 0) throw new ConfigError('nothing can be recovered: all logs are empty')
+
   const whole = count(({ isWhole }) => isWhole)
   if (!isMajority(whole) && !acceptLoss) {
     throw new ConfigError(
@@ -112,20 +127,30 @@ async function recoverShop(data: string, names: readonly string[], acceptLoss: b
         `complete, and ${whole} of ${names.length} are known to be. To open the shop with the newest log, add --accept-loss`,
     )
   }
+
   // Deletes the catalog services' saved state, which may include orders that are lost now. They rebuild it from the log.
   for (const folder of await readdir(data)) {
     if (/^catalog-\d+$/.test(folder)) await rm(join(data, folder, 'catalog.json'), { force: true })
   }
+
   const term = termGap + Math.max(newest.lastTerm, ...replicas.map(({ stateFile }) => stateFile.state.term))
   const nextOrder = isMajority(whole) ? newest.orders + 1 : numberAfterLoss(newest.orders)
   const gap = isMajority(whole) ? '' : await linesAfterLoss(newest, term, nextOrder)
+
   // `gap` holds the entries that skip the numbers of lost orders. A log is replaced together with `gap` in one step,
   // so that the numbers stay skipped even if this program is killed and run again.
-  for (const { logPath, log } of replicas) if (isNewer(newest, log)) await replaceLog(logPath, newest, gap)
-  for (const { logPath, log } of replicas) if (!isNewer(newest, log)) await appendFile(logPath, gap, { flush: true })
+  for (const { logPath, log } of replicas) {
+    if (isNewer(newest, log)) await replaceLog(logPath, newest, gap)
+  }
+
+  for (const { logPath, log } of replicas) {
+    if (!isNewer(newest, log)) await appendFile(logPath, gap, { flush: true })
+  }
+
   for (const { logPath, stateFile } of replicas) {
     await stateFile.save({ term, vote: null, voting: true, syncedBytes: (await stat(logPath)).size, commitIndex: 0 })
   }
+
   return `recovered: each replica has the log with ${newest.orders} orders, and a vote; the next order gets number ${nextOrder}`
 }
 
@@ -135,6 +160,7 @@ async function linesAfterLoss({ path, lastIndex }: Remains, term: number, nextOr
   const ledger = new Ledger(index => log.read(index, index), 0)
   await log.recover(0, line => ledger.apply(line))
   log.close()
+
   const facts = factsAfterLoss(ledger.end, nextOrder)
   return facts.map((fact, at) => seal(lastIndex + 1 + at, term, encodeFact(fact))).join('')
 }
@@ -144,6 +170,7 @@ async function becomeOwnerOf(data: string): Promise<void> {
   const replica = (await readdir(data)).findLast(name => /^order-\d+$/.test(name)) ?? ''
   const { uid, gid } = await stat(join(data, replica))
   if (process.getuid?.() !== 0 || uid === 0) return
+
   process.setgroups?.([gid])
   process.setgid?.(gid)
   process.setuid?.(uid)
@@ -151,6 +178,7 @@ async function becomeOwnerOf(data: string): Promise<void> {
 
 const [data = '', replicas, acceptLoss] = process.argv.slice(2)
 const claimed: Server[] = []
+
 try {
   await becomeOwnerOf(data)
   const names = Array.from({ length: Number(replicas) }, (_, place) => `order-${place + 1}`)
@@ -183,6 +211,7 @@ async function remainsAside(logPath: string): Promise<Remains[]> {
     remains.push(remainsIn(path, log))
     log.close()
   }
+
   return remains
 }
 
@@ -204,6 +233,7 @@ async function replaceLog(logPath: string, { path }: Remains, lastLines: string)
     await rm(copyPath, { force: true })
     throw error
   }
+
   if ((await stat(logPath)).size > 0) await link(logPath, `${logPath}.replaced-${timestamp}`)
   await realDisk.rename(copyPath, logPath)
 }
@@ -215,5 +245,6 @@ function lastOrder(log: LogFile): number {
     // Skip changes to existing orders, which have `before`: only an entry that creates an order has the highest number.
     if ('number' in entry && !('before' in entry)) return entry.number
   }
+
   return 0
 }

@@ -32,7 +32,12 @@ export async function restoreAccess(access: CopiedAccess | undefined, copy: stri
   const notes = isStoreLost ? ['the shop had a store, but its file beside the copy is missing or damaged'] : []
   if (orders === 'token') notes.push('orders need a token')
   else if (access === undefined) notes.push(olderCopyNote)
+
   if (access?.tokens === undefined || existsSync(tokenFile(data))) return notes
+
   await replaceFile(tokenFile(data), gunzipSync(Buffer.from(access.tokens, 'base64')))
-  return [...notes, 'tokens work as on the day of the copy, also those that were removed later; the owner gets a new one']
+  return [
+    ...notes,
+    'tokens work as on the day of the copy, also those that were removed later; the owner gets a new one',
+  ]
 }

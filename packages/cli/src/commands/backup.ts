@@ -34,12 +34,15 @@ export const backupCommand = defineCommand({
   async run({ args }) {
     const file = outputOption('file', args.file) as string
     const data = enterDataFolder(args.data)
+
     // A shop that uses a database does not save its number of replicas. In that case, counts the replicas' folders.
     const names = namesOf('order', notedReplicasOf(data) ?? replicaFolders(data).length)
     if (names.length === 0) throw new ClusterError('NOT_RUNNING', `there is no shop in ${data}`)
+
     setPriority(lowPriority)
     const replicas = new Map(names.map(name => [name, new OrderClient(socketPath(data, name))]))
     const isReplaced = file !== '-' && existsSync(file)
+
     try {
       const { orders } = await writeWhole(file, async write => backUp(replicas, await accessOf(data), write))
       await replaceFile(join(data, lastCopyFile), '')
@@ -48,8 +51,10 @@ export const backupCommand = defineCommand({
     } finally {
       for (const replica of replicas.values()) await replica.close()
     }
+
     if (!isPlainFile(file)) return
     if (!existsSync(join(data, 'store'))) return rmSync(fileBeside(file), { force: true })
+
     await writeWhole(fileBeside(file), async write => {
       for await (const line of storeLines(data)) await write(line)
     })
@@ -58,11 +63,13 @@ export const backupCommand = defineCommand({
 })
 
 const leaderWaitMs = 10_000
+
 /** The backup fails after this many attempts in a row that bring no new log entries. */
 const failuresMax = 10
 
 /** After this much CPU time the backup pauses, so that it does not slow down the shop. */
 const workMs = 5
+
 /** To leave CPU time for the running shop, the backup sleeps this many times as long as it has just worked. */
 const restTimes = 4
 
@@ -73,15 +80,18 @@ export type Write = (bytes: Uint8Array | string) => Promise<void>
 async function backUp(replicas: ReadonlyMap<string, Source>, access: CopiedAccess, write: Write): Promise<CopySeal> {
   const lastIndex = await confirmedIndex(replicas, systemClock, AbortSignal.timeout(leaderWaitMs))
   if (lastIndex === null) throw new ClusterError('NO_LEADER', `no order replica led within ${leaderWaitMs} ms`)
+
   progress.stage('copying', lastIndex)
   const copy = new CopiedLog(lastIndex)
   const sources = await followersFirst(replicas)
+
   for (let failures = 0; !copy.isComplete; failures++) {
     const before = copy.lastIndex
     const failure = await copyFrom(sources[failures % sources.length] as Source, copy, write)
     if (copy.lastIndex > before) failures = 0
     else if (failures >= failuresMax) throw failure
   }
+
   const seal = { ...copy.seal(), access }
   await write(sealLine(seal))
   return seal
@@ -105,12 +115,15 @@ async function copyFrom(source: Source, copy: CopiedLog, write: Write): Promise<
       if (taken.length > 0) await write(taken)
       progress.step(copy.lastIndex - before)
       if (copy.isComplete) break
+
       const { user, system } = process.cpuUsage(began)
       const workedMs = (user + system) / 1000
       if (workedMs < workMs) continue
+
       await sleep(systemClock, workedMs * restTimes)
       began = process.cpuUsage()
     }
+
     return null
   } catch (error) {
     if (!(error instanceof BadLineError)) expectFailure(error)
@@ -123,19 +136,23 @@ async function copyFrom(source: Source, copy: CopiedLog, write: Write): Promise<
 /** Writes a file atomically: an existing file is replaced only after `fill` has written all the content. */
 export async function writeWhole<Result>(file: string, fill: (write: Write) => Promise<Result>): Promise<Result> {
   if (file === '-') return fill(writeToOutput).finally(() => progress.clear())
+
   const partial = isPlainFile(file) ? `${file}.partial` : null
   const handle = await open(partial ?? file, 'w', 0o600)
+
   const cleanUp = async () => {
     progress.clear()
     await handle.close().catch(() => {})
     if (partial !== null) rmSync(partial, { force: true })
   }
+
   const cancel = whenInterrupted(cleanUp)
   try {
     // Errors are ignored, because some file systems (on USB sticks, for example) have no file owners.
     if (partial !== null) await giveToOwnerOfFolder(partial).catch(() => {})
     const result = await fill(bytes => handle.writeFile(bytes).catch(error => notWritten(file, error)))
     if (partial === null) return result
+
     await handle.sync().catch(error => notWritten(file, error))
     await documentDisk.rename(partial, file)
     return result

@@ -64,12 +64,18 @@ export const downCommand = defineCommand({
 export async function stop({ pid, data }: SupervisorStatus): Promise<string | null> {
   if (Number.isNaN(pid)) refuse(`stop the shop on ${data} with Ctrl-C, where it was started`)
   const unit = unitOf(pid)
+
   // If systemd runs the shop, systemd must also stop it. After a signal from this command, systemd would start the shop again.
-  if (unit === null) process.kill(pid, 'SIGTERM')
-  else if (spawnSync('systemctl', ['stop', unit], { stdio: 'inherit' }).status !== 0)
+  if (unit === null) {
+    process.kill(pid, 'SIGTERM')
+  } else if (spawnSync('systemctl', ['stop', unit], { stdio: 'inherit' }).status !== 0) {
     refuse(`systemd runs the shop on ${data}; stop it with: sudo systemctl stop ${unit}`)
-  if ((await until(() => !isRunning(pid), stopMaxMs)) === null)
+  }
+
+  if ((await until(() => !isRunning(pid), stopMaxMs)) === null) {
     refuse(`the shop on ${data} (process ${pid}) did not stop within ${stopMaxMs / 1000} s`)
+  }
+
   return unit
 }
 
@@ -109,12 +115,17 @@ export async function restartAll(cluster: Control, machine?: string): Promise<vo
     const chosen = processes.filter(process => machine === undefined || process.machine === machine)
     for (const { name } of chosen.toSorted((one, other) => order(one) - order(other))) await restart(cluster, name)
   }
+
   const { data, machines, processes } = await cluster.status()
   const lost = machines?.find(({ trouble }) => trouble !== null)
   if (lost !== undefined) refuse(`nothing is restarted while machine ${lost.name} ${lost.trouble}`)
   const down = processes.find(({ name, state }) => serviceOf(name) === 'order' && state === 'down')?.name
   if (down !== undefined) refuse(`nothing is restarted while ${down} is down: ${commandFor(data, `start ${down}`)}`)
-  for (const { name, state } of processes) if (state === 'paused') await cluster.resume(name)
+
+  for (const { name, state } of processes) {
+    if (state === 'paused') await cluster.resume(name)
+  }
+
   if (machines === undefined) await restartEach()
   else await inTurn(data, () => untilAllFollow(cluster).then(restartEach))
 }
@@ -135,13 +146,16 @@ async function untilAllFollow(cluster: Control): Promise<void> {
   const target = Math.max(...replicasOf(await cluster.status()).map(committed))
   let missing = ''
   let copied = 0
+
   const follow = async () => {
     const status = await cluster.status()
     const behind = replicasOf(status).find(process => process.state !== 'up' || committed(process) < target)
     missing = behind?.name ?? 'no replica that leads'
     copied = Math.max(copied, behind?.lastIndex ?? 0)
+
     return status.leader !== null && behind === undefined
   }
+
   for (let before = 0; (await until(follow, catchUpMaxMs)) === null; before = copied) {
     if (copied === before) refuse(`${missing} has not caught up within ${catchUpMaxMs / 1000} s`)
   }

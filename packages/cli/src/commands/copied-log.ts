@@ -64,11 +64,13 @@ export class CopiedLog {
         if (parts.length > 0) break
         throw new BadLineError(`line ${this.lastIndex + 1} is not the entry that belongs there`)
       }
+
       this.lastIndex = line.index
       this.lastTerm = line.term
       this.#note(decode(line.text))
       parts.push(lines.subarray(line.start, line.end))
     }
+
     const taken = Buffer.concat(parts)
     this.#hash.update(taken)
     return taken
@@ -81,10 +83,13 @@ export class CopiedLog {
       this.lastOrder = Math.max(this.lastOrder, number)
       this.lastOrderAt = Math.max(this.lastOrderAt, at)
     }
+
     const why = tooNew(entry)
     if (why !== null) throw new CommandLineError(why)
+
     if (entry.type === 'format') this.format = entry.version
     if (entry.type !== 'restored') return
+
     this.ahead = entry.position - entry.index
     this.lastOrder = entry.lastOrder
   }
@@ -107,29 +112,40 @@ function readSeal(line: string): CopySeal | null {
   }
 }
 
-export async function readCopy(file: string, log: CopiedLog, write: (lines: Buffer) => Promise<void>): Promise<CopySeal> {
+export async function readCopy(
+  file: string,
+  log: CopiedLog,
+  write: (lines: Buffer) => Promise<void>,
+): Promise<CopySeal> {
   const wrong = (why: string) =>
     new CommandLineError(`${file} ${log.lastIndex === 0 ? 'is no copy of a shop' : why}; nothing was restored`)
   const splitter = new LineSplitter(logLineBytesMax)
   let seal: CopySeal | null = null
+
   try {
     for await (const chunk of createReadStream(file)) {
       const lines = splitter.pushBytes(chunk as Buffer)
       if (lines.length === 0) continue
       if (seal !== null) throw wrong('goes on behind its last line')
+
       const lastAt = lines.lastIndexOf('\n', -2) + 1
       seal = readSeal(lines.toString('latin1', lastAt))
       const entries = seal === null ? lines : lines.subarray(0, lastAt)
       const taken = log.take(entries)
+
       // `take` stopped before a damaged line. Calling it again, starting at that line, makes it throw the error.
       if (taken.length < entries.length) log.take(entries.subarray(taken.length))
       await write(taken)
     }
   } catch (error) {
     const { message } = error as Error
-    throw error instanceof BadLineError || message.startsWith('a line of the stream') ? wrong(`is damaged: ${message}`) : error
+    throw error instanceof BadLineError || message.startsWith('a line of the stream')
+      ? wrong(`is damaged: ${message}`)
+      : error
   }
+
   if (seal === null) throw wrong('is not whole: its end is missing')
+
   const { sha256, entries } = log.seal()
   if (sha256 === seal.sha256 && entries === seal.entries) return seal
   throw wrong(`is damaged: it has ${entries} entries that are not the ${seal.entries} it was made with`)
@@ -139,7 +155,11 @@ export async function readCopy(file: string, log: CopiedLog, write: (lines: Buff
  * Builds the entries to append to a restored log, so that the next order gets the number `wanted`. By default, the numbers that
  * lost orders may have used are skipped. Backups without `madeAt` get no gap: their old release could not read it.
  */
-export function linesAfterCopy(log: CopiedLog, seal: CopySeal, wanted: number | null): { lines: Buffer; nextOrder: number } {
+export function linesAfterCopy(
+  log: CopiedLog,
+  seal: CopySeal,
+  wanted: number | null,
+): { lines: Buffer; nextOrder: number } {
   const { lastIndex, lastTerm, lastOrder, format, ahead } = log
   const nextOrder = wanted ?? (seal.madeAt === undefined ? lastOrder + 1 : numberAfterLoss(lastOrder))
   if (nextOrder <= lastOrder) {
@@ -147,6 +167,7 @@ export function linesAfterCopy(log: CopiedLog, seal: CopySeal, wanted: number | 
     throw new CommandLineError(`${rule}, got ${nextOrder}; nothing was restored`)
   }
   if (nextOrder === lastOrder + 1) return { lines: Buffer.alloc(0), nextOrder }
+
   const facts = factsAfterLoss({ lastOrder, position: lastIndex + ahead, format }, nextOrder)
   const lines = facts.map((fact, at) => sealEntry(lastIndex + at + 1, lastTerm, encodeFact(fact)))
   return { lines: Buffer.from(lines.join('')), nextOrder }

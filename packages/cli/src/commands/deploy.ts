@@ -9,8 +9,10 @@ import { unitsCommand } from './deploy-machine/units.ts'
 import { installPart } from './install.ts'
 
 const waitMaxMs = 3_600_000
+
 /** The timeout of a request to the shop. It is longer than the shop's own timeout of 10 s. */
 const timeoutMs = 15_000
+
 /** A low estimate of how fast a starting shop reads its log, even on a throttled t2.micro. Used to extend the start timeout. */
 const logBytesPerMs = 1000
 
@@ -25,8 +27,10 @@ export const checkCommand = defineCommand({
     // An environment variable instead of an option, because the boot script may run an older release that would reject `--data`.
     const data = process.env.BAZAAR_DATA
     const token = data === undefined ? null : await adminTokenOf(data)
-    const logBytes = () => (data === undefined ? 0 : (statSync(logFileOf(data, 'order-1'), { throwIfNoEntry: false })?.size ?? 0))
+    const logBytes = () =>
+      data === undefined ? 0 : (statSync(logFileOf(data, 'order-1'), { throwIfNoEntry: false })?.size ?? 0)
     const shop = new FrontendClient(url)
+
     try {
       // A longer log takes longer to replay. The log may still be downloading from the database, so recompute the timeout.
       for (let givenMs = 0, neededMs = waitMs; (await until(() => shop.ready(), neededMs - givenMs)) === null; ) {
@@ -34,6 +38,7 @@ export const checkCommand = defineCommand({
         neededMs = Math.min(waitMs + Math.floor(logBytes() / logBytesPerMs), waitMaxMs)
         if (neededMs <= givenMs) throw new Error(`not ready after ${givenMs / 1000} s (GET ${url}/ready)`)
       }
+
       const products = await shop.products({ timeoutMs })
       // Tests a write by saving a product's price unchanged. The API rejects more than two decimals, so skip such prices.
       const product = products.find(({ price }) => Number(price.toFixed(2)) === price)
@@ -56,5 +61,6 @@ export async function runDeploy(words: readonly string[]): Promise<number> {
   if (words[0] === 'check') return runCommand(checkCommand, words.slice(1))
   requireClone('deploy')
   if (!words.includes('--help') && !words.includes('-h')) installPart('infra')
+
   return runProgram(process.execPath, [join(root, 'infra/bin/deploy.ts'), ...words])
 }

@@ -5,6 +5,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { exitStatus } from '../terminal/index.ts'
 
 const variable = 'BAZAAR_DETACHED'
+
 /** True in the background process that `bazaar up --detach` starts. */
 export const isDetached = process.env[variable] === '1'
 delete process.env[variable]
@@ -26,6 +27,7 @@ export async function startDetached(data: string): Promise<void> {
     env: { ...process.env, [variable]: '1' },
   })
   closeSync(log)
+
   const hasEnded = () => child.exitCode !== null || child.signalCode !== null
   const output = () => readFileSync(path).subarray(before).toString()
   while (!hasEnded() && !greeting.test(output())) await sleep(lookMs)

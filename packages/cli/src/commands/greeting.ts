@@ -18,12 +18,15 @@ type Options = Pick<ClusterSettings, 'host' | 'isOfClass' | 'adminToken' | 'tlsC
 /** Prints the start-up message, which says how to use the shop and how to stop it. */
 export async function greet(cluster: Cluster, options: Options): Promise<void> {
   const { url, data, standby } = cluster
-  if (options.products?.length && standby === null)
+  if (options.products?.length && standby === null) {
     for (const line of await listChangeLines(cluster)) console.log(`  products: ${line}`)
+  }
+
   if (options.isOfClass) await greetClass(cluster, options)
   else if (standby === null) await greetSeller(cluster, options)
   else if (options.machine === '') console.log(`standby ${url}\n  ${standby}`)
   else console.log(`waiting ${url}\n  ${standby}\n  ${whenMachinesOpen}`)
+
   const unit = unitOf(process.pid)
   const stop = isDetached ? commandFor(data, 'down') : 'Ctrl-C'
   console.log(`  stop:  ${unit === null ? stop : `systemctl stop ${unit}`}`)
@@ -42,9 +45,11 @@ async function greetSeller(cluster: Cluster, options: Options): Promise<void> {
   const headers = { authorization: `Bearer ${adminToken}` }
   const [product] = await frontend.products({ headers, limit: 1 }).finally(() => frontend.close())
   const order = JSON.stringify({ name: product?.name, quantity: 1, type: 'buy' })
+
   // `-k` makes curl skip the certificate check: the certificate is for the shop's domain, not for this URL.
   const trust = url.startsWith('https:') ? '-k ' : ''
   console.log(`ready ${url}`)
+
   // Whoever opens this link is signed in as the owner. So the link must not get into a log, which others may read.
   if (process.stdout.isTTY) console.log(`  page:  ${url}/#code=${await linkCode(cluster)}`)
   const isChosen = options.adminToken !== ''
@@ -53,12 +58,15 @@ async function greetSeller(cluster: Cluster, options: Options): Promise<void> {
   const requester = new Requester(url, 1)
   type Facts = { data: { hasStore: boolean } }
   const { hasStore } = (await requester.get<Facts>('/page/shop').finally(() => requester.close())).data
+
   if (hasStore) console.log(`  store: ${url}`)
   else if (product === undefined) console.log('  sell:  nothing yet; add products with --products FILE, or on the page')
   else console.log(`  buy:   curl ${trust}${shellWord(`${url}/orders`)}${signIn} -d ${shellWord(order)}`)
+
   console.log(`  admin: the token is ${isChosen ? 'ADMIN_TOKEN' : `in ${data}/admin-token`}`)
-  if (orders === 'open' && !hasStore && !isLoopback(options.host))
+  if (orders === 'open' && !hasStore && !isLoopback(options.host)) {
     console.log('  open:  everybody who reaches this port can order; with --orders token, customers need a token')
+  }
 }
 
 export function isLoopback(host: string): boolean {
@@ -81,27 +89,33 @@ async function linkCode({ url, adminToken }: Cluster, { wall = false } = {}): Pr
   const headers = { authorization: `Bearer ${adminToken}` }
   const body = JSON.stringify({ validFor: keepOldSecondsMax, wall })
   const answer = await requester.call('POST', '/invitations', body, { headers }).finally(() => requester.close())
+
   return (answer.body as { data: { code: string } }).data.code
 }
 
 /** Returns a function that turns an event, such as a crash, into a message. Repeated crashes of one process give null. */
 export function noticeLines(): (notice: Notice, nowMs: number) => string | null {
   const deaths = new Map<string, { count: number; lastMs: number }>()
+
   const deathsOf = (name: string, nowMs: number) => {
     const known = deaths.get(name)
     return known === undefined || nowMs - known.lastMs > quietAfterMs ? 0 : known.count
   }
+
   return (notice, nowMs) => {
     const { name } = notice
     if (notice.type === 'machine') return `machine ${name} ${notice.news}`
     if (notice.type === 'leader') return `${name} leads (term ${notice.term})`
     if (notice.type === 'up') return deathsOf(name, nowMs) <= deathsTold ? `${name} is back (pid ${notice.pid})` : null
+
     const count = deathsOf(name, nowMs) + 1
     deaths.set(name, { count, lastMs: nowMs })
     if (count > deathsTold) return null
+
     const { how, restartInMs, lastWords, log } = notice
     const said = lastWords === '' ? '' : `; it said: ${lastWords}`
     if (count === deathsTold) return `${name} ${how} again and will be kept trying; its log is ${log}${said}`
+
     return `${name} ${how}; started again${restartInMs === 0 ? '' : ` in ${restartInMs} ms`}${said}`
   }
 }
@@ -114,10 +128,12 @@ async function listChangeLines({ data, status }: Cluster): Promise<string[]> {
     return client.listChanges().finally(() => client.close())
   })
   const changes = (await Promise.allSettled(answers)).flatMap(each => (each.status === 'fulfilled' ? each.value : []))
+
   // Every catalog process imports the product file, but only the fastest finds changes to make. So use the longest list.
   const sizeOf = ({ added, repriced }: ListChanges) => added.length + repriced.length
   const [largest] = changes.toSorted((one, other) => sizeOf(other) - sizeOf(one))
   if (largest === undefined) return []
+
   const { added, repriced, overruled, unlisted, refused = [] } = largest
   const kinds: [string, string[]][] = [
     [`not taken, as a shop has at most ${listedProductsMax} products`, refused.map(shown)],
@@ -129,5 +145,6 @@ async function listChangeLines({ data, status }: Cluster): Promise<string[]> {
     ],
     ['still sold, though the file leaves them out', unlisted.map(shown)],
   ]
+
   return kinds.flatMap(([kind, items]) => (items.length === 0 ? [] : `${kind}: ${listed(items)}`))
 }

@@ -28,5 +28,6 @@ function tableOf(changes: readonly ProductChange[]): string {
     const units = change > 0 ? `+${change}` : String(change)
     return [time, what, units, String(quantity), String(price), String(order), by, reason]
   })
+
   return textTable(['<time (UTC)', '<what', 'change', 'stock', 'price', 'order', '<who', '<why'], rows)
 }

@@ -26,38 +26,67 @@ export const hooksCommand = defineCommand({
     const action = choiceOption('action', args.action ?? 'list', ['list', 'add', 'resume', 'remove'])
     const data = enterDataFolder(args.data)
     if (action === 'list') return console.log((await readHooks(data)).map(stateOf).join('\n') || 'no hooks')
+
     const { href: url = '', protocol = '' } = URL.parse(args.url ?? '') ?? {}
-    if (!/^https?:$/.test(protocol)) throw new CommandLineError(`URL must begin with https://, got ${args.url ?? 'none'}`)
+    if (!/^https?:$/.test(protocol)) {
+      throw new CommandLineError(`URL must begin with https://, got ${args.url ?? 'none'}`)
+    }
+
     const after = args.after === undefined ? null : integerOption('after', args.after, 0, Number.MAX_SAFE_INTEGER)
     if (action === 'add') return add(data, url, after, args.yes)
+
     const said = await changeHooks(data, hooks => {
       const hook = hooks.find(each => isAt(each, url))
-      if (hook === undefined) throw new CommandLineError(`there is no hook to ${shownUrl(url)}: bazaar hooks lists them`)
-      if (action === 'remove') hooks.splice(hooks.indexOf(hook), 1)
-      else Object.assign(hook, { edition: randomUUID(), stuck: undefined }, after !== null && { after, afterAt: undefined })
+      if (hook === undefined) {
+        throw new CommandLineError(`there is no hook to ${shownUrl(url)}: bazaar hooks lists them`)
+      }
+
+      if (action === 'remove') {
+        hooks.splice(hooks.indexOf(hook), 1)
+      } else {
+        Object.assign(
+          hook,
+          { edition: randomUUID(), stuck: undefined },
+          after !== null && { after, afterAt: undefined },
+        )
+      }
+
       return `${action === 'remove' ? 'removed' : 'goes on'} after position ${hook.after}`
     })
+
     console.log(said)
   },
 })
 
 async function add(data: string, url: string, after: number | null, mayBeInside: boolean): Promise<void> {
   const secret = process.env.HOOK_SECRET || `whsec_${randomBytes(32).toString('base64')}`
-  if (!/^whsec_[\w+/]{32,86}={0,2}$/.test(secret))
+  if (!/^whsec_[\w+/]{32,86}={0,2}$/.test(secret)) {
     throw new CommandLineError('HOOK_SECRET must be whsec_ and 24..64 bytes in base64')
-  if (!mayBeInside) {
-    const found = await addressesOf(url).catch(error => console.error(`bazaar: the host is not known now: ${error.message}`))
-    if (found?.inside) throw new CommandLineError(`${found.inside} is in this machine's own network: add --yes if you mean it`)
-    if (url.startsWith('http:')) throw new CommandLineError('others can read what goes to http://: use https://, or add --yes')
   }
+
+  if (!mayBeInside) {
+    const found = await addressesOf(url).catch(error =>
+      console.error(`bazaar: the host is not known now: ${error.message}`),
+    )
+    if (found?.inside) {
+      throw new CommandLineError(`${found.inside} is in this machine's own network: add --yes if you mean it`)
+    }
+    if (url.startsWith('http:')) {
+      throw new CommandLineError('others can read what goes to http://: use https://, or add --yes')
+    }
+  }
+
   await withShop(data, async ({ requester }) => {
-    const { next } = await requester.get<{ next: number }>('/events?orders', { headers: { accept: 'application/json' } })
+    const { next } = await requester.get<{ next: number }>('/events?orders', {
+      headers: { accept: 'application/json' },
+    })
     await changeHooks(data, hooks => {
       if (hooks.some(hook => isAt(hook, url))) throw new CommandLineError(`there is a hook to ${shownUrl(url)} already`)
       if (hooks.length >= hooksMax) throw new CommandLineError(`a shop may have at most ${hooksMax} hooks`)
       hooks.push({ url, secret, edition: randomUUID(), mayBeInside, after: after ?? next })
     })
   })
+
   console.log(secret)
   if (process.stdout.isTTY) console.error('The receiver checks the signatures with this secret.')
 }
@@ -70,5 +99,6 @@ function stateOf({ url, after, stuck }: Hook): string {
   const { position, order, since, attempts, reason, isStopped } = stuck
   const place = `at position ${position} (order ${order}) since ${new Date(since).toISOString()}`
   const cure = isStopped ? '\n  The changes are kept. bazaar hooks resume URL sends them.' : ''
+
   return `${shownUrl(url)}: ${isStopped ? 'stopped' : 'stuck'} ${place}; attempt ${attempts}: ${reason}${cure}`
 }

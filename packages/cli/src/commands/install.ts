@@ -13,9 +13,12 @@ export const installCommand = defineCommand({
   run({ args }) {
     // Only `--aws` leaves work to do: the launcher `bin/bazaar` has already installed everything else.
     if (!args.aws) return
+
     requireClone('install --aws')
     installPart('infra')
-    console.error('bazaar: the tools for AWS are installed: bazaar deploy, and in infra/ npx cdk synth, diff, deploy and destroy')
+    console.error(
+      'bazaar: the tools for AWS are installed: bazaar deploy, and in infra/ npx cdk synth, diff, deploy and destroy',
+    )
   },
 })
 
@@ -31,6 +34,7 @@ export function installPart(part: keyof typeof parts): void {
   const stamp = join(root, '.bazaar', `installed-${part}`)
   const isCurrent = existsSync(stamp) && readFileSync(stamp).equals(readFileSync(lockfile))
   if (isCurrent && existsSync(join(root, folder, 'node_modules'))) return
+
   const { packageManager } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8')) as { packageManager: string }
   const pnpm = packageManager.replace(/\+.*/, '')
   console.error(`bazaar: installing ${contents}, once`)
@@ -39,6 +43,7 @@ export function installPart(part: keyof typeof parts): void {
   const { status, error } = spawnSync('npx', args, { stdio: ['ignore', 2, 2] })
   if (error !== undefined) throw error
   if (status !== 0) throw new Error(`installing ${contents} failed: npx ${args.join(' ')} ended with ${status}`)
+
   mkdirSync(join(root, '.bazaar'), { recursive: true })
   copyFileSync(lockfile, stamp)
 }

@@ -30,6 +30,7 @@ export const logsCommand = defineCommand({
     if (args.name !== undefined && !names.includes(args.name)) {
       throw new CommandLineError(`no log is called ${JSON.stringify(args.name)}: it is one of ${names.join(', ')}`)
     }
+
     const shown = args.name === undefined ? names : [args.name]
     const tails = shown.map(name => tailOf(join(folder, `${name}${ending}`), shown.length > 1 ? `${name}  ` : ''))
     for (const print of tails) print()
@@ -38,6 +39,7 @@ export const logsCommand = defineCommand({
       .catch(() => null)
     const unit = status && unitOf(status.pid)
     if (unit !== null) console.error(`the messages of bazaar up are in the journal: journalctl --unit ${unit}`)
+
     while (args.follow) {
       await sleep(lookMs)
       for (const print of tails) print()
@@ -49,17 +51,20 @@ export const logsCommand = defineCommand({
 function tailOf(path: string, prefix: string): () => void {
   let { ino: file, size: at } = statSync(path)
   at = Math.max(0, at - shownBytes)
+
   // Reading may begin in the middle of a line. `…` then stands for the missing part.
   let rest = at > 0 ? '…' : ''
   return () => {
     const found = statSync(path, { throwIfNoEntry: false })
     if (found === undefined) return
+
     if (found.ino !== file || found.size < at) at = 0
     file = found.ino
     const bytes = Buffer.alloc(found.size - at)
     const descriptor = openSync(path, 'r')
     at += readSync(descriptor, bytes, 0, bytes.length, at)
     closeSync(descriptor)
+
     const lines = (rest + bytes).split('\n')
     rest = lines.pop() as string
     for (const line of lines) console.log(prefix + line)

@@ -1,5 +1,13 @@
 import type { OrderListQuery } from '@bazaar/client'
-import { amountText, BazaarError, type OrderDetails, ordersPerPageMax, sumOf, type Zone, zoneName } from '@bazaar/contract'
+import {
+  amountText,
+  BazaarError,
+  type OrderDetails,
+  ordersPerPageMax,
+  sumOf,
+  type Zone,
+  zoneName,
+} from '@bazaar/contract'
 import { asText, csvText, wallClock } from '@bazaar/products'
 import { defineCommand, flag, option } from '../terminal/command.ts'
 import { textTable } from '../terminal/format.ts'
@@ -41,6 +49,7 @@ export const ordersCommand = defineCommand({
     refuseMeaningless('csv', ['json'], args)
     refuseMeaningless('after', ['before'], args)
     refuseMeaningless('key', ['after', 'before', 'state', 'limit', 'toPack'], args)
+
     const number = (name: 'after' | 'before' | 'limit', min: number) =>
       args[name] === undefined ? undefined : integerOption(name, args[name], min, numberMax)
     const [after, before] = [number('after', 0), number('before', 1)]
@@ -67,6 +76,7 @@ async function ordersOf({ client }: OwnShop, query: OrderListQuery, count: numbe
     orders.push(...data)
     cursor = next
   }
+
   return orders
 }
 
@@ -78,14 +88,17 @@ async function ordersWithKey({ client }: OwnShop, key: string): Promise<OrderDet
 
 function tableOf(orders: readonly OrderDetails[], zone: Zone, toPack: boolean): string {
   if (orders.length === 0) return toPack ? 'nothing is to be packed' : 'no orders'
+
   const clock = wallClock(zone)
   const rows = orders.map(({ number, createdAt, state, lines, total, data }) => {
     const units = lines.map(({ name, quantity, returned }) => {
       return `${quantity} ${name}${returned > 0 ? ` (${returned} back)` : ''}`
     })
     const time = createdAt === null ? '–' : clock(createdAt)
+
     return [String(number), time, toPack ? (data?.note ?? '') : state, amountText(total), units.join(', ')]
   })
+
   return textTable(['number', `<time (${zoneName(zone)})`, toPack ? '<note' : '<state', 'total', '<products'], rows)
 }
 
@@ -103,11 +116,13 @@ export function orderSheet(orders: readonly OrderDetails[], zone: Zone): string 
         return { name, type: 'extra', quantity: 1, price, total: price, returned: 0 }
       }),
     ]
+
     return things.map(({ name, type, quantity, price, total, returned }, at) => {
       const thing = [type, asText(name), quantity, price, total, returned]
       const refunded = at === 0 ? (order.refunded ?? '') : ''
       return [number, time, state, ...thing, asText(key), asText(reference), String(packed), refunded]
     })
   })
+
   return csvText([columns, ...rows])
 }

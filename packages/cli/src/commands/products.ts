@@ -2,8 +2,22 @@ import { randomUUID } from 'node:crypto'
 import { resolve } from 'node:path'
 import { logFormatOf } from '@bazaar/cluster'
 import { BazaarError, dayOf, type ErrorBody, type Product, priceDecimals, sleep, systemClock } from '@bazaar/contract'
-import { daysLeft, type ImportPlan, lookedBackDays, planImport, productSheet, sheetReaders, shown } from '@bazaar/products'
-import { columnOption, columnsOption, readProductFile, rememberColumns, rememberedColumns } from '../products/product-file.ts'
+import {
+  daysLeft,
+  type ImportPlan,
+  lookedBackDays,
+  planImport,
+  productSheet,
+  sheetReaders,
+  shown,
+} from '@bazaar/products'
+import {
+  columnOption,
+  columnsOption,
+  readProductFile,
+  rememberColumns,
+  rememberedColumns,
+} from '../products/product-file.ts'
 import { CommandLineError, defineCommand, exitStatus, flag, option } from '../terminal/command.ts'
 import { textTable } from '../terminal/format.ts'
 import { choiceOption, dataOption, integerOption, outputOption, writeOutput } from '../terminal/option-values.ts'
@@ -32,7 +46,11 @@ export const productsCommand = defineCommand({
       'set the stock to the quantities in the file, which somebody has just counted; without this option, products that the shop knows keep their stock',
     ),
     column: columnOption,
-    for: option('READER', `with export: the program that will read the file: ${sheetReaders.join(', ')}`, 'spreadsheet'),
+    for: option(
+      'READER',
+      `with export: the program that will read the file: ${sheetReaders.join(', ')}`,
+      'spreadsheet',
+    ),
     low: option('DAYS', `alone: list what sells out within so many days, by the sales of the last ${lookedBackDays}`),
     replace: flag('stop selling products that are not in the file'),
     yes: flag('do not ask before the change; for scripts'),
@@ -44,7 +62,10 @@ export const productsCommand = defineCommand({
       const days = integerOption('low', args.low, 1, 365)
       return withShop(args.data, shop => printLow(days, shop))
     }
-    if (args.action === undefined) throw new CommandLineError('ACTION is missing: import FILE, export FILE, or --low DAYS')
+    if (args.action === undefined) {
+      throw new CommandLineError('ACTION is missing: import FILE, export FILE, or --low DAYS')
+    }
+
     const action = choiceOption('action', args.action, ['import', 'export'])
     if (args.file === undefined) throw new CommandLineError(`FILE is missing: bazaar products ${action} products.csv`)
     if (action === 'export') {
@@ -52,6 +73,7 @@ export const productsCommand = defineCommand({
       const reader = choiceOption('for', args.for, sheetReaders)
       return withShop(args.data, async shop => writeOutput(file, productSheet(await productsOf(shop), reader)))
     }
+
     // The path must be absolute, because `withShop` changes the working directory to the shop's data folder.
     const path = resolve(args.file)
     await withShop(args.data, async shop => {
@@ -60,17 +82,21 @@ export const productsCommand = defineCommand({
       const told = columnsOption(args.column)
       const file = await readProductFile(path, { told, remembered: await rememberedColumns(shop.data), decimals })
       const { products, remarks, isPriceList } = file
-      if (args.counted && file.isForOtherShop)
+      if (args.counted && file.isForOtherShop) {
         throw new CommandLineError(
           `${args.file} was exported for another shop, so it lacks the units that are sold and not packed yet: count with an export for a spreadsheet`,
         )
+      }
+
       const wishes = { counted: args.counted, removeOthers: args.replace, isPriceList }
       const plan = planImport(products, await productsOf(shop), wishes)
       for (const line of [...remarks, ...plan.lines]) console.log(line)
       const changes = plan.changes.length + plan.counts.length + plan.gone.length
       if (changes > 0 && !args.yes && !(await isWanted(changes))) return console.log('nothing was changed')
+
       await rememberColumns(shop.data, told)
       if (changes === 0) return console.log('nothing to change')
+
       const format = () => logFormatOf(shop.status).catch(() => null)
       const before = await format()
       const refused = await carryOut(plan, shop)
@@ -78,8 +104,10 @@ export const productsCommand = defineCommand({
       for (const line of refused) console.error(`refused: ${line}`)
       if (refused.length > 0) process.exitCode = exitStatus.failed
       const after = await format()
-      if (before && after && after > before)
+
+      if (before && after && after > before) {
         console.error(`The shop's log now has format ${after}: you cannot go back to releases that do not know it.`)
+      }
     })
   },
 })
@@ -133,7 +161,9 @@ async function carryOut({ changes, counts, gone }: ImportPlan, shop: OwnShop): P
       if (error !== undefined) refused.push(`${shown(name)}: ${error.message}`)
     }
   }
+
   const single = [...counts, ...gone].values()
+
   const worker = async () => {
     for (const change of single) {
       try {
@@ -145,6 +175,7 @@ async function carryOut({ changes, counts, gone }: ImportPlan, shop: OwnShop): P
       }
     }
   }
+
   await Promise.all(Array.from({ length: togetherMax }, worker))
   return refused
 }

@@ -21,8 +21,12 @@ export const recoverCommand = defineCommand({
   },
   async run({ args }) {
     const data = enterDataFolder(args.data)
-    if (existsSync(machineFile(data)))
-      throw new CommandLineError(`${data} is one of several machines, and the others may have newer orders: see docs/machines.md`)
+    if (existsSync(machineFile(data))) {
+      throw new CommandLineError(
+        `${data} is one of several machines, and the others may have newer orders: see docs/machines.md`,
+      )
+    }
+
     const status = await runRecovery(data, replicasFor(data, args.replicas), { acceptLoss: args.acceptLoss })
     if (status === exitStatus.ok) console.log(`start it with: ${commandFor(data, 'up')}`)
     process.exitCode = status === exitStatus.ok ? exitStatus.ok : exitStatus.failed
@@ -37,12 +41,19 @@ function replicasFor(data: string, given: string | undefined): number {
     const reason = `no state.json in ${data} tells how many replicas there are`
     throw new CommandLineError(`${reason}: say it with --replicas (up has 3)`)
   }
-  if (noted !== null && noted !== replicas) throw new CommandLineError(`--replicas must be ${noted} for ${data}, got ${replicas}`)
+  if (noted !== null && noted !== replicas) {
+    throw new CommandLineError(`--replicas must be ${noted} for ${data}, got ${replicas}`)
+  }
+
   return replicas
 }
 
 /** Repairs a stopped shop by copying the newest surviving log to every replica. Returns the exit status. */
-export async function runRecovery(data: string, replicas: number, { acceptLoss = false, quiet = false }): Promise<number> {
+export async function runRecovery(
+  data: string,
+  replicas: number,
+  { acceptLoss = false, quiet = false },
+): Promise<number> {
   const words = [data, String(replicas), ...(acceptLoss ? ['--accept-loss'] : [])]
   const program = join(root, 'apps/order/dist/recover-shop.js')
   return runProgram(process.execPath, [program, ...words], {

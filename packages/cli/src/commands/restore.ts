@@ -6,7 +6,14 @@ import { text } from 'node:stream/consumers'
 import { commandFor, namesOf, prepareDataFolder } from '@bazaar/cluster'
 import { isDayOrMoment, shopSettings } from '@bazaar/contract'
 import { root } from '../root.ts'
-import { CommandLineError, defineCommand, exitStatus, option, settingOptions, settingValues } from '../terminal/command.ts'
+import {
+  CommandLineError,
+  defineCommand,
+  exitStatus,
+  option,
+  settingOptions,
+  settingValues,
+} from '../terminal/command.ts'
 import { dataFolder, dataOption, enterDataFolder, integerOption } from '../terminal/option-values.ts'
 import { type CopiedAccess, olderCopyNote, restoreAccess } from './access-copy.ts'
 import { type Write, writeWhole } from './backup.ts'
@@ -17,6 +24,7 @@ import { installedUnit } from './service.ts'
 import { fileBeside, restoreStore } from './store-copy.ts'
 
 const { replicas, database } = shopSettings
+
 const settings = {
   replicas,
   database: { ...database, help: 'restore into this PostgreSQL database, which must be empty' },
@@ -48,6 +56,7 @@ export const restoreCommand = defineCommand({
         `--since needs a day such as 2026-01-01, and a copy that is no pipe, got ${JSON.stringify(since)}`,
       )
     }
+
     const copy = { file: resolve(args.file), nextOrder, since }
     const { replicas, database } = settingValues(settings, args)
     const data = dataFolder(args.data)
@@ -55,17 +64,24 @@ export const restoreCommand = defineCommand({
     const taken = before?.find(name => /^(order|catalog)-\d+$/.test(name))
     const isInFiles = database === ''
     if (taken && isInFiles) throw new CommandLineError(`${data} has a shop already (${taken}): choose another folder`)
+
     try {
-      const { access, report } = isInFiles ? await restoreToFolder(copy, data, replicas) : await restoreToDatabase(copy, database)
-      const isNeeded = isInFiles || access?.isClosed || access?.hasStore || access?.tokens || existsSync(fileBeside(copy.file))
+      const { access, report } = isInFiles
+        ? await restoreToFolder(copy, data, replicas)
+        : await restoreToDatabase(copy, database)
+      const isNeeded =
+        isInFiles || access?.isClosed || access?.hasStore || access?.tokens || existsSync(fileBeside(copy.file))
       let start = commandFor('NEW-FOLDER', isNeeded ? 'up --orders token' : 'up')
       if (!isNeeded && access === undefined) report.push(olderCopyNote)
-      if (isNeeded && taken) report.push(`${data} has a shop: copy tokens.json and store/ into the new folder yourself`)
-      else if (isNeeded) {
+
+      if (isNeeded && taken) {
+        report.push(`${data} has a shop: copy tokens.json and store/ into the new folder yourself`)
+      } else if (isNeeded) {
         await prepareDataFolder(data)
         report.push(...(await restoreStore(copy.file, data)), ...(await restoreAccess(access, copy.file, data)))
         start = commandFor(data, 'up')
       }
+
       // A restored replica has no Raft state yet, so it may not vote. `runRecovery` writes that state and syncs the logs.
       if (isInFiles && (await runRecovery(data, replicas, { quiet: true })) !== 0) process.exitCode = exitStatus.failed
       else console.log(`${report.join('\n')}\nstart the shop with: ${start}${isInFiles ? '' : ' --database URL'}`)
@@ -78,6 +94,7 @@ export const restoreCommand = defineCommand({
 /** If run as root, chowns the restored files to the shop's Unix account. Files that existed `before` keep their owner. */
 function handOver(data: string, before: readonly string[] | null): void {
   if (process.getuid?.() !== 0 || !statSync(data, { throwIfNoEntry: false })?.isDirectory()) return
+
   const { uid, gid } = statSync(before === null ? dirname(data) : data)
   const user = installedUnit(data)?.user
   const made = readdirSync(data).flatMap(name => (before?.includes(name) ? [] : join(data, name)))
@@ -109,6 +126,7 @@ async function restoreToFolder(copy: Copy, data: string, replicas: number): Prom
   } finally {
     rmSync(path)
   }
+
   return restored
 }
 
@@ -119,6 +137,7 @@ async function restoreToDatabase(copy: Copy, database: string): Promise<Restored
   const writer = spawn(process.execPath, [program], { env, stdio: ['pipe', 'inherit', 'pipe'] })
   const complaint = text(writer.stderr)
   const ended = once(writer, 'exit')
+
   // Ignores write errors: they mean that the child process has exited, and it prints the reason itself.
   writer.stdin.on('error', () => {})
   const write: Write = lines => new Promise(resolve => writer.stdin.write(lines, () => resolve()))
@@ -127,6 +146,7 @@ async function restoreToDatabase(copy: Copy, database: string): Promise<Restored
     writer.stdin.end()
     const [status] = await ended
     if (status !== 0) throw new CommandLineError((await complaint).trim().replace(/^bazaar: /, ''))
+
     return restored
   } finally {
     writer.kill()
@@ -141,6 +161,7 @@ async function writeLog({ file, nextOrder: wanted, since }: Copy, write: Write, 
   if (since !== undefined) for await (const lines of logSince(file, since)) await write(log.take(lines))
   const { lines, nextOrder } = linesAfterCopy(log, seal, wanted)
   await write(lines)
+
   const gap = ': customers may have lower ones, from orders after the copy; --next-number N chooses another number'
   const noGap = '; if customers have higher ones, from orders after the copy, restore it with --next-number N'
   const until = log.lastOrderAt === 0 ? '' : `, the last of ${new Date(log.lastOrderAt).toISOString()}`
@@ -148,7 +169,10 @@ async function writeLog({ file, nextOrder: wanted, since }: Copy, write: Write, 
     `restored ${log.orders} ${log.orders === 1 ? 'order' : 'orders'}${until}${place}`,
     `the next order gets number ${nextOrder}${wanted !== null ? '' : lines.length > 0 ? gap : noGap}`,
   ]
-  if (since !== undefined)
+
+  if (since !== undefined) {
     report.push(`put away: ${whole.orders - log.orders}; keep the copy, which has the sales before ${since}`)
+  }
+
   return { report, access: seal.access }
 }

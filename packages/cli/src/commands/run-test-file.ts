@@ -33,13 +33,18 @@ const tapTimeoutRatio = 0.9
 export async function runTestFile(file: string, options: TestFileOptions): Promise<FileResult> {
   const { cwd, env, timeoutSeconds } = options
   const result: FileResult = { file, passed: 0, failed: 0, skipped: [], failures: [], ms: 0 }
+
   const fail = (text: string): void => {
     result.failed = result.failures.push(text)
   }
+
   const parser = new Parser()
   parser.on('pass', () => result.passed++)
   parser.on('fail', (failure: Result) => fail(textOf(failure)))
-  parser.on('skip', ({ fullname, skip }: Result) => result.skipped.push(skip === true ? fullname : `${fullname}: ${skip}`))
+  parser.on('skip', ({ fullname, skip }: Result) =>
+    result.skipped.push(skip === true ? fullname : `${fullname}: ${skip}`),
+  )
+
   const folder = mkdtempSync(join(tmpdir(), 'bz-'))
   const began = performance.now()
   const child = spawn(process.execPath, [file], {
@@ -49,16 +54,19 @@ export async function runTestFile(file: string, options: TestFileOptions): Promi
     timeout: timeoutSeconds * 1000,
     killSignal: 'SIGKILL',
   })
+
   const exit = once(child, 'exit')
   const [[status, signal]] = await Promise.all([exit, once(child.stdout.pipe(parser), 'complete')])
   result.ms = performance.now() - began
   const left = await removeLeftovers(folder)
   if (result.failed > 0) return result
+
   if (result.ms >= timeoutSeconds * 1000) fail(`the file was not over after ${timeoutSeconds} s`)
   else if (status !== 0) fail(`the file ended with ${signal ?? `status ${status}`}`)
   else if (!parser.ok) fail('the file did not do all that it planned')
   else if (result.passed + result.skipped.length === 0) fail('the file has no tests')
   else if (left.length > 0) fail(`the file left behind ${left.join(', ')}`)
+
   return result
 }
 
@@ -75,7 +83,9 @@ const lookMs = 20
 /** Kills the processes whose `TMPDIR` is `folder`, and deletes the folder. Returns a list of the leftover processes and files. */
 async function removeLeftovers(folder: string): Promise<string[]> {
   // Finds the processes whose `TMPDIR` is `folder`. Works only on Linux; elsewhere the list is empty.
-  const search = () => globSync('[0-9]*', { cwd: '/proc' }).filter(pid => read(pid, 'environ').includes(`TMPDIR=${folder}`))
+  const search = () =>
+    globSync('[0-9]*', { cwd: '/proc' }).filter(pid => read(pid, 'environ').includes(`TMPDIR=${folder}`))
+
   // Waits for the test's processes to exit. Searches twice, because one search can miss a process that is just starting.
   await until(async () => search().length === 0 && (await sleep(lookMs).then(search)).length === 0, endTimeoutMs)
   const left = readdirSync(folder).map(name => join(folder, name))
@@ -83,6 +93,7 @@ async function removeLeftovers(folder: string): Promise<string[]> {
   for (const pid of pids) left.push(`process ${pid}: ${read(pid, 'cmdline').replaceAll('\0', ' ').trim()}`)
   if (pids.length > 0) spawnSync('sh', ['-c', `kill -KILL ${pids.join(' ')}`])
   await rm(folder, { recursive: true, force: true, maxRetries: 5 }).catch(({ message }: Error) => left.push(message))
+
   return left
 }
 

@@ -31,6 +31,7 @@ export const salesCommand = defineCommand({
     refuseMeaningless('csv', ['json'], args)
     refuseMeaningless('day', ['from', 'to'], args)
     if (from === undefined && to !== undefined) throw new CommandLineError('--from is missing: the first day')
+
     const [file, paymentFile] = [outputOption('csv', csv), outputOption('payments', payments)]
     await withShop(data, async shop => {
       const first = await dateOf(from ?? day ?? 'yesterday', shop)
@@ -38,6 +39,7 @@ export const salesCommand = defineCommand({
       if (paymentFile !== null) {
         return writeOutput(paymentFile, paymentSheet(await paymentsOf(days, shop), await zoneOf(shop)), 0o600)
       }
+
       const sales = await shop.client.sales(days)
       if (file !== null) writeOutput(file, sheetOf(sales))
       else console.log(json ? JSON.stringify(sales) : tableOf(sales))
@@ -63,6 +65,7 @@ async function paymentsOf({ from, to }: { from: string; to: string }, { client }
     const withPayments = { from: day, payments: '' }
     found.push(...((await client.sales(withPayments)).payments ?? []))
   }
+
   return found
 }
 
@@ -76,6 +79,7 @@ function sheetOf(sales: Sales): string {
     return [asText(name), asText(title), sold, returned, total, refund]
   })
   const extras = extrasOf(sales).map(({ title, total }) => ['', asText(title), '', '', total, ''])
+
   return csvText([['product', 'title', 'sold', 'returned', 'total', 'refund'], ...rows, ...extras])
 }
 
@@ -84,11 +88,13 @@ function tableOf(sales: Sales): string {
   const days = from === to ? `on ${from}` : `from ${from} to ${to}`
   const givenBack = refunded === 0 ? '' : `, refunded ${amountText(refunded)}`
   if (data.length === 0) return `nothing was sold ${days}${givenBack}`
+
   const rows = data.map(({ name, title = name, sold, returned, total, refund }) => {
     return [title, String(sold), String(returned), amountText(total), amountText(refund)]
   })
   const extras = extrasOf(sales).map(({ title, total }) => [title, '', '', amountText(total), ''])
   const sum = ['products in all', '', '', amountText(total), amountText(refund)]
   const headings = ['<product', 'sold', 'returned', currency === null ? 'total' : `total ${currency}`, 'refund']
+
   return `sold ${days}: charged ${amountText(charged)}${givenBack}\n\n${textTable(headings, [...rows, sum, ...extras])}`
 }

@@ -27,15 +27,18 @@ export const serviceCommand = defineCommand({
   },
   run({ args }) {
     if (args.action !== 'install') throw new CommandLineError(`service can only install, not ${args.action}`)
+
     const user = args.user ?? process.env.SUDO_USER ?? userInfo().username
     const port = integerOption('port', args.port, 1, portMax)
     const data = dataFolder(args.data)
     const text = unitText({ user, port, host: args.host, data })
     if (args.print) return void process.stdout.write(text)
     if (!existsSync('/run/systemd/system')) throw new CommandLineError('this machine does not run systemd')
+
     execFileSync('install', ['--directory', '--mode=700', `--owner=${user}`, data])
     // Makes the service's user the owner of the shop's files, which root or another user may have created.
     if (replicaFolders(data).length > 0) execFileSync('chown', ['-R', `${user}:`, `${data}/`])
+
     // Only root may read the settings, because they may contain the password of a database.
     if (!existsSync(settings)) writeFileSync(settings, '', { mode: 0o600 })
     writeFileSync(unit, text)
@@ -52,6 +55,7 @@ export function installedUnit(data: string) {
   const path = told.stdout?.trim() ?? ''
   const text = existsSync(path) ? readFileSync(path, 'utf8') : ''
   if (!text.includes(quoted(`BAZAAR_DATA=${data}`))) return null
+
   const [, host = '', port, user = 'root'] = / BAZAAR_HOST=(\S+) BAZAAR_PORT=(\d+).*^User=(\S+)/ms.exec(text) ?? []
   return { path, text, data, host, port: Number(port), user }
 }
@@ -60,8 +64,12 @@ export function installedUnit(data: string) {
 export function renewUnit(data: string): void {
   const old = installedUnit(data)
   if (old === null) return
-  const [had = [], wanted = []] = [old.text, unitText(old)].map(text => text.split('\n').filter(line => /^\w+=/.test(line)))
+
+  const [had = [], wanted = []] = [old.text, unitText(old)].map(text =>
+    text.split('\n').filter(line => /^\w+=/.test(line)),
+  )
   if (wanted.every(line => had.includes(line))) return
+
   const lost = had.filter(line => !wanted.includes(line) && !/^ExecStart=.*" up$/.test(line))
   if (process.getuid?.() === 0 && lost.length === 0) {
     writeFileSync(old.path, unitText(old))
@@ -69,9 +77,16 @@ export function renewUnit(data: string): void {
     console.log(`renewed ${old.path}`)
     return
   }
-  const install = commandFor(data, `service install --user ${shellWord(old.user)} --host ${old.host} --port ${old.port}`)
+
+  const install = commandFor(
+    data,
+    `service install --user ${shellWord(old.user)} --host ${old.host} --port ${old.port}`,
+  )
   console.error(`bazaar: ${old.path} is not the unit of this release; renew it with: sudo ${install}`)
-  if (lost.length > 0) console.error(`bazaar: that drops ${lost.join(', ')}; keep your settings with: sudo systemctl edit bazaar`)
+
+  if (lost.length > 0) {
+    console.error(`bazaar: that drops ${lost.join(', ')}; keep your settings with: sudo systemctl edit bazaar`)
+  }
 }
 
 /** The name of the systemd service whose main process is `pid`; null if systemd did not start that process. */
@@ -80,6 +95,7 @@ export function unitOf(pid: number): string | null {
   const [unit] = (existsSync(group) && /[^/\n]+\.service$/m.exec(readFileSync(group, 'utf8'))) || []
   if (unit === undefined) return null
   const told = spawnSync('systemctl', ['show', '--property=MainPID', '--value', unit], { encoding: 'utf8' })
+
   return Number(told.stdout) === pid ? unit : null
 }
 

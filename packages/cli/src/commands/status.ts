@@ -18,7 +18,11 @@ export function statusText({ url, data, leader, processes, machines = [] }: Supe
   const nobody = isStandby ? 'stands by: another machine sells' : 'nobody leads'
   const lead = leader === null ? nobody : `${leader} leads`
   const troubles = processes.flatMap(({ name, trouble }) => (trouble ? `${name}: ${trouble}\n` : []))
-  for (const { name, trouble } of machines) if (trouble !== null) troubles.push(`machine ${name} ${trouble}\n`)
+
+  for (const { name, trouble } of machines) {
+    if (trouble !== null) troubles.push(`machine ${name} ${trouble}\n`)
+  }
+
   return `${url}  ${lead}  ${data}\n${troubles.join('')}\n${textTable(headings, processes.map(cells))}`
 }
 

@@ -20,6 +20,7 @@ export async function* storeLines(data: string): AsyncIterable<string> {
 export async function restoreStore(copy: string, data: string): Promise<string[]> {
   const path = fileBeside(copy)
   if (!existsSync(path) || existsSync(join(data, 'store/settings.json'))) return []
+
   const folder = join(data, 'store.restoring')
   try {
     for await (const line of (await open(path)).readLines()) {
@@ -28,6 +29,7 @@ export async function restoreStore(copy: string, data: string): Promise<string[]
       await mkdir(dirname(join(folder, name)), { recursive: true, mode: 0o700 })
       await writeFile(join(folder, name), Buffer.from(bytes, 'base64'), { mode: 0o600 })
     }
+
     await access(join(folder, 'settings.json'))
     await cp(folder, join(data, 'store'), { recursive: true })
     return ['the store opens again after its owner has typed the key of Stripe']

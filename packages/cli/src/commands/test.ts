@@ -9,15 +9,18 @@ import { installPart } from './install.ts'
 import { type FileResult, runTestFile, type TestFileOptions } from './run-test-file.ts'
 
 const bin = join(root, 'node_modules/.bin')
+
 /** The test files that measure the shop's speed. They run alone, so that other tests do not slow them down. */
 const measuringFiles = (isSoak: boolean) =>
   ['cluster', ...(isSoak ? ['bench', 'deploy-machine', 'unread'] : [])].map(name => `test/${name}.test.ts`)
+
 /** The slowest test files. They start first, so that no CPU idles at the end of the run. `bazaar test --unit` skips them. */
 const slowFiles = [
   /^test\/deploy-/,
   /^infra\/test\/deploy/,
   /^test\/(up|package|postgres|\w+-machines|container|upgrade|storefront|bench|cluster)\.test/,
 ]
+
 /** Test files of medium length. They start after the slowest files, and before the quick ones. */
 const longFiles = /^(test\/(page|simulation)|packages\/lab|apps\/order\/test\/\w+-log)/
 const fileTimeoutSeconds = 900
@@ -49,6 +52,7 @@ export const testCommand = defineCommand({
     const isSlow = (file: string) => slowFiles.some(kind => kind.test(file))
     const files = testFiles(withInfra).filter(file => file.includes(wanted) && !(args.unit && isSlow(file)))
     if (files.length === 0) throw new CommandLineError(`no test file has ${JSON.stringify(wanted)} in its path`)
+
     const runsOf = (names: readonly string[]) => names.map(file => () => runTestFile(file, options))
     const alone = files.filter(file => measuringFiles(args.soak).includes(file))
     const together = new Set([...slowFiles, longFiles, /./].flatMap(kind => files.filter(file => kind.test(file))))
@@ -86,11 +90,13 @@ function checks(withInfra: boolean, env: NodeJS.ProcessEnv): Run[] {
     ['style', 'biome', 'check', '--error-on-warnings', '.'],
     ['dead code', 'knip'],
   ] as const
+
   return programs.map(([file, program, ...words]) => async () => {
     const began = performance.now()
     const child = spawn(program, words, { cwd: root, env, stdio: ['ignore', 'pipe', 'pipe'] })
     const [[status], ...output] = await Promise.all([once(child, 'exit'), text(child.stdout), text(child.stderr)])
     const result = { file, passed: 1, failed: 0, skipped: [], failures: [], ms: performance.now() - began }
+
     return status === 0 ? result : { ...result, passed: 0, failed: 1, failures: [output.join('\n').trim()] }
   })
 }
@@ -99,6 +105,7 @@ function checks(withInfra: boolean, env: NodeJS.ProcessEnv): Run[] {
 async function runAll(runs: readonly Run[], jobs: number): Promise<FileResult[]> {
   const results: FileResult[] = []
   const waiting = runs.values()
+
   const work = async () => {
     for (const run of waiting) {
       const result = await run()
@@ -106,6 +113,7 @@ async function runAll(runs: readonly Run[], jobs: number): Promise<FileResult[]>
       report(result)
     }
   }
+
   await Promise.all(Array.from({ length: jobs }, work))
   return results
 }

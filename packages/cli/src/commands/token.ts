@@ -34,23 +34,36 @@ export const tokenCommand = defineCommand({
   },
   async run({ args }) {
     const action = actions.find(each => each === args.action)
-    if (action === undefined) throw new CommandLineError(`token takes ${actions.join(', ')}, got ${JSON.stringify(args.action)}`)
+    if (action === undefined) {
+      throw new CommandLineError(`token takes ${actions.join(', ')}, got ${JSON.stringify(args.action)}`)
+    }
     if (action !== 'add' && args.may !== undefined) throw new CommandLineError(`--may cannot be used with ${action}`)
-    if (action !== 'renew' && args.keepOld !== undefined) throw new CommandLineError(`--keep-old cannot be used with ${action}`)
+    if (action !== 'renew' && args.keepOld !== undefined) {
+      throw new CommandLineError(`--keep-old cannot be used with ${action}`)
+    }
+
     const data = enterDataFolder(args.data)
     if (action === 'list') return console.log(await tableOf(data))
+
     const { name, may } = args
     if (name === undefined) throw new CommandLineError(`NAME is missing: bazaar token ${action} checkout`)
     if (action === 'add') {
-      if (may === undefined) throw new CommandLineError(`--may is missing: ${tokenRights.join(', ')}, or several of them`)
-      const rights = listOption('may', may, tokenRights.length, word => choiceOption<TokenRight>('may', word, tokenRights))
+      if (may === undefined) {
+        throw new CommandLineError(`--may is missing: ${tokenRights.join(', ')}, or several of them`)
+      }
+
+      const rights = listOption('may', may, tokenRights.length, word =>
+        choiceOption<TokenRight>('may', word, tokenRights),
+      )
       return tell(await addToken(data, name, rights))
     }
     if (action === 'remove') return removeToken(data, name)
+
     const keepMs = args.keepOld === undefined ? 0 : durationOption('keep-old', args.keepOld, keepOldSecondsMax * 1000)
     if (name !== ownerName) return tell(await renewToken(data, name, Math.ceil(keepMs / 1000)))
     if (process.env.ADMIN_TOKEN) throw new CommandLineError('ADMIN_TOKEN is yours: start the shop with another one')
     if (keepMs > 0) throw new CommandLineError(`--keep-old cannot be used with ${ownerName}: the owner has one token`)
+
     tell(await renewAdminToken(data))
   },
 })
@@ -66,5 +79,6 @@ async function tableOf(data: string): Promise<string> {
     return [name, may.join(', '), new Date(since).toISOString().slice(0, 10), days[name] ?? 'never']
   })
   const owner = [ownerName, 'everything', '–', '–']
+
   return textTable(['<name', '<may', '<since', '<last used'], [owner, ...rows])
 }

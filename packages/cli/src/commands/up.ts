@@ -3,7 +3,13 @@ import { once } from 'node:events'
 import { type ClusterSettings, type Notice, prepareDataFolder, replicaFolders, startCluster } from '@bazaar/cluster'
 import { isOfClass as isFolderOfClass, priceDecimals, readKeyPair, shopSettings, variableName } from '@bazaar/contract'
 import type { ProductFile, ReadOptions } from '@bazaar/products'
-import { columnOption, columnsOption, readProductFile, rememberColumns, rememberedColumns } from '../products/product-file.ts'
+import {
+  columnOption,
+  columnsOption,
+  readProductFile,
+  rememberColumns,
+  rememberedColumns,
+} from '../products/product-file.ts'
 import {
   type ArgumentValues,
   CommandLineError,
@@ -46,14 +52,21 @@ export const upCommand = defineCommand({
   async run({ args }) {
     checkVariables(Object.keys(process.env))
     const options = upOptions(args, process.env.ADMIN_TOKEN ?? '')
+
     // Keeps other users out of the files and sockets that the shop creates. Child processes inherit the umask.
     process.umask(0o077)
     if (options.isOfClass) checkClassFolder(options.data)
     if (args.detach) return startDetached(await prepareDataFolder(options.data))
+
     const decimals = priceDecimals(options.currency) ?? undefined
     const told = columnsOption(args.column)
-    const file = await productsOf(options.products, { told, remembered: await rememberedColumns(options.data), decimals })
+    const file = await productsOf(options.products, {
+      told,
+      remembered: await rememberedColumns(options.data),
+      decimals,
+    })
     await rememberColumns(enterDataFolder(await prepareDataFolder(options.data)), told)
+
     const isTryout = process.stdout.isTTY && isLoopback(options.host) && options.machine === ''
     await up({ ...options, isTryout, products: file?.products ?? null }, file?.remarks ?? [])
   },
@@ -65,11 +78,15 @@ const othersVariables = /^BAZAAR_(?:URL|TOKEN|CALLED|SOAK|STRIPE_URL|SERVICE_\w+
 /** Warns of unknown `BAZAAR_*` variables. Throws for a likely typo, as an ignored access setting could leave the shop open. */
 export function checkVariables(names: readonly string[]): void {
   const known = [...Object.keys(shopSettings), 'data'].map(variableName)
-  const unknown = names.filter(name => name.startsWith('BAZAAR_') && !known.includes(name) && !othersVariables.test(name))
+  const unknown = names.filter(
+    name => name.startsWith('BAZAAR_') && !known.includes(name) && !othersVariables.test(name),
+  )
+
   for (const name of unknown) {
     const meant = known.find(other => isNear(name, other, other.length > 'BAZAAR_HOST'.length ? 2 : 1))
     if (meant !== undefined) throw new CommandLineError(`${name} is the variable of no option: is it ${meant}?`)
   }
+
   if (unknown.length > 0) console.error(`bazaar: no option of up has the variable ${unknown.join(', ')}`)
 }
 
@@ -77,6 +94,7 @@ export function checkVariables(names: readonly string[]): void {
 function isNear(one: string, other: string, mistakes: number): boolean {
   if (one === other) return true
   if (mistakes === 0) return false
+
   const at = [...one, ''].findIndex((letter, at) => letter !== other[at])
   const [left, right] = [one.slice(at), other.slice(at)]
   const isExchanged = left[0] === right[1] && left[1] === right[0]
@@ -94,13 +112,16 @@ export function upOptions({ class: isOfClass, ...given }: ArgumentValues<typeof 
   if (given.replicas === undefined && settings.machines.length > 2) settings.replicas = settings.machines.length
   checkReplicas(settings.replicas, data)
   checkKeyPair(settings)
+
   return { ...settings, data, isOfClass, adminToken }
 }
 
 export function checkKeyPair({ tlsCert: cert, tlsKey: key }: Pick<ClusterSettings, 'tlsCert' | 'tlsKey'>): void {
   if (cert === '' && key === '') return
-  if (cert === '' || key === '')
+  if (cert === '' || key === '') {
     throw new CommandLineError('--tls-cert and --tls-key must both be files: one is nothing without the other')
+  }
+
   try {
     readKeyPair({ cert, key })
   } catch (error) {
@@ -114,7 +135,10 @@ function checkClassFolder(data: string): void {
   throw new CommandLineError(`--data must be a folder for classes: ${data} has a shop of its own`)
 }
 
-async function productsOf(option: string, options: ReadOptions): Promise<Pick<ProductFile, 'products' | 'remarks'> | null> {
+async function productsOf(
+  option: string,
+  options: ReadOptions,
+): Promise<Pick<ProductFile, 'products' | 'remarks'> | null> {
   if (option === 'none') return { products: [], remarks: [] }
   return option === '' ? null : readProductFile(option, options)
 }
@@ -125,21 +149,28 @@ async function up(options: ClusterSettings & { data: string }, remarks: readonly
   const { signal } = interruption
   const interrupted = once(signal, 'abort')
   let stopAtOnce = (): void => process.exit(exitStatus.failed)
-  for (const name of interruptions)
+
+  for (const name of interruptions) {
     process.on(name, () => (signal.aborted ? stopAtOnce() : interruption.abort(new Error('interrupted'))))
+  }
+
   const lines = noticeLines()
   // While the shop starts, problems are not printed here, because they are part of the final error message.
   let isOpen = false
+
   const onNotice = (notice: Notice) => {
     const line = (isOpen || notice.type === 'machine') && !signal.aborted ? lines(notice, performance.now()) : null
     if (line !== null && hasRoom()) console.log(`${new Date().toISOString()} ${line}`)
   }
+
   const print = (chunk: Buffer) => void (hasRoom() && process.stdout.write(chunk))
   const onOutput = options.logs === 'stdout' ? print : undefined
   const { replicas, catalogs, machine, data } = options
-  const processes = machine === '' ? `${replicas} × order, ${catalogs} × catalog and the front-end` : `machine ${machine}`
+  const processes =
+    machine === '' ? `${replicas} × order, ${catalogs} × catalog and the front-end` : `machine ${machine}`
   console.log(`starting ${processes} on ${data}`)
   for (const remark of remarks) console.log(`  products: ${remark}`)
+
   try {
     const cluster = await startCluster({ ...options, onNotice, onOutput, signal })
     isOpen = true
@@ -156,6 +187,7 @@ async function up(options: ClusterSettings & { data: string }, remarks: readonly
   } catch (error) {
     if (!signal.aborted) throw error
   }
+
   console.log('stopped')
 }
 

@@ -15,7 +15,8 @@ import { renewUnit } from './service.ts'
 export const upgradeCommand = defineCommand({
   meta: {
     name: 'upgrade',
-    description: 'Gives a running shop the code of this folder.\nRestarts one process after the other, while the shop sells.',
+    description:
+      'Gives a running shop the code of this folder.\nRestarts one process after the other, while the shop sells.',
   },
   args: {
     ...dataOption,
@@ -29,6 +30,7 @@ export const upgradeCommand = defineCommand({
       process.exitCode = await changeTo(args.to, status)
       return
     }
+
     refuseOlder(await logFormatOf(status), newestFormat, 'this version')
     // Tests whether the running release supports `restart`. No process is named `-`, so nothing is restarted.
     const reason = await cluster.restart('-').catch(error => (error as ClusterError).reason)
@@ -36,13 +38,17 @@ export const upgradeCommand = defineCommand({
       process.exitCode = await startAnew(status, args.close)
       return
     }
+
     takeNewCode(status.data)
     await restartAll(cluster, status.machine).catch(error => {
       const advice = `the shop goes on, but some of it still runs the old code: run ${bazaar} upgrade again`
       throw new ClusterError('WRONG_STATE', `${(error as Error).message}; ${advice}`)
     })
     console.log('upgraded; the next start of the shop renews the process that watches over the others')
-    if (status.machine !== undefined) console.log(`this was machine ${status.machine}: each machine needs an upgrade of its own`)
+
+    if (status.machine !== undefined) {
+      console.log(`this was machine ${status.machine}: each machine needs an upgrade of its own`)
+    }
   },
 })
 
@@ -67,6 +73,7 @@ async function changeTo(version: string, status: SupervisorStatus): Promise<numb
   const hold = join(data, keepFormatFile)
   const isHeld = existsSync(hold)
   const git = (...words: string[]) => execFileSync('git', words, { cwd: root, encoding: 'utf8', stdio: 'pipe' })
+
   try {
     // This marker file blocks upgrades of the log format, so that processes of the old version can still read the log.
     writeFileSync(hold, '')
@@ -74,12 +81,15 @@ async function changeTo(version: string, status: SupervisorStatus): Promise<numb
     const [formats, upgrade] = ['packages/client/src/log-entry.ts', 'packages/cli/src/commands/upgrade.ts']
     const link = 'packages/cluster/src/machine-link.ts'
     const files = git('ls-tree', '-r', '--name-only', commit, formats, upgrade, link).split('\n')
-    if (status.machine !== undefined && !files.includes(link))
+    if (status.machine !== undefined && !files.includes(link)) {
       throw new CommandLineError(`${version} cannot run on several machines`)
+    }
+
     const source = files.includes(formats) ? git('show', `${commit}:${formats}`) : ''
     const readable = Number(/^export const newestFormat = (\d+)$/m.exec(source)?.[1] ?? 1)
     refuseOlder(await logFormatOf(status), readable, version)
     git('checkout', version, '--')
+
     // Old versions have no `upgrade` command. With those, `restart` is enough to load the checked-out code.
     const command = files.includes(upgrade) ? 'upgrade' : 'restart'
     return await runProgram(join(root, 'bin/bazaar'), [command, '--data', data])
@@ -99,13 +109,16 @@ async function startAnew(status: SupervisorStatus, mayClose: boolean): Promise<n
     const way = `copy its orders with "${bazaar} backup", then run: ${commandFor(data, 'upgrade --close')}`
     throw new ClusterError('OLDER_RELEASE', `a release from before this command started the shop: ${price}; ${way}`)
   }
+
   const start = (name: string) => readFileSync(`/proc/${pid}/${name}`, 'utf8').split('\0').slice(0, -1)
   const words = start('cmdline')
   const env = Object.fromEntries(start('environ').map(line => /^([^=]*)=(.*)/s.exec(line)?.slice(1) ?? [line, '']))
   console.log(`closing the shop: ${price}`)
+
   const unit = await stop(status)
   takeNewCode(data)
   if (unit !== null) return runProgram('systemctl', ['start', unit])
+
   const again = [...words.slice(words.indexOf('up')), '--detach']
   return runProgram(join(root, 'bin/bazaar'), again, { cwd: env.PWD ?? data, env })
 }

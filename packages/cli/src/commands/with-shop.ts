@@ -33,5 +33,6 @@ export async function zoneOf({ client }: OwnShop): Promise<Zone> {
     return replica?.chosenZone ?? replica?.zone ?? null
   }, zoneMaxMs)
   if (zone !== null) return zone
+
   throw new BazaarError('NO_QUORUM', 'no order replica says in which time zone the shop is')
 }

@@ -34,6 +34,7 @@ export function columnsOption(texts: readonly string[] = []): ToldColumns {
     if (meaning !== undefined && heading.trim() !== '') return [heading.trim(), meaning] as const
     throw new CommandLineError(`--column must be 'HEADING=WHAT' with one of ${meanings.join(', ')}, got ${text}`)
   })
+
   return new Map(told)
 }
 
@@ -43,7 +44,9 @@ export function rememberedColumns(data: string): Promise<RememberedColumns> {
 }
 
 export async function rememberColumns(data: string, told: ToldColumns): Promise<void> {
-  if (told.size > 0) await replaceFile(join(data, 'columns.json'), JSON.stringify(withTold(await rememberedColumns(data), told)))
+  if (told.size > 0) {
+    await replaceFile(join(data, 'columns.json'), JSON.stringify(withTold(await rememberedColumns(data), told)))
+  }
 }
 
 /** Reads a file of products. If it has mistakes, throws a `ClusterError` (`PRODUCTS_UNREADABLE`) whose message lists them. */
@@ -61,9 +64,11 @@ export async function readProductFile(path: string, options: ReadOptions = {}): 
 async function bytesOf(path: string): Promise<Buffer> {
   const file = await open(path)
   const chunks: Buffer[] = []
+
   // Reads at most one byte more than is allowed, because a pipe may never end.
   for await (const chunk of file.createReadStream({ end: fileBytesMax })) chunks.push(chunk)
   const bytes = Buffer.concat(chunks)
   if (bytes.length > fileBytesMax) throw new Error(`it is longer than ${fileBytesMax / 2 ** 20} MiB`)
+
   return bytes
 }

@@ -2,7 +2,11 @@ import { type SpawnOptions, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { exitStatus } from './command.ts'
 
-export async function runProgram(program: string, words: readonly string[], options: SpawnOptions = {}): Promise<number> {
+export async function runProgram(
+  program: string,
+  words: readonly string[],
+  options: SpawnOptions = {},
+): Promise<number> {
   // This process ignores Ctrl-C, because the program gets Ctrl-C too and decides what to do.
   const ignore = () => {}
   process.on('SIGINT', ignore)

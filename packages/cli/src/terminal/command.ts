@@ -26,7 +26,11 @@ export type ArgumentDefinition = { description: string } & (
 
 export type ArgumentDefinitions = Readonly<Record<string, ArgumentDefinition>>
 
-export function option<Default extends string | undefined = undefined>(valueHint: string, description: string, usual?: Default) {
+export function option<Default extends string | undefined = undefined>(
+  valueHint: string,
+  description: string,
+  usual?: Default,
+) {
   return { type: 'string', valueHint, description, default: usual as Default } as const
 }
 
@@ -37,6 +41,7 @@ export function settingOptions<Name extends string>(settings: Readonly<Record<Na
     return [name, { type: 'string', valueHint: hint, description: help, variable: variableName(name) }]
   })
   type Option = { type: 'string'; valueHint: string; description: string; variable: string }
+
   return Object.fromEntries(options) as Record<Name, Option>
 }
 
@@ -88,6 +93,7 @@ export async function runCommand<Definitions extends ArgumentDefinitions>(
     console.log(helpOf(command))
     return exitStatus.ok
   }
+
   await command.run({ args: readArguments(command.args, words) })
   return Number(process.exitCode ?? exitStatus.ok)
 }
@@ -97,22 +103,33 @@ export function readArguments<Definitions extends ArgumentDefinitions>(
   definitions: Definitions,
   words: readonly string[],
 ): ArgumentValues<Definitions> {
-  const named = Object.entries(definitions).map(([name, definition]) => ({ name, definition, option: optionName(name) }))
+  const named = Object.entries(definitions).map(([name, definition]) => ({
+    name,
+    definition,
+    option: optionName(name),
+  }))
   const options = named.flatMap(({ option, definition }) => (isWord(definition) ? [] : [[option, definition]]))
   const { values, positionals, tokens } = parse(Object.fromEntries(options) as ParseArgsOptionsConfig, words)
   const given = tokens.flatMap(token => (token.kind === 'option' ? token.name : []))
   const read: Record<string, unknown> = {}
+
   for (const { name, definition, option } of named) {
     const isText = definition.type === 'string'
-    if (given.indexOf(option) !== given.lastIndexOf(option) && !(isText && definition.multiple))
+    if (given.indexOf(option) !== given.lastIndexOf(option) && !(isText && definition.multiple)) {
       throw new CommandLineError(`--${option} is given twice`)
+    }
+
     const fromVariable = isText && definition.variable && !given.includes(option) && process.env[definition.variable]
     const value = isWord(definition) ? positionals.shift() : fromVariable || values[option]
     const isNeeded = isWord(definition) ? !definition.optional : isText && definition.required
-    if (value !== undefined) read[name] = value
-    else if (isNeeded)
+
+    if (value !== undefined) {
+      read[name] = value
+    } else if (isNeeded) {
       throw new CommandLineError(`${labelOf(name, definition).split(' ')[0]} is missing: ${definition.description}`)
+    }
   }
+
   if (positionals.length > 0) throw new CommandLineError(`unexpected argument ${JSON.stringify(positionals[0])}`)
   return read as ArgumentValues<Definitions>
 }
@@ -128,8 +145,10 @@ function parse(options: ParseArgsOptionsConfig, words: readonly string[]) {
     const { message } = error as Error
     const known = Object.keys(options).map(name => `--${name}`)
     const dashed = /^Option '(\S+)' argument is ambiguous/.exec(message)?.[1]
-    if (dashed !== undefined)
+    if (dashed !== undefined) {
       throw new CommandLineError(`${dashed} takes a value; one that begins with - is written ${dashed}=VALUE`)
+    }
+
     // Only the first sentence of Node's message is used. The rest explains `--`, which does not help here.
     const [reason] = message.split(/\. |\n/)
     throw new CommandLineError(`${reason}; it takes ${known.length === 0 ? 'no options' : known.join(', ')}`)
@@ -149,6 +168,7 @@ export function helpOf<Definitions extends ArgumentDefinitions>(command: Command
     const usual = definition.type === 'string' && definition.default ? ` (${definition.default})` : ''
     return [labelOf(name, definition), definition.description + usual] as const
   })
+
   return `${meta.description}\n\nUsage: ${call}\n\n${helpTable(rows)}`.trimEnd()
 }
 

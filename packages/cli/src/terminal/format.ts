@@ -3,10 +3,12 @@ import { unfitCharacter } from '@bazaar/contract'
 /** Formats milliseconds with at least three digits, such as `0.312`, `4.57` or `1240`. Null becomes a dash. */
 export function formatMs(milliseconds: number | null): string {
   if (milliseconds === null) return '–'
+
   // Rounds before choosing the number of decimals, so that 9.996 becomes `10.0` and not `10.00`.
   const rounded = Number(milliseconds.toPrecision(3))
   if (rounded >= 100) return milliseconds.toFixed(0)
   if (rounded >= 10) return milliseconds.toFixed(1)
+
   return milliseconds.toFixed(rounded >= 1 ? 2 : 3)
 }
 
@@ -27,9 +29,11 @@ export function plural(count: number, noun: string): string {
 }
 
 const graphemes = new Intl.Segmenter('en')
+
 /** Characters that are two columns wide on a terminal, such as emoji and Chinese characters (Unicode Annex 11). */
 const wide =
   /\p{Emoji_Presentation}|\ufe0f|[\u1100-\u115f\u2e80-\u303e\u3041-\ua4cf\uac00-\ud7a3\uf900-\ufaff\ufe30-\ufe6f\uff01-\uff60\uffe0-\uffe6\u{20000}-\u{3fffd}]/u
+
 /** Characters without a width of their own, such as accents that a terminal draws over the letter before. */
 const unseen = /^[\p{Mn}\p{Me}\p{Cf}]+$/u
 
@@ -42,6 +46,7 @@ const graphemeWidth = (grapheme: string): number => (unseen.test(grapheme) ? 0 :
 
 export function cut(text: string, widthMax: number): string {
   if (textWidth(text) <= widthMax) return text
+
   let kept = ''
   let width = 1
   for (const { segment } of graphemes.segment(text)) {
@@ -49,6 +54,7 @@ export function cut(text: string, widthMax: number): string {
     if (width > widthMax) break
     kept += segment
   }
+
   return `${kept}…`
 }
 
@@ -69,13 +75,16 @@ export function textTable(...[headings, given]: Table): string {
   const rows = given.map(row => row.map(cell => cell.replace(unfit, ' ')))
   const names = headings.map(heading => heading.replace(/^</, ''))
   const widths = names.map((name, at) => Math.max(name.length, ...rows.map(row => (row[at] ?? '').length)))
+
   const line = (cells: readonly string[]): string => {
     const padded = cells.map((cell, at) => {
       const width = widths[at] ?? 0
       return headings[at]?.startsWith('<') ? cell.padEnd(width) : cell.padStart(width)
     })
+
     return padded.join('  ').trimEnd()
   }
+
   return [line(names), widths.map(width => '─'.repeat(width)).join('──'), ...rows.map(line)].join('\n')
 }
 

@@ -2,11 +2,15 @@ import { exitStatus } from './command.ts'
 
 /** True if the command runs under `nohup`, so it must survive a closed terminal. The launcher `bin/bazaar` sets the variable. */
 const outlivesTerminal = (process.env.BAZAAR_NOHUP ?? '') !== ''
+
 // Child processes must not inherit this variable: they should exit when the terminal closes.
 delete process.env.BAZAAR_NOHUP
 if (outlivesTerminal) process.on('SIGHUP', () => {})
+
 /** The signals that end a command. The terminal sends SIGHUP when it is closed. */
-export const interruptions: readonly NodeJS.Signals[] = outlivesTerminal ? ['SIGINT', 'SIGTERM'] : ['SIGINT', 'SIGTERM', 'SIGHUP']
+export const interruptions: readonly NodeJS.Signals[] = outlivesTerminal
+  ? ['SIGINT', 'SIGTERM']
+  : ['SIGINT', 'SIGTERM', 'SIGHUP']
 
 const ends = new Set<() => Promise<void>>()
 let interrupted = false

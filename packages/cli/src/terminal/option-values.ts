@@ -28,6 +28,7 @@ export function enterDataFolder(path: string): string {
   } catch {
     // A missing folder is ignored here; the command reports it later.
   }
+
   return data
 }
 
@@ -52,7 +53,10 @@ export function numberOption(option: string, text: string, min: number, max: num
 
 export function listOption<Item>(option: string, text: string, itemsMax: number, read: (item: string) => Item): Item[] {
   const items = text.split(',').map(item => item.trim())
-  if (items.length > itemsMax) throw new CommandLineError(`--${option} takes at most ${itemsMax} values, got ${items.length}`)
+  if (items.length > itemsMax) {
+    throw new CommandLineError(`--${option} takes at most ${itemsMax} values, got ${items.length}`)
+  }
+
   return items.map(read)
 }
 
@@ -78,8 +82,9 @@ export function refuseMeaningless<Option extends string>(
 ): void {
   const isGiven = (name: Option) => given[name] !== undefined && given[name] !== false
   const other = others.find(isGiven)
-  if (isGiven(option) && other !== undefined)
+  if (isGiven(option) && other !== undefined) {
     throw new CommandLineError(`--${optionName(option)} cannot be used with --${optionName(other)}`)
+  }
 }
 
 /**
@@ -91,9 +96,11 @@ export function outputOption(option: string, file: string | undefined): string |
   if (file === '-') return file
   try {
     if (file === '') throw new Error('it has no name')
+
     const found = statSync(file, { throwIfNoEntry: false })
     if (found?.isDirectory() === true) throw new Error(`EISDIR: ${JSON.stringify(file)} is a folder`)
     if (found === undefined && file.endsWith('/')) throw new Error(`ENOENT: there is no folder ${JSON.stringify(file)}`)
+
     accessSync(found === undefined ? `${dirname(file)}/` : file, constants.W_OK)
     // The path must be absolute, because the working directory changes when the command enters the data folder.
     return resolve(file)

@@ -25,14 +25,17 @@ export function terminalProgress(write: (text: string) => void, columns: () => n
   /** The current stage of the work. `startedAt` is set only if progress is measured in seconds rather than steps. */
   let part = { label: '', total: null as number | null, steps: 0, startedAt: null as number | null }
   let drawnAt = Number.NEGATIVE_INFINITY
+
   const draw = (next: typeof part): void => {
     part = next
     drawnAt = now()
     const done = part.startedAt === null ? part.steps : (drawnAt - part.startedAt) / 1000
+
     // Draws nothing after Ctrl-C, because the bar would stay on screen.
     // Cuts the bar to the terminal's width, because a bar that wraps cannot be erased.
     if (!isInterrupted()) write(`\r\x1b[2K${progressLine(part.label, done, part.total).slice(0, columns() - 1)}`)
   }
+
   return {
     stage: (label, total) => draw({ label, total, steps: 0, startedAt: null }),
     time: (label, total) => draw({ label, total, steps: 0, startedAt: now() }),
@@ -50,5 +53,6 @@ export function progressLine(label: string, done: number, total: number | null):
   const share = total === 0 ? 1 : Math.min(1, done / total)
   const filled = Math.round(share * barWidth)
   const bar = '━'.repeat(filled) + '─'.repeat(barWidth - filled)
+
   return `${label}  ${String(Math.floor(share * 100)).padStart(3)} % ${bar}`
 }

@@ -18,6 +18,7 @@ export type BenchOptions = ReturnType<typeof parseBenchOptions>
 
 const probabilitiesMax = 20
 const clientsMax = 1_000
+
 /** The most iterations of a client in one run, even if the run's length is given in seconds. */
 const iterationsMax = 1_000_000
 const secondsMax = 3_600
@@ -25,7 +26,15 @@ const rateMax = 100_000
 const preloadMax = 20_000_000
 export const seedMax = 2 ** 31 - 1
 
-export const benchDefaults = { p: '0,0.2,0.4,0.6,0.8', clients: 5, iterations: 200, cache: 'on', seed: 1, preload: 0, seconds: 5 }
+export const benchDefaults = {
+  p: '0,0.2,0.4,0.6,0.8',
+  clients: 5,
+  iterations: 200,
+  cache: 'on',
+  seed: 1,
+  preload: 0,
+  seconds: 5,
+}
 
 /** The options of `bazaar bench`. Defaults are applied later, so that the check for conflicts sees only what the user typed. */
 export const benchArguments = {
@@ -59,6 +68,7 @@ export const benchArguments = {
 export type BenchArguments = Partial<ArgumentValues<typeof benchArguments>>
 
 const ofExperiment = ['url', 'p', 'clients', 'iterations', 'rate', 'cache', 'csv', 'plot'] as const
+
 /** Conflicting options: each entry is an option and the options that cannot be combined with it. */
 const meaningless: [option: keyof BenchArguments, others: (keyof BenchArguments)[]][] = [
   ['iterations', ['seconds']],
@@ -81,11 +91,13 @@ export function parseBenchOptions(given: BenchArguments) {
   const written = Object.values(files).filter(file => file !== null)
   const twice = written.find((file, at) => written.indexOf(file) !== at)
   if (twice !== undefined) throw new CommandLineError(`each result needs a file of its own, got ${twice} twice`)
+
   const integer = (name: 'iterations' | 'clients' | 'seed' | 'preload', min: number, max: number): number =>
     integerOption(name, given[name] ?? String(benchDefaults[name]), min, max)
   const seconds = given.seconds === undefined ? null : numberOption('seconds', given.seconds, 0.1, secondsMax)
   const iterations = seconds === null ? integer('iterations', 1, iterationsMax) : iterationsMax
   const cache = choiceOption('cache', given.cache ?? benchDefaults.cache, ['on', 'off', 'both'])
+
   return {
     /** The address of the shop to measure; null starts a test shop. */
     url: given.url === undefined ? null : urlOption(given.url),

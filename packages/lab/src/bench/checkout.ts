@@ -8,6 +8,7 @@ import { bodyOf, Rounds, startMeasuredShop } from './meter.ts'
 import { type Report, reportOf, timesTable } from './report.ts'
 
 const connections = 64
+
 /** For how many seconds the shop reserves the units of an order that is not paid yet: longer than any measurement takes. */
 const holdSeconds = 3600
 
@@ -18,6 +19,7 @@ export function runCheckout(seconds: number): Promise<Report> {
     await opened(checkout)
     const [token, hold, pay] = [cluster.adminToken, new Recorder(), new Recorder()]
     let paid = 0
+
     const checkOut = async (connection: HttpConnection): Promise<void> => {
       const startedAt = performance.now()
       const basket = { lines: [{ name: products[paid++ % products.length], quantity: 1 }], hold: holdSeconds }
@@ -28,10 +30,12 @@ export function runCheckout(seconds: number): Promise<Report> {
       hold.record(heldAt - startedAt)
       pay.record(performance.now() - heldAt)
     }
+
     const turns = new Rounds()
     const plain = turns.add(shop.orders(connections, products))
     const both = turns.add(shop.load(connections, checkOut))
     await turns.measure(seconds, [hold, pay])
+
     const placed = (await countPlaced(new FrontendClient(shop.url, 1), token)) - shop.ordered()
     const checkouts = { hold: hold.summary(), pay: pay.summary(), both, perSecond: both.perSecond }
     const rows = { 'plain order': plain, 'hold, then pay': both, '  hold': checkouts.hold, '  pay': checkouts.pay }
@@ -56,6 +60,7 @@ async function countPlaced(client: FrontendClient, token: string): Promise<numbe
     placed += page.data.length
     after = page.next
   }
+
   await client.close()
   return placed
 }

@@ -1,6 +1,14 @@
 import { mkdirSync } from 'node:fs'
 import { dirname, join, relative } from 'node:path'
-import { formatCount, formatMean, formatMs, formatPercent, markdownTable, plural, writeOutput } from '@bazaar/cli/terminal'
+import {
+  formatCount,
+  formatMean,
+  formatMs,
+  formatPercent,
+  markdownTable,
+  plural,
+  writeOutput,
+} from '@bazaar/cli/terminal'
 import { shellWord } from '@bazaar/cluster'
 import { parseChaosOptions } from '../chaos/chaos-options.ts'
 import { chaosReport } from '../chaos/chaos-report.ts'
@@ -32,13 +40,18 @@ async function measureAll(file: string, options: BenchOptions) {
   return {
     command: `./bin/bazaar bench --evaluation ${shellWord(relative('', file))}${changed.map(name => ` --${name} ${options[name]}`).join('')}`,
     date: new Date().toISOString().slice(0, 10),
-    benchmark: await runBenchmark({ ...withIterations(Math.ceil(perSecond.iterations * seconds)), cacheModes: ['on', 'off'] }),
+    benchmark: await runBenchmark({
+      ...withIterations(Math.ceil(perSecond.iterations * seconds)),
+      cacheModes: ['on', 'off'],
+    }),
     against: findPostgres() === null ? null : await runAgainst(seconds),
     limits: await runLimits(options),
     growth: await runGrowth({ ...options, preload: preload || stored.usual }),
     /** The figures of a shop with ten million orders. They are skipped (null) if the user gave `--preload`. */
     large: preload === 0 ? await runLarge(stored.large) : null,
-    failover: await runChaos(parseChaosOptions({ failover: String(Math.ceil(perSecond.kills * seconds)), seed: String(seed) })),
+    failover: await runChaos(
+      parseChaosOptions({ failover: String(Math.ceil(perSecond.kills * seconds)), seed: String(seed) }),
+    ),
     replacement: await runReplacement(withIterations(replacementLookups)),
   }
 }
@@ -53,15 +66,20 @@ export async function runEvaluation(file: string, options: BenchOptions): Promis
   writeOutput(file, evaluationMarkdown(evaluation))
   await writePlot(join(pictures, 'latency.svg'), benchmarkPlot(benchmark))
   await writePlot(join(pictures, 'failover.svg'), failoverPlot(failover))
+
   const reports = [
     benchmarkReport(benchmark),
     limitsReport(limits, growth),
     chaosReport(failover),
     replacementReport(replacement),
   ]
-  const failed = [...reports, ...(against ? [againstReport(against)] : [])].filter(({ failures }) => failures.length > 0)
+
+  const failed = [...reports, ...(against ? [againstReport(against)] : [])].filter(
+    ({ failures }) => failures.length > 0,
+  )
   const failures = [...failed.map(({ text }) => text), ...(large ? growthFailures(large) : [])]
   console.log([...failures, `${file} is written\n${failures.length === 0 ? 'all well' : 'FAILED'}`].join('\n\n'))
+
   return failures.length === 0
 }
 
@@ -92,6 +110,7 @@ export function evaluationMarkdown(evaluation: Evaluation): string {
       '- **One run:** the next may differ by more than the intervals say.\n' +
       '- **The original report** of the course project timed a laptop overseas, so no factor follows.',
   ]
+
   return `${paragraphs.join('\n\n')}\n`
 }
 
@@ -99,10 +118,14 @@ function besideUsual(result: AgainstResult): string[] {
   const [headings, rows] = againstTable(result)
   // Drops the last two columns (Bazaar on PostgreSQL). A sentence below the table gives their throughput instead.
   const shown = (cells: readonly string[]) => cells.slice(0, -2)
+
   const slower = (times: 'bazaar' | 'bazaarOnTwo', rival: string): string[] => {
-    const loads = result.loads.filter(load => timesOf(load)[times] < 1).map(load => plural(load.connections, 'connection'))
+    const loads = result.loads
+      .filter(load => timesOf(load)[times] < 1)
+      .map(load => plural(load.connections, 'connection'))
     return loads.length === 0 ? [] : [`**Bazaar is slower** than ${rival} at ${[...new Set(loads)].join(' and at ')}.`]
   }
+
   return [
     `${usualNote} \`bench --against postgres\` measures this, and p99.`,
     markdownTable(shown(headings), rows.map(shown)),
@@ -121,14 +144,19 @@ function baselines({ loads: { lookups50, orders64, order5, order1 }, append }: L
     figure: 'perSecond' | 'p50',
   ): string[] => {
     const format = figure === 'p50' ? formatMs : formatCount
-    return [what, ...[bare, chain, bazaar].map(server => (server === null ? '–' : format(server[figure] ?? Number.NaN)))]
+    return [
+      what,
+      ...[bare, chain, bazaar].map(server => (server === null ? '–' : format(server[figure] ?? Number.NaN))),
+    ]
   }
+
   const rows = [
     row('cached look-ups a second, 50 connections', lookups50, 'perSecond'),
     row('orders a second, 64 connections', orders64, 'perSecond'),
     row('median order, 5 connections', order5, 'p50'),
     row('median order, 1 connection', order1, 'p50'),
   ]
+
   return [
     baselinesNote,
     markdownTable(['<load', 'bare Fastify', 'bare chain', 'Bazaar'], rows),
@@ -142,7 +170,13 @@ function experiment({ benchmark, replacement }: Evaluation): string[] {
   const [on = [], off = []] = ['on', 'off'].map(mode => runs.filter(({ cache }) => cache === mode))
   const mean = (run?: BenchmarkRun) =>
     run === undefined || lacksOrders(run) ? '–' : formatMean(run.lookupAndOrder).replaceAll(' ', '')
-  const rows = on.map((run, at) => [String(run.p), mean(run), mean(off[at]), originalReportMs[run.p]?.toFixed(2) ?? '–'])
+  const rows = on.map((run, at) => [
+    String(run.p),
+    mean(run),
+    mean(off[at]),
+    originalReportMs[run.p]?.toFixed(2) ?? '–',
+  ])
+
   const hits = on.reduce((sum, run) => sum + (run.cacheHitRatio ?? 0), 0) / on.length
   const isLru = replacementReport(replacement).failures.length === 0
   return [

@@ -34,8 +34,10 @@ const height = 450
 const margins = { marginTop: 124, marginRight: 36, marginBottom: 56, marginLeft: 72 }
 const yTicks = 6
 const legendColumns = 3
+
 /** A line with more points than this is drawn without dots. */
 const dotsMax = 30
+
 /** The width of a subtitle character in px, to cut long subtitles. It is measured in DejaVu Sans, the fallback font. */
 const subtitleCharWidth = 6.6
 const fontFamily = 'Inter, system-ui, sans-serif'
@@ -55,6 +57,7 @@ export function linePlotSvg(spec: LinePlot): string {
     style: { fontFamily, fontSize: '12px' },
     marks: marksOf(spec),
   })
+
   const attributes = {
     xmlns: 'http://www.w3.org/2000/svg',
     color: palette.text.light,
@@ -63,6 +66,7 @@ export function linePlotSvg(spec: LinePlot): string {
     role: 'img',
     'aria-label': spec.title,
   }
+
   for (const [name, value] of Object.entries(attributes)) svg.setAttribute(name, value)
   // Observable Plot's own style sheet uses CSS variables, which most SVG viewers do not support.
   svg.querySelector('style')?.remove()
@@ -97,6 +101,7 @@ function styleSheet(): string {
     ({ light, dark }) => `[fill="${light}"]{fill:${dark}}[stroke="${light}"]{stroke:${dark}}`,
   )
   const dark = `svg{color:${palette.text.dark}}${rules.join('')}`
+
   return `<style>text{white-space:pre}@media (prefers-color-scheme:dark){${dark}}</style>`
 }
 
@@ -108,6 +113,7 @@ function header({ title, subtitle, series }: LinePlot): string {
   const shown = cut(subtitle, (width - 2 * left) / subtitleCharWidth)
   const lines = [text(left, 32, 17, title, 'font-weight="600" fill="currentColor"')]
   lines.push(text(left, 53, 12, shown, `fill="${palette.grey.light}"`))
+
   for (const [at, { name, color, dashed }] of series.entries()) {
     const x = left + (at % legendColumns) * 230
     const y = 79 + Math.floor(at / legendColumns) * 20
@@ -119,8 +125,10 @@ function header({ title, subtitle, series }: LinePlot): string {
       text(x + 36, y + 4.5, 12.5, name),
     )
   }
+
   const paper = `<rect width="${width}" height="${height}" rx="8" fill="${palette.paper.light}"></rect>`
   return `${paper}<g text-anchor="start">${lines.join('')}</g>`
 }
 
-const escapeXml = (text: string): string => text.replaceAll('&', '&amp;').replaceAll('<', '&lt;').replaceAll('>', '&gt;')
+const escapeXml = (text: string): string =>
+  text.replaceAll('&', '&amp;').replaceAll('<', '&lt;').replaceAll('>', '&gt;')

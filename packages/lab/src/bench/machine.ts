@@ -25,7 +25,9 @@ export const isDisturbed = (disturbance: number | null): boolean => disturbance 
 
 export function disturbanceNote(disturbance: number | null): string[] {
   if (!isDisturbed(disturbance)) return []
-  return [`Disturbed: other programs took ${formatPercent(disturbance)} of the processor time, so these figures say little.`]
+  return [
+    `Disturbed: other programs took ${formatPercent(disturbance)} of the processor time, so these figures say little.`,
+  ]
 }
 
 /**

@@ -29,12 +29,14 @@ export class Meter {
     const cpuBeforeMs = cpuTimeMs(...this.#pids)
     const clientBefore = process.cpuUsage()
     const beganAt = performance.now()
+
     const repeat = async (work: () => unknown): Promise<void> => {
       for (let startedAt = performance.now(); startedAt < beganAt + durationMs; startedAt = performance.now()) {
         await work()
         this.#recorder.record(performance.now() - startedAt)
       }
     }
+
     await Promise.all(this.#workers.map(repeat))
     this.#spent.elapsedMs += performance.now() - beganAt
     const { user, system } = process.cpuUsage(clientBefore)
@@ -58,8 +60,10 @@ export class Meter {
 
 /** The workloads being compared run in alternating time slices. Each workload gets at least this many slices. */
 const roundsMin = 10
+
 /** The longest time slice of one workload, in ms. Short, so that the other workloads' idle connections do not time out. */
 const sliceMsMax = 1000
+
 /** The longest warm-up of a benchmark load, in ms. It gives V8 time to compile the code. */
 const warmUpMsMax = 2000
 
@@ -77,11 +81,14 @@ export class Rounds {
   /** Warms all loads up, then measures each for `seconds`. `recorders` are the caller's histograms, cleared after the warm-up. */
   async measure(seconds: number, recorders: readonly Recorder[] = []): Promise<void> {
     const meters = [...this.#figures.keys()]
+
     const run = async (label: string, rounds: number, sliceMs: number): Promise<void> => {
       progress.stage(label, rounds * meters.length)
-      for (let turn = 0; turn < rounds * meters.length; turn += 1, progress.step())
+      for (let turn = 0; turn < rounds * meters.length; turn += 1, progress.step()) {
         await meters[turn % meters.length]?.slice(sliceMs)
+      }
     }
+
     const durationMs = seconds * 1000
     await run('warming up', 1, Math.min(warmUpMsMax, durationMs))
     for (const warm of [...meters, ...recorders]) warm.restart()
@@ -98,16 +105,20 @@ export function measuredServer(url: string, pids: readonly number[]) {
   const runId = randomUUID()
   let ordered = 0
   const nextKey = (): string => `${runId}-${++ordered}`
+
   const load = (connections: number, work: (connection: HttpConnection) => unknown): Meter => {
     const all = Array.from({ length: connections }, () => new HttpConnection(url))
     const workers = all.map(connection => () => work(connection))
     return new Meter(workers, pids)
   }
+
   const orders = (connections: number, products: readonly string[]): Meter => {
     const bodies = products.map(name => JSON.stringify({ name, quantity: 1, type: 'buy' }))
-    const next = () => ({ method: 'POST', path: '/orders', json: bodies[ordered % bodies.length], key: nextKey() }) as const
+    const next = () =>
+      ({ method: 'POST', path: '/orders', json: bodies[ordered % bodies.length], key: nextKey() }) as const
     return load(connections, connection => bodyOf(connection, next()))
   }
+
   return { url, pids, load, orders, nextKey, ordered: () => ordered }
 }
 
@@ -126,6 +137,7 @@ export async function startMeasuredShop(options: TestShop, cleanUp: CleanUp) {
   const checkout = httpCheckout(cluster.url, cluster.adminToken)
   const products = (await checkout.products()).map(({ name }) => name)
   const countOrders = async () => (await replicaStatus(cluster, await cluster.leader())).orders
+
   return { ...measuredServer(cluster.url, pids), cluster, checkout, products, countOrders }
 }
 

@@ -16,6 +16,7 @@ export function benchmarkPlot({ runs, machine, seed, url, disturbance }: Benchma
   const iterations = runs.reduce((sum, run) => sum + run.iterations, 0)
   const warning = `Disturbed: other programs took ${formatPercent(disturbance)} of the processor time · `
   const where = url ?? `${machine.cores} × ${machine.cpu}`
+
   return {
     title: 'Average time of a look-up and an order',
     subtitle:

@@ -36,31 +36,41 @@ export function runReplacement(options: BenchOptions): Promise<ReplacementResult
 /** Fills the shop's cache, then looks up random products and compares each hit or miss with a simulated LRU cache. */
 export async function watchReplacement({ shopper, before, orders }: Venue, lookups: number, p: number, seed: number) {
   const entriesMax = (await shopper.cacheSize().catch(errorText)) ?? 'the answer does not say'
-  if (typeof entriesMax !== 'number')
+  if (typeof entriesMax !== 'number') {
     throw new ConnectionError(`--replacement asks GET /cluster how many products the cache holds: ${entriesMax}`)
+  }
+
   const products = before.map(({ name }) => name)
   const random = seededRandom(seed)
   const use = lruOf(entriesMax)
   progress.stage('watching the cache', lookups)
+
   for (const name of products) {
     await shopper.lookUp(name)
     use(name)
   }
+
   const steps: ReplacementStep[] = []
   for (let lookup = 0; lookup < lookups && !isInterrupted(); lookup += 1) {
     const name = random.pick(products)
     const { hit, product } = await shopper.lookUp(name)
-    if (hit === null)
-      throw new ConnectionError('the answers do not say whether they come from the cache: the header Cache-Status is missing')
+    if (hit === null) {
+      throw new ConnectionError(
+        'the answers do not say whether they come from the cache: the header Cache-Status is missing',
+      )
+    }
+
     const { wasHeld, ...after } = use(name)
     steps.push({ name, event: hit ? 'hit' : 'miss', expected: wasHeld ? 'hit' : 'miss', ...after })
     progress.step()
     const order = random.next() < p && product.quantity > 0 ? await orderOne(shopper, name, randomUUID()) : null
     if (order === null) continue
+
     orders.push(order)
     const { held, evicted } = use(name)
     steps.push({ name, event: 'order', expected: 'order', held, evicted })
   }
+
   return { products, entriesMax, steps }
 }
 
@@ -107,6 +117,7 @@ function picture(products: readonly string[], steps: readonly ReplacementStep[])
   const stepsPerBlock = widthMax - labelWidth - gap.length
   const cell = (product: string, { name, event, held }: ReplacementStep): string =>
     product === name ? marks[event] : held.includes(product) ? '─' : ' '
+
   return Array.from({ length: Math.ceil(steps.length / stepsPerBlock) }, (_, block) => {
     const shown = steps.slice(block * stepsPerBlock, (block + 1) * stepsPerBlock)
     const rows = products.map((product, at) => {
@@ -114,6 +125,7 @@ function picture(products: readonly string[], steps: readonly ReplacementStep[])
       const cells = shown.map(step => cell(product, step)).join('')
       return `${label}${' '.repeat(labelWidth - textWidth(label))}${gap}${cells}`.trimEnd()
     })
+
     return rows.join('\n')
   })
 }

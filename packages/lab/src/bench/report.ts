@@ -30,6 +30,7 @@ export async function tell({ text, json, failures, csv, plot }: Report, files: F
   if (jsonFile) writeOutput(jsonFile, `${JSON.stringify(json, null, 2)}\n`)
   if (csvFile && csv !== undefined) writeOutput(csvFile, csv)
   if (plotFile && plot !== undefined) await writePlot(plotFile, plot)
+
   return failures.length === 0
 }
 
@@ -49,17 +50,23 @@ const figures: readonly (readonly [heading: string, cell: (times: Times) => stri
 ]
 
 /** A table of measured times in ms. `before` and `after` are the headings of the columns on the left and right of the times. */
-export function timesTable(before: string[], rows: readonly (readonly (string | Times)[])[], after: string[] = []): string {
+export function timesTable(
+  before: string[],
+  rows: readonly (readonly (string | Times)[])[],
+  after: string[] = [],
+): string {
   const all = rows.flat().filter(cell => typeof cell !== 'string')
   const shown = figures.filter(([, cell]) => all.some(times => cell(times) !== null))
   const cells = rows.map(row =>
     row.flatMap(cell => (typeof cell === 'string' ? cell : shown.map(([, figure]) => figure(cell) ?? '–'))),
   )
+
   return textTable([...before, ...shown.map(([heading]) => heading), ...after], cells)
 }
 
 /** The scale factor from SVG to PNG. With 2, the picture is sharp on high-density screens. */
 const zoom = 2
+
 /** The files of the font Inter (SIL Open Font License 1.1). With them, every machine draws the same picture. */
 const fonts = ['400Regular/Inter_400Regular.ttf', '600SemiBold/Inter_600SemiBold.ttf']
 

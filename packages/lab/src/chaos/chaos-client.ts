@@ -20,15 +20,25 @@ export interface ChaosClientOptions {
 const retryForMs = 30_000
 const retryPauseMs = 25
 const quantityMax = 3
+
 /** The longest time for which an unpaid order reserves stock. Short, because the test waits until all reservations expire. */
 const holdSecondsMax = 2
+
 /** How many of its recent orders a client keeps, to pay, return or cancel them later. */
 const ordersKept = 200
+
 /**
  * The errors with which a healthy shop may refuse a request. After the test, the checker confirms each was justified.
  * `INVALID` occurs when an order names no customer although its product has a per-customer limit.
  */
-const refusals: readonly ErrorReason[] = ['OUT_OF_STOCK', 'PRODUCT_NOT_FOUND', 'WRONG_STATE', 'CUSTOMER_LIMIT', 'INVALID']
+const refusals: readonly ErrorReason[] = [
+  'OUT_OF_STOCK',
+  'PRODUCT_NOT_FOUND',
+  'WRONG_STATE',
+  'CUSTOMER_LIMIT',
+  'INVALID',
+]
+
 const customers = ['ann', 'bob', 'eve']
 
 /**
@@ -42,9 +52,12 @@ export async function runChaosClient(options: ChaosClientOptions): Promise<void>
     const key = `${name}-${turn}`
     const product = random.pick(products)
     const kind = random.next()
-    if (kind < 0.3 && options.looksUp) await lookUp(options, product)
-    else if (kind < 0.45) await query(options)
-    else if (kind < 0.85 || orders.length === 0) {
+
+    if (kind < 0.3 && options.looksUp) {
+      await lookUp(options, product)
+    } else if (kind < 0.45) {
+      await query(options)
+    } else if (kind < 0.85 || orders.length === 0) {
       const asked = kind < 0.75 ? plainOrder(random, key, product) : basket(random, key, products)
       const order = await execute(options, asked)
       if (order !== null) orders.push(order)
@@ -52,6 +65,7 @@ export async function runChaosClient(options: ChaosClientOptions): Promise<void>
     } else {
       const order = random.pick(orders)
       const change = changeOf(random, order, product)
+
       // Sometimes sends the same change twice, like a payment provider that repeats a webhook.
       for (let times = random.next() < 0.2 ? 2 : 1; times > 0; times--) {
         await execute(options, { type: 'change', key, number: order.number, change })
@@ -80,12 +94,17 @@ function changeOf(random: Random, { state, lines }: OrderDetails, product: strin
     return { lines: Array.from(names, name => ({ name, quantity: random.below(quantityMax + 1) })) }
   }
   if (wish < 0.7) return { hold: 1 }
+
   const restock = random.next() < 0.5
   if (wish < 0.85) return { state: 'cancelled', restock }
   return { lines: lines.map(({ name, quantity }) => ({ name, returned: random.below(quantity + 1) })), restock }
 }
 
-export async function limitProduct(options: ChaosClientOptions, { name, price }: Product, perCustomer: number): Promise<void> {
+export async function limitProduct(
+  options: ChaosClientOptions,
+  { name, price }: Product,
+  perCustomer: number,
+): Promise<void> {
   const asked = { type: 'product', key: `${options.name}-limit`, name, price, perCustomer } as const
   await call(options, asked, () => options.checkout.setProduct(asked).then(() => ({ done: true })))
 }
@@ -100,6 +119,7 @@ async function lookUp({ checkout, record }: ChaosClientOptions, name: string): P
 async function query(options: ChaosClientOptions): Promise<void> {
   const { checkout, record, random } = options
   const newest = record.acknowledged.at(-1)?.order.number ?? 0
+
   // Sometimes asks for an order that does not exist yet, so that this answer is checked, too.
   const number = random.next() < 0.7 ? 1 + random.below(newest + 1) : newest + 1 + random.below(3)
   const find = async () => ({ order: await checkout.findOrder(number).catch(nullIf('ORDER_NOT_FOUND')) })
@@ -110,20 +130,32 @@ async function query(options: ChaosClientOptions): Promise<void> {
 async function execute(options: ChaosClientOptions, asked: CheckoutCommand): Promise<OrderDetails | null> {
   // The start time is that of the first attempt, because that attempt may have placed the order even if its response was lost.
   const invoked = performance.now()
-  const outcome = await call(options, asked, () => options.checkout.execute(asked).then(order => ({ order }), refusalIn))
+  const outcome = await call(options, asked, () =>
+    options.checkout.execute(asked).then(order => ({ order }), refusalIn),
+  )
   if (outcome === null || !('order' in outcome) || outcome.order === null) return null
+
   const { order } = outcome
-  if (asked.type !== 'change') options.record.acknowledged.push({ order, key: asked.key, invoked, returned: performance.now() })
+  if (asked.type !== 'change') {
+    options.record.acknowledged.push({ order, key: asked.key, invoked, returned: performance.now() })
+  }
+
   return order
 }
 
 function refusalIn(error: unknown): ShopOutcome {
-  if (error instanceof BazaarError && refusals.includes(error.reason)) return { refused: error.reason, ...error.details }
+  if (error instanceof BazaarError && refusals.includes(error.reason)) {
+    return { refused: error.reason, ...error.details }
+  }
   throw error
 }
 
 /** Retries a command or query until the shop answers, and records every attempt for the checks at the end. */
-function call({ record, name: client }: ChaosClientOptions, asked: ShopCall['asked'], send: () => Promise<ShopOutcome>) {
+function call(
+  { record, name: client }: ChaosClientOptions,
+  asked: ShopCall['asked'],
+  send: () => Promise<ShopOutcome>,
+) {
   return untilAnswered(record, 'type' in asked ? 'order' : 'query', asked, async attempt => {
     let outcome: ShopOutcome | null = null
     try {
@@ -151,5 +183,6 @@ async function untilAnswered<Answer>(
       record.noteFailure(kind, asked, error, invoked)
     }
   }
+
   return null
 }

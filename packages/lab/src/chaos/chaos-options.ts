@@ -35,11 +35,15 @@ const clientsMax = 100
 const failoversMax = 10_000
 
 /** Parses the options of `bazaar chaos`. `canFailDisks` checks for strace, which simulates the disk faults. */
-export function parseChaosOptions(given: Partial<ArgumentValues<typeof chaosArguments>>, canFailDisks = canFailSystemCalls) {
+export function parseChaosOptions(
+  given: Partial<ArgumentValues<typeof chaosArguments>>,
+  canFailDisks = canFailSystemCalls,
+) {
   const failovers = given.failover === undefined ? null : integerOption('failover', given.failover, 1, failoversMax)
   refuseMeaningless('failover', ['seconds', 'fault', 'target'], given)
   const target = failovers === null ? (given.target ?? chaosDefaults.target) : 'leader'
   const fault = failovers === null ? given.fault : 'kill'
+
   return {
     seconds: numberOption('seconds', given.seconds ?? chaosDefaults.seconds, 1, secondsMax),
     clients: integerOption('clients', given.clients ?? chaosDefaults.clients, 1, clientsMax),
@@ -59,8 +63,12 @@ function faultOption(text: string | undefined, canFailDisks: () => boolean, isIn
   // With a database, the fault `eio` (a failing fdatasync) is impossible, because the replicas sync no files.
   const possible = faultKinds.filter(fault => fault !== 'eio' || !isInDatabase)
   if (text === undefined) return possible.filter(fault => !diskFaults.includes(fault) || canFailDisks())
+
   const faults = listOption('fault', text, faultKinds.length, item => choiceOption('fault', item, possible))
   const needsStrace = faults.find(fault => diskFaults.includes(fault))
   if (needsStrace === undefined || canFailDisks()) return faults
-  throw new CommandLineError(`--fault ${needsStrace} needs strace, which is not installed or may not attach to processes here`)
+
+  throw new CommandLineError(
+    `--fault ${needsStrace} needs strace, which is not installed or may not attach to processes here`,
+  )
 }

@@ -13,6 +13,7 @@ export interface Acknowledged {
 export type RequestKind = 'look-up' | 'query' | 'order'
 
 const failuresMax = 10
+
 /** How long after the end of a fault a request may still fail because of it. */
 const graceMs = 250
 
@@ -45,7 +46,10 @@ export class ChaosRecord {
     const isExcused = error instanceof BazaarError ? error.code === 503 && isDiskFull : felt.some(killsFrontend)
     this[isExcused ? 'retried' : 'failed'] += 1
     if (isExcused || this.failures.length >= failuresMax) return
-    this.failures.push(`${kind} ${JSON.stringify(asked)}: ${error} after ${(performance.now() - invoked).toFixed(0)} ms`)
+
+    this.failures.push(
+      `${kind} ${JSON.stringify(asked)}: ${error} after ${(performance.now() - invoked).toFixed(0)} ms`,
+    )
   }
 }
 
@@ -64,6 +68,7 @@ export function stallsOf(faults: readonly InjectedFault[], answers: readonly Ans
     const ends = [...times.filter(time => time > from && time < nextFrom), nextFrom]
     const gaps = ends.map((end, at) => ({ begin: ends[at - 1] ?? from, end }))
     const felt = gaps.filter(({ begin }) => begin <= to + aftermathMs)
+
     return felt.reduce((longest, { begin, end }) => Math.max(longest, end - begin), 0)
   })
 }

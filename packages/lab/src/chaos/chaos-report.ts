@@ -25,6 +25,7 @@ export function chaosReport(result: ChaosResult): Report {
     ['never back in time', `${formatCount(record.lookups.length)} look-ups`, lookups.ok],
     ...(unanswered === 0 ? [] : [['failover', silence, false] as const]),
   ]
+
   const rows = checks.map(([what, found, isRight]) => [what, found, isRight ? 'ok' : 'FAILED'])
   const details = [
     ...failures,
@@ -33,6 +34,7 @@ export function chaosReport(result: ChaosResult): Report {
     ...(isSame ? [] : sha256.map((hash, at) => `order-${at + 1}: ${hash}`)),
     ...[orders, lookups].flatMap(verdict => (verdict.ok ? [] : [verdict.explanation])),
   ]
+
   return reportOf({
     parts: [
       `Bazaar chaos · ${plural(options.clients, 'client')} · ${(elapsedMs / 1000).toFixed(0)} s · ` +
@@ -44,7 +46,9 @@ export function chaosReport(result: ChaosResult): Report {
     ],
     failures: checks.every(([, , isRight]) => isRight) ? [] : [`run it again with --seed ${options.seed}`],
     json: roundDeep({
-      faults: Object.fromEntries([...Map.groupBy(faults, ({ fault }) => fault)].map(([kind, { length }]) => [kind, length])),
+      faults: Object.fromEntries(
+        [...Map.groupBy(faults, ({ fault }) => fault)].map(([kind, { length }]) => [kind, length]),
+      ),
       requests,
       failed,
       retried,
@@ -71,19 +75,24 @@ function waits({ record, stallsMs, slowestLookupsMs, failoversMs }: ChaosResult)
     const name = `${fault} ${fault === 'enospc' ? 'replicas' : target}`
     return { name, stallMs: stallsMs[at] ?? 0, lookupMs: slowestLookupsMs[at] ?? null }
   })
+
   const row = (name: string, group: typeof felt): string[] => {
     const { p50, p99, max } = summarize(group.map(({ stallMs }) => stallMs))
     const lookups = summarize(group.map(({ lookupMs }) => lookupMs))
     return [...name.split(' '), String(group.length), ...[p50, p99, max, lookups.p50, lookups.max].map(formatMs)]
   }
+
   const groups = [...Map.groupBy(felt, ({ name }) => name)].sort(([a], [b]) => a.localeCompare(b))
   const headings = ['<fault', '<target', 'times', 'no order p50', 'p99', 'max', 'slowest look-up p50', 'max']
   const table = textTable(headings, [...groups.map(([name, group]) => row(name, group)), row('all ', felt)])
   const { count, p50, p99, max } = summarize(failoversMs)
   const failover = `p50 ${formatMs(p50)}, p99 ${formatMs(p99)}, max ${formatMs(max)} ms`
+
   return [
     `How long the clients had to wait (ms)\n\n${table}`,
-    ...(count === 0 ? [] : [`After ${plural(count, 'kill')} of the leader the next order was answered in: ${failover}`]),
+    ...(count === 0
+      ? []
+      : [`After ${plural(count, 'kill')} of the leader the next order was answered in: ${failover}`]),
   ]
 }
 
@@ -99,6 +108,7 @@ function answers({ record, stallsMs, sha256 }: ChaosResult, isSame: boolean): st
   const same = isSame
     ? `Yes: all ${sha256.length} files have the same SHA-256.`
     : `No: the ${sha256.length} files have ${new Set(sha256).size} different SHA-256.`
+
   return (
     `Can the clients notice the failures? ${noticed}${retried === 0 ? '' : sentAgain}\n` +
     `Do all the order service replicas end up with the same database file? ${same}`

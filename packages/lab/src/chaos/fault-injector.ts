@@ -22,6 +22,7 @@ export type FaultTarget = (typeof faultTargets)[number]
 type Bounds = readonly [min: number, max: number]
 
 const quietMs: Bounds = [50, 1_000]
+
 /** The shortest and longest duration of each kind of fault, in ms. */
 const holdsMs: Record<FaultKind, Bounds> = {
   kill: [0, 0],
@@ -59,6 +60,7 @@ export interface InjectedFault {
 
 /** How long a process may take to answer again after a fault. */
 const recoveryTimeoutMs = 30_000
+
 /** A replica must exit after a failed fdatasync, instead of retrying. This is how long the test waits for that exit. */
 const crashTimeoutMs = 5_000
 const crashPollMs = 5
@@ -68,26 +70,31 @@ const writes = ['write', 'writev', 'pwrite64', 'pwritev']
 export function faultInjector(cluster: Cluster, names: readonly string[], random: Random, fail = failSystemCalls) {
   const replicas = names.filter(name => name.startsWith('order-'))
   let rolled = 0
+
   const resolve = (target: FaultTarget, leader: string): string => {
     if (target === 'leader') return leader
     if (target === 'rolling') return names[rolled++ % names.length] as string
     if (target === 'follower') return random.pick(replicas.filter(name => name !== leader))
     return random.pick(target === 'random' ? names : names.filter(name => name.startsWith(`${target}-`)))
   }
+
   const takeDown = async (name: string, holdMs: number): Promise<void> => {
     await cluster.kill(name, { keepDown: true })
     await sleep(holdMs)
     await cluster.start(name)
   }
+
   const pause = async (name: string, holdMs: number): Promise<void> => {
     await cluster.pause(name)
     await sleep(holdMs)
     await cluster.resume(name)
   }
+
   const failOn = (name: string, calls: readonly string[], error: 'EIO' | 'ENOSPC') => {
     const paths = [logFileOf(cluster.data, name), join(cluster.data, name, 'log.ring')]
     return fail(cluster.pidOf(name), calls, error, paths)
   }
+
   const failSync = async (name: string): Promise<void> => {
     const pid = cluster.pidOf(name)
     const end = await failOn(name, ['fdatasync'], 'EIO')
@@ -95,11 +102,13 @@ export function faultInjector(cluster: Cluster, names: readonly string[], random
     await untilDone(alive, crashTimeoutMs, crashPollMs)
     await end()
   }
+
   const fillDisk = async (holdMs: number): Promise<void> => {
     const ends = await Promise.all(replicas.map(name => failOn(name, writes, 'ENOSPC')))
     await sleep(holdMs)
     await Promise.all(ends.map(end => end()))
   }
+
   const answersAgain = (name: string): Promise<void> =>
     untilDone(async () => {
       const process = (await cluster.status()).processes.find(process => process.name === name)
@@ -111,6 +120,7 @@ export function faultInjector(cluster: Cluster, names: readonly string[], random
     const { fault, holdMs } = planned
     const leader = await cluster.leader()
     const found = resolve(planned.target, leader)
+
     // Only replicas have to survive a disk error (`eio`). If it was planned for another process, the leader gets it instead.
     const isSpared = fault === 'eio' && !replicas.includes(found)
     const [target, name] = isSpared ? (['leader', leader] as const) : [planned.target, found]
@@ -123,6 +133,7 @@ export function faultInjector(cluster: Cluster, names: readonly string[], random
       from: performance.now(),
       to: Number.POSITIVE_INFINITY,
     }
+
     faults.push(injected)
     const inflict: Record<FaultKind, () => Promise<unknown>> = {
       kill: () => cluster.kill(name),
@@ -132,6 +143,7 @@ export function faultInjector(cluster: Cluster, names: readonly string[], random
       eio: () => failSync(name),
       enospc: () => fillDisk(holdMs),
     }
+
     await inflict[fault]()
     for (const victim of injected.names) await answersAgain(victim)
     injected.to = performance.now()
@@ -146,17 +158,26 @@ export function canFailSystemCalls(): boolean {
 }
 
 /** Uses strace to make a process's system calls on the files in `paths` fail with `error`. Returns a function to stop that. */
-export async function failSystemCalls(pid: number | null, calls: readonly string[], error: string, paths: readonly string[]) {
+export async function failSystemCalls(
+  pid: number | null,
+  calls: readonly string[],
+  error: string,
+  paths: readonly string[],
+) {
   const which = [...paths.flatMap(path => ['-P', path]), '-e', `trace=${calls}`, '-e', `inject=${calls}:error=${error}`]
-  const child = spawn('strace', ['-o', '/dev/null', '-f', '-p', `${pid}`, ...which], { stdio: ['ignore', 'ignore', 'pipe'] })
+  const child = spawn('strace', ['-o', '/dev/null', '-f', '-p', `${pid}`, ...which], {
+    stdio: ['ignore', 'ignore', 'pipe'],
+  })
   const exited = once(child, 'exit')
   let said = ''
   child.stderr.setEncoding('utf8').on('data', text => {
     said += text
   })
+
   const attached = async () => (said.includes(' attached') || child.exitCode !== null ? null : 'it is silent')
   await untilDone(attached, attachTimeoutMs, crashPollMs).catch(() => child.kill('SIGKILL'))
   if (!said.includes(' attached')) throw new Error(`strace cannot attach to process ${pid}: ${said.trim()}`)
+
   return async () => {
     child.kill('SIGTERM')
     await exited

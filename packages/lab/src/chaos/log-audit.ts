@@ -19,6 +19,7 @@ export async function readLog(data: string, replica: string): Promise<LogEntry[]
       throw new Error(`${path}: line ${entries.length + 1}: ${(error as Error).message}`)
     }
   }
+
   return entries
 }
 
@@ -32,26 +33,32 @@ export function auditLog(entries: readonly LogEntry[], acknowledged: readonly Ac
    */
   const counts = { lost: 0, wrong: 0, duplicated: 0 }
   const examples: string[] = []
+
   const complain = (kind: keyof typeof counts, text: string): void => {
     counts[kind] += 1
     if (examples.length < examplesMax) examples.push(`${kind}: ${text}`)
   }
+
   const shop = new LoggedShop()
   for (const entry of entries) {
     const fault = shop.apply(entry)
     if (fault !== null) complain(fault.kind, fault.text)
   }
+
   const keyOfNumber = new Map<number, string>()
   for (const { order, key } of acknowledged) {
     const found = shop.orders[order.number - 1]
-    if (found === undefined) complain('lost', `order ${order.number}, key ${key}`)
-    else if (identity(found, found.key) !== identity(order, key)) {
+    if (found === undefined) {
+      complain('lost', `order ${order.number}, key ${key}`)
+    } else if (identity(found, found.key) !== identity(order, key)) {
       complain('wrong', `acknowledged ${identity(order, key)}, log ${identity(found, found.key)}`)
     }
+
     const other = keyOfNumber.get(order.number)
     if (other !== undefined && other !== key) complain('duplicated', `order ${order.number}: keys ${other}, ${key}`)
     keyOfNumber.set(order.number, key)
   }
+
   const stock = new Map(Array.from(shop.products, ([name, { quantity }]) => [name, quantity]))
   return { ...counts, stock, examples }
 }

@@ -20,8 +20,10 @@ export type ChaosResult = Awaited<ReturnType<typeof runChaos>>
 /** Units of each product: so few that the shop has to refuse some orders. */
 const stock = 100
 const perCustomer = 5
+
 /** For how many ms the clients go on after the last fault, to show that the shop works again. */
 const lastWordsMs = 500
+
 /** Ids of independent random streams: one plans the faults, one picks their victims, and client n uses `firstClient + n`. */
 const streams = { plan: 0, victim: 1, firstClient: 2 }
 
@@ -46,6 +48,7 @@ export function runChaos(options: ChaosOptions) {
     const replicas = processes.map(({ name }) => name).filter(name => name.startsWith('order-'))
     const log = await readLog(cluster.data, leader ?? 'order-1')
     const audit = auditLog(log, acknowledged)
+
     return {
       record,
       stallsMs: stallsOf(faults, acknowledged, endedAt),
@@ -63,7 +66,11 @@ export function runChaos(options: ChaosOptions) {
   })
 }
 
-async function shopUnderFaults(cluster: Cluster, products: readonly Product[], options: ChaosOptions): Promise<ChaosRecord> {
+async function shopUnderFaults(
+  cluster: Cluster,
+  products: readonly Product[],
+  options: ChaosOptions,
+): Promise<ChaosRecord> {
   const record = new ChaosRecord()
   let over = false
   const clients = Array.from({ length: options.clients }, (_, at) => ({
@@ -75,10 +82,12 @@ async function shopUnderFaults(cluster: Cluster, products: readonly Product[], o
     record,
     isOver: () => over,
   }))
+
   await limitProduct(clients[0] as (typeof clients)[number], products.at(-1) as Product, perCustomer)
   const disturbing = injectFaults(cluster, options, record).finally(() => {
     over = true
   })
+
   // Waits for the clients even if injecting a fault throws, so that no client keeps calling a shop that has been stopped.
   await Promise.all([disturbing.catch(() => {}), ...clients.map(runChaosClient)])
   await disturbing
@@ -91,11 +100,13 @@ async function injectFaults(cluster: Cluster, options: ChaosOptions, record: Cha
   const inject = faultInjector(cluster, names, seededRandom(seed, streams.victim))
   const endsAt = performance.now() + seconds * 1000
   progress.stage('causing faults', failovers)
+
   for (const planned of faultPlan(faults, targets, seededRandom(seed, streams.plan))) {
     await sleep(planned.afterMs)
     if (failovers === null ? performance.now() >= endsAt : record.faults.length >= failovers) break
     await inject(planned, record.faults)
     progress.step()
   }
+
   await sleep(lastWordsMs)
 }

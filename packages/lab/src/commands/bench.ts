@@ -20,10 +20,13 @@ export const benchCommand = defineCommand({
   run: async ({ args }) => {
     const options = parseBenchOptions(args)
     const { evaluationFile, plotFile } = options
+
     // Loads the packages that draw the plot first, so that a missing package is reported before the measurement.
     if (plotFile !== null) await loadPlotter(plotFile)
     const passed =
-      evaluationFile === null ? await tell(await measure(args, options), options) : await runEvaluation(evaluationFile, options)
+      evaluationFile === null
+        ? await tell(await measure(args, options), options)
+        : await runEvaluation(evaluationFile, options)
     process.exitCode = passed ? exitStatus.ok : exitStatus.failed
   },
 })
@@ -34,6 +37,7 @@ async function measure(args: BenchArguments, options: BenchOptions): Promise<Rep
   if (args.against !== undefined) return againstReport(await runAgainst(seconds))
   if (args.replacement) return replacementReport(await runReplacement(options))
   if (args.limits) return limitsReport(await runLimits(options), preload === 0 ? null : await runGrowth(options))
+
   const result = await runBenchmark(options)
   return { ...benchmarkReport(result), csv: benchmarkCsv(result), plot: benchmarkPlot(result) }
 }

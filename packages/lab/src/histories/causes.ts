@@ -17,6 +17,7 @@ export class Causes {
   /** All client calls, including retries, that sent this entry's command. Idempotency key and content must both match. */
   of(entry: LogEntry): readonly CommandCall[] {
     if (entry.type === 'noop') return []
+
     const attempts = this.#callsByKey.get(keyIn(entry)) ?? []
     return attempts.filter(({ asked }) => {
       const request = requestOf(asked, name => name)

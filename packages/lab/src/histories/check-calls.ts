@@ -46,6 +46,7 @@ class Replay {
       this.#shop.apply(entry)
       this.#matchCalls()
     }
+
     const stuck = this.#firstToReturn()
     return stuck === null ? { ok: true } : { ok: false, explanation: this.#explain(stuck, log) }
   }
@@ -72,22 +73,31 @@ class Replay {
 
   #firstToReturn(): AnsweredCall | null {
     let first: AnsweredCall | null = null
-    for (const call of this.#candidates) if (first === null || call.returned < first.returned) first = call
+    for (const call of this.#candidates) {
+      if (first === null || call.returned < first.returned) first = call
+    }
+
     return first
   }
 
   #wrongWith(entry: LogEntry): string | null {
     const own = ownCommandOf(entry, this.#shop.format)
     if (own === null && !isOfClient(entry)) return null
+
     const commands = own === null ? this.#causes.of(entry).map(({ asked }) => asked) : [own]
     if (commands.length === 0) return `nobody asked for ${JSON.stringify(entry)}`
+
     const objections = commands.map(command => this.#shop.objection(entry, command))
-    if (!objections.includes(null)) return `the log has ${JSON.stringify(entry)}, but by the rules it is ${objections[0]}`
+    if (!objections.includes(null)) {
+      return `the log has ${JSON.stringify(entry)}, but by the rules it is ${objections[0]}`
+    }
+
     // A response cannot depend on a request that was sent later. So a call that had returned before this entry was requested
     // must match an earlier point in the log. If such a call is still unmatched, its response was wrong.
     const invoked = this.#causes.invoked(entry)
     const earlier = this.#firstToReturn()
     if (earlier === null || invoked <= earlier.returned) return null
+
     return `${describe(earlier)}\nfits no state of the log before this entry, asked for later, at ${invoked}: ${JSON.stringify(entry)}`
   }
 
@@ -104,8 +114,11 @@ class Replay {
 
 /** If the leader wrote this entry without a client's request, say to expire a reservation, returns the command behind it. */
 function ownCommandOf(entry: LogEntry, format: number): OwnCommand | null {
-  if (entry.type === 'format') return entry.version > format ? { type: 'format', version: entry.version } : { type: 'fence' }
+  if (entry.type === 'format') {
+    return entry.version > format ? { type: 'format', version: entry.version } : { type: 'fence' }
+  }
   if (entry.type === 'restored' && entry.key === '') return { type: 'fence' }
+
   return entry.type === 'order' && entry.key === '' ? { type: 'expire', number: entry.number } : null
 }
 
@@ -120,7 +133,11 @@ function describe({ client, invoked, returned, asked, outcome }: ShopCall): stri
 
 function concerns(entry: LogEntry, { asked }: ShopCall): boolean {
   if ('number' in asked) return 'number' in entry && entry.number === asked.number
+
   const names = 'lines' in asked ? asked.lines.map(({ name }) => name) : 'name' in asked ? [asked.name] : []
   const text = JSON.stringify(entry)
-  return names.some(name => text.includes(JSON.stringify(name))) || ('key' in asked && text.includes(JSON.stringify(asked.key)))
+  return (
+    names.some(name => text.includes(JSON.stringify(name))) ||
+    ('key' in asked && text.includes(JSON.stringify(asked.key)))
+  )
 }

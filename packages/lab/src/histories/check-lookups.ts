@@ -18,15 +18,21 @@ interface Seen {
  * Checks for stale reads (invariant I7 in `docs/design.md`). A product look-up must not return older data than the same
  * front-end has already returned, or has confirmed to a writer.
  */
-export function checkLookups(log: readonly LogEntry[], lookups: readonly LookupOperation[], calls: readonly ShopCall[]): Verdict {
+export function checkLookups(
+  log: readonly LogEntry[],
+  lookups: readonly LookupOperation[],
+  calls: readonly ShopCall[],
+): Verdict {
   const causes = new Causes(calls)
   const versions = Map.groupBy(versionsOf(log, causes), ({ name }) => name)
   const acknowledged = Map.groupBy(acknowledgementsOf(log, causes), place)
+
   for (const [at, group] of Map.groupBy(lookups, place)) {
     const [{ name }] = group as [LookupOperation]
     const explanation = checkPlace([nothing, ...(versions.get(name) ?? [])], group, acknowledged.get(at) ?? [])
     if (explanation !== null) return { ok: false, explanation }
   }
+
   return { ok: true }
 }
 
@@ -49,6 +55,7 @@ function checkPlace(versions: readonly Version[], lookups: readonly LookupOperat
   const seen: Seen[] = [...acknowledged, ...shown].sort((a, b) => a.returned - b.returned)
   let before = 0
   let newest: Pick<Seen, 'index' | 'what'> = { index: 0, what: 'the start' }
+
   /** The position in `versions` of the newest state that a client has seen. */
   let from = 0
   for (const lookup of shown.sort((a, b) => a.invoked - b.invoked)) {
@@ -56,11 +63,14 @@ function checkPlace(versions: readonly Version[], lookups: readonly LookupOperat
     for (let next = seen[before]; next !== undefined && next.returned < lookup.invoked; next = seen[++before]) {
       if (next.index > newest.index) newest = next
     }
+
     while ((versions[from] as Version).index < newest.index) from += 1
     const index = oldestShowing(versions, from, lookup)
     if (index === null) return `${lookup.what}: no state from log index ${newest.index} on (${newest.what}) shows that`
+
     lookup.index = index
   }
+
   return null
 }
 
@@ -104,6 +114,7 @@ function oldestShowing(versions: readonly Version[], from: number, { product, re
     const isShown = isOffSale ? product === null : price === product?.price && quantity === product.quantity
     if (isShown && invoked <= returned) return index
   }
+
   return null
 }
 

@@ -35,6 +35,7 @@ export class LoggedShop {
     this.#changeProducts(entry)
     if (order !== null) this.orders[order.number - 1] = order
     if (isRepeated) return { kind: 'duplicated', text: `key ${key} at index ${entry.index}` }
+
     return text === null ? null : { kind: 'wrong', text: `${text} at index ${entry.index}` }
   }
 
@@ -46,6 +47,7 @@ export class LoggedShop {
       const limit = perCustomer === undefined ? known.perCustomer : perCustomer
       this.#change(name, { price, quantity: known.quantity, isOffSale: false, perCustomer: limit })
     }
+
     for (const { name, stock } of stockChangesOf(entry)) this.#change(name, { quantity: this.#unitsOf(name) + stock })
   }
 
@@ -63,6 +65,7 @@ export class LoggedShop {
     const isNew = !('before' in entry) || entry.before === undefined
     const last = this.orders.length
     if (order === null || (isNew ? order.number === last + 1 : order.number <= last)) return null
+
     return `order ${order.number} follows order ${last}`
   }
 
@@ -70,13 +73,16 @@ export class LoggedShop {
     const isBroken = 'change' in entry && entry.change?.restock === false
     for (const { name, stock } of stockChangesOf(entry)) {
       if (!this.products.has(name)) return `${name} is no product`
+
       const left = this.#unitsOf(name) + stock
       if (left < 0) return `${name} has ${left} units in stock`
       if (order === null) continue
+
       const back = unitsKept(this.orders[order.number - 1], name) - unitsKept(order, name)
       const due = isBroken && back > 0 ? 0 : back
       if (stock !== due) return `order ${order.number} changes the stock of ${name} by ${stock}, not ${due}`
     }
+
     return null
   }
 }

@@ -42,6 +42,7 @@ export class ReplayedShop {
     const ruling = new Judge(this.#ledger, now, { mayBegin: () => true, zone }).judge(command)
     if (ruling.type === 'refuse') return `${ruling.refusal.reason}, ${ruling.refusal.message}`
     if (ruling.type !== 'accept') return 'no entry'
+
     return isDeepStrictEqual(factOf(ruling.fact), factOf(textOf(entry))) ? null : ruling.fact
   }
 
@@ -49,6 +50,7 @@ export class ReplayedShop {
   explains({ asked, outcome }: ShopCall): boolean {
     if (outcome === null) return false
     if (!('type' in asked)) return this.#isAnswer(asked, outcome)
+
     const ruling = new Judge(this.#ledger, 0).judge(asked)
     if (ruling.type === 'refuse') {
       const { reason, details } = ruling.refusal
@@ -56,6 +58,7 @@ export class ReplayedShop {
     }
     if (ruling.type !== 'confirm' || 'refused' in outcome || 'orders' in outcome) return false
     if (outcome.index !== undefined && outcome.index < this.index) return false
+
     const { order, record = order } = ruling.result
     return 'done' in outcome ? record === undefined : this.#shows(outcome.order, record?.number)
   }
@@ -72,6 +75,7 @@ export class ReplayedShop {
     }
     if (!('order' in outcome)) return false
     if ('number' in asked) return this.#shows(outcome.order, asked.number)
+
     return 'key' in asked && this.#shows(outcome.order, this.#ledger.orderOfKey(asked.key)?.number)
   }
 
@@ -92,11 +96,13 @@ const factOf = (text: string): unknown => JSON.parse(`{${text}}`)
 /** Whether the details that a client received match the logged order. Compares the idempotency key only if `details` has one. */
 function isShown(details: OrderDetails, order: LoggedOrder | undefined): boolean {
   if (order === undefined) return false
+
   const { number, state, created, until, key, lines, plain, extras, packed, refunded = 0 } = order
   const { name, quantity, price } = plain === undefined ? {} : (lines[0] as (typeof lines)[number])
   const times = { createdAt: dateOf(created), expiresAt: dateOf(until) }
   const money = { price, extras, total: totalOf(order), refunded }
   const due = { number, state, name, type: plain, quantity, lines, packed, key: details.key && key, ...times, ...money }
+
   // The comparison ignores product titles, because a response shows the current title, which may have changed since the order.
   const got = { ...details, lines: details.lines.map(({ title: _, ...line }) => line) }
   return Object.entries(due).every(([name, value]) => isDeepStrictEqual(got[name as keyof OrderDetails], value))

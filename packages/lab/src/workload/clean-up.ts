@@ -12,11 +12,13 @@ export function withCleanUp<Result>(work: (cleanUp: CleanUp) => Promise<Result>)
   const steps: (() => unknown)[] = []
   const cleanUp: CleanUp = { add: step => steps.push(step), waitsForWork: false }
   let cleaning = Promise.resolve()
+
   const clean = (): Promise<void> => {
     progress.clear()
     for (const step of steps.splice(0).reverse()) cleaning = cleaning.finally(step)
     return cleaning
   }
+
   const forget = whenInterrupted(async () => void (await (cleanUp.waitsForWork ? finished : clean())))
   const finished: Promise<Result> = work(cleanUp).finally(clean)
   return finished.finally(forget)

@@ -26,6 +26,7 @@ export type Extent = { iterations: number; seconds: number }
 type Pace = () => Promise<number | null> | number | null
 
 const errorMessagesMax = 5
+
 /** For how many ms a client waits after an error, so that it does not flood a shop that is down. */
 const errorPauseMs = 50
 
@@ -47,16 +48,19 @@ export async function runExperiment(shoppers: readonly Shopper[], options: Exper
   })
   await Promise.all(clients)
   if (isInterrupted()) throw new Error('interrupted')
+
   const endedAt = performance.now()
   const elapsedMs = Math.max(endedAt - startedAt, open?.plannedMs ?? 0)
   const { lookup, order, lookupAndOrder, counts, cache } = run
   const perSecond = ((lookup.count + order.count + counts.refused) * 1000) / elapsedMs
+
   // At a fixed request rate, a hanging shop leaves scheduled iterations unsent. Each counts as having waited from its
   // scheduled time to the end of the run. Otherwise the hang would not show in the latencies.
   for (const intended of open === null || counts.givenUp ? [] : open.missedStarts()) {
     for (const recorder of [lookup, lookupAndOrder]) recorder.record(endedAt - intended)
     counts.missedStarts += 1
   }
+
   return {
     elapsedMs,
     perSecond,
@@ -94,6 +98,7 @@ class Run {
       const wantsIt = random.next() < this.#options.p
       const startedAt = await pace()
       if (startedAt === null || this.counts.givenUp || isInterrupted()) return
+
       try {
         await this.#iterate(shopper, startedAt, name, wantsIt)
         this.#answeredAt = performance.now()
@@ -101,6 +106,7 @@ class Run {
         this.#noteError(error)
         if (!this.counts.givenUp) await sleep(errorPauseMs)
       }
+
       this.counts.iterations += 1
       progress.step()
     }
@@ -113,11 +119,13 @@ class Run {
     if (hit !== null) this.cache[hit ? 'hits' : 'misses'] += 1
     if (wantsIt && product.quantity === 0) this.counts.soldOut += 1
     if (!wantsIt || product.quantity === 0) return this.lookupAndOrder.record(lookedUpAt - startedAt)
+
     const order = await orderOne(shopper, name, randomUUID())
     if (order === null) {
       this.counts.refused += 1
       return
     }
+
     const orderedAt = performance.now()
     this.order.record(orderedAt - lookedUpAt)
     this.lookupAndOrder.record(orderedAt - startedAt)
@@ -129,6 +137,7 @@ class Run {
     this.counts.errors += 1
     if (this.errorMessages.length < errorMessagesMax) this.errorMessages.push(errorText(error))
     if (this.counts.givenUp || performance.now() - this.#answeredAt < silenceMaxMs) return
+
     this.counts.givenUp = true
     this.errorMessages.push(`nothing was answered for ${silenceMaxMs / 1000} s: the rest was not tried`)
   }
@@ -152,6 +161,7 @@ export function openPace({ iterations, seconds }: Extent, startedAt: number, rat
   const intendedAt = (start: number) => startedAt + (start * 1000) / ratePerSecond
   let taken = 0
   let late = 0
+
   return {
     /** How long the run lasts, in ms, if the shop is fast enough for the planned rate. */
     plannedMs: Math.min(seconds * 1000, (starts * 1000) / ratePerSecond),
@@ -163,10 +173,12 @@ export function openPace({ iterations, seconds }: Extent, startedAt: number, rat
     async next(): Promise<number | null> {
       // The run ends on time, even if the shop cannot keep up.
       if (taken >= starts || performance.now() >= startedAt + seconds * 1000) return null
+
       const intended = intendedAt(taken++)
       const waitMs = intended - performance.now()
       if (taken > 1 && -waitMs > timerLatenessMs) late += 1
       if (waitMs <= 0) return intended
+
       await sleep(waitMs)
       const now = performance.now()
       return now - intended <= timerLatenessMs ? now : intended

@@ -46,11 +46,13 @@ export class HttpConnection {
   /** Sends a request and returns the answer. The promise is rejected with a `ConnectionError` if there is no answer. */
   send(request: HttpRequest): Promise<HttpAnswer> {
     if (this.#underWay !== null) throw new Error(`${this.#url.host}: a request is under way`)
+
     const underWay = { request, ...Promise.withResolvers<HttpAnswer>() }
     this.#underWay = underWay
     this.#timer.refresh()
     const socket = this.#socket ?? this.#connect()
     socket.write(this.#format(request))
+
     return underWay.promise
   }
 
@@ -65,6 +67,7 @@ export class HttpConnection {
     const socket = isSecure ? connectSecurely({ host, port, ...trust }) : connect({ host, port })
     this.#socket = socket.setNoDelay(true)
     socket.on('data', chunk => this.#receive(chunk))
+
     // If all IP addresses of a host name fail, Node's error has no message, only a code.
     socket.on('error', (error: NodeJS.ErrnoException) => this.#break(socket, error.message || `${error.code}`, error))
     for (const end of ['end', 'close']) socket.on(end, () => this.#break(socket, 'the server closed the connection'))
@@ -76,6 +79,7 @@ export class HttpConnection {
     const start = `${method} ${path} HTTP/1.1\r\nhost: ${this.#url.host}\r\n${authorization}`
     if (json === undefined) return `${start}\r\n`
     const idempotency = key === undefined ? '' : `idempotency-key: ${key}\r\n`
+
     return `${start}content-type: application/json\r\ncontent-length: ${json.length}\r\n${idempotency}\r\n${json}`
   }
 
@@ -85,12 +89,15 @@ export class HttpConnection {
     const head = end === -1 ? null : bytes.toString('latin1', 0, end)
     const body = head === null ? null : bodyIn(head, bytes.subarray(end + headEnd.length))
     this.#received = body === null ? bytes : null
+
     if (head !== null && body !== null) {
       const cacheStatus = /\ncache-status: *([^\r]*)/i.exec(head)?.[1] ?? ''
       const underWay = this.#underWay
       this.#underWay = null
       underWay?.resolve({ status: Number(head.slice(9, 12)), cacheStatus, body })
-    } else if (bytes.length > answerBytesMax) this.#fail(`the answer has more than ${answerBytesMax} bytes`)
+    } else if (bytes.length > answerBytesMax) {
+      this.#fail(`the answer has more than ${answerBytesMax} bytes`)
+    }
   }
 
   #fail(reason: string): void {
@@ -100,9 +107,11 @@ export class HttpConnection {
   #break(socket: Socket, reason: string, cause?: Error): void {
     socket.destroy()
     if (this.#socket !== socket) return
+
     this.#socket = null
     this.#received = null
     if (this.#underWay === null) return
+
     const { request, reject } = this.#underWay
     this.#underWay = null
     reject(new ConnectionError(`${request.method} ${request.path}: ${reason}`, { cause }))
@@ -129,10 +138,13 @@ function joinChunks(bytes: Buffer): string | null {
   for (;;) {
     const lineEnd = bytes.indexOf('\r\n', at)
     const length = Number.parseInt(bytes.toString('latin1', at, Math.max(at, lineEnd)), 16)
+
     // The last chunk is empty. Headers may follow it, and then an empty line.
     if (length === 0) return bytes.includes(headEnd, lineEnd) ? Buffer.concat(chunks).toString() : null
+
     const from = lineEnd + 2
     if (!(bytes.length >= from + length)) return null
+
     chunks.push(bytes.subarray(from, from + length))
     at = from + length + 2
   }

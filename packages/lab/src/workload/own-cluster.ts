@@ -18,6 +18,7 @@ export type TestShop = Pick<ClusterOptions, 'stock' | 'cache' | 'database'> & { 
 /** Starts a test shop, which never restocks. The clean-up stops the shop and deletes its temporary folder. */
 export function startOwnCluster({ preload = 0, ...options }: TestShop, cleanUp: CleanUp): Promise<Cluster> {
   if (isInterrupted()) throw new Error('interrupted')
+
   progress.stage(preload === 0 ? 'starting the shop' : `storing ${preload} orders`, null)
   const data = mkdtempSync(join(tmpdir(), 'bazaar-bench-'))
   const interruption = new AbortController()
@@ -28,6 +29,7 @@ export function startOwnCluster({ preload = 0, ...options }: TestShop, cleanUp: 
     await (await starting.catch(() => null))?.stop()
     rmSync(data, { recursive: true, force: true })
   })
+
   return starting
 }
 
@@ -38,6 +40,7 @@ async function fill(settings: ClusterOptions & { signal: AbortSignal }, orders: 
   const args = [join(root, 'apps/order/dist/preload.js'), '--data', settings.data, '--orders', String(orders)]
   const child = spawn(process.execPath, args, { stdio: ['ignore', 'ignore', 'inherit'] })
   settings.signal.addEventListener('abort', () => child.kill('SIGKILL'))
+
   const [status] = await once(child, 'exit')
   settings.signal.throwIfAborted()
   if (status !== 0) throw new ClusterError('DATA_NOT_WRITABLE', `${orders} orders could not be stored`)
@@ -60,6 +63,7 @@ export async function settle(cluster: Cluster, checkout: CheckoutClient): Promis
     const isHolding = await checkout.holdsAny().catch(() => true)
     return unsettled(await cluster.status()) ?? (isHolding ? 'an order is held' : null)
   }, settleTimeoutMs)
+
   return cluster.status()
 }
 
@@ -71,12 +75,15 @@ export async function opened(checkout: CheckoutClient): Promise<void> {
 export function unsettled({ leader, processes }: SupervisorStatus): string | null {
   const down = processes.find(process => process.state !== 'up')
   if (down !== undefined) return `${down.name} is ${down.state}`
+
   const index = processes.find(process => process.name === leader)?.lastIndex ?? null
   if (index === null) return 'nobody leads'
+
   for (const { name, lastIndex, commitIndex, appliedIndex } of processes) {
     if (name.startsWith('frontend-')) continue
     const indexes = name.startsWith('order-') ? [lastIndex, commitIndex, appliedIndex] : [appliedIndex]
     if (indexes.some(at => at !== index)) return `${name} is at ${indexes.join('/')} of ${index}`
   }
+
   return null
 }

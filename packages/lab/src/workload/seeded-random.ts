@@ -6,18 +6,22 @@ export type Random = ReturnType<typeof seededRandom>
  */
 export function seededRandom(seed: number, stream = 0) {
   let state = mix((seed | 0) ^ mix(Math.imul(stream + 1, 0x9e3779b9)))
+
   /** The next number in [0, 1). */
   const next = (): number => {
     state = (state + 0x9e3779b9) | 0
     return (mix(state) >>> 0) / 2 ** 32
   }
+
   /** The next integer in [0, limit). */
   const below = (limit: number): number => Math.floor(next() * limit)
+
   const pick = <Item>(items: readonly Item[]): Item => {
     const item = items[below(items.length)]
     if (item === undefined) throw new RangeError(`pick needs at least one item, got ${items.length}`)
     return item
   }
+
   return { next, below, pick }
 }
 

@@ -69,7 +69,8 @@ export async function orderOne(shopper: Shopper, name: string, key: string): Pro
   throw new Error(`asked for ${describe(asked)}, answered order ${order.number}: ${describe(order)}`)
 }
 
-const describe = ({ type, quantity, name }: Pick<Order, 'type' | 'quantity' | 'name'>): string => `${type} ${quantity} ${name}`
+const describe = ({ type, quantity, name }: Pick<Order, 'type' | 'quantity' | 'name'>): string =>
+  `${type} ${quantity} ${name}`
 
 async function ask<Data>(connection: HttpConnection, request: HttpRequest) {
   const { status, body: text, cacheStatus } = await connection.send(request)
@@ -79,7 +80,9 @@ async function ask<Data>(connection: HttpConnection, request: HttpRequest) {
   } catch {
     // The body is not JSON, perhaps another web server's page. The error below quotes its start.
   }
+
   if (status === 200 && body?.data !== undefined) return { data: body.data, cacheStatus }
+
   const shown = `${request.method} ${request.path} answered ${status} with ${JSON.stringify(text.slice(0, 100))}`
   throw BazaarError.from(body) ?? new Error(shown)
 }

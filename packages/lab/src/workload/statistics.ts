@@ -13,6 +13,7 @@ export interface Summary {
 
 /** No confidence interval is computed from fewer samples than this, because the normal approximation would be poor. */
 const ci95CountMin = 30
+
 /** The longest time that a histogram can hold: an hour. */
 const longestNs = 3_600_000_000_000
 
@@ -37,6 +38,7 @@ export class Recorder {
     if (count === 0) return { count, mean: null, ci95: null, p50: null, p99: null, max: null }
     const [p50, p99] = [50, 99].map(percent => this.#histogram.percentile(percent) / 1e6) as [number, number]
     const ci95 = count < ci95CountMin ? null : (1.96 * stddev) / Math.sqrt(count) / 1e6
+
     return { count, mean: mean / 1e6, ci95, p50, p99, max: max / 1e6 }
   }
 }
@@ -44,6 +46,9 @@ export class Recorder {
 /** Computes the mean, percentiles and maximum of a list of times. Nulls are skipped. */
 export function summarize(milliseconds: readonly (number | null)[]): Summary {
   const recorder = new Recorder()
-  for (const time of milliseconds) if (time !== null) recorder.record(time)
+  for (const time of milliseconds) {
+    if (time !== null) recorder.record(time)
+  }
+
   return recorder.summary()
 }

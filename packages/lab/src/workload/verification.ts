@@ -6,6 +6,7 @@ import { nullIf, type Shopper } from './shopper.ts'
 type ReadOrder = Pick<Order, 'number'> & Partial<Order>
 
 const examplesMax = 5
+
 /** The verification gives up after this many failed reads. */
 const unansweredMax = 20
 
@@ -14,16 +15,21 @@ export async function verifyOrders(shoppers: readonly Shopper[], acknowledged: r
   progress.stage('reading every order back', acknowledged.length)
   const doubles = acknowledged.length - new Set(acknowledged.map(order => order.number)).size
   const examples = doubles === 0 ? [] : [`${plural(doubles, 'order')} had the number of another`]
+
   /** `mismatches`: how many orders are missing, differ from their confirmation, or have the number of another order. */
   const counts = { orders: 0, mismatches: doubles, unread: 0 }
+
   const complain = (kind: keyof typeof counts, { number }: ReadOrder, text: string): void => {
     counts[kind] += 1
     if (examples.length < examplesMax) examples.push(`order ${number}: ${text}`)
   }
+
   const waiting = acknowledged.values()
+
   const readBack = async (shopper: Shopper): Promise<void> => {
     for (const order of waiting) {
       if (counts.unread >= unansweredMax || isInterrupted()) return
+
       try {
         const found = describe(await shopper.findOrder(order.number).catch(nullIf('ORDER_NOT_FOUND')))
         counts.orders += 1
@@ -31,9 +37,11 @@ export async function verifyOrders(shoppers: readonly Shopper[], acknowledged: r
       } catch (error) {
         complain('unread', order, errorText(error))
       }
+
       progress.step()
     }
   }
+
   await Promise.all(shoppers.map(readBack))
   return { ...counts, unread: acknowledged.length - counts.orders, examples }
 }
@@ -44,7 +52,10 @@ const describe = (order: ReadOrder | null): string =>
 /** The expected stock of each product after these orders, if nobody else ordered or restocked. */
 export function stockAfter(before: readonly Product[], orders: readonly Order[]): Map<string, number> {
   const left = new Map(before.map(({ name, quantity }) => [name, quantity]))
-  for (const { name, type, quantity } of orders) left.set(name, (left.get(name) ?? 0) + (type === 'buy' ? -quantity : quantity))
+  for (const { name, type, quantity } of orders) {
+    left.set(name, (left.get(name) ?? 0) + (type === 'buy' ? -quantity : quantity))
+  }
+
   return left
 }
 
@@ -54,5 +65,6 @@ export function compareStock(expected: ReadonlyMap<string, number>, products: re
   const unitsOf = (stock: ReadonlyMap<string, number>) => [...stock.values()].reduce((sum, units) => sum + units, 0)
   const names = [...new Set([...expected.keys(), ...actual.keys()])]
   const wrong = names.filter(name => expected.get(name) !== actual.get(name)).length
+
   return { expected: unitsOf(expected), actual: unitsOf(actual), wrong }
 }

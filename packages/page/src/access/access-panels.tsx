@@ -27,7 +27,10 @@ type Sessions = { data: Session[]; invitations: { name: string | null }[] }
 export const access = signal<{ tokens: readonly NamedToken[]; sessions: Sessions } | null>(null)
 
 export async function readAccess(): Promise<void> {
-  const [{ data: tokens }, sessions] = await Promise.all([call<{ data: NamedToken[] }>('/tokens'), call<Sessions>('/sessions')])
+  const [{ data: tokens }, sessions] = await Promise.all([
+    call<{ data: NamedToken[] }>('/tokens'),
+    call<Sessions>('/sessions'),
+  ])
   access.value = { tokens, sessions }
 }
 
@@ -53,22 +56,28 @@ async function make(path: string, body: unknown): Promise<Key> {
     return { name, text: token ?? `${outerUrl.value ?? ownUrl}shop#code=${code}`, isLink: token === undefined }
   }
   if (answer.status > 0 && answer.status < 500) throw answer
+
   const cure = say('we do not know whether it was made. If the name is in the list now, make a new one there')
   throw new ShopRefusal('UNREACHABLE', cure)
 }
 
 export function Newcomer({ isPerson }: { isPerson: boolean }) {
   const [key, setKey] = useState<Key | null>(null)
+
   const letIn = async (field: Fields) => {
     const may = ['orders', 'stock'].filter(right => field(right) !== '')
     const name = field('name')
-    if (!callerName.test(name))
+    if (!callerName.test(name)) {
       throw new ShopRefusal('INVALID', say('A name has only the letters a to z, digits, dots and dashes.'))
-    if (access.peek()?.tokens.some(token => token.name.toLowerCase() === name.toLowerCase()))
+    }
+    if (access.peek()?.tokens.some(token => token.name.toLowerCase() === name.toLowerCase())) {
       throw new ShopRefusal('INVALID', say('{name} is in the list already.', { name }))
+    }
+
     const body = { name, may: may.length === 0 ? ['read'] : may }
     setKey(await make(isPerson ? '/invitations' : '/tokens', body))
   }
+
   if (key !== null) return <ShownOnce {...key} />
   return (
     <Panel title={isPerson ? say('Invite somebody') : say('Connect a program')}>
@@ -103,7 +112,9 @@ export function Copy({ text, children }: { text: string; children?: ComponentChi
 }
 
 export const OnlyHere = () => (
-  <Banner more={say('Only this computer reaches the shop. Start it with <code>--host 0.0.0.0</code>, and others do, too.')} />
+  <Banner
+    more={say('Only this computer reaches the shop. Start it with <code>--host 0.0.0.0</code>, and others do, too.')}
+  />
 )
 
 function ShownOnce({ name, text, isLink }: Key) {
@@ -133,11 +144,14 @@ export function TokenPanel({ token: { name, lastUsed, isPerson } }: { token: Nam
   const [key, setKey] = useState<Key | null>(null)
   const [isRemoving, setRemoving] = useState(false)
   const path = `/tokens/${encodeURIComponent(name)}`
+
   const renew = async (field: Fields) => {
     const keepOldFor = field('keep') === '' ? 0 : changeOverSeconds
     setKey(await (isPerson ? make('/invitations', { name }) : make(`${path}/renew`, { keepOldFor })))
   }
+
   if (key !== null) return <ShownOnce {...key} />
+
   const refused = lastUsed === null ? '' : say('From now on, whatever it sends is refused.')
   const outcome = `${refused} ${say('What it did stays in the history.')}`
   return (

@@ -20,6 +20,7 @@ export function AccessView() {
   const isNew = at === 'invite' || at === 'program'
   const panel = isNew ? <Newcomer key={at} isPerson={at === 'invite'} /> : open && <TokenPanel key={at} token={open} />
   const counted = `${say('{count} people', { count: people.length + 1 })}, ${say('{count} programs', { count: programs.length })}.`
+
   const rowOf = ({ name, may }: NamedToken, used: preact.ComponentChildren) => (
     <tr key={name} class={name === at ? 'open' : ''}>
       <td>
@@ -29,6 +30,7 @@ export function AccessView() {
       <td class="used quiet">{used}</td>
     </tr>
   )
+
   return (
     <>
       <Top
@@ -94,8 +96,10 @@ const devices: Readonly<Record<string, string>> = {
 function Devices({ name }: { name: string | null }) {
   const { data: all = [], invitations = [] } = access.value?.sessions ?? {}
   const sessions = all.filter(session => session.name === name && !session.isWall)
-  const sinceOf = (since: string) => (now.value - Date.parse(since) < dayMs ? clockOf(since) : shortDay(dayOfShop(since)))
+  const sinceOf = (since: string) =>
+    now.value - Date.parse(since) < dayMs ? clockOf(since) : shortDay(dayOfShop(since))
   if (sessions.length === 0) return invitations.some(link => link.name === name) ? say('Invited, not here yet') : null
+
   return (
     <ul>
       {sessions.map(({ id, device = '', since }) => (

@@ -8,7 +8,9 @@ import { letterOf, shownTitle } from './lesson.ts'
 /** Which detail view the classroom demo shows on the projector. A number is a step in the replay of the last leader election. */
 export const looksAt = signal<'nothing' | 'orders' | number>('nothing')
 
-type ReplicasProps = Pick<ClassState, 'replicas' | 'leader'> & { children: (replica: ClassReplica) => ComponentChildren }
+type ReplicasProps = Pick<ClassState, 'replicas' | 'leader'> & {
+  children: (replica: ClassReplica) => ComponentChildren
+}
 
 export const ReplicaCards = ({ replicas, leader, children }: ReplicasProps) => (
   <ol class="replicas">
@@ -68,19 +70,25 @@ export async function readElection(state: ClassState): Promise<void> {
 }
 
 /** Describes the last leader election step by step, for students. Returns no steps unless the current leader won it. */
-function stepsOf(ballots: Readonly<Record<string, readonly Ballot[]>>, { leader, replicas, faults }: ClassState): Step[] {
+function stepsOf(
+  ballots: Readonly<Record<string, readonly Ballot[]>>,
+  { leader, replicas, faults }: ClassState,
+): Step[] {
   const all = Object.entries(ballots).flatMap(([voter, list]) => list.map(ballot => ({ voter, ...ballot })))
   const votes = all.filter(({ granted, isFirstRound }) => granted && !isFirstRound)
   const term = Math.max(0, ...votes.map(({ term }) => term))
   const given = votes.filter(ballot => ballot.term === term)
   const [{ candidate = '' } = {}] = given
   if (candidate === '' || candidate !== leader) return []
+
   const refused = all.filter(ballot => ballot.term === term && ballot.isFirstRound && ballot.why === 'lacks entries')
   const dead = faults.find(fault => fault.wasLeader)?.name
+
   const asks = (who: string, voters: readonly { voter: string }[], word: string) => ({
     [who]: `votes for ${letterOf(who)}`,
     ...Object.fromEntries(voters.map(({ voter }) => [voter, word])),
   })
+
   const winner = letterOf(candidate)
   return [
     ...(dead ? [{ head: `${letterOf(dead)} was killed.`, why: 'Nobody leads, so new orders wait.', said: {} }] : []),
@@ -106,6 +114,7 @@ function stepsOf(ballots: Readonly<Record<string, readonly Ballot[]>>, { leader,
 export function Election({ state: { replicas }, at }: { state: ClassState; at: number }) {
   const step = steps.value[at]
   if (step === undefined) return null
+
   const isLast = at === steps.value.length - 1
   return (
     <>

@@ -25,10 +25,13 @@ export function followLesson(onDoubt: () => void = () => {}): void {
         // A product without a price is off sale.
         setIn(goods, product.name, product.price === undefined ? null : product)
       }
+
       if (event !== 'class') return
+
       const before = lesson.value
       lesson.value = JSON.parse(data) as ClassState
       if (lesson.value.faults[0]?.id === before?.faults[0]?.id) return
+
       onDoubt()
       // Makes the phone vibrate, if it can, so that the whole class notices that a process was killed or paused.
       if (before !== null && 'vibrate' in navigator) navigator.vibrate(300)
@@ -68,6 +71,7 @@ const nobody: Memory = { customer: 0, pass: '', orders: [], pending: null }
 const remembered = (): Memory => JSON.parse(ofBrowser.getItem(storageKey) ?? 'null') ?? nobody
 export const memory = signal<Memory>(remembered())
 export const noSale = signal<{ name: string; isSoldOut: boolean } | null>(null)
+
 /** The latest check for lost orders. `fault` tells the last replica outage before the check, such as “A was killed”. */
 export const lastCheck = signal<{ newest: number; atMs: number; fault: string | null } | null>(null)
 export const isChecking = signal(false)
@@ -78,6 +82,7 @@ function remember(change: (known: Memory) => Partial<Memory>): void {
   memory.value = { ...known, ...change(known) }
   ofBrowser.setItem(storageKey, JSON.stringify(memory.value))
 }
+
 addEventListener('storage', ({ key }) => {
   if (key === storageKey) memory.value = remembered()
 })
@@ -88,6 +93,7 @@ export async function join(): Promise<void> {
   const { customer, pass, isNew } = await patiently<Memory & { isNew: boolean }>('/class/customers', {})
   remember(known => ({ ...(isNew ? nobody : known), customer, pass }))
   token.value = pass
+
   const { pending } = memory.value
   if (pending !== null) void buyOne(pending.name, pending.key)
 }
@@ -101,6 +107,7 @@ export async function buyOne(name: string, key = newKey()): Promise<void> {
     remember(known => ({ ...answered(known), orders: [order, ...known.orders] }))
   })
   if (refusal === null) return
+
   remember(answered)
   noSale.value = { name, isSoldOut: refusal.reason === 'OUT_OF_STOCK' }
 }
@@ -111,21 +118,25 @@ let isInDoubt = false
 export async function askAgain(): Promise<void> {
   isInDoubt = true
   if (isChecking.value) return
+
   isChecking.value = true
   while (isInDoubt) {
     isInDoubt = false
     const fault = faultIn(lesson.value)
     const { orders } = memory.value
     const lost = new Set<number>()
+
     for (let at = 0; at < orders.length; at += askedTogether) {
       const asked = orders.slice(at, at + askedTogether).map(({ number, key, receipt }) => ({ number, key, receipt }))
       const answer = await patiently<{ lost: number[] }>('/class/checks', { orders: asked })
       for (const number of answer.lost) lost.add(number)
     }
+
     const mark = (order: Purchase) => (lost.has(order.number) ? { ...order, isLost: true } : order)
     remember(known => ({ orders: known.orders.map(mark) }))
     lastCheck.value = { newest: orders[0]?.number ?? 0, atMs: Date.now(), fault }
   }
+
   isChecking.value = false
 }
 

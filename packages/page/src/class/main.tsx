@@ -6,6 +6,7 @@ import { enterWall, Wall } from './wall.tsx'
 const isWall = location.pathname.endsWith('/class')
 
 render(isWall ? <Wall /> : <Phone />, document.body)
+
 if (isWall) {
   await enterWall()
   followLesson()

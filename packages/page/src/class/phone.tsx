@@ -28,6 +28,7 @@ export function Phone() {
   useEffect(() => setChoosing(false), [pending?.key])
   const lost = orders.find(({ isLost }) => isLost)
   const isTurn = customer > 0 && lesson.value?.challenge?.turn === customer
+
   return (
     <main class={lost ? 'phone lost' : 'phone'} aria-live="polite">
       {lost ? (
@@ -72,6 +73,7 @@ function Asking({ name }: { name: string }) {
     return () => clearTimeout(timer)
   }, [])
   if (!isLong) return <h1>One {shownTitle(name)}…</h1>
+
   return (
     <>
       <h1>We do not know yet whether this went through.</h1>
@@ -85,11 +87,13 @@ function Safe({ onChoose }: { onChoose: () => void }) {
   const { orders } = memory.value
   const [last] = orders
   if (last === undefined) return null
+
   const { name, number } = last
   const fault = faultIn(lesson.value)
   const left = goods.value.get(name)?.quantity ?? 0
   const others = orders.length - listedMax
   const state = <span class="safe">{isChecking.value ? '…' : 'safe'}</span>
+
   return (
     <>
       {isChecking.value ? (
@@ -127,19 +131,25 @@ function Safe({ onChoose }: { onChoose: () => void }) {
 
 function proofOf(number: number): string {
   if (!isInSight.value) return 'The shop is out of sight, and will be asked again.'
+
   const { newest = 0, atMs = 0, fault = null } = lastCheck.value ?? {}
-  if (fault !== null && number <= newest) return `The shop was asked again at ${times.format(atMs)}, after ${fault}, and has it.`
+  if (fault !== null && number <= newest) {
+    return `The shop was asked again at ${times.format(atMs)}, after ${fault}, and has it.`
+  }
+
   return `${lesson.value?.isInDatabase ? 'The database has' : 'Two of three replicas have'} it on disk.`
 }
 
 function Turn() {
   const { leader, replicas = [] } = lesson.value ?? {}
   const [isSent, setSent] = useState(false)
+
   const kill = async (name: string) => {
     setSent(true)
     // The response is ignored: the event stream reports which replica was killed, even if another student was faster.
     await attempt('POST', '/class/kills', { body: { name } })
   }
+
   return (
     <>
       <h1>Your turn: try to lose one.</h1>

@@ -17,12 +17,14 @@ const killsTold = 2
 export function Wall() {
   const state = lesson.value
   const leader = state?.leader ?? null
+
   /** The page shows a report when a replica is killed. This is the id of the last report dismissed with “Go on”. */
   const [closed, close] = useState(0)
   useEffect(() => {
     if (leader !== null && lesson.value !== null) void readElection(lesson.value)
   }, [leader])
   if (state === null) return <main class="wall">{!isInSight.value && <h1>The shop is opening.</h1>}</main>
+
   const [fault] = state.faults
   const told = state.challenge === null && fault !== undefined && fault.id !== closed ? fault : null
   if (looksAt.value !== 'nothing') {
@@ -32,6 +34,7 @@ export function Wall() {
       </main>
     )
   }
+
   return (
     <main class="wall">
       <h1 aria-live="polite">
@@ -60,8 +63,10 @@ function headline(state: ClassState, fault: ClassFault | null): string[] {
   const { customers, orders, challenge, leader, replicas, isInDatabase } = state
   if (challenge !== null) return ['Try to lose one.', `${amount(challenge.kills, 'kill')},`]
   if (fault === null) return [`${amount(customers, 'customer')},`, `${amount(orders, 'order')},`]
+
   const killed = `${letterOf(fault.name)} was ${fault.how}.`
   if (leader !== null) return [killed, `${letterOf(leader)} leads${fault.wasLeader ? '' : ' on'}.`]
+
   const isMajority = replicas.filter(({ isUp }) => isUp).length > replicas.length / 2
   return [killed, isMajority && !isInDatabase ? 'The others vote.' : 'Orders wait.']
 }
@@ -80,6 +85,7 @@ function news({ last, lost, isInDatabase }: ClassState, fault: ClassFault | null
     return `Phones asked for ${amount(fault.checked, 'order')} again: ${result}.${wait}`
   }
   if (last === null) return 'Take your phone, and buy something. One tap is enough.'
+
   return `Customer ${last.customer} bought one ${last.name}. Order ${last.number} is safe: ${isInDatabase ? 'the database has it' : 'two of three have it on disk'}.`
 }
 
@@ -87,17 +93,26 @@ const Kills = ({ faults }: { faults: readonly ClassFault[] }) => (
   <ol class="news">
     {faults.slice(0, killsTold).map(({ id, by, name, how, waitMs }) => (
       <li key={id}>
-        <span>{typeof by === 'number' ? `Customer ${by} ${how} ${letterOf(name)}` : `${letterOf(name)} was ${how}`}</span>
+        <span>
+          {typeof by === 'number' ? `Customer ${by} ${how} ${letterOf(name)}` : `${letterOf(name)} was ${how}`}
+        </span>
         <span>{waitMs === null || waitMs < noticedMs ? 'no wait' : `${seconds(waitMs)} wait`}</span>
       </li>
     ))}
   </ol>
 )
 
-function Buttons({ state: { leader, challenge, isInDatabase }, onGoOn }: { state: ClassState; onGoOn: (() => void) | null }) {
+function Buttons({
+  state: { leader, challenge, isInDatabase },
+  onGoOn,
+}: {
+  state: ClassState
+  onGoOn: (() => void) | null
+}) {
   if (right.value !== 'kill') {
     return <p class="row">{right.value === 'used' && 'This wall only watches: its link was used already.'}</p>
   }
+
   const challengeTo = (isOn: boolean) => void attempt('PUT', '/class/challenge', { body: { isOn } })
   return (
     <div class="row">
@@ -106,7 +121,10 @@ function Buttons({ state: { leader, challenge, isInDatabase }, onGoOn }: { state
       ) : (
         <>
           {onGoOn && <Button onClick={onGoOn} label="Go on" />}
-          <Button disabled={leader === null} onClick={() => void attempt('POST', '/class/kills', { body: { name: leader } })}>
+          <Button
+            disabled={leader === null}
+            onClick={() => void attempt('POST', '/class/kills', { body: { name: leader } })}
+          >
             Kill {leader !== null && `${letterOf(leader)}, `}the leader
           </Button>
           <Button onClick={() => challengeTo(true)} label="Try to lose one" />
@@ -134,8 +152,10 @@ export async function enterWall(): Promise<void> {
     // A one-time code is traded for an access token (`pass`). If that fails, as on a second visit, keep the stored token.
     pass = (await entered.catch(() => null))?.data.pass ?? pass
   }
-  if (pass === null) right.value = code === undefined ? 'none' : 'used'
-  else {
+
+  if (pass === null) {
+    right.value = code === undefined ? 'none' : 'used'
+  } else {
     ofBrowser.setItem(storageKey, pass)
     token.value = pass
     right.value = 'kill'

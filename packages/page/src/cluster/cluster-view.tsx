@@ -14,12 +14,14 @@ export function ClusterView() {
   const hasControl = facts.value?.hasControl === true
   const seen = sight.value
   if (seen === null) return <h1>{say('Looking at the processes…')}</h1>
+
   // The load test's many orders stay in the order history for ever, so it is offered only in a shop without real products.
   const mayLoad = hasControl && hasOnlySamples.value
   const load = isLoading.value
     ? { onClick: stopLoad, label: say('Stop the load') }
     : { onClick: startLoad, label: say('Start a load'), class: 'main' }
   const { head, safe, why } = storyOf(seen, mayLoad)
+
   return (
     <>
       <Top isNews head={[head, ' ', safe && <span class="safe">{safe}</span>]} why={why}>
@@ -74,14 +76,20 @@ function storyOf({ leader, replicas, catalogs }: ClusterStatus, mayLoad: boolean
       why: say('What was acknowledged is on disk. The page goes on by itself once there is an answer.'),
     }
   }
+
   const down = replicas.filter(({ role }) => role === 'down').map(({ name }) => name)
   const quorum = Math.floor(replicas.length / 2) + 1
   const given = { quorum: count(quorum), all: count(replicas.length) }
   if (leader === null && replicas.length - down.length < quorum) {
-    const why = say('Those that are left may not decide alone. Start or resume another; what was acknowledged is on disk.')
+    const why = say(
+      'Those that are left may not decide alone. Start or resume another; what was acknowledged is on disk.',
+    )
     return { head: say('{count} replicas are down. Orders wait.', { count: down.length }), why }
   }
-  if (leader === null) return { head: say('Nobody leads. Orders wait.'), why: say('The replicas vote: as a rule that is quick.') }
+  if (leader === null) {
+    return { head: say('Nobody leads. Orders wait.'), why: say('The replicas vote: as a rule that is quick.') }
+  }
+
   const leads = say('{leader} leads.', { leader })
   if (fault !== null) return told(fault, leader)
   if (down.length > 0) {
@@ -91,6 +99,7 @@ function storyOf({ leader, replicas, catalogs }: ClusterStatus, mayLoad: boolean
   if (catalogs.every(({ role }) => role === 'down')) {
     return { head: say('The catalog is down. Orders do not need it.'), why: say('Look-ups wait until it is back.') }
   }
+
   const kill = mayLoad ? say('Then any one may die: start a load, kill {leader}, and see.', { leader }) : ''
   const why = `${say('An order counts once {quorum} of {all} replicas have written it.', given)} ${kill}`
   return { head: say('{leader} leads, {count} follow.', { leader, count: replicas.length - 1 }), why }
@@ -102,13 +111,19 @@ const doneIn = ({ process, done }: SeenFault): string =>
 function told(fault: SeenFault, leader: string): Story {
   const { process, wasLeader, isOver, noticed } = fault
   const was = doneIn(fault)
+
   // During recovery the message omits who leads, because `leader` may be stale.
-  if (!isOver) return { head: was, why: say('It is watched how long clients wait until all of them are answered again.') }
+  if (!isOver) {
+    return { head: was, why: say('It is watched how long clients wait until all of them are answered again.') }
+  }
+
   const leads = leader === process ? say('It leads again.') : say('{leader} leads.', { leader })
   const next = wasLeader && leader !== process ? say('{leader} leads now.', { leader }) : `${was} ${leads}`
   if (noticed === null) return { head: next, why: `${was} ${say('With a load you see what clients notice.')}` }
+
   const { lost, longestWaitMs } = noticed
   const waited = `${was} ${say('Clients waited {time} at most.', { time: duration(longestWaitMs) })}`
   if (lost === null) return { head: next, why: `${waited} ${say('Every acknowledged order is being read back.')}` }
+
   return { head: next, safe: say('{lost} orders lost.', { lost }), why: waited }
 }

@@ -34,14 +34,17 @@ export async function act(process: string, action: FaultAction): Promise<void> {
     isOver: false,
     noticed: isLoading.value ? { longestWaitMs: 0, lost: null } : null,
   }
+
   if (isFault) {
     lastFault.value = fault
     seen.longestWaitMs = 0
   }
+
   const refusal = await refusalOf(() => send(process, action))
   refused.value = refusal?.message ?? null
   if (refusal !== null) lastFault.value = before
   else if (isFault) void follow(fault, performance.now())
+
   await lookAtStates()
 }
 
@@ -59,12 +62,15 @@ async function follow(fault: SeenFault, doneMs: number): Promise<void> {
   const isBack = () => isOpen.value && (sight.value?.leader ?? null) !== null && areAnsweredSince(doneMs)
   while (performance.now() - fault.atMs < watchedMs || !isBack()) await delay(watchEveryMs)
   const { longestWaitMs } = seen
+
   const tell = (lost: number | null) => {
     const noticed = fault.noticed && { longestWaitMs, lost }
     if (lastFault.value?.atMs === fault.atMs) lastFault.value = { ...fault, isOver: true, noticed }
   }
+
   tell(null)
   if (fault.noticed === null) return
+
   while (await refusalOf(readBack)) await delay(watchedMs)
   tell(seen.lost - lostBefore)
 }

@@ -5,18 +5,23 @@ import { products } from '../live.ts'
 
 /** How many clients of the test load buy at a time. A browser has six connections to a shop, and the page needs some. */
 const clients = 3
+
 /** The load test reads its orders back to detect lost ones. It does so whenever this many are still unchecked. */
 const unreadMax = 20_000
+
 /** The pause before a failed request is retried, in ms. A longer pause would inflate the outage that the load test shows. */
 const askAgainMs = 20
 const pauseMs = 500
+
 /** The beginning of the idempotency keys of all test orders. The list of orders recognizes test orders by it. */
 const keyPrefix = 'load'
 export const isOfLoad = ({ key }: Pick<OrderDetails, 'key'>): boolean => key?.startsWith(`${keyPrefix}-`) === true
 
 export const isLoading = signal(false)
+
 /** The totals of all load test clients. Not a signal, because re-rendering after each order would slow the test down. */
 export const seen = { acknowledged: 0, readBack: 0, lost: 0, longestWaitMs: 0 }
+
 /** The send time of each client's latest answered request, from `performance.now()` */
 let sentAtMs: number[] = []
 export const areAnsweredSince = (ms: number): boolean => sentAtMs.every(each => each > ms)
@@ -43,13 +48,21 @@ async function shop(client: number): Promise<void> {
     const isSold = most !== undefined && (await order(client, most.name, 'buy'))
     if (isSold) await order(client, most.name, 'sell')
     else await delay(pauseMs)
+
     if (unread.size >= unreadMax) await readBack()
   }
+
   sentAtMs[client] = Number.POSITIVE_INFINITY
 }
 
 async function order(client: number, name: string, type: 'buy' | 'sell'): Promise<boolean> {
-  const sent = { key: newKey(keyPrefix), body: { name, quantity: 1, type }, patienceMs: Infinity, pauseMaxMs: askAgainMs }
+  const sent = {
+    key: newKey(keyPrefix),
+    body: { name, quantity: 1, type },
+    patienceMs: Infinity,
+    pauseMaxMs: askAgainMs,
+  }
+
   const began = performance.now()
   const refusal = await refusalOf(async () => {
     const { data } = await ask<{ data: OrderDetails }>('POST', '/orders', sent)
@@ -58,6 +71,7 @@ async function order(client: number, name: string, type: 'buy' | 'sell'): Promis
   })
   seen.longestWaitMs = Math.max(seen.longestWaitMs, performance.now() - began)
   sentAtMs[client] = began
+
   return refusal === null
 }
 
@@ -70,6 +84,7 @@ export function readBack(): Promise<void> {
 async function readUnread(): Promise<void> {
   const sought = [...unread]
   if (sought.length === 0) return
+
   const found = await callAll<OrderDetails>('/orders?limit=1000', Math.min(...unread.keys()) - 1)
   const keys = new Map(found.map(({ number, key }) => [number, key]))
   for (const [number, key] of sought) {

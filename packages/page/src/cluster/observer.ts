@@ -8,10 +8,13 @@ const lookMs = 200
 const sampleMs = 500
 const answerTimeoutMs = 2000
 export const sight = signal<ClusterStatus | null>(null)
+
 /** True while the front-end process responds, so that the shop is reachable. */
 export const isOpen = signal(true)
+
 /** The state of each process: `up`, `paused`, `down` or `starting`. The supervisor, which starts the processes, reports it. */
 export const states = signal<ReadonlyMap<string, string>>(new Map())
+
 /** The load test's totals as displayed. They are updated at intervals, not for each order. */
 export const figures = signal({ ...seen, perSecond: 0 })
 
@@ -36,7 +39,11 @@ async function lookAtShop(): Promise<void> {
 
 async function read<T>(path: string): Promise<T | null> {
   try {
-    const response = await fetch(besidePage(path), { headers: authorization(), signal: AbortSignal.timeout(answerTimeoutMs) })
+    const response = await fetch(besidePage(path), {
+      headers: authorization(),
+      signal: AbortSignal.timeout(answerTimeoutMs),
+    })
+
     return response.ok ? (await response.json()).data : null
   } catch {
     return null

@@ -9,7 +9,12 @@ import { isOpen, states } from './observer.ts'
 const behindFrom = 50
 
 export function Processes({ seen: { frontend, leader, replicas, catalogs } }: { seen: ClusterStatus }) {
-  const door = isOpen.value ? (leader ? say('Sends orders to {leader}', { leader }) : say('Lets clients wait')) : say('Starting')
+  const door = isOpen.value
+    ? leader
+      ? say('Sends orders to {leader}', { leader })
+      : say('Lets clients wait')
+    : say('Starting')
+
   return (
     <ul class="processes">
       <Row name={frontend.name} role={door} kind={isOpen.value ? '' : 'down'} />
@@ -28,6 +33,7 @@ export function Processes({ seen: { frontend, leader, replicas, catalogs } }: { 
 
 function roleOf(replica: ClusterStatus['replicas'][number]): string {
   if (replica.role === 'down') return downRole(replica.name)
+
   const { role, term, lag, orders } = replica
   const words = {
     leader: say('Leader, term {term}', { term }),
@@ -35,6 +41,7 @@ function roleOf(replica: ClusterStatus['replicas'][number]): string {
     follower: say('Follower') + behind(lag),
     learner: say('Learns, without a vote'),
   }[role]
+
   return orders === undefined ? words : `${words}, ${say('{count} orders', { count: orders })}`
 }
 
@@ -53,7 +60,12 @@ const Row = ({ name, role, kind = '' }: { name: string; role: string; kind?: str
   </li>
 )
 
-const labels: Record<FaultAction, string> = { kill: say('Kill'), pause: say('Pause'), resume: say('Resume'), start: say('Start') }
+const labels: Record<FaultAction, string> = {
+  kill: say('Kill'),
+  pause: say('Pause'),
+  resume: say('Resume'),
+  start: say('Start'),
+}
 
 function Actions({ name }: { name: string }) {
   const state = states.value.get(name)
@@ -61,6 +73,7 @@ function Actions({ name }: { name: string }) {
   if (name.startsWith('frontend')) actions = ['kill']
   else if (state === 'down') actions = ['start']
   else if (state === 'paused') actions = ['kill', 'resume']
+
   return (
     <span class="row">
       {actions.map(action => (

@@ -7,6 +7,7 @@ const union = 'AT BE BG CY CZ DE DK EE ES FI FR GR HR HU IE IT LT LU LV MT NL PL
 
 const names = new Intl.DisplayNames(language, { type: 'region', fallback: 'none' })
 const letters = [...'ABCDEFGHIJKLMNOPQRSTUVWXYZ']
+
 const everywhere = letters
   .flatMap(first => letters.map(second => first + second))
   // Leaves out old codes, which `Intl.Locale` replaces by newer ones, such as UK by GB.
@@ -21,13 +22,15 @@ const known = new Map<string, readonly string[]>(
     ]),
   ),
 )
+
 for (const [name, codes] of [
   ['usa', ['US']],
   ['uk', ['GB']],
   ['eu', union],
   [folded(say('everywhere')), everywhere],
-] as const)
+] as const) {
   known.set(name, codes)
+}
 
 /** Reads “Germany, AT and France”, “EU” or “everywhere” as codes. A text that is no country comes back as `unknown`. */
 export function readCountries(text: string): { codes: readonly string[]; unknown?: string | undefined } {
@@ -36,6 +39,7 @@ export function readCountries(text: string): { codes: readonly string[]; unknown
   const parts = text.split(/[,;]/).flatMap(part => (codesOf(part) ? part : part.split(/ (?:and|und|&) /)))
   const typed = parts.filter(part => part.trim() !== '')
   const unknown = typed.find(part => codesOf(part) === undefined)?.trim()
+
   return { codes: [...new Set(typed.flatMap(part => codesOf(part) ?? []))], unknown }
 }
 

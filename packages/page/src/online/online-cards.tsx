@@ -43,24 +43,37 @@ function Setting({ head, now, trouble, again, onSend, children }: SettingProps) 
 export function Money({ store }: Card) {
   const { stripe } = store
   const given = { account: stripe?.account ?? 'Stripe', day: shortDay(dayOfShop(stripe?.since ?? null)) }
+
   const send = async (field: Fields) => {
     const { name, delivery, currency } = typedNow(store)
     if (name === '') throw new ShopRefusal('INVALID', say('the store needs a name'))
     if (delivery.length === 0) throw new ShopRefusal('INVALID', say('first say how customers get their goods'))
     if (currency === '') throw new ShopRefusal('INVALID', say('the store needs a currency, such as EUR'))
+
     await saveDrafts()
     await change({ key: field('key') }, why => say('Stripe refuses this key: {why}', { why }))
   }
+
   const now = say(
     'Stripe takes the payments: account <b>{account}</b>. The key was typed here ({day}). Nobody can read it.',
     given,
   )
+
   return (
-    <Setting head={say('Money')} now={stripe && now} trouble={stripe?.trouble} again={say('Type another key')} onSend={send}>
+    <Setting
+      head={say('Money')}
+      now={stripe && now}
+      trouble={stripe?.trouble}
+      again={say('Type another key')}
+      onSend={send}
+    >
       <p>
-        {say('Stripe takes the payments for you. Make an account there, and copy the secret key from its <a>list of keys</a>.', {
-          a: linkToKeys,
-        })}
+        {say(
+          'Stripe takes the payments for you. Make an account there, and copy the secret key from its <a>list of keys</a>.',
+          {
+            a: linkToKeys,
+          },
+        )}
       </p>
       <Secret label={say('Secret key')} name="key" placeholder="sk_live_…" pattern="\s*[sr]k_\w+\s*" />
       <p class="note">
@@ -83,11 +96,14 @@ export function Mails({ store: { mail } }: Card) {
     const account = { from, host: field('host'), port, user: field('user') || from, password: field('password') }
     return change({ mail: account }, why => say('The mail server refuses this: {why}', { why }))
   }
+
   const now = mail && say('Confirmations go out from <b>{from}</b>.', { from: mail.from })
   return (
     <Setting head={say('E-mails')} now={now} trouble={mail?.trouble} again={say('Change')} onSend={send}>
       {!mail && (
-        <p>{say('Customers get no confirmation yet, and in Europe the law wants one. Name the account that sends it.')}</p>
+        <p>
+          {say('Customers get no confirmation yet, and in Europe the law wants one. Name the account that sends it.')}
+        </p>
       )}
       <TextField label={say('E-mail address')} name="from" type="email" defaultValue={mail?.from} required />
       <TextField label={say('Server for outgoing mail (SMTP)')} name="host" defaultValue={mail?.host} required />
@@ -101,10 +117,12 @@ export function Mails({ store: { mail } }: Card) {
 
 export function Closing({ store: { state } }: Card) {
   const isClosed = state === 'closed'
+
   const turn = async () => {
     if (isClosed) await saveDrafts()
     await change({ isOpen: isClosed })
   }
+
   return (
     <Form class="card" onSend={turn}>
       <h2>{isClosed ? say('Open') : say('Close')}</h2>
@@ -113,7 +131,11 @@ export function Closing({ store: { state } }: Card) {
           ? say('Customers can order again at once, or from the hour that you have set.')
           : say('Nobody can begin an order any more. Whoever is paying now still gets his goods.')}
       </p>
-      <Button type="submit" class={isClosed ? 'main' : ''} label={isClosed ? say('Open the store') : say('Close the store')} />
+      <Button
+        type="submit"
+        class={isClosed ? 'main' : ''}
+        label={isClosed ? say('Open the store') : say('Close the store')}
+      />
     </Form>
   )
 }

@@ -13,6 +13,7 @@ export function OnlineView() {
   useEffect(followStore, [])
   const there = store.value
   if (there === null) return <Top head={say('Looking at the store…')} />
+
   return (
     <>
       <Top {...headOf(there)} />
@@ -55,12 +56,15 @@ function Fields({ there }: { there: OwnersStore }) {
   const typed = typedNow(there)
   const isChanged = Object.keys(drafts.value).length > 0
   const save = () => saveDrafts().then(() => setSaved(true))
+
   const undo = () => {
     drafts.value = {}
   }
+
   const field = (name: 'name' | 'text' | 'payMinutes' | 'currency', maxLength: number) => (
     <TextField label={labels[name]} value={typed[name]} onText={text => type(name, text)} maxLength={maxLength} />
   )
+
   return (
     <Form onSend={save}>
       {field('name', 100)}
@@ -74,11 +78,21 @@ function Fields({ there }: { there: OwnersStore }) {
       <fieldset>
         <legend>{labels.pages}</legend>
         {[...typed.pages, noPage].map((page, at, all) => (
-          <Text key={at} page={page} usual={usualPages[at]} onType={page => type('pages', filled(all.with(at, page)))} />
+          <Text
+            key={at}
+            page={page}
+            usual={usualPages[at]}
+            onType={page => type('pages', filled(all.with(at, page)))}
+          />
         ))}
       </fieldset>
       <div class="told">
-        <TextField label={labels.opens} type="datetime-local" value={typed.opens} onText={text => type('opens', text)} />
+        <TextField
+          label={labels.opens}
+          type="datetime-local"
+          value={typed.opens}
+          onText={text => type('opens', text)}
+        />
         {field('payMinutes', 2)}
         {there.currency === '' && field('currency', 3)}
       </div>
@@ -102,8 +116,14 @@ const noWay: Way = { title: '', countries: '', text: '', price: '' }
 /** The form fields for one delivery method. Below them are the recognized countries, or an error. */
 function Delivery({ way, onType }: { way: Way; onType: (way: Way) => void }) {
   const field = (name: keyof Way, label: string, placeholder: string) => (
-    <TextField label={label} placeholder={placeholder} value={way[name]} onText={text => onType({ ...way, [name]: text })} />
+    <TextField
+      label={label}
+      placeholder={placeholder}
+      value={way[name]}
+      onText={text => onType({ ...way, [name]: text })}
+    />
   )
+
   return (
     <div class="way">
       {field('title', say('What customers choose'), say('such as: To Germany'))}
@@ -118,9 +138,11 @@ function Delivery({ way, onType }: { way: Way; onType: (way: Way) => void }) {
 function wordsFor({ countries, price }: Way): string {
   const { codes, unknown } = readCountries(countries)
   if (unknown !== undefined) return `${say('“{unknown}” is no country that Stripe knows', { unknown })}.`
+
   const cost = typedPrice(price)
   if (price !== '' && typeof cost === 'string') return cost
   if (codes.length === 0) return say('Customers pick it up: they give no address.')
+
   const names = countriesIn(codes)
   return names === countries ? '' : say('Customers give an address in: {names}.', { names })
 }

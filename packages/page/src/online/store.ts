@@ -36,6 +36,7 @@ interface Typed extends Pick<OwnersStore, 'name' | 'text' | 'pages' | 'hasVAT' |
   opens: string
   payMinutes: string
 }
+
 type Field = keyof Typed
 
 export const labels: Readonly<Record<Field, string>> = {
@@ -98,16 +99,24 @@ const meaning: { [Name in Field]?: (typed: Typed[Name]) => unknown } = {
       const { codes, unknown } = readCountries(countries)
       if (unknown !== undefined) throw refusal(say('“{unknown}” is no country that Stripe knows', { unknown }))
       if (title.trim() === '') throw refusal(say('each way of delivery needs a name'))
-      return { title: title.trim(), text: text.trim() || undefined, countries: codes, price: taken(typedPrice(price || '0')) }
+
+      return {
+        title: title.trim(),
+        text: text.trim() || undefined,
+        countries: codes,
+        price: taken(typedPrice(price || '0')),
+      }
     }),
   pages: pages => pages.filter(isFilled),
   opens: opens => (opens === '' ? null : new Date(opens).toISOString()),
   payMinutes: minutes => taken(typedUnits(minutes)),
   hasVAT: Boolean,
 }
+
 const refusal = (why: string) => new ShopRefusal('INVALID', why)
 
 export const isFilled = (row: object): boolean => Object.values(row).some(text => text.trim() !== '')
+
 /** Removes empty rows from the end of a form's list. Empty rows in the middle stay, so that rows do not jump during typing. */
 export const filled = <Row extends object>(rows: readonly Row[]): readonly Row[] =>
   rows.slice(0, rows.findLastIndex(isFilled) + 1)
@@ -117,6 +126,7 @@ export async function saveDrafts(): Promise<void> {
   const sent = drafts.peek()
   const names = Object.keys(sent) as Field[]
   if (names.length === 0) return
+
   const wanted = names.map(name => [name, (meaning[name] ?? String)(sent[name]?.now as never)])
   const there = shown(await readStore())
   const others = names.filter(name => !isSame(there[name], sent[name]?.seen))
@@ -127,6 +137,7 @@ export async function saveDrafts(): Promise<void> {
     const fields = others.map(name => labels[name]).join(', ')
     throw refusal(say('somebody else has changed this, too: {fields}. Save again to have yours', { fields }))
   }
+
   await change(Object.fromEntries(wanted))
   // Keeps texts that were typed during the request, because they are not saved yet.
   const left = Object.entries(drafts.peek()).filter(([name, { now }]) => !isSame(now, sent[name as Field]?.now))
@@ -144,5 +155,6 @@ export async function change(body: object, refused?: (why: string) => string): P
     if (!(error instanceof ShopRefusal && error.reason === 'INVALID' && refused)) throw error
     throw refusal(refused(error.message.replace(/^.*?: (Stripe says: )?/, '')))
   }
+
   await readFacts()
 }

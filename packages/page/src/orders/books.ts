@@ -27,6 +27,7 @@ export function useBooks(spans: readonly Span[], more: '' | '&payments' = ''): v
     const [path, isFinal] = [pathOf(span, more), span[1] < today.peek()]
     if (!booksOf(span, more)?.isFinal) setIn(known, path, { ...(await call<Sales>(path)), isFinal })
   }
+
   useEffect(() => {
     let last = { orders: orders.peek(), atMs: -Infinity }
     return readEvery(pauses.busy / 4, async () => {

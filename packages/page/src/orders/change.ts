@@ -11,19 +11,26 @@ export const changeSeen = async (order: OrderDetails, change: OrderChange): Prom
   takeIn([await sendChange(order, change)])
 
 export async function sendChange({ number, version }: OrderDetails, change: OrderChange): Promise<OrderDetails> {
-  return (await send<{ data: OrderDetails }>(wordsFor(change, number), 'PATCH', `/orders/${number}`, change, version)).data
+  return (await send<{ data: OrderDetails }>(wordsFor(change, number), 'PATCH', `/orders/${number}`, change, version))
+    .data
 }
 
 function wordsFor({ state, packed, lines, refunded }: OrderChange, number: number): string {
-  if (state) return state === 'placed' ? say('Order {number} paid', { number }) : say('Order {number} cancelled', { number })
+  if (state) {
+    return state === 'placed' ? say('Order {number} paid', { number }) : say('Order {number} cancelled', { number })
+  }
   if (packed) return say('Order {number} packed', { number })
   if (packed === false) return say('Order {number} put on the packing list', { number })
   if (lines) return say('Order {number} partly taken back', { number })
+
   return refunded ? say('Order {number} noted as refunded', { number }) : say('Order {number} changed', { number })
 }
 
 /** Refunds through Stripe. `total` includes all earlier refunds. With `cancel`, the order is also cancelled. */
-export async function payBack({ number, version }: OrderDetails, body: { total: number; cancel: boolean }): Promise<void> {
+export async function payBack(
+  { number, version }: OrderDetails,
+  body: { total: number; cancel: boolean },
+): Promise<void> {
   if ((await readOrder(number)).version !== version) throw new ShopRefusal('CHANGED', '')
   // Needs no idempotency key: `total` is cumulative, so a retry cannot refund twice.
   takeIn([(await ask<{ data: OrderDetails }>('POST', `/orders/${number}/refund`, { body })).data])
@@ -44,6 +51,7 @@ export function whatHappened(before: OrderDetails, after: OrderDetails): string 
   const { number } = after
   const ago = agoOf(after)
   if (was === is) return say('Order {number} was changed {ago}. Look at it again.', { number, ago })
+
   const done = was === 'packed' && is === 'paid' ? say('unpacked') : made[is]
   const state = stateWords[was].toLowerCase()
   return say('Order {number} was {done} {ago}. It was {state} when you opened it.', { number, done, ago, state })

@@ -30,6 +30,7 @@ export function useCustomers(orders: readonly OrderDetails[]) {
   useEffect(() => {
     let isOpen = true
     setReading(unread.length > 0)
+
     const read = async () => {
       for (let at = 0; at < unread.length && isOpen; at += drawnTogether) {
         const found = new Map<number, Customer>()
@@ -38,13 +39,16 @@ export function useCustomers(orders: readonly OrderDetails[]) {
         await together(unread.slice(at, at + drawnTogether), number => refusalOf(() => readOne(number)))
         if (isOpen) setCustomers(known => new Map([...known, ...found]))
       }
+
       if (isOpen) setReading(false)
     }
+
     void read()
     return () => {
       isOpen = false
     }
   }, [numbers.join(' ')])
+
   return { customers, missing: unread.length, isReading }
 }
 
@@ -53,10 +57,12 @@ const townFirst = ['AU', 'CA', 'GB', 'IE', 'IN', 'NZ', 'SG', 'US']
 
 export function Addressed({ customer }: { customer: Customer | undefined }) {
   if (customer === undefined) return null
+
   const { name, address } = customer
   const { line1, line2, postal_code: code, city, state, country } = address ?? {}
   const town = townFirst.includes(country ?? '') ? [city, state, code] : [code, city, state]
   const lines = [line1, line2, town.filter(Boolean).join(' '), country && countriesIn([country])]
+
   return (
     <address>
       <b>{name}</b>
@@ -76,6 +82,7 @@ export function CustomerOf({ order }: { order: OrderDetails }) {
   const afterWithdrawal = order.packed
     ? say('Pay everything back within 14 days, as soon as the goods are here.')
     : say('Do not send it. Cancel the order and pay everything back.')
+
   return (
     <>
       {missing > 0 && <p class="note">{say('Asking Stripe for the address…')}</p>}

@@ -29,6 +29,7 @@ export function DayView() {
   const span: Span = [month === null ? day : `${month}-01`, last]
   const before: Span = [dayAfter(day, -1), dayAfter(day, -1)]
   useBooks(month === null ? [span, before] : [span], '&payments')
+
   const books = booksOf(span, '&payments')
   const earlier = month === null ? booksOf(before, '&payments') : null
   const sum = money(books ? leftIn(books) : 0)
@@ -39,6 +40,7 @@ export function DayView() {
       : day === yesterday
         ? say('{money} yesterday.', { money: sum })
         : say('{money} on {day}.', { money: sum, day: dayName(day) })
+
   const payments = books?.payments ?? []
   const file = `${month ?? day}.csv`
   const save = () => download(file, paymentSheet(payments, zone.value, decimalMark))
@@ -48,6 +50,7 @@ export function DayView() {
     ['yesterday', say('Yesterday'), month === null && day === yesterday],
     ['month', monthName(today.value.slice(0, 7)), month !== null],
   ] as const
+
   return (
     <>
       <Top
@@ -87,9 +90,12 @@ export function DayView() {
               <div class="cut">
                 <h2>{say('For the bookkeeper')}</h2>
                 <p class="note">
-                  {say('{count} lines, one for each payment and refund: time, order, reference, products, extras, amount.', {
-                    count: payments.length,
-                  })}{' '}
+                  {say(
+                    '{count} lines, one for each payment and refund: time, order, reference, products, extras, amount.',
+                    {
+                      count: payments.length,
+                    },
+                  )}{' '}
                   {last === today.value && say('Today is not over yet.')}
                 </p>
                 <Button class="main" onClick={save} label={say('Save {file}', { file })} />
@@ -106,6 +112,7 @@ export function DayView() {
 /** Compares the income with the day before. For today, it counts yesterday's income only up to the same time of day. */
 function compared(books: Books, before: Books | null, day: string): string {
   if (before === null) return ''
+
   const isToday = day === today.value
   const clock = clockOf(now.value)
   const then = isToday ? sumOf(before.payments ?? [], ({ at }) => clockOf(at) <= clock) : leftIn(before)
@@ -113,6 +120,7 @@ function compared(books: Books, before: Books | null, day: string): string {
   const when = isToday ? say('yesterday at this time') : say('on the day before')
   const difference = { when, money: money(Math.abs(more)) }
   if (Math.abs(more) < 0.005) return say('As much as {when}.', { when })
+
   return more < 0 ? say('{money} less than {when}.', difference) : say('{money} more than {when}.', difference)
 }
 
@@ -121,6 +129,7 @@ function Ways({ payments }: { payments: readonly Payment[] }) {
     counterWays.get(payment) ?? (payment.startsWith('pi_') ? say('In the store') : say('In another way'))
   const ways = Map.groupBy(payments, wayOf)
   if (ways.size < 2) return null
+
   return <Lines class="cut" rows={Array.from(ways, ([way, those]) => [way, money(sumOf(those))])} />
 }
 
@@ -128,6 +137,7 @@ function Owed() {
   const orders = owed.value.toReversed()
   const [shown, more] = useFirst(orders)
   if (orders.length === 0) return null
+
   return (
     <section class="card">
       <h2>{say('Give back {sum}.', { sum: money(orders.reduce((sum, order) => sum + owedOf(order), 0)) })}</h2>
@@ -151,7 +161,10 @@ function Bars({ payments, dayBefore }: { payments: readonly Payment[]; dayBefore
   const bars = Array.from({ length: isMonth ? Number(today.value.slice(8)) : 24 }, (_, at) => {
     const place = isMonth ? at + 1 : at
     return { place, now: charged(payments, place), earlier: charged(dayBefore ?? [], place) }
-  }).filter(({ place, now, earlier }) => isMonth || now + earlier > 0 || (place >= usualHours.from && place <= usualHours.to))
+  }).filter(
+    ({ place, now, earlier }) => isMonth || now + earlier > 0 || (place >= usualHours.from && place <= usualHours.to),
+  )
+
   const most = Math.max(1, ...bars.flatMap(({ now, earlier }) => [now, earlier]))
   const nameOf = (place: number) => (isMonth ? String(place) : `${place}:00`)
   const title = isMonth ? say('Charged by day') : say('Charged by hour')
@@ -193,7 +206,10 @@ function Parts({ books: { data, extras, otherExtras } }: { books: Books }) {
       {extras.length > 0 && (
         <section>
           <h2>{say('Discounts and shipping')}</h2>
-          <Lines rows={all.map(({ title, total }) => [title, plain(total)])} foot={[[say('Together'), together(all)]]} />
+          <Lines
+            rows={all.map(({ title, total }) => [title, plain(total)])}
+            foot={[[say('Together'), together(all)]]}
+          />
         </section>
       )}
     </div>

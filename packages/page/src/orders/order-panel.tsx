@@ -21,6 +21,7 @@ import { orders, readOrder } from './orders.ts'
 export function OrderPanel({ number }: { number: number }) {
   const { run, refusal } = useAction()
   const order = orders.value.get(number)
+
   // Reads the order again, because the list may have an older version of it.
   useEffect(() => void run(() => readOrder(number)), [number])
   return (
@@ -45,8 +46,10 @@ function Steps({ order }: { order: OrderDetails }) {
   const [step, setStep] = useState<Step>(route.value.step === 'cancel' ? 'cancel' : 'look')
   const { run, isBusy, refusal } = useAction()
   const atFirst = useMemo(() => order, [step])
+
   /** The order as the user saw it when he began this step. If it has changed since, the shop refuses his change. */
   const seen = step === 'look' ? order : atFirst
+
   const attempt = (action: () => Promise<void>) =>
     run(async () => {
       const refusal = await refusalOf(action)
@@ -54,18 +57,26 @@ function Steps({ order }: { order: OrderDetails }) {
       setStep('look')
       if (refusal !== null) throw new ShopRefusal('CHANGED', whatHappened(seen, await readOrder(number)))
     })
+
   const [state, isStore, isOvertaken] = [stateOf(order), isOfStore(order), refusal?.reason === 'CHANGED']
   const change = (wanted: OrderChange) => attempt(() => changeSeen(seen, wanted))
+
   /** Refunds an online store order through Stripe. For other orders, only records that the money was handed back. */
   const giveBack = (sum: number, cancel = false) => {
     const total = moneyOf([refunded, sum])
     return isStore ? attempt(() => payBack(seen, { total, cancel })) : change({ refunded: total })
   }
+
   const isWaiting = isBusy || isAsking(`/orders/${number}`)
+
   const act = (label: string, onClick: () => unknown, kind = '') => (
     <Button key={label} class={kind} disabled={isWaiting} onClick={onClick} label={label} />
   )
-  const ask = (label: string, next: Step, kind = '') => <Button class={kind} onClick={() => setStep(next)} label={label} />
+
+  const ask = (label: string, next: Step, kind = '') => (
+    <Button class={kind} onClick={() => setStep(next)} label={label} />
+  )
+
   const [left, owed] = [moneyOf([total, -refunded]), owedOf(order)]
   const [all, due] = [money(left), money(owed)]
   const problem = (step === 'look' || !isOvertaken) && <RefusalNote refusal={refusal} />
@@ -102,6 +113,7 @@ function Steps({ order }: { order: OrderDetails }) {
       const now = (await giveBack(sum)) && orders.peek().get(number)
       if (now && refund !== '') await changeSeen(now, { data: { refund } })
     }
+
     return (
       <Form class="cut" onSend={give}>
         <h2>{say('Give money back')}</h2>
@@ -110,23 +122,31 @@ function Steps({ order }: { order: OrderDetails }) {
         {!isStore && <p class="note">{moneyIsElsewhere}</p>}
         {problem}
         <div class="row">
-          <Button type="submit" class="main" disabled={isWaiting} label={isStore ? say('Pay it back') : say('I gave it back')} />
+          <Button
+            type="submit"
+            class="main"
+            disabled={isWaiting}
+            label={isStore ? say('Pay it back') : say('I gave it back')}
+          />
           {ask(say('Back'), 'look')}
         </div>
       </Form>
     )
   }
+
   const isBought = (state === 'paid' || state === 'packed') && type !== 'sell'
   /** False if the order has a payment page at Stripe: then it can be paid only there. */
   const isPaidHere = data.page === undefined
   const isWithdrawn = data.withdrawn !== undefined
   const cancelWords = isOvertaken ? say('Cancel and give back {all}', { all }) : say('Cancel')
+
   return (
     <>
       {problem}
       <GiveBack order={order} owed={owed} />
       <div class="row">
-        {owed > 0 && act(isStore ? say('Pay back {due}', { due }) : say('I gave back {due}', { due }), () => giveBack(owed))}
+        {owed > 0 &&
+          act(isStore ? say('Pay back {due}', { due }) : say('I gave back {due}', { due }), () => giveBack(owed))}
         {state === 'unpaid' && isPaidHere && act(say('Mark as paid'), () => change({ state: 'placed' }), 'main')}
         {state === 'unpaid' && act(say('Cancel'), () => change({ state: 'cancelled' }))}
         {state === 'late' && isPaidHere && act(say('Paid after all'), () => change({ state: 'placed' }))}
@@ -136,7 +156,11 @@ function Steps({ order }: { order: OrderDetails }) {
         {isBought && ask(say('Something came back'), 'return')}
         {isBought && left > 0 && ask(say('Give money back'), 'money')}
         {isBought &&
-          ask(isStore ? say('Cancel and pay back {all}', { all }) : cancelWords, 'cancel', isWithdrawn && !packed ? 'main' : '')}
+          ask(
+            isStore ? say('Cancel and pay back {all}', { all }) : cancelWords,
+            'cancel',
+            isWithdrawn && !packed ? 'main' : '',
+          )}
         {state !== 'cancelled' && state !== 'late' && <Go to={linkTo('pack', 'sheets', number)} label={say('Print')} />}
       </div>
     </>
@@ -150,6 +174,7 @@ function GiveBack({ order, owed }: { order: OrderDetails; owed: number }) {
   const { payment } = order.data ?? {}
   const paid = payment === undefined ? '' : paidBy(payment)
   const how = isOfStore(order) ? say('Stripe pays it to the customer at once.') : `${paid} ${moneyIsElsewhere}`
+
   return <Banner head={say('Give back {sum}.', { sum: money(owed) })} more={how} />
 }
 
@@ -161,12 +186,14 @@ function Carried({ order }: { order: OrderDetails }) {
   const isStore = data.page !== undefined
   const names = [reference, customer && say('customer {customer}', { customer })].filter(Boolean).join(', ')
   const listed = Object.entries(data).filter(([name]) => !(isStore && ofStore.includes(name)))
+
   const inWords = (name: string, text: string) => {
     if (name === 'payment') return paidBy(text)
     if (name === 'packer') return say('Packer: {name}', { name: packerIn(data) ?? '' })
     if (name === 'missing') return say('{product} is missing.', { product: text.split('\n').map(titleOf).join(', ') })
     return say('<bdi>{name}</bdi>: <bdi>{text}</bdi>', { name: name === 'refund' ? say('Reason') : name, text })
   }
+
   return (
     <>
       {names && <bdi class="known quiet">{names}</bdi>}

@@ -20,6 +20,7 @@ export function StatePill({ order }: { order: OrderDetails }) {
   const left = state === 'unpaid' && expiresAt !== null ? `, ${timeUntil(expiresAt)}` : ''
   const updatedMs = Date.parse(updatedAt ?? '')
   const isNews = updatedAt !== createdAt && updatedMs > openedMs && now.value - updatedMs < newsMs
+
   return (
     <>
       <span class={`pill ${state}`}>{stateWords[state] + left}</span>
@@ -63,6 +64,7 @@ function wordsFor({ state, hold, change }: OrderMoment, { type, data: carried }:
     if (hold !== undefined) return say('Ordered, to be paid within {time}', { time: span(hold) })
     return type === 'sell' ? say('Given back') : say('Ordered and paid')
   }
+
   const { lines, data, packed, refunded, extras } = change
   const where = change.restock === false ? say('not for sale again') : say('for sale again')
   if (change.state === 'placed') return say('Paid')
@@ -70,22 +72,27 @@ function wordsFor({ state, hold, change }: OrderMoment, { type, data: carried }:
   if (change.hold !== undefined) return say('Another {time} to pay', { time: span(change.hold) })
   if (packed !== undefined) return packed ? say('Packed') : say('To pack')
   if (refunded !== undefined) return say('{sum} given back in all', { sum: money(refunded) })
-  if (lines?.some(({ returned }) => returned !== undefined))
+  if (lines?.some(({ returned }) => returned !== undefined)) {
     return `${say('{units} came back in all', { units: unitsOf(lines) })}, ${where}`
+  }
   if (lines !== undefined) return say('Changed to {units}', { units: unitsOf(lines) })
   if (extras !== undefined) return say('Discounts or shipping changed')
   if (data?.page) return say('Went to pay at Stripe')
   if (data?.withdrawn) return say('Withdrawn from the contract by the customer')
   if (data?.missing !== undefined) return data.missing ? say('A product is missing') : say('It is there again')
-  if (data?.packer !== undefined)
+  if (data?.packer !== undefined) {
     return data.packer ? say('Packer: {name}', { name: packerIn(data) ?? '' }) : say('Left to other packers')
+  }
+
   const notes = Object.entries(data ?? {}).map(([name, text]) => text ?? name)
   return notes.length === 0 ? say('Changed') : say('Noted: {notes}', { notes: notes.join(', ') })
 }
 
 function span(seconds: number): string {
   if (seconds % 86_400 === 0) return say('{count} days', { count: seconds / 86_400 })
-  return seconds % 60 === 0 ? say('{count} minutes', { count: seconds / 60 }) : say('{count} seconds', { count: seconds })
+  return seconds % 60 === 0
+    ? say('{count} minutes', { count: seconds / 60 })
+    : say('{count} seconds', { count: seconds })
 }
 
 export const moneyIsElsewhere = say('The shop does not move this money: do it where the customer paid.')
@@ -102,6 +109,7 @@ export function ReturnForm({ order, isBusy, onSave, onBack }: ReturnFormProps) {
   const [restock, setRestock] = useState(true)
   const unitsOf = ({ name }: { name: string }) => back.get(name) ?? 0
   const price = sumOf(order.lines, unitsOf)
+
   // Sends the total of returned units, not the increase, so that a retry does not count a return twice.
   const lines = order.lines
     .filter(line => unitsOf(line) > 0)

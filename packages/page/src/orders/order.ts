@@ -14,6 +14,7 @@ export const stateWords = {
   cancelled: say('Cancelled'),
   late: say('Too late'),
 } as const
+
 export type OrderWord = keyof typeof stateWords
 
 export function stateOf({ state, packed }: OrderDetails): OrderWord {
@@ -31,7 +32,9 @@ export function owedOf(order: OrderDetails, returningNow = 0): number {
 }
 
 /** The label for each payment method at the counter. The keys are the values of an order's `data.payment`. */
-export const counterWays: ReadonlyMap<string, string> = new Map(Object.entries({ cash: say('In cash'), card: say('By card') }))
+export const counterWays: ReadonlyMap<string, string> = new Map(
+  Object.entries({ cash: say('In cash'), card: say('By card') }),
+)
 
 /** The packer's name from `data.packer`, which looks like `anna 7f3a 14:05`: name, browser id, last heartbeat. */
 export const packerIn = (data: { packer?: string | null } = {}): string | undefined =>
@@ -55,14 +58,18 @@ export const keptOf = ({ lines }: OrderDetails): readonly { name: string; units:
 export const unitsOf = (order: OrderDetails): number => keptOf(order).reduce((sum, { units }) => sum + units, 0)
 
 const productsMax = 6
+
 /** A date's lowercase month or weekday names, in English and the page's language. They are matched against search text. */
 const namesOf = (date: number, ...forms: Intl.DateTimeFormatOptions[]): readonly string[] =>
   ['en', 'en-GB', language].flatMap(language =>
     forms.map(form => new Intl.DateTimeFormat(language, { ...form, timeZone: 'UTC' }).format(date).toLowerCase()),
   )
+
 const months = Array.from({ length: 12 }, (_, at) => namesOf(Date.UTC(2023, at), { month: 'long' }, { month: 'short' }))
+
 /** Weekday names for the search. Abbreviations are left out, because “sun hat” must not be read as Sunday. */
 const weekdays = Array.from({ length: 7 }, (_, at) => namesOf(Date.UTC(2023, 0, at + 1), { weekday: 'long' }))
+
 const nearDays = [
   ['today', say('today')],
   ['yesterday', say('yesterday')],
@@ -77,11 +84,13 @@ export function questionOf(text: string) {
   if (alone !== undefined) {
     return { number: Number(alone), searches: [], fits: ({ number }: OrderDetails) => number === Number(alone) }
   }
+
   const { day, rest } = takeDay(text.trim(), new Date(today.peek()))
   const isOfDay = ({ createdAt }: OrderDetails) =>
     day === null || (createdAt !== null && dayOf(Date.parse(createdAt), zone.peek()) === day)
   const span = day === null ? '' : `from=${day}&to=${day}`
   if (rest === '') return { number: null, searches: [span], fits: isOfDay }
+
   const number = /^[1-9]\d{0,14}$/.test(rest) ? Number(rest) : null
   const isSought = finder(rest)
   const titled = (name: string) => textOf(products.peek().get(name) ?? { name })
@@ -94,6 +103,7 @@ export function questionOf(text: string) {
   ].map(search => (span === '' ? search : `${search}&${span}`))
   const mayBeIdempotencyKey = day === null && /^[\x21-\x7e]{1,255}$/.test(rest)
   const whole = folded(rest)
+
   const fits = (order: OrderDetails) =>
     order.number === number ||
     (isOfDay(order) &&
@@ -101,6 +111,7 @@ export function questionOf(text: string) {
         [order.customer, order.reference].some(code => code !== undefined && folded(code) === whole) ||
         numberIn(order.reference ?? '') === whole ||
         order.lines.some(({ name }) => isSought(titled(name)))))
+
   return { number, searches: mayBeIdempotencyKey ? [...found, `key=${encodeURIComponent(rest)}`] : found, fits }
 }
 
@@ -112,22 +123,27 @@ function takeDay(text: string, today: Date): { day: string | null; rest: string 
   const forms = `${numbers}|${words}|\\d{1,2}\\.? ${month}(?: \\d{4})?|${month} \\d{1,2}(?:,? \\d{4})?`
   const match = new RegExp(`^(?:${forms})(?=\\s|$)|(?<=\\s)(?:${forms})$`, 'i').exec(text)
   const day = match === null ? null : dayIn(match[0].toLowerCase(), today)
+
   return day === null ? { day, rest: text } : { day, rest: text.replace(match?.[0] ?? '', '').trim() }
 }
 
 function dayIn(word: string, today: Date): string | null {
   if (/^\d{4}-/.test(word)) return isDayOrMoment(word) ? word : null
+
   const before = (days: number) => dayAt(new Date(today.getTime() - days * dayMs))
   const near = nearDays.findIndex(names => names.includes(word))
   if (near >= 0) return before(near)
+
   const weekday = weekdays.findIndex(names => names.includes(word))
   if (weekday >= 0) return before((today.getUTCDay() - weekday + 7) % 7)
+
   const named = months.findIndex(names => names.some(name => word.split(/[\s.,]+/).includes(name)))
   const numbers = (word.match(/\d+/g) ?? []).map(Number)
   const [date = 0, year] = named < 0 ? [numbers[0], numbers[2]] : numbers
   const month = named < 0 ? (numbers[1] ?? 0) - 1 : named
   const day = new Date(Date.UTC(year ?? today.getUTCFullYear(), month, date))
   if (day.getUTCDate() !== date || day.getUTCMonth() !== month) return null
+
   // A date typed without a year means its most recent occurrence, which may be last year.
   if (year === undefined && day > today) day.setUTCFullYear(day.getUTCFullYear() - 1)
   return dayAt(day)

@@ -14,6 +14,7 @@ import { StatePill } from './order-parts.tsx'
 import { find, followOrders, found, isLooking, newer, next, orders, query, show, toPack, unpaid } from './orders.ts'
 
 const filters = ['all', ...Object.keys(stateWords)] as (OrderWord | 'all')[]
+
 const columns = [
   [say('No.'), 60],
   [say('Time'), 72],
@@ -22,6 +23,7 @@ const columns = [
   [say('State'), 196],
   [say('Total'), 96, 'num'],
 ] as const
+
 const linesNamed = 3
 
 export function OrdersView() {
@@ -29,6 +31,7 @@ export function OrdersView() {
   const rows = (found.value ?? []).flatMap(number => orders.value.get(number) ?? [])
   const days = Map.groupBy(rows, ({ createdAt }) => dayOfShop(createdAt))
   useBooks([...new Set([today.value, ...days.keys()])].filter(day => day !== '').map((day): Span => [day, day]))
+
   const books = booksOf([today.value, today.value])
   const waiting = { unpaid: count(unpaid.value.length), packs: count(toPack.value.length) }
   const open = /^[1-9]\d{0,15}$/.test(route.value.at ?? '') ? Number(route.value.at) : null
@@ -71,7 +74,11 @@ export function OrdersView() {
           </fieldset>
         </Search>
         {newer.value.size > 0 && (
-          <Button class="newer" onClick={() => find({})} label={say('{count} new orders', { count: newer.value.size })} />
+          <Button
+            class="newer"
+            onClick={() => find({})}
+            label={say('{count} new orders', { count: newer.value.size })}
+          />
         )}
         <WorkTable class="by-day" columns={columns}>
           {[...days].map(([day, those]) => (
@@ -108,7 +115,10 @@ function Day({ day, orders }: { day: string; orders: readonly OrderDetails[] }) 
 
 function nothing(): string {
   const { text, state } = query.value
-  if (state === 'all') return text === '' ? say('Nobody has ordered yet.') : say('No order has all of this: {text}.', { text })
+  if (state === 'all') {
+    return text === '' ? say('Nobody has ordered yet.') : say('No order has all of this: {text}.', { text })
+  }
+
   const given = { state: stateWords[state], text }
   return text === ''
     ? say('No order is in the state “{state}”.', given)
@@ -122,6 +132,7 @@ function Row({ order }: { order: OrderDetails }) {
   const more = lines.length - linesNamed
   const named = lines.slice(0, linesNamed).map(({ quantity, name }) => `${count(quantity)} ${titleOf(name)}`)
   const what = named.join('; ') + (more > 0 ? ` ${say('and {more} more', { more })}` : '')
+
   return (
     <tr class={at === route.value.at ? 'open' : ''} onClick={event => openRow(event, at)}>
       <td class="number">

@@ -7,49 +7,62 @@ import { type OrderWord, owedOf, placeOf, questionOf, stateOf, unitsOf } from '.
 const asked = { unpaid: 'held', paid: 'placed', packed: 'placed', cancelled: 'cancelled', late: 'expired' } as const
 
 const pageLength = 50
+
 /** How long the page waits after the last typed letter before it searches, in ms */
 const pauseMs = 200
+
 /** How many orders the shop gives in one answer at most */
 const togetherMax = 1000
+
 /** How often the page shows changed orders, in ms. In a busy shop, a thousand orders change in a second. */
 const drawnEveryMs = 250
 const end = Number.MAX_SAFE_INTEGER
+
 /** How many orders the page keeps before it forgets those that no view shows */
 const knownMax = 10_000
 
 export const orders = signal<ReadonlyMap<number, OrderDetails>>(new Map())
-const isToPack = (order: OrderDetails): boolean => order.state === 'placed' && order.packed === false && unitsOf(order) > 0
+const isToPack = (order: OrderDetails): boolean =>
+  order.state === 'placed' && order.packed === false && unitsOf(order) > 0
 const isUnpaid = ({ state }: OrderDetails): boolean => state === 'held'
 const isOwed = (order: OrderDetails): boolean => owedOf(order) > 0
+
 /** Whether somebody still has to act on an order. The page keeps all such orders up to date. */
 const isOpen = (order: OrderDetails): boolean => isToPack(order) || isUnpaid(order) || isOwed(order)
 const those = (isMeant: (order: OrderDetails) => boolean) =>
   computed(() => [...orders.value.values()].filter(isMeant).sort((one, other) => one.number - other.number))
+
 /** The paid orders that still have to be packed, the oldest first */
 export const toPack = those(isToPack)
 export const unpaid = those(isUnpaid)
+
 /** The orders whose customers should still get money back */
 export const owed = those(isOwed)
 
 type Query = { text: string; state: OrderWord | 'all' }
 export const query = signal<Query>({ text: '', state: 'all' })
+
 /** Numbers of the orders in the list, the newest first; null before the first answer. New orders wait in `newer`. */
 export const found = signal<readonly number[] | null>(null)
 export const isLooking = signal(false)
+
 /** The cursor for loading older orders: those with a number below this one. Null if there are no older orders. */
 export const next = signal<number | null>(null)
+
 /** Numbers of new orders that match the search. They join the list only when the user clicks, so that rows do not jump. */
 export const newer = signal<ReadonlySet<number>>(new Set())
 
 export function followOrders(read = readAll): () => void {
   const changed: OrderDetails[] = []
   const timer = setInterval(() => changed.length > 0 && hear(changed.splice(0)), drawnEveryMs)
+
   // Loads the orders right away, without waiting for the event stream to connect.
   void read()
   const stop = followEvents('/events?orders', {
     onOpen: read,
     onEvent: ({ event, data }) => event === 'order' && changed.push(JSON.parse(data)),
   })
+
   return () => {
     clearInterval(timer)
     stop()
@@ -90,12 +103,14 @@ export function takeIn(told: readonly OrderDetails[]): void {
     const before = all.get(order.number)
     if (before === undefined || placeOf(order) >= placeOf(before)) all.set(order.number, order)
   }
+
   if (all.size > knownMax) {
     const shown = new Set(found.peek())
     for (const [number, order] of all) {
       if (!shown.has(number) && !isOpen(order)) all.delete(number)
     }
   }
+
   orders.value = all
 }
 
@@ -126,9 +141,12 @@ export async function find(change: Partial<Query>, isTyping = false): Promise<vo
 export async function show(before = end, length = pageLength): Promise<void> {
   const wanted = query.peek()
   let page = await readPage(wanted, before, length)
-  while (page.data.length === 0 && page.next !== null && wanted === query.peek())
+  while (page.data.length === 0 && page.next !== null && wanted === query.peek()) {
     page = await readPage(wanted, page.next, togetherMax)
+  }
+
   if (wanted !== query.peek()) return
+
   isLooking.value = false
   takeIn(page.data)
   const kept = before === end ? [] : (found.peek() ?? [])
@@ -146,21 +164,26 @@ type Page = Part<OrderDetails, number>
 async function readPage({ text, state }: Query, before: number, length: number): Promise<Page> {
   const { number, searches } = questionOf(text)
   const isFirst = before === end
+
   const read = async (search: string): Promise<Page> => {
     if (search.startsWith('key=')) return isFirst ? call(`/orders?${search}`) : { data: [], next: null }
     const rest = [search, state !== 'all' && `state=${asked[state]}`, `before=${before}`, `limit=${length}`]
     return call(`/orders?${rest.filter(Boolean).join('&')}`)
   }
+
   const one = async (): Promise<Page> => {
     const page: Page = { data: [], next: null }
     if (number === null || !isFirst) return page
     const refusal = await refusalOf(async () => page.data.push(await readOrder(number)))
     if (refusal !== null && refusal.reason !== 'ORDER_NOT_FOUND') throw refusal
+
     return page
   }
+
   const pages = await Promise.all([one(), ...searches.map(read)])
   const next = Math.max(0, ...pages.map(page => page.next ?? 0))
   const isMeant = (order: OrderDetails) =>
     (order.number >= next || order.number === number) && (state === 'all' || stateOf(order) === state)
+
   return { data: pages.flatMap(({ data }) => data).filter(isMeant), next: next === 0 ? null : next }
 }

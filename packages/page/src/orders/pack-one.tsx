@@ -18,6 +18,7 @@ const { before, begun, changed, done, free, missing, packed } = packing
 
 /** Up to this many units of a product have a checkbox each. If there are more, one checkbox stands for all. */
 const ticksMax = 12
+
 /** Up to this many units of a product are scanned one by one. If there are more, one scan counts for all. */
 const scannedMax = 100
 
@@ -31,7 +32,9 @@ const ticksOf = (order: OrderDetails) =>
 
 function leaveUntouched(): void {
   const order = orders.peek().get(begun.peek() ?? 0)
-  if (order && ticksOf(order).every(({ ticks }) => !ticks.some(tick => done.peek().has(tick)))) void packing.leave(order)
+  if (order && ticksOf(order).every(({ ticks }) => !ticks.some(tick => done.peek().has(tick)))) {
+    void packing.leave(order)
+  }
 }
 
 export function PackOne() {
@@ -43,10 +46,12 @@ export function PackOne() {
     else if (begun.value !== null && !orders.value.has(begun.value)) void readOrder(begun.value)
   })
   useEffect(() => leaveUntouched, [])
+
   const undo = async () => {
     await packing.mark(packed.value, false)
     begun.value = last ?? null
   }
+
   return (
     <div class="one">
       <div class="row between quiet">
@@ -76,9 +81,12 @@ export function LeftOut({ order }: { order: OrderDetails }) {
   const back = order.lines.filter(({ returned }) => returned > 0)
   const warnings = [
     stopOf(order),
-    ...back.map(({ name, returned }) => say('Leave out {units} {product}.', { units: count(returned), product: titleOf(name) })),
+    ...back.map(({ name, returned }) =>
+      say('Leave out {units} {product}.', { units: count(returned), product: titleOf(name) }),
+    ),
     ...packing.lacks(order).map(name => say('{product} is missing.', { product: titleOf(name) })),
   ]
+
   return warnings.filter(Boolean).map(warning => (
     <span key={warning} class="tell">
       {warning}
@@ -100,16 +108,19 @@ function Packing({ order }: { order: OrderDetails }) {
   const left = lines.flatMap(({ ticks }) => ticks).filter(tick => !done.value.has(tick)).length
   const other = packing.packerOf(order)
   const isOver = stateOf(order) !== 'paid' || other !== undefined
+
   const tick = (ticks: readonly string[], isOn: boolean) => {
     setWrong('')
     done.value = ticks.reduce((all, tick) => packing.ticked(all, tick, isOn), done.value)
     void run(() => packing.giveSign(order))
   }
+
   useScanner((name, code) => {
     const line = lines.find(line => line.name === name)
     const next = line?.ticks.find(tick => !done.value.has(tick))
     if (isOver) return
     if (next !== undefined) return tick([next], true)
+
     const product = name === undefined ? code : titleOf(name)
     setWrong(
       line === undefined
@@ -117,10 +128,12 @@ function Packing({ order }: { order: OrderDetails }) {
         : say('Enough of {product}: put this one back.', { product }),
     )
   })
+
   const finish = async () => {
     await packing.mark([number], true)
     if (changed.peek().length === 0) packing.toNextOrder()
   }
+
   const head = (
     <>
       <h1>{say('Order {number}', { number })}</h1>
@@ -141,11 +154,14 @@ function Packing({ order }: { order: OrderDetails }) {
       </>
     )
   }
+
   return (
     <>
       {head}
       {before.value && (
-        <p class="tell">{say('{name} began with this order. Look for what is packed already.', { name: before.value })}</p>
+        <p class="tell">
+          {say('{name} began with this order. Look for what is packed already.', { name: before.value })}
+        </p>
       )}
       {data.note && <p class="tell large">{data.note}</p>}
       <LeftOut order={order} />

@@ -38,6 +38,7 @@ export function PackView() {
     const these = those.length > 0 ? those : toPack.value.slice(0, parcelsMax)
     return at === 'sheets' ? <Sheets orders={these} back={linkTo('pack')} /> : <Shelves orders={these} />
   }
+
   const isOne = at === 'one' || (phone.matches && at !== 'all')
   // An order that is cancelled during packing leaves `toPack`, but must stay on screen so that the packer notices.
   const isOver = isOne ? begun.value === null : list.every(order => stateOf(order) === 'packed')
@@ -48,6 +49,7 @@ export function PackView() {
       </Top>
     )
   }
+
   return isOne ? <PackOne /> : <Many list={list} />
 }
 
@@ -70,9 +72,11 @@ function Many({ list }: { list: readonly OrderDetails[] }) {
   const found = all.filter(fits)
   const oldest = found.slice(0, parcelsMax)
   const last = oldest.length < found.length ? (oldest.at(-1)?.number ?? 0) : Number.POSITIVE_INFINITY
+
   const isShown = (order: OrderDetails) =>
     ((order.number <= last && fits(order)) || chosen.value.has(order.number)) &&
     !(markedHere.has(order.number) && stateOf(order) === 'packed')
+
   const numbers = these.map(({ number }) => number)
   const sheets = these.flatMap(sheetsOf).length
   return (
@@ -85,7 +89,9 @@ function Many({ list }: { list: readonly OrderDetails[] }) {
         <Go to={linkTo('pack', 'one')} label={say('One after the other')} />
       </Top>
       {packed.value.length > 0 && (
-        <Done onUndo={() => mark(packed.value, false)}>{say('{count} orders are packed.', { count: packed.value.length })}</Done>
+        <Done onUndo={() => mark(packed.value, false)}>
+          {say('{count} orders are packed.', { count: packed.value.length })}
+        </Done>
       )}
       <Unmarked />
       <Missing />
@@ -131,10 +137,13 @@ function Withdrawn() {
   const known = numbers.flatMap(number => orders.value.get(number) ?? [])
   const those = known.filter(order => !isRight(order)).map(({ number }) => number)
   if (those.length === 0) return null
+
   const given = { count: those.length, numbers: those.join(', ') }
+
   const forget = () => {
     printed.value = new Map([...printed.value].filter(([number]) => !those.includes(number)))
   }
+
   return (
     <p class="tell" role="status">
       {say('Take out {count} printed sheets, they are no longer right: {numbers}.', given)}{' '}
@@ -143,7 +152,14 @@ function Withdrawn() {
   )
 }
 
-function Tick({ choose, ...box }: { checked: boolean; disabled?: boolean; choose: (isOn: boolean) => ReadonlySet<number> }) {
+function Tick({
+  choose,
+  ...box
+}: {
+  checked: boolean
+  disabled?: boolean
+  choose: (isOn: boolean) => ReadonlySet<number>
+}) {
   const change = (isOn: boolean) => {
     chosen.value = choose(isOn)
   }
@@ -157,7 +173,11 @@ function Parcel({ order }: { order: OrderDetails }) {
   return (
     <li class={isOff ? 'off' : ''}>
       <label>
-        <Tick disabled={isOff} checked={chosen.value.has(number) && !isOff} choose={isOn => ticked(chosen.value, number, isOn)} />
+        <Tick
+          disabled={isOff}
+          checked={chosen.value.has(number) && !isOff}
+          choose={isOn => ticked(chosen.value, number, isOn)}
+        />
         <b>{number}</b>{' '}
         <small>
           {shortDay(dayOfShop(createdAt))} {clockOf(createdAt)}
@@ -192,6 +212,7 @@ function Parcel({ order }: { order: OrderDetails }) {
 
 /** How many products fit on a packing sheet, even if each title takes two rows */
 const linesMax = 10
+
 /** The printed packing slip has one checkbox per unit, up to this many. A larger quantity gets a single checkbox. */
 const boxesMax = 12
 
@@ -209,11 +230,13 @@ function sheetsOf(order: OrderDetails) {
 function Sheets({ orders, back }: { orders: readonly OrderDetails[]; back: string }) {
   const sheets = orders.flatMap(sheetsOf)
   const { customers, missing, isReading } = useCustomers(orders)
+
   const start = () => {
     const here = orders.filter(order => stateOf(order) === 'paid')
     printed.value = new Map([...printed.value, ...here.map(order => [order.number, contentOf(order)] as const)])
     print()
   }
+
   return (
     <>
       <Top

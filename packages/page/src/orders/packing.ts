@@ -11,6 +11,7 @@ import { orders, readOrder, takeIn, toPack } from './orders.ts'
 
 /** If an employee's browser has not renewed its claim on an order for this long, other employees may pack the order. */
 const silentMs = 10 * 60_000
+
 /** The minimum time between renewals of a claim (“I am still packing this order”). Each renewal costs a log entry. */
 const renewEveryMs = 3 * 60_000
 
@@ -18,13 +19,16 @@ export const ticked = <Thing>(things: ReadonlySet<Thing>, thing: Thing, isOn: bo
   isOn ? new Set([...things, thing]) : new Set([...things].filter(each => each !== thing))
 
 export const chosen = keptSignal<ReadonlySet<number>>('chosen', new Set())
+
 /** Numbers of the orders that the user has just marked as packed, so that he can undo it */
 export const packed = signal<readonly number[]>([])
+
 /**
  * The orders that this user has marked as packed. They leave the packing list at once.
  * Orders that others have packed stay until the list is reopened, so that rows do not move unexpectedly.
  */
 export const markedHere = new Set<number>()
+
 /** Numbers of the orders that could not be marked as packed, mostly because somebody else had changed them */
 export const changed = signal<readonly number[]>([])
 
@@ -36,11 +40,14 @@ export async function mark(numbers: readonly number[], isPacked: boolean): Promi
   await together(numbers, async number => {
     const order = orders.peek().get(number)
     if (order === undefined) return
+
     const refusal = await refusalOf(async () => done.push(await sendChange(order, { packed: isPacked })))
     if (refusal === null) return markedHere.add(number)
+
     others.push(number)
     return refusalOf(() => readOrder(number))
   })
+
   takeIn(done)
   const marked = done.map(({ number }) => number)
   packed.value = isPacked ? marked : []
@@ -50,10 +57,13 @@ export async function mark(numbers: readonly number[], isPacked: boolean): Promi
 
 /** The number of the order being packed in this browser. It stays set even if the order is cancelled during packing. */
 export const begun = keptSignal<number | null>('begun', null, ofBrowser)
+
 /** The units that the packer has ticked, such as `214/0 Kite` for the first Kite of order 214 */
 export const done = keptSignal<ReadonlySet<string>>('ticks', new Set(), ofBrowser)
+
 /** The orders that this packer has postponed. They are offered last. */
 const later = keptSignal<readonly number[]>('later', [])
+
 /** The name of the packer who started the current order earlier and left it unfinished, if any */
 export const before = signal<string | undefined>(undefined)
 
@@ -71,10 +81,12 @@ export const packerOf = (order: OrderDetails): string | undefined =>
 /** Marks the order as being packed here, or returns false if another packer was faster. */
 async function claim(order: OrderDetails): Promise<boolean> {
   if (isOurs(order) && ageOf(order) < renewEveryMs) return true
+
   const packer = `${ownName()} ${clockOf(now.value)}`
   const refusal = await refusalOf(() => changeSeen(order, { data: { packer } }))
   if (refusal === null) return true
   if (refusal.reason !== 'CHANGED' && refusal.reason !== 'WRONG_STATE') throw refusal
+
   await readOrder(order.number)
   return false
 }
@@ -98,6 +110,7 @@ let isTaking = false
 /** Starts packing the next available order, once the shop confirms that no other packer has claimed it. */
 export async function takeNext(): Promise<void> {
   if (isTaking) return
+
   isTaking = true
   try {
     for (let [order] = free.peek(); order !== undefined && begun.peek() === null; [order] = free.peek()) {

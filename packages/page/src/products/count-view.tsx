@@ -46,7 +46,10 @@ async function countedSince(name: string, since: string): Promise<number> {
   for (let before = ''; ; ) {
     const { data, next } = await call<Part<ProductChange>>(`${pathOf(name)}/history${before}`)
     const later = data.filter(({ at }) => (at ?? '') > since)
-    for (const { what, change } of later) if (what === 'counted') sum += change
+    for (const { what, change } of later) {
+      if (what === 'counted') sum += change
+    }
+
     if (next === null || later.length < data.length) return sum
     before = `?before=${next}`
   }
@@ -66,6 +69,7 @@ export function CountView() {
     if (wanted !== null) document.querySelector<HTMLInputElement>(`[data-key="${CSS.escape(wanted)}"]`)?.select()
     setWanted(null)
   }, [wanted])
+
   return (
     <>
       <Top
@@ -96,14 +100,17 @@ function Row({ product }: { product: Product }) {
   const { name, quantity, onShelf = quantity } = product
   const known = counted.value.get(name)
   const [isTyping, setTyping] = useState(false)
+
   /** Stores the entered stock quantity on every keystroke, because a phone may reload the page at any time. */
   const type = (text: string) => {
     setTyping(true)
     note(name, text === '' ? null : { text, seen: onShelf, since: new Date(now.peek()).toISOString() })
   }
+
   const leave = async () => {
     setTyping(false)
     if (!isTyping || known === undefined) return
+
     const { text } = known
     // Asks the shop for the exact stock, because this page hears of a sale up to a second later.
     const [{ data }, { data: changes }] = await Promise.all([
@@ -113,6 +120,7 @@ function Row({ product }: { product: Product }) {
     const exact = { text, seen: data.onShelf ?? data.quantity, since: changes[0]?.at ?? '' }
     if (counted.peek().get(name)?.text === text) note(name, exact)
   }
+
   return (
     <tr>
       <td>
@@ -141,10 +149,15 @@ function Told({ counted }: { counted: Count }) {
   const difference = differenceOf(counted)
   const typed = typedUnits(counted.text)
   if (difference === null) return <b>{typeof typed === 'string' ? typed : say('Type a whole number.')}</b>
+
   const expected = say('{units} expected', { units: count(counted.seen) })
   const units = count(Math.abs(difference))
   if (difference === 0) return <span class="safe">{expected}</span>
-  return [<b>{difference < 0 ? say('{units} missing', { units }) : say('{units} too many', { units })}</b>, `, ${expected}`]
+
+  return [
+    <b>{difference < 0 ? say('{units} missing', { units }) : say('{units} too many', { units })}</b>,
+    `, ${expected}`,
+  ]
 }
 
 export function DifferencesView() {
@@ -155,18 +168,23 @@ export function DifferencesView() {
     return difference === null ? [] : { ...each, name, difference }
   })
   const wrong = readable.filter(({ difference }) => difference !== 0)
+
   const save = async () => {
     const refused: string[] = []
     await together(readable, async ({ name, seen, since, difference }) => {
       if (difference === 0) return note(name, null)
-      const send = async () => saveCount({ name, counted: seen + difference, seen: seen + (await countedSince(name, since)) })
+
+      const send = async () =>
+        saveCount({ name, counted: seen + difference, seen: seen + (await countedSince(name, since)) })
       const refusal = await refusalOf(send)
       if (refusal?.reason === 'PRODUCT_NOT_FOUND') note(name, null)
       if (refusal !== null) refused.push(`${titleOf(name)}: ${reasonsOf(refusal).join(' ')}`)
     })
+
     setProblems(refused)
     if (refused.length === 0) go(linkTo('products'))
   }
+
   return (
     <>
       <Top
@@ -191,7 +209,13 @@ export function DifferencesView() {
           rows={wrong.map(({ name, seen, difference }) => {
             const product = products.value.get(name) ?? { name, price: 0 }
             const worth = plain(difference * product.price)
-            return [<Titled product={product} />, count(seen), count(seen + difference), <b>{signed(difference)}</b>, worth]
+            return [
+              <Titled product={product} />,
+              count(seen),
+              count(seen + difference),
+              <b>{signed(difference)}</b>,
+              worth,
+            ]
           })}
         />
       )}

@@ -17,6 +17,7 @@ const labels = {
   title: say('Title'),
   perCustomer: say('Limit per customer'),
 }
+
 type FieldName = keyof typeof labels
 
 /** Parses the text typed into a field. @throws ShopRefusal if the text is unclear */
@@ -53,7 +54,14 @@ const said = signal<ReadonlyMap<string, Said>>(new Map())
 export const pathOf = (name: string): string => `/products/${encodeURIComponent(name)}`
 
 /** Saves a stocktake. The stock changes by `counted` minus `seen`, where `seen` is the number that the shop expected. */
-export function saveCount({ name, ...body }: { name: string; counted: number; seen: number }): Promise<{ data: Product }> {
+export function saveCount({
+  name,
+  ...body
+}: {
+  name: string
+  counted: number
+  seen: number
+}): Promise<{ data: Product }> {
   const what = say('{units} {product} counted', { units: count(body.counted), product: titleOf(name) })
   return send(what, 'POST', `${pathOf(name)}/stock`, body)
 }
@@ -75,7 +83,9 @@ export function forgetSaid(): void {
   said.value = new Map([...said.peek()].filter(([, { onUndo }]) => onUndo === undefined))
   // Offers to save or discard each text that was still unsaved when the page was reloaded.
   for (const [key, { text }] of drafts.peek()) {
-    if (!saving.has(key) && !said.peek().has(key)) letChoose(key, say('Not saved yet.'), text, say('Forget it'), () => save(key))
+    if (!saving.has(key) && !said.peek().has(key)) {
+      letChoose(key, say('Not saved yet.'), text, say('Forget it'), () => save(key))
+    }
   }
 }
 
@@ -107,32 +117,40 @@ async function save(key: string, isSure = false): Promise<void> {
   const [field, name] = key.split(/ (.*)/s) as [FieldName, string]
   const typed = drafts.peek().get(key)
   if (typed === undefined || saving.has(key)) return
+
   saving.add(key)
   const { seen } = typed
   const refusal = await refusalOf(async () => {
     const value = valueIn(typed.text.trim(), field)
     const wanted = shown({ name, [field]: value ?? undefined }, field)
     if (wanted === seen) return forget(key)
+
     const now = shown(await productNow(name), field)
     if (!isSure && field !== 'onShelf' && now !== seen && now !== wanted) {
       const text = say('Not saved. Somebody else made it {value}.', { value: now })
       return letChoose(key, text, wanted, say('Keep {value}', { value: now }), () => save(key, true))
     }
+
     const { data } = await (field === 'onShelf'
       ? saveCount({ name, counted: Number(value), seen: Number(seen) })
       : send<{ data: Product }>(labelOf(field, name), 'PUT', pathOf(name), { [field]: value }))
     takeProducts([data])
+
     const since = drafts.peek().get(key)
     setIn(drafts, key, since === undefined || since === typed ? null : { text: since.text, seen: wanted })
     const before = isSure ? now : seen
+
     const onUndo = () => {
       setIn(drafts, key, { text: before, seen: wanted })
       void save(key)
     }
+
     tell(key, { text: tellBefore(before, field), onUndo })
   })
+
   saving.delete(key)
   if (refusal !== null) tell(key, { text: `${say('Not saved.')} ${reasonsOf(refusal).join(' ')}` })
+
   // If the user went on typing during the request and has left the field, his new text is saved, too.
   const next = drafts.peek().get(key)
   if (next !== undefined && next !== typed && document.activeElement?.getAttribute('data-key') !== key) await save(key)
@@ -164,9 +182,11 @@ export function Edit({ product, field }: { product: Product; field: FieldName })
         event.stopPropagation()
         forget(key)
       }
+
       if (event.key === 'Enter') goOn(event.currentTarget)
     },
   }
+
   const isInRow = field === 'price' || field === 'onShelf'
   if (isInRow) return <Input aria-label={labelOf(field, product.name)} {...input} />
   return <TextField label={labels[field]} class={field === 'title' ? 'all' : undefined} {...input} />
@@ -181,15 +201,23 @@ export function goOn(input: HTMLInputElement): void {
 
 /** Shows the result of the last attempt to save any of these product fields. A failure takes priority over "Saved". */
 export function SaidOf({ name, fields, children }: { name: string; fields: readonly FieldName[]; children?: string }) {
-  const all = [...said.value].filter(([key]) => fields.some(field => key === `${field} ${name}`)).map(([, what]) => what)
+  const all = [...said.value]
+    .filter(([key]) => fields.some(field => key === `${field} ${name}`))
+    .map(([, what]) => what)
   const last = all.findLast(({ onUndo }) => onUndo === undefined) ?? all.at(-1)
   if (last === undefined) return children
+
   const { text, onUndo, choices = {} } = last
   return (
     <span role="status">
       {onUndo && <span class="safe">{say('Saved.')}</span>} {text}{' '}
       {onUndo && (
-        <Button class="bare" aria-label={say('Undo for {product}', { product: name })} onClick={onUndo} label={say('Undo')} />
+        <Button
+          class="bare"
+          aria-label={say('Undo for {product}', { product: name })}
+          onClick={onUndo}
+          label={say('Undo')}
+        />
       )}
       {Object.entries(choices).map(([label, choose]) => (
         <Button key={label} class="bare" onClick={choose} label={label} />
@@ -204,35 +232,55 @@ type Typed = number | string
 /** Guards a number field against accidental scans: returns an error message if `text` looks like a barcode or SKU. */
 function unlessCode(text: string, value: number, number: string): Typed {
   const name = text.length < 4 ? undefined : productWithCode(text)
-  if (name === undefined)
+  if (name === undefined) {
     return /^\d{8,}$/.test(text)
       ? say('{text} looks like a barcode. Write {number} if you mean a number.', { text, number })
       : value
-  return say('{text} is the code of {product}. Write {number} if you mean a number.', { text, product: titleOf(name), number })
+  }
+
+  return say('{text} is the code of {product}. Write {number} if you mean a number.', {
+    text,
+    product: titleOf(name),
+    number,
+  })
 }
 
 export function typedPrice(text: string): Typed {
   // `readAmount` finds 1.234 ambiguous (it could be 1234). For currencies with three decimals, 1.2340 removes the doubt.
   const written = decimals() === 3 && text.at(-4) === decimalMark ? `${text}0` : text
   const amount = readAmount(written, decimals() === 0 ? decimalMark : null)
-  if (amount === null || (amount.value ?? 0) < 0)
+  if (amount === null || (amount.value ?? 0) < 0) {
     return say('“{text}” is no price. Write {example}.', { text, example: plain(12.5) })
+  }
+
   const { value, currency } = amount
   if (value === null) {
     const digits = Number(text.replaceAll(/\D/g, ''))
-    return say('“{text}” can be read in two ways. Write {one} or {other}.', { text, one: digits, other: plain(digits / 1000) })
+    return say('“{text}” can be read in two ways. Write {one} or {other}.', {
+      text,
+      one: digits,
+      other: plain(digits / 1000),
+    })
   }
+
   const code = facts.value?.currency ?? ''
   const own = code === '' ? '' : (readAmount(`1 ${code}`, null)?.currency ?? code)
-  if (currency && own && currency !== own) return say('This shop’s prices are in {own}, not in {currency}.', { own, currency })
-  if (Number(value.toFixed(decimals())) !== value) return say('Prices have {decimals} decimals here.', { decimals: decimals() })
+  if (currency && own && currency !== own) {
+    return say('This shop’s prices are in {own}, not in {currency}.', { own, currency })
+  }
+  if (Number(value.toFixed(decimals())) !== value) {
+    return say('Prices have {decimals} decimals here.', { decimals: decimals() })
+  }
+
   return unlessCode(text, value, plain(value))
 }
 
 export function typedUnits(text: string): Typed {
   const signed = text.normalize('NFKC').replace(/^[−–]/, '-')
   const digits = signed.replaceAll(/[\s,.'’](?=\d{3}(\D|$))/g, '')
-  return /^[+-]?\d{1,15}$/.test(digits) ? unlessCode(text, Number(digits), count(Number(digits))) : say('Type a whole number.')
+  return /^[+-]?\d{1,15}$/.test(digits)
+    ? unlessCode(text, Number(digits), count(Number(digits)))
+    : say('Type a whole number.')
 }
 
 export function taken(typed: Typed): number {

@@ -25,7 +25,8 @@ export function finder(sought: string): (text: string) => boolean {
 export function productWithCode(code: string): string | undefined {
   if (products.peek().has(code)) return code
   const sought = folded(code)
-  return [...products.peek().values()].find(({ name, sku = name }) => folded(sku) === sought || folded(name) === sought)?.name
+  return [...products.peek().values()].find(({ name, sku = name }) => folded(sku) === sought || folded(name) === sought)
+    ?.name
 }
 
 const sizes = ['XXS', 'XS', 'S', 'M', 'L', 'XL', 'XXL', '2XL', 'XXXL', '3XL', '4XL', '5XL']
@@ -44,7 +45,10 @@ function inOrder(products: Iterable<Named>): string[] {
     const [what, size] = sizeOf(product)
     return { name: product.name, what, size: sizes.indexOf(size.toUpperCase()) }
   })
-  return keyed.sort((one, other) => titles.compare(one.what, other.what) || one.size - other.size).map(({ name }) => name)
+
+  return keyed
+    .sort((one, other) => titles.compare(one.what, other.what) || one.size - other.size)
+    .map(({ name }) => name)
 }
 
 export function useFound<Item extends Named>(all: ReadonlyMap<string, Item>, sought: string): readonly Item[] {

@@ -22,14 +22,17 @@ export function InStore({ product: { name, title = name } }: { product: Product 
     void list.then(({ data }) => setShown(data.find(each => each.name === name) ?? { name }))
   }, [])
   if (shown === null) return null
+
   const put = async (what: 'text' | 'picture', body: unknown, next: Partial<Shown>) => {
     await ask(body === undefined ? 'DELETE' : 'PUT', `${pathOf(name)}/${what}`, { body })
     setShown({ ...shown, ...next })
   }
+
   const show = async (file?: File) => {
     const picture = file && `${pathOf(name)}/picture?v=${Date.now()}`.slice(1)
     await run(async () => put('picture', file && (await smaller(file)), { picture }))
   }
+
   return (
     <section class="cut">
       <h2>{say('In the store')}</h2>
@@ -71,10 +74,12 @@ async function smaller(file: File): Promise<Blob> {
   const [width, height] = [Math.ceil(picture.width * scale), Math.ceil(picture.height * scale)]
   const canvas = new OffscreenCanvas(width, height)
   const context = canvas.getContext('2d') as OffscreenCanvasRenderingContext2D
+
   // JPEG has no transparency, and would show transparent parts in black.
   context.fillStyle = 'white'
   context.fillRect(0, 0, width, height)
   context.imageSmoothingQuality = 'high'
   context.drawImage(picture, 0, 0, width, height)
+
   return canvas.convertToBlob({ type: 'image/jpeg', quality: 0.85 })
 }

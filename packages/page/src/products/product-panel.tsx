@@ -14,17 +14,21 @@ import { InStore } from './in-store.tsx'
 
 export function ProductPanel({ product }: { product: Product }) {
   const { name, title = name, quantity } = product
+
   const change = async (field: Fields) => {
     const [units, reason] = [taken(typedUnits(field('units'))), field('reason')]
     const given = { units: count(Math.abs(units)), product: title }
     const what = units < 0 ? say('{units} {product} removed', given) : say('{units} {product} added', given)
     await send(what, 'POST', `${pathOf(name)}/stock`, { quantity: units, ...(reason !== '' && { reason }) })
   }
+
   const units = { free: count(quantity), held: count(heldOf(product)) }
+
   const withdraw = async () => {
     await send(say('{product} taken off sale', { product: title }), 'DELETE', pathOf(name))
     close()
   }
+
   return (
     <Panel title={title}>
       <small>
@@ -39,7 +43,13 @@ export function ProductPanel({ product }: { product: Product }) {
         <SaidOf name={name} fields={['title', 'perCustomer']} />
       </p>
       <Form class="fields cut" about={`stock ${name}`} onSend={change} isKept={false}>
-        <TextField label={say('Units that came or went')} name="units" inputMode="text" placeholder={say('40 or −3')} required />
+        <TextField
+          label={say('Units that came or went')}
+          name="units"
+          inputMode="text"
+          placeholder={say('40 or −3')}
+          required
+        />
         <TextField label={say('Reason')} name="reason" maxLength={200} placeholder={say('damaged')} />
         <Button type="submit" label={say('Change')} />
       </Form>
@@ -56,6 +66,7 @@ export function NewProduct() {
   const create = async (field: Fields) => {
     const [name, title] = [field('name') || field('title'), field('title')]
     if (products.peek().has(name)) throw new ShopRefusal('INVALID', say('{name} is on sale already', { name }))
+
     const wanted = {
       price: taken(typedPrice(field('price'))),
       quantity: taken(typedUnits(field('quantity'))),
@@ -66,6 +77,7 @@ export function NewProduct() {
     await together(counts, saveCount)
     enter(name)
   }
+
   return (
     <Panel title={say('New product')}>
       <Form class="fields" about="new product" onSend={create}>
@@ -87,16 +99,21 @@ function Price() {
     ' ',
     typed.trim() !== '' && <span role="status">{typeof price === 'number' ? money(price) : price}</span>,
   ]
-  return <TextField label={label} name="price" inputMode="decimal" placeholder={money(12.5)} onText={setTyped} required />
+
+  return (
+    <TextField label={label} name="price" inputMode="decimal" placeholder={money(12.5)} onText={setTyped} required />
+  )
 }
 
 function ProductHistory({ path, quantity }: { path: string; quantity: number }) {
   const [page, setPage] = useState<Part<ProductChange> | null>(null)
   useEffect(() => void call<Part<ProductChange>>(path).then(setPage), [path, quantity])
+
   const readOlder = async () => {
     const older = await call<Part<ProductChange>>(`${path}?before=${page?.next}`)
     setPage({ data: [...(page?.data ?? []), ...older.data], next: older.next })
   }
+
   if (page === null) return null
   return (
     <section class="cut">
@@ -132,7 +149,10 @@ const happened: Readonly<Record<ProductChange['what'], string>> = {
 
 function wordsFor({ what, reason, order, price }: ProductChange) {
   const words = happened[what]
-  if (order !== undefined) return [`${words}, `, <a href={linkTo('orders', order)}>{say('order {order}', { order })}</a>]
+  if (order !== undefined) {
+    return [`${words}, `, <a href={linkTo('orders', order)}>{say('order {order}', { order })}</a>]
+  }
   if (reason !== undefined) return `“${reason}”`
+
   return price === undefined ? words : `${words}: ${money(price)}`
 }

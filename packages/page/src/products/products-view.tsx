@@ -43,6 +43,7 @@ function ProductList({ at }: { at: string | null }) {
   const save = () => download('products.csv', productSheet(found, 'spreadsheet', decimalMark))
   const low = [...onSale.values()].filter(product => days(product) <= toldDays && product.quantity > 0).length
   const given = { count: onSale.size, low: count(low) }
+
   return (
     <>
       <Top
@@ -60,7 +61,10 @@ function ProductList({ at }: { at: string | null }) {
         </Button>
         <Button onClick={() => enter(newItem)} label={say('New product')} />
       </Top>
-      <Work label={say('Product')} panel={at === newItem ? <NewProduct /> : open && <ProductPanel key={at} product={open} />}>
+      <Work
+        label={say('Product')}
+        panel={at === newItem ? <NewProduct /> : open && <ProductPanel key={at} product={open} />}
+      >
         <Search {...searchWords} onText={setSought}>
           {(offSale.size > 0 || isOffSale) && (
             <Button class="bare" aria-pressed={isOffSale} onClick={() => setOffSale(!isOffSale)}>
@@ -99,6 +103,7 @@ function Row({ product, days }: { product: Product; days: number }) {
   const isOffSale = !products.value.has(name)
   const soon = days <= toldDays ? say('Sells out in about {count} days', { count: Math.max(1, days) }) : ''
   const putBack = () => send(say('{product} put back on sale', { product: title }), 'PUT', pathOf(name), { price })
+
   return (
     <tr class={!isOffSale && name === route.value.at ? 'open' : ''}>
       <td>

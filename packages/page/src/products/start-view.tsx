@@ -1,4 +1,11 @@
-import type { ColumnMeaning, FileColumn, ImportPlan, OpenedFile, RememberedColumns, ToldColumns } from '@bazaar/products'
+import type {
+  ColumnMeaning,
+  FileColumn,
+  ImportPlan,
+  OpenedFile,
+  RememberedColumns,
+  ToldColumns,
+} from '@bazaar/products'
 import {
   columnMeanings,
   nameOfField,
@@ -69,7 +76,10 @@ export function StartView() {
   if (at === 'open') {
     const all = { count: products.value.size }
     const why =
-      samples.value.length === 0 ? say('{count} products, and the samples are gone.', all) : say('{count} products.', all)
+      samples.value.length === 0
+        ? say('{count} products, and the samples are gone.', all)
+        : say('{count} products.', all)
+
     return (
       <Top head={say('The shop is open.')} why={why}>
         <Go class="link main" to={linkTo('shop')} label={say('Sell something')} />
@@ -78,6 +88,7 @@ export function StartView() {
     )
   }
   if (at === 'file' && brought.value !== null) return <FileView file={brought.value} />
+
   return (
     <>
       <Top
@@ -134,6 +145,7 @@ function TypeThree() {
     const [problem] = await openWith(say('what you typed'), listed, hasOnlySamples.peek())
     if (problem !== undefined) throw new ShopRefusal('INVALID', problem)
   }
+
   return (
     <Form class="card" about="three products" onSend={open}>
       <h2>{say('Or type three')}</h2>
@@ -157,6 +169,7 @@ async function openWith(source: string, changes: readonly Change[], isWithoutSam
   const counts = await countsOf(changes.map(each => (none.has(each.name) ? { quantity: 0, ...each } : each)))
   const problems = await carryOut(source, changes)
   if (problems.length > 0) return problems
+
   await together(counts, saveCount)
   if (isWithoutSamples) await removeSamples(new Set(changes.map(({ name }) => name)))
   go(linkTo('start', 'open'))
@@ -165,7 +178,15 @@ async function openWith(source: string, changes: readonly Change[], isWithoutSam
 
 function FileView({ file }: { file: Brought }) {
   const { fileName, told } = file
-  const { products: listed, columns, unreadable, remarks, isPriceList, isForOtherShop } = useMemo(() => read(file), [file])
+  const {
+    products: listed,
+    columns,
+    unreadable,
+    remarks,
+    isPriceList,
+    isForOtherShop,
+  } = useMemo(() => read(file), [file])
+
   const [problems, setProblems] = useState<readonly string[]>([])
   const { run, isBusy, refusal } = useAction()
   const [isCounted, setCounted] = useState(false)
@@ -174,20 +195,24 @@ function FileView({ file }: { file: Brought }) {
   const shop = isNewShop && isWithoutSamples ? [] : [...products.value.values()]
   const { changes, counts } = planImport(listed, shop, { counted: !isForOtherShop, isPriceList })
   const saved = changes.length + (isCounted ? counts.length : 0)
+
   const start = () =>
     run(async () => {
       remembered.value = withTold(remembered.value, told)
       if (isCounted) await together(counts, saveCount)
       setProblems(await openWith(fileName, changes, isWithoutSamples))
     })
+
   const head = () => {
     if (listed.length === 0) return say('This file cannot be read yet.')
     if (changes.length + counts.length === 0) return say('There is nothing to change.')
     if (isNewShop) return say('{count} products in this file.', { count: changes.length })
+
     const known = changes.filter(({ name }) => products.value.has(name))
     const priced = known.filter(({ price }) => price !== undefined).length
     return `${say('{count} new products', { count: changes.length - known.length })}, ${say('{count} new prices.', { count: priced })}`
   }
+
   return (
     <>
       <Top
@@ -203,7 +228,11 @@ function FileView({ file }: { file: Brought }) {
       </Top>
       <RefusalNote refusal={refusal} />
       {unreadable > 0 && (
-        <p>{say('These rows are left out. Correct them in the file, and drop it here again. Nothing is then done twice.')}</p>
+        <p>
+          {say(
+            'These rows are left out. Correct them in the file, and drop it here again. Nothing is then done twice.',
+          )}
+        </p>
       )}
       {[...problems, ...remarks].map(problem => (
         <Banner key={problem} more={problem} />
@@ -214,7 +243,9 @@ function FileView({ file }: { file: Brought }) {
         <Choice
           checked={isCounted}
           onChange={() => setCounted(!isCounted)}
-          label={say('Take the stock from the file, too: {count} products have another number there', { count: counts.length })}
+          label={say('Take the stock from the file, too: {count} products have another number there', {
+            count: counts.length,
+          })}
         />
       )}
       {samples.value.length > 0 && (
@@ -232,6 +263,7 @@ function ColumnsTold({ columns, file }: { columns: readonly FileColumn[]; file: 
   const tell = (heading: string, meaning: ColumnMeaning) => {
     brought.value = { ...file, told: new Map(file.told).set(heading, meaning) }
   }
+
   return (
     <div class="told">
       {columns.map(({ heading, meaning, example }) => (
@@ -256,10 +288,12 @@ function ColumnsTold({ columns, file }: { columns: readonly FileColumn[]; file: 
 function Changes({ changes }: { changes: readonly Change[] }) {
   const [shown, setShown] = useState(rowsShown)
   const all = products.value
+
   const jumpOf = ({ name, price }: Change) => {
     const before = all.get(name)?.price
     return before === undefined || price === undefined ? 0 : (price - before) / (before || 1)
   }
+
   const sorted = [...changes].sort((one, other) => Math.abs(jumpOf(other)) - Math.abs(jumpOf(one)))
   return (
     <>
@@ -293,7 +327,11 @@ async function carryOut(source: string, changes: readonly Change[]): Promise<str
     const rows = { first: count(from + 1), last: count(from + part.length), source }
     const what = say('Rows {first} to {last} of {source}', rows)
     const { data } = await send<{ data: { name: string; error?: Error }[] }>(what, 'PUT', '/products', part)
-    for (const { name, error } of data) if (error !== undefined) problems.push(`${name}: ${error.message}.`)
+
+    for (const { name, error } of data) {
+      if (error !== undefined) problems.push(`${name}: ${error.message}.`)
+    }
   }
+
   return problems
 }

@@ -29,10 +29,13 @@ function Hold({ order }: { order: OrderDetails }) {
   const { number } = order
   const payWords = say('Pay {total}', { total: money(order.total) })
   const isOver = order.state === 'expired' || left <= 0
+
   return (
     <section class="card" aria-label={say('Order {number}', { number })}>
       <small>
-        {isOver ? say('Order {number} was not paid in time', { number }) : say('Order {number} is held for you', { number })}
+        {isOver
+          ? say('Order {number} was not paid in time', { number })
+          : say('Order {number} is held for you', { number })}
       </small>
       <p class="clock" role="timer">
         {timeLeft(left)}
@@ -62,6 +65,7 @@ function Basket() {
     return { name, units, left, price }
   })
   const total = sumOf(lines, ({ units }) => units)
+
   return (
     <section id="basket" class="plain">
       <h2>{say('Basket')}</h2>
@@ -97,9 +101,19 @@ function Next({ total }: { total: number }) {
   if (first !== undefined) {
     const { name, stock } = first
     const one =
-      stock > 0 ? say('Take {left} instead', { left: count(stock) }) : say('Go on without {product}', { product: titleOf(name) })
-    return <Button class="main" onClick={counter.takeWhatIsThere} label={short.length === 1 ? one : say('Take what is there')} />
+      stock > 0
+        ? say('Take {left} instead', { left: count(stock) })
+        : say('Go on without {product}', { product: titleOf(name) })
+
+    return (
+      <Button
+        class="main"
+        onClick={counter.takeWhatIsThere}
+        label={short.length === 1 ? one : say('Take what is there')}
+      />
+    )
   }
+
   const keep = (field: Fields) => counter.keepFor(field('reference'), field('note'), Number(field('days')))
   if (!may('orders')) return <Button class="main" disabled={isBusy.value} onClick={counter.buy} label={say('Buy')} />
   return (
@@ -139,7 +153,10 @@ function Till({ total }: { total: number }) {
   const change = typeof given === 'number' ? given - total : 0
   const isEnough = typeof given === 'number' && given >= total
   const words =
-    change < 0 ? say('{money} are missing', { money: money(-change) }) : say('Give back {change}.', { change: money(change) })
+    change < 0
+      ? say('{money} are missing', { money: money(-change) })
+      : say('Give back {change}.', { change: money(change) })
+
   return (
     <>
       <TextField label={say('Money given')} inputMode="decimal" data-field="given" value={typed} onText={setTyped} />

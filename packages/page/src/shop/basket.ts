@@ -12,13 +12,18 @@ import { count, duration, money, timeOf } from '../words.ts'
 
 export const holdSeconds = 900
 export const basket = keptSignal<ReadonlyMap<string, number>>('basket', new Map())
+
 /** The numbers of the unpaid orders (reservations) made in this tab, newest first */
 const heldHere = keptSignal<readonly number[]>('holds', [])
 const holdsKept = 20
 
 export const refusal = signal<ShopRefusal | null>(null)
+
 /** This tab's unpaid orders, newest first. An expired order stays listed until the user dismisses it. */
-export const holds = computed(() => heldHere.value.filter(isUnsettled).flatMap(number => orders.value.get(number) ?? []))
+export const holds = computed(() =>
+  heldHere.value.filter(isUnsettled).flatMap(number => orders.value.get(number) ?? []),
+)
+
 export const news = signal<{ head: string; why: string } | null>(null)
 export const isBusy = computed(() => isAsking('/orders'))
 
@@ -45,7 +50,12 @@ export function takeWhatIsThere(): void {
 
 /** Places an order for the basket. The whole order fails if a product lacks stock or its price has changed. */
 async function order(options?: Partial<BasketRequest>): Promise<OrderDetails> {
-  const all = Array.from(basket.value, ([name, quantity]) => ({ name, quantity, price: products.value.get(name)?.price }))
+  const all = Array.from(basket.value, ([name, quantity]) => ({
+    name,
+    quantity,
+    price: products.value.get(name)?.price,
+  }))
+
   // Visitors who are not signed in may order only one product at a time. Their "Buy" button passes no `options`.
   const lines = options === undefined ? all.slice(0, 1) : all
   const body = options === undefined ? lines[0] : { ...options, lines }
@@ -74,7 +84,10 @@ export async function keepFor(reference: string, note: string, days: number): Pr
 export const buy = (): Promise<void> =>
   acting(async beganMs => {
     const { number, total, lines } = await order()
-    tell(say('{products}, {total}: order {number}.', { products: wordsOf(lines), total: money(total), number }), beganMs)
+    tell(
+      say('{products}, {total}: order {number}.', { products: wordsOf(lines), total: money(total), number }),
+      beganMs,
+    )
   })
 
 export const pay = (order: OrderDetails): Promise<void> =>
@@ -104,13 +117,16 @@ const isUnsettled = (number: number): boolean => ['held', 'expired'].includes(or
 whenKnown.push(({ method, path, body }, answer) => {
   const order = (answer as { data?: OrderDetails } | null)?.data
   if (order === undefined || !path.startsWith('/orders')) return
+
   if (method === 'POST') {
     const { lines = [body as OrderRequest], hold } = body as Partial<BasketRequest>
     // Removes only the ordered units. Units that were added to the basket during the request stay.
     refill(lines.map(({ name, quantity }) => [name, inBasket(name) - quantity]))
-    if (hold === holdSeconds && order.number)
+    if (hold === holdSeconds && order.number) {
       heldHere.value = [order.number, ...heldHere.value.filter(isUnsettled)].slice(0, holdsKept)
+    }
   }
+
   if (heldHere.value.includes(order.number)) takeIn([order])
 })
 
@@ -125,9 +141,11 @@ function tell(head: string, beganMs: number): void {
 /** Runs a button's action, and shows the error if the server rejects it. Does nothing while an order request is pending. */
 async function acting(action: (beganMs: number) => Promise<unknown>): Promise<void> {
   if (isBusy.value) return
+
   refusal.value = null
   news.value = null
   refusal.value = await refusalOf(() => action(performance.now()))
+
   // `CHANGED` means that somebody else has paid or cancelled the reserved order, so the reservations are reloaded.
   if (refusal.value?.reason === 'CHANGED') await readHolds()
 }

@@ -22,6 +22,7 @@ export function ShopView() {
     if (name !== undefined) return put(name, inBasket(name) + 1)
     news.value = { head: say('No product has the code {code}.', { code }), why: '' }
   })
+
   const all = [...products.value.values()]
   const [shown, more] = useFirst(useFound(products.value, sought))
   const mayBuy = may('orders') || facts.value?.ordersNeedToken === false
@@ -29,6 +30,7 @@ export function ShopView() {
   const state = isLive.value
     ? say('Stock is live.')
     : say('The shop does not answer; this is how it was. The page goes on by itself.')
+
   return (
     <>
       <Top isNews head={news.value?.head ?? headline(all)} why={news.value?.why ?? state}>
@@ -43,7 +45,9 @@ export function ShopView() {
             ))}
           </ul>
           {more}
-          {units > 0 && <Button class="bar main" onClick={showBasket} label={say('Basket, {count} units', { count: units })} />}
+          {units > 0 && (
+            <Button class="bar main" onClick={showBasket} label={say('Basket, {count} units', { count: units })} />
+          )}
         </div>
         <aside aria-label={say('Basket')}>
           {mayBuy ? <BasketPanel /> : <SignIn what={say('Orders need the shop’s token.')} />}
@@ -69,7 +73,11 @@ function Row({ product, mayBuy }: { product: Product; mayBuy: boolean }) {
       </span>
       <span class="num act">
         {mayBuy && quantity > 0 && (
-          <Button aria-label={say('Add {product}', { product: title })} onClick={() => put(name, inBasket(name) + 1)} label="+" />
+          <Button
+            aria-label={say('Add {product}', { product: title })}
+            onClick={() => put(name, inBasket(name) + 1)}
+            label="+"
+          />
         )}
       </span>
     </li>
@@ -81,5 +89,6 @@ function headline(all: readonly Product[]): string {
   if (!areProductsKnown.value) return say('Nobody can say yet what is on sale.')
   if (all.length === 0) return say('Nothing is on sale yet.')
   const given = { count: all.length, out: count(out) }
+
   return out === 0 ? say('{count} products, all in stock.', given) : say('{count} products, {out} out of stock.', given)
 }

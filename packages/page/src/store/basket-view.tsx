@@ -1,6 +1,17 @@
 import { say } from '../say.ts'
 import { Button, Go } from '../ui/parts.tsx'
-import { available, basketLines, basketSum, deliver, order, orderStep, shortLines, trouble, want, way } from './basket.ts'
+import {
+  available,
+  basketLines,
+  basketSum,
+  deliver,
+  order,
+  orderStep,
+  shortLines,
+  trouble,
+  want,
+  way,
+} from './basket.ts'
 import { cards, inMoney, nameOf, type Piece, storeFacts } from './goods.ts'
 import { BoughtPiece, Steps, SumLine } from './parts.tsx'
 
@@ -9,13 +20,20 @@ export function BasketView() {
   const short = shortLines.value
   const { delivery = [], hasVAT = true, payMinutes = 15 } = storeFacts.value ?? {}
   if (lines.length === 0) return <h1>{say('Your basket is empty.')}</h1>
+
   const send = (event: Event) => {
     event.preventDefault()
     void order()
   }
+
   const goOn = () => want(Object.fromEntries(short.map(({ piece, quantity }) => [piece.name, quantity])))
   const sum = inMoney(basketSum.value)
-  const words = { none: say('Order and pay {sum}', { sum }), asking: say('One moment…'), waiting: say('It is your turn soon…') }
+  const words = {
+    none: say('Order and pay {sum}', { sum }),
+    asking: say('One moment…'),
+    waiting: say('It is your turn soon…'),
+  }
+
   return (
     <form onSubmit={send}>
       <h1>{say('Your basket')}</h1>
@@ -71,7 +89,13 @@ export function BasketView() {
           // The `key` stops Preact from reusing this button as the submit button below, which would submit the form mid-click.
           <Button key="go on" class="main" onClick={goOn} label={say('Go on with the rest, {sum}', { sum })} />
         ) : (
-          <Button key="order" class="main" type="submit" disabled={orderStep.value !== 'none'} label={words[orderStep.value]} />
+          <Button
+            key="order"
+            class="main"
+            type="submit"
+            disabled={orderStep.value !== 'none'}
+            label={words[orderStep.value]}
+          />
         )}
       </div>
     </form>
@@ -82,9 +106,13 @@ export function BasketView() {
 function Instead({ of: gone }: { of: Piece }) {
   const { sizes = [] } = cards.value.find(({ sizes }) => sizes.some(({ piece }) => piece.name === gone.name)) ?? {}
   const at = sizes.findIndex(({ piece }) => piece.name === gone.name)
+
   // The next larger size, or else the next smaller one.
   const next = [...sizes.slice(at + 1), ...sizes.slice(0, at).reverse()].find(({ piece }) => available(piece) > 0)
   if (next === undefined) return null
+
   const { size, piece } = next
-  return <Button onClick={() => want({ [gone.name]: 0, [piece.name]: 1 })} label={say('Take {size} instead', { size })} />
+  return (
+    <Button onClick={() => want({ [gone.name]: 0, [piece.name]: 1 })} label={say('Take {size} instead', { size })} />
+  )
 }

@@ -6,8 +6,10 @@ import { type Delivery, type Piece, pieces, readPieces, readStore, storeFacts } 
 
 /** How long the request for a Stripe payment page is retried, in ms. In a rush, a customer may have to wait a minute. */
 const orderPatienceMs = 90_000
+
 /** How long an unanswered order is resent with the same idempotency key, in ms. After that, it is sent as a new order. */
 const sentMaxMs = 10 * 60_000
+
 /** If the payment page takes longer than this many ms to open, the customer sees a message asking him to wait. */
 const slowAfterMs = 1_500
 
@@ -55,13 +57,19 @@ export const basketLines = computed(() =>
     return piece === undefined ? [] : [{ piece, wanted, quantity: Math.min(wanted, available(piece)) }]
   }),
 )
+
 /** The basket items of which the customer wants more units than are still available */
 export const shortLines = computed(() => basketLines.value.filter(({ wanted, quantity }) => quantity < wanted))
-export const goodsSum = computed(() => basketLines.value.reduce((sum, { piece, quantity }) => sum + quantity * piece.price, 0))
+
+export const goodsSum = computed(() =>
+  basketLines.value.reduce((sum, { piece, quantity }) => sum + quantity * piece.price, 0),
+)
+
 export const way = computed((): Delivery | undefined => {
   const ways = storeFacts.value?.delivery ?? []
   return ways.find(({ title }) => title === wish.value.delivery) ?? ways[0]
 })
+
 export const basketSum = computed(() => goodsSum.value + (way.value?.price ?? 0))
 
 /** The online store's URL. With `page`, the id of a Stripe payment page, returns the URL of that order's confirmation. */
@@ -70,21 +78,25 @@ export function storeAddress(page?: string): string {
   url.searchParams.delete('paid')
   if (page !== undefined) url.searchParams.set('paid', page)
   url.hash = ''
+
   return url.href
 }
 
 export async function order(): Promise<void> {
   if (orderStep.value !== 'none') return
+
   orderStep.value = 'asking'
   trouble.value = ''
   const timer = setTimeout(() => {
     orderStep.value = 'waiting'
   }, slowAfterMs)
+
   try {
     const total = basketSum.value
     const opened = await openPage()
     note({ page: opened.page, kept: wish.value.units, sent: undefined })
     if (Math.abs(opened.total - total) < 0.005) return location.assign(opened.url)
+
     await Promise.all([readStore(), readPieces()])
     trouble.value = priceChanged
   } catch (error) {
@@ -93,6 +105,7 @@ export async function order(): Promise<void> {
   } finally {
     clearTimeout(timer)
   }
+
   orderStep.value = 'none'
 }
 
@@ -104,6 +117,7 @@ async function openPage() {
   const isSame = last !== undefined && Date.now() - last.at < sentMaxMs
   const sent = isSame ? last : { key: newKey('store'), body, at: Date.now() }
   note({ sent })
+
   const deadline = performance.now() + orderPatienceMs
   type Opened = { data: { page: string; url: string; total: number } }
   for (;;) {
@@ -130,18 +144,22 @@ const reasons: Readonly<Record<string, string>> = {
 async function refused(refusal: ShopRefusal): Promise<void> {
   const { reason, details } = refusal
   if (reason === 'ALREADY_PAID') return location.assign(storeAddress(wish.value.page))
+
   const kept = { ...wish.value.kept }
   const news = new Map(pieces.value)
+
   const change = (name: string, changed: Partial<Piece>) => {
     const piece = news.get(name)
     if (piece !== undefined) news.set(name, { ...piece, ...changed })
   }
+
   for (const { name, price } of details.prices ?? []) change(name, { price })
   for (const { name, stock } of details.short ?? []) {
     // Splits the reported `stock` into the units reserved for this customer (`kept`) and the rest, which anyone can buy.
     kept[name] = Math.min(kept[name] ?? 0, stock)
     change(name, { quantity: stock - kept[name] })
   }
+
   pieces.value = news
   note({ kept, sent: isNo(refusal) ? undefined : wish.value.sent })
   const isKnown = reasons[reason] !== undefined

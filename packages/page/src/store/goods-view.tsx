@@ -21,7 +21,9 @@ export function GoodsView() {
         {state === 'soon' && <Opening at={new Date(storeFacts.value?.opens ?? '')} />}
         <p class="text">{text}</p>
         {state === 'closed' && <p class="tell">{say('The shop is closed right now.')}</p>}
-        {state === 'down' && <p class="tell">{say('The shop cannot take money right now. Here you see when it can.')}</p>}
+        {state === 'down' && (
+          <p class="tell">{say('The shop cannot take money right now. Here you see when it can.')}</p>
+        )}
       </div>
       <ul class="goods">
         {cards.value.map(card => (
@@ -47,6 +49,7 @@ function Opening({ at }: { at: Date }) {
   const time = at.toLocaleTimeString(dateLanguage, { timeStyle: 'short' })
   const date = at.toLocaleDateString(dateLanguage, { weekday: 'long', day: 'numeric', month: 'long' })
   const isToday = at.toDateString() === new Date(now.value).toDateString()
+
   return (
     <>
       <p class="clock" role="timer">
@@ -68,10 +71,12 @@ function Item({ title, sizes }: Card) {
   const isRange = piece === undefined && all.some(({ price }) => price > lowest)
   const isOut = all.every(each => available(each) === 0)
   const text = (piece ?? all[0])?.text
+
   const add = (event: Event) => {
     event.preventDefault()
     if (piece !== undefined) want({ [piece.name]: 1 })
   }
+
   return (
     <li class={isOut ? 'out' : ''}>
       <Photo path={piece?.picture ?? all.find(({ picture }) => picture)?.picture} title={title} />
@@ -85,7 +90,13 @@ function Item({ title, sizes }: Card) {
           <fieldset class="sizes" aria-label={title}>
             {sizes.map(({ size, piece }) => (
               <label key={piece.name}>
-                <input type="radio" name="size" required disabled={available(piece) === 0} onChange={() => choose(piece.name)} />
+                <input
+                  type="radio"
+                  name="size"
+                  required
+                  disabled={available(piece) === 0}
+                  onChange={() => choose(piece.name)}
+                />
                 <span>{size}</span>
               </label>
             ))}

@@ -72,6 +72,7 @@ export const cards = computed((): Card[] => {
     const [, title = `\n${piece.name}`, size = ''] = /^(.+)(?: - |, )(.+)$/.exec(nameOf(piece)) ?? []
     groups.set(title, [...(groups.get(title) ?? []), { size, piece }])
   }
+
   return [...groups].map(([title, sizes]) =>
     sizes.length > 1
       ? { title, sizes: sizes.sort((one, other) => compareSizes(one.size, other.size)) }
@@ -80,6 +81,7 @@ export const cards = computed((): Card[] => {
 })
 
 const inOrder = new Intl.Collator(language, { numeric: true })
+
 /** Sorts sizes as XS, S, M, L, XL, 2XL, and other texts as in a dictionary, with 9 before 10. */
 const compareSizes = (one: string, other: string): number => rankOf(one) - rankOf(other) || inOrder.compare(one, other)
 

@@ -24,8 +24,10 @@ function read(): void {
 }
 
 function Store() {
-  if (storeFacts.value === null)
+  if (storeFacts.value === null) {
     return <main>{isSilent.value && <h1>{say('The shop does not answer. This page keeps trying.')}</h1>}</main>
+  }
+
   const { name, pages, isTest } = storeFacts.value
   const view = viewAt(place.value)
   return (
@@ -54,6 +56,7 @@ function viewAt(at: string) {
   if (at === 'basket') return <BasketView />
   if (at === 'withdraw') return <WithdrawView page={paid} />
   if (at === '' && paid !== null) return <OrderView />
+
   const page = storeFacts.value?.pages.find(({ title }) => at === `page/${encodeURIComponent(title)}`)
   if (page === undefined) return null
   return (
@@ -75,23 +78,29 @@ function linkTo(other: string) {
 }
 
 read()
+
 // After a click on a link, the page scrolls to the top. After “Back”, the browser scrolls to where the customer was.
 let isLink = false
+
 addEventListener('click', ({ target }) => {
   isLink = (target as Element).closest('a') !== null
 })
+
 addEventListener('hashchange', () => {
   read()
   if (isLink) scrollTo(0, 0)
   isLink = false
 })
+
 // After “Back”, the browser may show the page as it was hours ago. So the page loads itself again.
 addEventListener('pageshow', ({ persisted }) => {
   if (persisted) location.reload()
 })
+
 effect(() => {
   document.title = storeFacts.value?.name ?? ''
 })
+
 keepFocus()
 guardClicks()
 render(<Store />, document.body)

@@ -22,6 +22,7 @@ interface Bought extends Pick<OrderDetails, 'number' | 'total'> {
 
 export const bought = signal<Bought | null>(null)
 const isUnknown = signal(false)
+
 /** True if the customer paid so late that the goods had gone to somebody else, and got his money back. */
 const isLate = signal(false)
 
@@ -34,8 +35,10 @@ export async function followOrder(page: string): Promise<void> {
       isLate.value = order.state === 'refunded'
       wish.value = { units: {} }
     }
+
     bought.value = order
   }
+
   while (!isUnknown.value) {
     isUnknown.value = !document.hidden && (await refusalOf(read))?.reason === 'ORDER_NOT_FOUND'
     const isWaiting = bought.value === null || (bought.value.state === 'unpaid' && !bought.value.isSlow)
@@ -56,6 +59,7 @@ export function OrderView() {
   const order = bought.value
   if (isUnknown.value) return <h1>{say('This shop has no such order.')}</h1>
   if (order === null) return <h1>{say('One moment…')}</h1>
+
   const { lines, extras, total, refunded, withdrawnAt, state } = order
   const [head, more] = wordsFor(order)
   return (
@@ -64,7 +68,9 @@ export function OrderView() {
         <h1>{head}</h1>
         <p class="why">{more}</p>
       </div>
-      {withdrawnAt && <p class="tell">{say('You have withdrawn from the contract on {date}.', { date: dateOf(withdrawnAt) })}</p>}
+      {withdrawnAt && (
+        <p class="tell">{say('You have withdrawn from the contract on {date}.', { date: dateOf(withdrawnAt) })}</p>
+      )}
       <ul class="pieces">
         {lines.map(({ name, title = name, quantity, price }) => (
           <BoughtPiece key={name} path={pieces.value.get(name)?.picture} title={title} sum={inMoney(quantity * price)}>
@@ -77,7 +83,10 @@ export function OrderView() {
       ))}
       <SumLine what={state === 'unpaid' || state === 'ended' ? say('Total') : say('Paid')} sum={total} isTotal />
       {refunded > 0 && <SumLine what={say('Given back')} sum={refunded} />}
-      <Go to="#all" label={state === 'refunded' || state === 'ended' ? say('Look what is left') : say('Back to the shop')} />
+      <Go
+        to="#all"
+        label={state === 'refunded' || state === 'ended' ? say('Look what is left') : say('Back to the shop')}
+      />
     </section>
   )
 }
@@ -91,11 +100,18 @@ function wordsFor({ number, state, isSlow, total, refunded }: Bought): readonly 
   const back = say('{sum} are on their way back to you. Banks need up to ten days.', { sum })
   const words = {
     unpaid: [say('One moment…'), say('Your payment is being confirmed.')],
-    slow: [say('Thank you, we have order {number}.', { number }), say('Your bank needs some days. The pieces are kept for you.')],
-    paid: [say('Thank you, order {number} is yours.', { number }), say('Keep this link. It shows when your order is packed.')],
+    slow: [
+      say('Thank you, we have order {number}.', { number }),
+      say('Your bank needs some days. The pieces are kept for you.'),
+    ],
+    paid: [
+      say('Thank you, order {number} is yours.', { number }),
+      say('Keep this link. It shows when your order is packed.'),
+    ],
     packed: [say('Order {number} is packed.', { number }), say('It is on its way, or ready for you.')],
     refunded: [say('You get your money back.'), `${late} ${back}`],
     ended: [say('Order {number} has ended.', { number }), say('You have not paid anything.')],
   } as const
+
   return words[isSlow && state === 'unpaid' ? 'slow' : state]
 }

@@ -32,5 +32,7 @@ export const SumLine = ({ what, sum, isTotal = false }: { what: string; sum: num
 export function Steps({ piece }: { piece: Piece }) {
   const { name, perCustomer = Infinity } = piece
   const [units, max] = [wish.value.units[name] ?? 0, Math.min(available(piece), perCustomer)]
-  return <Stepper class="steps" product={nameOf(piece)} units={units} max={max} onSet={units => want({ [name]: units })} />
+  return (
+    <Stepper class="steps" product={nameOf(piece)} units={units} max={max} onSet={units => want({ [name]: units })} />
+  )
 }

@@ -8,6 +8,7 @@ import { bought, dateOf } from './order-view.tsx'
 type Receipt = Record<'at' | 'name', string> & { number: number; isMailed: boolean }
 
 const receipt = signal<Receipt | null>(null)
+
 const reasons: Readonly<Record<string, string>> = {
   ORDER_NOT_FOUND: say('No order has this number and this e-mail address.'),
   WRONG_STATE: say('This order was not paid, so there is no contract.'),
@@ -29,20 +30,28 @@ export function WithdrawView({ page }: { page: string | null }) {
           {`\n${name}\n${dateOf(at)}`}
         </p>
         <p class="note">
-          {isMailed ? say('This receipt is also on its way to your e-mail address.') : say('Please print or save this receipt.')}
+          {isMailed
+            ? say('This receipt is also on its way to your e-mail address.')
+            : say('Please print or save this receipt.')}
         </p>
         <Button onClick={() => print()} label={say('Print')} />
       </section>
     )
   }
+
   const send = async (event: SubmitEvent) => {
     event.preventDefault()
     const fields = new FormData(event.currentTarget as HTMLFormElement)
     const name = String(fields.get('name')).trim()
-    const order = page === null ? { number: Number(fields.get('number')), email: String(fields.get('email')).trim() } : { page }
-    const { data } = await ask<{ data: Omit<Receipt, 'name'> }>('POST', '/withdrawals', { body: { ...order, name }, as: null })
+    const order =
+      page === null ? { number: Number(fields.get('number')), email: String(fields.get('email')).trim() } : { page }
+    const { data } = await ask<{ data: Omit<Receipt, 'name'> }>('POST', '/withdrawals', {
+      body: { ...order, name },
+      as: null,
+    })
     receipt.value = { ...data, name }
   }
+
   return (
     <form onSubmit={event => run(() => send(event))}>
       <h1>{say('Withdraw from contract')}</h1>
@@ -52,7 +61,13 @@ export function WithdrawView({ page }: { page: string | null }) {
       <TextField label={say('Your name')} name="name" autocomplete="name" maxLength={200} required />
       {page === null && (
         <>
-          <TextField label={say('Number of the order')} name="number" inputMode="numeric" pattern="[1-9]\d{0,14}" required />
+          <TextField
+            label={say('Number of the order')}
+            name="number"
+            inputMode="numeric"
+            pattern="[1-9]\d{0,14}"
+            required
+          />
           <TextField
             label={say('E-mail address that you gave when you paid')}
             name="email"

@@ -8,10 +8,12 @@ export function keepFocus(): void {
   addEventListener('focusin', event => {
     path = event.composedPath().filter(each => each instanceof HTMLElement)
   })
+
   // A click clears the remembered element, so that the focus is not pulled back from where the user clicked.
   addEventListener('pointerdown', () => {
     path = []
   })
+
   const look = () => {
     const [last] = path
     if (document.activeElement !== document.body || last === undefined) return
@@ -19,10 +21,13 @@ export function keepFocus(): void {
       if (!last.matches(':disabled')) last.focus({ preventScroll: true })
       return
     }
+
     const place = path.find(element => element.isConnected && element.matches(places))
     if (place === undefined) return
+
     place.tabIndex = -1
     place.focus({ preventScroll: true })
   }
+
   new MutationObserver(look).observe(document, { subtree: true, childList: true, attributeFilter: ['disabled'] })
 }

@@ -40,17 +40,21 @@ export function Form({ onSend, isKept = true, about, children, ...rest }: FormPr
       field.dispatchEvent(new InputEvent('input', { bubbles: true }))
     }
   }, [key])
+
   const { run, isBusy, refusal } = useAction()
   const keep = () => key && ofTab.setItem(key, JSON.stringify([...new FormData(place.current ?? undefined)]))
+
   const submit = async (event: SubmitEvent) => {
     event.preventDefault()
     if (isBusy) return
+
     const form = event.currentTarget as HTMLFormElement
     const data = new FormData(form)
     const isDone = await run(() => onSend(name => String(data.get(name) ?? '').trim()))
     if (isDone && !isKept) form.reset()
     if (isDone && key) ofTab.removeItem(key)
   }
+
   return (
     <form {...rest} ref={place} onInput={keep} onSubmit={submit} aria-busy={isBusy}>
       {children}
@@ -61,6 +65,7 @@ export function Form({ onSend, isKept = true, about, children, ...rest }: FormPr
 
 export function RefusalNote({ refusal }: { refusal: ShopRefusal | null }) {
   if (refusal === null) return null
+
   const { short, prices } = refusal.details
   const unchanged = refusal.reason === 'CHANGED' ? say('You have changed nothing yet.') : say('Nothing has changed.')
   const outcome = short || prices ? say('Nothing was taken from stock.') : unchanged
@@ -95,15 +100,20 @@ export function reasonsOf({ reason, status, message, details }: ShopRefusal): re
         ? say('{product}: none left.', { product: titleOf(name) })
         : say('{product}: only {left} left.', { product: titleOf(name), left: count(stock) }),
     ),
-    ...prices.map(({ name, price }) => say('{product} costs {price} now.', { product: titleOf(name), price: money(price) })),
+    ...prices.map(({ name, price }) =>
+      say('{product} costs {price} now.', { product: titleOf(name), price: money(price) }),
+    ),
   ]
   if (reasons.length > 0) return reasons
-  if (left !== undefined)
+  if (left !== undefined) {
     return [say('This customer may have {left} more of {product}.', { left: count(left), product: titleOf(name) })]
+  }
+
   const other =
     status >= 500
       ? say('The shop cannot take this at the moment. Try it again.')
       : say('The shop does not take this: {reason}', { reason: message })
   const told = status === 0 ? message : (words[reason] ?? other)
+
   return [`${capital(told)}${/[.!?]$/.test(told) ? '' : '.'}`]
 }

@@ -60,7 +60,10 @@ export function useFirst<Row>(rows: readonly Row[], search = ''): [shown: readon
   const [shown, setShown] = useState(pageLength)
   useEffect(() => setShown(pageLength), [search])
   const label = say('Show {more} more of {all}', { more: pageLength, all: count(rows.length) })
-  return [rows.slice(0, shown), rows.length > shown && <Button onClick={() => setShown(shown + pageLength)} label={label} />]
+  return [
+    rows.slice(0, shown),
+    rows.length > shown && <Button onClick={() => setShown(shown + pageLength)} label={label} />,
+  ]
 }
 
 export const Done = ({ onUndo, children }: { onUndo: () => unknown; children: ComponentChildren }) => (
@@ -69,7 +72,9 @@ export const Done = ({ onUndo, children }: { onUndo: () => unknown; children: Co
   </p>
 )
 
-type SearchProps = Pick<InputProps, 'placeholder' | 'defaultValue' | 'onText' | 'onKeyDown' | 'children'> & { label: string }
+type SearchProps = Pick<InputProps, 'placeholder' | 'defaultValue' | 'onText' | 'onKeyDown' | 'children'> & {
+  label: string
+}
 
 /** The row above a list, with a search field. `children` are further tools beside the field. */
 export const Search = ({ label, children, ...input }: SearchProps) => (

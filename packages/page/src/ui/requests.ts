@@ -11,6 +11,7 @@ export function useRead<Answer>(read: () => Promise<Answer>, changes: readonly u
       isLatest = false
     }
   }, changes)
+
   return answer
 }
 
@@ -18,12 +19,15 @@ export function useRead<Answer>(read: () => Promise<Answer>, changes: readonly u
 export function useAction() {
   const [refusal, setRefusal] = useState<ShopRefusal | null>(null)
   const [isBusy, setBusy] = useState(false)
+
   const run = async (action: () => Promise<unknown>): Promise<boolean> => {
     setRefusal(null)
     setBusy(true)
     const refusal = await refusalOf(action).finally(() => setBusy(false))
     setRefusal(refusal)
+
     return refusal === null
   }
+
   return { run, isBusy, refusal }
 }

@@ -18,6 +18,7 @@ export function Work({ label, hint, panel, children }: { label: string } & Conte
     }
     before.current = at
   }, [at])
+
   return (
     <div class={panel || hint ? 'split work' : 'work'} ref={place}>
       <div>{children}</div>
@@ -37,6 +38,7 @@ export function Panel({ title, state, children }: { title: string } & Contents<'
     if (isEntering) heading.current?.focus({ preventScroll: true })
     isEntering = false
   }, [title])
+
   return (
     <section class="card">
       <div class="row between head">
@@ -57,7 +59,12 @@ export function Panel({ title, state, children }: { title: string } & Contents<'
 export function Opener({ at, children }: { at: string; children: ComponentChildren }) {
   const { view, at: open } = route.value
   return (
-    <a href={linkTo(view, at)} data-at={at} aria-current={at === open ? 'true' : undefined} onClick={event => openRow(event, at)}>
+    <a
+      href={linkTo(view, at)}
+      data-at={at}
+      aria-current={at === open ? 'true' : undefined}
+      onClick={event => openRow(event, at)}
+    >
       {children}
     </a>
   )
@@ -65,8 +72,10 @@ export function Opener({ at, children }: { at: string; children: ComponentChildr
 
 export function openRow(event: MouseEvent, at: string): void {
   if (event.defaultPrevented) return
+
   const isLink = (event.target as Element).closest('a') !== null
   if (isLink && (event.ctrlKey || event.metaKey || event.shiftKey)) return
+
   event.preventDefault()
   // Somebody who selects text in a row does not want to open it.
   if (!isLink && getSelection()?.isCollapsed === false) return
@@ -86,18 +95,23 @@ export function handleKey(event: KeyboardEvent): void {
   const target = event.target as HTMLElement
   const isTyping = target.matches('input:not([type=checkbox]), textarea, select')
   const search = document.querySelector<HTMLInputElement>('main [type=search]')
+
   if (key === '/' && !isTyping && search !== null) {
     event.preventDefault()
     search.select()
   }
+
   if (key === 'Escape' && document.querySelector('.panel') !== null && !isChanged(target)) {
     event.preventDefault()
     close()
   }
+
   if (key !== 'ArrowDown' && key !== 'ArrowUp') return
+
   const all = [...document.querySelectorAll<HTMLElement>(places)]
   const from = target === search ? -1 : all.indexOf(target)
   if (from < 0 && target !== search) return
+
   event.preventDefault()
   const next = all[from + (key === 'ArrowDown' ? 1 : -1)] ?? (key === 'ArrowUp' ? search : target)
   next?.focus()

@@ -1,6 +1,14 @@
 import { existsSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { adminTokenOf, checkStorage, defaultSettings, keptOrders, type ProcessSpec, serviceOf, topology } from '@bazaar/cluster'
+import {
+  adminTokenOf,
+  checkStorage,
+  defaultSettings,
+  keptOrders,
+  type ProcessSpec,
+  serviceOf,
+  topology,
+} from '@bazaar/cluster'
 import { replaceFile, shopSettings } from '@bazaar/contract'
 import { checkReplicas, defineCommand, option, settingOptions, settingValues } from '../../terminal/index.ts'
 
@@ -21,14 +29,19 @@ export const unitsCommand = defineCommand({
     const given = settingValues(settings, args)
     checkReplicas(given.replicas, data)
     checkStorage(data, given.database !== '')
+
     // Creates the file with the owner's token, which the front-end reads.
     await adminTokenOf(data)
     const orders = await keptOrders(data, given.orders)
     const processes = topology({ ...defaultSettings, ...given, orders, host: '0.0.0.0', products: null }, data)
     const address = `BAZAAR_DATABASE="${given.database.replace(/["\\$`]/g, '\\$&')}"\n`
     const isNewAddress = given.database !== '' && (await writeIfOther(secrets, address, 0o600))
-    for (const { name, text } of unitFiles(processes, { data, user, secrets, node: process.execPath }))
-      if ((await writeIfOther(join(to, name), text, 0o644)) || (isNewAddress && text.includes(secrets))) console.log(name)
+
+    for (const { name, text } of unitFiles(processes, { data, user, secrets, node: process.execPath })) {
+      if ((await writeIfOther(join(to, name), text, 0o644)) || (isNewAddress && text.includes(secrets))) {
+        console.log(name)
+      }
+    }
   },
 })
 
@@ -46,18 +59,23 @@ export interface UnitOptions {
 }
 
 const firstUnprivilegedPort = 1024
+
 /**
  * systemd's memory limits for each process: above `high` it is throttled, above `max` it is killed and restarted. On a
  * t2.micro they are about 170 and 220 MiB. An idle process uses 60 to 80 MiB, a replica 12 MiB more per million orders.
  */
 const usualMemory = { high: '18%', max: '23%' }
+
 /** The front-end needs more memory, because it may have 10,000 connections with 17 KB each. */
 const frontendMemory = { high: '28%', max: '33%' }
 const target = 'bazaar.target'
 
 /** The systemd units of a shop. Everybody may read their files, so they must not contain a secret. */
 export function unitFiles(processes: readonly ProcessSpec[], options: UnitOptions): { name: string; text: string }[] {
-  const units = processes.map(process => ({ name: `bazaar-${process.name}.service`, text: serviceText(process, options) }))
+  const units = processes.map(process => ({
+    name: `bazaar-${process.name}.service`,
+    text: serviceText(process, options),
+  }))
   const text = `[Unit]
 Description=Bazaar: all its processes
 Wants=${units.map(({ name }) => name).join(' ')}
@@ -65,6 +83,7 @@ Wants=${units.map(({ name }) => name).join(' ')}
 [Install]
 WantedBy=multi-user.target
 `
+
   return [{ name: target, text }, ...units]
 }
 
@@ -74,6 +93,7 @@ function serviceText({ name, entry, env }: ProcessSpec, options: UnitOptions): s
   const variables = Object.entries(open).map(([key, value]) => `Environment="${key}=${value}"`)
   if (database) variables.push(`EnvironmentFile=${secrets}`)
   const memory = serviceOf(name) === 'frontend' ? frontendMemory : usualMemory
+
   return `[Unit]
 Description=Bazaar: ${name}
 PartOf=${target}
@@ -110,8 +130,10 @@ ReadWritePaths=${data}
 /** A systemd unit's network rules. Only the front-end and database clients may use the network. AWS's metadata IP is blocked. */
 function networkOf(env: Record<string, string>): string {
   const port = env.BAZAAR_PORT
-  if (port === undefined && !env.BAZAAR_DATABASE)
+  if (port === undefined && !env.BAZAAR_DATABASE) {
     return 'PrivateNetwork=yes\nRestrictAddressFamilies=AF_UNIX\nCapabilityBoundingSet='
+  }
+
   // AF_NETLINK is allowed because Node uses it to find the addresses of the machine.
   return `RestrictAddressFamilies=AF_UNIX AF_INET AF_INET6 AF_NETLINK
 IPAddressDeny=169.254.169.254

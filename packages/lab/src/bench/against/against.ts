@@ -19,6 +19,7 @@ const loads = [
 
 /** The connection pool sizes to try for the PostgreSQL service that Bazaar is compared with. The best result is reported. */
 const poolSizes = [4, 10, 20]
+
 /** With fewer clients than this, the benchmark saves time by trying only the largest database connection pool. */
 const fewCustomers = 8
 
@@ -29,10 +30,12 @@ const fewCustomers = 8
 export function runAgainst(seconds: number) {
   return withCleanUp(async cleanUp => {
     progress.stage('starting the databases', null)
+
     const endedLater = (server: PostgresServer): PostgresServer => {
       cleanUp.add(() => server.end())
       return server
     }
+
     const [single, primary] = [endedLater(await PostgresServer.create()), endedLater(await PostgresServer.create())]
     const standby = endedLater(await primary.standby())
     const bazaar = await startMeasuredShop({}, cleanUp)
@@ -41,15 +44,29 @@ export function runAgainst(seconds: number) {
     const usualOnTwo = await startUsual(primary, bazaar.products, cleanUp)
     const turns = new Rounds()
     const measured = loads.map(load => {
-      const on = (server: MeasuredServer) => turns.add(server.orders(load.connections, bazaar.products.slice(0, load.products)))
+      const on = (server: MeasuredServer) =>
+        turns.add(server.orders(load.connections, bazaar.products.slice(0, load.products)))
+
       const onPools = (pools: typeof usual) =>
-        pools.slice(load.connections < fewCustomers ? -1 : 0).map(pool => Object.assign(on(pool), { poolSize: pool.poolSize }))
-      return { ...load, bazaar: on(bazaar), onPostgres: on(onPostgres), usual: onPools(usual), usualOnTwo: onPools(usualOnTwo) }
+        pools
+          .slice(load.connections < fewCustomers ? -1 : 0)
+          .map(pool => Object.assign(on(pool), { poolSize: pool.poolSize }))
+
+      return {
+        ...load,
+        bazaar: on(bazaar),
+        onPostgres: on(onPostgres),
+        usual: onPools(usual),
+        usualOnTwo: onPools(usualOnTwo),
+      }
     })
+
     const disturbance = watchDisturbance([single.pid, primary.pid, standby.pid])
     await turns.measure(seconds)
-    const best = (pools: readonly Measured[]) => pools.reduce((one, other) => (other.perSecond > one.perSecond ? other : one))
+    const best = (pools: readonly Measured[]) =>
+      pools.reduce((one, other) => (other.perSecond > one.perSecond ? other : one))
     const counted = (await bazaar.countOrders()) + (await onPostgres.countOrders())
+
     return {
       loads: measured.map(load => ({ ...load, usual: best(load.usual), usualOnTwo: best(load.usualOnTwo) })),
       /** The orders confirmed to clients and the orders actually stored, summed over Bazaar on Raft and Bazaar on PostgreSQL. */
@@ -73,6 +90,7 @@ CREATE TABLE orders (
 INSERT INTO products SELECT name, 25.99, 1000000000 FROM unnest('{${names.join()}}'::text[]) AS name`,
     'usual',
   )
+
   const url = database.url.replace(/shop$/, 'usual')
   const start = (poolSize: number) => startServer('against/usual-service', [url, String(poolSize)], cleanUp)
   return Promise.all(poolSizes.map(async poolSize => ({ ...(await start(poolSize)), poolSize })))
@@ -99,10 +117,13 @@ const [alone, paired, inDatabase] = ['one statement', 'with a synchronous standb
 export function againstTable({ loads }: AgainstResult): Table {
   const rows = loads.map(load => {
     const rate = ({ perSecond }: Measured) => formatCount(perSecond)
-    const times = (name: keyof ReturnType<typeof timesOf>) => timesOf(load)[name].toFixed(timesOf(load)[name] < 1 ? 2 : 1)
+    const times = (name: keyof ReturnType<typeof timesOf>) =>
+      timesOf(load)[name].toFixed(timesOf(load)[name] < 1 ? 2 : 1)
     const besideBazaar = [rate(load.usual), times('bazaar'), rate(load.usualOnTwo), times('bazaarOnTwo')]
+
     return [loadName(load), rate(load.bazaar), ...besideBazaar, rate(load.onPostgres), times('onPostgres')]
   })
+
   return [['<orders a second', 'Bazaar', alone, '×', paired, '×', inDatabase, '×'], rows]
 }
 
@@ -114,6 +135,7 @@ export function againstReport(result: AgainstResult): Report {
     ...[load.bazaar, load.usual, load.usualOnTwo, load.onPostgres].map(latency),
   ])
   const json = { ...result, loads: loads.map(load => ({ ...load, times: timesOf(load) })) }
+
   return reportOf({
     parts: [
       `Bazaar bench --against postgres · ${seconds} s of each, in turns · ${machineLine(machine)}`,

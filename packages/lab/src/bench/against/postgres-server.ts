@@ -28,6 +28,7 @@ export class PostgresServer {
   protected constructor(port: number) {
     const programs = findPostgres()
     if (programs === null) throw new Error('PostgreSQL is not installed: its program initdb is not found')
+
     this.#programs = programs
     this.port = port
     this.#home = mkdtempSync(join(temporaryFolder, 'bazaar-postgres-'))
@@ -91,7 +92,10 @@ export class PostgresServer {
   kill(): void {
     const { pid: first } = this
     const others = spawnSync('ps', ['-o', 'pid=', '--ppid', `${first}`], { encoding: 'latin1' }).stdout.split('\n')
-    for (const pid of [first, ...others.map(Number)]) if (pid > 0) killQuietly(pid)
+    for (const pid of [first, ...others.map(Number)]) {
+      if (pid > 0) killQuietly(pid)
+    }
+
     rmSync(join(this.folder, 'postmaster.pid'), { force: true })
   }
 
@@ -119,6 +123,7 @@ export async function freePort(): Promise<number> {
   await new Promise<void>(resolve => server.listen(0, '127.0.0.1', resolve))
   const { port } = server.address() as { port: number }
   await new Promise(resolve => server.close(resolve))
+
   return port
 }
 

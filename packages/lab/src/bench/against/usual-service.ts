@@ -13,6 +13,7 @@ import { announce, bareOrder } from '../baseline/bare-parts.ts'
 const [connectionString, max] = process.argv.slice(2)
 
 const pool = new pg.Pool({ connectionString, max: Number(max) })
+
 /** Reduces the stock and inserts the order, unless its idempotency key is known. Returns no row if the stock is too low. */
 const order = {
   name: 'order',
@@ -38,10 +39,13 @@ async function place({ name, quantity }: OrderRequest, key: string): Promise<num
 }
 
 const app = fastify({ ajv: { customOptions: { coerceTypes: false, removeAdditional: false } } })
+
 app.post<{ Body: OrderRequest }>('/orders', { schema: { body: OrderRequest } }, async ({ body, headers }, reply) => {
   const key = headers['idempotency-key']
   const number = await place(body, typeof key === 'string' ? key : randomUUID())
-  return number === null ? reply.code(409).send({ error: { reason: 'OUT_OF_STOCK' } }) : { data: bareOrder(body, number) }
+  return number === null
+    ? reply.code(409).send({ error: { reason: 'OUT_OF_STOCK' } })
+    : { data: bareOrder(body, number) }
 })
 
 announce(await app.listen({ host: '127.0.0.1', port: 0 }))

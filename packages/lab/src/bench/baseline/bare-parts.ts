@@ -32,6 +32,7 @@ export function openRing(path: string): (bytes: Uint8Array) => void {
   writeSync(file, Buffer.alloc(ringBytes, '\n'))
   fsyncSync(file)
   let at = 0
+
   return bytes => {
     if (at + bytes.length > ringBytes) at = 0
     at += writeSync(file, bytes, 0, bytes.length, at)

@@ -11,5 +11,6 @@ export async function startServer(module: string, args: readonly string[], clean
   cleanUp.add(() => child.kill() && exited)
   const [url] = await Promise.race([once(child, 'message'), exited.then(() => [])])
   if (url === undefined) throw new Error('a server to compare with ended before it listened')
+
   return measuredServer(url, [child.pid as number])
 }

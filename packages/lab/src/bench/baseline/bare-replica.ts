@@ -28,5 +28,8 @@ function follow(line: string, peer: Socket): void {
   peer.write('\n')
 }
 
-const server = createServer(peer => onLines(peer, line => (follower === null ? follow(line, peer) : lead(line, peer, follower))))
+const server = createServer(peer =>
+  onLines(peer, line => (follower === null ? follow(line, peer) : lead(line, peer, follower))),
+)
+
 server.listen(socketPath, () => announce(socketPath))

@@ -20,6 +20,7 @@ const place = nextPath === undefined ? null : relayTo(nextPath)
 app.get('/products/:name', { schema: { params: Type.Object({ name: Name }) } }, (_request, reply) => {
   reply.header('content-type', 'application/json; charset=utf-8').header('cache-status', 'bazaar; hit').send(product)
 })
+
 app.post<{ Body: OrderRequest }>('/orders', { schema: { body: OrderRequest } }, async ({ body }) => {
   return { data: place === null ? bareOrder(body, ++number) : await place(body) }
 })
@@ -31,16 +32,19 @@ function relayTo(path: string): (request: OrderRequest) => Promise<BareOrder> {
   const next = connect(path)
   const waiting: { request: OrderRequest; resolve: (order: BareOrder) => void }[] = []
   let underWay: typeof waiting = []
+
   const send = (): void => {
     if (underWay.length > 0 || waiting.length === 0) return
     underWay = waiting.splice(0, commandsPerRequestMax)
     next.write(`${JSON.stringify(underWay.map(({ request }) => request))}\n`)
   }
+
   onLines(next, line => {
     const orders: readonly BareOrder[] = JSON.parse(line)
     for (const [place, { resolve }] of underWay.splice(0).entries()) resolve(orders[place] as BareOrder)
     send()
   })
+
   return request =>
     new Promise(resolve => {
       waiting.push({ request, resolve })

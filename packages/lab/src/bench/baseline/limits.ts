@@ -9,7 +9,15 @@ import { httpCheckout, orderOne, productPath } from '../../workload/shopper.ts'
 import type { BenchOptions } from '../bench-options.ts'
 import { type GrowthResult, growthFailures, growthFigures, growthParts } from '../growth/growth.ts'
 import { describeMachine, disturbanceNote, isDisturbed, machineLine, watchDisturbance } from '../machine.ts'
-import { bodyOf, type MeasuredServer, type MeasuredShop, Meter, measuredServer, Rounds, startMeasuredShop } from '../meter.ts'
+import {
+  bodyOf,
+  type MeasuredServer,
+  type MeasuredShop,
+  Meter,
+  measuredServer,
+  Rounds,
+  startMeasuredShop,
+} from '../meter.ts'
 import { type Report, reportOf, timesTable } from '../report.ts'
 import { openRing } from './bare-parts.ts'
 import { startServer } from './bare-process.ts'
@@ -19,8 +27,10 @@ type Load = Limits['loads']['lookups50' | 'order1']
 
 /** How many products the look-ups ask for: so few that the cache holds them all. */
 const cachedProducts = 5
+
 /** The number of concurrent clients in the benchmark that mixes look-ups and orders. */
 const shoppers = 5
+
 /** The chance that a client orders a product after looking it up. */
 const probability = 0.8
 
@@ -36,14 +46,19 @@ export function runLimits({ seconds, seed }: BenchOptions) {
     const turns = new Rounds()
     const paths = bazaar.products.slice(0, cachedProducts).map(productPath)
     let sent = 0
+
     const lookups = (server: MeasuredServer) =>
       turns.add(
-        server.load(50, connection => bodyOf(connection, { method: 'GET', path: paths[sent++ % paths.length] as string })),
+        server.load(50, connection =>
+          bodyOf(connection, { method: 'GET', path: paths[sent++ % paths.length] as string }),
+        ),
       )
+
     const orders = (connections: number) => {
       const on = (server: MeasuredServer) => turns.add(server.orders(connections, bazaar.products))
       return { bazaar: on(bazaar), bare: on(bare), chain: on(chain) }
     }
+
     const lookups50 = { bazaar: lookups(bazaar), bare: lookups(bare), chain: null }
     const loads = { lookups50, orders64: orders(64), order5: orders(5), order1: orders(1) }
     const lookupAndOrder5 = {
@@ -53,6 +68,7 @@ export function runLimits({ seconds, seed }: BenchOptions) {
     const { append, divide } = await probeLeader(bazaar, turns, cleanUp)
     const disturbance = watchDisturbance()
     await turns.measure(seconds)
+
     return {
       loads,
       lookupAndOrder5,
@@ -75,6 +91,7 @@ async function startChain(folder: string, cleanUp: CleanUp): Promise<MeasuredSer
   const follower = await replica('bare-1')
   const leader = await replica('bare-2', follower.url)
   const first = await startServer('baseline/bare-server', [leader.url], cleanUp)
+
   return measuredServer(first.url, [...first.pids, ...leader.pids, ...follower.pids])
 }
 
@@ -86,11 +103,13 @@ function mixOn({ url, nextKey }: MeasuredServer, products: readonly string[], se
     await shopper.lookUp(name)
     if (random.next() < probability) await orderOne(shopper, name, nextKey())
   })
+
   return new Meter(workers)
 }
 
 /** The leader's time per order is measured as (time for a batch of 101 - time for a batch of 1) / 100. */
 const repeatedTogether = 101
+
 /** The payload of the disk benchmark, about as long as one order in the log. */
 const line = Buffer.alloc(200, 'x')
 
@@ -104,6 +123,7 @@ async function probeLeader({ cluster, products, nextKey, ordered }: MeasuredShop
     last = { type: 'buy', name: products[ordered() % products.length] as string, quantity: 1, key: nextKey() }
     return leader.execute([last])
   })
+
   // Repeats the last order. The leader recognises the idempotency key, so this measures a call without a disk write.
   const known = probe(() => leader.execute([last]))
   const knownMany = probe(() => leader.execute(Array(repeatedTogether).fill(last)))
@@ -114,12 +134,14 @@ async function probeLeader({ cluster, products, nextKey, ordered }: MeasuredShop
     writeSync(log, line)
     fdatasyncSync(log)
   })
+
   /** Splits an order's latency into HTTP, front-end, call to the leader (`hop`), validation (`judge`), disk and replication. */
   const divide = (order: number, publicHttp: number) => {
     const judge = (median(knownMany) - median(known)) / (repeatedTogether - 1)
     const [hop, disk, frontend] = [median(known) - judge, median(ring), order - publicHttp - median(direct)]
     return { publicHttp, frontend, hop, judge, disk, replicate: median(direct) - hop - judge - disk }
   }
+
   return { append, divide }
 }
 
@@ -161,8 +183,13 @@ export function limitsReport(limits: Limits, growth: GrowthResult | null): Repor
 
 function loadsTable({ loads, append }: Limits): string {
   const rowsOf = (name: string, { bazaar, chain, bare }: Load) => {
-    return [[name, 'Bazaar', bazaar], ...(chain === null ? [] : [['', 'bare chain', chain]]), ['', 'bare Fastify', bare]]
+    return [
+      [name, 'Bazaar', bazaar],
+      ...(chain === null ? [] : [['', 'bare chain', chain]]),
+      ['', 'bare Fastify', bare],
+    ]
   }
+
   const rows = [
     ...rowsOf('cached look-up, 50 connections', loads.lookups50),
     ...rowsOf('order, 64 connections', loads.orders64),
@@ -170,6 +197,7 @@ function loadsTable({ loads, append }: Limits): string {
     ...rowsOf('order, 1 connection', loads.order1),
     ['append + fdatasync, 200 bytes', 'the disk', append],
   ]
+
   return timesTable(['<request', '<server'], rows)
 }
 
@@ -184,15 +212,19 @@ function partsTable({ parts, loads }: Limits): string {
     ['replicate, apply', 'an order given to the leader itself − hop, judge and disk', parts.replicate],
     ['order', 'through the front-end', order],
   ] as const
+
   const cells = rows.map(([part, how, time]) => [part, how, formatMs(time), formatPercent(time / order)])
   return textTable(['<part', '<measured as', 'ms', 'share'], cells)
 }
 
 function ratiosToBare({ loads, lookupAndOrder5, append }: Limits): object {
   const ratio = (load: Load, figure: 'perSecond' | 'p50' | 'mean' | 'cpuMs', bare = load.bare[figure]) => {
-    const [value, chain] = [load.bazaar, load.chain].map(server => (server && bare ? Number(server[figure]) / bare : undefined))
+    const [value, chain] = [load.bazaar, load.chain].map(server =>
+      server && bare ? Number(server[figure]) / bare : undefined,
+    )
     return { value, goal: null, better: figure === 'perSecond' ? 'above' : 'below', met: null, chain }
   }
+
   return {
     lookupThroughput: ratio(loads.lookups50, 'perSecond'),
     orderThroughput: ratio(loads.orders64, 'perSecond'),

@@ -5,7 +5,13 @@ import { type Report, reportOf, timesTable } from '../report.ts'
 import type { BenchmarkResult, BenchmarkRun } from './benchmark.ts'
 
 /** Results of Bazaar's 2023 predecessor, for comparison. Maps the probability of ordering to the mean latency in ms. */
-export const originalReportMs: Readonly<Record<number, number>> = { 0: 45.98, 0.2: 57.47, 0.4: 77.91, 0.6: 90.48, 0.8: 111.17 }
+export const originalReportMs: Readonly<Record<number, number>> = {
+  0: 45.98,
+  0.2: 57.47,
+  0.4: 77.91,
+  0.6: 90.48,
+  0.8: 111.17,
+}
 
 /** A benchmark run is left out of comparisons if more than this share of its iterations fail or find the product sold out. */
 const lackMax = 0.01
@@ -15,7 +21,13 @@ export function benchmarkReport(result: BenchmarkResult): Report {
   // Sorts by p, the probability of an order, so that the runs with and without cache are in adjacent rows.
   const runs = result.runs.toSorted((one, other) => one.p - other.p)
   const rowsOf = (part: 'lookup' | 'order') => runs.map(run => [String(run.p), run.cache, run[part]])
-  const sums = runs.map(run => [String(run.p), run.cache, run.lookupAndOrder, originalReportMs[run.p]?.toFixed(2) ?? '–'])
+  const sums = runs.map(run => [
+    String(run.p),
+    run.cache,
+    run.lookupAndOrder,
+    originalReportMs[run.p]?.toFixed(2) ?? '–',
+  ])
+
   const openLoop = `each time is measured from when the iteration should have started, except for delays of a timer up to ${timerLatenessMs} ms`
   const notes = [...lackNotes(result), ...(ratePerSecond === null ? [] : [openLoop])]
   return reportOf({
@@ -49,11 +61,14 @@ function failuresOf({ runs, warmUp, verified, stock }: BenchmarkResult): string[
 }
 
 function countsTable(runs: readonly BenchmarkRun[], isOpen: boolean): string {
-  const rows = runs.map(({ p, cache, perSecond, cacheHitRatio, refused, soldOut, errors, lateStarts, missedStarts }) => {
-    const rate = perSecond < 10 ? formatRate(perSecond) : formatCount(perSecond)
-    const counts = [refused, soldOut, errors, ...(isOpen ? [lateStarts, missedStarts] : [])].map(formatCount)
-    return [String(p), cache, rate, formatPercent(cacheHitRatio), ...counts]
-  })
+  const rows = runs.map(
+    ({ p, cache, perSecond, cacheHitRatio, refused, soldOut, errors, lateStarts, missedStarts }) => {
+      const rate = perSecond < 10 ? formatRate(perSecond) : formatCount(perSecond)
+      const counts = [refused, soldOut, errors, ...(isOpen ? [lateStarts, missedStarts] : [])].map(formatCount)
+      return [String(p), cache, rate, formatPercent(cacheHitRatio), ...counts]
+    },
+  )
+
   return textTable(
     ['p', '<cache', 'requests/s', 'hits', 'refused', 'sold out', 'errors', ...(isOpen ? ['late', 'never'] : [])],
     rows,
@@ -94,10 +109,14 @@ function checkLines({ verified: { orders, mismatches, unread, examples }, warmUp
     ...examples.map(example => `  ${example}`),
   ]
   if (stock === null) return lines.join('\n')
+
   const { actual, expected, wrong } = stock
   const verdict =
-    wrong === 0 ? 'as the orders leave it' : `but ${formatCount(expected)} expected, wrong for ${plural(wrong ?? 0, 'product')}`
+    wrong === 0
+      ? 'as the orders leave it'
+      : `but ${formatCount(expected)} expected, wrong for ${plural(wrong ?? 0, 'product')}`
   const units = actual === null ? 'could not be read' : `${formatCount(actual)} units, ${verdict}`
+
   return [...lines, `stock: ${units}`].join('\n')
 }
 
@@ -129,5 +148,6 @@ export function benchmarkCsv({ runs }: BenchmarkResult): string {
     const measured = [...times, ...ends.map(end => run[end])].map(value => (value === null ? '' : roundDeep(value)))
     return [run.p, run.cache, run.clients, iterationsEach(run), ...measured]
   })
+
   return [['p', 'cache', 'clients', 'iterations', ...names, ...ends], ...rows].map(row => `${row.join(',')}\n`).join('')
 }

@@ -13,9 +13,11 @@ export type BenchmarkRun = Awaited<ReturnType<typeof runExperiment>> & { p: numb
 
 /** Warm-up iterations for a new test shop, in total. Until V8 has compiled the code, requests take twice as long. */
 const warmUpIterationsOwn = 20_000
+
 /** Warm-up iterations per client for a shop given with `--url`. That shop is already running, so it needs little warm-up. */
 const warmUpIterationsDeployed = 200
 const warmUpSecondsMax = 10
+
 /** The benchmark aborts after this many ms without a successful response. 30 s is long enough to survive a shop restart. */
 const silenceMaxMs = { warmUp: 1_000, run: 30_000 }
 
@@ -28,14 +30,19 @@ export function runBenchmark(options: BenchOptions, open = openVenue) {
   return withCleanUp(async cleanUp => {
     const visits = []
     for (const cache of cacheModes) visits.push(await visit(await open(cache, options, cleanUp), options, cleanUp))
+
     // Watches for CPU load from other programs. Skipped for a local --url, whose shop would itself count as another program.
     const watch = url !== null && isOwnAddress(new URL(url).hostname) ? null : watchDisturbance()
     const runs: BenchmarkRun[] = []
-    for (const p of probabilities) for (const { measure } of visits) runs.push(await measure(p))
+    for (const p of probabilities) {
+      for (const { measure } of visits) runs.push(await measure(p))
+    }
+
     const disturbance = watch?.() ?? null
     const checks = []
     for (const { check } of visits) checks.push(await check())
     const { network, before } = visits[0] as Venue
+
     return {
       url,
       runs: cacheModes.flatMap(mode => runs.filter(({ cache }) => cache === mode)),
@@ -65,11 +72,13 @@ async function visit(venue: Venue, options: BenchOptions, cleanUp: CleanUp) {
     const why = 'it takes nothing back, so the benchmark would really buy its products'
     throw new ConnectionError(`${url} is not measured: ${why}. With --p 0, only look-ups are measured`)
   }
+
   const run = (label: string, how: Omit<ExperimentOptions, 'seed' | 'products' | 'orders'>) => {
     if (how.extent === extent && Number.isFinite(extent.seconds)) progress.time(label, extent.seconds)
     else progress.stage(label, how.extent.iterations * clients)
     return runExperiment(shoppers, { ...how, seed, products: before.map(({ name }) => name), orders })
   }
+
   const warmUpIterations = url === null ? Math.ceil(warmUpIterationsOwn / clients) : warmUpIterationsDeployed
   const { order, givenUp, errors, errorMessages, iterations } = await run('warming up', {
     p: isBuying ? 0.5 : 0,
@@ -78,10 +87,12 @@ async function visit(venue: Venue, options: BenchOptions, cleanUp: CleanUp) {
     silenceMaxMs: silenceMaxMs.warmUp,
   })
   if (givenUp) throw new ConnectionError(`the shop failed while warming up: ${errorMessages[0]}`)
+
   const measure = async (p: number) => {
     const label = url === null ? `p = ${p}, cache ${cache}` : `p = ${p}`
     return { p, cache, clients, ...(await run(label, { ...options, p, silenceMaxMs: silenceMaxMs.run })) }
   }
+
   const check = async () => {
     const trouble = await giveBack().then(() => null, errorText)
     const verified = await verifyOrders(shoppers, orders)
@@ -89,11 +100,13 @@ async function visit(venue: Venue, options: BenchOptions, cleanUp: CleanUp) {
       verified.mismatches += 1
       verified.examples.push(`not everything could be given back: ${trouble}`)
     }
+
     // A failed request for the final stock is ignored, so that the report still shows the measurements.
     const after = await shopper.products().catch(() => null)
     const { expected, actual, wrong } = compareStock(stockAfter(before, orders), after ?? [])
     return { verified, stock: { expected, actual: after && actual, wrong: after && wrong } }
   }
+
   return { ...venue, warmUp: { iterations, orders: order.count, errors, errorMessages }, measure, check }
 }
 
@@ -103,6 +116,7 @@ function addUp<Part extends object>(parts: readonly Part[]): Part {
     if (Array.isArray(one)) return one.concat(other)
     return one === null || other === null ? null : Number(one) + Number(other)
   }
+
   return parts.reduce((sum, part) => {
     const fields = Object.entries(part).map(([name, value]) => [name, add(sum[name as keyof Part], value)])
     return Object.fromEntries(fields)

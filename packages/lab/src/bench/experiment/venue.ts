@@ -26,11 +26,13 @@ export async function openVenue(cache: CacheMode, { url: given, preload, clients
   const shoppers = Array.from({ length: clients }, () => httpCheckout(url))
   for (const { close } of shoppers) cleanUp.add(close)
   const shopper = shoppers[0] as Shopper
+
   const refuse = ({ message }: Error): never => {
     // Replaces OpenSSL's message for a server without TLS, because few users would understand it.
     const reason = message.includes('SSL routines') ? 'what answers there does not speak TLS' : message
     throw new ConnectionError(`${url} cannot be measured: ${reason}`)
   }
+
   const before: readonly Product[] = await shopper.products().catch(refuse)
   if (before.length === 0) refuse(new Error('it has no products'))
   const orders: Order[] = []
@@ -46,10 +48,12 @@ export async function borrowStock({ shopper, before, orders }: Venue, cleanUp: C
     const request = { name, quantity: Math.abs(units), type: units > 0 ? 'sell' : 'buy' } as const
     if (units !== 0) orders.push(await shopper.order(request, randomUUID()))
   }
+
   const restore = async (): Promise<void> => {
     const left = stockAfter(before, orders)
     for (const { name, quantity } of before) await change(name, quantity - (left.get(name) ?? 0))
   }
+
   // On Ctrl-C, lets pending orders finish first. Otherwise they would change the stock after it has been restored.
   cleanUp.waitsForWork = true
   cleanUp.add(() => restore().catch(error => console.error(`bazaar: the stock is not as before: ${error.message}`)))
@@ -69,7 +73,10 @@ export async function measureNetwork(url: string): Promise<Summary> {
   while (times.length < connectionsTried) {
     let startedAt = performance.now()
     const socket = connect({ host, port, timeout: connectTimeoutMs })
-    socket.on('timeout', () => socket.destroy(new Error(`${host}:${port} did not answer within ${connectTimeoutMs} ms`)))
+    socket.on('timeout', () =>
+      socket.destroy(new Error(`${host}:${port} did not answer within ${connectTimeoutMs} ms`)),
+    )
+
     // Starts the clock again when the connection to an address begins, so that the DNS look-up of the name does not count.
     socket.on('connectionAttempt', () => {
       startedAt = performance.now()
@@ -78,5 +85,6 @@ export async function measureNetwork(url: string): Promise<Summary> {
     times.push(performance.now() - startedAt)
     socket.destroy()
   }
+
   return summarize(times)
 }

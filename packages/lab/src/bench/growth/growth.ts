@@ -7,7 +7,15 @@ import { startOwnCluster, untilDone } from '../../workload/own-cluster.ts'
 import { seededRandom } from '../../workload/seeded-random.ts'
 import type { BenchOptions } from '../bench-options.ts'
 import { disturbanceNote, isDisturbed, watchDisturbance } from '../machine.ts'
-import { bodyOf, type MeasuredShop, type Meter, measuredServer, Rounds, replicaStatus, startMeasuredShop } from '../meter.ts'
+import {
+  bodyOf,
+  type MeasuredShop,
+  type Meter,
+  measuredServer,
+  Rounds,
+  replicaStatus,
+  startMeasuredShop,
+} from '../meter.ts'
 import { timesTable } from '../report.ts'
 
 export type GrowthResult = Awaited<ReturnType<typeof runGrowth>>
@@ -25,12 +33,21 @@ export function runGrowth({ preload: stored, seconds, seed }: BenchOptions) {
     const turns = new Rounds()
     const orders = (shop: MeasuredShop) => turns.add(shop.orders(connections, shop.products))
     const order = { none: orders(none), many: orders(many) }
-    const query = { none: turns.add(await orderReads(none, 0, seed)), many: turns.add(await orderReads(many, stored, seed)) }
+    const query = {
+      none: turns.add(await orderReads(none, 0, seed)),
+      many: turns.add(await orderReads(many, stored, seed)),
+    }
     await turns.measure(seconds)
     await none.cluster.stop()
+
     const { cluster, url, products } = many
     const restartMs = await measureRestart(cluster, await aFollower(cluster))
-    const catchUp = await measureCatchUp(cluster, await aFollower(cluster), measuredServer(url, []).orders(connections, products))
+    const catchUp = await measureCatchUp(
+      cluster,
+      await aFollower(cluster),
+      measuredServer(url, []).orders(connections, products),
+    )
+
     return { stored, order, query, restartMs, catchUp, memory: await memoryOf(cluster), disturbance: disturbance() }
   })
 }
@@ -39,9 +56,15 @@ export function runLarge(stored: number) {
   return withCleanUp(async cleanUp => {
     const cluster = await startOwnCluster({ preload: stored }, cleanUp)
     const disturbance = watchDisturbance()
+
     // Reads the memory before the restart, because a process that has just started does not report it yet.
     const memory = await memoryOf(cluster)
-    return { stored, memory, restartMs: await measureRestart(cluster, await aFollower(cluster)), disturbance: disturbance() }
+    return {
+      stored,
+      memory,
+      restartMs: await measureRestart(cluster, await aFollower(cluster)),
+      disturbance: disturbance(),
+    }
   })
 }
 
@@ -49,16 +72,21 @@ async function orderReads(shop: MeasuredShop, stored: number, seed: number): Pro
   // The benchmark needs many different orders to read, even if none were preloaded. Rereading one would be unfairly fast.
   await shop.orders(connections, shop.products).slice(firstOrdersMs)
   const [random, asked] = [seededRandom(seed), Math.max(stored, shop.ordered())]
-  return shop.load(connections, connection => bodyOf(connection, { method: 'GET', path: `/orders/${1 + random.below(asked)}` }))
+  return shop.load(connections, connection =>
+    bodyOf(connection, { method: 'GET', path: `/orders/${1 + random.below(asked)}` }),
+  )
 }
 
-const aFollower = async (cluster: Cluster): Promise<string> => ((await cluster.leader()) === 'order-1' ? 'order-2' : 'order-1')
+const aFollower = async (cluster: Cluster): Promise<string> =>
+  (await cluster.leader()) === 'order-1' ? 'order-2' : 'order-1'
 
 /** Memory in MiB of the largest replica and of the whole shop. Memory that processes share is counted only once. */
 async function memoryOf(cluster: Cluster) {
   const { processes } = await cluster.status()
   const replicas = processes.filter(({ name }) => name.startsWith('order-'))
-  const kibOf = (pid: number | null) => /^Pss: +(\d+) kB$/m.exec(readFileSync(`/proc/${pid}/smaps_rollup`, 'latin1'))?.[1]
+  const kibOf = (pid: number | null) =>
+    /^Pss: +(\d+) kB$/m.exec(readFileSync(`/proc/${pid}/smaps_rollup`, 'latin1'))?.[1]
+
   return {
     replica: Math.max(...replicas.map(({ rssMiB }) => rssMiB ?? Number.NaN)),
     store: Math.round(processes.reduce((sum, { pid }) => sum + Number(kibOf(pid)), 0) / 1024),
@@ -68,6 +96,7 @@ async function memoryOf(cluster: Cluster) {
 const restartTimeoutMs = 60_000
 const catchUpTimeoutMs = 300_000
 const restartPollMs = 10
+
 /** How long the clients place orders between two checks of whether the replica has caught up, in ms. */
 const sliceMs = 50
 
@@ -77,6 +106,7 @@ export async function measureRestart(cluster: Cluster, name: string): Promise<nu
   const startedAt = performance.now()
   await cluster.kill(name)
   await untilDone(() => missing(cluster, name, before.appliedIndex), restartTimeoutMs, restartPollMs)
+
   return performance.now() - startedAt
 }
 
@@ -89,17 +119,21 @@ export async function measureCatchUp(cluster: Cluster, name: string, load: Meter
   const startedAt = performance.now()
   await cluster.start(name)
   await untilDone(() => load.slice(sliceMs).then(() => missing(cluster, name, lastIndex)), catchUpTimeoutMs, 0)
+
   const elapsedMs = performance.now() - startedAt
   const meanwhile = load.measured().perSecond
   load.restart()
   await load.slice(elapsedMs)
+
   const ordersPerSecond = { meanwhile, without: load.measured().perSecond }
   return { orders, elapsedMs, perSecond: (orders * 1000) / elapsedMs, ordersPerSecond }
 }
 
 async function missing(cluster: Cluster, name: string, index: number): Promise<string | null> {
   const applied = (await replicaStatus(cluster, name).catch(() => null))?.appliedIndex
-  return applied !== undefined && applied >= index ? null : `the replica is at index ${applied ?? 'unknown'} of ${index}`
+  return applied !== undefined && applied >= index
+    ? null
+    : `the replica is at index ${applied ?? 'unknown'} of ${index}`
 }
 
 /** Rates a figure against its goal: `met`, `missed`, or `MISSED` if it is over twice as bad or could not be measured. */
@@ -111,6 +145,7 @@ function judged(what: string, value: number, better: 'above' | 'below', goal: nu
 
 /** Memory use is checked against its target only up to this many stored orders, because it grows with each order. */
 const memoryOrdersMax = 1_000_000
+
 /** A replica's catch-up speed is checked only with at least this many orders. With fewer, its start-up time dominates. */
 const catchUpOrdersMin = 100_000
 
@@ -125,9 +160,12 @@ export function growthFigures(result: GrowthResult | LargeResult): Record<string
     }),
   }
   if (!('order' in result)) return ofSize
+
   const { order, query, catchUp } = result
   const { meanwhile, without } = catchUp.ordersPerSecond
-  const grown = ({ none, many }: typeof order, figure: 'p50' | 'cpuMs') => (many[figure] ?? Number.NaN) / Number(none[figure])
+  const grown = ({ none, many }: typeof order, figure: 'p50' | 'cpuMs') =>
+    (many[figure] ?? Number.NaN) / Number(none[figure])
+
   return {
     growthOrder: judged('an order’s median, × a new shop’s', grown(order, 'p50'), 'below', 1.1),
     growthOrderCpu: judged('its processor time, ×', grown(order, 'cpuMs'), 'below', 1.1),
@@ -145,6 +183,7 @@ export function growthTable(result: GrowthResult): Table {
   const rows = Object.values(growthFigures(result)).map(({ what, value, goal, better, verdict }) => {
     return [what, format(value), `${better === 'above' ? '≥' : '≤'}${format(goal)}, ${verdict}`]
   })
+
   return [[`<with ${plural(result.stored, 'order')} stored`, 'measured', '<goal'], rows]
 }
 
@@ -154,6 +193,7 @@ export function growthFailures(result: GrowthResult | LargeResult): string[] {
   const failures = missed.map(
     ({ what }) => `MISSED, over twice as bad as its goal with ${plural(result.stored, 'order')}: ${what}`,
   )
+
   return isDisturbed(result.disturbance) ? [] : failures
 }
 
@@ -169,6 +209,7 @@ export function growthParts(result: GrowthResult): string[] {
     ['', formatCount(stored), many],
   ])
   const seconds = (catchUp.elapsedMs / 1000).toFixed(1)
+
   return [
     timesTable(['<Growth, 5 connections', 'orders stored'], rows),
     `An empty replica fetched ${plural(catchUp.orders, 'order')} in ${seconds} s, its start included.\n${sizeNote(result)}`,
