@@ -29,6 +29,9 @@ importers:
       '@bazaar/contract':
         specifier: '*'
         version: link:../../packages/contract
+      '@bazaar/data-directory':
+        specifier: '*'
+        version: link:../../packages/data-directory
       '@bazaar/service':
         specifier: '*'
         version: link:../../packages/service
@@ -44,6 +47,9 @@ importers:
       '@bazaar/contract':
         specifier: '*'
         version: link:../../packages/contract
+      '@bazaar/data-directory':
+        specifier: '*'
+        version: link:../../packages/data-directory
       '@bazaar/service':
         specifier: '*'
         version: link:../../packages/service
@@ -81,6 +87,9 @@ importers:
       '@bazaar/contract':
         specifier: '*'
         version: link:../../packages/contract
+      '@bazaar/data-directory':
+        specifier: '*'
+        version: link:../../packages/data-directory
       '@bazaar/raft':
         specifier: '*'
         version: link:../../packages/raft
@@ -142,6 +151,9 @@ importers:
       '@bazaar/contract':
         specifier: '*'
         version: link:../contract
+      '@bazaar/data-directory':
+        specifier: '*'
+        version: link:../data-directory
       '@bazaar/products':
         specifier: '*'
         version: link:../products
@@ -169,15 +181,24 @@ importers:
       '@bazaar/contract':
         specifier: '*'
         version: link:../contract
+      '@bazaar/data-directory':
+        specifier: '*'
+        version: link:../data-directory
 
   packages/contract:
     dependencies:
-      lowdb:
-        specifier: 7.0.1
-        version: 7.0.1
       typebox:
         specifier: 1.4.3
         version: 1.4.3
+
+  packages/data-directory:
+    dependencies:
+      '@bazaar/contract':
+        specifier: '*'
+        version: link:../contract
+      lowdb:
+        specifier: 7.0.1
+        version: 7.0.1
 
   packages/lab:
     dependencies:
@@ -193,6 +214,9 @@ importers:
       '@bazaar/contract':
         specifier: '*'
         version: link:../contract
+      '@bazaar/data-directory':
+        specifier: '*'
+        version: link:../data-directory
       '@bazaar/order':
         specifier: '*'
         version: link:../../apps/order
@@ -219,30 +243,6 @@ importers:
         specifier: 2.6.2
         version: 2.6.2
 
-  packages/page:
-    devDependencies:
-      '@bazaar/client':
-        specifier: '*'
-        version: link:../client
-      '@bazaar/contract':
-        specifier: '*'
-        version: link:../contract
-      '@bazaar/products':
-        specifier: '*'
-        version: link:../products
-      '@preact/signals':
-        specifier: 2.11.4
-        version: 2.11.4(preact@11.3.0)
-      eventsource-parser:
-        specifier: 4.1.3
-        version: 4.1.3
-      lean-qr:
-        specifier: 2.7.4
-        version: 2.7.4
-      preact:
-        specifier: 11.3.0
-        version: 11.3.0
-
   packages/products:
     dependencies:
       '@bazaar/contract':
@@ -265,6 +265,9 @@ importers:
       '@bazaar/contract':
         specifier: '*'
         version: link:../contract
+      '@bazaar/data-directory':
+        specifier: '*'
+        version: link:../data-directory
       '@fastify/type-provider-typebox':
         specifier: 6.3.0
         version: 6.3.0(ajv-formats@3.0.1(ajv@8.20.0))(typebox@1.4.3)
@@ -286,6 +289,30 @@ importers:
       typebox:
         specifier: 1.4.3
         version: 1.4.3
+
+  packages/web:
+    devDependencies:
+      '@bazaar/client':
+        specifier: '*'
+        version: link:../client
+      '@bazaar/contract':
+        specifier: '*'
+        version: link:../contract
+      '@bazaar/products':
+        specifier: '*'
+        version: link:../products
+      '@preact/signals':
+        specifier: 2.11.4
+        version: 2.11.4(preact@11.3.0)
+      eventsource-parser:
+        specifier: 4.1.3
+        version: 4.1.3
+      lean-qr:
+        specifier: 2.7.4
+        version: 2.7.4
+      preact:
+        specifier: 11.3.0
+        version: 11.3.0
 
   tools/node:
     optionalDependencies:

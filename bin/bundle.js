@@ -10,8 +10,8 @@ import { join } from 'node:path'
 import { gzipSync } from 'node:zlib'
 import { build } from 'esbuild'
 import { exchangeBundles } from '../packages/cli/dist/exchange-bundles.js'
-import { licencesOf } from './licences.js'
-import { buildPages } from './page.js'
+import { buildPages } from './build-pages.js'
+import { collectLicenses } from './licenses.js'
 
 const root = join(import.meta.dirname, '..')
 const next = join(root, '.bazaar/next')
@@ -71,7 +71,7 @@ const laboratory = [
   'commands/chaos',
   'bench/baseline/bare-server',
   'bench/baseline/bare-replica',
-  'bench/against/usual-service',
+  'bench/comparison/reference-service',
 ].map(module => ({ in: `packages/lab/dist/${module}.js`, out: `packages/lab/bundle/${module}` }))
 
 const command = { in: 'packages/cli/dist/main.js', out: 'packages/cli/bundle/main' }
@@ -113,7 +113,7 @@ writeFileSync(join(next, 'packages/client/bundle/public.js'), imported)
 
 if (isPackage) {
   const files = [ofPrograms, ...ofPages, ofClient].flatMap(({ inputs }) => Object.keys(inputs))
-  writeFileSync(join(next, 'packages/cli/bundle/licences.txt'), licencesOf(root, [viewer, ...files]))
+  writeFileSync(join(next, 'packages/cli/bundle/licences.txt'), collectLicenses(root, [viewer, ...files]))
 }
 
 if (!process.argv.includes('--beside')) exchangeBundles(root)

@@ -1,23 +1,23 @@
 /**
- * Puts the sentences of one language in the place of the English ones that the page's source has in `say('…')`, so that a finished
- * page has one language. `packages/page/src/languages/` has a file for each language, with each English sentence and its
+ * Puts the sentences of one language in the place of the English ones that the page's source has in `t('…')`, so that a finished
+ * page has one language. `packages/web/src/languages/` has a file for each language, with each English sentence and its
  * translation. Where a number decides, the translation is an object with the forms that `Intl.PluralRules` knows.
  */
 import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 
-const source = join(import.meta.dirname, '../packages/page/src')
+const source = join(import.meta.dirname, '../packages/web/src')
 
 /** The files with sentences: the page's source, and the compiled package that reads files of products. */
-const translated = /packages[\\/](page[\\/]src|products[\\/]dist)[\\/].*\.(tsx?|js)$/
+const translated = /packages[\\/](web[\\/]src|products[\\/]dist)[\\/].*\.(tsx?|js)$/
 export const languages = readdirSync(join(source, 'languages')).map(file => file.replace('.json', ''))
 
-/** A call of `say`, or of `phrase` in packages/products, with its sentence, and with its end where there are no values. */
-const calls = /(?<!function )\b(say|phrase)\((?:\s*(?:'([^'\\\n]*)'|"([^"\\\n]*)")(,?\s*\))?)?/g
+/** A call of `t`, or of `phrase` in packages/products, with its sentence, and with its end where there are no values. */
+const calls = /(?<!function |\.)\b(t|phrase)\((?:\s*(?:'([^'\\\n]*)'|"([^"\\\n]*)")(,?\s*\))?)?/g
 
 const marksOf = text => text.match(/\{\w+\}|<\/?\w+>/g) ?? []
 
-export function translatorTo(language) {
+export function createTranslator(language) {
   const sentences = JSON.parse(readFileSync(join(source, `languages/${language}.json`), 'utf8'))
   const unused = new Set(Object.keys(sentences))
 

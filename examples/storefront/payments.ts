@@ -2,14 +2,14 @@
 import { createHmac, randomUUID } from 'node:crypto'
 import { createServer } from 'node:http'
 import { text } from 'node:stream/consumers'
-import type { PaymentPage } from './service.ts'
+import type { CheckoutSession } from './service.ts'
 
 const { PORT = '3001', STOREFRONT_URL = 'http://127.0.0.1:3000', LATE_MS = '2000', PAYMENTS_SECRET = '' } = process.env
 
 /** This card is always refused. All others pay. */
 const refusedCard = '4000000000000002'
 
-const pages = new Map<string, PaymentPage>()
+const pages = new Map<string, CheckoutSession>()
 
 /** How many messages the storefront has not taken yet. */
 let untaken = 0
@@ -36,7 +36,7 @@ const refuse = (why: string): never => {
 }
 
 /** What can be done with a page. */
-const actions: Record<string, (page: PaymentPage, body: { card?: string; amount?: number }) => void> = {
+const actions: Record<string, (page: CheckoutSession, body: { card?: string; amount?: number }) => void> = {
   close(page) {
     if (page.state === 'paid') refuse('somebody has paid')
     page.state = 'closed'
@@ -54,9 +54,9 @@ const actions: Record<string, (page: PaymentPage, body: { card?: string; amount?
   },
 }
 
-function open({ order, amount, minutes }: { order: number; amount: number; minutes: number }): PaymentPage {
+function open({ order, amount, minutes }: { order: number; amount: number; minutes: number }): CheckoutSession {
   const id = randomUUID()
-  const page: PaymentPage = {
+  const page: CheckoutSession = {
     id,
     url: `http://127.0.0.1:${PORT}/pages/${id}/pay`,
     order,

@@ -6,7 +6,14 @@ import { join } from 'node:path'
 import { text } from 'node:stream/consumers'
 import { isDeepStrictEqual } from 'node:util'
 import { BazaarClient, BazaarError, type LineRequest, type OrderDetails } from '@bazaar/shop/client'
-import { closePage, findPage, giveBack, openPage, type PaymentPage, pageIn } from './service.ts'
+import {
+  type CheckoutSession,
+  createCheckoutSession,
+  expireCheckoutSession,
+  getCheckoutSession,
+  refundPayment,
+  verifyPaymentWebhook,
+} from './service.ts'
 
 const {
   PORT = '3000',
@@ -69,7 +76,7 @@ const routes: Record<string, (request: IncomingMessage, query: URLSearchParams) 
 
   /** The messages of the payment service. After an error the service sends them again. */
   'POST /payments': async request => {
-    const page = pageIn(await text(request), request.headers)
+    const page = verifyPaymentWebhook(await text(request), request.headers)
     if (page === null) throw new BazaarError('INVALID', 'only the payment service may say this')
     await settle(page)
     return {}
@@ -121,7 +128,7 @@ async function heldOrder(
     if (isSame && gone.length === 0 && isDeepStrictEqual(last.extras, extras)) return last
 
     // Nobody may pay what the basket cost before. This fails where somebody just has.
-    if (last.data?.page !== undefined) await closePage(last.data.page)
+    if (last.data?.page !== undefined) await expireCheckoutSession(last.data.page)
     return shop.changeOrder(last.number, {
       lines: [...lines, ...gone.map(({ name }) => ({ name, quantity: 0 }))],
       extras,
@@ -135,12 +142,12 @@ async function heldOrder(
 }
 
 /** Where the customer pays this order: there is never more than one page that takes money for it. */
-async function pageOf({ number, data, ...order }: OrderDetails): Promise<PaymentPage> {
-  const last = data?.page === undefined ? null : await findPage(data.page)
+async function pageOf({ number, data, ...order }: OrderDetails): Promise<CheckoutSession> {
+  const last = data?.page === undefined ? null : await getCheckoutSession(data.page)
   if (last !== null && last.state !== 'closed') return last
 
   await shop.changeOrder(number, { hold: holdMinutes * 60 })
-  const page = await openPage(number, centsOf(order), payMinutes)
+  const page = await createCheckoutSession(number, centsOf(order), payMinutes)
   await shop.changeOrder(number, { data: { page: page.id } })
   return page
 }
@@ -152,7 +159,7 @@ const centsOf = ({ total }: { total: number }) => Math.round(total * 100)
  * money may have gone back before anybody heard of the payment.
  */
 async function settle(id: string): Promise<void> {
-  const { order: number, amount, refunded, state } = await findPage(id)
+  const { order: number, amount, refunded, state } = await getCheckoutSession(id)
   if (state !== 'paid') return
 
   // There is no such order where the shop had to be restored from an older copy.
@@ -163,7 +170,7 @@ async function settle(id: string): Promise<void> {
   if (!isBack) {
     // If two payments come at once, the version refuses the second, and its next message finds who has paid.
     const paid = () => shop.paid(number, { data: { payment: id } }, { ifMatch: order?.version })
-    if (!isForOrder || (await paid()) === 'refund') await giveBack(id)
+    if (!isForOrder || (await paid()) === 'refund') await refundPayment(id)
     else if (refunded > 0) await shop.changeOrder(number, { refunded: refunded / 100 })
   } else if (isForOrder) {
     if (order.data?.payment === id) await shop.changeOrder(number, { refunded: refunded / 100 })

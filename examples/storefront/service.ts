@@ -7,7 +7,7 @@ const { PAYMENTS_URL = 'http://127.0.0.1:3001', PAYMENTS_SECRET = '' } = process
 const ageMaxSeconds = 300
 
 /** A page on which a customer pays an order. Amounts are in the smallest unit of the currency. */
-export interface PaymentPage {
+export interface CheckoutSession {
   id: string
   url: string
   order: number
@@ -16,16 +16,16 @@ export interface PaymentPage {
   refunded: number
 }
 
-export const openPage = (order: number, amount: number, minutes: number) =>
-  ask<PaymentPage>('POST', 'pages', { order, amount, minutes })
+export const createCheckoutSession = (order: number, amount: number, minutes: number) =>
+  ask<CheckoutSession>('POST', 'pages', { order, amount, minutes })
 
-export const findPage = (id: string) => ask<PaymentPage>('GET', `pages/${id}`)
+export const getCheckoutSession = (id: string) => ask<CheckoutSession>('GET', `pages/${id}`)
 
 /** Afterwards nobody can pay on this page. Fails if somebody has just paid. */
-export const closePage = (id: string) => ask<PaymentPage>('POST', `pages/${id}/close`, {})
+export const expireCheckoutSession = (id: string) => ask<CheckoutSession>('POST', `pages/${id}/close`, {})
 
 /** Gives back all that is left of the payment. Asked again, it gives nothing more. */
-export const giveBack = (id: string) => ask<PaymentPage>('POST', `pages/${id}/refund`, {})
+export const refundPayment = (id: string) => ask<CheckoutSession>('POST', `pages/${id}/refund`, {})
 
 async function ask<Answer>(method: string, path: string, body?: object): Promise<Answer> {
   const answer = await fetch(`${PAYMENTS_URL}/${path}`, { method, body: body && JSON.stringify(body) })
@@ -34,7 +34,10 @@ async function ask<Answer>(method: string, path: string, body?: object): Promise
 }
 
 /** The id of the page on which something has happened, or null if the payment service has not signed the message. */
-export function pageIn(body: string, { signature = '', time = '' }: NodeJS.Dict<string | string[]>): string | null {
+export function verifyPaymentWebhook(
+  body: string,
+  { signature = '', time = '' }: NodeJS.Dict<string | string[]>,
+): string | null {
   const right = createHmac('sha256', PAYMENTS_SECRET).update(`${time}.${body}`).digest()
   const given = Buffer.from(String(signature), 'hex')
   const isSigned = PAYMENTS_SECRET !== '' && given.length === right.length && timingSafeEqual(given, right)

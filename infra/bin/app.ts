@@ -1,5 +1,5 @@
 import { existsSync } from 'node:fs'
-import type { Settings } from '../lib/settings.ts'
+import type { StackSettings } from '../lib/settings.ts'
 
 // The entry point that the AWS CDK runs. Only this file reads the CDK's context values.
 try {
@@ -9,11 +9,11 @@ try {
 
   const { Annotations, App } = await import('aws-cdk-lib')
   const { BazaarStack } = await import('../lib/bazaar-stack.ts')
-  const { readCheckout } = await import('../lib/checkout.ts')
-  const { settingsFrom } = await import('../lib/settings.ts')
+  const { readGitCheckout } = await import('../lib/git-checkout.ts')
+  const { parseStackSettings } = await import('../lib/settings.ts')
   const app = new App()
   const { CDK_DEFAULT_ACCOUNT: account, CDK_DEFAULT_REGION: region } = process.env
-  const given = settingsFrom(key => app.node.tryGetContext(key), { account, region, ...readCheckout() })
+  const given = parseStackSettings(key => app.node.tryGetContext(key), { account, region, ...readGitCheckout() })
   const found = await withLastDeployment(given).catch((error: Error) => error)
 
   // The error is attached to the stack instead of thrown, so that it blocks `cdk deploy` but not `cdk destroy`.
@@ -27,14 +27,14 @@ try {
   process.exit(1)
 }
 
-async function withLastDeployment(settings: Settings): Promise<Settings> {
+async function withLastDeployment(settings: StackSettings): Promise<StackSettings> {
   if (settings.environment === null) return settings
 
-  const { Cloud } = await import('../lib/deploy/cloud.ts')
-  const { continuationOf } = await import('../lib/deploy/continuation.ts')
+  const { AwsClient } = await import('../lib/deploy/aws-client.ts')
+  const { mergePreviousDeployment } = await import('../lib/deploy/previous-deployment.ts')
   const { account, region } = settings.environment
-  const cloud = await Cloud.in(region)
-  if ((await cloud.account().catch(() => null)) === account) return continuationOf(settings, cloud)
+  const cloud = await AwsClient.forRegion(region)
+  if ((await cloud.getAccountId().catch(() => null)) === account) return mergePreviousDeployment(settings, cloud)
 
   // Without credentials for this AWS account, we cannot see which database the last deployment used.
   // So refuse to deploy with a database: it might be a different one, which lacks the shop's orders.

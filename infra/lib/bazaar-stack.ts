@@ -1,9 +1,9 @@
 import { createHash } from 'node:crypto'
 import * as cdk from 'aws-cdk-lib'
 import { Construct } from 'constructs'
-import { DataVolume, Machine, ofGeneration } from './machine.ts'
-import { noRepository, type Settings } from './settings.ts'
-import { userData } from './user-data.ts'
+import { missingRepositoryMessage, type StackSettings } from './settings.ts'
+import { DataVolume, ShopInstance, withGenerationSuffix } from './shop-instance.ts'
+import { renderUserData } from './user-data.ts'
 
 /** How long a machine may take from boot until its shop takes orders. Ten minutes is usual, more with a long order log. */
 const openingTimeoutSeconds = 3600
@@ -15,34 +15,35 @@ const openingTimeoutSeconds = 3600
  * With LegacyStackSynthesizer, the account needs no `cdk bootstrap`, which AWS's accounts for students (Learner Lab) forbid.
  */
 export class BazaarStack extends cdk.Stack {
-  constructor(scope: Construct, settings: Settings) {
+  constructor(scope: Construct, settings: StackSettings) {
     super(scope, settings.stackName, {
       description: 'Bazaar: takes orders for a shop and does not lose them.',
       synthesizer: new cdk.LegacyStackSynthesizer(),
       env: settings.environment ?? undefined,
     })
-    if (settings.repository === '' && settings.environment !== null) cdk.Annotations.of(this).addError(noRepository)
+    if (settings.repository === '' && settings.environment !== null)
+      cdk.Annotations.of(this).addError(missingRepositoryMessage)
     const asked = { description: 'The address that the machine clones', allowedPattern: "https?://[^\\s'@]+" }
     const repository = settings.repository || new cdk.CfnParameter(this, 'Repository', asked).valueAsString
 
     // A WaitCondition makes CloudFormation wait until the machine reports success, but runs only once per resource name. So its
     // name includes this hash of the boot script, which changes with each commit.
     const digest = createHash('sha256')
-      .update(userData(settings, ofGeneration('', settings)))
+      .update(renderUserData(settings, withGenerationSuffix('', settings)))
       .digest('hex')
       .slice(0, 12)
     const opening = new Construct(this, 'Opening')
     const signal = new cdk.CfnWaitConditionHandle(opening, `Handle${digest}`).ref
-    const machine = new Machine(this, 'Machine', {
+    const machine = new ShopInstance(this, 'Machine', {
       ...settings,
-      userData: userData({ ...settings, repository }, signal),
+      userData: renderUserData({ ...settings, repository }, signal),
     })
-    const volume = new DataVolume(this, ofGeneration('Data', settings), machine.instance, settings.dataVolume)
+    const volume = new DataVolume(this, withGenerationSuffix('Data', settings), machine.instance, settings.dataVolume)
     const wait = { handle: signal, timeout: String(openingTimeoutSeconds), count: 1 }
     const sale = new cdk.CfnWaitCondition(opening, `Sale${digest}`, wait)
 
     // Start waiting for the machine's success report only when the machine, its IP address and its volume exist.
-    for (const needed of [machine.instance, machine.address, volume.attachment]) sale.addResourceDependency(needed)
+    for (const needed of [machine.instance, machine.elasticIp, volume.attachment]) sale.addResourceDependency(needed)
     // `bazaar deploy` finds the machine and the volume by these tags.
     const tags = { Name: settings.stackName, 'bazaar:stack': settings.stackName }
     for (const [key, value] of Object.entries(tags)) cdk.Tags.of(this).add(key, value)
@@ -52,9 +53,9 @@ export class BazaarStack extends cdk.Stack {
     this.#outputs(settings, machine, volume)
   }
 
-  #outputs(settings: Settings, machine: Machine, volume: DataVolume): void {
+  #outputs(settings: StackSettings, machine: ShopInstance, volume: DataVolume): void {
     const port = settings.port === 80 ? '' : `:${settings.port}`
-    const plainUrl = `http://${machine.address.ref}${port}`
+    const plainUrl = `http://${machine.elasticIp.ref}${port}`
     const url = settings.domain === null ? plainUrl : `https://${settings.domain}`
     const output = (name: string, description: string, value: string) =>
       new cdk.CfnOutput(this, name, { description, value })
@@ -80,10 +81,10 @@ export class BazaarStack extends cdk.Stack {
   }
 }
 
-function sessionCommand({ instanceProfile, ssh }: Settings, machine: Machine, region: string): string {
+function sessionCommand({ instanceProfile, ssh }: StackSettings, machine: ShopInstance, region: string): string {
   // AWS's accounts for students (Learner Lab) have a key pair `vockey`, whose file is called labsuser.pem.
   const keyFile = ssh?.keyPair === 'vockey' ? 'labsuser.pem' : `${ssh?.keyPair}.pem`
-  if (ssh !== null) return `ssh -i ${keyFile} ubuntu@${machine.address.ref}`
+  if (ssh !== null) return `ssh -i ${keyFile} ubuntu@${machine.elasticIp.ref}`
   if (instanceProfile !== null) return `aws ssm start-session --region ${region} --target ${machine.instance.ref}`
   return 'none was asked for: deploy with instanceProfile, or with keyPair and sshFrom'
 }

@@ -1,13 +1,13 @@
-import { readSettings, shopSettings, variableName } from '@bazaar/contract'
-import type { GitCheckout } from './checkout.ts'
+import { parseSettings, shopSettings, toEnvVarName } from '@bazaar/contract'
+import type { GitCheckout } from './git-checkout.ts'
 
-export type Settings = ReturnType<typeof settingsFrom>
+export type StackSettings = ReturnType<typeof parseStackSettings>
 
 /** Default values for settings, taken from the AWS credentials and from this git checkout. */
 type Surroundings = GitCheckout & Record<'account' | 'region', string | undefined>
 
 const httpPort = 80
-const port = { ...shopSettings.port, help: `public port (${httpPort})`, usual: httpPort }
+const port = { ...shopSettings.port, help: `public port (${httpPort})`, defaultValue: httpPort }
 const { cache, replicas, restock, orders, rateLimit, currency, cors, stock, timeZone } = shopSettings
 
 /** The settings that are passed to the shop on the machine as command-line options. */
@@ -18,7 +18,7 @@ const asVariables = { orders, rateLimit, currency, cors, stock, timeZone }
 const ofShop = { ...asOptions, ...asVariables }
 
 /** The settings of a deployment, with their help texts. Each is an option of `bazaar deploy` and a key in the CDK's context. */
-export const contextKeys = {
+export const contextKeyDescriptions = {
   stack: 'name of the stack (Bazaar)',
   region: 'region (that of the credentials)',
   instanceType: 'instance type, x86 (t2.micro)',
@@ -41,7 +41,7 @@ export const contextKeys = {
   zone: 'availability zone of that volume',
 } as const
 
-export type ContextKey = keyof typeof contextKeys
+export type ContextKey = keyof typeof contextKeyDescriptions
 
 /** The shortest CIDR prefix allowed in `sshFrom`. A shorter one would open ssh to too many addresses. */
 const sshPrefixMin = 8
@@ -50,7 +50,7 @@ const publicUrl = /^((https?|file):\/\/[^\s'@]+)?$/
 const urlOrSsh = /^((https?:\/\/|ssh:\/\/([\w.-]+@)?|[\w.-]+@[\w.-]+:)[^\s'@]+)?$/
 
 /** Reads and checks all settings. Throws an error that names the wrong setting, the rule and the value. */
-export function settingsFrom(context: (key: string) => unknown, surroundings: Surroundings) {
+export function parseStackSettings(context: (key: string) => unknown, surroundings: Surroundings) {
   const read = (key: ContextKey): string | null => String(context(key) ?? '') || null
 
   const refuse = (name: string, why: string): never => {
@@ -74,7 +74,7 @@ export function settingsFrom(context: (key: string) => unknown, surroundings: Su
   }
 
   const region = read('region') ?? surroundings.region
-  const { port, cache, replicas } = readSettings(ofShop, name => read(name as ContextKey) ?? undefined, refuse)
+  const { port, cache, replicas } = parseSettings(ofShop, name => read(name as ContextKey) ?? undefined, refuse)
   if (port === 0) throw new Error('port must not be 0: the machine opens the port that is named')
 
   const domain = optional(
@@ -130,7 +130,7 @@ export function settingsFrom(context: (key: string) => unknown, surroundings: Su
         ? matching('repository', surroundings.repository ?? '', publicUrl, 'a public URL without repositoryKey')
         : matching(
             'repository',
-            surroundings.repositoryWithKey ?? '',
+            surroundings.privateRepository ?? '',
             urlOrSsh,
             'a URL or an ssh address, without a password',
           ),
@@ -147,7 +147,7 @@ export function settingsFrom(context: (key: string) => unknown, surroundings: Su
     replicas,
     restock: read('restock'),
     /** The environment variables for the shop, such as BAZAAR_CURRENCY. Includes only the settings that the user has given. */
-    variables: Object.fromEntries(chosen.map(key => [variableName(key), String(read(key))])),
+    variables: Object.fromEntries(chosen.map(key => [toEnvVarName(key), String(read(key))])),
     instanceProfile,
     /** The key pair that may log in with ssh, and the addresses from which it may. Null if nobody may log in. */
     ssh: keyPair === null || from === null ? null : { keyPair, from },
@@ -156,14 +156,14 @@ export function settingsFrom(context: (key: string) => unknown, surroundings: Su
   }
 }
 
-export const noRepository =
+export const missingRepositoryMessage =
   'this checkout has no public origin for the machine to clone: say --repository https://… (cdk: -c repository=…)'
 
 /** The AWS account that publishes Ubuntu's images. */
-export const canonical = '099720109477'
+export const canonicalAccountId = '099720109477'
 
 /** The name pattern of the Ubuntu 24.04 images. The `*` stands for the build date. */
-export const ubuntu = 'ubuntu/images/hvm-ssd-gp3/ubuntu-noble-24.04-amd64-server-*'
+export const ubuntuImagePattern = 'ubuntu/images/hvm-ssd-gp3/ubuntu-noble-24.04-amd64-server-*'
 
 /** The device name of the volume with the orders. Linux shows it under another name. */
-export const dataDevice = '/dev/sdf'
+export const dataDeviceName = '/dev/sdf'

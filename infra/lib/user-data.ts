@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs'
 import { MultipartBody, MultipartUserData } from 'aws-cdk-lib/aws-ec2'
-import type { Settings } from './settings.ts'
+import type { StackSettings } from './settings.ts'
 
 /** A cloud-init config that runs the setup script at every boot, because a new commit is deployed by rebooting. */
 const everyBoot = `#cloud-config
@@ -12,7 +12,7 @@ cloud_final_modules:
 const portBehindCaddy = 8080
 
 /** The settings and the script `user-data.sh` as a MIME message, which cloud-init can read. */
-export function userData(settings: Settings, signalUrl: string): string {
+export function renderUserData(settings: StackSettings, signalUrl: string): string {
   const variables = {
     REPOSITORY: settings.repository,
     REPOSITORY_KEY: settings.repositoryKey ?? '',

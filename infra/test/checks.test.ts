@@ -7,13 +7,13 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import type * as ec2 from '@aws-sdk/client-ec2'
 import t, { type Test } from 'tap'
-import { checksOfPlace } from '../lib/deploy/checks.ts'
-import { Cloud, type DeployedMachine } from '../lib/deploy/cloud.ts'
-import { checkCommit, checkLogFormat } from '../lib/deploy/commit.ts'
-import { continuationOf } from '../lib/deploy/continuation.ts'
-import { domainAdvice, usualType } from '../lib/deploy/deploy.ts'
-import { untilComplete } from '../lib/deploy/snapshots.ts'
-import type { Settings } from '../lib/settings.ts'
+import { AwsClient, type DeployedInstance } from '../lib/deploy/aws-client.ts'
+import { checkCommit, checkLogFormat } from '../lib/deploy/commit-checks.ts'
+import { chooseDefaultInstanceType, describeDnsStatus } from '../lib/deploy/deploy.ts'
+import { environmentChecks } from '../lib/deploy/preflight.ts'
+import { mergePreviousDeployment } from '../lib/deploy/previous-deployment.ts'
+import { waitForSnapshot } from '../lib/deploy/snapshots.ts'
+import type { StackSettings } from '../lib/settings.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'bazaar-checks-'))
 t.teardown(() => rmSync(folder, { recursive: true }))
@@ -48,7 +48,7 @@ async function listen(t: Test, answer: RequestListener): Promise<number> {
 }
 
 /** EC2 with one answer to each kind of request; gives the requests, too. */
-function cloudWith(answers: Record<string, object>): { cloud: Cloud; requests: object[] } {
+function cloudWith(answers: Record<string, object>): { cloud: AwsClient; requests: object[] } {
   const requests: object[] = []
 
   const send = async (command: { input: object; constructor: { name: string } }) => {
@@ -57,19 +57,21 @@ function cloudWith(answers: Record<string, object>): { cloud: Cloud; requests: o
   }
 
   return {
-    cloud: Object.assign(new Cloud({ send } as unknown as ec2.EC2Client, 'us-east-1'), { outputs: async () => ({}) }),
+    cloud: Object.assign(new AwsClient({ send } as unknown as ec2.EC2Client, 'us-east-1'), {
+      getStackOutputs: async () => ({}),
+    }),
     requests,
   }
 }
 
-const machine: DeployedMachine = {
+const machine: DeployedInstance = {
   ...{ id: 'i-1', state: 'running', type: 't2.micro', imageId: 'ami-1', zone: 'us-east-1a', launchTime: null },
-  ...{ plainUrl: null, url: null, commit: '', volume: null },
+  ...{ httpUrl: null, url: null, commit: '', volume: null },
 }
 
 t.test('a repository that only its owner can read is not taken for a public one', async t => {
   const commit = commitReading(null)
-  t.match(await checkCommit({ address: url, key: null }, commit), `${commit.slice(0, 12)} is in ${url}`)
+  t.match(await checkCommit({ url, key: null }, commit), `${commit.slice(0, 12)} is in ${url}`)
   const seen: (string | undefined)[] = []
   const port = await listen(t, ({ headers }, response) => {
     seen.push(headers.authorization)
@@ -88,13 +90,13 @@ t.test('a repository that only its owner can read is not taken for a public one'
 
   for (const name of ['mine', 'other']) {
     const refused = { message: /cannot be fetched .* without a key; .* needs --repository-key\./ }
-    await t.rejects(checkCommit({ address: `${secret}/${name}`, key: null }, commit), refused, name)
+    await t.rejects(checkCommit({ url: `${secret}/${name}`, key: null }, commit), refused, name)
   }
 
   t.ok(seen.length > 0)
   t.same(new Set(seen), new Set([undefined]), 'no key was tried')
 
-  const privateWith = (key: string) => checkCommit({ address: `${secret}/other`, key }, commit)
+  const privateWith = (key: string) => checkCommit({ url: `${secret}/other`, key }, commit)
   await t.rejects(privateWith('token'), { message: /with the key; .*may the key read there/ })
   await t.rejects(privateWith('robot:to:ken'), { message: /with the key/ })
 
@@ -102,7 +104,7 @@ t.test('a repository that only its owner can read is not taken for a public one'
   t.same(shown, new Set(['', 'x-access-token:token', 'robot:to:ken']))
   await t.rejects(privateWith('-----BEGIN OPENSSH PRIVATE KEY-----'), { message: /deploy key needs an ssh address/ })
 
-  const overSsh = checkCommit({ address: 'git@127.0.0.1:other', key: 'token' }, commit)
+  const overSsh = checkCommit({ url: 'git@127.0.0.1:other', key: 'token' }, commit)
   await t.rejects(overSsh, { message: /a token needs an https address/ })
 })
 
@@ -110,9 +112,9 @@ t.test('a commit that cannot read the log of the shop is refused', async t => {
   const [old, current, next] = [commitReading(null), commitReading(2), commitReading(3)]
 
   const check = (commit: string, port: number, running = old) =>
-    checkLogFormat({ address: url, key: null }, commit, {
+    checkLogFormat({ url, key: null }, commit, {
       ...machine,
-      plainUrl: `http://127.0.0.1:${port}`,
+      httpUrl: `http://127.0.0.1:${port}`,
       commit: running,
     })
 
@@ -139,16 +141,16 @@ t.test('a deployment goes on with the orders of the last one, or is refused', as
   const [own, restored] = ['vol-1', 'vol-2'].map(id => ({ id, zone: 'us-east-1a' }))
 
   /** The settings of a deployment after one with these outputs, where only these machines and volumes are left. */
-  const next = (given: Partial<Settings>, outputs: object, ...left: string[]) => {
+  const next = (given: Partial<StackSettings>, outputs: object, ...left: string[]) => {
     const cloud = {
-      outputs: async () => ({ InstanceId: 'i-1', DataVolumeId: 'vol-1', ...outputs }),
-      machine: async (_: string, id: string) => (left.includes(id) ? machine : null),
-      dataVolumes: async (_: string, ids: string[]) =>
+      getStackOutputs: async () => ({ InstanceId: 'i-1', DataVolumeId: 'vol-1', ...outputs }),
+      findInstance: async (_: string, id: string) => (left.includes(id) ? machine : null),
+      listDataVolumes: async (_: string, ids: string[]) =>
         [own, restored].filter(it => ids.includes(it?.id ?? '') && left.includes(it?.id ?? '')),
     }
 
     const usual = { stackName: 'Bazaar', database: null, dataVolume: null, generation: 1, variables: {} }
-    return continuationOf({ ...usual, ...given } as Settings, cloud as unknown as Cloud)
+    return mergePreviousDeployment({ ...usual, ...given } as StackSettings, cloud as unknown as AwsClient)
   }
 
   const [database, Database] = ['/shop', '/shop']
@@ -177,12 +179,16 @@ t.test('a deployment goes on with the orders of the last one, or is refused', as
 t.test('an account whose free tier lacks the usual type is offered one that is in it', async t => {
   const said: string[] = []
   t.intercept(console, 'log', { value: (line: string) => said.push(line) })
-  const usual = { instanceType: 't2.micro' } as Settings
+  const usual = { instanceType: 't2.micro' } as StackSettings
   let answer: string | null = null
 
   const typeWith = (...types: [string, number][]) => {
     const InstanceTypes = types.map(([InstanceType, SizeInMiB]) => ({ InstanceType, MemoryInfo: { SizeInMiB } }))
-    return usualType(usual, cloudWith({ DescribeInstanceTypes: { InstanceTypes } }).cloud, async () => answer)
+    return chooseDefaultInstanceType(
+      usual,
+      cloudWith({ DescribeInstanceTypes: { InstanceTypes } }).cloud,
+      async () => answer,
+    )
   }
 
   t.equal(await typeWith(), 't2.micro')
@@ -206,7 +212,7 @@ t.test('what EC2 no longer keeps count of stops nobody', async t => {
     const AccountAttributes = [attribute('max-instances', 0), attribute('vpc-max-elastic-ips', 5)]
     const Addresses = Array.from({ length: ips }, () => ({}))
     const { cloud } = cloudWith({ DescribeAccountAttributes: { AccountAttributes }, DescribeAddresses: { Addresses } })
-    return checksOfPlace.quota?.({ cloud, settings: {} as Settings, machine: null })
+    return environmentChecks.quota?.({ aws: cloud, settings: {} as StackSettings, instance: null })
   }
 
   t.equal(await quota(4), '4 Elastic IPs so far')
@@ -220,7 +226,7 @@ t.test('the console is read up to now where EC2 can do that', async t => {
       DescribeInstanceTypes: { InstanceTypes: [{ Hypervisor }] },
       GetConsoleOutput: { Output },
     })
-    const { text, isLatest } = await cloud.console({ ...machine, state })
+    const { text, isLatest } = await cloud.getConsoleOutput({ ...machine, state })
     t.equal(text, 'booted')
 
     return [requests.at(-1), isLatest]
@@ -241,7 +247,7 @@ t.test('a snapshot is waited for until it is complete, for a limited time', asyn
       return { Snapshots: [{ State, Progress, StateMessage: 'the key is gone' }] }
     }
 
-    return untilComplete(new Cloud({ send } as unknown as ec2.EC2Client, 'us-east-1'), 'snap-1', 1, limitMs)
+    return waitForSnapshot(new AwsClient({ send } as unknown as ec2.EC2Client, 'us-east-1'), 'snap-1', 1, limitMs)
   }
 
   await wait(60_000, ['pending', '0%'], ['pending', '0%'], ['pending', '45%'], ['completed', '100%'])
@@ -252,11 +258,11 @@ t.test('a snapshot is waited for until it is complete, for a limited time', asyn
 
 t.test('a domain that does not lead to the machine yet is told what it needs', async t => {
   const advice = (...addresses: string[]) =>
-    domainAdvice('shop.example', '192.0.2.7', async () => addresses.map(address => ({ address })))
+    describeDnsStatus('shop.example', '192.0.2.7', async () => addresses.map(address => ({ address })))
   t.match(await advice('192.0.2.1', '192.0.2.7'), /^shop\.example leads to 192\.0\.2\.7;/)
   t.match(await advice('192.0.2.1'), /^shop\.example leads to 192\.0\.2\.1: give it an A record with 192\.0\.2\.7/)
 
-  const unknown = domainAdvice('shop.example', '192.0.2.7', async () => Promise.reject(new Error('ENOTFOUND')))
+  const unknown = describeDnsStatus('shop.example', '192.0.2.7', async () => Promise.reject(new Error('ENOTFOUND')))
   t.match(await unknown, /leads to nowhere: give it/)
 })
 
@@ -266,7 +272,7 @@ t.test('the region is found under either of its names', async t => {
 
   const regionWith = (names: NodeJS.ProcessEnv, chosen?: string) => {
     const { restore } = t.intercept(process, 'env', { value: { ...nowhere, ...names } })
-    return Cloud.in(chosen)
+    return AwsClient.forRegion(chosen)
       .then(({ region }) => region)
       .finally(restore)
   }

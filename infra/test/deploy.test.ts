@@ -5,9 +5,19 @@ import { join } from 'node:path'
 import * as ec2 from '@aws-sdk/client-ec2'
 import { PutParameterCommand, SSMClient } from '@aws-sdk/client-ssm'
 import t from 'tap'
-import { Repository } from '../../test/deploy/repository.ts'
-import { copyClone } from '../../test/operated-shop.ts'
-import { Aws, type Ended, freePort, hasMoto, image, region, root, run, startTied } from './aws.ts'
+import { TestRepository } from '../../test/support/deploy/repository.ts'
+import { copyBuiltRepo } from '../../test/support/test-shop.ts'
+import {
+  findFreeLoopbackPort,
+  hasMoto,
+  MockAws,
+  mockImageId,
+  type ProcessResult,
+  region,
+  repositoryRoot,
+  runToCompletion,
+  spawnTiedToParent,
+} from './mock-aws.ts'
 
 if (!hasMoto()) {
   t.pass('deployments', { skip: 'needs moto (python3 -m moto.server)' })
@@ -27,23 +37,24 @@ if (!hasMoto()) {
 
   // The second one reads what the shop of this checkout writes.
   const entries = 'packages/client/src/log-entry.ts'
-  cpSync(join(root, entries), join(repository, entries))
+  cpSync(join(repositoryRoot, entries), join(repository, entries))
   git('add', '--all')
   const second = commitOnce()
 
-  const aws = await Aws.start(folder)
+  const aws = await MockAws.start(folder)
   t.teardown(() => aws.stop())
-  const clone = new Repository(join(folder, 'clone'))
+  const clone = new TestRepository(join(folder, 'clone'))
   await clone.create()
 
-  // test/deploy-machine.test.ts tries a whole build.
-  await clone.addCompiled()
-  const infra = join(clone.folder, 'infra')
-  const port = await freePort()
+  // test/deploy/ec2-instance.test.ts tries a whole build.
+  await clone.addBuildOutput()
+  const infra = join(clone.directory, 'infra')
+  const port = await findFreeLoopbackPort()
   const settings = ['--repository', `file://${repository}`, '--port', String(port)]
-  const environment = aws.environment()
-  const deploy = (...words: string[]) => run(process.execPath, ['bin/deploy.ts', ...words], infra, environment)
-  const cdk = (...words: string[]) => run('node_modules/.bin/cdk', words, infra, environment)
+  const environment = aws.getEnv()
+  const deploy = (...words: string[]) =>
+    runToCompletion(process.execPath, ['bin/deploy.ts', ...words], infra, environment)
+  const cdk = (...words: string[]) => runToCompletion('node_modules/.bin/cdk', words, infra, environment)
 
   // Change sets are beyond the imitation.
   const diff = ['diff', '--fail', '--method', 'template']
@@ -61,30 +72,34 @@ if (!hasMoto()) {
   }
 
   const volumes = async () => (await client.send(new ec2.DescribeVolumesCommand({}))).Volumes ?? []
-  const ok = ({ status, stdout, stderr }: Ended) => (status === 0 ? '' : `${stdout}\n${stderr}`)
+  const ok = ({ status, stdout, stderr }: ProcessResult) => (status === 0 ? '' : `${stdout}\n${stderr}`)
 
   let synthesised: unknown
   await t.test('in a fresh clone, cdk works after the command of the README, without credentials', async t => {
     const { AWS_ACCESS_KEY_ID: _, AWS_SECRET_ACCESS_KEY: __, AWS_REGION: ___, ...without } = environment
     const env = { ...without, npm_config_cache: join(folder, 'npm') }
-    const [command = ''] = /^\S+bazaar install --aws/m.exec(readFileSync(join(root, 'README.md'), 'utf8')) ?? []
+    const [command = ''] =
+      /^\S+bazaar install --aws/m.exec(readFileSync(join(repositoryRoot, 'README.md'), 'utf8')) ?? []
     t.not(command, '', 'the README names it')
 
     const advice = { status: 1, stderr: new RegExp(`are not installed: run ${command} `) }
-    t.match(await run('npx', ['cdk', 'synth'], infra, env), advice)
-    t.match(await run(process.execPath, ['bin/app.ts'], infra, env), advice)
+    t.match(await runToCompletion('npx', ['cdk', 'synth'], infra, env), advice)
+    t.match(await runToCompletion(process.execPath, ['bin/app.ts'], infra, env), advice)
 
     if (process.env.BAZAAR_SOAK === '1') {
-      t.equal(ok(await run('sh', ['-c', command], clone.folder, environment)), '')
+      t.equal(ok(await runToCompletion('sh', ['-c', command], clone.directory, environment)), '')
     } else {
       // The command takes a minute, and has already run in this checkout. So the clone takes over what it has installed here.
-      copyClone(root, clone.folder)
-      cpSync(join(root, 'infra/node_modules'), join(infra, 'node_modules'), { recursive: true, verbatimSymlinks: true })
+      copyBuiltRepo(repositoryRoot, clone.directory)
+      cpSync(join(repositoryRoot, 'infra/node_modules'), join(infra, 'node_modules'), {
+        recursive: true,
+        verbatimSymlinks: true,
+      })
     }
 
-    const context = { commit: first, repository: `file://${repository}`, port, ami: image }
+    const context = { commit: first, repository: `file://${repository}`, port, ami: mockImageId }
     const words = Object.entries(context).flatMap(([key, value]) => ['-c', `${key}=${value}`])
-    t.equal(ok(await run('npx', ['cdk', 'synth', '--quiet', '--output', folder, ...words], infra, env)), '')
+    t.equal(ok(await runToCompletion('npx', ['cdk', 'synth', '--quiet', '--output', folder, ...words], infra, env)), '')
     synthesised = JSON.parse(readFileSync(join(folder, 'Bazaar.template.json'), 'utf8'))
   })
 
@@ -101,7 +116,12 @@ if (!hasMoto()) {
     ])
 
     const { AWS_ACCESS_KEY_ID: _, ...without } = environment
-    const lost = await run(process.execPath, ['bin/deploy.ts', ...settings, '--commit', first], infra, without)
+    const lost = await runToCompletion(
+      process.execPath,
+      ['bin/deploy.ts', ...settings, '--commit', first],
+      infra,
+      without,
+    )
     t.match(lost, { status: 1, stderr: /no credentials .*in a Learner Lab: .*elsewhere: aws configure/ })
     t.match(await deploy('update', ...settings, first), { status: 1, stderr: /no machine of Bazaar in us-east-1/ })
     t.same(await instances(), [])
@@ -115,12 +135,12 @@ if (!hasMoto()) {
     t.equal(status, 0, stderr)
     t.match(stdout, /ready, with 12 products$/m)
     t.match(stdout, new RegExp(`the shop +http://[0-9.]+:${port}`))
-    t.same(await aws.templateOf('Bazaar'), synthesised, 'as plain cdk makes it')
+    t.same(await aws.getTemplate('Bazaar'), synthesised, 'as plain cdk makes it')
     t.match(stdout, /^encryption +none: .* --domain shop\.example$/m)
 
     const [machine, ...others] = await instances()
     t.same(others, [])
-    t.match(machine, { InstanceType: 't2.micro', ImageId: image, State: { Name: 'running' } })
+    t.match(machine, { InstanceType: 't2.micro', ImageId: mockImageId, State: { Name: 'running' } })
 
     const question = { InstanceId: machine?.InstanceId, Attribute: 'userData' } as const
     const { UserData } = await client.send(new ec2.DescribeInstanceAttributeCommand(question))
@@ -137,11 +157,11 @@ if (!hasMoto()) {
       // Two may not synthesise into one folder at a time.
       [first, second].map(commit => cdk(...diff, '--context', `commit=${commit}`, '--output', join(folder, commit))),
     )
-    t.equal(ok(same as Ended), '')
+    t.equal(ok(same as ProcessResult), '')
     t.equal(other?.status, 1)
 
     const known = JSON.parse(readFileSync(join(infra, 'cdk.context.json'), 'utf8'))
-    const remembered = new Set([String(port), `file://${repository}`, image])
+    const remembered = new Set([String(port), `file://${repository}`, mockImageId])
     t.same(new Set(Object.values(known)), remembered, 'settings and image are remembered')
   })
 
@@ -189,7 +209,7 @@ if (!hasMoto()) {
     )
 
     const known = readFileSync(join(infra, 'cdk.context.json'), 'utf8')
-    t.notMatch(known, image, 'the next machine is made of the newest image of its day')
+    t.notMatch(known, mockImageId, 'the next machine is made of the newest image of its day')
   })
 
   await t.test('restore makes a machine with a volume of the snapshot, and the old one stays', async t => {
@@ -252,7 +272,7 @@ if (!hasMoto()) {
       t.teardown(() => stopShop(shop))
 
       const stack = ['-c', 'stack=Fire', '-c', `commit=${second}`]
-      const outputsOf = ({ stderr }: Ended) =>
+      const outputsOf = ({ stderr }: ProcessResult) =>
         Object.fromEntries(Array.from(stderr.matchAll(/^Fire\.(\w+) = (.*)/gm), it => it.slice(1)))
 
       const burn = async ({ InstanceId, DataVolumeId }: Record<string, string>) => {
@@ -270,7 +290,7 @@ if (!hasMoto()) {
       const ended = await deploy('--stack', 'Fire', '--database', '/bazaar/database', '--commit', second)
       t.equal(ok(ended), '')
       t.match(ended.stdout, /orders: in db\.example; the volume is gone/)
-      t.notMatch(ended.stdout + ended.stderr + JSON.stringify(await aws.templateOf('Fire')), 'sesame')
+      t.notMatch(ended.stdout + ended.stderr + JSON.stringify(await aws.getTemplate('Fire')), 'sesame')
 
       const { InstanceId, DataVolumeId, Url } = outputsOf(ended)
       t.equal(Url, lost.Url)
@@ -294,7 +314,11 @@ if (!hasMoto()) {
   /** The imitation gives out addresses of loopback: a shop on this machine answers on any of them. */
   function startShop(): ChildProcess {
     const words = ['up', '--host', '0.0.0.0', '--port', String(port), '--data', join(folder, 'data')]
-    return startTied(process.execPath, [join(root, 'packages/cli/dist/main.js'), ...words], process.env)
+    return spawnTiedToParent(
+      process.execPath,
+      [join(repositoryRoot, 'packages/cli/dist/main.js'), ...words],
+      process.env,
+    )
   }
 
   async function stopShop(shop: ChildProcess): Promise<void> {

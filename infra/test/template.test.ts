@@ -8,10 +8,10 @@ import { Annotations, Match } from 'aws-cdk-lib/assertions'
 import { AwsSolutionsChecks, NagSuppressions } from 'cdk-nag'
 import t, { type Test } from 'tap'
 import { BazaarStack } from '../lib/bazaar-stack.ts'
-import { publicAddress } from '../lib/checkout.ts'
-import { readOptions } from '../lib/deploy/options.ts'
-import { type ContextKey, type Settings, settingsFrom } from '../lib/settings.ts'
-import { root } from './aws.ts'
+import { parseDeployOptions } from '../lib/deploy/options.ts'
+import { toPublicRepositoryUrl } from '../lib/git-checkout.ts'
+import { type ContextKey, parseStackSettings, type StackSettings } from '../lib/settings.ts'
+import { repositoryRoot } from './mock-aws.ts'
 
 /** What CloudFormation takes inline, and what EC2 takes as user-data, in bytes. */
 const templateBytesMax = 50 * 1024
@@ -44,9 +44,9 @@ const basis: Context = {
 
 function settingsOf(context: Context) {
   const registry = 'https://packages.example'
-  const repositories = { repository: null, repositoryWithKey: null }
+  const repositories = { repository: null, privateRepository: null }
   const nowhere = { account: undefined, region: undefined, ...repositories, commit: null, registry }
-  return settingsFrom(key => ({ ...basis, ...context })[key as ContextKey], nowhere)
+  return parseStackSettings(key => ({ ...basis, ...context })[key as ContextKey], nowhere)
 }
 
 /** Whatever the CDK itself finds wrong with the template is an error, as in `cdk.json`. */
@@ -62,14 +62,14 @@ function stackOf(context: Context = {}): BazaarStack {
 /** The templates made so far, by their settings. Making and validating one takes a third of a second. */
 const templates = new Map<string, Template>()
 
-function templateOf(context: Context = {}, found: Partial<Settings> = {}): Template {
+function templateOf(context: Context = {}, found: Partial<StackSettings> = {}): Template {
   const key = JSON.stringify([context, found])
   const template = templates.get(key) ?? synthesise(context, found)
   templates.set(key, template)
   return template
 }
 
-function synthesise(context: Context, found: Partial<Settings>): Template {
+function synthesise(context: Context, found: Partial<StackSettings>): Template {
   const app = newApp()
   const { stackName } = new BazaarStack(app, { ...settingsOf(context), ...found })
   return app.synth().getStackByName(stackName).template as Template
@@ -297,10 +297,10 @@ t.test('a setting that cannot be is refused by name, rule and value', async t =>
 })
 
 t.test('the repository is cloned without a key and without a password', async t => {
-  t.equal(publicAddress('git@github.com:shop/bazaar.git'), 'https://github.com/shop/bazaar.git')
-  t.equal(publicAddress('ssh://git@github.com/shop/bazaar.git'), 'https://github.com/shop/bazaar.git')
-  t.equal(publicAddress('https://me:secret@github.com/shop/bazaar'), 'https://github.com/shop/bazaar')
-  t.equal(publicAddress('/srv/bazaar'), null)
+  t.equal(toPublicRepositoryUrl('git@github.com:shop/bazaar.git'), 'https://github.com/shop/bazaar.git')
+  t.equal(toPublicRepositoryUrl('ssh://git@github.com/shop/bazaar.git'), 'https://github.com/shop/bazaar.git')
+  t.equal(toPublicRepositoryUrl('https://me:secret@github.com/shop/bazaar'), 'https://github.com/shop/bazaar')
+  t.equal(toPublicRepositoryUrl('/srv/bazaar'), null)
 })
 
 t.test('a private repository is cloned from its own address, with the name of its key and no password', async t => {
@@ -318,13 +318,17 @@ t.test('a private repository is cloned from its own address, with the name of it
 })
 
 t.test('words that deploy does not know are refused', async t => {
-  t.match(readOptions(['update', 'v2', '--cache', 'off', '--yes']), {
-    ...{ command: 'update', words: ['v2'], context: { cache: 'off' }, yes: true },
+  t.match(parseDeployOptions(['update', 'v2', '--cache', 'off', '--yes']), {
+    ...{ command: 'update', commandArgs: ['v2'], context: { cache: 'off' }, yes: true },
   })
-  t.match(readOptions(['bench', '--clients', '9']), { command: 'bench', words: ['--clients', '9'], context: {} })
-  t.throws(() => readOptions(['statsu']), /no command "deploy statsu": it is one of status, logs/)
-  t.throws(() => readOptions(['--prot', '80']), /Unknown option '--prot'; it takes --stack/)
-  t.throws(() => readOptions(['logs', '--lines', '0']), /--lines must be an integer 1..10000, got "0"/)
+  t.match(parseDeployOptions(['bench', '--clients', '9']), {
+    command: 'bench',
+    commandArgs: ['--clients', '9'],
+    context: {},
+  })
+  t.throws(() => parseDeployOptions(['statsu']), /no command "deploy statsu": it is one of status, logs/)
+  t.throws(() => parseDeployOptions(['--prot', '80']), /Unknown option '--prot'; it takes --stack/)
+  t.throws(() => parseDeployOptions(['logs', '--lines', '0']), /--lines must be an integer 1..10000, got "0"/)
 })
 
 t.test('the machine counts a signal as late before CloudFormation does', async t => {
@@ -373,7 +377,7 @@ t.test('cdk synth works with no network and no credentials, and cfn-lint and she
 
   const offline = spawnSync('unshare', ['--net', 'true']).status === 0 ? ['unshare', '--net', '--'] : []
   const [program = '', ...words] = [...offline, ...synth]
-  const { status, stderr } = spawnSync(program, words, { cwd: join(root, 'infra'), env, encoding: 'utf8' })
+  const { status, stderr } = spawnSync(program, words, { cwd: join(repositoryRoot, 'infra'), env, encoding: 'utf8' })
   t.equal(status, 0, stderr)
 
   const file = join(folder, 'Bazaar.template.json')

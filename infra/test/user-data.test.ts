@@ -22,14 +22,14 @@ import { text } from 'node:stream/consumers'
 import { promisify } from 'node:util'
 import { SSMClient } from '@aws-sdk/client-ssm'
 import t from 'tap'
-import { root } from './aws.ts'
+import { repositoryRoot } from './mock-aws.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'bazaar-machine-'))
 t.teardown(() => rmSync(folder, { recursive: true }))
 
 /** Functions of the script that the machine runs. */
 function functionsOf(...names: string[]): string {
-  const script = readFileSync(join(root, 'infra/lib/user-data.sh'), 'utf8')
+  const script = readFileSync(join(repositoryRoot, 'infra/lib/user-data.sh'), 'utf8')
   return names.map(name => new RegExp(`^${name}\\(\\) {$[\\s\\S]*?^}$`, 'm').exec(script)?.[0]).join('\n')
 }
 
@@ -38,7 +38,7 @@ function run(...script: string[]) {
 }
 
 t.test('no function of the script declares a name that is read-only in all of it', async t => {
-  const script = readFileSync(join(root, 'infra/lib/user-data.sh'), 'utf8')
+  const script = readFileSync(join(repositoryRoot, 'infra/lib/user-data.sh'), 'utf8')
 
   const namesAfter = (word: string) =>
     Array.from(script.matchAll(new RegExp(`^ *${word} (.+)$`, 'gm')), ([, rest = '']) => rest)

@@ -1,37 +1,37 @@
 import { isDeepStrictEqual } from 'node:util'
-import { KnownLeader } from '@bazaar/client'
+import { LeaderTracker } from '@bazaar/client'
 import {
   BazaarError,
   type Command,
   type CommandResult,
   type LogEntry,
   type OrderRecord,
-  type PlainOrder,
+  type SimpleOrder,
 } from '@bazaar/contract'
 import { CommandSender } from '../../apps/frontend/src/orders/command-sender.ts'
 import { OrderQueries } from '../../apps/frontend/src/orders/queries.ts'
-import type { CrashSurvival, FileSystem } from './file-system.ts'
-import { Hosts } from './hosts.ts'
-import { Life } from './life.ts'
-import { folderOf, logPathOf, ringPathOf, startOrderProcess } from './order-process.ts'
-import type { PlantedBug } from './planted-bug.ts'
+import type { PowerLossOutcome, SimulatedFileSystem } from './file-system.ts'
+import type { InjectedBug } from './injected-bug.ts'
+import { getLogPath, getProcessDirectory, getRingBufferPath, startOrderProcess } from './order-process.ts'
+import { allUnsyncedDataLost, enumeratePowerLossOutcomes, noDataLost } from './power-loss.ts'
+import { ProcessInstance } from './process-instance.ts'
 import { Random } from './random.ts'
-import { replicaClient } from './replica-client.ts'
+import { Violation } from './safety-monitor.ts'
 import { Scheduler } from './scheduler.ts'
-import { everythingSurvives, nothingSurvives, survivals } from './survivals.ts'
+import { createReplicaClient } from './service-clients.ts'
+import { SimulatedSupervisor } from './supervisor.ts'
 import { Trace } from './trace.ts'
-import { Violation } from './witness.ts'
-import { newWorld, type World } from './world.ts'
+import { createWorld, type World } from './world.ts'
 
 /** What was acknowledged, by key, in its order. */
 type Acknowledged = ReadonlyMap<string, { command: Command; order: Answer }>
 
 /** An order as the leader tells it. */
-type Answer = PlainOrder | OrderRecord
+type Answer = SimpleOrder | OrderRecord
 
 /** The disks of all replicas just before a write, and what had been acknowledged by then. */
 interface CrashPoint {
-  readonly files: FileSystem
+  readonly files: SimulatedFileSystem
   readonly acknowledged: Acknowledged
 }
 
@@ -43,7 +43,7 @@ export interface CrashPointsResult {
 }
 
 const replicaNames = ['order-1', 'order-2', 'order-3']
-const folders = replicaNames.map(folderOf)
+const folders = replicaNames.map(getProcessDirectory)
 const settleMsMax = 10_000
 const lookMs = 10
 
@@ -54,7 +54,7 @@ const lookMs = 10
  *
  * @throws Violation
  */
-export async function tryCrashPoints(bug: PlantedBug = {}, every = 1): Promise<CrashPointsResult> {
+export async function testCrashPoints(bug: InjectedBug = {}, every = 1): Promise<CrashPointsResult> {
   const { points, answers } = await recordScript(bug)
   const isPlanted = Object.keys(bug).length > 0
   const tried = new Set<string>()
@@ -80,24 +80,24 @@ export async function tryCrashPoints(bug: PlantedBug = {}, every = 1): Promise<C
  * The same loss on all disks, and each loss on one disk while the others lose all or nothing. Most images are alike, so each
  * comes as a fingerprint, and is made only if it is tried.
  */
-function* imagesAfterPowerCut(files: FileSystem): Generator<{ digest: string; make(): FileSystem }> {
-  const stakes = folders.map(folder => files.atStake(folder))
+function* imagesAfterPowerCut(files: SimulatedFileSystem): Generator<{ digest: string; make(): SimulatedFileSystem }> {
+  const stakes = folders.map(folder => files.countUnsynced(folder))
   const pages = Math.max(...stakes.map(stake => stake.pages))
   const names = Math.max(...stakes.map(stake => stake.names))
 
-  const after = (survivalOf: (folder: string) => CrashSurvival): FileSystem => {
+  const after = (survivalOf: (folder: string) => PowerLossOutcome): SimulatedFileSystem => {
     const image = files.clone()
-    for (const folder of folders) image.lose(folder, survivalOf(folder))
+    for (const folder of folders) image.applyPowerLoss(folder, survivalOf(folder))
     return image
   }
 
-  const lossOf = (survival: CrashSurvival) => {
+  const lossOf = (survival: PowerLossOutcome) => {
     const image = after(() => survival)
-    return { survival, digests: new Map(folders.map(folder => [folder, image.digestOf(folder)])) }
+    return { survival, digests: new Map(folders.map(folder => [folder, image.hashDirectory(folder)])) }
   }
 
-  const extremes = [everythingSurvives, nothingSurvives].map(lossOf)
-  for (const survival of survivals(pages, names)) {
+  const extremes = [noDataLost, allUnsyncedDataLost].map(lossOf)
+  for (const survival of enumeratePowerLossOutcomes(pages, names)) {
     const loss = lossOf(survival)
     for (const elsewhere of [loss, ...extremes]) {
       for (const here of elsewhere === loss ? [null] : folders) {
@@ -112,29 +112,31 @@ function* imagesAfterPowerCut(files: FileSystem): Generator<{ digest: string; ma
 /** Three replicas and a client, without faults other than the script's. */
 class Cluster {
   readonly world: World
-  readonly hosts: Hosts
+  readonly hosts: SimulatedSupervisor
   readonly acknowledged = new Map<string, { command: Command; order: Answer }>()
   readonly #orders: CommandSender
   readonly #queries: OrderQueries
 
-  constructor(bug: PlantedBug, files?: FileSystem) {
+  constructor(bug: InjectedBug, files?: SimulatedFileSystem) {
     const scheduler = new Scheduler()
-    const quality = { delayMs: [0.05, 0.3], loss: 0, duplication: 0, reordering: 0 } as const
+    const quality = { delayMs: [0.05, 0.3], lossRate: 0, duplicationRate: 0, reorderRate: 0 } as const
     const trace = new Trace(() => scheduler.now, false)
     const random = new Random(1)
-    this.world = newWorld({ scheduler, random, quality, trace, replicas: 3, catalogs: 0, ...(files && { files }) })
-    this.hosts = new Hosts(this.world)
+    this.world = createWorld({ scheduler, random, quality, trace, replicas: 3, catalogs: 0, ...(files && { files }) })
+    this.hosts = new SimulatedSupervisor(this.world)
 
     for (const name of this.world.replicas) {
-      this.hosts.add(name, (life, health, fatal) => startOrderProcess({ world: this.world, life, health, bug, fatal }))
+      this.hosts.add(name, (life, health, fatal) =>
+        startOrderProcess({ world: this.world, instance: life, diskHealth: health, bug, onFatalError: fatal }),
+      )
       this.hosts.start(name)
     }
 
-    const client = new Life('client', scheduler)
-    const replicas = new Map(this.world.replicas.map(name => [name, replicaClient(this.world, client, name)]))
-    const leader = new KnownLeader(replicas, client.clock)
+    const client = new ProcessInstance('client', scheduler)
+    const replicas = new Map(this.world.replicas.map(name => [name, createReplicaClient(this.world, client, name)]))
+    const leader = new LeaderTracker(replicas, client.clock)
     this.#queries = new OrderQueries({ replicas, leader, clock: client.clock })
-    this.#orders = new CommandSender({ replicas, leader, clock: client.clock, onAnswer: () => {} })
+    this.#orders = new CommandSender({ replicas, leader, clock: client.clock, onResult: () => {} })
   }
 
   async submit(command: Command): Promise<void> {
@@ -145,7 +147,7 @@ class Cluster {
   }
 
   async read(number: number): Promise<Answer | null> {
-    return this.#queries.ask({ number, withKey: false }).catch(() => null)
+    return this.#queries.execute({ number, withKey: false }).catch(() => null)
   }
 
   /** Lets time pass until what was begun is done. */
@@ -158,12 +160,12 @@ class Cluster {
   }
 
   async until(what: string, condition: () => boolean): Promise<void> {
-    const { scheduler, witness } = this.world
+    const { scheduler, safetyMonitor } = this.world
     const deadline = scheduler.now + settleMsMax
     while (!condition()) {
       if (scheduler.now >= deadline) throw new Violation(`liveness: ${settleMsMax} ms were not enough until ${what}`)
-      await scheduler.run(scheduler.now + lookMs, () => witness.violation !== null)
-      if (witness.violation !== null) throw witness.violation
+      await scheduler.run(scheduler.now + lookMs, () => safetyMonitor.violation !== null)
+      if (safetyMonitor.violation !== null) throw safetyMonitor.violation
     }
   }
 }
@@ -172,7 +174,7 @@ class Cluster {
  * Orders one by one and together, a held basket and its payment, a refusal, a repeated key, a leader killed, and one whose
  * tail is overwritten.
  */
-async function recordScript(bug: PlantedBug): Promise<{ points: CrashPoint[]; answers: Acknowledged }> {
+async function recordScript(bug: InjectedBug): Promise<{ points: CrashPoint[]; answers: Acknowledged }> {
   const cluster = new Cluster(bug)
   const { world, hosts, acknowledged } = cluster
   const points: CrashPoint[] = []
@@ -184,7 +186,9 @@ async function recordScript(bug: PlantedBug): Promise<{ points: CrashPoint[]; an
     cluster.submit({ type: 'product', key: 'p', name: 'Tux', price: 1, quantity: 9 }),
   )
   await cluster.finish('order a', buy('a'))
-  await cluster.until('baskets are taken', () => world.witness.lines.some(line => line.includes('"type":"format"')))
+  await cluster.until('baskets are taken', () =>
+    world.safetyMonitor.lines.some(line => line.includes('"type":"format"')),
+  )
 
   const lines = [{ name: 'Tux', quantity: 2 }]
   await cluster.finish('basket b is held', cluster.submit({ type: 'order', key: 'b', lines, hold: 900 }))
@@ -205,7 +209,8 @@ async function recordScript(bug: PlantedBug): Promise<{ points: CrashPoint[]; an
   // The leader appends it and cannot commit it; the next leader's entries overwrite it.
   await cluster.finish('an order of the majority', buy('h'))
   world.network.heal()
-  const agree = () => [...world.probes.values()].every(probe => probe.appliedIndex() === world.witness.lines.length)
+  const agree = () =>
+    [...world.probes.values()].every(probe => probe.appliedIndex() === world.safetyMonitor.lines.length)
   await cluster.until('all agree', agree)
   await cluster.finish('a last order', buy('i'))
 
@@ -213,13 +218,13 @@ async function recordScript(bug: PlantedBug): Promise<{ points: CrashPoint[]; an
 }
 
 /** What "acknowledged" means (I1), before any recovery has its chance to be lucky: on the disks of a majority. */
-function expectOnMajority(files: FileSystem, acknowledged: Acknowledged): void {
+function expectOnMajority(files: SimulatedFileSystem, acknowledged: Acknowledged): void {
   const textOf = (path: string): string => {
     const file = files.find(path)
     return file === null ? '' : file.read(0, file.size).toString('latin1')
   }
 
-  const logs = replicaNames.map(name => textOf(logPathOf(name)) + textOf(ringPathOf(name)))
+  const logs = replicaNames.map(name => textOf(getLogPath(name)) + textOf(getRingBufferPath(name)))
   for (const key of acknowledged.keys()) {
     const copies = logs.filter(log => log.includes(`"key":"${key}"`)).length
     if (copies < 2) throw new Violation(`I1: the acknowledged order ${key} is on ${copies} of 3 disks`)
@@ -228,16 +233,16 @@ function expectOnMajority(files: FileSystem, acknowledged: Acknowledged): void {
 
 /** `script` has all answers that the whole script got. */
 async function recoverAndCheck(
-  files: FileSystem,
+  files: SimulatedFileSystem,
   acknowledged: Acknowledged,
   script: Acknowledged,
-  bug: PlantedBug,
+  bug: InjectedBug,
 ): Promise<void> {
   expectOnMajority(files, acknowledged)
   const cluster = new Cluster(bug, files)
   const before = new Map(acknowledged)
   await cluster.until('a leader is there', () => {
-    return [...cluster.world.probes.values()].some(probe => probe.leadership().leading)
+    return [...cluster.world.probes.values()].some(probe => probe.leadership().isLeader)
   })
 
   const numbers = [...new Set(Array.from(before.values(), ({ order }) => order.number))]
@@ -263,11 +268,13 @@ async function recoverAndCheck(
     }
   }
 
-  const keys = cluster.world.witness.lines.flatMap(line => (JSON.parse(line) as LogEntry & { key?: string }).key ?? [])
+  const keys = cluster.world.safetyMonitor.lines.flatMap(
+    line => (JSON.parse(line) as LogEntry & { key?: string }).key ?? [],
+  )
   if (new Set(keys).size < keys.length) throw new Violation(`I2: a key stands twice in the log: ${keys}`)
 }
 
 function leaderOf({ probes }: World): string {
-  const leader = [...probes].find(([, probe]) => probe.leadership().leading)
+  const leader = [...probes].find(([, probe]) => probe.leadership().isLeader)
   return leader?.[0] as string
 }

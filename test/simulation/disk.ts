@@ -1,26 +1,26 @@
 import { dirname } from 'node:path'
-import type { DocumentDisk } from '@bazaar/contract'
+import type { FileStorage } from '@bazaar/data-directory'
 import type { Disk, DiskFile } from '../../apps/order/src/log/disk.ts'
 import type { SimulatedFile } from './file.ts'
-import { type FileSystem, systemError } from './file-system.ts'
-import type { Life } from './life.ts'
+import { createSystemError, type SimulatedFileSystem } from './file-system.ts'
+import type { ProcessInstance } from './process-instance.ts'
 import type { Random } from './random.ts'
 
 /** What may be wrong with a process's disk. It outlives the process. */
 export interface DiskHealth {
   /** No room: writes fail with ENOSPC. */
-  full: boolean
+  isFull: boolean
   /** Syncs that fail with EIO from now on. */
   failingSyncs: number
   /** How many times slower than usual. */
-  slowness: number
+  slowdownFactor: number
   /** Told when a sync failed. */
   onFailedSync: () => void
 }
 
 export interface DiskOptions {
-  readonly files: FileSystem
-  readonly life: Life
+  readonly files: SimulatedFileSystem
+  readonly instance: ProcessInstance
   readonly health: DiskHealth
   readonly random: Random
 }
@@ -40,7 +40,7 @@ export class SimulatedDisk {
     this.#isQuick = options.random.chance(0.5)
   }
 
-  get forLog(): Disk {
+  get logDisk(): Disk {
     const { files } = this.#options
     return {
       open: async path => {
@@ -53,14 +53,14 @@ export class SimulatedDisk {
         await this.#call(() => files.rename(from, to))
         await this.#syncFolder(dirname(to))
       },
-      room: () => this.#call(() => (this.#options.health.full ? 0 : Number.POSITIVE_INFINITY)),
+      getFreeBytes: () => this.#call(() => (this.#options.health.isFull ? 0 : Number.POSITIVE_INFINITY)),
     }
   }
 
-  get forSmallFiles(): DocumentDisk {
+  get documentDisk(): FileStorage {
     const { files } = this.#options
     return {
-      read: path => this.#call(() => files.existing(path).read(0, files.existing(path).size).toString('utf8')),
+      read: path => this.#call(() => files.getOrThrow(path).read(0, files.getOrThrow(path).size).toString('utf8')),
       create: async (path, text) => {
         const file = await this.#call(() => files.create(path))
         await this.#call(() => {
@@ -69,13 +69,13 @@ export class SimulatedDisk {
         })
         await this.#sync(path, file)
       },
-      rename: this.forLog.rename,
+      rename: this.logDisk.rename,
       remove: path => this.#call(() => files.find(path) !== null && files.unlink(path)).then(() => {}),
     }
   }
 
   #logFile(path: string, file: SimulatedFile): DiskFile {
-    const { files, health, life } = this.#options
+    const { files, health, instance } = this.#options
     let lastRead: Buffer = Buffer.alloc(0)
 
     // What was read is good until the next call; who uses it longer finds nonsense, as it may on a real disk.
@@ -91,27 +91,28 @@ export class SimulatedDisk {
         return file.size
       },
       append: bytes => {
-        if (!life.calls()) return
+        if (!instance.beginIo()) return
         this.#needRoom(path)
         files.beforeWrite()
         file.append(bytes)
       },
       // Needs no room: the blocks are there.
       write: (offset, bytes) => {
-        if (!life.calls()) return
+        if (!instance.beginIo()) return
         files.beforeWrite()
         file.write(bytes, offset)
       },
       read,
-      sync: () => (this.#isQuick && health.slowness === 1 ? this.#syncInPlace(path, file) : this.#sync(path, file)),
-      syncInThread: () => this.#sync(path, file),
+      sync: () =>
+        this.#isQuick && health.slowdownFactor === 1 ? this.#syncInPlace(path, file) : this.#sync(path, file),
+      syncInBackground: () => this.#sync(path, file),
       truncate: size => {
-        if (!life.calls()) return
+        if (!instance.beginIo()) return
         files.beforeWrite()
         file.truncate(size)
       },
       rewrite: offset => {
-        if (!life.calls()) return
+        if (!instance.beginIo()) return
         files.beforeWrite()
         file.rewrite(offset)
       },
@@ -120,15 +121,15 @@ export class SimulatedDisk {
   }
 
   #syncInPlace(path: string, file: SimulatedFile): null {
-    if (this.#options.life.calls()) this.#endSync(path, file, file.startSync())
+    if (this.#options.instance.beginIo()) this.#endSync(path, file, file.startSync())
     return null
   }
 
   #sync(path: string, file: SimulatedFile): Promise<void> {
-    const { life } = this.#options
-    if (!life.calls()) return new Promise(() => {})
+    const { instance } = this.#options
+    if (!instance.beginIo()) return new Promise(() => {})
     const done = file.startSync()
-    return life.promise(this.#delay(syncMs), () => this.#endSync(path, file, done))
+    return instance.resolveAfter(this.#delay(syncMs), () => this.#endSync(path, file, done))
   }
 
   #endSync(path: string, file: SimulatedFile, done: () => void): void {
@@ -143,11 +144,11 @@ export class SimulatedDisk {
   }
 
   #syncFolder(folder: string): Promise<void> {
-    const { files, health, life } = this.#options
-    if (!life.calls()) return new Promise(() => {})
+    const { files, health, instance } = this.#options
+    if (!instance.beginIo()) return new Promise(() => {})
 
-    const done = files.startSyncFolder(folder)
-    return life.promise(this.#delay(syncMs), () => {
+    const done = files.startDirectorySync(folder)
+    return instance.resolveAfter(this.#delay(syncMs), () => {
       if (health.failingSyncs > 0) this.#failSync(folder)
       files.beforeWrite()
       done()
@@ -158,25 +159,25 @@ export class SimulatedDisk {
     const { health } = this.#options
     health.failingSyncs--
     health.onFailedSync()
-    throw systemError('EIO', `sync of ${path}`)
+    throw createSystemError('EIO', `sync of ${path}`)
   }
 
   #call<T>(run: () => T): Promise<T> {
-    const { files, life } = this.#options
-    return life.promise(this.#delay(callMs), () => {
+    const { files, instance } = this.#options
+    return instance.resolveAfter(this.#delay(callMs), () => {
       // A process that dies of the call does not see it through.
-      if (!life.calls()) return new Promise<T>(() => {})
+      if (!instance.beginIo()) return new Promise<T>(() => {})
       files.beforeWrite()
       return run()
     }) as Promise<T>
   }
 
   #needRoom(path: string): void {
-    if (this.#options.health.full) throw systemError('ENOSPC', `write to ${path}`)
+    if (this.#options.health.isFull) throw createSystemError('ENOSPC', `write to ${path}`)
   }
 
   #delay([low, high]: readonly [number, number]): number {
     const { health, random } = this.#options
-    return random.between(low, high) * health.slowness
+    return random.between(low, high) * health.slowdownFactor
   }
 }

@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto'
 import { dirname } from 'node:path'
-import { SimulatedFile, type Survival } from './file.ts'
+import { type FilePowerLossOutcome, SimulatedFile } from './file.ts'
 
 /** A change of a folder that a power cut may undo, together with all later ones of that folder. */
 interface NameChange {
@@ -11,15 +11,15 @@ interface NameChange {
 }
 
 /** What a power cut leaves: of the files, and how many of a folder's `pending` last changes of names. */
-export interface CrashSurvival extends Survival {
-  names(pending: number): number
+export interface PowerLossOutcome extends FilePowerLossOutcome {
+  keptDirectoryChanges(pending: number): number
 }
 
 /**
  * The files of one machine's folders by path. New names, renames and removals are seen at once but are on disk only
  * after `syncFolder`; a power cut keeps them in the order in which they were made, up to some point, as a journal does.
  */
-export class FileSystem {
+export class SimulatedFileSystem {
   readonly #names = new Map<string, SimulatedFile>()
   readonly #namesOnDisk = new Map<string, SimulatedFile>()
   #pending: NameChange[] = []
@@ -48,25 +48,25 @@ export class FileSystem {
 
   /** @throws Error with code ENOENT */
   rename(from: string, to: string): void {
-    const file = this.existing(from)
+    const file = this.getOrThrow(from)
     this.#change({ folder: dirname(to), removed: from, added: { path: to, file } })
   }
 
   /** @throws Error with code ENOENT */
   unlink(path: string): void {
-    this.existing(path)
+    this.getOrThrow(path)
     this.#change({ folder: dirname(path), removed: path, added: null })
   }
 
   /** @throws Error with code ENOENT */
-  existing(path: string): SimulatedFile {
+  getOrThrow(path: string): SimulatedFile {
     const file = this.#names.get(path)
-    if (file === undefined) throw systemError('ENOENT', `no such file: ${path}`)
+    if (file === undefined) throw createSystemError('ENOENT', `no such file: ${path}`)
     return file
   }
 
   /** Takes the folder's changes so far; calling the result puts them on disk. */
-  startSyncFolder(folder: string): () => void {
+  startDirectorySync(folder: string): () => void {
     const taken = new Set(this.#pending.filter(change => change.folder === folder))
     return () => {
       for (const change of this.#pending) {
@@ -77,7 +77,7 @@ export class FileSystem {
   }
 
   /** Somebody removes the folder with all that is in it, for good. */
-  removeFolder(folder: string): void {
+  removeDirectory(folder: string): void {
     this.#pending = this.#pending.filter(change => change.folder !== folder)
     for (const names of [this.#names, this.#namesOnDisk]) {
       for (const path of [...names.keys()]) {
@@ -87,9 +87,10 @@ export class FileSystem {
   }
 
   /** A power cut: what is in the folder and not on disk survives as `survival` has it. */
-  lose(folder: string, survival: CrashSurvival): void {
+  applyPowerLoss(folder: string, survival: PowerLossOutcome): void {
     const pending = this.#pending.filter(change => change.folder === folder)
-    for (const change of pending.slice(0, survival.names(pending.length))) apply(change, this.#namesOnDisk)
+    for (const change of pending.slice(0, survival.keptDirectoryChanges(pending.length)))
+      apply(change, this.#namesOnDisk)
     this.#pending = this.#pending.filter(change => change.folder !== folder)
 
     for (const path of [...this.#names.keys()]) {
@@ -98,22 +99,22 @@ export class FileSystem {
 
     for (const [path, file] of this.#namesOnDisk) {
       if (dirname(path) !== folder) continue
-      file.lose(survival)
+      file.applyPowerLoss(survival)
       this.#names.set(path, file)
     }
   }
 
   /** How much of a folder a power cut may lose: dirty pages, of the file that has the most, and changes of names. */
-  atStake(folder: string): { pages: number; names: number } {
-    const pages = [...this.#names].map(([path, file]) => (dirname(path) === folder ? file.dirtyPages : 0))
+  countUnsynced(folder: string): { pages: number; names: number } {
+    const pages = [...this.#names].map(([path, file]) => (dirname(path) === folder ? file.dirtyPageCount : 0))
     return { pages: Math.max(0, ...pages), names: this.#pending.filter(change => change.folder === folder).length }
   }
 
   /** A fingerprint of the names and contents in a folder, as processes see them. */
-  digestOf(folder: string): string {
+  hashDirectory(folder: string): string {
     const hash = createHash('sha1')
     for (const path of this.paths().filter(path => dirname(path) === folder)) {
-      const file = this.existing(path)
+      const file = this.getOrThrow(path)
       hash.update(`${path} ${file.size}\n`).update(file.read(0, file.size))
     }
 
@@ -121,7 +122,7 @@ export class FileSystem {
   }
 
   /** An independent copy of everything, in the cache and on disk. */
-  clone(): FileSystem {
+  clone(): SimulatedFileSystem {
     const copies = new Map<SimulatedFile, SimulatedFile>()
 
     const copyOf = (file: SimulatedFile): SimulatedFile => {
@@ -130,7 +131,7 @@ export class FileSystem {
       return copy
     }
 
-    const clone = new FileSystem()
+    const clone = new SimulatedFileSystem()
     for (const [path, file] of this.#names) clone.#names.set(path, copyOf(file))
     for (const [path, file] of this.#namesOnDisk) clone.#namesOnDisk.set(path, copyOf(file))
     clone.#pending = this.#pending.map(({ added, ...rest }) => {
@@ -151,6 +152,6 @@ function apply({ removed, added }: NameChange, names: Map<string, SimulatedFile>
   if (added !== null) names.set(added.path, added.file)
 }
 
-export function systemError(code: 'ENOENT' | 'EIO' | 'ENOSPC', message: string): NodeJS.ErrnoException {
+export function createSystemError(code: 'ENOENT' | 'EIO' | 'ENOSPC', message: string): NodeJS.ErrnoException {
   return Object.assign(new Error(`${code}: ${message}`), { code })
 }

@@ -1,15 +1,15 @@
-import { Bytes } from './bytes.ts'
+import { ResizableBuffer } from './resizable-buffer.ts'
 
 /** What may be torn apart by a power cut: a real page has 4096 bytes, but our files are small. */
-export const pageBytes = 128
+export const pageSizeBytes = 128
 
 /** Stands for the file's length among its pages: it is synced and lost like one. */
 const lengthPage = -1
 
 /** What a power cut leaves of the unsynced parts of a file. */
-export interface Survival {
+export interface FilePowerLossOutcome {
   /** How many bytes at the start of the n-th unsynced page of a file are the new ones; the others are the old ones. */
-  page(place: number): number
+  keptPageBytes(place: number): number
   /** The file's length: that on disk, the last one, or one between. */
   length(onDisk: number, last: number): number
 }
@@ -19,8 +19,8 @@ export interface Survival {
  * are the dirty pages, each of which a power cut leaves new, old or torn.
  */
 export class SimulatedFile {
-  readonly #cache: Bytes
-  readonly #disk: Bytes
+  readonly #cache: ResizableBuffer
+  readonly #disk: ResizableBuffer
   /** Version of each page that is dirty. Versions rise with every change. */
   readonly #dirty: Map<number, number>
   /** Version of each page that is on disk. */
@@ -28,8 +28,8 @@ export class SimulatedFile {
   #version = 0
 
   constructor(of?: SimulatedFile) {
-    this.#cache = new Bytes(of === undefined ? undefined : of.#cache.slice(0, of.#cache.length))
-    this.#disk = new Bytes(of === undefined ? undefined : of.#disk.slice(0, of.#disk.length))
+    this.#cache = new ResizableBuffer(of === undefined ? undefined : of.#cache.slice(0, of.#cache.length))
+    this.#disk = new ResizableBuffer(of === undefined ? undefined : of.#disk.slice(0, of.#disk.length))
     this.#dirty = new Map(of === undefined ? [] : of.#dirty)
   }
 
@@ -53,7 +53,7 @@ export class SimulatedFile {
   }
 
   /** How many pages a power cut may lose. */
-  get dirtyPages(): number {
+  get dirtyPageCount(): number {
     return this.#dirty.size - (this.#dirty.has(lengthPage) ? 1 : 0)
   }
 
@@ -67,9 +67,9 @@ export class SimulatedFile {
   }
 
   /** Rot: a bit changes, in the cache and on disk. */
-  flip(offset: number, bit: number): void {
-    this.#cache.flip(offset, bit)
-    this.#disk.flip(offset, bit)
+  flipBit(offset: number, bit: number): void {
+    this.#cache.flipBit(offset, bit)
+    this.#disk.flipBit(offset, bit)
   }
 
   /** Takes what is dirty now; calling the result puts it on disk, unless something newer is there already. */
@@ -82,7 +82,7 @@ export class SimulatedFile {
         this.#synced.set(page, version)
         if (this.#dirty.get(page) === version) this.#dirty.delete(page)
         if (page === lengthPage) this.#disk.resize(length)
-        else this.#disk.write(bytes, page * pageBytes)
+        else this.#disk.write(bytes, page * pageSizeBytes)
       }
     }
   }
@@ -93,12 +93,12 @@ export class SimulatedFile {
   }
 
   /** A power cut. */
-  lose(survival: Survival): void {
+  applyPowerLoss(survival: FilePowerLossOutcome): void {
     if (this.#dirty.size > 0) {
       const length = survival.length(this.#disk.length, this.#cache.length)
       const pages = [...this.#dirty.keys()].filter(page => page !== lengthPage).sort((a, b) => a - b)
       for (const [place, page] of pages.entries()) {
-        this.#disk.write(this.#pageOf(page).subarray(0, survival.page(place)), page * pageBytes)
+        this.#disk.write(this.#pageOf(page).subarray(0, survival.keptPageBytes(place)), page * pageSizeBytes)
       }
 
       this.#disk.resize(length)
@@ -112,10 +112,11 @@ export class SimulatedFile {
   #touch(start: number, end: number): void {
     this.#version++
     this.#dirty.set(lengthPage, this.#version)
-    for (let page = Math.floor(start / pageBytes); page * pageBytes < end; page++) this.#dirty.set(page, this.#version)
+    for (let page = Math.floor(start / pageSizeBytes); page * pageSizeBytes < end; page++)
+      this.#dirty.set(page, this.#version)
   }
 
   #pageOf(page: number): Buffer {
-    return Buffer.from(this.#cache.slice(page * pageBytes, (page + 1) * pageBytes))
+    return Buffer.from(this.#cache.slice(page * pageSizeBytes, (page + 1) * pageSizeBytes))
   }
 }

@@ -1,94 +1,103 @@
-import { confirmedIndex, KnownLeader } from '@bazaar/client'
-import type { Command, OrderQuestion, Product } from '@bazaar/contract'
-import { Cache, cacheLimits } from '../../apps/frontend/src/lookups/cache.ts'
-import { Catalogs } from '../../apps/frontend/src/lookups/catalogs.ts'
-import { followChanges } from '../../apps/frontend/src/lookups/feed.ts'
+import { fetchReadIndex, LeaderTracker } from '@bazaar/client'
+import type { Command, OrderQuery, Product } from '@bazaar/contract'
 import { CommandSender } from '../../apps/frontend/src/orders/command-sender.ts'
-import { orderDetails } from '../../apps/frontend/src/orders/details.ts'
+import { toOrderDetails } from '../../apps/frontend/src/orders/order-details.ts'
 import { OrderQueries } from '../../apps/frontend/src/orders/queries.ts'
-import type { Life } from './life.ts'
-import type { PlantedBug } from './planted-bug.ts'
-import { catalogClient, replicaClient } from './replica-client.ts'
+import { defaultCacheLimits, ProductCache } from '../../apps/frontend/src/products/cache.ts'
+import { CatalogPool } from '../../apps/frontend/src/products/catalog-pool.ts'
+import { consumeChangeFeed } from '../../apps/frontend/src/products/change-feed.ts'
+import type { InjectedBug } from './injected-bug.ts'
+import type { ProcessInstance } from './process-instance.ts'
+import { createCatalogClient, createReplicaClient } from './service-clients.ts'
 import type { World } from './world.ts'
 
 export interface FrontendProcessOptions {
   readonly world: World
-  readonly life: Life
-  readonly cacheEntriesMax: number
-  readonly bug: PlantedBug
+  readonly instance: ProcessInstance
+  readonly maxCacheEntries: number
+  readonly bug: InjectedBug
   /** The process cannot go on. */
-  readonly fatal: (error: Error) => void
+  readonly onFatalError: (error: Error) => void
 }
 
 /** Puts a front-end together as `buildFrontend` does, without HTTP, over simulated ports, and starts it. */
-export function startFrontendProcess({ world, life, cacheEntriesMax, bug, fatal }: FrontendProcessOptions): void {
-  const { clock, name } = life
-  const replicas = new Map(world.replicas.map(replica => [replica, replicaClient(world, life, replica)]))
-  const catalogs = world.catalogNames.map(catalog => catalogClient(world, life, catalog))
-  const leader = new KnownLeader(replicas, clock)
-  const cache = new (bug.cache ?? Cache)(new Catalogs(catalogs, clock), clock, { entriesMax: cacheEntriesMax })
-  const orders = new CommandSender({ replicas, leader, clock, onAnswer: cache.answered.bind(cache) })
+export function startFrontendProcess({
+  world,
+  instance,
+  maxCacheEntries,
+  bug,
+  onFatalError,
+}: FrontendProcessOptions): void {
+  const { clock, name } = instance
+  const replicas = new Map(world.replicas.map(replica => [replica, createReplicaClient(world, instance, replica)]))
+  const catalogs = world.catalogNames.map(catalog => createCatalogClient(world, instance, catalog))
+  const leader = new LeaderTracker(replicas, clock)
+  const cache = new (bug.cache ?? ProductCache)(new CatalogPool(catalogs, clock), clock, {
+    maxEntries: maxCacheEntries,
+  })
+  const orders = new CommandSender({ replicas, leader, clock, onResult: cache.applyCommandResult.bind(cache) })
   const queries = new OrderQueries({ replicas, leader, clock })
   const feedHeard = new FeedWatch(clock)
   const { signal } = new AbortController()
 
-  world.frontends.serve(life, {
+  world.frontendRpc.serve(instance, {
     async submit(command: Command) {
       const { index, order, record } = await orders.submit(command)
       const placed = record ?? order
-      return placed === undefined ? { done: true, index } : { order: orderDetails(placed, true, ''), index }
+      return placed === undefined ? { done: true, index } : { order: toOrderDetails(placed, true, ''), index }
     },
-    async ask(question: OrderQuestion) {
+    async ask(question: OrderQuery) {
       if ('limit' in question) {
-        const { orders: page, next } = await queries.ask(question)
-        return { orders: page.map(order => orderDetails(order, true, '')), next }
+        const { orders: page, next } = await queries.execute(question)
+        return { orders: page.map(order => toOrderDetails(order, true, '')), next }
       }
 
-      const order = await queries.ask(question)
-      return { order: order === null ? null : orderDetails(order, !('withKey' in question) || question.withKey, '') }
+      const order = await queries.execute(question)
+      return { order: order === null ? null : toOrderDetails(order, !('withKey' in question) || question.withKey, '') }
     },
     async product(product: string) {
       const hit = cache.get(product)
-      if (hit !== undefined && !feedHeard.recent) world.witness.report(`I7: ${name} used its cache with the feed down`)
+      if (hit !== undefined && !feedHeard.recent)
+        world.safetyMonitor.reportViolation(`I7: ${name} used its cache with the feed down`)
       const json = hit ?? (await cache.fetch(product))
       return json === null ? null : (JSON.parse(json) as { data: Product }).data
     },
-    products: async () => (JSON.parse(String(await cache.list())) as { data: Product[] }).data,
-    page: (after: string | undefined, limit: number) => cache.page(after, limit),
+    products: async () => (JSON.parse(String(await cache.getListJson())) as { data: Product[] }).data,
+    page: (after: string | undefined, limit: number) => cache.fetchPage(after, limit),
   })
 
   const run = async (): Promise<void> => {
-    cache.open((await confirmedIndex(replicas, clock, signal)) as number)
-    const { feedTimeoutMs } = cacheLimits
-    await followChanges({ catalogs, clock, listeners: [cache, feedHeard], feedTimeoutMs, signal })
+    cache.open((await fetchReadIndex(replicas, clock, signal)) as number)
+    const { feedTimeoutMs } = defaultCacheLimits
+    await consumeChangeFeed({ catalogs, clock, listeners: [cache, feedHeard], feedTimeoutMs, signal })
   }
 
-  void run().catch(fatal)
-  world.trace.note(`${name} runs`)
+  void run().catch(onFatalError)
+  world.trace.log(`${name} runs`)
 }
 
 /** Remembers, apart from the cache, when the push feed was heard last. */
 class FeedWatch {
-  readonly #clock: Life['clock']
+  readonly #clock: ProcessInstance['clock']
   #heardAt = Number.NEGATIVE_INFINITY
 
-  constructor(clock: Life['clock']) {
+  constructor(clock: ProcessInstance['clock']) {
     this.#clock = clock
   }
 
   get recent(): boolean {
-    return this.#clock.now() - this.#heardAt <= cacheLimits.feedTimeoutMs
+    return this.#clock.now() - this.#heardAt <= defaultCacheLimits.feedTimeoutMs
   }
 
-  feedUp(): void {
+  onFeedConnected(): void {
     this.#heardAt = this.#clock.now()
   }
 
-  feed(): void {
+  onChange(): void {
     this.#heardAt = this.#clock.now()
   }
 
-  feedDown(): void {
+  onFeedDisconnected(): void {
     this.#heardAt = Number.NEGATIVE_INFINITY
   }
 }

@@ -1,4 +1,4 @@
-import type { Life } from './life.ts'
+import type { ProcessInstance } from './process-instance.ts'
 import type { Random } from './random.ts'
 
 /** How bad the network is, for a whole run. */
@@ -6,19 +6,19 @@ export interface NetworkQuality {
   /** Milliseconds a message takes, at least and at most. */
   readonly delayMs: readonly [number, number]
   /** Probability that a message between replicas gets lost, comes twice, or is overtaken by later ones. */
-  readonly loss: number
-  readonly duplication: number
-  readonly reordering: number
+  readonly lossRate: number
+  readonly duplicationRate: number
+  readonly reorderRate: number
 }
 
 /** A message that is overtaken is late by so much at most. */
 const overtakenMs = 20
 
 /** Which processes run, and which messages arrive when. Processes go by their names. */
-export class Network {
+export class SimulatedNetwork {
   readonly quality: NetworkQuality
   readonly #random: Random
-  readonly #running = new Map<string, Life>()
+  readonly #running = new Map<string, ProcessInstance>()
   /** Ordered pairs `from>to` that nothing passes. */
   readonly #blocked = new Set<string>()
   readonly #cutListeners = new Set<(one: string, other: string) => void>()
@@ -29,14 +29,14 @@ export class Network {
   }
 
   /** The process listens from now on, until its life ends. */
-  listen(life: Life): void {
+  listen(life: ProcessInstance): void {
     this.#running.set(life.name, life)
-    life.onEnd(() => {
+    life.onExit(() => {
       if (this.#running.get(life.name) === life) this.#running.delete(life.name)
     })
   }
 
-  running(name: string): Life | null {
+  findProcess(name: string): ProcessInstance | null {
     return this.#running.get(name) ?? null
   }
 
@@ -48,7 +48,7 @@ export class Network {
     for (const [from, to] of pairs) this.#blocked.delete(`${from}>${to}`)
   }
 
-  blocked(from: string, to: string): boolean {
+  isBlocked(from: string, to: string): boolean {
     return this.#blocked.has(`${from}>${to}`)
   }
 
@@ -57,27 +57,27 @@ export class Network {
   }
 
   /** Closes the connections between two processes. */
-  cut(one: string, other: string): void {
+  disconnect(one: string, other: string): void {
     for (const listener of [...this.#cutListeners]) listener(one, other)
   }
 
-  onCut(life: Life, listener: (one: string, other: string) => void): void {
+  onDisconnect(life: ProcessInstance, listener: (one: string, other: string) => void): void {
     this.#cutListeners.add(listener)
-    life.onEnd(() => this.#cutListeners.delete(listener))
+    life.onExit(() => this.#cutListeners.delete(listener))
   }
 
-  delay(): number {
+  sampleDelayMs(): number {
     const [low, high] = this.quality.delayMs
     return this.#random.between(low, high)
   }
 
   /** The delays after which a message between replicas arrives: none when it is lost, several when it is doubled. */
-  arrivals(): { delayMs: number; overtaken: boolean }[] {
-    const { loss, duplication, reordering } = this.quality
-    const copies = this.#random.chance(loss) ? 0 : this.#random.chance(duplication) ? 2 : 1
+  sampleDeliveries(): { delayMs: number; overtaken: boolean }[] {
+    const { lossRate, duplicationRate, reorderRate } = this.quality
+    const copies = this.#random.chance(lossRate) ? 0 : this.#random.chance(duplicationRate) ? 2 : 1
     return Array.from({ length: copies }, (_, copy) => {
-      const overtaken = copy > 0 || this.#random.chance(reordering)
-      return { delayMs: this.delay() + (overtaken ? this.#random.between(0, overtakenMs) : 0), overtaken }
+      const overtaken = copy > 0 || this.#random.chance(reorderRate)
+      return { delayMs: this.sampleDelayMs() + (overtaken ? this.#random.between(0, overtakenMs) : 0), overtaken }
     })
   }
 }

@@ -1,7 +1,7 @@
 import type { MemberId, Message } from '@bazaar/raft'
-import { encode, MessageReader, type Transport } from '../../apps/order/src/raft-log/transport.ts'
-import type { Life } from './life.ts'
-import type { Network } from './network.ts'
+import { encodeRaftMessage, MessageReader, type Transport } from '../../apps/order/src/raft-log/transport.ts'
+import type { SimulatedNetwork } from './network.ts'
+import type { ProcessInstance } from './process-instance.ts'
 
 const reconnectMs = 20
 
@@ -17,9 +17,9 @@ interface Connection {
 export interface PeerTransportOptions {
   readonly id: MemberId
   readonly members: readonly MemberId[]
-  readonly nameOf: (id: MemberId) => string
-  readonly life: Life
-  readonly network: Network
+  readonly getMemberName: (id: MemberId) => string
+  readonly instance: ProcessInstance
+  readonly network: SimulatedNetwork
   /** All transports that are up, by member. */
   readonly peers: Map<MemberId, PeerTransport>
   /** The time by which arrivals are ordered. */
@@ -33,21 +33,21 @@ export class PeerTransport implements Transport {
   readonly #outgoing = new Map<MemberId, Connection>()
   onMessage: (message: Message) => void = () => {}
   onConnected: (member: MemberId) => void = () => {}
-  onClosed: (member: MemberId) => void = () => {}
+  onDisconnected: (member: MemberId) => void = () => {}
 
   constructor(options: PeerTransportOptions) {
     this.#options = options
   }
 
   async start(): Promise<void> {
-    const { id, members, life, network, peers, nameOf } = this.#options
-    if (!life.calls()) return
+    const { id, members, instance, network, peers, getMemberName } = this.#options
+    if (!instance.beginIo()) return
 
     peers.set(id, this)
-    life.onEnd(() => this.#end())
-    network.onCut(life, (one, other) => {
+    instance.onExit(() => this.#end())
+    network.onDisconnect(instance, (one, other) => {
       for (const member of members) {
-        const pair = [nameOf(id), nameOf(member)]
+        const pair = [getMemberName(id), getMemberName(member)]
         if (pair.includes(one) && pair.includes(other) && one !== other) this.#close(member)
       }
     })
@@ -61,19 +61,19 @@ export class PeerTransport implements Transport {
     this.#end()
   }
 
-  async release(): Promise<void> {}
+  async releaseLock(): Promise<void> {}
 
   send(message: Message, lines: Uint8Array): void {
-    const { network, nameOf, life, now, id, trace } = this.#options
+    const { network, getMemberName, instance, now, id, trace } = this.#options
     const connection = this.#outgoing.get(message.to)
-    if (!life.calls() || connection === undefined || connection.closed) return
+    if (!instance.beginIo() || connection === undefined || connection.closed) return
 
-    const [from, to] = [nameOf(id), nameOf(message.to)]
+    const [from, to] = [getMemberName(id), getMemberName(message.to)]
     trace(`${from} → ${to} ${JSON.stringify(message)}`)
-    if (network.blocked(from, to)) return
+    if (network.isBlocked(from, to)) return
 
-    const chunk = encode(message, lines)
-    for (const { delayMs, overtaken } of network.arrivals()) {
+    const chunk = encodeRaftMessage(message, lines)
+    for (const { delayMs, overtaken } of network.sampleDeliveries()) {
       const arrival = overtaken ? now() + delayMs : Math.max(connection.lastArrival, now() + delayMs)
       if (!overtaken) connection.lastArrival = arrival
       connection.peer.#receive(connection, chunk, arrival - now())
@@ -81,8 +81,8 @@ export class PeerTransport implements Transport {
   }
 
   #receive(connection: Connection, chunk: Buffer, delayMs: number): void {
-    const { life } = this.#options
-    life.after(delayMs, () => {
+    const { instance } = this.#options
+    instance.after(delayMs, () => {
       if (connection.closed) return
       connection.known = true
       for (const message of new MessageReader().read(chunk)) this.onMessage(message)
@@ -90,14 +90,14 @@ export class PeerTransport implements Transport {
   }
 
   #connect(member: MemberId): void {
-    const { network, nameOf, life, peers, id } = this.#options
-    life.after(network.delay(), () => {
-      const [from, to] = [nameOf(id), nameOf(member)]
+    const { network, getMemberName, instance, peers, id } = this.#options
+    instance.after(network.sampleDelayMs(), () => {
+      const [from, to] = [getMemberName(id), getMemberName(member)]
       const peer = peers.get(member)
 
       // A paused process accepts connections: its system does that for it.
-      if (peer === undefined || network.blocked(from, to) || network.blocked(to, from)) {
-        life.after(reconnectMs, () => this.#connect(member))
+      if (peer === undefined || network.isBlocked(from, to) || network.isBlocked(to, from)) {
+        instance.after(reconnectMs, () => this.#connect(member))
         return
       }
 
@@ -108,15 +108,15 @@ export class PeerTransport implements Transport {
 
   /** The connection to the member closes: both sides notice. */
   #close(member: MemberId): void {
-    const { life, network, id } = this.#options
+    const { instance, network, id } = this.#options
     const connection = this.#outgoing.get(member)
     if (connection === undefined) return
 
     this.#outgoing.delete(member)
     connection.closed = true
     const { peer, known } = connection
-    if (known) peer.#options.life.after(network.delay(), () => peer.onClosed(id))
-    life.after(reconnectMs, () => this.#connect(member))
+    if (known) peer.#options.instance.after(network.sampleDelayMs(), () => peer.onDisconnected(id))
+    instance.after(reconnectMs, () => this.#connect(member))
   }
 
   #end(): void {

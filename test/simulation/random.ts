@@ -1,4 +1,4 @@
-import { seeded } from '../../packages/lab/test/random.ts'
+import { mulberry32 } from '../../packages/lab/test/random.ts'
 
 /** Randomness from a seed. Each part of the simulator draws from a fork of its own, so one does not shift another. */
 export class Random {
@@ -8,7 +8,7 @@ export class Random {
 
   constructor(seed: number) {
     this.#seed = seed
-    this.next = seeded(seed)
+    this.next = mulberry32(seed)
     // The first numbers of neighbouring seeds look alike.
     for (let skipped = 0; skipped < 4; skipped++) this.next()
   }
@@ -21,7 +21,7 @@ export class Random {
   }
 
   /** An integer in [0, limit). */
-  below(limit: number): number {
+  nextInt(limit: number): number {
     return Math.floor(this.next() * limit)
   }
 
@@ -34,11 +34,11 @@ export class Random {
   }
 
   pick<T>(values: readonly T[]): T {
-    return values[this.below(values.length)] as T
+    return values[this.nextInt(values.length)] as T
   }
 
   /** One of the keys, each with its weight; at least one weight is above 0. */
-  weighted<K extends string>(weights: Readonly<Record<K, number>>): K {
+  pickWeighted<K extends string>(weights: Readonly<Record<K, number>>): K {
     const entries = Object.entries(weights) as [K, number][]
     let left = this.next() * entries.reduce((sum, [, weight]) => sum + weight, 0)
     for (const [key, weight] of entries) {

@@ -1,12 +1,12 @@
 import { parentPort } from 'node:worker_threads'
-import { tryCrashPoints } from './crash-points.ts'
-import { plantedBugs } from './planted-bugs.ts'
-import { runsPerBugMax } from './seeds.ts'
+import { injectedBugs } from './bug-catalog.ts'
+import { testCrashPoints } from './crash-points.ts'
+import { maxRunsPerBug } from './seeds.ts'
 import { simulate } from './simulation.ts'
 
 /** The work that reliability.ts shares out between its threads. */
 const tasks = {
-  crashPoints: (_: null) => tryCrashPoints(),
+  crashPoints: (_: null) => testCrashPoints(),
 
   /** An error of the simulator itself counts as a violation, so that it does not cost the results of all other seeds. */
   async run(seed: number) {
@@ -17,8 +17,8 @@ const tasks = {
 
   /** How many runs it takes to find a planted bug, from seed 1 on; null if it is not found. */
   async findBug(name: string): Promise<number | null> {
-    for (let seed = 1; seed <= runsPerBugMax; seed++) {
-      if ((await simulate({ seed, bug: plantedBugs[name] })).violation !== null) return seed
+    for (let seed = 1; seed <= maxRunsPerBug; seed++) {
+      if ((await simulate({ seed, bug: injectedBugs[name] })).violation !== null) return seed
     }
     return null
   },

@@ -4,9 +4,9 @@ import { availableParallelism } from 'node:os'
 import { dirname, join } from 'node:path'
 import { parseArgs } from 'node:util'
 import { Worker } from 'node:worker_threads'
-import { formatCount, markdownTable, progress } from '@bazaar/cli/terminal'
-import type { Fault } from './fault.ts'
-import { plantedBugs } from './planted-bugs.ts'
+import { formatCount, formatMarkdownTable, progress } from '@bazaar/cli/terminal'
+import { injectedBugs } from './bug-catalog.ts'
+import type { Fault } from './faults.ts'
 import type { Tasks } from './reliability-worker.ts'
 import { seedCounts } from './seeds.ts'
 
@@ -73,7 +73,7 @@ const threads = Array.from(
   () => new Worker(new URL('reliability-worker.ts', import.meta.url)),
 )
 
-const bugs = Object.keys(plantedBugs)
+const bugs = Object.keys(injectedBugs)
 
 const runsToFind = await shareOut('findBug', bugs)
 const [cuts = { points: 0, images: 0 }] = await shareOut('crashPoints', [null])
@@ -104,12 +104,12 @@ async function shareOut<Task extends keyof Tasks>(task: Task, inputs: readonly P
     for (const [at, input] of waiting) {
       thread.postMessage([task, input])
       results[at] = (await once(thread, 'message'))[0]
-      progress.step()
+      progress.increment()
     }
   }
 
   const began = performance.now()
-  progress.stage(task, inputs.length)
+  progress.startStage(task, inputs.length)
   await Promise.all(threads.map(work))
   progress.clear()
   console.log(`${task}: ${formatCount(inputs.length)} in ${((performance.now() - began) / 1000).toFixed(1)} s`)
@@ -180,9 +180,9 @@ function realProcesses(): string {
 
   return `## Real processes
 
-\`bazaar chaos\` kills processes (\`kill\`; \`down\` for longer), pauses them, or does \`both\`, and makes disks fail (\`eio\`) or fills them (\`enospc\`). It checks orders, stock, linearizability, and that the replicas' files are identical. It cuts no connections: splits are simulated, and tried in \`test/three-machines.test.ts\`.
+\`bazaar chaos\` kills processes (\`kill\`; \`down\` for longer), pauses them, or does \`both\`, and makes disks fail (\`eio\`) or fills them (\`enospc\`). It checks orders, stock, linearizability, and that the replicas' files are identical. It cuts no connections: splits are simulated, and tried in \`test/cluster/three-nodes.test.ts\`.
 
-${markdownTable(['<seed', '<faults', 'requests', 'failed', 'orders', 'longest wait, ms', '<checks'], rows)}
+${formatMarkdownTable(['<seed', '<faults', 'requests', 'failed', 'orders', 'longest wait, ms', '<checks'], rows)}
 
 `
 }

@@ -1,7 +1,7 @@
 import { parseArgs } from 'node:util'
-import { plantedBugs } from './planted-bugs.ts'
+import { injectedBugs } from './bug-catalog.ts'
 import { shrink } from './shrink.ts'
-import { type Outcome, simulate } from './simulation.ts'
+import { type SimulationResult, simulate } from './simulation.ts'
 
 const usage = `./node_modules/.bin/node test/simulation/replay.ts SEED [--to SEED] [--trace] [--messages] [--shrink] [--bug NAME]
 
@@ -9,7 +9,7 @@ Replays a run, or all up to another seed.
   --trace     everything that happened
   --messages  the messages between replicas too
   --shrink    if it fails: with as few faults as will do
-  --bug NAME  with a planted bug: ${Object.keys(plantedBugs).join('; ')}`
+  --bug NAME  with a planted bug: ${Object.keys(injectedBugs).join('; ')}`
 
 const { values, positionals } = parseArgs({
   allowPositionals: true,
@@ -30,7 +30,7 @@ if (values.help) {
 
 const first = Number(positionals[0])
 const last = Number(values.to ?? first)
-const bug = values.bug === undefined ? {} : plantedBugs[values.bug]
+const bug = values.bug === undefined ? {} : injectedBugs[values.bug]
 
 if (!Number.isSafeInteger(first) || !Number.isSafeInteger(last) || bug === undefined) {
   console.error(usage)
@@ -53,7 +53,7 @@ const seconds = process.cpuUsage().user / 1e6
 if (last > first) console.log(`${JSON.stringify(totals)} in ${seconds.toFixed(1)} s of one core`)
 process.exitCode = totals.failed === 0 ? 0 : 1
 
-function print({ seed, violation, plan, trace, digest, events, operations, orders }: Outcome): void {
+function print({ seed, violation, plan, trace, digest, events, operations, orders }: SimulationResult): void {
   if (values.trace || values.messages) for (const line of trace) console.log(line)
   if (values.shrink) {
     for (const { at, fault } of plan) console.log(`${at.toFixed(3).padStart(10)} ${JSON.stringify(fault)}`)

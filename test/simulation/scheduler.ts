@@ -1,6 +1,6 @@
-export interface Scheduled {
+export interface ScheduledEvent {
   readonly at: number
-  readonly order: number
+  readonly sequence: number
   run: (() => void) | null
 }
 
@@ -10,7 +10,7 @@ export interface Scheduled {
  * nothing but what was scheduled.
  */
 export class Scheduler {
-  readonly #heap: Scheduled[] = []
+  readonly #heap: ScheduledEvent[] = []
   #now = 0
   #scheduled = 0
   #events = 0
@@ -21,17 +21,17 @@ export class Scheduler {
   }
 
   /** Events so far. */
-  get events(): number {
+  get eventCount(): number {
     return this.#events
   }
 
-  after(delayMs: number, run: () => void): Scheduled {
-    const scheduled: Scheduled = { at: this.#now + Math.max(0, delayMs), order: this.#scheduled++, run }
+  after(delayMs: number, run: () => void): ScheduledEvent {
+    const scheduled: ScheduledEvent = { at: this.#now + Math.max(0, delayMs), sequence: this.#scheduled++, run }
     this.#push(scheduled)
     return scheduled
   }
 
-  cancel(scheduled: Scheduled): void {
+  cancel(scheduled: ScheduledEvent): void {
     scheduled.run = null
   }
 
@@ -53,15 +53,15 @@ export class Scheduler {
     if (this.#now < until) this.#now = until
   }
 
-  #push(scheduled: Scheduled): void {
+  #push(scheduled: ScheduledEvent): void {
     const heap = this.#heap
     let at = heap.length
     heap.push(scheduled)
 
     while (at > 0) {
       const parent = (at - 1) >> 1
-      if (!earlier(scheduled, heap[parent] as Scheduled)) break
-      heap[at] = heap[parent] as Scheduled
+      if (!earlier(scheduled, heap[parent] as ScheduledEvent)) break
+      heap[at] = heap[parent] as ScheduledEvent
       at = parent
     }
 
@@ -70,7 +70,7 @@ export class Scheduler {
 
   #pop(): void {
     const heap = this.#heap
-    const last = heap.pop() as Scheduled
+    const last = heap.pop() as ScheduledEvent
     if (heap.length === 0) return
 
     let at = 0
@@ -78,10 +78,10 @@ export class Scheduler {
       let child = 2 * at + 1
       if (child >= heap.length) break
 
-      if (child + 1 < heap.length && earlier(heap[child + 1] as Scheduled, heap[child] as Scheduled)) child++
-      if (!earlier(heap[child] as Scheduled, last)) break
+      if (child + 1 < heap.length && earlier(heap[child + 1] as ScheduledEvent, heap[child] as ScheduledEvent)) child++
+      if (!earlier(heap[child] as ScheduledEvent, last)) break
 
-      heap[at] = heap[child] as Scheduled
+      heap[at] = heap[child] as ScheduledEvent
       at = child
     }
 
@@ -89,8 +89,8 @@ export class Scheduler {
   }
 }
 
-function earlier(one: Scheduled, other: Scheduled): boolean {
-  return one.at < other.at || (one.at === other.at && one.order < other.order)
+function earlier(one: ScheduledEvent, other: ScheduledEvent): boolean {
+  return one.at < other.at || (one.at === other.at && one.sequence < other.sequence)
 }
 
 /** Node runs a tick only after the queue of promise reactions is empty, so this resolves when all promises have settled. */

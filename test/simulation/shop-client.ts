@@ -1,7 +1,7 @@
-import { BazaarError, type Command, type ErrorReason, type OrderQuestion, type Product } from '@bazaar/contract'
+import { BazaarError, type Command, type ErrorReason, type OrderQuery, type Product } from '@bazaar/contract'
 import type { ShopOutcome } from '@bazaar/lab'
 import type { History } from './history.ts'
-import type { Life } from './life.ts'
+import type { ProcessInstance } from './process-instance.ts'
 import type { Random } from './random.ts'
 import type { World } from './world.ts'
 
@@ -16,12 +16,12 @@ const retryable: ReadonlySet<string> = new Set<ErrorReason>(['NO_QUORUM', 'OVERL
 
 export interface ShopClientOptions {
   readonly world: World
-  readonly life: Life
+  readonly instance: ProcessInstance
   readonly random: Random
   readonly history: History
   readonly frontends: readonly string[]
   /** A request got no answer in time. */
-  readonly onSilence: (frontend: string, sinceMs: number) => void
+  readonly onTimeout: (frontend: string, sinceMs: number) => void
 }
 
 /** A customer's way into the shop: asks any of the front-ends, and keeps in the history what was asked and answered. */
@@ -38,12 +38,12 @@ export class ShopClient {
   }
 
   /** Reads orders; null: nobody could say. */
-  ask(question: OrderQuestion): Promise<ShopOutcome | null> {
+  queryOrders(question: OrderQuery): Promise<ShopOutcome | null> {
     return this.#call(question, service => service.ask(question))
   }
 
   /** Undefined: nobody could say. */
-  async lookUp(name: string, frontend = this.#frontend()): Promise<Product | null | undefined> {
+  async getProduct(name: string, frontend = this.#frontend()): Promise<Product | null | undefined> {
     const { history, world } = this.#options
     const invoked = world.scheduler.now
     const answer = await this.#look(frontend, `${name}?`, async service => ({ product: await service.product(name) }))
@@ -54,7 +54,7 @@ export class ShopClient {
   }
 
   /** Looks at all products at once. */
-  async list(names: readonly string[]): Promise<void> {
+  async listProducts(names: readonly string[]): Promise<void> {
     const { history, world } = this.#options
     const frontend = this.#frontend()
     const invoked = world.scheduler.now
@@ -69,7 +69,7 @@ export class ShopClient {
   }
 
   /** As `list`, so many at a time; those that are not on a page may be off sale, or on another. */
-  async listPages(limit: number): Promise<void> {
+  async listProductsPaginated(limit: number): Promise<void> {
     const { history, world } = this.#options
     const frontend = this.#frontend()
     let after: string | undefined
@@ -99,18 +99,19 @@ export class ShopClient {
     const answer = await this.#answer(frontend, what, ask)
     if (answer === null) return undefined
     if (!(answer instanceof BazaarError)) return answer
-    if (!retryable.has(answer.reason)) this.#options.world.witness.report(`${frontend} answered ${what} with ${answer}`)
+    if (!retryable.has(answer.reason))
+      this.#options.world.safetyMonitor.reportViolation(`${frontend} answered ${what} with ${answer}`)
 
     return undefined
   }
 
   async #call(
-    asked: Command | OrderQuestion,
+    asked: Command | OrderQuery,
     ask: (service: Frontend) => Promise<ShopOutcome>,
   ): Promise<ShopOutcome | null> {
-    const { history, life } = this.#options
+    const { history, instance } = this.#options
     const frontend = this.#frontend()
-    const told = history.begin({ client: life.name, frontend, asked })
+    const told = history.beginCall({ client: instance.name, frontend, request: asked })
     const answer = await this.#answer(frontend, JSON.stringify(asked), ask)
     if (answer === null || (answer instanceof BazaarError && retryable.has(answer.reason))) return null
 
@@ -126,21 +127,21 @@ export class ShopClient {
     what: string,
     ask: (service: Frontend) => Promise<T>,
   ): Promise<T | BazaarError | null> {
-    const { world, life, onSilence } = this.#options
+    const { world, instance, onTimeout } = this.#options
     const since = world.scheduler.now
-    const told = (result: string): void => world.trace.note(`${life.name} at ${frontend}: ${what} → ${result}`)
+    const told = (result: string): void => world.trace.log(`${instance.name} at ${frontend}: ${what} → ${result}`)
 
     try {
-      const answer = await world.frontends.call(life, frontend, patienceMs, ask)
+      const answer = await world.frontendRpc.call(instance, frontend, patienceMs, ask)
       told(JSON.stringify(answer))
       return answer
     } catch (error) {
       told(String(error))
       return error instanceof BazaarError ? error : null
     } finally {
-      if (world.scheduler.now - since > answerMsMax) onSilence(frontend, since)
+      if (world.scheduler.now - since > answerMsMax) onTimeout(frontend, since)
     }
   }
 }
 
-type Frontend = Parameters<Parameters<World['frontends']['call']>[3]>[0]
+type Frontend = Parameters<Parameters<World['frontendRpc']['call']>[3]>[0]

@@ -1,7 +1,7 @@
-import { type Command, linesMax, type OrderChange, type OrderDetails, type OrderQuestion } from '@bazaar/contract'
+import { type Command, linesMax, type OrderChange, type OrderDetails, type OrderQuery } from '@bazaar/contract'
 import type { ShopOutcome } from '@bazaar/lab'
 import type { History } from './history.ts'
-import type { Life } from './life.ts'
+import type { ProcessInstance } from './process-instance.ts'
 import type { Random } from './random.ts'
 import type { ShopClient } from './shop-client.ts'
 import type { WallClocks } from './wall-clocks.ts'
@@ -12,7 +12,7 @@ import type { WallClocks } from './wall-clocks.ts'
  * which puts a product back on sale; `limit`: each customer gets only so many; `withdraw`: takes one off sale; `orders`: a page
  * of the list, or the order of a key.
  */
-export type Habits = Readonly<
+export type ActionWeights = Readonly<
   Record<
     | 'order'
     | 'basket'
@@ -32,17 +32,17 @@ export type Habits = Readonly<
 
 export interface ShopperOptions {
   readonly shop: ShopClient
-  readonly life: Life
+  readonly instance: ProcessInstance
   readonly random: Random
   readonly history: History
   readonly wallClocks: WallClocks
   readonly productNames: readonly string[]
   /** How often it does what. */
-  readonly habits: Habits
+  readonly actionWeights: ActionWeights
   /** Share of its orders of one product that sell. */
-  readonly sells: number
+  readonly returnRate: number
   /** Milliseconds between two requests, on average. */
-  readonly thinkMs: number
+  readonly thinkTimeMs: number
 }
 
 /** Attempts at a command whose fate stays open, each with the same key, at any front-end. */
@@ -93,15 +93,15 @@ export class Shopper {
   }
 
   /** It has left the shop: nothing of its is under way. */
-  get gone(): boolean {
+  get isFinished(): boolean {
     return this.#stopped && this.#underWay === 0
   }
 
   async run(): Promise<void> {
-    const { life, random, thinkMs } = this.#options
+    const { instance, random, thinkTimeMs } = this.#options
     this.#underWay++
     while (!this.#stopped) {
-      await life.promise(-Math.log(1 - random.next()) * thinkMs, () => undefined)
+      await instance.resolveAfter(-Math.log(1 - random.next()) * thinkTimeMs, () => undefined)
       await this.#act()
     }
 
@@ -109,13 +109,13 @@ export class Shopper {
   }
 
   async #act(): Promise<unknown> {
-    const { random, productNames, shop, habits } = this.#options
-    const draw = random.weighted(habits)
+    const { random, productNames, shop, actionWeights } = this.#options
+    const draw = random.pickWeighted(actionWeights)
     switch (draw) {
       case 'lookup':
         return this.#lookUp(random.pick(productNames))
       case 'list':
-        return random.chance(0.5) ? shop.list(productNames) : shop.listPages(2)
+        return random.chance(0.5) ? shop.listProducts(productNames) : shop.listProductsPaginated(2)
       case 'stock':
         return shop.execute(this.#newStock())
       case 'limit':
@@ -123,9 +123,9 @@ export class Shopper {
       case 'withdraw':
         return shop.execute({ type: 'withdraw', key: this.#newKey(), name: random.pick(productNames) })
       case 'query':
-        return shop.ask({ number: this.#numberToAskFor(), withKey: random.chance(0.5) })
+        return shop.queryOrders({ number: this.#numberToAskFor(), withKey: random.chance(0.5) })
       case 'orders':
-        return shop.ask(this.#listQuestion())
+        return shop.queryOrders(this.#listQuestion())
       case 'reuse':
         return this.#reuse()
       case 'repeat':
@@ -140,65 +140,65 @@ export class Shopper {
   }
 
   async #lookUp(name: string): Promise<void> {
-    const product = await this.#options.shop.lookUp(name)
+    const product = await this.#options.shop.getProduct(name)
     if (product) this.#prices.set(name, product.price)
   }
 
   #newKey(): string {
-    return `${this.#options.life.name}-${++this.#keys}`
+    return `${this.#options.instance.name}-${++this.#keys}`
   }
 
   /** Any number up to a little more than there are, but mostly a recent one. */
   #numberToAskFor(): number {
     const { random, history } = this.#options
-    const next = history.lastNumber + 2
-    return random.chance(0.5) ? 1 + random.below(next) : Math.max(1, next - random.below(6))
+    const next = history.highestOrderNumber + 2
+    return random.chance(0.5) ? 1 + random.nextInt(next) : Math.max(1, next - random.nextInt(6))
   }
 
-  #listQuestion(): OrderQuestion {
+  #listQuestion(): OrderQuery {
     const { random, history } = this.#options
     if (this.#given.length > 0 && random.chance(0.5)) return { key: random.pick(this.#given).key }
 
     const from = random.chance(0.5)
-      ? { after: random.below(history.lastNumber + 1) }
-      : { before: 1 + random.below(history.lastNumber + 1) }
+      ? { after: random.nextInt(history.highestOrderNumber + 1) }
+      : { before: 1 + random.nextInt(history.highestOrderNumber + 1) }
     const state = random.pick([undefined, 'held', 'placed', 'expired', 'cancelled'] as const)
     const packed = random.chance(0.2) ? { packed: false as const } : {}
 
-    return { ...from, limit: 1 + random.below(10), ...(state !== undefined && { state }), ...packed }
+    return { ...from, limit: 1 + random.nextInt(10), ...(state !== undefined && { state }), ...packed }
   }
 
   /** Changes the stock or a price, as the shop's owner does. */
   #newStock(): Command {
     const { random, productNames } = this.#options
     const name = random.pick(productNames)
-    if (random.chance(0.5)) return { type: 'product', key: this.#newKey(), name, price: 1 + random.below(100) }
+    if (random.chance(0.5)) return { type: 'product', key: this.#newKey(), name, price: 1 + random.nextInt(100) }
 
-    const quantity = 1 + random.below(5)
+    const quantity = 1 + random.nextInt(5)
     if (random.chance(0.7)) return { type: 'stock', key: this.#newKey(), name, quantity }
     return { type: 'stock', key: this.#newKey(), name, quantity: -quantity, reason: 'damaged' }
   }
 
   #newLimit(): Command {
     const { random, productNames } = this.#options
-    const [name, perCustomer] = [random.pick(productNames), random.chance(0.8) ? 1 + random.below(3) : null]
-    return { type: 'product', key: this.#newKey(), name, price: 1 + random.below(100), perCustomer }
+    const [name, perCustomer] = [random.pick(productNames), random.chance(0.8) ? 1 + random.nextInt(3) : null]
+    return { type: 'product', key: this.#newKey(), name, price: 1 + random.nextInt(100), perCustomer }
   }
 
   #newOrder(): Command {
-    const { random, productNames, sells } = this.#options
-    const type = random.chance(sells) ? 'sell' : 'buy'
-    return { type, key: this.#newKey(), name: random.pick(productNames), quantity: 1 + random.below(4) }
+    const { random, productNames, returnRate } = this.#options
+    const type = random.chance(returnRate) ? 'sell' : 'buy'
+    return { type, key: this.#newKey(), name: random.pick(productNames), quantity: 1 + random.nextInt(4) }
   }
 
   #newBasket(): Command {
     const { random, productNames } = this.#options
-    const names = new Set(Array.from({ length: 1 + random.below(3) }, () => random.pick(productNames)))
+    const names = new Set(Array.from({ length: 1 + random.nextInt(3) }, () => random.pick(productNames)))
     const lines = Array.from(names, name => {
       const price = random.chance(0.3) ? this.#prices.get(name) : undefined
-      return { name, quantity: 1 + random.below(3), ...(price !== undefined && { price }) }
+      return { name, quantity: 1 + random.nextInt(3), ...(price !== undefined && { price }) }
     })
-    const customer = this.#options.habits.limit > 0 ? random.pick(customers) : undefined
+    const customer = this.#options.actionWeights.limit > 0 ? random.pick(customers) : undefined
 
     return {
       ...{ type: 'order', key: this.#newKey(), lines },
@@ -254,9 +254,18 @@ export class Shopper {
    * Payment services send their message twice now and then.
    */
   async #comeBack({ number, expiresAt, lines }: OrderDetails): Promise<void> {
-    const { random, life, wallClocks } = this.#options
+    const { random, instance, wallClocks } = this.#options
     const leftMs = Date.parse(expiresAt as string) - wallClocks.now()
-    const fate = random.weighted({ soon: 2, last: 4, late: 4, never: 2, cancels: 1, fails: 2, resizes: 2, longer: 1 })
+    const fate = random.pickWeighted({
+      soon: 2,
+      last: 4,
+      late: 4,
+      never: 2,
+      cancels: 1,
+      fails: 2,
+      resizes: 2,
+      longer: 1,
+    })
     if (fate === 'never') return
 
     const waitMs = {
@@ -269,7 +278,7 @@ export class Shopper {
       longer: leftMs - random.between(0, lastMomentMs),
     }[fate]
 
-    await life.promise(waitMs, () => undefined)
+    await instance.resolveAfter(waitMs, () => undefined)
     if (this.#stopped) return
 
     const wishes: Partial<Record<typeof fate, OrderChange>> = {
@@ -294,7 +303,7 @@ export class Shopper {
   #newSizes(lines: OrderDetails['lines']): NonNullable<OrderChange['lines']> {
     const { random, productNames } = this.#options
     const names = new Set([...lines.map(({ name }) => name), random.pick(productNames)])
-    return Array.from(names, name => ({ name, quantity: random.below(4) }))
+    return Array.from(names, name => ({ name, quantity: random.nextInt(4) }))
   }
 
   /** Changes one of its orders in any way, the impossible included. */
@@ -304,7 +313,7 @@ export class Shopper {
 
     const [number, order] = random.pick([...this.#orders])
     const kinds = { returned: 6, placed: 1, held: 1, cancelled: 2, resized: 1, packed: 3, refunded: 2, extras: 1 }
-    const draw = random.weighted(kinds)
+    const draw = random.pickWeighted(kinds)
     const restock = random.chance(0.3) ? { restock: random.chance(0.5) } : {}
     const change: OrderChange =
       draw === 'packed'

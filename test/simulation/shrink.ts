@@ -1,5 +1,5 @@
-import type { PlannedFault } from './fault.ts'
-import { type Outcome, type SimulationOptions, simulate } from './simulation.ts'
+import type { PlannedFault } from './faults.ts'
+import { type SimulationOptions, type SimulationResult, simulate } from './simulation.ts'
 
 /** Runs that shrinking may take. */
 const runsMax = 150
@@ -9,11 +9,11 @@ const runsMax = 150
  * isolating failure-inducing input", 2002), and returns the run with those that are needed. The violation may be another
  * one by then.
  */
-export async function shrink(failing: Outcome, options: SimulationOptions): Promise<Outcome> {
+export async function shrink(failing: SimulationResult, options: SimulationOptions): Promise<SimulationResult> {
   let best = failing
   let runs = 0
   for (let size = Math.ceil(best.plan.length / 2); size >= 1 && runs < runsMax; ) {
-    let smaller: Outcome | null = null
+    let smaller: SimulationResult | null = null
     for (let start = 0; start < best.plan.length && smaller === null && runs < runsMax; start += size) {
       runs++
       const plan: PlannedFault[] = best.plan.toSpliced(start, size)

@@ -18,14 +18,14 @@ export class Trace {
     return this.#digest.toString(16).padStart(8, '0')
   }
 
-  note(text: string): void {
+  log(text: string): void {
     const line = `${this.#now().toFixed(3).padStart(10)} ${text}`
     this.#digest = crc32(line, this.#digest)
     this.lines.push(line)
   }
 
   /** Made only for its digest, unless messages are wanted. */
-  message(text: string): void {
+  logMessage(text: string): void {
     this.#digest = crc32(`${this.#now()} ${text}`, this.#digest)
     if (this.#withMessages) this.lines.push(`${this.#now().toFixed(3).padStart(10)}   ${text}`)
   }

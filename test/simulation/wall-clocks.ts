@@ -19,12 +19,12 @@ export class WallClocks {
   }
 
   /** When a machine's clock was last set, in ms since the start of the run; 0 is never. */
-  setAt(machine: string): number {
+  lastAdjustedAt(machine: string): number {
     return this.#set.get(machine)?.at ?? 0
   }
 
   /** Sets a machine's clock forwards, or back. */
-  move(machine: string, byMs: number): void {
+  adjust(machine: string, byMs: number): void {
     this.#set.set(machine, { aheadMs: (this.#set.get(machine)?.aheadMs ?? 0) + byMs, at: this.#now() })
   }
 }

@@ -1,51 +1,51 @@
 import type {
-  Change,
+  CatalogChange,
   Command,
   CommandResult,
-  OrderAnswer,
-  OrderQuestion,
+  OrderQuery,
+  OrderQueryResult,
   OrderStatus,
   Product,
   ProductChange,
-  Reading,
-  SalesPart,
+  ReadResult,
+  SalesReportPage,
 } from '@bazaar/contract'
 import type { ShopOutcome } from '@bazaar/lab'
 import type { Leadership } from '../../apps/order/src/log/replicated-log.ts'
-import { Calls } from './calls.ts'
-import { FileSystem } from './file-system.ts'
-import { Network, type NetworkQuality } from './network.ts'
+import { SimulatedFileSystem } from './file-system.ts'
+import { type NetworkQuality, SimulatedNetwork } from './network.ts'
 import type { PeerTransport } from './peer-transport.ts'
 import type { Random } from './random.ts'
+import { SimulatedRpc } from './rpc.ts'
+import { SafetyMonitor } from './safety-monitor.ts'
 import type { Scheduler } from './scheduler.ts'
-import { type Sink, Streams } from './streams.ts'
+import { SimulatedStreams, type Sink } from './streams.ts'
 import type { Trace } from './trace.ts'
 import { WallClocks } from './wall-clocks.ts'
-import { Witness } from './witness.ts'
 
 /** What an order replica answers to other processes. */
 interface OrderService {
   execute(commands: readonly Command[]): Promise<CommandResult[]>
-  ask<Question extends OrderQuestion>(question: Question): Promise<OrderAnswer<Question>>
+  ask<Question extends OrderQuery>(question: Question): Promise<OrderQueryResult<Question>>
   status(): OrderStatus
   log(after: number, sink: Sink): void
 }
 
 /** Some products, behind the one that is named. */
-export interface PageQuestion {
+export interface ProductPageQuery {
   readonly index: number
   readonly after?: string | undefined
   readonly limit: number
 }
 
-export type ProductPage = Reading<Product[]> & { next: string | null }
+export type ProductPage = ReadResult<Product[]> & { next: string | null }
 
 /** What a catalog answers. */
 interface CatalogService {
-  product(name: string, index: number): Promise<Reading<Product | null>>
-  list(index: number): Promise<Reading<string>>
-  page(page: PageQuestion): Promise<ProductPage>
-  changedSince(index: number): Reading<Change[]>
+  product(name: string, index: number): Promise<ReadResult<Product | null>>
+  list(index: number): Promise<ReadResult<string>>
+  page(page: ProductPageQuery): Promise<ProductPage>
+  changedSince(index: number): ReadResult<CatalogChange[]>
   changes(sink: Sink): void
 }
 
@@ -58,47 +58,47 @@ type Answered = Extract<ShopOutcome, { order: unknown } | { orders: unknown }>
 /** What a front-end answers to the shop's customers. */
 interface FrontendService {
   submit(command: Command): Promise<Accepted>
-  ask(question: OrderQuestion): Promise<Answered>
+  ask(question: OrderQuery): Promise<Answered>
   product(name: string): Promise<Product | null>
   products(): Promise<Product[]>
   page(after: string | undefined, limit: number): Promise<{ data: Product[]; next: string | null }>
 }
 
 /** A look into a running replica, for faults and checks; not for other processes. */
-interface Probe {
+interface ReplicaProbe {
   leadership(): Leadership
-  voting(): boolean
+  isVoting(): boolean
   /** Index up to which its log is on disk. */
-  durable(): number
+  durableIndex(): number
   lastIndex(): number
   appliedIndex(): number
   /** Length of the log that its `state.json` notes as synced. */
-  syncedBytesNoted(): number
+  recordedSyncedBytes(): number
   /** The stock that its ledger knows. */
   products(): Product[]
   /** The units that it knows to be held. */
-  held(): number
+  reservedUnits(): number
   /** What it tells of the money of all days. */
-  sales(): readonly SalesPart[]
+  sales(): readonly SalesReportPage[]
   /** How a product's stock came about, the newest change first. */
-  historyOf(name: string): readonly ProductChange[]
+  getStockHistory(name: string): readonly ProductChange[]
 }
 
 /** Everything around the processes. It outlives each of them. */
 export interface World {
   readonly scheduler: Scheduler
   readonly random: Random
-  readonly network: Network
-  readonly files: FileSystem
+  readonly network: SimulatedNetwork
+  readonly files: SimulatedFileSystem
   /** Of the replicas that run. */
-  readonly probes: Map<string, Probe>
+  readonly probes: Map<string, ReplicaProbe>
   readonly peers: Map<number, PeerTransport>
-  readonly orders: Calls<OrderService>
-  readonly logs: Streams<OrderService>
-  readonly catalogs: Calls<CatalogService>
-  readonly changes: Streams<CatalogService>
-  readonly frontends: Calls<FrontendService>
-  readonly witness: Witness
+  readonly orderRpc: SimulatedRpc<OrderService>
+  readonly logStreams: SimulatedStreams<OrderService>
+  readonly catalogRpc: SimulatedRpc<CatalogService>
+  readonly changeStreams: SimulatedStreams<CatalogService>
+  readonly frontendRpc: SimulatedRpc<FrontendService>
+  readonly safetyMonitor: SafetyMonitor
   readonly wallClocks: WallClocks
   readonly trace: Trace
   /** Names of the order replicas and the catalogs. */
@@ -114,12 +114,12 @@ export interface WorldOptions {
   readonly replicas: number
   readonly catalogs: number
   /** What stands on the disks at the beginning. */
-  readonly files?: FileSystem
+  readonly files?: SimulatedFileSystem
 }
 
-export function newWorld(options: WorldOptions): World {
-  const { scheduler, random, quality, trace, replicas, catalogs, files = new FileSystem() } = options
-  const network = new Network(quality, random.fork('network'))
+export function createWorld(options: WorldOptions): World {
+  const { scheduler, random, quality, trace, replicas, catalogs, files = new SimulatedFileSystem() } = options
+  const network = new SimulatedNetwork(quality, random.fork('network'))
   const now = (): number => scheduler.now
   const named = (kind: string, count: number): string[] => Array.from({ length: count }, (_, at) => `${kind}-${at + 1}`)
 
@@ -130,12 +130,12 @@ export function newWorld(options: WorldOptions): World {
     files,
     probes: new Map(),
     peers: new Map(),
-    orders: new Calls(network),
-    logs: new Streams(network, now),
-    catalogs: new Calls(network),
-    changes: new Streams(network, now),
-    frontends: new Calls(network),
-    witness: new Witness(),
+    orderRpc: new SimulatedRpc(network),
+    logStreams: new SimulatedStreams(network, now),
+    catalogRpc: new SimulatedRpc(network),
+    changeStreams: new SimulatedStreams(network, now),
+    frontendRpc: new SimulatedRpc(network),
+    safetyMonitor: new SafetyMonitor(),
     wallClocks: new WallClocks(now),
     trace,
     replicas: named('order', replicas),

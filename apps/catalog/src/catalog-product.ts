@@ -1,4 +1,4 @@
-import { defaultProducts, type LogEntry, type Product, productName, Titles } from '@bazaar/contract'
+import { type LogEntry, normalizeProductName, type Product, sampleProducts, TitleIndex } from '@bazaar/contract'
 
 /** A product with its stock in units. `index` is the log index of its last change. */
 export interface CatalogProduct extends Product {
@@ -8,7 +8,7 @@ export interface CatalogProduct extends Product {
   held: number
   toPack?: number
   /** The price and title from the last import of a product list. Null if the product was only ever entered by hand. */
-  listed: Listing | null
+  listed: ImportedListing | null
   isOffSale?: boolean
 }
 
@@ -16,7 +16,7 @@ export interface CatalogProduct extends Product {
  * Returns a product as the API shows it; `inside` adds the fields that only staff may see.
  * Products that were removed from sale are hidden (null). With `offSale`, all the other products are hidden instead.
  */
-export function shownProduct(product: CatalogProduct, inside: boolean, offSale = false): Product | null {
+export function toApiProduct(product: CatalogProduct, inside: boolean, offSale = false): Product | null {
   const { name, title, price, quantity, perCustomer, held, toPack = 0, sku, isOffSale = false } = product
   if (isOffSale !== offSale) return null
   const shown = { name, title, price, quantity, perCustomer }
@@ -24,7 +24,7 @@ export function shownProduct(product: CatalogProduct, inside: boolean, offSale =
 }
 
 /** The price and title that a product last got from an imported product list. `index` is the log index of that import. */
-export interface Listing {
+export interface ImportedListing {
   price: number
   title?: string
   index: number
@@ -33,41 +33,44 @@ export interface Listing {
 }
 
 /** The idempotency key prefix of commands that add the sample products. Early releases also used it for the owner's products. */
-export const seedPurpose = 'seed'
+export const seedKeyPrefix = 'seed'
 
 /**
  * The idempotency key prefix for importing a price from the owner's product file, such as `list:42`.
  * 42 is the log index of the product's previous import, so that a new import is not mistaken for a retry of that import.
  */
-export function listPurpose(before: Listing | null): string {
+export function priceImportKeyPrefix(before: ImportedListing | null): string {
   return `list:${before?.index ?? 0}`
 }
 
-export function titlePurpose(before: Listing): string {
+export function titleImportKeyPrefix(before: ImportedListing): string {
   return `title:${before.index}`
 }
 
 /** Applies a log entry to a product's `Listing`. The entry's idempotency key shows whether it is an import or a manual edit. */
-export function listingOf(entry: LogEntry & { type: 'product' }, before: Listing | null): Listing | null {
+export function updateListing(
+  entry: LogEntry & { type: 'product' },
+  before: ImportedListing | null,
+): ImportedListing | null {
   const { index, price, key } = entry
   const title = entry.title ?? before?.title
   if (before !== null && /^title:\d+ /.test(key)) return { ...before, title, index }
   const byOwner = /^list:\d+ /.test(key)
 
-  return byOwner || key.startsWith(`${seedPurpose} `) ? { price, title, index, byOwner } : before
+  return byOwner || key.startsWith(`${seedKeyPrefix} `) ? { price, title, index, byOwner } : before
 }
 
-export function areDefault(products: Pick<ReadonlyMap<string, Product>, 'size' | 'get'>): boolean {
+export function isSampleCatalog(products: Pick<ReadonlyMap<string, Product>, 'size' | 'get'>): boolean {
   const isThere = ({ name, price }: { name: string; price: number }) => products.get(name)?.price === price
-  return products.size === defaultProducts.length && defaultProducts.every(isThere)
+  return products.size === sampleProducts.length && sampleProducts.every(isThere)
 }
 
-export class NamedItems<Item extends { readonly name: string; readonly place: number; readonly title?: string }> {
+export class ProductIndex<Item extends { readonly name: string; readonly place: number; readonly title?: string }> {
   readonly #items: Item[] = []
   readonly #byName = new Map<string, Item>()
   /** Finds items whose stored name is not normalized. The key is the normalized name (see `productName`). */
   readonly #byUsualName = new Map<string, Item>()
-  readonly titles = new Titles<Item>()
+  readonly titles = new TitleIndex<Item>()
 
   get size(): number {
     return this.#items.length
@@ -76,8 +79,8 @@ export class NamedItems<Item extends { readonly name: string; readonly place: nu
   add(item: Item): void {
     this.#items.push(item)
     this.#byName.set(item.name, item)
-    this.titles.forget()
-    const usual = productName(item.name)
+    this.titles.invalidate()
+    const usual = normalizeProductName(item.name)
 
     if (usual !== item.name && !this.#byName.has(usual) && !this.#byUsualName.has(usual)) {
       this.#byUsualName.set(usual, item)
@@ -92,7 +95,7 @@ export class NamedItems<Item extends { readonly name: string; readonly place: nu
   find(typed: string): Item | undefined {
     const exact = this.get(typed)
     if (exact !== undefined) return exact
-    const usual = productName(typed)
+    const usual = normalizeProductName(typed)
     return this.#byUsualName.get(usual) ?? this.get(usual) ?? this.titles.find(typed, () => this.values())
   }
 
@@ -108,6 +111,6 @@ export class NamedItems<Item extends { readonly name: string; readonly place: nu
     this.#items.length = 0
     this.#byName.clear()
     this.#byUsualName.clear()
-    this.titles.forget()
+    this.titles.invalidate()
   }
 }

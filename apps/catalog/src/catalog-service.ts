@@ -1,51 +1,52 @@
 import { mkdir } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { OrderClient } from '@bazaar/client'
-import type { Clock, ListedProduct } from '@bazaar/contract'
-import { buildApp } from './app.ts'
+import type { Clock, SeedProduct } from '@bazaar/contract'
+import { buildCatalogApp } from './app.ts'
 import { Catalog } from './catalog.ts'
-import { listPurpose, seedPurpose } from './catalog-product.ts'
+import { priceImportKeyPrefix, seedKeyPrefix } from './catalog-product.ts'
 import { ChangeFeed } from './change-feed.ts'
-import { Commands } from './commands.ts'
+import { CatalogCommandSender } from './command-sender.ts'
 import { LogFollower } from './log-follower.ts'
-import { Products } from './products.ts'
-import { defaultIntervalMs, restockAll, restockDefault, restockRegularly } from './restock.ts'
-import { OwnerList, Seed } from './seed.ts'
+import { ProductStore } from './product-store.ts'
+import { defaultRestockIntervalMs, restockAllPolicy, restockSamplesPolicy, startRestocking } from './restock.ts'
+import { ProductListSync, ProductSeeder } from './seed.ts'
 import { SnapshotFile } from './snapshot-file.ts'
 
-export interface CatalogServiceParts {
+export interface CatalogServiceOptions {
   name: string
-  data: string
+  dataDirectory: string
   replicas: ReadonlyMap<string, OrderClient>
   clock: Clock
-  products: readonly ListedProduct[]
+  products: readonly SeedProduct[]
   /** True if `products` comes from the owner's own list, false if it has the sample products. */
-  isOwners: boolean
+  hasCustomProducts: boolean
   /** The initial stock of each product that has no quantity in the product list. */
-  stock: number
+  defaultStock: number
   /** How often all sold-out products are restocked. If undefined, only the sample products are restocked, every 10 s. */
-  restockMs: number | undefined
+  restockIntervalMs: number | undefined
 }
 
-export async function buildCatalogService(parts: CatalogServiceParts) {
-  const { name, data, replicas, clock, isOwners, stock, restockMs } = parts
-  const initial = parts.products.map(each => ({ quantity: stock, ...each }))
-  const catalog = new Catalog(new Products(), new ChangeFeed(clock), clock)
+export async function buildCatalogService(parts: CatalogServiceOptions) {
+  const { name, dataDirectory, replicas, clock, hasCustomProducts, defaultStock, restockIntervalMs } = parts
+  const initial = parts.products.map(each => ({ quantity: defaultStock, ...each }))
+  const catalog = new Catalog(new ProductStore(), new ChangeFeed(clock), clock)
   const warn = (message: string) => app.log.warn(message)
   const follower = new LogFollower(replicas, catalog, clock, warn)
-  const commands = new Commands(replicas, clock)
-  const purpose = isOwners ? listPurpose(null) : seedPurpose
-  const listParts = { catalog, commands, clock, products: initial, purpose }
-  const list = isOwners ? new OwnerList(listParts) : null
-  const app = buildApp({ name, catalog, follower, list })
+  const commands = new CatalogCommandSender(replicas, clock)
+  const purpose = hasCustomProducts ? priceImportKeyPrefix(null) : seedKeyPrefix
+  const listParts = { catalog, commands, clock, products: initial, keyPrefix: purpose }
+  const list = hasCustomProducts ? new ProductListSync(listParts) : null
+  const app = buildCatalogApp({ name, catalog, follower, list })
 
-  const folder = join(data, name)
+  const folder = join(dataDirectory, name)
   await mkdir(folder, { recursive: true, mode: 0o700 })
-  const snapshotFile = await SnapshotFile.open({ folder, products: catalog.products, clock, warn })
+  const snapshotFile = await SnapshotFile.open({ directory: folder, products: catalog.products, clock, warn })
 
-  const seed = new Seed(listParts)
-  const intervalMs = restockMs ?? defaultIntervalMs
-  const levelOf = restockMs === undefined ? restockDefault(stock) : restockAll(initial, stock)
+  const seed = new ProductSeeder(listParts)
+  const intervalMs = restockIntervalMs ?? defaultRestockIntervalMs
+  const levelOf =
+    restockIntervalMs === undefined ? restockSamplesPolicy(defaultStock) : restockAllPolicy(initial, defaultStock)
   let stopRestocking = () => {}
   catalog.onReady = () => {
     void seed.run()
@@ -57,7 +58,7 @@ export async function buildCatalogService(parts: CatalogServiceParts) {
     /** Reads the log until `stop`. Throws only if there is a bug. */
     run() {
       snapshotFile.start()
-      if (intervalMs > 0) stopRestocking = restockRegularly({ catalog, commands, clock, intervalMs, levelOf })
+      if (intervalMs > 0) stopRestocking = startRestocking({ catalog, commands, clock, intervalMs, policy: levelOf })
       return follower.run()
     },
     async stop() {

@@ -2,60 +2,60 @@ import {
   BazaarError,
   type Clock,
   LineCursor,
-  type Lookup,
-  type Place,
+  type LogEntryId,
   type Product,
-  type Reading,
+  type ProductLookup,
+  type ReadResult,
   type Timer,
 } from '@bazaar/contract'
 import type { ChangeFeed } from './change-feed.ts'
-import type { ProductPage, Products } from './products.ts'
+import type { ProductPage, ProductStore } from './product-store.ts'
 
 /**
  * Answers look-ups of products. Each look-up names a log index, and waits until the catalog has applied the log up to this index.
  * After a start, all look-ups wait until the catalog has caught up with the log.
  */
 export class Catalog {
-  readonly products: Products
+  readonly products: ProductStore
   readonly feed: ChangeFeed
-  readonly #waiters: Waiters
+  readonly #waiters: IndexWaiters
   /** The log position that the catalog must reach after startup before it answers look-ups. Null if unknown or reached. */
-  #catchUp: Place | null = null
-  ready = false
+  #catchUp: LogEntryId | null = null
+  isReady = false
   onReady: () => void = () => {}
 
-  constructor(products: Products, feed: ChangeFeed, clock: Clock) {
+  constructor(products: ProductStore, feed: ChangeFeed, clock: Clock) {
     this.products = products
     this.feed = feed
-    this.#waiters = new Waiters(clock)
+    this.#waiters = new IndexWaiters(clock)
   }
 
-  get waiting(): number {
+  get waitingLookupCount(): number {
     return this.#waiters.size
   }
 
   /** Waits until the catalog has applied the log up to `index`. Throws `NO_QUORUM` on timeout. */
   async #reached(index: number): Promise<void> {
-    if (this.ready && this.products.appliedIndex >= index) return
+    if (this.isReady && this.products.appliedIndex >= index) return
     if (await this.#waiters.wait(index)) return
-    const state = this.ready ? `has applied index ${this.products.appliedIndex}` : 'is still catching up with the log'
+    const state = this.isReady ? `has applied index ${this.products.appliedIndex}` : 'is still catching up with the log'
     throw new BazaarError('NO_QUORUM', `the catalog ${state}; a look-up needs index ${index}`)
   }
 
   /** Returns a product, or null if it is not on sale. First waits for the log to reach `index`; throws `NO_QUORUM` on timeout. */
-  async lookUp({ name, index, inside }: Lookup): Promise<Reading<Product | null>> {
+  async lookup({ name, index, inside }: ProductLookup): Promise<ReadResult<Product | null>> {
     await this.#reached(index)
     return { index: this.products.appliedIndex, data: this.products.product(name, inside) }
   }
 
   /** Returns all products as JSON text. First waits for the log to reach `index`; throws `NO_QUORUM` on timeout. */
-  async list(index: number, inside = false): Promise<Reading<string>> {
+  async list(index: number, inside = false): Promise<ReadResult<string>> {
     await this.#reached(index)
-    return { index: this.products.appliedIndex, data: this.products.listJSON(inside) }
+    return { index: this.products.appliedIndex, data: this.products.serializeList(inside) }
   }
 
   /** Waits until the log is applied up to `index`, then returns a page of products. Throws `NO_QUORUM` if the wait times out. */
-  async page(index: number, ...asked: Parameters<Products['page']>): Promise<{ index: number } & ProductPage> {
+  async page(index: number, ...asked: Parameters<ProductStore['page']>): Promise<{ index: number } & ProductPage> {
     await this.#reached(index)
     const page = this.products.page(...asked)
     if (page !== null) return { index: this.products.appliedIndex, ...page }
@@ -78,8 +78,8 @@ export class Catalog {
   }
 
   /** Sets the log position that the catalog must reach before it answers look-ups. Later calls are ignored. */
-  catchUpTo(goal: Place): void {
-    if (this.ready || this.#catchUp !== null) return
+  catchUpTo(goal: LogEntryId): void {
+    if (this.isReady || this.#catchUp !== null) return
     this.#catchUp = goal
     this.#advance()
   }
@@ -90,32 +90,32 @@ export class Catalog {
     const caughtUp = goal !== null && appliedIndex >= goal.index && appliedTerm >= goal.term
     if (caughtUp) this.#catchUp = null
 
-    if (caughtUp && !this.ready) {
-      this.ready = true
+    if (caughtUp && !this.isReady) {
+      this.isReady = true
       this.onReady()
     }
 
-    if (this.ready) this.#waiters.advance(appliedIndex)
+    if (this.isReady) this.#waiters.advance(appliedIndex)
   }
 
   reset(): void {
     this.products.reset()
-    this.ready = false
+    this.isReady = false
     this.#catchUp = null
     this.feed.closeAll()
   }
 
   stop(): void {
-    this.#waiters.giveUp()
+    this.#waiters.cancelAll()
     this.feed.stop()
   }
 }
 
 /** How long a look-up may wait for the log. Shorter than the front-end's timeout, so that the front-end gets the error. */
-export const waitMaxMs = 400
+export const lookupWaitTimeoutMs = 400
 
 /** How many look-ups may wait for the log at once. This equals a front-end's limit on pending look-ups. */
-export const waitersMax = 4096
+export const maxWaitingLookups = 4096
 
 interface Waiter {
   index: number
@@ -123,7 +123,7 @@ interface Waiter {
   resolve: (reached: boolean) => void
 }
 
-export class Waiters {
+export class IndexWaiters {
   readonly #clock: Clock
   readonly #waiting = new Set<Waiter>()
 
@@ -137,9 +137,10 @@ export class Waiters {
 
   /** Resolves to true when the log is applied up to `index`, to false after `waitMaxMs`. Throws `OVERLOADED` if too many wait. */
   wait(index: number): Promise<boolean> {
-    if (this.#waiting.size >= waitersMax) throw new BazaarError('OVERLOADED', `${waitersMax} look-ups wait already`)
+    if (this.#waiting.size >= maxWaitingLookups)
+      throw new BazaarError('OVERLOADED', `${maxWaitingLookups} look-ups wait already`)
     return new Promise(resolve => {
-      const timer = this.#clock.setTimer(() => this.#settle(waiter, false), waitMaxMs)
+      const timer = this.#clock.setTimer(() => this.#settle(waiter, false), lookupWaitTimeoutMs)
       const waiter: Waiter = { index, timer, resolve }
       this.#waiting.add(waiter)
     })
@@ -151,7 +152,7 @@ export class Waiters {
     }
   }
 
-  giveUp(): void {
+  cancelAll(): void {
     for (const waiter of this.#waiting) this.#settle(waiter, false)
   }
 

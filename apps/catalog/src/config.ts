@@ -1,15 +1,15 @@
-import { quantityMax, restockMaxMs } from '@bazaar/contract'
-import { commonEnvironment, readConfig } from '@bazaar/service'
+import { maxRestockIntervalMs, quantityMax } from '@bazaar/contract'
+import { commonEnvSchema, readConfig } from '@bazaar/service'
 import Type from 'typebox'
 
 const Environment = Type.Object({
-  ...commonEnvironment,
+  ...commonEnvSchema,
   /** The file with the owner's products, which `bazaar up` has written. Without it, the shop has twelve sample products. */
   BAZAAR_PRODUCTS: Type.Optional(Type.String()),
   /** The initial stock of products that have no quantity in the product list. Restocking also uses this number. */
   BAZAAR_STOCK: Type.Integer({ minimum: 0, maximum: quantityMax, default: 100 }),
   /** How often sold-out products are restocked (0: never). If unset, only demo products are restocked, every 10 s. */
-  BAZAAR_RESTOCK_MS: Type.Optional(Type.Integer({ minimum: 0, maximum: restockMaxMs })),
+  BAZAAR_RESTOCK_MS: Type.Optional(Type.Integer({ minimum: 0, maximum: maxRestockIntervalMs })),
 })
 
 export const readCatalogConfig = () => readConfig(Environment)

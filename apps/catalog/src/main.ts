@@ -1,5 +1,6 @@
 import { OrderClient } from '@bazaar/client'
-import { socketPath, systemClock } from '@bazaar/contract'
+import { systemClock } from '@bazaar/contract'
+import { socketPath } from '@bazaar/data-directory'
 import { runMain, startService } from '@bazaar/service'
 import { buildCatalogService } from './catalog-service.ts'
 import { readCatalogConfig } from './config.ts'
@@ -11,20 +12,20 @@ await runMain(async () => {
   const replicas = Array.from({ length: config.BAZAAR_REPLICAS }, (_, at) => `order-${at + 1}`)
   const catalog = await buildCatalogService({
     name,
-    data,
+    dataDirectory: data,
     replicas: new Map(
       replicas.map(each => [each, new OrderClient(socketPath(data, each), config.BAZAAR_ON_MACHINES === 1)]),
     ),
     clock: systemClock,
     products: await readProductList(config.BAZAAR_PRODUCTS),
-    isOwners: config.BAZAAR_PRODUCTS !== undefined,
-    stock: config.BAZAAR_STOCK,
-    restockMs: config.BAZAAR_RESTOCK_MS,
+    hasCustomProducts: config.BAZAAR_PRODUCTS !== undefined,
+    defaultStock: config.BAZAAR_STOCK,
+    restockIntervalMs: config.BAZAAR_RESTOCK_MS,
   })
 
   await startService({
     listeners: [{ app: catalog.app, listen: { socket: socketPath(data, name) } }],
-    supervised: config.BAZAAR_SUPERVISED === 1,
+    isSupervised: config.BAZAAR_SUPERVISED === 1,
     onStop: () => catalog.stop(),
   })
   await catalog.run()

@@ -1,33 +1,33 @@
 import { readFile } from 'node:fs/promises'
 import {
-  type Backoff,
+  type BackoffOptions,
+  backoffDelayMs,
   type Clock,
   type Command,
   type CommandResult,
-  commandsPerRequestMax,
-  defaultProducts,
-  expectFailure,
-  type ListChanges,
-  ListedProduct,
-  listedProductsMax,
-  pauseAfter,
-  productName,
+  maxCommandsPerRequest,
+  maxProducts,
+  normalizeProductName,
+  rethrowUnexpected,
+  type SeedChanges,
+  SeedProduct,
+  sampleProducts,
   sleep,
 } from '@bazaar/contract'
-import { ConfigError, checkOf } from '@bazaar/service'
+import { ConfigError, createValidator } from '@bazaar/service'
 import Type from 'typebox'
 import type { Catalog } from './catalog.ts'
-import { type CatalogProduct, listPurpose, seedPurpose, titlePurpose } from './catalog-product.ts'
-import { type Commands, commandKey } from './commands.ts'
-import type { Products } from './products.ts'
+import { type CatalogProduct, priceImportKeyPrefix, seedKeyPrefix, titleImportKeyPrefix } from './catalog-product.ts'
+import { buildCommandKey, type CatalogCommandSender } from './command-sender.ts'
+import type { ProductStore } from './product-store.ts'
 
-const checkList = checkOf(Type.Array(ListedProduct, { maxItems: listedProductsMax }), 'the list')
+const checkList = createValidator(Type.Array(SeedProduct, { maxItems: maxProducts }), 'the list')
 
-type FirstProduct = ListedProduct & { quantity: number }
+type FirstProduct = SeedProduct & { quantity: number }
 
 /** Reads the shop's products from a JSON file. Without a path, returns the demo products. Throws ConfigError. */
-export async function readProductList(path: string | undefined): Promise<readonly ListedProduct[]> {
-  if (path === undefined) return defaultProducts
+export async function readProductList(path: string | undefined): Promise<readonly SeedProduct[]> {
+  if (path === undefined) return sampleProducts
   try {
     return checkList(JSON.parse(await readFile(path, 'utf8')))
   } catch (error) {
@@ -36,24 +36,24 @@ export async function readProductList(path: string | undefined): Promise<readonl
 }
 
 /** The backoff between attempts to add the products. It starts short, because the shop cannot open without them. */
-const pauses: Backoff = { firstMs: 20, maxMs: 1_000 }
+const pauses: BackoffOptions = { initialMs: 20, maxMs: 1_000 }
 
-interface ListParts {
+interface ProductListDeps {
   catalog: Catalog
-  commands: Pick<Commands, 'execute'>
+  commands: Pick<CatalogCommandSender, 'execute'>
   clock: Clock
   products: readonly FirstProduct[]
   /** The prefix of the commands' idempotency keys. In the log, only this prefix distinguishes demo products from real ones. */
-  purpose?: string
+  keyPrefix?: string
 }
 
 /** Writes a list of products into the log, and tries again until all of them are there. */
 abstract class ListWork {
-  protected readonly parts: ListParts
+  protected readonly parts: ProductListDeps
   readonly #stopped = new AbortController()
   #running = false
 
-  constructor(parts: ListParts) {
+  constructor(parts: ProductListDeps) {
     this.parts = parts
   }
 
@@ -66,7 +66,7 @@ abstract class ListWork {
     this.#running = true
     const { signal } = this.#stopped
     for (let attempts = 1; !signal.aborted && !(await this.attempt()); attempts++) {
-      await sleep(this.parts.clock, pauseAfter(attempts, pauses), signal)
+      await sleep(this.parts.clock, backoffDelayMs(attempts, pauses), signal)
     }
 
     this.#running = false
@@ -77,22 +77,22 @@ abstract class ListWork {
   }
 }
 
-const seededKey = commandKey('seeded', 'products')
+const seededKey = buildCommandKey('seeded', 'products')
 
 /** Adds the initial products to a new shop. Several catalogs may do so at once, because they use the same idempotency keys. */
-export class Seed extends ListWork {
+export class ProductSeeder extends ListWork {
   protected override async attempt(): Promise<boolean> {
-    const { catalog, commands, products, purpose = seedPurpose } = this.parts
-    if (catalog.products.seeded) return true
+    const { catalog, commands, products, keyPrefix = seedKeyPrefix } = this.parts
+    if (catalog.products.isSeeded) return true
 
-    const making = products.map(product => newProduct(product, commandKey(purpose, product.name)))
+    const making = products.map(product => newProduct(product, buildCommandKey(keyPrefix, product.name)))
     try {
-      for (let at = 0; at < making.length; at += commandsPerRequestMax) {
-        if (!(await commands.execute(making.slice(at, at + commandsPerRequestMax))).every(isDone)) return false
+      for (let at = 0; at < making.length; at += maxCommandsPerRequest) {
+        if (!(await commands.execute(making.slice(at, at + maxCommandsPerRequest))).every(isDone)) return false
       }
       return (await commands.execute([{ type: 'seeded', key: seededKey }])).every(isDone)
     } catch (error) {
-      expectFailure(error)
+      rethrowUnexpected(error)
       return false
     }
   }
@@ -113,14 +113,14 @@ function isDone({ error }: CommandResult): boolean {
  * Applies new products, prices and titles from the owner's product list to an existing shop. Each change in the list is applied
  * only once, so a later manual price change is kept. Existing stock is never changed, and no product is removed.
  */
-export class OwnerList extends ListWork {
-  #changes: ListChanges | null = null
+export class ProductListSync extends ListWork {
+  #changes: SeedChanges | null = null
   #applied = false
   /** The names of new products that the leader has refused, because the shop is full. */
   readonly #refused = new Set<string>()
 
   /** The changes made by importing the owner's product file at startup; null until the import has finished. */
-  get changes(): ListChanges | null {
+  get changes(): SeedChanges | null {
     if (!this.#applied || this.#changes === null || this.#refused.size === 0) {
       return this.#applied ? this.#changes : null
     }
@@ -132,16 +132,16 @@ export class OwnerList extends ListWork {
   protected override async attempt(): Promise<boolean> {
     this.#applied = false
     const { commands, catalog } = this.parts
-    if (!catalog.products.seeded) return false
+    if (!catalog.products.isSeeded) return false
 
     const lines = matched(this.parts.products, catalog.products)
     this.#changes ??= changesOf(lines, catalog.products)
     const missing = lines.flatMap(line => (this.#refused.has(line.wanted.name) ? [] : (commandFor(line) ?? [])))
 
-    for (let at = 0; at < missing.length; at += commandsPerRequestMax) {
-      const together = missing.slice(at, at + commandsPerRequestMax)
+    for (let at = 0; at < missing.length; at += maxCommandsPerRequest) {
+      const together = missing.slice(at, at + maxCommandsPerRequest)
       // A failed request is ignored, because the next attempt sends the missing products again.
-      const results = (await commands.execute(together).catch(expectFailure)) ?? []
+      const results = (await commands.execute(together).catch(rethrowUnexpected)) ?? []
       for (const [place, { error }] of results.entries()) {
         const command = together[place] as Command & { name: string }
         if (error?.reason === 'INVALID') this.#refused.add(command.name)
@@ -160,12 +160,12 @@ interface ListLine {
 }
 
 /** Finds the shop's product for each row of the owner's product list. Matches by name or SKU first, and then by title. */
-function matched(list: readonly FirstProduct[], products: Products): ListLine[] {
+function matched(list: readonly FirstProduct[], products: ProductStore): ListLine[] {
   const byName = new Map<string, Readonly<CatalogProduct>>()
   const bySku = new Map<string, Readonly<CatalogProduct>>()
   for (const product of products.all()) {
     // The name is normalized, because older releases stored names exactly as they were typed.
-    byName.set(productName(product.name), product)
+    byName.set(normalizeProductName(product.name), product)
     if (product.sku !== undefined) bySku.set(product.sku, product)
   }
 
@@ -193,12 +193,12 @@ function codeOf({ name, sku = name }: FirstProduct): string {
 
 /** Returns the command that applies a row of the product list to the shop; null if the row has been applied before. */
 function commandFor({ wanted, product }: ListLine): Command | null {
-  if (product === null) return newProduct(wanted, commandKey(listPurpose(null), wanted.name))
+  if (product === null) return newProduct(wanted, buildCommandKey(priceImportKeyPrefix(null), wanted.name))
 
   const { name, listed } = product
   const { price, title = name } = wanted
   if (listed?.byOwner !== true || listed.price !== price) {
-    return { type: 'product', key: commandKey(listPurpose(listed), name), name, price }
+    return { type: 'product', key: buildCommandKey(priceImportKeyPrefix(listed), name), name, price }
   }
 
   const isCoded = wanted.title !== undefined || wanted.sku !== undefined
@@ -207,11 +207,11 @@ function commandFor({ wanted, product }: ListLine): Command | null {
   if (isTitled && (sku === name || sku === product.sku)) return null
 
   const named = { title: isTitled ? undefined : title, sku: sku === name ? undefined : sku }
-  return { type: 'put', key: commandKey(titlePurpose(listed), name), name, ...named }
+  return { type: 'put', key: buildCommandKey(titleImportKeyPrefix(listed), name), name, ...named }
 }
 
-function changesOf(lines: readonly ListLine[], products: Products): ListChanges {
-  const changes: ListChanges = { added: [], repriced: [], overruled: [], unlisted: [] }
+function changesOf(lines: readonly ListLine[], products: ProductStore): SeedChanges {
+  const changes: SeedChanges = { added: [], repriced: [], overruled: [], unlisted: [] }
   for (const line of lines) {
     const { wanted, product } = line
     if (product === null) {

@@ -1,38 +1,39 @@
 import { join } from 'node:path'
-import { type Clock, type DocumentDisk, documentDisk, every } from '@bazaar/contract'
+import { type Clock, setDynamicInterval } from '@bazaar/contract'
+import { type FileStorage, localFileStorage } from '@bazaar/data-directory'
 import { CorruptFileError, DurableJSONFile, isDiskFull } from '@bazaar/service'
-import type { Products, Snapshot } from './products.ts'
+import type { CatalogSnapshot, ProductStore } from './product-store.ts'
 
 /** The shortest interval between writes of `catalog.json`. Large shops wait longer, so that writing takes about 1% of a CPU. */
 const snapshotIntervalMs = 5_000
 const intervalMsEach = 0.3
 
-export interface SnapshotParts {
-  folder: string
-  products: Products
+export interface SnapshotFileDeps {
+  directory: string
+  products: ProductStore
   clock: Clock
   warn: (message: string) => void
-  disk?: DocumentDisk
+  disk?: FileStorage
 }
 
 /** Keeps the products in `catalog.json`, so that a restart reads only the end of the log. */
 export class SnapshotFile {
-  readonly #file: DurableJSONFile<Snapshot>
-  readonly #parts: SnapshotParts
+  readonly #file: DurableJSONFile<CatalogSnapshot>
+  readonly #parts: SnapshotFileDeps
   #savedIndex: number
   stop: () => void = () => {}
 
-  private constructor(file: DurableJSONFile<Snapshot>, parts: SnapshotParts) {
+  private constructor(file: DurableJSONFile<CatalogSnapshot>, parts: SnapshotFileDeps) {
     this.#file = file
     this.#parts = parts
     this.#savedIndex = parts.products.appliedIndex
   }
 
   /** Reads the products from the file. A damaged file is renamed to `catalog.json.corrupt`, and the products stay empty. */
-  static async open(parts: SnapshotParts): Promise<SnapshotFile> {
-    const { folder, products, warn, disk = documentDisk } = parts
-    const path = join(folder, 'catalog.json')
-    const file = new DurableJSONFile<Snapshot>(path, disk)
+  static async open(parts: SnapshotFileDeps): Promise<SnapshotFile> {
+    const { directory, products, warn, disk = localFileStorage } = parts
+    const path = join(directory, 'catalog.json')
+    const file = new DurableJSONFile<CatalogSnapshot>(path, disk)
 
     if (!(await restore(file, products))) {
       await disk.rename(path, `${path}.corrupt`)
@@ -45,7 +46,7 @@ export class SnapshotFile {
   start(): void {
     const { clock, products } = this.#parts
     const pauseMs = () => Math.max(snapshotIntervalMs, intervalMsEach * products.size)
-    this.stop = every(clock, pauseMs, () => void this.save())
+    this.stop = setDynamicInterval(clock, pauseMs, () => void this.save())
   }
 
   /** Writes the state if it has changed. Warns if the disk is full, and throws any other error. */
@@ -64,7 +65,7 @@ export class SnapshotFile {
   }
 }
 
-async function restore(file: DurableJSONFile<Snapshot>, products: Products): Promise<boolean> {
+async function restore(file: DurableJSONFile<CatalogSnapshot>, products: ProductStore): Promise<boolean> {
   try {
     const snapshot = await file.read()
     return snapshot === null || products.restore(snapshot)

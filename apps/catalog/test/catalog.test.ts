@@ -2,18 +2,19 @@ import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'no
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { crc32 } from 'node:zlib'
-import { type DocumentDisk, documentDisk, type Fact, type OrderFact } from '@bazaar/contract'
+import type { LogEvent, OrderLogEvent } from '@bazaar/contract'
+import { type FileStorage, localFileStorage } from '@bazaar/data-directory'
 import t, { type Test } from 'tap'
 import { FakeClock } from '../../../packages/contract/test/fake-clock.ts'
-import { eventually } from '../../../test/patience.ts'
-import { buildApp } from '../src/app.ts'
-import { Catalog, waitersMax, waitMaxMs } from '../src/catalog.ts'
-import { ChangeFeed, changesHeartbeatMs, feedReadersMax, unsentBytesMax } from '../src/change-feed.ts'
-import { CorruptLineError, OtherLogError, Products } from '../src/products.ts'
+import { waitFor } from '../../../test/support/wait.ts'
+import { buildCatalogApp } from '../src/app.ts'
+import { Catalog, lookupWaitTimeoutMs, maxWaitingLookups } from '../src/catalog.ts'
+import { ChangeFeed, changeFeedHeartbeatMs, maxFeedBufferedBytes, maxFeedSubscribers } from '../src/change-feed.ts'
+import { CorruptLineError, LogMismatchError, ProductStore } from '../src/product-store.ts'
 import { SnapshotFile } from '../src/snapshot-file.ts'
-import { bytesOf, cursorAt, lineOf } from './fake-cluster.ts'
+import { buildLogLine, createLineCursor, linesToBuffer } from './fake-cluster.ts'
 
-const facts: Fact[] = [
+const facts: LogEvent[] = [
   { type: 'noop' },
   { type: 'product', name: 'Tux', price: 25.99, quantity: 3, key: 'a' },
   { type: 'product', name: 'Füchsin 🦊', price: 9, key: 'b' },
@@ -24,19 +25,19 @@ const facts: Fact[] = [
   { type: 'seeded', key: 'seeded products' },
 ]
 
-const lines = facts.map((fact, at) => lineOf(at + 1, 1, fact))
+const lines = facts.map((fact, at) => buildLogLine(at + 1, 1, fact))
 const tux = '{"name":"Tux","price":19.5,"quantity":2}'
 const fox = '{"name":"Füchsin 🦊","price":9,"quantity":7}'
 
-function folded(count = lines.length): Products {
-  const products = new Products()
-  for (const line of lines.slice(0, count)) products.apply(cursorAt(line))
+function folded(count = lines.length): ProductStore {
+  const products = new ProductStore()
+  for (const line of lines.slice(0, count)) products.apply(createLineCursor(line))
   return products
 }
 
-function buildCatalog(clock = new FakeClock(), products = new Products()) {
+function buildCatalog(clock = new FakeClock(), products = new ProductStore()) {
   const catalog = new Catalog(products, new ChangeFeed(clock), clock)
-  const app = buildApp({ name: 'catalog-1', catalog, follower: { following: 'order-3' } })
+  const app = buildCatalogApp({ name: 'catalog-1', catalog, follower: { following: 'order-3' } })
   return { clock, catalog, products, app }
 }
 
@@ -48,25 +49,31 @@ function temporaryFolder(t: Test): string {
 
 t.test('the fold over the log gives prices and stock', async t => {
   const products = folded()
-  t.equal(products.listJSON(), `[${tux},${fox}]`)
+  t.equal(products.serializeList(), `[${tux},${fox}]`)
   t.same(products.product('Tux'), JSON.parse(tux))
   t.equal(products.product('None'), null)
   t.match(products.get('Tux'), { index: 7, quantity: 2 })
   t.equal(products.appliedIndex, 8)
-  t.ok(products.seeded)
-  t.strictSame(products.apply(cursorAt(lines[3] as string)), [], 'a line folded before is skipped')
-  t.equal(products.listJSON(), `[${tux},${fox}]`)
-  t.throws(() => products.apply(cursorAt(lineOf(10, 1, { type: 'noop' }))), /gap/)
-  t.throws(() => products.apply(cursorAt(lineOf(9, 1, { ...facts[3], quantity: 3 } as Fact))), /below 0/)
-  t.throws(() => products.apply(cursorAt(lineOf(9, 1, { ...facts[3], name: 'None' } as Fact))), /not a product/)
+  t.ok(products.isSeeded)
+  t.strictSame(products.apply(createLineCursor(lines[3] as string)), [], 'a line folded before is skipped')
+  t.equal(products.serializeList(), `[${tux},${fox}]`)
+  t.throws(() => products.apply(createLineCursor(buildLogLine(10, 1, { type: 'noop' }))), /gap/)
   t.throws(
-    () => products.apply(cursorAt(lineOf(8, 2, { type: 'noop' }))),
-    OtherLogError,
+    () => products.apply(createLineCursor(buildLogLine(9, 1, { ...facts[3], quantity: 3 } as LogEvent))),
+    /below 0/,
+  )
+  t.throws(
+    () => products.apply(createLineCursor(buildLogLine(9, 1, { ...facts[3], name: 'None' } as LogEvent))),
+    /not a product/,
+  )
+  t.throws(
+    () => products.apply(createLineCursor(buildLogLine(8, 2, { type: 'noop' }))),
+    LogMismatchError,
     'the last line has another content',
   )
 })
 
-const order = (number: number, rest: Partial<OrderFact>): Fact => ({
+const order = (number: number, rest: Partial<OrderLogEvent>): LogEvent => ({
   ...{ type: 'order', number, state: 'held', until: 5, at: 1, held: 0, expired: 0, returned: 0, key: 'k', lines: [] },
   ...{ created: 1, ...rest },
 })
@@ -75,7 +82,7 @@ const fact = (name: string, quantity: number, stock: number) => ({ name, quantit
 
 t.test('orders with lines change each of their products, and are counted', async t => {
   const paid = { state: 'placed' as const, lines: [fact('Tux', 1, 0), fact('Füchsin 🦊', 5, 0)] }
-  const later: [changed: string[], fact: Fact][] = [
+  const later: [changed: string[], fact: LogEvent][] = [
     [[], { type: 'format', version: 2, key: 'format 2' }],
     [['Tux', 'Füchsin 🦊'], order(3, { held: 6, lines: [fact('Tux', 1, -1), fact('Füchsin 🦊', 5, -5)] })],
     // What is paid lies on the shelf as what was held did, until it is packed.
@@ -90,29 +97,31 @@ t.test('orders with lines change each of their products, and are counted', async
 
   const products = folded()
   for (const [changed, fact] of later) {
-    const line = lineOf(products.appliedIndex + 1, 1, fact)
-    t.strictSame(products.apply(cursorAt(line)), changed, line)
+    const line = buildLogLine(products.appliedIndex + 1, 1, fact)
+    t.strictSame(products.apply(createLineCursor(line)), changed, line)
     for (const name of changed) t.equal(products.get(name)?.index, products.appliedIndex)
   }
 
   t.strictSame(products.units, { held: 0, expired: 1, returned: 2 })
-  t.equal(products.listJSON(), '[{"name":"Füchsin 🦊","price":9,"quantity":4}]', 'one is off sale')
+  t.equal(products.serializeList(), '[{"name":"Füchsin 🦊","price":9,"quantity":4}]', 'one is off sale')
   t.equal(products.product('Tux'), null)
   t.match(products.get('Tux'), { quantity: 0, isOffSale: true })
   t.same(products.product('Fu\u0308chsin 🦊 '), { name: 'Füchsin 🦊', price: 9, quantity: 4 }, 'by any spelling')
 
-  const again = new Products()
+  const again = new ProductStore()
   t.ok(again.restore(JSON.parse(JSON.stringify(products.snapshot()))))
   t.strictSame(again.snapshot(), products.snapshot())
   t.equal(again.product('Tux'), null)
 
-  again.apply(cursorAt(lineOf(products.appliedIndex + 1, 1, { type: 'product', name: 'Tux', price: 1, key: 'i' })))
+  again.apply(
+    createLineCursor(buildLogLine(products.appliedIndex + 1, 1, { type: 'product', name: 'Tux', price: 1, key: 'i' })),
+  )
   t.same(again.product('Tux'), { name: 'Tux', price: 1, quantity: 0 }, 'and on sale again')
 })
 
 t.test('the list has pages, and tells what changed after an index', async t => {
   const products = folded()
-  const add = (fact: Fact) => products.apply(cursorAt(lineOf(products.appliedIndex + 1, 1, fact)))
+  const add = (fact: LogEvent) => products.apply(createLineCursor(buildLogLine(products.appliedIndex + 1, 1, fact)))
   for (const name of ['A', 'B', 'C']) add({ type: 'product', name, price: 1, quantity: 1, key: name })
   add({ type: 'withdrawn', name: 'B', key: 'off' })
 
@@ -130,11 +139,11 @@ t.test('the list has pages, and tells what changed after an index', async t => {
   ])
   t.same(products.page('B', 1), { data: [{ name: 'C', price: 1, quantity: 1 }], next: null }, 'behind one off sale')
   t.equal(products.page('Yeti', 1), null)
-  t.same(products.changedSince(10), [
+  t.same(products.getChangesSince(10), [
     { index: 11, name: 'C', price: 1, quantity: 1 },
     { index: 12, name: 'B' },
   ])
-  t.strictSame(products.changedSince(12), [])
+  t.strictSame(products.getChangesSince(12), [])
 })
 
 t.test('a product is found by its title where no product has that name, and only one that title', async t => {
@@ -142,8 +151,8 @@ t.test('a product is found by its title where no product has that name, and only
   let index = lines.length
 
   const put = (name: string, title?: string) => {
-    const fact: Fact = { type: 'product', name, price: 5, quantity: 1, ...(title && { title }), key: `${++index}` }
-    products.apply(cursorAt(lineOf(index, 1, fact)))
+    const fact: LogEvent = { type: 'product', name, price: 5, quantity: 1, ...(title && { title }), key: `${++index}` }
+    products.apply(createLineCursor(buildLogLine(index, 1, fact)))
   }
 
   const found = (typed: string) => products.product(typed)?.name
@@ -152,7 +161,7 @@ t.test('a product is found by its title where no product has that name, and only
 
   put('TEA-2', 'Darjeeling')
   t.equal(found('Darjeeling'), undefined, 'which of them is meant?')
-  products.apply(cursorAt(lineOf(++index, 1, { type: 'withdrawn', name: 'TEA-1', key: 'gone' })))
+  products.apply(createLineCursor(buildLogLine(++index, 1, { type: 'withdrawn', name: 'TEA-1', key: 'gone' })))
   t.equal(found('Darjeeling'), 'TEA-2', 'the other is off sale')
 
   put('TEA-2', 'Assam')
@@ -163,14 +172,14 @@ t.test('a product is found by its title where no product has that name, and only
 
 t.test('a snapshot from before there were holds opens', async t => {
   const { units: _, crc: __, ...content } = folded().snapshot()
-  const products = new Products()
+  const products = new ProductStore()
   t.ok(products.restore({ ...content, crc: crc32(JSON.stringify(content)) }))
   t.strictSame(products.snapshot(), folded().snapshot())
 })
 
 t.test('a line with any damaged bit is refused', async t => {
   const line = lines[1] as string
-  const read = (text: string) => folded(1).apply(cursorAt(text))
+  const read = (text: string) => folded(1).apply(createLineCursor(text))
   for (let at = 0; at < line.length; at += 1) {
     for (let bit = 0; bit < 8; bit += 1) {
       const damaged = line.slice(0, at) + String.fromCharCode(line.charCodeAt(at) ^ (1 << bit)) + line.slice(at + 1)
@@ -186,22 +195,22 @@ t.test('a line with any damaged bit is refused', async t => {
 
 t.test('a snapshot restores the same state, and a damaged one nothing', async t => {
   const stored = JSON.parse(JSON.stringify(folded(5).snapshot()))
-  const products = new Products()
-  t.equal(products.listJSON(), '[]')
+  const products = new ProductStore()
+  t.equal(products.serializeList(), '[]')
   t.ok(products.restore(stored))
-  t.not(products.listJSON(), '[]')
+  t.not(products.serializeList(), '[]')
 
-  for (const line of lines) products.apply(cursorAt(line))
+  for (const line of lines) products.apply(createLineCursor(line))
   t.strictSame(products.snapshot(), folded().snapshot())
-  const other = new Products()
+  const other = new ProductStore()
   t.notOk(other.restore({ ...stored, products: [{ ...stored.products[0], quantity: 99 }] }))
   t.notOk(other.restore({ ...stored, appliedIndex: 4 }))
   t.equal(other.appliedIndex, 0)
-  t.equal(products.listJSON(), `[${tux},${fox}]`)
+  t.equal(products.serializeList(), `[${tux},${fox}]`)
 
   products.reset()
-  t.strictSame(products.snapshot(), new Products().snapshot())
-  t.equal(products.listJSON(), '[]')
+  t.strictSame(products.snapshot(), new ProductStore().snapshot())
+  t.equal(products.serializeList(), '[]')
 
   const { format: _, crc: __, ...content } = stored
   const ofFirstRelease = { ...content, crc: crc32(JSON.stringify(content)) }
@@ -211,16 +220,16 @@ t.test('a snapshot restores the same state, and a damaged one nothing', async t 
 
 t.test('look-ups wait until the catalog has caught up, and for the index that they ask for', async t => {
   const { clock, catalog, app } = buildCatalog()
-  const early = catalog.lookUp({ name: 'Tux', index: 0 })
+  const early = catalog.lookup({ name: 'Tux', index: 0 })
   const earlyList = app.inject('/products')
-  const later = catalog.lookUp({ name: 'Tux', index: 8 })
+  const later = catalog.lookup({ name: 'Tux', index: 8 })
   t.equal((await app.inject('/ready')).statusCode, 503)
 
   catalog.catchUpTo({ index: 2, term: 1 })
-  catalog.apply(bytesOf(lines.slice(0, 1)))
-  t.notOk(catalog.ready)
+  catalog.apply(linesToBuffer(lines.slice(0, 1)))
+  t.notOk(catalog.isReady)
 
-  catalog.apply(bytesOf(lines.slice(1, 4)))
+  catalog.apply(linesToBuffer(lines.slice(1, 4)))
   t.same(await early, { index: 4, data: { name: 'Tux', price: 25.99, quantity: 1 } })
   t.match((await earlyList).body, /^\{"index":4,"data":\[/)
   t.match(
@@ -229,15 +238,15 @@ t.test('look-ups wait until the catalog has caught up, and for the index that th
     'caught up, but the shop is not set up yet',
   )
 
-  catalog.apply(bytesOf(lines.slice(4)))
+  catalog.apply(linesToBuffer(lines.slice(4)))
   t.equal((await app.inject('/ready')).statusCode, 200)
   t.same(await later, { index: 8, data: JSON.parse(tux) })
 
   const list = await app.inject('/products?index=8')
   t.equal(list.body, `{"index":8,"data":[${tux},${fox}]}`)
   t.equal(list.headers['content-type'], 'application/json; charset=utf-8')
-  t.same(await catalog.lookUp({ name: 'Füchsin 🦊', index: 0 }), { index: 8, data: JSON.parse(fox) })
-  t.strictSame(await catalog.lookUp({ name: 'None', index: 0 }), { index: 8, data: null })
+  t.same(await catalog.lookup({ name: 'Füchsin 🦊', index: 0 }), { index: 8, data: JSON.parse(fox) })
+  t.strictSame(await catalog.lookup({ name: 'None', index: 0 }), { index: 8, data: null })
   t.match(await app.inject('/status'), {
     statusCode: 200,
     body: /"appliedIndex":8,"products":2,"units":\{"held":0,"expired":0,"returned":0\},"ready":true,"following":"order-3"/,
@@ -254,58 +263,58 @@ t.test('look-ups wait until the catalog has caught up, and for the index that th
 
 t.test('a catalog is not ready before it has seen an entry of the leader’s own term', async t => {
   const { catalog } = buildCatalog()
-  const early = catalog.lookUp({ name: 'Tux', index: 0 })
+  const early = catalog.lookup({ name: 'Tux', index: 0 })
   catalog.catchUpTo({ index: 3, term: 2 })
-  catalog.apply(bytesOf(lines))
-  t.notOk(catalog.ready, 'older entries may be committed that this leader has not committed yet')
+  catalog.apply(linesToBuffer(lines))
+  t.notOk(catalog.isReady, 'older entries may be committed that this leader has not committed yet')
 
   await new Promise(resolve => setImmediate(resolve))
   catalog.catchUpTo({ index: 100, term: 2 })
-  catalog.apply(bytesOf([lineOf(9, 2, { type: 'noop' })]))
-  t.ok(catalog.ready, 'the goal does not run ahead of it')
+  catalog.apply(linesToBuffer([buildLogLine(9, 2, { type: 'noop' })]))
+  t.ok(catalog.isReady, 'the goal does not run ahead of it')
   t.match(await early, { index: 9 })
 })
 
 t.test('a catalog that has to begin anew is not ready before it has caught up with the new log', async t => {
   const { catalog } = buildCatalog()
   catalog.catchUpTo({ index: 8, term: 1 })
-  catalog.apply(bytesOf(lines))
-  t.ok(catalog.ready)
+  catalog.apply(linesToBuffer(lines))
+  t.ok(catalog.isReady)
 
   for (const goal of [null, { index: 100, term: 3 }]) {
     if (goal !== null) catalog.catchUpTo(goal)
     catalog.reset()
-    t.notOk(catalog.ready)
+    t.notOk(catalog.isReady)
   }
 
   catalog.catchUpTo({ index: 2, term: 1 })
-  catalog.apply(bytesOf(lines.slice(0, 2)))
-  t.ok(catalog.ready, 'and what it waited for in the old one is forgotten')
+  catalog.apply(linesToBuffer(lines.slice(0, 2)))
+  t.ok(catalog.isReady, 'and what it waited for in the old one is forgotten')
 })
 
 t.test('a wait ends with 503 after its limit, and only so many wait', async t => {
   const { clock, catalog, app } = buildCatalog()
   catalog.catchUpTo({ index: 1, term: 1 })
-  catalog.apply(bytesOf(lines))
-  const waiting = Array.from({ length: waitersMax }, () => app.inject('/products?index=9'))
+  catalog.apply(linesToBuffer(lines))
+  const waiting = Array.from({ length: maxWaitingLookups }, () => app.inject('/products?index=9'))
   await app.inject('/health')
-  t.equal(catalog.waiting, waitersMax)
+  t.equal(catalog.waitingLookupCount, maxWaitingLookups)
 
   const refused = await app.inject('/products?index=9')
   t.match(refused.json().error, { code: 503, reason: 'OVERLOADED' })
-  await t.rejects(catalog.lookUp({ name: 'Tux', index: 9 }), { name: 'BazaarError', reason: 'OVERLOADED' })
-  t.equal((await catalog.lookUp({ name: 'Tux', index: 8 })).index, 8, 'who needs not wait is answered')
+  await t.rejects(catalog.lookup({ name: 'Tux', index: 9 }), { name: 'BazaarError', reason: 'OVERLOADED' })
+  t.equal((await catalog.lookup({ name: 'Tux', index: 8 })).index, 8, 'who needs not wait is answered')
 
-  await clock.advance(waitMaxMs)
+  await clock.advance(lookupWaitTimeoutMs)
   for (const response of await Promise.all(waiting)) {
     if (response.statusCode !== 503) t.fail(`got ${response.statusCode}`)
   }
 
   const [first] = await Promise.all(waiting)
   t.equal(first?.json().error.message, 'the catalog has applied index 8; a look-up needs index 9')
-  t.equal(catalog.waiting, 0)
+  t.equal(catalog.waitingLookupCount, 0)
 
-  const late = catalog.lookUp({ name: 'Tux', index: 9 })
+  const late = catalog.lookup({ name: 'Tux', index: 9 })
   catalog.stop()
   await t.rejects(
     late,
@@ -335,12 +344,12 @@ class FakeSubscriber {
 
 t.test('the feed names each changed product once per batch, and never falls silent', async t => {
   const { clock, catalog } = buildCatalog()
-  catalog.apply(bytesOf(lines.slice(0, 3)))
+  catalog.apply(linesToBuffer(lines.slice(0, 3)))
   const subscriber = new FakeSubscriber()
-  catalog.feed.join(subscriber, catalog.products)
+  catalog.feed.subscribe(subscriber, catalog.products)
   t.equal(subscriber.text, '{"index":3}\n')
 
-  catalog.apply(bytesOf(lines.slice(3)))
+  catalog.apply(linesToBuffer(lines.slice(3)))
   const changes = [
     { index: 5, ...JSON.parse(fox) },
     { index: 7, ...JSON.parse(tux) },
@@ -348,31 +357,31 @@ t.test('the feed names each changed product once per batch, and never falls sile
   t.equal(subscriber.text, `{"index":3}\n${changes.map(change => `${JSON.stringify(change)}\n`).join('')}`)
 
   subscriber.text = ''
-  await clock.advance(3 * changesHeartbeatMs)
+  await clock.advance(3 * changeFeedHeartbeatMs)
   t.equal(subscriber.text, '{"index":8}\n'.repeat(3))
 
-  catalog.feed.leave(subscriber)
+  catalog.feed.unsubscribe(subscriber)
   t.equal(catalog.feed.size, 0)
-  await clock.advance(changesHeartbeatMs)
+  await clock.advance(changeFeedHeartbeatMs)
   const others = [new FakeSubscriber(), new FakeSubscriber()]
-  for (const other of others) catalog.feed.join(other, catalog.products)
-  catalog.apply(bytesOf([lineOf(9, 1, { type: 'noop' })]))
-  await clock.advance(changesHeartbeatMs)
+  for (const other of others) catalog.feed.subscribe(other, catalog.products)
+  catalog.apply(linesToBuffer([buildLogLine(9, 1, { type: 'noop' })]))
+  await clock.advance(changeFeedHeartbeatMs)
   for (const { text } of others) t.equal(text, '{"index":8}\n{"index":9}\n', 'also after nobody was there, and once')
 })
 
 t.test('a slow subscriber is cut off, and their number is bounded', async t => {
   const { clock, catalog, app } = buildCatalog()
-  const subscribers = Array.from({ length: feedReadersMax }, () => new FakeSubscriber())
-  for (const subscriber of subscribers) catalog.feed.join(subscriber, catalog.products)
+  const subscribers = Array.from({ length: maxFeedSubscribers }, () => new FakeSubscriber())
+  for (const subscriber of subscribers) catalog.feed.subscribe(subscriber, catalog.products)
   t.equal((await app.inject('/changes')).json().error.reason, 'OVERLOADED')
 
   const [slow, other] = subscribers as [FakeSubscriber, FakeSubscriber]
-  slow.writableLength = unsentBytesMax + 1
-  await clock.advance(changesHeartbeatMs)
+  slow.writableLength = maxFeedBufferedBytes + 1
+  await clock.advance(changeFeedHeartbeatMs)
   t.equal(slow.closed, 'cut off')
   t.equal(other.closed, '')
-  t.equal(catalog.feed.size, feedReadersMax - 1)
+  t.equal(catalog.feed.size, maxFeedSubscribers - 1)
 
   catalog.reset()
   t.equal(other.closed, 'ended', 'after a reset they start anew')
@@ -388,28 +397,28 @@ t.test('the snapshot is written lazily, and a damaged one is set aside', async t
   const products = folded()
   products.reset()
 
-  const file = await SnapshotFile.open({ folder, products, clock, warn })
-  for (const line of lines.slice(0, 7)) products.apply(cursorAt(line))
+  const file = await SnapshotFile.open({ directory: folder, products, clock, warn })
+  for (const line of lines.slice(0, 7)) products.apply(createLineCursor(line))
   file.start()
   t.notOk(existsSync(path))
 
   const saving = file.save()
-  products.apply(cursorAt(lines[7] as string))
+  products.apply(createLineCursor(lines[7] as string))
   await saving
   t.equal(JSON.parse(readFileSync(path, 'utf8')).appliedIndex, 7)
 
   await file.save()
   t.equal(JSON.parse(readFileSync(path, 'utf8')).appliedIndex, 8, 'what came meanwhile is saved the next time')
   for (const index of [9, 10]) {
-    products.apply(cursorAt(lineOf(index, 1, { type: 'noop' })))
+    products.apply(createLineCursor(buildLogLine(index, 1, { type: 'noop' })))
     await clock.advance(5_000)
-    await eventually('a save', () => JSON.parse(readFileSync(path, 'utf8')).appliedIndex === index)
+    await waitFor('a save', () => JSON.parse(readFileSync(path, 'utf8')).appliedIndex === index)
   }
 
   file.stop()
 
-  const again = new Products()
-  const reopened = await SnapshotFile.open({ folder, products: again, clock, warn })
+  const again = new ProductStore()
+  const reopened = await SnapshotFile.open({ directory: folder, products: again, clock, warn })
   t.strictSame(again.snapshot(), products.snapshot())
 
   rmSync(path)
@@ -418,8 +427,8 @@ t.test('the snapshot is written lazily, and a damaged one is set aside', async t
 
   for (const damaged of ['{"appliedIndex":8', '[]', '{"appliedIndex":8,"products":[]}', '7']) {
     writeFileSync(path, damaged)
-    const rebuilt = new Products()
-    await SnapshotFile.open({ folder, products: rebuilt, clock, warn })
+    const rebuilt = new ProductStore()
+    await SnapshotFile.open({ directory: folder, products: rebuilt, clock, warn })
     t.equal(rebuilt.appliedIndex, 0)
     t.match(warnings.pop(), /catalog.json is damaged: set aside/)
     t.equal(readFileSync(`${path}.corrupt`, 'utf8'), damaged)
@@ -430,24 +439,24 @@ t.test('the snapshot is written lazily, and a damaged one is set aside', async t
 t.test('a full disk costs a warning, a failing one the process', async t => {
   const folder = temporaryFolder(t)
   let code = 'ENOSPC'
-  const disk: DocumentDisk = {
-    ...documentDisk,
+  const disk: FileStorage = {
+    ...localFileStorage,
     create: async () => {
       throw Object.assign(new Error(code), { code })
     },
   }
 
   const warnings: string[] = []
-  const products = new Products()
+  const products = new ProductStore()
   const file = await SnapshotFile.open({
-    folder,
+    directory: folder,
     products,
     clock: new FakeClock(),
     warn: message => void warnings.push(message),
     disk,
   })
 
-  products.apply(cursorAt(lines[0] as string))
+  products.apply(createLineCursor(lines[0] as string))
   await file.save()
   t.match(warnings, [/disk is full/])
 

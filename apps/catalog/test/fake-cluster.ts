@@ -7,18 +7,18 @@ import {
   BazaarError,
   type Command,
   type CommandResult,
-  commandCalls,
-  type Fact,
+  commandEndpoint,
   LineCursor,
+  type LogEvent,
   type OrderStatus,
-  socketPath,
 } from '@bazaar/contract'
+import { socketPath } from '@bazaar/data-directory'
 import { CallServer } from '@bazaar/service'
 
 const heartbeatIntervalMs = 100
 
 /** One line of the log, without its newline. */
-export function lineOf(index: number, term: number, fact: Fact): string {
+export function buildLogLine(index: number, term: number, fact: LogEvent): string {
   const body = JSON.stringify({ index, term, ...fact })
     .slice(0, -1)
     .replace(/[^\x20-\x7e]/g, character => `\\u${character.charCodeAt(0).toString(16).padStart(4, '0')}`)
@@ -26,13 +26,13 @@ export function lineOf(index: number, term: number, fact: Fact): string {
 }
 
 /** Lines as they are streamed. */
-export function bytesOf(lines: readonly string[]): Buffer {
+export function linesToBuffer(lines: readonly string[]): Buffer {
   return Buffer.from(lines.map(line => `${line}\n`).join(''), 'latin1')
 }
 
 /** A cursor at a line. */
-export function cursorAt(line: string): LineCursor {
-  const cursor = new LineCursor(bytesOf([line]))
+export function createLineCursor(line: string): LineCursor {
+  const cursor = new LineCursor(linesToBuffer([line]))
   cursor.next()
   return cursor
 }
@@ -44,12 +44,12 @@ export function cursorAt(line: string): LineCursor {
 export class FakeCluster {
   readonly replicas: FakeReplica[]
   /** So many of the last entries the replicas do not know to be committed. */
-  uncommitted = 0
+  uncommittedCount = 0
   lines: string[] = []
   term = 0
   leader: string | null = null
   /** Every command that was asked of the leader, in order. */
-  readonly asked: Command[] = []
+  readonly receivedCommands: Command[] = []
   #products = new Map<string, { price: number; quantity: number }>()
   #keys = new Map<string, { command: string; result: CommandResult }>()
   #orders = 0
@@ -88,8 +88,8 @@ export class FakeCluster {
   }
 
   /** Commits a fact and returns its index. */
-  append(fact: Fact): number {
-    const index = this.lines.push(lineOf(this.lines.length + 1, this.term, fact))
+  append(fact: LogEvent): number {
+    const index = this.lines.push(buildLogLine(this.lines.length + 1, this.term, fact))
     for (const replica of this.replicas) replica.send()
     return index
   }
@@ -100,12 +100,12 @@ export class FakeCluster {
     this.#products = new Map()
     this.#keys = new Map()
     this.#orders = 0
-    for (const replica of this.replicas) replica.hangUp()
+    for (const replica of this.replicas) replica.closeStreams()
   }
 
   /** What the real order service would do, for the commands that tests use. */
   execute(command: Command): CommandResult {
-    this.asked.push(command)
+    this.receivedCommands.push(command)
     const known = this.#keys.get(command.key)
     if (known !== undefined) {
       if (known.command === JSON.stringify(command)) return known.result
@@ -163,14 +163,14 @@ export class FakeReplica {
   readonly name: string
   readonly socket: string
   /** As if stopped by SIGSTOP: connections open, nothing is answered. */
-  paused = false
+  isPaused = false
   /** Bytes per write of the stream; 0 writes lines as a whole. */
-  pieceBytes = 0
-  streamsEndAtOnce = false
+  chunkBytes = 0
+  shouldEndStreamsImmediately = false
   /** What this replica sends instead of a line. */
   mangle: (line: string) => string = line => line
   /** How often its log was asked for, and after which index. */
-  readonly askedAfter: number[] = []
+  readonly requestedAfterIndexes: number[] = []
   readonly #cluster: FakeCluster
   readonly #streams = new Map<ServerResponse, number>()
   readonly #connections = new Set<Socket>()
@@ -182,7 +182,7 @@ export class FakeReplica {
     this.socket = socketPath(folder, name)
   }
 
-  get followers(): number {
+  get streamCount(): number {
     return this.#streams.size
   }
 
@@ -194,7 +194,7 @@ export class FakeReplica {
     })
 
     const execute = async (commands: unknown) => this.#execute(commands as Command[])
-    new CallServer(server, [{ kind: commandCalls, execute }], assert.ifError)
+    new CallServer(server, [{ kind: commandEndpoint, execute }], assert.ifError)
     await new Promise<void>(resolve => server.listen(this.socket, resolve))
     const heartbeat = setInterval(() => this.#toAll('\n'), heartbeatIntervalMs)
     server.on('close', () => clearInterval(heartbeat))
@@ -207,20 +207,20 @@ export class FakeReplica {
     if (server === null) return
 
     this.#server = null
-    this.hangUp()
+    this.closeStreams()
     for (const connection of this.#connections) connection.destroy()
     await new Promise(resolve => server.close(resolve))
   }
 
   /** Cuts its streams. */
-  hangUp(): void {
+  closeStreams(): void {
     for (const response of this.#streams.keys()) response.destroy()
     this.#streams.clear()
   }
 
   /** Sends what is committed and not sent yet. */
   send(): void {
-    if (this.paused) return
+    if (this.isPaused) return
     for (const [response, sent] of this.#streams) {
       const lines = this.#cluster.lines.slice(sent).map(line => `${this.mangle(line)}\n`)
       this.#streams.set(response, Math.max(sent, this.#cluster.lines.length))
@@ -229,34 +229,34 @@ export class FakeReplica {
   }
 
   #write(response: ServerResponse, text: string): void {
-    const step = this.pieceBytes || text.length || 1
+    const step = this.chunkBytes || text.length || 1
     for (let at = 0; at < text.length; at += step) response.write(text.slice(at, at + step))
   }
 
   #toAll(text: string): void {
-    if (this.paused) return
+    if (this.isPaused) return
     for (const response of this.#streams.keys()) response.write(text)
   }
 
   #execute(commands: Command[]): CommandResult[] | Promise<never> {
-    if (this.paused) return new Promise(() => undefined)
+    if (this.isPaused) return new Promise(() => undefined)
     const { leader } = this.#cluster
     if (leader !== this.name) throw new BazaarError('NOT_LEADER', 'not me', leader)
     return commands.map(command => this.#cluster.execute(command))
   }
 
   #answer(request: IncomingMessage, response: ServerResponse): void {
-    if (this.paused) return
+    if (this.isPaused) return
     const url = new URL(request.url ?? '', 'http://replica')
     if (url.pathname === '/log') this.#follow(response, Number(url.searchParams.get('after')))
     else response.writeHead(200, { 'content-type': 'application/json' }).end(JSON.stringify(this.#status()))
   }
 
   #follow(response: ServerResponse, after: number): void {
-    this.askedAfter.push(after)
+    this.requestedAfterIndexes.push(after)
     response.writeHead(200)
     response.flushHeaders()
-    if (this.streamsEndAtOnce) return void response.end()
+    if (this.shouldEndStreamsImmediately) return void response.end()
 
     response.on('close', () => this.#streams.delete(response))
     this.#streams.set(response, after)
@@ -264,14 +264,14 @@ export class FakeReplica {
   }
 
   #status(): OrderStatus {
-    const { leader, term, lines, uncommitted } = this.#cluster
+    const { leader, term, lines, uncommittedCount } = this.#cluster
     return {
       name: this.name,
       role: leader === this.name ? 'leader' : 'follower',
       term,
       leader,
       lastIndex: lines.length,
-      commitIndex: lines.length - uncommitted,
+      commitIndex: lines.length - uncommittedCount,
       appliedIndex: lines.length,
       orders: 0,
       units: { held: 0, expired: 0, returned: 0 },

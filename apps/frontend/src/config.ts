@@ -1,9 +1,9 @@
 import { frontendSettings } from '@bazaar/contract'
-import { commonEnvironment, readConfig, settingsIn } from '@bazaar/service'
+import { commonEnvSchema, readConfig, readSettingsFromEnv } from '@bazaar/service'
 import Type from 'typebox'
 
 const Environment = Type.Object({
-  ...commonEnvironment,
+  ...commonEnvSchema,
   /** The number of listening sockets inherited from the parent, starting at file descriptor 3. Overrides host and port. */
   BAZAAR_INHERITED_SOCKETS: Type.Integer({ minimum: 0, default: 0 }),
   BAZAAR_OWN_PRODUCTS: Type.Integer({ minimum: 0, maximum: 1, default: 0 }),
@@ -18,8 +18,8 @@ const Environment = Type.Object({
   ),
 })
 
-export function frontendConfig(environment: Readonly<Record<string, string | undefined>> = process.env) {
-  const settings = settingsIn(environment, frontendSettings)
+export function readFrontendConfig(environment: Readonly<Record<string, string | undefined>> = process.env) {
+  const settings = readSettingsFromEnv(environment, frontendSettings)
   const { tlsCert: cert, tlsKey: key } = settings
   const keyPair = cert === '' || key === '' ? null : { cert, key }
   return { ...readConfig(Environment, environment), ...settings, keyPair }

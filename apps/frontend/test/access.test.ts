@@ -1,12 +1,12 @@
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { addToken, removeToken, renewToken, tokenFile } from '@bazaar/contract'
+import { addToken, removeToken, rotateToken, tokenFilePath } from '@bazaar/data-directory'
 import tap from 'tap'
-import { eventually } from '../../../test/patience.ts'
-import { Access, type Openness } from '../src/access.ts'
-import { Sessions } from '../src/sessions.ts'
-import { routesIn } from './fixtures/document-check.ts'
-import { admin, frontend, token } from './fixtures/frontend.ts'
+import { waitFor } from '../../../test/support/wait.ts'
+import { AccessControl, type AccessPolicy } from '../src/auth/access-control.ts'
+import { SessionStore } from '../src/auth/session-store.ts'
+import { ownerHeaders, ownerToken, setUpFrontend } from './fixtures/frontend.ts'
+import { listRoutes } from './fixtures/openapi-validator.ts'
 
 /**
  * Every route, and who may use it: `-` nobody without a token, `?` an unknown token, `x` a removed one, `o`, `s`, `r` a token for
@@ -81,16 +81,16 @@ const table = `
   })
 
 /** A front-end with the tokens of a folder: one for each right. */
-async function guarded(t: Parameters<typeof frontend>[0], openness: Openness, parts: object = {}) {
-  const access = new Access(token, openness)
-  const shop = await frontend(t, { access, supervisorSocket: '/nowhere', ...parts })
+async function guarded(t: Parameters<typeof setUpFrontend>[0], openness: AccessPolicy, parts: object = {}) {
+  const access = new AccessControl(ownerToken, openness)
+  const shop = await setUpFrontend(t, { access, supervisorSocket: '/nowhere', ...parts })
   const { app } = shop
-  const { folder } = shop.cluster
+  const { dataDirectory } = shop.cluster
   const named: Record<string, { authorization?: string }> = {
     '-': {},
     '?': { authorization: 'Bearer nobody-has-this' },
-    x: { authorization: `Bearer ${await addToken(folder, 'removed', ['orders', 'stock'])}` },
-    a: admin,
+    x: { authorization: `Bearer ${await addToken(dataDirectory, 'removed', ['orders', 'stock'])}` },
+    a: ownerHeaders,
   }
 
   for (const [sign, right] of [
@@ -98,21 +98,21 @@ async function guarded(t: Parameters<typeof frontend>[0], openness: Openness, pa
     ['s', 'stock'],
     ['r', 'read'],
   ] as const) {
-    named[sign] = { authorization: `Bearer ${await addToken(folder, `for-${right}`, [right])}` }
+    named[sign] = { authorization: `Bearer ${await addToken(dataDirectory, `for-${right}`, [right])}` }
   }
 
-  await new Sessions(folder).watch(access, token, t.fail)
+  await new SessionStore(dataDirectory).watch(access, ownerToken, t.fail)
   const removed = () => app.inject({ url: '/orders', headers: named.x ?? {} })
   t.equal((await removed()).statusCode, 200)
 
-  await removeToken(folder, 'removed')
-  await eventually('the removed token is refused', async () => (await removed()).statusCode === 401)
+  await removeToken(dataDirectory, 'removed')
+  await waitFor('the removed token is refused', async () => (await removed()).statusCode === 401)
   return { ...shop, named }
 }
 
 for (const ordersNeedToken of [false, true]) {
   tap.test(`who may do what in ${ordersNeedToken ? 'a closed' : 'an open'} shop`, async t => {
-    const { app, named } = await guarded(t, { ordersNeedToken })
+    const { app, named } = await guarded(t, { ordersRequireToken: ordersNeedToken })
     for (const { method, url, who } of table) {
       const letIn = ordersNeedToken ? who.replaceAll(/\(.*?\)/g, '') : who
       for (const [sign, headers] of Object.entries(named)) {
@@ -142,7 +142,7 @@ tap.test('no route is missing in the table', async t => {
   }
 
   t.same(
-    routesIn(app).filter(route => !isIn(route)),
+    listRoutes(app).filter(route => !isIn(route)),
     [],
   )
 })
@@ -156,8 +156,8 @@ tap.test('a program whose token is missing does not order as a stranger', async 
 })
 
 tap.test('who loses the token is shut out within 1.5 s, and nobody else notices', async t => {
-  const { app, cluster, named } = await guarded(t, { ordersNeedToken: true })
-  const till = { authorization: `Bearer ${await addToken(cluster.folder, 'till', ['stock'])}` }
+  const { app, cluster, named } = await guarded(t, { ordersRequireToken: true })
+  const till = { authorization: `Bearer ${await addToken(cluster.dataDirectory, 'till', ['stock'])}` }
 
   const place = async (headers: object) =>
     (await app.inject({ method: 'POST', url: '/orders', headers, payload: { name: 'Tux', quantity: 1, type: 'sell' } }))
@@ -175,7 +175,7 @@ tap.test('who loses the token is shut out within 1.5 s, and nobody else notices'
     return performance.now() - removedAtMs
   })
 
-  await removeToken(cluster.folder, 'TILL')
+  await removeToken(cluster.dataDirectory, 'TILL')
   removedAtMs = performance.now()
   const shutOutMs = await Promise.all(clients)
   t.ok(Math.max(...shutOutMs) < 1500, `${Math.max(...shutOutMs).toFixed()} ms`)
@@ -186,23 +186,23 @@ tap.test('who loses the token is shut out within 1.5 s, and nobody else notices'
 tap.test('each named token has keys of its own, and a history says who did what', async t => {
   const { get, post, patch, cluster, named } = await guarded(t, {})
   const key = { 'idempotency-key': 'cart-7' }
-  const anna = { authorization: `Bearer ${await addToken(cluster.folder, 'anna', ['orders'])}` }
+  const anna = { authorization: `Bearer ${await addToken(cluster.dataDirectory, 'anna', ['orders'])}` }
   const basket = { lines: [{ name: 'Tux', quantity: 2 }], hold: 900 }
   t.equal((await post('/orders', { name: 'Tux', quantity: 1 }, key)).statusCode, 200, 'a stranger')
 
   const held = (await post('/orders', basket, { ...key, ...named.o })).json().data
   t.match(held, { number: 2, state: 'held', key: 'cart-7' })
   t.equal(
-    (await post('/orders', basket, { ...key, ...admin })).json().error.reason,
+    (await post('/orders', basket, { ...key, ...ownerHeaders })).json().error.reason,
     'KEY_REUSED',
     'the owner shares with strangers',
   )
   t.match((await get('/orders?key=cart-7', named.o)).json(), { data: [{ number: 2 }] })
-  t.match((await get('/orders?key=cart-7', admin)).json(), { data: [{ number: 1 }] })
+  t.match((await get('/orders?key=cart-7', ownerHeaders)).json(), { data: [{ number: 1 }] })
 
   await patch('/orders/2', { state: 'placed' }, anna)
-  await patch('/orders/2', { state: 'cancelled' }, admin)
-  const { data: history } = (await get('/page/orders/2/history', admin)).json()
+  await patch('/orders/2', { state: 'cancelled' }, ownerHeaders)
+  const { data: history } = (await get('/page/orders/2/history', ownerHeaders)).json()
   t.same(
     history.map(({ state, by }: { state: string; by?: string }) => [state, by]),
     [
@@ -215,7 +215,7 @@ tap.test('each named token has keys of its own, and a history says who did what'
 
 tap.test('only sample products are taken back from anybody', async t => {
   const { app, post } = await guarded(t, {})
-  await app.inject({ method: 'PUT', url: '/products/Tea', headers: admin, payload: { price: 3 } })
+  await app.inject({ method: 'PUT', url: '/products/Tea', headers: ownerHeaders, payload: { price: 3 } })
   const sell = async (name: string) => (await post('/orders', { name, quantity: 1, type: 'sell' })).statusCode
   t.same([await sell('Tux'), await sell('Tea')], [200, 401])
 })
@@ -230,7 +230,7 @@ tap.test('in a shop with own products nobody gives goods back without a token fo
 })
 
 tap.test('a closed shop tells strangers no number that grows with its orders', async t => {
-  const { get, named } = await guarded(t, { ordersNeedToken: true })
+  const { get, named } = await guarded(t, { ordersRequireToken: true })
   for (const path of ['/cluster', '/page/cluster']) {
     const state = async (sign: string) => (await get(path, named[sign])).json().data
     t.notMatch(JSON.stringify(await state('-')), /"(orders|units|\w+Index|steps)"/)
@@ -239,7 +239,7 @@ tap.test('a closed shop tells strangers no number that grows with its orders', a
 })
 
 tap.test('who takes units back needs a token for the stock in a closed shop, and no other', async t => {
-  const { post, named } = await guarded(t, { ordersNeedToken: true, hasOwnProducts: true })
+  const { post, named } = await guarded(t, { ordersRequireToken: true, hasOwnProducts: true })
   const order = async (type: string, sign: string) =>
     (await post('/orders', { name: 'Tux', quantity: 1, type }, named[sign])).statusCode
   const all = ['-', 'o', 's', 'r', 'a']
@@ -249,12 +249,12 @@ tap.test('who takes units back needs a token for the stock in a closed shop, and
 
 tap.test('a link signs in once, and the session ends with its token', async t => {
   const { app, get, post, cluster } = await guarded(t, {})
-  const invite = async (body: object) => (await post('/invitations', body, admin)).json().data
+  const invite = async (body: object) => (await post('/invitations', body, ownerHeaders)).json().data
   const enter = (code: string, key: string) =>
     post('/sessions', { code, device: 'a phone' }, { 'idempotency-key': key })
   const { code, until } = await invite({ name: 'anna', may: ['orders'] })
   t.ok(Math.abs(Date.parse(until) - Date.now() - 86_400_000) < 10_000, 'it works for a day')
-  t.match((await get('/sessions', admin)).json(), { data: [], invitations: [{ name: 'anna' }] })
+  t.match((await get('/sessions', ownerHeaders)).json(), { data: [], invitations: [{ name: 'anna' }] })
 
   // Two people open it at once, and the first asks again, since the answer was lost.
   const [first, second] = await Promise.all([enter(code, 'one'), enter(code, 'two')])
@@ -267,7 +267,7 @@ tap.test('a link signs in once, and the session ends with its token', async t =>
   const anna = { authorization: `Bearer ${token}` }
   t.equal((await get('/orders', anna)).statusCode, 200)
   t.match((await get('/page/shop', anna)).json().data, { by: 'anna', may: ['orders', 'read'], session: String })
-  t.notMatch(readFileSync(join(cluster.folder, 'sessions.json'), 'utf8'), new RegExp(`${token}|${code}`))
+  t.notMatch(readFileSync(join(cluster.dataDirectory, 'sessions.json'), 'utf8'), new RegExp(`${token}|${code}`))
 
   const own = (await enter((await invite({})).code, 'owner')).json().data
   const owner = { authorization: `Bearer ${own.token}` }
@@ -278,32 +278,32 @@ tap.test('a link signs in once, and the session ends with its token', async t =>
   t.equal((await leave('this', owner)).statusCode, 200)
   t.equal((await get('/sessions', owner)).statusCode, 401)
   t.equal((await get('/orders', anna)).statusCode, 200)
-  t.equal((await leave(id, admin)).statusCode, 200)
+  t.equal((await leave(id, ownerHeaders)).statusCode, 200)
   t.match((await get('/orders', anna)).json(), { error: { reason: 'UNAUTHORIZED', ended: /^20/ } })
 
   const back = (await enter((await invite({ name: 'Anna' })).code, 'again')).json().data
-  await app.inject({ method: 'DELETE', url: '/tokens/anna', headers: admin })
+  await app.inject({ method: 'DELETE', url: '/tokens/anna', headers: ownerHeaders })
   t.match((await get('/products', { authorization: `Bearer ${back.token}` })).json(), { error: { ended: /^20/ } })
-  t.match((await post('/invitations', { name: 'anna' }, admin)).json(), { error: { reason: 'TOKEN_NOT_FOUND' } })
+  t.match((await post('/invitations', { name: 'anna' }, ownerHeaders)).json(), { error: { reason: 'TOKEN_NOT_FOUND' } })
 })
 
 tap.test('a link ends with its token, also before anybody has used it', async t => {
   const { app, get, post } = await guarded(t, {})
-  const invite = async (body: object) => (await post('/invitations', body, admin)).json().data
+  const invite = async (body: object) => (await post('/invitations', body, ownerHeaders)).json().data
   const first = await invite({ name: 'anna', may: ['orders'] })
-  await post('/tokens/anna/renew', {}, admin)
+  await post('/tokens/anna/renew', {}, ownerHeaders)
   t.match((await post('/sessions', { code: first.code })).json(), { error: { reason: 'UNAUTHORIZED' } })
 
   const second = await invite({ name: 'anna' })
-  t.match((await get('/sessions', admin)).json().invitations, [{ name: 'anna' }])
-  await app.inject({ method: 'DELETE', url: '/tokens/anna', headers: admin })
-  t.same((await get('/sessions', admin)).json().invitations, [])
+  t.match((await get('/sessions', ownerHeaders)).json().invitations, [{ name: 'anna' }])
+  await app.inject({ method: 'DELETE', url: '/tokens/anna', headers: ownerHeaders })
+  t.same((await get('/sessions', ownerHeaders)).json().invitations, [])
   t.match((await post('/sessions', { code: second.code })).json(), { error: { reason: 'UNAUTHORIZED' } })
 })
 
 tap.test('the wall of a class signs in with a link, and may do nothing else', async t => {
-  const { app, post, named } = await guarded(t, { isOfClass: true }, { phonesUrl: () => '' })
-  const { code } = (await post('/invitations', { wall: true }, admin)).json().data
+  const { app, post, named } = await guarded(t, { isClassroom: true }, { phonesUrl: () => '' })
+  const { code } = (await post('/invitations', { wall: true }, ownerHeaders)).json().data
   const { pass } = (await post('/class/wall', { code })).json().data
   t.equal((await post('/class/wall', { code })).statusCode, 401, 'the link works once')
 
@@ -326,8 +326,8 @@ tap.test('the wall of a class signs in with a link, and may do nothing else', as
 tap.test('a stream of events ends with its token, and others go on', async t => {
   const { app, cluster, named } = await guarded(t, {})
   const url = await app.listen({ port: 0, host: '127.0.0.1' })
-  const old = await addToken(cluster.folder, 'leaving', ['orders'])
-  const renewed = await renewToken(cluster.folder, 'leaving', 1)
+  const old = await addToken(cluster.dataDirectory, 'leaving', ['orders'])
+  const renewed = await rotateToken(cluster.dataDirectory, 'leaving', 1)
   const streams = await Promise.all(
     ['?orders', ''].flatMap(query =>
       [old, renewed].map(async token => {
@@ -348,8 +348,8 @@ tap.test('a stream of events ends with its token, and others go on', async t => 
 
   const stranger = await fetch(`${url}/events`)
   const open = () => streams.map(({ isOpen }) => isOpen)
-  await eventually('that of the old token ends', () => open().join() === 'false,true,false,true')
-  await removeToken(cluster.folder, 'leaving')
+  await waitFor('that of the old token ends', () => open().join() === 'false,true,false,true')
+  await removeToken(cluster.dataDirectory, 'leaving')
   await Promise.all(streams.map(({ over }) => over))
   t.equal((await fetch(`${url}/orders`, { headers: named.o as HeadersInit })).status, 200)
 
@@ -362,39 +362,43 @@ tap.test(
   'tokens over HTTP: each is told once, the one before it may stay good, and names are taken whatever their case',
   async t => {
     const { app, get, post, cluster } = await guarded(t, {})
-    const made = (await post('/tokens', { name: 'Till', may: ['orders'] }, admin)).json().data
+    const made = (await post('/tokens', { name: 'Till', may: ['orders'] }, ownerHeaders)).json().data
     t.match(made, { name: 'Till', may: ['orders'], token: /^\S{32}$/ })
 
     for (const name of ['till', 'admin', 'a b', '', 'x'.repeat(33)]) {
-      t.match((await post('/tokens', { name, may: ['read'] }, admin)).json(), { error: { reason: 'INVALID' } }, name)
+      t.match(
+        (await post('/tokens', { name, may: ['read'] }, ownerHeaders)).json(),
+        { error: { reason: 'INVALID' } },
+        name,
+      )
     }
 
-    t.match((await post('/tokens', { name: 'two', may: ['all'] }, admin)).json(), { error: { message: /may/ } })
-    const renewed = (await post('/tokens/till/renew', { keepOldFor: 60 }, admin)).json().data
+    t.match((await post('/tokens', { name: 'two', may: ['all'] }, ownerHeaders)).json(), { error: { message: /may/ } })
+    const renewed = (await post('/tokens/till/renew', { keepOldFor: 60 }, ownerHeaders)).json().data
     for (const { token } of [made, renewed]) {
-      await eventually(
+      await waitFor(
         'both are good',
         async () => (await get('/orders', { authorization: `bearer ${token}` })).statusCode === 200,
       )
     }
 
-    const again = (await post('/tokens/till/renew', {}, admin)).json().data
-    await eventually(
+    const again = (await post('/tokens/till/renew', {}, ownerHeaders)).json().data
+    await waitFor(
       'only the newest is good',
       async () => (await get('/orders', { authorization: `Bearer ${renewed.token}` })).statusCode === 401,
     )
     t.equal((await get('/orders', { authorization: `Bearer ${again.token}` })).statusCode, 200)
 
     const today = new Date().toISOString().slice(0, 10)
-    t.match((await get('/tokens', admin)).json().data.at(-1), {
+    t.match((await get('/tokens', ownerHeaders)).json().data.at(-1), {
       name: 'Till',
       may: ['orders'],
       since: String,
       lastUsed: today,
     })
-    t.notMatch(readFileSync(tokenFile(cluster.folder), 'utf8'), again.token)
-    t.equal((await app.inject({ method: 'DELETE', url: '/tokens/till', headers: admin })).statusCode, 200)
-    t.match((await app.inject({ method: 'DELETE', url: '/tokens/till', headers: admin })).json(), {
+    t.notMatch(readFileSync(tokenFilePath(cluster.dataDirectory), 'utf8'), again.token)
+    t.equal((await app.inject({ method: 'DELETE', url: '/tokens/till', headers: ownerHeaders })).statusCode, 200)
+    t.match((await app.inject({ method: 'DELETE', url: '/tokens/till', headers: ownerHeaders })).json(), {
       error: { reason: 'TOKEN_NOT_FOUND' },
     })
   },

@@ -1,15 +1,15 @@
 import { once } from 'node:events'
 import { type IncomingMessage, request } from 'node:http'
 import { connect } from 'node:net'
-import { type Change, Positions, type Reading } from '@bazaar/contract'
+import { type CatalogChange, PositionMap, type ReadResult } from '@bazaar/contract'
 import tap from 'tap'
-import { FakeClock, settled } from '../../../packages/contract/test/fake-clock.ts'
-import { eventually } from '../../../test/patience.ts'
-import { Events, subscribersMax, unreadBytesMax } from '../src/events.ts'
-import { admin, frontend } from './fixtures/frontend.ts'
+import { FakeClock, flushPromises } from '../../../packages/contract/test/fake-clock.ts'
+import { waitFor } from '../../../test/support/wait.ts'
+import { EventBroadcaster, maxEventSubscribers, maxSubscriberBufferBytes } from '../src/events/broadcaster.ts'
+import { ownerHeaders, setUpFrontend } from './fixtures/frontend.ts'
 
 tap.test('events tell of changed products and of the cluster', async t => {
-  const { cluster, app, internalApp, post } = await frontend(t, { guard: { trustProxy: ['127.0.0.0/8'] } })
+  const { cluster, app, internalApp, post } = await setUpFrontend(t, { http: { trustProxy: ['127.0.0.0/8'] } })
   await app.listen({ port: 0, host: '127.0.0.1' })
   const { port } = app.server.address() as { port: number }
   let text = ''
@@ -30,14 +30,14 @@ tap.test('events tell of changed products and of the cluster', async t => {
   }
 
   const reader = listen()
-  await eventually('the cluster', () => text.includes('event: cluster\n'))
+  await waitFor('the cluster', () => text.includes('event: cluster\n'))
   await post('/orders', { name: 'Tux', quantity: 1 })
-  await eventually('the product', () =>
+  await waitFor('the product', () =>
     text.includes(`id: ${cluster.index}\nevent: product\ndata: {"name":"Tux","index":${cluster.index},"price":25.99,`),
   )
   text = ''
   cluster.leader = 'order-1'
-  await eventually('the leader', () => text.includes('"leader":"order-1"'))
+  await waitFor('the leader', () => text.includes('"leader":"order-1"'))
 
   const [head] = (await once(request({ port, path: '/events', method: 'HEAD', agent: false }).end(), 'response')) as [
     IncomingMessage,
@@ -48,30 +48,30 @@ tap.test('events tell of changed products and of the cluster', async t => {
 
   const refusalOf = async (address: string) =>
     (await app.inject({ url: '/events', headers: { 'x-forwarded-for': address } })).json().error
-  for (let count = 1; count < subscribersMax / 2; count++) listen()
-  await eventually('half of the places', () => open === subscribersMax / 2)
+  for (let count = 1; count < maxEventSubscribers / 2; count++) listen()
+  await waitFor('half of the places', () => open === maxEventSubscribers / 2)
   t.match(await refusalOf('127.0.0.1'), { code: 503, reason: 'OVERLOADED', message: /from this address/ })
 
-  for (let count = 0; count < subscribersMax / 4; count++) listen({ 'x-forwarded-for': '192.0.2.1' })
-  await eventually('the places of strangers', () => open === (subscribersMax * 3) / 4)
+  for (let count = 0; count < maxEventSubscribers / 4; count++) listen({ 'x-forwarded-for': '192.0.2.1' })
+  await waitFor('the places of strangers', () => open === (maxEventSubscribers * 3) / 4)
   t.match(await refusalOf('192.0.2.2'), { code: 503, reason: 'OVERLOADED' })
 
-  for (let count = 0; count < subscribersMax / 4; count++) listen(admin)
-  await eventually('those of the owner', () => open === subscribersMax)
+  for (let count = 0; count < maxEventSubscribers / 4; count++) listen(ownerHeaders)
+  await waitFor('those of the owner', () => open === maxEventSubscribers)
 
   // Long before a heartbeat would tell.
   reader.destroy()
-  const left = `bazaar_event_subscribers ${subscribersMax - 1}\n`
-  await eventually('one reader to have left', async () => (await internalApp.inject('/metrics')).body.includes(left))
+  const left = `bazaar_event_subscribers ${maxEventSubscribers - 1}\n`
+  await waitFor('one reader to have left', async () => (await internalApp.inject('/metrics')).body.includes(left))
 })
 
 tap.test('what is sent behind a request for the events, and could never be answered, is not carried out', async t => {
-  const { app, internalApp, get } = await frontend(t)
+  const { app, internalApp, get } = await setUpFrontend(t)
   await app.listen({ port: 0, host: '127.0.0.1' })
   const { port } = app.server.address() as { port: number }
 
   const subscribed = (count: number) =>
-    eventually('the count of readers', async () =>
+    waitFor('the count of readers', async () =>
       (await internalApp.inject('/metrics')).body.includes(`bazaar_event_subscribers ${count}\n`),
     )
 
@@ -82,7 +82,7 @@ tap.test('what is sent behind a request for the events, and could never be answe
   const order = `POST /orders HTTP/1.1\r\nHost: x\r\n${type}\r\nContent-Length: ${body.length}\r\n\r\n${body}`
   socket.resume().write(`${order}${events}${events}${order}`)
   await subscribed(1)
-  await eventually('the first order', async () => (await get('/orders/1')).statusCode === 200)
+  await waitFor('the first order', async () => (await get('/orders/1')).statusCode === 200)
   socket.end()
   await subscribed(0)
   t.equal((await get('/orders/2')).statusCode, 404)
@@ -90,13 +90,13 @@ tap.test('what is sent behind a request for the events, and could never be answe
 
 /** Events on a clock of their own, from a catalog that answers when the test says so. */
 function eventsOn(clock = new FakeClock()) {
-  const asked: { index: number; answer: (reading: Reading<Change[]>) => void }[] = []
+  const asked: { index: number; answer: (reading: ReadResult<CatalogChange[]>) => void }[] = []
 
   const changedSince = (index: number) => {
-    return new Promise<Reading<Change[]>>(answer => asked.push({ index, answer }))
+    return new Promise<ReadResult<CatalogChange[]>>(answer => asked.push({ index, answer }))
   }
 
-  const events = new Events({ clock, changedSince, positions: new Positions() })
+  const events = new EventBroadcaster({ clock, changedSince, positions: new PositionMap() })
 
   /** What a reader was told, without the frame. */
   const reader = (writableLength = 0) => {
@@ -119,19 +119,19 @@ function eventsOn(clock = new FakeClock()) {
   return { clock, events, asked, reader }
 }
 
-const tux = (index: number): Change => ({ index, name: 'Tux', price: 1, quantity: index })
+const tux = (index: number): CatalogChange => ({ index, name: 'Tux', price: 1, quantity: index })
 
 tap.test('a reader of events that does not keep up is cut off, the others go on', async t => {
   const { clock, events, reader } = eventsOn()
-  const slow = reader(unreadBytesMax + 1)
-  const quick = reader(unreadBytesMax)
+  const slow = reader(maxSubscriberBufferBytes + 1)
+  const quick = reader(maxSubscriberBufferBytes)
   await events.subscribe(slow)
   await events.subscribe(quick)
-  events.feed(tux(3))
+  events.onChange(tux(3))
   await clock.advance(0)
-  events.heartbeat()
-  events.feed({ index: 4 })
-  t.same([slow.isCut, quick.isCut, events.subscribers], [true, false, 1])
+  events.sendHeartbeat()
+  events.onChange({ index: 4 })
+  t.same([slow.isCut, quick.isCut, events.subscriberCount], [true, false, 1])
 
   const told = 'id: 3\nevent: product\ndata: {"name":"Tux","index":3,"price":1,"quantity":3}\n\n'
   t.same(quick.written, ['retry: 1000\n\n', 'id: 0\n\n', told, ':\n\n'])
@@ -141,7 +141,7 @@ tap.test('a reader of events that does not keep up is cut off, the others go on'
   const late = reader()
   await events.subscribe(late)
   t.same(
-    [late.isCut, events.subscribers],
+    [late.isCut, events.subscriberCount],
     [true, 0],
     'a browser that comes back does not keep the front-end from stopping',
   )
@@ -151,18 +151,19 @@ tap.test('of many changes in a moment a reader is told the latest of each produc
   const { clock, events, reader } = eventsOn()
   const sink = reader()
   await events.subscribe(sink)
-  events.feed(tux(1))
+  events.onChange(tux(1))
   await clock.advance(0)
   t.same(sink.told(), [1], 'the first at once')
 
-  for (let index = 2; index <= 100; index++) events.feed(index % 10 === 0 ? { ...tux(index), name: 'Fox' } : tux(index))
+  for (let index = 2; index <= 100; index++)
+    events.onChange(index % 10 === 0 ? { ...tux(index), name: 'Fox' } : tux(index))
   await clock.advance(100)
   t.same(sink.told(), [1])
 
   await clock.advance(100)
   t.same(sink.told(), [1, 99, 100])
   await clock.advance(1000)
-  events.feed(tux(101))
+  events.onChange(tux(101))
   await clock.advance(0)
   t.same(sink.told(), [1, 99, 100, 101])
   events.close()
@@ -179,7 +180,7 @@ tap.test(
     const latest = new Map<string, number>()
 
     const change = (name: string) => {
-      events.feed({ ...tux(++index), name })
+      events.onChange({ ...tux(++index), name })
       latest.set(name, index)
     }
 
@@ -217,7 +218,7 @@ tap.test('a reader that comes back is told of every product that has changed sin
   t.equal(asked[0]?.index, 7)
 
   // The catalog has answered, and the next change overtakes its answer.
-  events.feed(tux(11))
+  events.onChange(tux(11))
   await clock.advance(0)
   asked[0]?.answer({ index: 10, data: [{ ...tux(9), name: 'Fox' }] })
   await clock.advance(200)
@@ -227,7 +228,7 @@ tap.test('a reader that comes back is told of every product that has changed sin
   await subscribed
   t.same(back.told(), [9, 11])
 
-  events.feed(tux(12))
+  events.onChange(tux(12))
   await clock.advance(200)
   t.same(back.told(), [9, 11, 12])
   events.close()
@@ -237,32 +238,32 @@ tap.test('what changes while the feed is down is told when it is up again', asyn
   const { clock, events, asked, reader } = eventsOn()
   const sink = reader()
   await events.subscribe(sink)
-  events.feedUp({ index: 5 })
+  events.onFeedConnected({ index: 5 })
   t.equal(asked.length, 0, 'nothing was told before the first feed')
 
-  events.feedDown()
-  events.feedUp({ index: 9 })
+  events.onFeedDisconnected()
+  events.onFeedConnected({ index: 9 })
   t.equal(asked[0]?.index, 5)
 
   asked[0]?.answer({ index: 9, data: [tux(8)] })
-  await settled()
+  await flushPromises()
   await clock.advance(0)
   t.same(sink.told(), [8])
   events.close()
 })
 
 tap.test('the events about orders need the token, and begin where the reader says', async t => {
-  const { get } = await frontend(t)
+  const { get } = await setUpFrontend(t)
   t.equal((await get('/events?orders')).statusCode, 401)
   for (const id of ['x', '-1', '1.5']) {
-    const answer = await get('/events?orders', { ...admin, 'last-event-id': id })
+    const answer = await get('/events?orders', { ...ownerHeaders, 'last-event-id': id })
     t.match(answer.json(), { error: { code: 400, message: /Last-Event-ID must be an index of the log/ } }, id)
     t.match((await get(`/events?after=${id}`)).json(), { error: { message: /after must be an index of the log/ } })
   }
 })
 
 tap.test('a reader that begins with 0 is told of all there is, and goes on where it was cut off', async t => {
-  const { cluster, app, post } = await frontend(t)
+  const { cluster, app, post } = await setUpFrontend(t)
   await app.listen({ port: 0, host: '127.0.0.1' })
   const { port } = app.server.address() as { port: number }
 
@@ -284,6 +285,6 @@ tap.test('a reader that begins with 0 is told of all there is, and goes on where
   await post('/orders', { name: 'Tux', quantity: 1 })
   t.match(await read('/events?after=0', { 'last-event-id': last }, '}'), `id: ${cluster.index}\nevent: product`)
 
-  const orders = await read('/events?orders', admin, 'id: ')
+  const orders = await read('/events?orders', ownerHeaders, 'id: ')
   t.match(orders, /^id: \d+\n\n$/m, 'who is cut off before the first order misses none either')
 })

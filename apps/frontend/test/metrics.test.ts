@@ -1,8 +1,8 @@
 import tap from 'tap'
-import { admin, frontend } from './fixtures/frontend.ts'
+import { ownerHeaders, setUpFrontend } from './fixtures/frontend.ts'
 
 tap.test('the metrics of all processes are one text, and a process that is silent is told as down', async t => {
-  const { cluster, app, get } = await frontend(t)
+  const { cluster, app, get } = await setUpFrontend(t)
   await app.listen({ port: 0, host: '127.0.0.1' })
   const { port } = app.server.address() as { port: number }
 
@@ -11,7 +11,7 @@ tap.test('the metrics of all processes are one text, and a process that is silen
   }
 
   const metrics = async () => {
-    const { headers, body } = await get('/metrics', admin)
+    const { headers, body } = await get('/metrics', ownerHeaders)
     t.equal(headers['content-type'], 'text/plain; version=0.0.4; charset=utf-8')
     return body.split('\n')
   }
@@ -42,7 +42,7 @@ tap.test('the metrics of all processes are one text, and a process that is silen
   }
 
   cluster.peer('order-1').kill()
-  cluster.peer('catalog-1').paused = true
+  cluster.peer('catalog-1').isPaused = true
   const began = performance.now()
   const [one, other] = await Promise.all([metrics(), metrics()])
   t.ok(performance.now() - began < 3000, 'nobody is waited for')

@@ -1,24 +1,29 @@
 import { gunzipSync } from 'node:zlib'
-import { statusOf } from '@bazaar/contract'
+import { httpStatusByReason } from '@bazaar/contract'
 import tap from 'tap'
-import { checkAnswer, document, pages, routesIn } from './fixtures/document-check.ts'
-import { frontend } from './fixtures/frontend.ts'
+import { setUpFrontend } from './fixtures/frontend.ts'
+import {
+  assertResponseMatchesSpec,
+  listRoutes,
+  openApiDocument,
+  undocumentedRoutePattern,
+} from './fixtures/openapi-validator.ts'
 
 tap.test('the document has every route, and no other', async t => {
-  const { app, get } = await frontend(t)
-  t.same(Object.keys((await get('/openapi.json')).json().paths), Object.keys(document.paths))
-  const described = Object.entries(document.paths).flatMap(([path, methods]) =>
+  const { app, get } = await setUpFrontend(t)
+  t.same(Object.keys((await get('/openapi.json')).json().paths), Object.keys(openApiDocument.paths))
+  const described = Object.entries(openApiDocument.paths).flatMap(([path, methods]) =>
     Object.keys(methods).map(method => `${method.toUpperCase()} ${path.replaceAll(/\{(\w+)\}/g, ':$1')}`),
   )
-  const routes = routesIn(app).filter(route => !pages.test(route.replace(/^\w+ /, '')))
+  const routes = listRoutes(app).filter(route => !undocumentedRoutePattern.test(route.replace(/^\w+ /, '')))
   t.same(routes.sort(), described.sort())
 })
 
 tap.test('every reason that a client can be told has an example', async t => {
-  const reasons = Object.keys(statusOf).filter(reason => reason !== 'NOT_LEADER')
-  t.same(Object.keys(document.components.examples).sort(), reasons.sort())
-  for (const [reason, { value }] of Object.entries(document.components.examples)) {
-    t.match(value, { error: { code: statusOf[reason as keyof typeof statusOf], reason } })
+  const reasons = Object.keys(httpStatusByReason).filter(reason => reason !== 'NOT_LEADER')
+  t.same(Object.keys(openApiDocument.components.examples).sort(), reasons.sort())
+  for (const [reason, { value }] of Object.entries(openApiDocument.components.examples)) {
+    t.match(value, { error: { code: httpStatusByReason[reason as keyof typeof httpStatusByReason], reason } })
   }
 })
 
@@ -27,7 +32,8 @@ tap.test('an answer that does not fit the document is found', async t => {
 
   const answer = (body: object, statusCode = 200) => {
     const headers = { 'content-type': 'application/json', 'x-request-id': '1' }
-    return () => checkAnswer('GET', '/products/:name', { statusCode, headers, body: JSON.stringify(body) })
+    return () =>
+      assertResponseMatchesSpec('GET', '/products/:name', { statusCode, headers, body: JSON.stringify(body) })
   }
 
   t.doesNotThrow(answer({ data: product }))
@@ -39,7 +45,7 @@ tap.test('an answer that does not fit the document is found', async t => {
 })
 
 tap.test('the page that shows the document takes everything from this server', async t => {
-  const { app, get } = await frontend(t)
+  const { app, get } = await setUpFrontend(t)
   const page = await get('/docs')
   t.match(page.headers['content-security-policy'], /^default-src 'none'; script-src 'self' 'sha256-/)
 

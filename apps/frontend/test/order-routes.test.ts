@@ -1,6 +1,6 @@
 import tap from 'tap'
-import { Access } from '../src/access.ts'
-import { admin, frontend, hurried, token } from './fixtures/frontend.ts'
+import { AccessControl } from '../src/auth/access-control.ts'
+import { ownerHeaders, ownerToken, setUpFrontend, shortTimeouts } from './fixtures/frontend.ts'
 
 const price = 25.99
 const started = Date.UTC(2026, 0, 1)
@@ -15,13 +15,13 @@ function orderIn(answer: { json(): { data: { version?: string } }; headers: Reco
 }
 
 /** A shop that has Kites, too, and the owner's way to ask it. */
-async function shop(...parts: Parameters<typeof frontend>) {
-  const built = await frontend(...parts)
+async function shop(...parts: Parameters<typeof setUpFrontend>) {
+  const built = await setUpFrontend(...parts)
   const { cluster, app, get, post, patch } = built
   await cluster.shop.execute({ type: 'product', key: 'seed:Kite', name: 'Kite', price: 12, quantity: 3 })
-  const key = (key?: string) => (key === undefined ? admin : { ...admin, 'idempotency-key': key })
+  const key = (key?: string) => (key === undefined ? ownerHeaders : { ...ownerHeaders, 'idempotency-key': key })
   const owner = {
-    get: (url: string) => get(url, admin),
+    get: (url: string) => get(url, ownerHeaders),
     post: (url: string, body: unknown, name?: string) => post(url, body, key(name)),
     patch: (url: string, body: unknown, name?: string) => patch(url, body, key(name)),
     put: (url: string, payload: object, name?: string) =>
@@ -79,7 +79,7 @@ tap.test('an order is paid with its extras, packed, and refunded', async t => {
   t.match((await owner.patch('/orders/1', { packed: true })).json().data, { packed: true })
   t.same((await owner.get('/orders?packed=false')).json(), { data: [], next: null })
 
-  const late = { ...admin, 'if-match': paid.json().data.version }
+  const late = { ...ownerHeaders, 'if-match': paid.json().data.version }
   t.equal((await patch('/orders/1', { state: 'cancelled' }, late)).statusCode, 412, 'it was packed meanwhile')
   t.match((await owner.patch('/orders/1', { refunded: 20.79 })).json().data, { refunded: 20.79, refund: 0 })
   t.match((await owner.get(`/sales?from=${date(0).slice(0, 10)}`)).json(), {
@@ -95,7 +95,7 @@ tap.test('an order is paid with its extras, packed, and refunded', async t => {
   t.match((await owner.patch('/orders/1', { packed: true, hold: 60 })).json(), {
     error: { message: 'hold and packed must come in two requests' },
   })
-  t.equal((await get('/orders?packed=true', admin)).statusCode, 400)
+  t.equal((await get('/orders?packed=true', ownerHeaders)).statusCode, 400)
 })
 
 tap.test('an order of one product can be held, too', async t => {
@@ -142,7 +142,7 @@ tap.test('strangers see orders of one product, without their keys, and change no
 })
 
 tap.test('a shop that is closed takes orders from its owner alone, and shows its products to all', async t => {
-  const { owner, get, post } = await shop(t, { access: new Access(token, { ordersNeedToken: true }) })
+  const { owner, get, post } = await shop(t, { access: new AccessControl(ownerToken, { ordersRequireToken: true }) })
   const order = { name: 'Tux', quantity: 1 }
   t.equal((await post('/orders', order)).statusCode, 401)
   t.equal((await owner.post('/orders', order)).statusCode, 200)
@@ -162,7 +162,7 @@ tap.test('an order shows its owner what the shop knows it by, and changes only a
   const { etag } = (await owner.get('/orders/1')).headers
   t.equal(held.headers.etag, etag)
   const change = (payload: object, ifMatch = `${etag}`) =>
-    patch('/orders/1', payload, { ...admin, 'if-match': ifMatch })
+    patch('/orders/1', payload, { ...ownerHeaders, 'if-match': ifMatch })
   const changed = await change({ lines: [{ name: 'Tux', quantity: 1 }] })
   t.match(changed.json().data, { total: 25.99, lines: [{ quantity: 1 }] })
   t.match((await change({ state: 'placed' })).json(), { error: { code: 412, reason: 'CHANGED' } })
@@ -192,7 +192,7 @@ tap.test(
     const { owner, patch } = await shop(t, {}, 3)
     const { etag } = (await owner.post('/orders', { name: 'Tux', quantity: 1, data: { note: 'a' } })).headers
     const note = (note: string, ifMatch = '*') =>
-      patch('/orders/1', { data: { note } }, { ...admin, 'if-match': ifMatch })
+      patch('/orders/1', { data: { note } }, { ...ownerHeaders, 'if-match': ifMatch })
     const [same] = [await note('a'), await note('a')]
     t.not(same.headers.etag, etag, 'the log has an entry for the key')
 
@@ -334,7 +334,7 @@ tap.test('the list of orders goes page by page', async t => {
 })
 
 tap.test('an answer that leaves the outcome open carries the key to ask again with', async t => {
-  const { cluster, owner, post } = await shop(t, hurried)
+  const { cluster, owner, post } = await shop(t, shortTimeouts)
   for (const name of ['order-1', 'order-2', 'order-3']) cluster.peer(name).kill()
   const lines = [{ name: 'Tux', quantity: 1 }]
   const made = await Promise.all([
@@ -373,7 +373,7 @@ tap.test('while a shop is being upgraded, it says what has to wait', async t => 
 tap.test('a new shop takes a basket as soon as all its replicas read it', async t => {
   const { owner, cluster } = await shop(t, {}, 1)
   let asked = 0
-  cluster.shop.formats.mayBegin = () => ++asked > 2
+  cluster.shop.formatPolicy.canUpgradeTo = () => ++asked > 2
   t.match((await owner.post('/orders', { lines: [{ name: 'Tux', quantity: 1 }] })).json(), { data: { number: 1 } })
   t.equal(asked, 3)
 })
@@ -388,7 +388,7 @@ tap.test('a product is taken off sale, and put back', async t => {
   t.same((await owner.remove('/products/Kite', 'off')).json(), gone, 'a repeated key')
   t.equal((await get('/products/Kite')).statusCode, 404)
   t.same((await get('/products')).json().data.length, 1)
-  t.same((await get('/products?offSale', admin)).json(), { data: [{ ...gone.data, onShelf: 3 }], next: null })
+  t.same((await get('/products?offSale', ownerHeaders)).json(), { data: [{ ...gone.data, onShelf: 3 }], next: null })
   t.equal((await get('/products/Kite')).statusCode, 404, 'whoever has no token still does not see it')
   t.equal((await owner.remove('/products/Kite')).statusCode, 404)
   t.equal((await owner.post('/products/Kite/stock', { quantity: 1 })).statusCode, 404)
@@ -441,7 +441,7 @@ tap.test('in a list of products each is refused for itself, whatever its name is
   const { app } = await shop(t)
   const deep = '['.repeat(100_000) + ']'.repeat(100_000)
   const payload = `[{"name":${deep},"price":1},null,{"name":"Fox","price":-1},{"name":"Yak","price":1}]`
-  const { data } = (await app.inject({ method: 'PUT', url: '/products', headers: admin, payload })).json()
+  const { data } = (await app.inject({ method: 'PUT', url: '/products', headers: ownerHeaders, payload })).json()
   t.match(data, [
     { error: { message: /^name must be .*nested too deeply/ } },
     { error: { message: /^the product must be an object/ } },

@@ -1,7 +1,7 @@
 import { spawnSync } from 'node:child_process'
 import { join } from 'node:path'
 import t from 'tap'
-import { startStripe } from '../../../test/stripe.ts'
+import { startMockStripe } from '../../../test/support/mocks/stripe.ts'
 import { amountOf, fromMinorUnits, toMinorUnits } from '../src/store/amounts.ts'
 import { Stripe } from '../src/store/stripe.ts'
 
@@ -33,7 +33,7 @@ t.test('Amounts are in the smallest unit that Stripe has for the currency', asyn
 })
 
 t.test('A page is opened once, although Stripe fails, is busy, and repeats its failures', async t => {
-  const stand = await startStripe({ perSecond: 3, fails: count => count <= 2 })
+  const stand = await startMockStripe({ maxRequestsPerSecond: 3, shouldFail: count => count <= 2 })
   t.teardown(() => stand.stop())
   const stripe = new Stripe('sk_test_1', stand.url)
   t.teardown(() => stripe.close())

@@ -2,11 +2,12 @@ import { randomInt } from 'node:crypto'
 import { existsSync } from 'node:fs'
 import { totalmem } from 'node:os'
 import { join } from 'node:path'
-import { keepFormatFile, socketPath, systemClock } from '@bazaar/contract'
-import { rssMiB, runMain, startService } from '@bazaar/service'
-import { orderApp } from './app.ts'
-import { orderConfig } from './config.ts'
-import type { LogPlace } from './log/replicated-log.ts'
+import { systemClock } from '@bazaar/contract'
+import { keepFormatFile, socketPath } from '@bazaar/data-directory'
+import { getRssMiB, runMain, startService } from '@bazaar/service'
+import { buildOrderApp } from './app.ts'
+import { readOrderConfig } from './config.ts'
+import type { ReplicatedLogOptions } from './log/replicated-log.ts'
 import { openRaftLog } from './raft-log/open-raft-log.ts'
 import { buildReplica } from './replica.ts'
 
@@ -20,14 +21,14 @@ const clockLookMs = 1000
 const [warning, fatal] = [40, 60]
 
 await runMain(async () => {
-  const config = orderConfig()
-  const { name, data, database, supervised } = config
+  const config = readOrderConfig()
+  const { name, dataDirectory: data, databaseUrl: database, supervised } = config
   const say = (level: number, msg: string): void =>
     console.log(JSON.stringify({ level, time: new Date().toISOString(), name, msg }))
-  const place: LogPlace = {
+  const place: ReplicatedLogOptions = {
     ...config,
     warn: message => say(warning, message),
-    fatal: error => {
+    onFatalError: error => {
       say(fatal, `cannot go on: ${error.stack}`)
       process.exit(1)
     },
@@ -39,25 +40,25 @@ await runMain(async () => {
     name,
     openLog,
     clock: systemClock,
-    keyLimits: { entriesMin: 1_000_000, entriesMax: totalmem() > littleBytes ? 10_000_000 : 2_000_000 },
+    keyLimits: { minEntries: 1_000_000, maxEntries: totalmem() > littleBytes ? 10_000_000 : 2_000_000 },
     wallClock: Date.now,
-    wantedZone: process.env.BAZAAR_TIME_ZONE || undefined,
-    mayRaiseFormat: () => !existsSync(join(data, keepFormatFile)),
+    configuredTimeZone: process.env.BAZAAR_TIME_ZONE || undefined,
+    canUpgradeFormat: () => !existsSync(join(data, keepFormatFile)),
     seed: randomInt(2 ** 32),
-    rssMiB,
+    getRssMiB,
   })
 
   await startService({
-    listeners: [{ app: orderApp(name, replica), listen: { socket: socketPath(data, name) } }],
-    supervised,
+    listeners: [{ app: buildOrderApp(name, replica), listen: { socket: socketPath(data, name) } }],
+    isSupervised: supervised,
     onStop: () => replica.stop(),
   })
 
   let said: string | undefined
   setInterval(() => {
-    const message = replica.clockWarning()
+    const message = replica.getClockWarning()
     if (message !== undefined && message !== said) say(warning, message)
     said = message
   }, clockLookMs).unref()
-  await replica.run()
+  await replica.start()
 })

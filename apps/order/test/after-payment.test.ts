@@ -1,8 +1,8 @@
-import type { Command, CommandResult, OrderChange, OrderFact, SalesPart } from '@bazaar/contract'
-import { decode, totalOf } from '@bazaar/contract'
+import type { Command, CommandResult, OrderChange, OrderLogEvent, SalesReportPage } from '@bazaar/contract'
+import { calculateOrderTotal, decodeLogLine } from '@bazaar/contract'
 import t from 'tap'
 import { OrderReader } from '../src/order-reader.ts'
-import { openShop } from './shop.ts'
+import { createTestShop } from './test-shop.ts'
 
 const second = 1000
 const shipping = { title: 'Shipping', price: 4.9 }
@@ -12,7 +12,7 @@ const refused = (reason: string, message: RegExp) => ({ error: { reason, message
 
 /** A shop in which everything costs 25.99, and whose log may get format 4 when something needs it. */
 async function shopOf(stock: Readonly<Record<string, number>>) {
-  const shop = await openShop(stock, 4)
+  const shop = await createTestShop(stock, 4)
   const reader = new OrderReader(shop.log, shop.ledger)
   let keys = 0
   const one = async (command: Command): Promise<CommandResult> => (await shop.execute(command))[0] as CommandResult
@@ -26,7 +26,8 @@ async function shopOf(stock: Readonly<Record<string, number>>) {
     return (page as { orders: { number: number }[] }).orders.map(({ number }) => number)
   }
 
-  const entry = () => decode(shop.log.lines(shop.ledger.appliedIndex, shop.ledger.appliedIndex).toString()) as OrderFact
+  const entry = () =>
+    decodeLogLine(shop.log.readLines(shop.ledger.appliedIndex, shop.ledger.appliedIndex).toString()) as OrderLogEvent
   return { ...shop, reader, one, order, change, list, entry }
 }
 
@@ -36,7 +37,7 @@ t.test('an order costs what its lines and extras come to', async t => {
   t.equal(ledger.format, 2, 'older releases read an order without anything new')
 
   const placed = await order({ extras: [discount, shipping], hold: 60 }, 'k')
-  t.equal(totalOf(placed.error === undefined && placed.record ? placed.record : { lines: [] }), 51.68)
+  t.equal(calculateOrderTotal(placed.error === undefined && placed.record ? placed.record : { lines: [] }), 51.68)
   t.equal(ledger.format, 4)
   t.match(await order({ extras: [discount], hold: 60 }, 'k'), { error: { reason: 'KEY_REUSED' } })
   t.match(await order({ extras: [{ title: 'All', price: -52 }] }), refused('INVALID', /total below 0, got -0.02/))
@@ -105,7 +106,7 @@ t.test('a bookkeeper has a line for each payment and refund, which add up to wha
   await change(2, { refunded: 30 })
 
   const days = { soldFrom: '2026-01-01', soldTo: '2026-01-01' }
-  const { payments, refunded } = (await reader.read({ ...days, payments: true })) as SalesPart
+  const { payments, refunded } = (await reader.read({ ...days, payments: true })) as SalesReportPage
   const about = {
     order: 2,
     reference: 'cart-7',
@@ -123,7 +124,7 @@ t.test('a bookkeeper has a line for each payment and refund, which add up to wha
     { ...seven, amount: -9.21 },
   ])
   t.equal(refunded, 30)
-  t.equal(((await reader.read(days)) as SalesPart).payments, undefined)
+  t.equal(((await reader.read(days)) as SalesReportPage).payments, undefined)
 })
 
 t.test('who has paid too late gets other lines as well, if they are there', async t => {

@@ -1,27 +1,27 @@
 import {
   type Command,
-  encodeFact,
-  type Fact,
+  encodeLogEvent,
+  encodeLogLine,
   LineCursor,
+  type LogEvent,
   type LoggedOrder,
   type Order,
-  type PlainOrder,
-  seal,
+  type SimpleOrder,
 } from '@bazaar/contract'
 import t from 'tap'
 import { Random } from '../../../test/simulation/random.ts'
-import type { OwnCommand } from '../src/shop/judge.ts'
-import { hash } from '../src/shop/key-index.ts'
-import { Ledger } from '../src/shop/ledger.ts'
-import { openShop } from './shop.ts'
+import type { InternalCommand } from '../src/domain/command-processor.ts'
+import { hashString } from '../src/domain/idempotency-key-index.ts'
+import { Ledger } from '../src/domain/ledger.ts'
+import { createTestShop } from './test-shop.ts'
 
 /** A ledger over an array of lines, as a log would feed it. */
-function ledgerOf(facts: (Fact | null)[]) {
+function ledgerOf(facts: (LogEvent | null)[]) {
   const lines: string[] = []
   const ledger = new Ledger(index => Buffer.from(lines[index - 1] as string, 'latin1'), 7)
 
-  const add = (fact: Fact | null): void => {
-    lines.push(seal(lines.length + 1, 1, fact === null ? null : encodeFact(fact)))
+  const add = (fact: LogEvent | null): void => {
+    lines.push(encodeLogLine(lines.length + 1, 1, fact === null ? null : encodeLogEvent(fact)))
     applyTo(ledger, lines.slice(-1))
   }
 
@@ -29,9 +29,9 @@ function ledgerOf(facts: (Fact | null)[]) {
   return { ledger, add, lines }
 }
 
-const tux: Fact = { type: 'product', name: 'Tux', price: 25.99, quantity: 10, key: 'seed:Tux' }
+const tux: LogEvent = { type: 'product', name: 'Tux', price: 25.99, quantity: 10, key: 'seed:Tux' }
 
-const buy = (number: number, quantity: number, key: string): Fact => {
+const buy = (number: number, quantity: number, key: string): LogEvent => {
   return { type: 'buy', number, name: 'Tux', quantity, price: 25.99, key }
 }
 
@@ -41,9 +41,13 @@ function applyTo(ledger: Ledger, lines: readonly string[]): void {
 }
 
 t.test('the ledger', async t => {
-  const stock: Fact = { type: 'stock', name: 'Tux', quantity: 5, key: 's' }
+  const stock: LogEvent = { type: 'stock', name: 'Tux', quantity: 5, key: 's' }
   const { ledger, add } = ledgerOf([null, tux, buy(1, 4, 'a'), stock])
-  t.same(ledger.products(), [{ name: 'Tux', price: 25.99, quantity: 11 }], 'knows stock = initial + stocked − bought')
+  t.same(
+    ledger.listActiveProducts(),
+    [{ name: 'Tux', price: 25.99, quantity: 11 }],
+    'knows stock = initial + stocked − bought',
+  )
   t.same(ledger.order(1), { number: 1, name: 'Tux', type: 'buy', quantity: 4, price: 25.99 })
   t.equal(ledger.record(1)?.index, 3)
 
@@ -57,21 +61,21 @@ t.test('the ledger', async t => {
   add({ ...tux, price: 9, quantity: 1000, key: 'reprice' })
   t.match(
     ledger.product('Tux'),
-    { price: 9, quantity: 11, isOffSale: false },
+    { price: 9, quantity: 11, isInactive: false },
     'reprices a known product and leaves its stock',
   )
-  t.equal(ledger.entryOfKey('a')?.index, 3)
-  t.equal(ledger.entryOfKey('"')?.index, 5)
-  t.equal(ledger.entryOfKey('c'), null)
+  t.equal(ledger.findEntryByKey('a')?.index, 3)
+  t.equal(ledger.findEntryByKey('"')?.index, 5)
+  t.equal(ledger.findEntryByKey('c'), null)
 
   add({ type: 'seeded', key: 'seed' })
-  t.equal(ledger.seeded, true)
+  t.equal(ledger.isSeeded, true)
   t.throws(() => add(buy(5, 1, 'gap')), /no gaps/, 'crashes on a gap in the order numbers')
 })
 
 t.test('keys, and products, with the same hash are told apart', async t => {
   const [one, other] = ['key-319789', 'key-1119742']
-  const hashOf = (text: string) => hash(text, 7)
+  const hashOf = (text: string) => hashString(text, 7)
   t.equal(hashOf(one), hashOf(other))
 
   const { ledger } = ledgerOf([
@@ -79,8 +83,8 @@ t.test('keys, and products, with the same hash are told apart', async t => {
     { ...tux, name: other, quantity: 20, key: 'seed:other' },
     { ...buy(1, 1, one), name: one },
     { ...buy(2, 1, other), name: other },
-  ] as Fact[])
-  t.same([ledger.entryOfKey(one)?.index, ledger.entryOfKey(other)?.index], [3, 4])
+  ] as LogEvent[])
+  t.same([ledger.findEntryByKey(one)?.index, ledger.findEntryByKey(other)?.index], [3, 4])
   t.same([ledger.product(one)?.quantity, ledger.product(other)?.quantity], [9, 19])
 })
 
@@ -118,11 +122,17 @@ t.test('a ledger that is folded anew tells the same of everything', async t => {
   const seed = Number(process.env.SEED ?? Date.now() % 1e9)
   const random = new Random(seed)
   const names = ['Tux', 'Zoë "the\\ 🦊"', 'Kite', 'ends with \\']
-  const { log, ledger, may, clock, execute } = await openShop(Object.fromEntries(names.map(name => [name, 300])), 1)
+  const {
+    log,
+    ledger,
+    formatLimit: may,
+    clock,
+    execute,
+  } = await createTestShop(Object.fromEntries(names.map(name => [name, 300])), 1)
   const keys: string[] = []
-  const line = (name: string) => ({ name, quantity: 1 + random.below(3) })
-  const number = () => 1 + random.below(ledger.orders + 1)
-  const makers: (() => Command | OwnCommand)[] = [
+  const line = (name: string) => ({ name, quantity: 1 + random.nextInt(3) })
+  const number = () => 1 + random.nextInt(ledger.orderCount + 1)
+  const makers: (() => Command | InternalCommand)[] = [
     () => ({ type: random.pick(['buy', 'buy', 'sell']), key: newKey(), ...line(random.pick(names)) }),
     () => ({ type: 'order', key: newKey(), lines: names.filter(() => random.chance(0.5)).map(line), hold: 60 }),
     () => ({ type: 'order', key: newKey(), lines: [line(random.pick(names))] }),
@@ -132,14 +142,14 @@ t.test('a ledger that is folded anew tells the same of everything', async t => {
       number: number(),
       change: { state: random.pick(['placed', 'cancelled']) },
     }),
-    () => ({ type: 'change', key: newKey(), number: number(), change: { hold: 1 + random.below(100) } }),
+    () => ({ type: 'change', key: newKey(), number: number(), change: { hold: 1 + random.nextInt(100) } }),
     () => {
-      const lines = [{ name: random.pick(names), returned: 1 + random.below(2) }]
+      const lines = [{ name: random.pick(names), returned: 1 + random.nextInt(2) }]
       return { type: 'change', key: newKey(), number: number(), change: { lines, restock: random.chance(0.7) } }
     },
     () => ({ type: 'expire', number: number() }),
     () => ({ type: 'stock', key: newKey(), name: random.pick(names), quantity: random.chance(0.3) ? -2 : 5 }),
-    () => ({ type: 'product', key: newKey(), name: random.pick(names), price: random.below(9999) / 100 }),
+    () => ({ type: 'product', key: newKey(), name: random.pick(names), price: random.nextInt(9999) / 100 }),
     () => ({ type: 'withdraw', key: newKey(), name: random.pick(names) }),
     () => ({ type: 'seeded', key: 'seeded products' }),
   ]
@@ -150,12 +160,12 @@ t.test('a ledger that is folded anew tells the same of everything', async t => {
   }
 
   for (let batch = 0; batch < 400; batch++) {
-    if (batch === 50) may.begin = 2
+    if (batch === 50) may.maxVersion = 2
     if (batch === 50) await execute({ type: 'format', version: 2 })
-    const commands = Array.from({ length: 1 + random.below(5) }, () => random.pick(makers)())
+    const commands = Array.from({ length: 1 + random.nextInt(5) }, () => random.pick(makers)())
     await execute(...commands.filter(command => !('lines' in command) || command.lines.length > 0))
-    await execute({ type: 'expire', number: Math.max(1, ledger.orders - random.below(30)) })
-    await clock.advance(random.below(5000))
+    await execute({ type: 'expire', number: Math.max(1, ledger.orderCount - random.nextInt(30)) })
+    await clock.advance(random.nextInt(5000))
   }
 
   // Whatever became of the others, these two are expired and held.
@@ -163,17 +173,23 @@ t.test('a ledger that is folded anew tells the same of everything', async t => {
   await execute({ type: 'product', key: newKey(), name: 'Tux', price: 1 })
   await execute({ type: 'stock', key: newKey(), name: 'Tux', quantity: 2 }, held())
   await clock.advance(60_000)
-  await execute({ type: 'expire', number: ledger.orders }, held())
+  await execute({ type: 'expire', number: ledger.orderCount }, held())
 
-  const bytes = log.proposed.join('')
+  const bytes = log.proposedLines.join('')
 
   const told = (each: Ledger) => ({
-    ...{ orders: each.orders, units: each.units, format: each.format, seeded: each.seeded, index: each.appliedIndex },
+    ...{
+      orders: each.orderCount,
+      units: each.units,
+      format: each.format,
+      seeded: each.isSeeded,
+      index: each.appliedIndex,
+    },
     products: names.map(name => each.product(name)),
-    each: Array.from({ length: each.orders + 2 }, (_, number) => [each.order(number), each.record(number)]),
-    states: Array.from({ length: each.orders }, (_, at) => each.stateOf(at + 1)),
+    each: Array.from({ length: each.orderCount + 2 }, (_, number) => [each.order(number), each.record(number)]),
+    states: Array.from({ length: each.orderCount }, (_, at) => each.getOrderState(at + 1)),
     byState: each.ordersByState,
-    keys: keys.map(key => each.entryOfKey(key)?.index ?? null),
+    keys: keys.map(key => each.findEntryByKey(key)?.index ?? null),
   })
 
   const before = told(ledger)
@@ -182,9 +198,9 @@ t.test('a ledger that is folded anew tells the same of everything', async t => {
   const counted = Object.fromEntries(states.map(state => [state, before.states.filter(each => each === state).length]))
   t.same(before.byState, counted, 'the orders in each state are counted')
 
-  const openHolds = ({ holds }: Ledger) => holds.takeDue(Number.MAX_SAFE_INTEGER, 1e6).sort()
+  const openHolds = ({ reservations }: Ledger) => reservations.takeDue(Number.MAX_SAFE_INTEGER, 1e6).sort()
   const holds = openHolds(ledger)
-  const again = new Ledger(index => log.lines(index, index), 99)
+  const again = new Ledger(index => log.readLines(index, index), 99)
   applyTo(again, [bytes])
   t.strictSame(told(again), before, `SEED=${seed}`)
   t.same(openHolds(again), holds, 'the same holds are open')
@@ -204,11 +220,11 @@ t.test('when an order was made is known to the millisecond, however far apart or
   const { ledger, add } = ledgerOf([tux, { type: 'format', version: 2, key: 'format 2' }])
 
   for (const [at, stamp] of stamps.entries()) {
-    const { key, ...order } = buy(at + 1, 1, `k${at}`) as Fact & { type: 'buy' }
+    const { key, ...order } = buy(at + 1, 1, `k${at}`) as LogEvent & { type: 'buy' }
     add(stamp === 0 ? { ...order, key } : { ...order, at: stamp, key })
   }
 
-  const orders = stamps.map((_, at) => ledger.order(at + 1) as PlainOrder)
+  const orders = stamps.map((_, at) => ledger.order(at + 1) as SimpleOrder)
   t.same(
     orders.map(({ at }) => at ?? 0),
     stamps,
@@ -216,7 +232,7 @@ t.test('when an order was made is known to the millisecond, however far apart or
 
   const seconds = stamps.map(at => at - (at % 1000))
   t.same(
-    orders.map(({ number }) => ledger.created(number)),
+    orders.map(({ number }) => ledger.getCreatedAt(number)),
     seconds,
     'and to the second without reading the order',
   )
@@ -230,7 +246,7 @@ t.test('after a restore numbers have a gap, and entries are at higher positions'
   add({ type: 'restored', lastOrder: 11, position: 52, key: 'restored 52' })
   add({ type: 'restored', lastOrder: 20, position: 99, key: 'restored 99' })
   add(buy(21, 2, 'c'))
-  t.same([ledger.orders, ledger.lastOrder, ledger.times.zone], [3, 21, 'Europe/Berlin'])
+  t.same([ledger.orderCount, ledger.lastOrderNumber, ledger.times.zone], [3, 21, 'Europe/Berlin'])
 
   const there = Array.from({ length: 23 }, (_, number) => number).filter(number => ledger.order(number) !== null)
   t.same(there, [1, 11, 21])
@@ -239,28 +255,28 @@ t.test('after a restore numbers have a gap, and entries are at higher positions'
   const { positions } = ledger
   const indexes = Array.from({ length: ledger.appliedIndex }, (_, at) => at + 1)
   t.same(
-    indexes.map(index => positions.of(index)),
+    indexes.map(index => positions.toPosition(index)),
     [1, 2, 3, 50, 51, 52, 99, 100],
   )
 
-  for (const index of indexes) t.equal(positions.indexAt(positions.of(index)), index)
-  t.same([positions.indexAt(30), positions.indexAt(70)], [3, 6], 'whoever had read further reads all that is new')
+  for (const index of indexes) t.equal(positions.toIndex(positions.toPosition(index)), index)
+  t.same([positions.toIndex(30), positions.toIndex(70)], [3, 6], 'whoever had read further reads all that is new')
 })
 
 t.test('among thousands of gaps, each order is found under its own number', async t => {
   const { ledger, add } = ledgerOf([{ ...tux, quantity: 10_000 }])
   const numbers: number[] = []
   for (let gap = 1; gap <= 2000; gap++) {
-    add({ type: 'restored', lastOrder: ledger.lastOrder + (gap % 5), position: 10 * gap, key: `restored ${gap}` })
+    add({ type: 'restored', lastOrder: ledger.lastOrderNumber + (gap % 5), position: 10 * gap, key: `restored ${gap}` })
     // Some gaps follow each other without an order between them.
     for (let orders = gap % 3; orders > 0; orders--) {
-      const number = ledger.lastOrder + 1
+      const number = ledger.lastOrderNumber + 1
       add(buy(number, 1, `key ${number}`))
       numbers.push(number)
     }
   }
 
-  const keys = Array.from({ length: ledger.lastOrder + 2 }, (_, number) => ledger.record(number)?.key)
+  const keys = Array.from({ length: ledger.lastOrderNumber + 2 }, (_, number) => ledger.record(number)?.key)
   t.same(
     keys.flatMap((key, number) => (key === undefined ? [] : [[number, key]])),
     numbers.map(number => [number, `key ${number}`]),

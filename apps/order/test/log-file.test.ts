@@ -1,22 +1,22 @@
 import { appendFileSync, mkdtempSync, readFileSync, rmSync, statSync, truncateSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { encodeFact } from '@bazaar/contract'
+import { encodeLogEvent } from '@bazaar/contract'
 import t from 'tap'
-import { seeded } from '../../../packages/lab/test/random.ts'
+import { mulberry32 } from '../../../packages/lab/test/random.ts'
 import { type DiskFile, realDisk } from '../src/log/disk.ts'
-import { entryOf, LogFile, recentLinesMin } from '../src/log/log-file.ts'
-import { RecentBytes } from '../src/log/recent-bytes.ts'
-import { Ring } from '../src/log/ring.ts'
-import { appendUnlessFull, diskFull, faultyFile } from './faulty-file.ts'
+import { createLogEntry, LogFile, minCachedLines } from '../src/log/log-file.ts'
+import { LogTailBuffer } from '../src/log/tail-buffer.ts'
+import { WriteAheadRing } from '../src/log/write-ahead-ring.ts'
+import { appendUnlessFull, createFaultyFile, diskFullError } from './faulty-file.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'bazaar-log-'))
 t.teardown(() => rmSync(folder, { recursive: true }))
 let files = 0
 
 const entry = (index: number, term = 1) => {
-  const fact = encodeFact({ type: 'stock', name: 'Tux', quantity: index, key: `k${index}` })
-  return entryOf(index, term, fact)
+  const fact = encodeLogEvent({ type: 'stock', name: 'Tux', quantity: index, key: `k${index}` })
+  return createLogEntry(index, term, fact)
 }
 
 const entries = (from: number, to: number, term = 1) =>
@@ -33,7 +33,7 @@ async function openLog(path = join(folder, `${++files}.jsonl`), syncedBytes = 0)
 
 t.test('what is flushed is there after a restart, and can be read from memory and from the file', async t => {
   const { log, path } = await openLog()
-  const count = 3 * recentLinesMin + 10
+  const count = 3 * minCachedLines + 10
   log.append(entries(1, count, 1))
   t.equal(log.syncedBytes, 0)
   t.equal(await log.flush(), count)
@@ -87,7 +87,7 @@ t.test('an unsynced tail is cut at its first bad line, wherever good ones follow
 
     const again = await openLog(path, syncedBytes)
     t.ok(again.log.lastIndex >= 7, `${what}: the synced part is kept`)
-    t.equal(statSync(path).size, again.log.offsetOf(again.log.lastIndex + 1), `${what}: the rest is gone`)
+    t.equal(statSync(path).size, again.log.getOffset(again.log.lastIndex + 1), `${what}: the rest is gone`)
 
     again.log.append([entry(again.log.lastIndex + 1)])
     await again.log.flush()
@@ -102,7 +102,7 @@ t.test(
   'a bad line where the log was synced, or that is forgotten, is rot, unless the ring has all from there on',
   async t => {
     const path = join(folder, `${++files}.jsonl`)
-    const open = async () => new LogFile(await realDisk.open(path), await Ring.open(realDisk, `${path}.ring`))
+    const open = async () => new LogFile(await realDisk.open(path), await WriteAheadRing.open(realDisk, `${path}.ring`))
     const log = await open()
     await log.recover(0, () => {})
 
@@ -134,7 +134,7 @@ t.test(
       writeFileSync(path, flipped(whole))
       await t.rejects(
         (await open()).recover(noted, () => {}),
-        { name: 'RotError', message },
+        { name: 'LogCorruptionError', message },
       )
       t.ok(readFileSync(path).equals(flipped(whole)), 'nothing is cut off')
 
@@ -151,21 +151,21 @@ t.test(
 
     writeFileSync(path, flipped(ringed))
     const file = await realDisk.open(path)
-    const syncing = file.syncInThread.bind(file)
+    const syncing = file.syncInBackground.bind(file)
     file.truncate = () => t.fail('it is cut, and a crash now would leave it shorter than it was noted')
-    file.syncInThread = () => {
+    file.syncInBackground = () => {
       t.ok(readFileSync(path).equals(ringed), 'what was bad is written over')
       return syncing()
     }
 
-    const mended = new LogFile(file, await Ring.open(realDisk, `${path}.ring`))
+    const mended = new LogFile(file, await WriteAheadRing.open(realDisk, `${path}.ring`))
     await mended.recover(ringed.length, () => {})
     mended.close()
     writeFileSync(`${path}.ring`, ring)
     writeFileSync(path, ringed.subarray(0, 1_000))
     await t.rejects(
       (await open()).recover(ringed.length, () => {}),
-      { name: 'RotError' },
+      { name: 'LogCorruptionError' },
       'a shorter log may lack more',
     )
   },
@@ -182,25 +182,25 @@ t.test('rot in the synced part is told from a torn tail', async t => {
   const flipped = Buffer.from(good)
   flipped[good.length >> 1] = (flipped[good.length >> 1] as number) ^ 4
   writeFileSync(path, flipped)
-  await t.rejects(openLog(path, syncedBytes), { name: 'RotError' }, 'a flipped bit')
+  await t.rejects(openLog(path, syncedBytes), { name: 'LogCorruptionError' }, 'a flipped bit')
 
   writeFileSync(path, good.subarray(0, good.length - 1))
-  await t.rejects(openLog(path, syncedBytes), { name: 'RotError' }, 'a log shorter than what was synced')
+  await t.rejects(openLog(path, syncedBytes), { name: 'LogCorruptionError' }, 'a log shorter than what was synced')
 })
 
 t.test('a line that rots while the process runs is not served', async t => {
   const { log, path } = await openLog()
-  log.append(entries(1, 10 * recentLinesMin))
+  log.append(entries(1, 10 * minCachedLines))
   await log.flush()
   const bytes = readFileSync(path)
-  bytes[log.offsetOf(2) + 30] = 0
+  bytes[log.getOffset(2) + 30] = 0
   writeFileSync(path, bytes)
-  t.throws(() => log.read(1, 5), { name: 'RotError' })
+  t.throws(() => log.read(1, 5), { name: 'LogCorruptionError' })
   t.equal(read(log, 3, 3), lineOf(entry(3)))
 
-  bytes.write(lineOf(entry(7)), log.offsetOf(3))
+  bytes.write(lineOf(entry(7)), log.getOffset(3))
   writeFileSync(path, bytes)
-  t.throws(() => log.read(3, 3), { name: 'RotError' }, 'nor is a good one of another place')
+  t.throws(() => log.read(3, 3), { name: 'LogCorruptionError' }, 'nor is a good one of another place')
   log.close()
 })
 
@@ -233,8 +233,8 @@ t.test(
     const path = newPath()
     const real = await realDisk.open(path)
     let full = false
-    const log = new LogFile(faultyFile(real, { append: appendUnlessFull(real, () => full) }))
-    const random = seeded(1)
+    const log = new LogFile(createFaultyFile(real, { append: appendUnlessFull(real, () => full) }))
+    const random = mulberry32(1)
     const below = (limit: number) => Math.floor(random() * limit)
     let lines: string[] = []
     let term = 1
@@ -247,7 +247,7 @@ t.test(
         lines.push(...more.map(lineOf))
       } else if (kind < 7) {
         full = below(4) === 0
-        const unwritten = real.size < log.offsetOf(log.lastIndex + 1)
+        const unwritten = real.size < log.getOffset(log.lastIndex + 1)
         if (full && unwritten) t.throws(() => log.flush(), { code: 'ENOSPC' })
         else t.equal(await log.flush(), lines.length)
 
@@ -273,11 +273,11 @@ t.test(
 )
 
 t.test('the bytes kept in memory are those of a plain buffer, whatever is appended, forgotten and cut', async t => {
-  const random = seeded(2)
+  const random = mulberry32(2)
   const below = (limit: number) => Math.floor(random() * limit)
   for (let round = 0; round < 50; round++) {
     const begin = below(200)
-    const recent = new RecentBytes(begin, 64)
+    const recent = new LogTailBuffer(begin, 64)
     let plain = Buffer.alloc(begin)
     let forgotten = begin
 
@@ -290,7 +290,7 @@ t.test('the bytes kept in memory are those of a plain buffer, whatever is append
         plain = Buffer.concat([plain, more.subarray(start)])
       } else if (kind < 6) {
         forgotten = Math.max(forgotten, Math.min(plain.length, forgotten + below(300)))
-        recent.forget(forgotten)
+        recent.discardBefore(forgotten)
       } else if (below(3) === 0) {
         // At times to before what is kept.
         plain = plain.subarray(0, Math.max(0, plain.length - below(400)))
@@ -317,7 +317,7 @@ t.test('a full disk loses nothing: the flush fails, the entries stay readable, t
   const path = join(folder, 'full.jsonl')
   const real = await realDisk.open(path)
   let full = false
-  const file = faultyFile(real, { append: appendUnlessFull(real, () => full) })
+  const file = createFaultyFile(real, { append: appendUnlessFull(real, () => full) })
   const log = new LogFile(file)
   log.append(entries(1, 3))
   await log.flush()
@@ -337,7 +337,7 @@ t.test('a full disk loses nothing: the flush fails, the entries stay readable, t
 /** A log with a ring so short that a few dozen lines go round it. */
 async function openRinged(path: string, syncedBytes = 0, change = (file: DiskFile): DiskFile => file, bytes = 4096) {
   const disk = { ...realDisk, open: async (name: string) => change(await realDisk.open(name)) }
-  const log = new LogFile(await realDisk.open(path), await Ring.open(disk, `${path}.ring`, bytes))
+  const log = new LogFile(await realDisk.open(path), await WriteAheadRing.open(disk, `${path}.ring`, bytes))
   const lines: string[] = []
   await log.recover(syncedBytes, line => lines.push(line.text))
 
@@ -362,7 +362,7 @@ t.test('what a power cut takes of the log is put back from the ring, however oft
       t.equal(await log.flush(), last)
 
       next = last + 1
-      if (log.checkpointDue) await log.checkpoint()
+      if (log.isCheckpointDue) await log.checkpoint()
     }
 
     if (round % 10 > 0) continue
@@ -383,7 +383,7 @@ t.test('what a power cut takes of the log is put back from the ring, however oft
 t.test(
   'what is flushed at once is durable as a whole, also where only the first or the last of it is short enough for the ring',
   async t => {
-    const noops = Array.from({ length: 400 }, (_, at) => entryOf(at + 1, 1, null))
+    const noops = Array.from({ length: 400 }, (_, at) => createLogEntry(at + 1, 1, null))
     for (const [first, count] of [
       [entries(1, 400), 50],
       [noops, 400],
@@ -414,7 +414,7 @@ t.test('a checkpoint makes the log itself durable, and what was cut while it was
   const checkpoint = log.checkpoint()
   await log.truncate(4)
   await checkpoint
-  t.match(log, { syncedBytes: log.offsetOf(4), syncedIndex: 3 })
+  t.match(log, { syncedBytes: log.getOffset(4), syncedIndex: 3 })
   log.close()
 })
 
@@ -432,7 +432,7 @@ t.test('a tail that was cut is not found again on the ring behind lines of the s
     } else {
       // The ring lost line 4, too, and what stands behind it was acknowledged to nobody.
       const ring = readFileSync(`${path}.ring`)
-      ring[log.offsetOf(4) + 20] = 0
+      ring[log.getOffset(4) + 20] = 0
       log.close()
       writeFileSync(`${path}.ring`, ring)
       loseTail(path, log)
@@ -461,15 +461,15 @@ t.test('without room for a ring, or in it, the log itself is synced', async t =>
 
   const cramped = (file: DiskFile) => {
     const write: DiskFile['write'] = (offset, bytes) => {
-      if (full && bytes.includes(brace)) throw diskFull()
+      if (full && bytes.includes(brace)) throw diskFullError()
       file.write(offset, bytes)
     }
 
-    return faultyFile(file, { append: appendUnlessFull(file, () => full), write })
+    return createFaultyFile(file, { append: appendUnlessFull(file, () => full), write })
   }
 
   const path = newPath()
-  t.equal(await Ring.open({ ...realDisk, room: async () => 4096 }, `${path}.ring`, 4096), null)
+  t.equal(await WriteAheadRing.open({ ...realDisk, getFreeBytes: async () => 4096 }, `${path}.ring`, 4096), null)
   const none = await openRinged(path, 0, cramped)
   none.log.append(entries(1, 3))
   await none.log.flush()
@@ -498,11 +498,11 @@ t.test('a ring that a full disk does not even let be written over is given up, a
 
   const copyOnWrite = (file: DiskFile) => {
     const write: DiskFile['write'] = (offset, bytes) => {
-      if (full) throw diskFull()
+      if (full) throw diskFullError()
       file.write(offset, bytes)
     }
 
-    return faultyFile(file, { write })
+    return createFaultyFile(file, { write })
   }
 
   const { log } = await openRinged(path, 0, copyOnWrite)
@@ -513,7 +513,7 @@ t.test('a ring that a full disk does not even let be written over is given up, a
   await log.truncate(4)
   log.append([entry(4, 4)])
   t.equal(await log.flush(), 4)
-  t.match(log, { syncedBytes: statSync(path).size, checkpointDue: false })
+  t.match(log, { syncedBytes: statSync(path).size, isCheckpointDue: false })
 
   log.close()
   const again = await openRinged(path, 0, copyOnWrite)
@@ -542,12 +542,15 @@ t.test('the log is synced by one at a time, and whoever comes meanwhile shares t
   const syncInThread = async () => {
     syncs++
     t.equal(++underWay, 1, 'alone')
-    await real.syncInThread()
+    await real.syncInBackground()
     underWay--
   }
 
   const sync = () => syncInThread()
-  const log = new LogFile(faultyFile(real, { sync, syncInThread }), await Ring.open(realDisk, `${path}.ring`, 4096))
+  const log = new LogFile(
+    createFaultyFile(real, { sync, syncInBackground: syncInThread }),
+    await WriteAheadRing.open(realDisk, `${path}.ring`, 4096),
+  )
   await log.recover(0, () => {})
   syncs = 0
   log.append(entries(1, 3))

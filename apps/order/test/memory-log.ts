@@ -1,28 +1,28 @@
 import { newestFormat } from '@bazaar/client'
-import { BazaarError, LineCursor, seal } from '@bazaar/contract'
+import { BazaarError, encodeLogLine, LineCursor } from '@bazaar/contract'
 import type { Leadership, LogStatus, ReplicatedLog } from '../src/log/replicated-log.ts'
 
 /** A log of one member in memory. A test can hold commits back and take leadership away. */
 export class MemoryLog implements ReplicatedLog {
-  readonly isInDatabase = false
-  leadership: Leadership = { leading: false, leader: null, term: 0 }
-  accepting = true
-  formatsRead = newestFormat
+  readonly isDatabaseBacked = false
+  leadership: Leadership = { isLeader: false, leader: null, term: 0 }
+  isWritable = true
+  maxSupportedFormat = newestFormat
   appliedIndex = 0
   /** Commits and barriers wait while this is true. */
-  held = false
+  isPaused = false
   readonly #lines: string[] = []
   #waiting: { until: number; resolve: () => void; reject: (error: Error) => void }[] = []
   onCommitted: (lines: LineCursor) => void = () => {}
-  onLeadership: (leadership: Leadership) => void = () => {}
+  onLeadershipChange: (leadership: Leadership) => void = () => {}
 
   /** What was proposed, as it stands in the log. */
-  get proposed(): readonly string[] {
+  get proposedLines(): readonly string[] {
     return this.#lines
   }
 
   get status(): LogStatus {
-    const role = this.leadership.leading ? 'leader' : 'follower'
+    const role = this.leadership.isLeader ? 'leader' : 'follower'
     return { role, lastIndex: this.#lines.length, commitIndex: this.appliedIndex }
   }
 
@@ -30,18 +30,18 @@ export class MemoryLog implements ReplicatedLog {
 
   async stop(): Promise<void> {}
 
-  lead(): void {
-    this.leadership = { leading: true, leader: 'order-1', term: this.leadership.term + 1 }
+  becomeLeader(): void {
+    this.leadership = { isLeader: true, leader: 'order-1', term: this.leadership.term + 1 }
     this.#append(null)
-    this.onLeadership(this.leadership)
+    this.onLeadershipChange(this.leadership)
   }
 
   /** Another one leads; what was not committed is lost. */
-  depose(): void {
+  stepDown(): void {
     this.#lines.length = this.appliedIndex
-    this.leadership = { leading: false, leader: 'order-2', term: this.leadership.term + 1 }
+    this.leadership = { isLeader: false, leader: 'order-2', term: this.leadership.term + 1 }
     for (const { reject } of this.#waiting.splice(0)) reject(new BazaarError('NOT_LEADER', 'deposed', 'order-2'))
-    this.onLeadership(this.leadership)
+    this.onLeadershipChange(this.leadership)
   }
 
   async propose(facts: readonly string[]): Promise<number> {
@@ -51,30 +51,30 @@ export class MemoryLog implements ReplicatedLog {
     return first
   }
 
-  barrier(): Promise<void> {
+  readBarrier(): Promise<void> {
     return this.#applied(this.#lines.length)
   }
 
-  release(): void {
-    this.held = false
+  resume(): void {
+    this.isPaused = false
     this.#commit()
   }
 
-  reach(from: number, to: number): number {
+  getBatchEnd(from: number, to: number): number {
     return Math.min(to, from + 399)
   }
 
-  lines(from: number, to: number): Buffer {
+  readLines(from: number, to: number): Buffer {
     return Buffer.from(this.#lines.slice(from - 1, to).join(''), 'latin1')
   }
 
   #append(fact: string | null): void {
-    this.#lines.push(seal(this.#lines.length + 1, this.leadership.term, fact))
+    this.#lines.push(encodeLogLine(this.#lines.length + 1, this.leadership.term, fact))
     queueMicrotask(() => this.#commit())
   }
 
   #applied(until: number): Promise<void> {
-    if (!this.leadership.leading) return Promise.reject(new BazaarError('NOT_LEADER', 'not me', null))
+    if (!this.leadership.isLeader) return Promise.reject(new BazaarError('NOT_LEADER', 'not me', null))
     return new Promise((resolve, reject) => {
       this.#waiting.push({ until, resolve, reject })
       queueMicrotask(() => this.#commit())
@@ -82,7 +82,7 @@ export class MemoryLog implements ReplicatedLog {
   }
 
   #commit(): void {
-    if (this.held) return
+    if (this.isPaused) return
 
     const from = this.appliedIndex
     this.appliedIndex = this.#lines.length

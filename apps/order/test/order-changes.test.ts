@@ -1,16 +1,16 @@
 import {
   type Command,
   type CommandResult,
-  decode,
-  encodeFact,
+  decodeLogLine,
+  encodeLogEvent,
+  getOrderETag,
   LineCursor,
-  type OrderFact,
-  versionOf,
+  type OrderLogEvent,
 } from '@bazaar/contract'
 import t, { type Test } from 'tap'
+import { Ledger } from '../src/domain/ledger.ts'
 import { OrderReader } from '../src/order-reader.ts'
-import { Ledger } from '../src/shop/ledger.ts'
-import { openShop, price } from './shop.ts'
+import { createTestShop, testPrice } from './test-shop.ts'
 
 const second = 1000
 type Lines = (Command & { type: 'order' })['lines']
@@ -18,7 +18,7 @@ type Change = (Command & { type: 'change' })['change']
 
 /** A shop whose log may get format 3 when something needs it. */
 async function shopOf(stock: Readonly<Record<string, number>>) {
-  const shop = await openShop(stock, 3)
+  const shop = await createTestShop(stock, 3)
   const reader = new OrderReader(shop.log, shop.ledger)
   let keys = 0
   const one = async (command: Command): Promise<CommandResult> => (await shop.execute(command))[0] as CommandResult
@@ -26,7 +26,7 @@ async function shopOf(stock: Readonly<Record<string, number>>) {
     one({ type: 'order', key: `order-${keys++}`, lines, ...rest })
   const change = (number: number, change: Change, ifMatch?: string) =>
     one({ type: 'change', key: `change-${keys++}`, number, change, ...(ifMatch !== undefined && { ifMatch }) })
-  const left = () => Object.fromEntries(shop.ledger.products().map(({ name, quantity }) => [name, quantity]))
+  const left = () => Object.fromEntries(shop.ledger.listActiveProducts().map(({ name, quantity }) => [name, quantity]))
 
   const find = async (question: object): Promise<unknown> => {
     const page = await reader.read({ limit: 100, ...question })
@@ -39,8 +39,8 @@ async function shopOf(stock: Readonly<Record<string, number>>) {
 const refused = (reason: string, rest: object = {}) => ({ error: { reason, ...rest } })
 
 t.test('orders whose customers are owed money are listed until all of it is given back', async t => {
-  const { order, change, find, one, may } = await shopOf({ Tux: 99 })
-  may.begin = 4
+  const { order, change, find, one, formatLimit: may } = await shopOf({ Tux: 99 })
+  may.maxVersion = 4
   const lines = [{ name: 'Tux', quantity: 2 }]
 
   // In format 2, a cancellation does not say whether the order was paid.
@@ -57,12 +57,12 @@ t.test('orders whose customers are owed money are listed until all of it is give
   await change(6, { lines: [{ name: 'Tux', returned: 1 }] })
   t.same(await find({ owed: true, before: 99 }), [6, 3, 2])
 
-  await change(2, { refunded: price })
-  await change(6, { refunded: price })
+  await change(2, { refunded: testPrice })
+  await change(6, { refunded: testPrice })
   t.same(await find({ owed: true }), [2, 3], 'order 2 has got back only a half')
 
   await change(6, { state: 'cancelled' })
-  await change(2, { refunded: 2 * price })
+  await change(2, { refunded: 2 * testPrice })
   t.same(await find({ owed: true }), [3, 6])
 })
 
@@ -107,7 +107,7 @@ t.test('an order is found by what it carries, whatever becomes of it', async t =
 })
 
 t.test('the list is asked for a product, or a time', async t => {
-  const { order, find, clock, wall, one } = await shopOf({ Tux: 99, Kite: 9 })
+  const { order, find, clock, wallTime: wall, one } = await shopOf({ Tux: 99, Kite: 9 })
   wall.start = Date.parse('2026-12-19T22:30Z')
   await one({ type: 'buy', key: 'plain', name: 'Tux', quantity: 1 })
   await clock.advance(1800 * second)
@@ -139,13 +139,16 @@ t.test('a product on two lines counts as one', async t => {
   t.match(await order(twice(3, 3)), refused('OUT_OF_STOCK', { short: [{ name: 'Tux', stock: 5 }] }))
 
   const kite = { name: 'Kite', quantity: 1 }
-  const lines = [{ name: 'Tux', quantity: 2 }, kite, { name: 'Tux\u200b ', quantity: 1, price }]
+  const lines = [{ name: 'Tux', quantity: 2 }, kite, { name: 'Tux\u200b ', quantity: 1, price: testPrice }]
   t.match(await order(lines, { key: 'cart' }), { record: { lines: [{ name: 'Tux', quantity: 3 }, kite] } })
   t.match(await order([...twice(3), kite], { key: 'cart' }), { record: { number: 1 } }, 'it is the same order')
   t.match(await order([...twice(1, 1), kite], { key: 'cart' }), refused('KEY_REUSED'))
 
-  const free = [{ name: 'Tux', quantity: 1, price }, ...twice(1).map(line => ({ ...line, price: 0 }))]
-  t.match(await order(free), refused('INVALID', { message: `lines must have one price for Tux, got ${price} and 0` }))
+  const free = [{ name: 'Tux', quantity: 1, price: testPrice }, ...twice(1).map(line => ({ ...line, price: 0 }))]
+  t.match(
+    await order(free),
+    refused('INVALID', { message: `lines must have one price for Tux, got ${testPrice} and 0` }),
+  )
   t.match(await order(twice(1_000_000, 1)), refused('INVALID', { message: /1..1000000 Tux in all, got 1000001/ }))
   t.same(left(), { Tux: 2, Kite: 4 })
 })
@@ -172,7 +175,7 @@ t.test('a held basket changes in one step, and keeps its prices', async t => {
   )
   t.same(left(), { Tux: 2, Kite: 0, Fox: 3 }, 'all of it or nothing')
 
-  const tux = { name: 'Tux', quantity: 5, price, returned: 0 }
+  const tux = { name: 'Tux', quantity: 5, price: testPrice, returned: 0 }
   t.match(await change(1, sizes(['Kite', 0], ['Tux', 4], ['Fox', 2], ['Tux', 1])), {
     record: { state: 'held', lines: [tux, { name: 'Fox', quantity: 2 }] },
     products: [
@@ -210,7 +213,7 @@ t.test('a held basket changes in one step, and keeps its prices', async t => {
 t.test('what comes too late changes nothing', async t => {
   const { order, change, ledger, one } = await shopOf({ Tux: 9 })
   const held = (await order([{ name: 'Tux', quantity: 1 }], { hold: 60 })).record
-  const version = held === undefined ? '' : versionOf(held)
+  const version = held === undefined ? '' : getOrderETag(held)
   const failed: Command = { type: 'change', key: 'f', number: 1, change: { state: 'cancelled', ifState: 'held' } }
   await change(1, { state: 'placed' }, version)
   t.match(await one(failed), refused('WRONG_STATE', { state: 'placed', message: /order 1 is placed, and cannot be/ }))
@@ -219,7 +222,7 @@ t.test('what comes too late changes nothing', async t => {
   t.match(await change(1, { hold: 60 }, version), refused('CHANGED'), 'whatever else is wrong')
 
   const entries = ledger.appliedIndex
-  const last = versionOf(ledger.record(1) as NonNullable<ReturnType<typeof ledger.record>>)
+  const last = getOrderETag(ledger.record(1) as NonNullable<ReturnType<typeof ledger.record>>)
   t.match(await change(1, { state: 'cancelled' }, `"1-x", ${last}`), { record: { state: 'cancelled' } })
   t.equal(ledger.appliedIndex, entries + 1)
   t.match(await one({ ...failed, key: 'g' }), { record: { state: 'cancelled' } }, 'an order that is so already')
@@ -228,13 +231,15 @@ t.test('what comes too late changes nothing', async t => {
 t.test('a repeated key is answered before any condition is judged', async t => {
   const { order, change, one, log } = await shopOf({ Tux: 9 })
   const { record } = await order([{ name: 'Tux', quantity: 1 }], { hold: 60 })
-  const ifMatch = record === undefined ? '' : versionOf(record)
+  const ifMatch = record === undefined ? '' : getOrderETag(record)
   const paid: Command = { type: 'change', key: 'p', number: 1, change: { state: 'placed', ifState: 'held' }, ifMatch }
   t.match(await one(paid), { record: { state: 'placed' } })
 
   await change(1, { state: 'cancelled' })
   t.match(await one(paid), { record: { state: 'cancelled' } }, 'as the order is by now')
-  const entry = log.proposed.map(line => decode(line)).find(entry => 'key' in entry && entry.key === 'p') as OrderFact
+  const entry = log.proposedLines
+    .map(line => decodeLogLine(line))
+    .find(entry => 'key' in entry && entry.key === 'p') as OrderLogEvent
   t.strictSame(entry.change, { state: 'placed' }, 'the log has what was asked for, and not on what condition')
 })
 
@@ -254,7 +259,7 @@ t.test('an order that no line of the log has room for is refused, and any other 
   t.match(await order(linesOf(usual), { hold: 60, ...carried }), { record: { number: 1 } })
   t.match(await change(1, { state: 'placed' }), { record: { state: 'placed' } })
   t.match(await change(1, { lines: usual.map(name => ({ name, returned: 1 })) }), { record: { state: 'placed' } })
-  t.ok((log.proposed.at(-1) as string).length > 98304)
+  t.ok((log.proposedLines.at(-1) as string).length > 98304)
 })
 
 function texts(t: Test, count: number, length: number) {
@@ -275,7 +280,7 @@ t.test('an order carries so much, and no more', async t => {
 })
 
 t.test('orders from before they carried anything tell when they were paid', async t => {
-  const { ledger, log, clock, execute, wallClock } = await openShop({ Tux: 9 })
+  const { ledger, log, clock, execute, wallClock } = await createTestShop({ Tux: 9 })
   await execute({ type: 'order', key: 'a', lines: [{ name: 'Tux', quantity: 2 }], hold: 60 })
   await clock.advance(second)
   const paid = wallClock()
@@ -286,9 +291,9 @@ t.test('orders from before they carried anything tell when they were paid', asyn
   t.match(await change('d', { state: 'cancelled' }), [{ record: { paid, updated: paid + second } }])
   t.match(ledger.record(1), { paid })
 
-  const facts = log.proposed.map(line => decode(line)).filter(entry => entry.type === 'order')
+  const facts = log.proposedLines.map(line => decodeLogLine(line)).filter(entry => entry.type === 'order')
   t.notOk(
-    facts.some(fact => encodeFact(fact).includes('paid":')),
+    facts.some(fact => encodeLogEvent(fact).includes('paid":')),
     'an older release may read them again',
   )
 })
@@ -298,7 +303,7 @@ t.test('each customer gets so many, in however many orders at once', async t => 
   const tickets = (quantity: number) => [{ name: 'Ticket', quantity }]
   await order(tickets(3), { customer: 'early', hold: 60 })
   await order(tickets(2), { customer: 'early' })
-  await one({ type: 'product', key: 'limit', name: 'Ticket', price, perCustomer: 2 })
+  await one({ type: 'product', key: 'limit', name: 'Ticket', price: testPrice, perCustomer: 2 })
 
   const tabs = Array.from({ length: 100 }, (_, at): Command => {
     return { type: 'order', key: `tab-${at}`, lines: tickets(1), customer: 'ann', ...(at % 2 === 0 && { hold: 60 }) }
@@ -325,15 +330,19 @@ t.test('each customer gets so many, in however many orders at once', async t => 
   t.match(await change(3, { hold: 60 }), { record: { state: 'held' } }, 'broken goods came back, too')
   t.match(await change(3, { lines: [{ name: 'Ticket', quantity: 2 }] }), refused('CUSTOMER_LIMIT'))
 
-  const again = new Ledger(index => log.lines(index, index), 7)
-  const lines = new LineCursor(Buffer.from(log.proposed.join(''), 'latin1'))
+  const again = new Ledger(index => log.readLines(index, index), 7)
+  const lines = new LineCursor(Buffer.from(log.proposedLines.join(''), 'latin1'))
   while (lines.next()) again.apply(lines)
 
   for (const customer of ['ann', 'early', 'bob']) {
-    t.equal(again.limits.unitsOf('Ticket', customer), ledger.limits.unitsOf('Ticket', customer), customer)
+    t.equal(
+      again.purchaseLimits.getCustomerUnits('Ticket', customer),
+      ledger.purchaseLimits.getCustomerUnits('Ticket', customer),
+      customer,
+    )
   }
 
-  await one({ type: 'product', key: 'free', name: 'Ticket', price, perCustomer: null })
+  await one({ type: 'product', key: 'free', name: 'Ticket', price: testPrice, perCustomer: null })
   t.match(await order(tickets(50)), { record: {} })
   t.same(left().Tux, 4)
 })
@@ -375,7 +384,7 @@ t.test('an answer shows the order as its own request left it, and a repeated one
 
 t.test('what a customer gives back makes room for the next order at once', async t => {
   const { one, execute } = await shopOf({ Ticket: 9 })
-  await one({ type: 'product', key: 'limit', name: 'Ticket', price, perCustomer: 2 })
+  await one({ type: 'product', key: 'limit', name: 'Ticket', price: testPrice, perCustomer: 2 })
 
   const order = (key: string): Command => {
     return { type: 'order', key, lines: [{ name: 'Ticket', quantity: 2 }], customer: 'ann' }

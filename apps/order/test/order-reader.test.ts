@@ -1,22 +1,22 @@
-import type { Command, OrderPage, OrderQuestion } from '@bazaar/contract'
+import type { Command, OrderPage, OrderQuery } from '@bazaar/contract'
 import t from 'tap'
-import { settled } from '../../../packages/contract/test/fake-clock.ts'
-import { OrderReader, readsWaitingMax } from '../src/order-reader.ts'
-import { Ledger } from '../src/shop/ledger.ts'
-import { openShop, price } from './shop.ts'
+import { flushPromises } from '../../../packages/contract/test/fake-clock.ts'
+import { Ledger } from '../src/domain/ledger.ts'
+import { maxPendingReads, OrderReader } from '../src/order-reader.ts'
+import { createTestShop, testPrice } from './test-shop.ts'
 
-const one: OrderQuestion = { number: 1, withKey: false }
+const one: OrderQuery = { number: 1, withKey: false }
 
 async function readShop(stock: number) {
-  const shop = await openShop({ Tux: stock })
+  const shop = await createTestShop({ Tux: stock })
   const barriers = { count: 0 }
 
   const barrier = (): Promise<void> => {
     barriers.count++
-    return shop.log.barrier()
+    return shop.log.readBarrier()
   }
 
-  return { ...shop, barriers, reader: new OrderReader({ barrier }, shop.ledger) }
+  return { ...shop, barriers, reader: new OrderReader({ readBarrier: barrier }, shop.ledger) }
 }
 
 const basket = (key: string, quantity: number, hold?: number): Command => {
@@ -29,9 +29,9 @@ const change = (number: number, change: (Command & { type: 'change' })['change']
 
 t.test('so many queries wait to hear that there is no such order, and no more', async t => {
   const confirmed = Promise.withResolvers<void>()
-  const reader = new OrderReader({ barrier: () => confirmed.promise }, new Ledger(() => Buffer.alloc(0), 1))
-  const waiting = Array.from({ length: readsWaitingMax }, () => reader.read(one))
-  await t.rejects(reader.read(one), { message: `${readsWaitingMax} queries wait already` })
+  const reader = new OrderReader({ readBarrier: () => confirmed.promise }, new Ledger(() => Buffer.alloc(0), 1))
+  const waiting = Array.from({ length: maxPendingReads }, () => reader.read(one))
+  await t.rejects(reader.read(one), { message: `${maxPendingReads} queries wait already` })
 
   confirmed.resolve()
   t.equal(new Set(await Promise.all(waiting)).size, 1)
@@ -40,10 +40,10 @@ t.test('so many queries wait to hear that there is no such order, and no more', 
 
 t.test('a query looks again once it is confirmed: the order may have been on its way', async t => {
   const { log, reader, execute } = await readShop(1)
-  log.held = true
+  log.isPaused = true
   const bought = execute({ type: 'buy', key: 'a', name: 'Tux', quantity: 1 })
   const read = reader.read(one)
-  log.release()
+  log.resume()
   t.match(await bought, [{ order: { number: 1 } }])
   t.match(await read, { number: 1 })
 })
@@ -51,24 +51,24 @@ t.test('a query looks again once it is confirmed: the order may have been on its
 t.test('all who wait share a confirmation that was asked for after them', async t => {
   const { log, reader, barriers, execute } = await readShop(5)
   await execute(basket('a', 1))
-  log.held = true
+  log.isPaused = true
   const first = [reader.read(one), reader.read(one)]
-  await settled()
+  await flushPromises()
   t.equal(barriers.count, 1)
 
   const later = Array.from({ length: 100 }, () => reader.read(one))
   const paid = execute(change(1, { state: 'cancelled' }))
-  await settled()
+  await flushPromises()
   t.equal(barriers.count, 1, 'those who came while it was under way wait for the next')
 
-  log.release()
+  log.resume()
   await paid
   for (const order of await Promise.all([...first, ...later])) t.match(order, { number: 1 })
   t.equal(barriers.count, 2)
 
-  log.depose()
+  log.stepDown()
   await t.rejects(reader.read(one), { name: 'BazaarError', reason: 'NOT_LEADER' })
-  log.lead()
+  log.becomeLeader()
   t.match(await reader.read(one), { state: 'cancelled' }, 'and one that leads again is asked again')
 })
 
@@ -76,12 +76,12 @@ t.test('an order is found by its number and by the key that it was made under', 
   const { reader, execute, wallClock } = await readShop(9)
   await execute({ type: 'buy', key: 'plain', name: 'Tux', quantity: 2 }, basket('cart', 1, 60))
   const created = wallClock()
-  const plain = { number: 1, name: 'Tux', type: 'buy', quantity: 2, price, at: created }
+  const plain = { number: 1, name: 'Tux', type: 'buy', quantity: 2, price: testPrice, at: created }
   t.strictSame(await reader.read(one), plain)
 
   const record = {
     ...{ number: 1, state: 'placed', until: 0, created, key: 'plain' },
-    lines: [{ name: 'Tux', quantity: 2, price, returned: 0 }],
+    lines: [{ name: 'Tux', quantity: 2, price: testPrice, returned: 0 }],
     plain: 'buy',
     ...{ index: 4, updated: created, paid: created },
   }
@@ -103,7 +103,7 @@ t.test('the list of orders is read page by page, upwards and downwards', async t
   const count = 25
   for (let order = 1; order <= count; order++) await execute(basket(`${order}`, 1, order % 5 === 0 ? 60 : undefined))
 
-  const pages = async (question: Extract<OrderQuestion, { limit: number }>, cursor: 'after' | 'before') => {
+  const pages = async (question: Extract<OrderQuery, { limit: number }>, cursor: 'after' | 'before') => {
     const found: number[][] = []
     for (let next = question[cursor] ?? null; found.length < 50; ) {
       const page = (await reader.read({ ...question, ...(next !== null && { [cursor]: next }) })) as OrderPage
@@ -135,7 +135,7 @@ t.test('the list of orders is read page by page, upwards and downwards', async t
 
 t.test('a page ends early where its orders are long, and goes on behind them', async t => {
   const stock = Object.fromEntries(Array.from({ length: 100 }, (_, at) => [`P${at}`, 1_000_000]))
-  const { ledger, log, execute } = await openShop(stock)
+  const { ledger, log, execute } = await createTestShop(stock)
   const lines = Object.keys(stock).map(name => ({ name, quantity: 1 }))
   await execute(...Array.from({ length: 120 }, (_, at): Command => ({ type: 'order', key: `${at}`, lines })))
 

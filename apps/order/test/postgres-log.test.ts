@@ -2,15 +2,15 @@ import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { newestFormat } from '@bazaar/client/log-entry'
-import { encodeFact, type Fact } from '@bazaar/contract'
+import { encodeLogEvent, type LogEvent } from '@bazaar/contract'
 import pg from 'pg'
 import t from 'tap'
-import { eventually } from '../../../test/patience.ts'
-import { PairedPostgres, postgresMissing } from '../../../test/postgres-pair.ts'
-import { linesFetchedMin } from '../src/postgres-log/local-copy.ts'
+import { postgresSkipReason, ReplicatedPostgresServer } from '../../../test/support/postgres.ts'
+import { waitFor } from '../../../test/support/wait.ts'
+import { minBulkFetchLines } from '../src/postgres-log/log-cache.ts'
 import { openPostgresLog } from '../src/postgres-log/open-postgres-log.ts'
-import { Session } from '../src/postgres-log/session.ts'
-import { type Harness, type Member, replicatedLogSuite } from './replicated-log-suite.ts'
+import { PostgresSession } from '../src/postgres-log/session.ts'
+import { type Harness, type Member, runReplicatedLogSuite } from './replicated-log-suite.ts'
 
 interface DatabaseMember extends Member {
   readonly warnings: string[]
@@ -23,11 +23,11 @@ async function startMember(database: string, data: string, id: number): Promise<
   const failures: Error[] = []
   const open = openPostgresLog({
     name: `order-${id}`,
-    replicas: 3,
-    data,
-    database,
+    replicaCount: 3,
+    dataDirectory: data,
+    databaseUrl: database,
     warn: message => warnings.push(message),
-    fatal: error => failures.push(error),
+    onFatalError: error => failures.push(error),
   })
 
   const log = await open({
@@ -43,26 +43,26 @@ async function startMember(database: string, data: string, id: number): Promise<
   return { log, applied, warnings, failures, crash: () => log.stop() }
 }
 
-t.test('PostgreSQL is a replicated log', { skip: postgresMissing }, async t => {
-  const server = await PairedPostgres.create()
-  t.teardown(() => server.end())
+t.test('PostgreSQL is a replicated log', { skip: postgresSkipReason }, async t => {
+  const server = await ReplicatedPostgresServer.create()
+  t.teardown(() => server.destroy())
   let databases = 0
-  await replicatedLogSuite(t, async (): Promise<Harness> => {
+  await runReplicatedLogSuite(t, async (): Promise<Harness> => {
     const data = mkdtempSync(join(tmpdir(), 'bazaar-postgres-log-'))
     const database = `shop${++databases}`
     server.sql(`CREATE DATABASE ${database}`)
     const running = new Set<DatabaseMember>()
 
     return {
-      isInDatabase: true,
+      isDatabaseBacked: true,
       async start(id) {
         const member = await startMember(server.url.replace(/shop$/, database), data, id)
         running.add(member)
         return member
       },
-      founded: async () => {},
+      waitForBootstrap: async () => {},
       wipe: async id => rmSync(join(data, `order-${id}`), { recursive: true }),
-      async end() {
+      async close() {
         for (const { log, failures } of running) {
           await log.stop()
           t.same(failures, [])
@@ -74,21 +74,21 @@ t.test('PostgreSQL is a replicated log', { skip: postgresMissing }, async t => {
   })
 })
 
-t.test('with a synchronous standby', { skip: postgresMissing }, async t => {
-  const primary = await PairedPostgres.create()
+t.test('with a synchronous standby', { skip: postgresSkipReason }, async t => {
+  const primary = await ReplicatedPostgresServer.create()
   const standby = await primary.standby()
   const data = mkdtempSync(join(tmpdir(), 'bazaar-postgres-log-'))
-  const { log, applied, warnings, failures } = await startMember(primary.urlWith(standby), data, 1)
+  const { log, applied, warnings, failures } = await startMember(primary.getMultiHostUrl(standby), data, 1)
   t.teardown(async () => {
     await log.stop()
-    for (const server of [primary, standby]) server.end()
+    for (const server of [primary, standby]) server.destroy()
     rmSync(data, { recursive: true })
   })
 
-  const leads = () => eventually('a leader', () => log.leadership.leading)
-  const fact = (key: string): string => encodeFact({ type: 'stock', name: 'Tux', quantity: 1, key })
+  const leads = () => waitFor('a leader', () => log.leadership.isLeader)
+  const fact = (key: string): string => encodeLogEvent({ type: 'stock', name: 'Tux', quantity: 1, key })
   const propose = (key: string) =>
-    eventually(`${key} is committed`, () => log.propose([fact(key)]).catch((): null => null))
+    waitFor(`${key} is committed`, () => log.propose([fact(key)]).catch((): null => null))
   const keys = () => applied.flatMap(line => /"key":"([^"]*)"/.exec(line)?.[1] ?? [])
 
   await t.test('what only the primary has counts for nothing, though it reports success', async t => {
@@ -97,7 +97,7 @@ t.test('with a synchronous standby', { skip: postgresMissing }, async t => {
     standby.kill()
     const proposed = log.propose([fact('alone')])
     const waiting = "pid FROM pg_stat_activity WHERE wait_event = 'SyncRep'"
-    await eventually('it waits for the standby', () => primary.sql(`SELECT ${waiting}`) !== '')
+    await waitFor('it waits for the standby', () => primary.sql(`SELECT ${waiting}`) !== '')
     primary.sql(`SELECT pg_cancel_backend(pid) FROM (SELECT ${waiting}) AS waiting`)
     await t.rejects(proposed, { reason: 'NOT_LEADER' } as unknown as Error)
     t.match(warnings, [/canceling wait for synchronous replication/])
@@ -112,12 +112,12 @@ t.test('with a synchronous standby', { skip: postgresMissing }, async t => {
     primary.kill()
     standby.promote()
     await propose('promoted')
-    primary.set({ synchronous_standby_names: '' })
+    primary.configure({ synchronous_standby_names: '' })
     primary.start()
 
     // Its session is gone, as after a fault of the network.
     standby.sql("SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE application_name LIKE 'bazaar order-1%'")
-    await eventually('it steps down', () => !log.leadership.leading)
+    await waitFor('it steps down', () => !log.leadership.isLeader)
     await propose('newest')
     t.match(standby.sql('SELECT line FROM bazaar_log ORDER BY index DESC LIMIT 1'), '"key":"newest"')
     t.same(keys().slice(-2), ['promoted', 'newest'])
@@ -125,18 +125,18 @@ t.test('with a synchronous standby', { skip: postgresMissing }, async t => {
   })
 })
 
-t.test('a database as its provider and others leave it', { skip: postgresMissing }, async t => {
-  const server = await PairedPostgres.create()
+t.test('a database as its provider and others leave it', { skip: postgresSkipReason }, async t => {
+  const server = await ReplicatedPostgresServer.create()
   const data = mkdtempSync(join(tmpdir(), 'bazaar-postgres-log-'))
   let { log, warnings, failures, crash } = await startMember(server.url, data, 1)
   t.teardown(async () => {
     await crash()
-    server.end()
+    server.destroy()
     rmSync(data, { recursive: true })
   })
 
-  const leads = () => eventually('a leader', () => log.leadership.leading)
-  const fact = encodeFact({ type: 'stock', name: 'Tux', quantity: 1, key: 'some' })
+  const leads = () => waitFor('a leader', () => log.leadership.isLeader)
+  const fact = encodeLogEvent({ type: 'stock', name: 'Tux', quantity: 1, key: 'some' })
 
   const setAll = (setting: string) =>
     server.sql(`ALTER DATABASE shop ${setting};
@@ -145,7 +145,7 @@ t.test('a database as its provider and others leave it', { skip: postgresMissing
   await leads()
 
   await t.test('it may warn of transaction numbers with every write', async t => {
-    server.wearOut()
+    server.exhaustTransactionIds()
     const client = new pg.Client({ connectionString: server.url })
     const files: unknown[] = []
     client.on('notice', ({ file }) => files.push(file))
@@ -154,7 +154,7 @@ t.test('a database as its provider and others leave it', { skip: postgresMissing
     await client.end()
     t.same(new Set(files), new Set(['varsup.c']), 'it does')
 
-    await eventually('it leads anew', () => log.propose([fact]).catch((): null => null))
+    await waitFor('it leads anew', () => log.propose([fact]).catch((): null => null))
     const { term } = log.leadership
     for (let count = 0; count < 10; count++) await log.propose([fact])
     t.equal(log.leadership.term, term)
@@ -162,7 +162,7 @@ t.test('a database as its provider and others leave it', { skip: postgresMissing
 
   await t.test('what it allows others to take ends no statement of the shop', async t => {
     setAll('SET statement_timeout = 40')
-    const session = await Session.open(server.url, 'reader')
+    const session = await PostgresSession.open(server.url, 'reader')
     await session.run('SELECT pg_sleep(0.2)')
     t.ok(session.isOpen)
 
@@ -173,7 +173,7 @@ t.test('a database as its provider and others leave it', { skip: postgresMissing
   await t.test('a read-only one is told as such', async t => {
     setAll('SET default_transaction_read_only = on')
     const cause = 'the database is read-only: its provider may have made it so because its disk is nearly full'
-    await eventually('the cause', () => log.status.trouble === cause)
+    await waitFor('the cause', () => log.status.trouble === cause)
     server.sql('ALTER DATABASE shop RESET default_transaction_read_only', 'postgres')
     await leads()
     t.equal(log.status.trouble, undefined)
@@ -206,8 +206,8 @@ t.test('a database as its provider and others leave it', { skip: postgresMissing
     const numbers = { number: 1, until: 0, at: 1, created: 1, held: 0, expired: 0, returned: 0 }
     const extras = [{ title: 'Shipping', price: 4.9 }]
     await log.propose([
-      encodeFact({ type: 'product', name: 'Tea', title: 'Green tea', price: 4.5, quantity: 5, key: 'tea' }),
-      encodeFact({
+      encodeLogEvent({ type: 'product', name: 'Tea', title: 'Green tea', price: 4.5, quantity: 5, key: 'tea' }),
+      encodeLogEvent({
         type: 'order',
         state: 'placed',
         key: 'o',
@@ -227,27 +227,27 @@ t.test('a database as its provider and others leave it', { skip: postgresMissing
   })
 })
 
-t.test('who starts without a copy has all of it before it counts', { skip: postgresMissing }, async t => {
-  const server = await PairedPostgres.create()
+t.test('who starts without a copy has all of it before it counts', { skip: postgresSkipReason }, async t => {
+  const server = await ReplicatedPostgresServer.create()
   const data = mkdtempSync(join(tmpdir(), 'bazaar-postgres-log-'))
   const first = await startMember(server.url, data, 1)
   t.teardown(() => {
-    server.end()
+    server.destroy()
     rmSync(data, { recursive: true })
   })
-  await eventually('a leader', () => first.log.leadership.leading)
+  await waitFor('a leader', () => first.log.leadership.isLeader)
 
   const name = 'Löwe \u{1f981} \\ "'
   const reason = 'older releases took \0 and half an emoji: \ud83e'
-  const facts: Fact[] = [
+  const facts: LogEvent[] = [
     { type: 'product', name, price: 9.5, quantity: 50_000, key: 'product' },
     { type: 'stock', name, quantity: -1, reason, key: 'stock' },
   ]
-  await first.log.propose(facts.map(encodeFact))
+  await first.log.propose(facts.map(encodeLogEvent))
 
-  for (let count = 0; count <= linesFetchedMin; count += 1000) {
+  for (let count = 0; count <= minBulkFetchLines; count += 1000) {
     const fact = (number: number): string =>
-      encodeFact({ type: 'buy', number, name, quantity: 1, price: 9.5, at: number * 1000, key: `${number}` })
+      encodeLogEvent({ type: 'buy', number, name, quantity: 1, price: 9.5, at: number * 1000, key: `${number}` })
     await first.log.propose(Array.from({ length: 1000 }, (_, at) => fact(count + at + 1)))
   }
 
@@ -256,7 +256,7 @@ t.test('who starts without a copy has all of it before it counts', { skip: postg
   rmSync(join(data, 'order-1'), { recursive: true })
   const members = await Promise.all([1, 2, 3].map(id => startMember(server.url, data, id)))
   const hasAll = ({ applied }: Member) =>
-    eventually('it has all lines', () => applied.length > linesFetchedMin && applied.join('').startsWith(lines))
+    waitFor('it has all lines', () => applied.length > minBulkFetchLines && applied.join('').startsWith(lines))
   await Promise.all(members.map(hasAll))
 
   // Another one has the copies of these to read.
@@ -274,18 +274,18 @@ t.test('who starts without a copy has all of it before it counts', { skip: postg
   })
 
   await t.test('a new format waits until no older release is connected', async t => {
-    const formats = () => [first, ...members, again].find(({ log }) => log.leadership.leading)?.log.formatsRead
-    await eventually('all read the newest', () => formats() === newestFormat)
+    const formats = () => [first, ...members, again].find(({ log }) => log.leadership.isLeader)?.log.maxSupportedFormat
+    await waitFor('all read the newest', () => formats() === newestFormat)
     const older = new pg.Client({ connectionString: server.url, application_name: 'bazaar order-1' })
     await older.connect()
-    await eventually('one does not', () => formats() === 2)
+    await waitFor('one does not', () => formats() === 2)
     await older.end()
-    await eventually('it is gone', () => formats() === newestFormat)
+    await waitFor('it is gone', () => formats() === newestFormat)
     t.pass()
   })
 
   await t.test('a server that vanishes while it sends the log is missed', async t => {
-    const session = await Session.open(server.url, 'reader')
+    const session = await PostgresSession.open(server.url, 'reader')
     await t.rejects(
       session.copy('COPY (SELECT pg_sleep(600)) TO STDOUT', () => {}, 100),
       {
@@ -297,8 +297,8 @@ t.test('who starts without a copy has all of it before it counts', { skip: postg
 
   await t.test('the views answer at once, however many orders there are', async t => {
     const uncounted = 'SELECT (SELECT max(index) FROM bazaar_log) - index FROM bazaar_counted'
-    await eventually('the stock is added up', () => Number(server.sql(uncounted)) <= 200)
-    await eventually('orders are sorted', () => server.sql("SELECT to_regclass('bazaar_log_created')") !== '')
+    await waitFor('the stock is added up', () => Number(server.sql(uncounted)) <= 200)
+    await waitFor('orders are sorted', () => server.sql("SELECT to_regclass('bazaar_log_created')") !== '')
     const newest = ['number', 'created_at'].map(column => `SELECT number FROM orders ORDER BY ${column} DESC LIMIT 3`)
     for (const query of newest) t.equal(server.sql(query), '21000\n20999\n20998')
     t.equal(server.sql('SELECT * FROM stock'), `${name}|9.5|28999|t||`)

@@ -7,21 +7,21 @@ import { join } from 'node:path'
 import { text } from 'node:stream/consumers'
 import { fileURLToPath } from 'node:url'
 import { crc32 } from 'node:zlib'
-import { type Clock, encodeFact, systemClock } from '@bazaar/contract'
+import { type Clock, encodeLogEvent, systemClock } from '@bazaar/contract'
 import type { Message } from '@bazaar/raft'
 import { DurableJSONFile } from '@bazaar/service'
 import type { Adapter } from 'lowdb'
 import t, { type Test } from 'tap'
-import { eventually } from '../../../test/patience.ts'
+import { waitFor } from '../../../test/support/wait.ts'
 import { type Disk, type DiskFile, realDisk } from '../src/log/disk.ts'
-import { entryOf } from '../src/log/log-file.ts'
-import { Ballots } from '../src/raft-log/ballots.ts'
-import { messagesWaitingMax, noteMs, RaftLog } from '../src/raft-log/raft-log.ts'
-import { recover, StateFile, type StoredState } from '../src/raft-log/recovery.ts'
+import { createLogEntry } from '../src/log/log-file.ts'
+import { checkpointIntervalMs, maxQueuedMessages, RaftLog } from '../src/raft-log/raft-log.ts'
+import { recoverReplica, StateFile, type StoredReplicaState } from '../src/raft-log/recovery.ts'
 import { Ticker } from '../src/raft-log/ticker.ts'
 import { type Transport, UnixTransport } from '../src/raft-log/transport.ts'
-import { appendUnlessFull, diskFull, faultyFile } from './faulty-file.ts'
-import { type Harness, type Member, replicatedLogSuite } from './replicated-log-suite.ts'
+import { VoteHistory } from '../src/raft-log/vote-history.ts'
+import { appendUnlessFull, createFaultyFile, diskFullError } from './faulty-file.ts'
+import { type Harness, type Member, runReplicatedLogSuite } from './replicated-log-suite.ts'
 
 const members = [1, 2, 3]
 
@@ -37,7 +37,7 @@ function wrapped(file: (real: DiskFile) => DiskFile): Disk {
   return { ...realDisk, open: async path => file(await realDisk.open(path)) }
 }
 
-type StateAdapter = Adapter<StoredState | null>
+type StateAdapter = Adapter<StoredReplicaState | null>
 
 async function startMember(
   data: string,
@@ -53,32 +53,32 @@ async function startMember(
   const applied: string[] = []
   const warnings: string[] = []
   const failures: Error[] = []
-  const { logFile, stateFile } = await recover({
+  const { logFile, stateFile } = await recoverReplica({
     disk,
     logPath: join(folder, 'log.jsonl'),
     ringPath: join(folder, 'log.ring'),
-    stateAdapter: state(new DurableJSONFile<StoredState | null>(join(folder, 'state.json'))),
-    replicas,
-    fold: {
+    stateAdapter: state(new DurableJSONFile<StoredReplicaState | null>(join(folder, 'state.json'))),
+    replicaCount: replicas,
+    stateMachine: {
       apply: line => void applied.push(line.text),
       reset: () => void applied.splice(0),
     },
-    timestamp: () => 'now',
+    getTimestamp: () => 'now',
     warn: message => warnings.push(message),
   })
 
   const socketOf = (member: number): string => join(data, `${member}.sock`)
-  const transport = given ?? new UnixTransport({ id, members, clock, socketOf })
+  const transport = given ?? new UnixTransport({ id, members, clock, getSocketPath: socketOf })
   const log = new RaftLog({
     id,
     members,
-    nameOf: member => `order-${member}`,
+    getMemberName: member => `order-${member}`,
     logFile,
     stateFile,
     transport,
     clock,
     random: Math.random,
-    fatal: error => failures.push(error),
+    onFatalError: error => failures.push(error),
   })
 
   log.onCommitted = lines => {
@@ -97,26 +97,26 @@ async function harness(): Promise<Harness> {
   const data = mkdtempSync(join(tmpdir(), 'bazaar-raft-'))
   const running = new Set<RaftMember>()
   return {
-    isInDatabase: false,
+    isDatabaseBacked: false,
     async start(id) {
       const member = await startMember(data, id)
       running.add(member)
       return member
     },
-    async founded() {
-      await eventually('votes for all', () => [...running].every(hasVote))
+    async waitForBootstrap() {
+      await waitFor('votes for all', () => [...running].every(hasVote))
     },
     wipe: async id => rmSync(join(data, `order-${id}`), { recursive: true }),
-    async end() {
+    async close() {
       for (const member of running) await member.stop()
       rmSync(data, { recursive: true })
     },
   }
 }
 
-t.test('Raft on local files is a replicated log', t => replicatedLogSuite(t, harness))
+t.test('Raft on local files is a replicated log', t => runReplicatedLogSuite(t, harness))
 
-const fact = (key: string): string => encodeFact({ type: 'stock', name: 'Tux', quantity: 1, key })
+const fact = (key: string): string => encodeLogEvent({ type: 'stock', name: 'Tux', quantity: 1, key })
 
 async function cluster(disks: Partial<Record<number, Disk>> = {}) {
   const data = mkdtempSync(join(tmpdir(), 'bazaar-raft-'))
@@ -126,10 +126,10 @@ async function cluster(disks: Partial<Record<number, Disk>> = {}) {
     for (const member of running.values()) await member.stop()
     rmSync(data, { recursive: true })
   })
-  await eventually('votes for all', () => [...running.values()].every(hasVote))
+  await waitFor('votes for all', () => [...running.values()].every(hasVote))
 
   const leader = () =>
-    eventually('a leader', () => [...running.values()].find(({ log }) => log.leadership.leading) ?? null)
+    waitFor('a leader', () => [...running.values()].find(({ log }) => log.leadership.isLeader) ?? null)
   const path = (id: number): string => join(data, `order-${id}`, 'log.jsonl')
 
   const restart = async (id: number, meanwhile: () => void): Promise<RaftMember> => {
@@ -142,7 +142,7 @@ async function cluster(disks: Partial<Record<number, Disk>> = {}) {
   }
 
   const identical = () =>
-    eventually('identical files', () => {
+    waitFor('identical files', () => {
       const hashes = members.map(id =>
         createHash('sha256')
           .update(readFileSync(path(id)))
@@ -156,7 +156,7 @@ async function cluster(disks: Partial<Record<number, Disk>> = {}) {
     while ((await (await leader()).log.propose(facts).catch(() => null)) === null);
   }
 
-  const voteAgain = (id: number) => eventually('a vote again', () => hasVote(running.get(id) as RaftMember))
+  const voteAgain = (id: number) => waitFor('a vote again', () => hasVote(running.get(id) as RaftMember))
   return { data, running, leader, path, restart, identical, propose, voteAgain }
 }
 
@@ -195,14 +195,14 @@ t.test('who asks a replica how it voted is told each answer, and why it was a no
   const second = await leader()
   const [voter] = [...running.values()].filter(member => member !== second)
   const { term } = second.log.leadership
-  const given = voter?.log.ballots.list.find(ballot => ballot.term === term && !ballot.isFirstRound)
+  const given = voter?.log.voteHistory.votes.find(ballot => ballot.term === term && !ballot.isFirstRound)
   t.match(given, { candidate: second.log.leadership.leader, granted: true, why: undefined })
 
-  const ballots = new Ballots(member => `order-${member}`)
+  const ballots = new VoteHistory(member => `order-${member}`)
   const asked = { type: 'preVoteRequest', from: 3, to: 2, term: 5, lastIndex: 7, lastTerm: 4 } as const
   const answer = { type: 'preVoteResponse', from: 2, to: 3, term: 4, granted: false, lastIndex: 8 } as const
-  ballots.note(asked, [answer], { isCoveredBy: () => false })
-  t.match(ballots.list, [{ term: 5, candidate: 'order-3', isFirstRound: true, granted: false, why: 'lacks entries' }])
+  ballots.record(asked, [answer], { isCandidateUpToDate: () => false })
+  t.match(ballots.votes, [{ term: 5, candidate: 'order-3', isFirstRound: true, granted: false, why: 'lacks entries' }])
 })
 
 t.test('a replica that lost its log says so at every start until others give it back', async t => {
@@ -265,7 +265,7 @@ t.test('a state of before the log was written is as good as none', async t => {
   const file = join(data, 'order-1', 'state.json')
   const old = readFileSync(file)
   const { term } = JSON.parse(old.toString())
-  await eventually('a newer term', async () => {
+  await waitFor('a newer term', async () => {
     for (const id of [2, 3]) await restart(id, () => {})
     return (running.get(1) as RaftMember).log.leadership.term > term
   })
@@ -326,7 +326,7 @@ t.test('a bad line where the state is gone, too, cuts nothing off and founds no 
 
   // Each has heard the others once its term is no guess any more: had they founded a new shop, it would be now.
   const stateOf = (id: number) => JSON.parse(readFileSync(join(data, `order-${id}`, 'state.json'), 'utf8'))
-  await eventually('all to have heard each other', () => members.every(id => stateOf(id).vote === null))
+  await waitFor('all to have heard each other', () => members.every(id => stateOf(id).vote === null))
   const restarted = await Promise.all(members.map(id => restart(id, () => {})))
 
   for (const [these, warning] of [
@@ -378,7 +378,7 @@ t.test('a log that goes bad while its replica knows no term founds no new shop e
   const folder = join(data, 'order-1')
   mkdirSync(folder, { recursive: true })
 
-  const line = entryOf(1, 4, fact('a'))
+  const line = createLogEntry(1, 4, fact('a'))
   writeFileSync(join(folder, 'log.jsonl'), Buffer.from(line.bytes).subarray(line.start, line.end))
   await (await alone()).stop()
   const stateOf = () => JSON.parse(readFileSync(join(folder, 'state.json'), 'utf8'))
@@ -398,7 +398,7 @@ t.test('a log that goes bad while its replica knows no term founds no new shop e
 t.test('an fsync that fails is final: the replica acknowledges nothing and asks to be ended', async t => {
   let broken = false
   const failure = () => Promise.reject(Object.assign(new Error('i/o error'), { code: 'EIO' }))
-  const disk = wrapped(real => faultyFile(real, { sync: () => (broken ? failure() : real.sync()) }))
+  const disk = wrapped(real => createFaultyFile(real, { sync: () => (broken ? failure() : real.sync()) }))
   const { leader, propose } = await cluster({ 1: disk, 2: disk, 3: disk })
   await propose([fact('a')])
 
@@ -406,7 +406,7 @@ t.test('an fsync that fails is final: the replica acknowledges nothing and asks 
   broken = true
   await t.rejects(log.propose([fact('b')]))
 
-  const [last] = await eventually('the leader to fail', () => (failures.length > 0 ? failures : null))
+  const [last] = await waitFor('the leader to fail', () => (failures.length > 0 ? failures : null))
   t.match(last, /fdatasync of the log failed: i\/o error/)
 })
 
@@ -420,24 +420,24 @@ t.test('a note for which there was no room is made later', async t => {
     read: () => adapter.read(),
     async write(state) {
       if (full) refused.set(id, state?.commitIndex ?? 0)
-      if (full) throw diskFull()
+      if (full) throw diskFullError()
       await adapter.write(state)
     },
   })
 
   const running = await Promise.all(members.map(id => startMember(data, id, realDisk, adapter => spoiled(adapter, id))))
-  const { log } = await eventually('a leader', () => running.find(({ log }) => log.leadership.leading) ?? null)
+  const { log } = await waitFor('a leader', () => running.find(({ log }) => log.leadership.isLeader) ?? null)
   const stateOf = (id: number) => JSON.parse(readFileSync(join(data, `order-${id}`, 'state.json'), 'utf8'))
 
   // A vote that found no room would hold its member up.
   const { term } = log.leadership
   const isSettled = (id: number) => stateOf(id).voting && stateOf(id).term === term
-  await eventually('every vote to be saved', () => members.every(isSettled))
+  await waitFor('every vote to be saved', () => members.every(isSettled))
   full = true
 
   const index = await log.propose([fact('a')])
   const isRefused = (id: number) => (refused.get(id) ?? 0) >= index
-  await eventually('every note to be refused', () => members.every(isRefused))
+  await waitFor('every note to be refused', () => members.every(isRefused))
   full = false
   for (const member of running) await member.stop()
 
@@ -445,7 +445,7 @@ t.test('a note for which there was no room is made later', async t => {
     t.ok(stateOf(id).commitIndex >= index, `order-${id}`)
   }
 
-  await t.rejects(log.barrier(), { reason: 'NOT_LEADER' } as unknown as Error, 'nothing is confirmed after the end')
+  await t.rejects(log.readBarrier(), { reason: 'NOT_LEADER' } as unknown as Error, 'nothing is confirmed after the end')
 })
 
 /** A transport that notes what is sent. */
@@ -455,10 +455,10 @@ function noted(): { sent: Message[]; transport: Transport } {
     send: message => void sent.push(message),
     onMessage: () => {},
     onConnected: () => {},
-    onClosed: () => {},
+    onDisconnected: () => {},
     start: async () => {},
     stop: async () => {},
-    release: async () => {},
+    releaseLock: async () => {},
   }
 
   return { sent, transport }
@@ -475,12 +475,12 @@ async function followerByHand(t: Test) {
     isBroken: false,
     syncs: 0,
     now: systemClock.now,
-    saving: async (_state: StoredState | null) => {},
+    saving: async (_state: StoredReplicaState | null) => {},
     note: () => {},
   }
 
   const disk = wrapped(real =>
-    faultyFile(real, {
+    createFaultyFile(real, {
       sync() {
         hands.syncs++
         if (hands.isBroken) throw new Error('EIO')
@@ -498,7 +498,7 @@ async function followerByHand(t: Test) {
   })
 
   const setTimer: Clock['setTimer'] = (callback, delayMs) => {
-    if (delayMs !== noteMs) return systemClock.setTimer(callback, delayMs)
+    if (delayMs !== checkpointIntervalMs) return systemClock.setTimer(callback, delayMs)
     hands.note = callback
     return null
   }
@@ -514,7 +514,7 @@ async function followerByHand(t: Test) {
   }
 
   const append = (from: number, term: number, first = 1, commitIndex = 0): void => {
-    const entries = [first, first + 1].map(index => entryOf(index, term, null))
+    const entries = [first, first + 1].map(index => createLogEntry(index, term, null))
     const place = {
       prevIndex: first - 1,
       prevTerm: first === 1 ? 0 : term,
@@ -527,7 +527,7 @@ async function followerByHand(t: Test) {
     transport.onMessage({ type: 'appendRequest', from, to: 1, term, ...place })
   }
 
-  const syncsBegun = (count: number) => eventually(`sync ${count}`, () => syncs.length >= count)
+  const syncsBegun = (count: number) => waitFor(`sync ${count}`, () => syncs.length >= count)
   const acknowledged = () =>
     sent.flatMap(message => (message.type === 'appendResponse' && message.accepted ? [message.matchIndex] : []))
   return { data, member, hands, append, syncs, syncsBegun, acknowledged }
@@ -547,13 +547,13 @@ for (const ends of ['before the cut', 'after it']) {
     // The ring forgets the first two.
     await syncsBegun(2)
     syncs[1]?.()
-    await eventually('the new term', () => member.log.leadership.term === 2)
+    await waitFor('the new term', () => member.log.leadership.term === 2)
     syncs[0]?.()
     await syncsBegun(3)
     t.strictSame(acknowledged(), [])
 
     syncs[2]?.()
-    await eventually('the entries to be acknowledged', () => acknowledged().length > 0)
+    await waitFor('the entries to be acknowledged', () => acknowledged().length > 0)
     t.strictSame(acknowledged(), [2])
 
     hands.isSlow = false
@@ -591,21 +591,21 @@ t.test('a replica that lacks what is committed elsewhere syncs now and then', as
   }
 
   append(2, 1, 1, 2)
-  await eventually('a vote', () => hasVote(member))
+  await waitFor('a vote', () => hasVote(member))
 
   // Refused, once the vote is saved.
-  await member.log.barrier().catch(() => {})
+  await member.log.readBarrier().catch(() => {})
   t.equal(
     syncsOf(() => appendAll(3, 60)),
     1,
     'then once',
   )
 
-  await eventually('its end', () => acknowledged().length > 1)
+  await waitFor('its end', () => acknowledged().length > 1)
   t.strictSame(acknowledged(), [2, 4])
   const before = hands.syncs
   nowMs += 20
-  await eventually('the others to be acknowledged', () => acknowledged().at(-1) === 60)
+  await waitFor('the others to be acknowledged', () => acknowledged().at(-1) === 60)
   t.equal(hands.syncs - before, 1, 'and once more for all that have come in 20 ms')
   t.equal(
     syncsOf(() => appendAll(61, 98)),
@@ -617,7 +617,7 @@ t.test('a replica that lacks what is committed elsewhere syncs now and then', as
     'at once, when nothing lacks any more',
   )
 
-  await eventually('its end', () => acknowledged().at(-1) === 100)
+  await waitFor('its end', () => acknowledged().at(-1) === 100)
   nowMs += 20
   append(2, 1, 101, 200)
   t.equal(
@@ -639,7 +639,7 @@ t.test('a disk that fails under a replica that lacks what is committed elsewhere
     let nowMs = systemClock.now()
     follower.hands.now = () => nowMs
     follower.append(2, 1, 1, 100)
-    await eventually('the first entries', () => follower.acknowledged().length > 0)
+    await waitFor('the first entries', () => follower.acknowledged().length > 0)
     follower.append(2, 1, 3, 100)
     t.strictSame(follower.acknowledged(), [2])
 
@@ -654,7 +654,7 @@ t.test('a disk that fails under a replica that lacks what is committed elsewhere
 
   const running = await deferred()
   running.pass(20)
-  await eventually('the end', () => running.member.failures.length > 0)
+  await waitFor('the end', () => running.member.failures.length > 0)
   t.match(running.member.failures, [{ message: /^fdatasync of the log failed: EIO$/ }])
 
   const stopping = await deferred()
@@ -671,11 +671,11 @@ t.test('while the log is cut nobody notes how long it was', async t => {
     if (noted.at(-2) !== 0 && noted.at(-1) === 0) hands.note()
   }
   append(2, 1)
-  await eventually('the first entries', () => acknowledged().length === 1)
+  await waitFor('the first entries', () => acknowledged().length === 1)
   hands.note()
-  await eventually('a note', () => (noted.at(-1) ?? 0) > 0)
+  await waitFor('a note', () => (noted.at(-1) ?? 0) > 0)
   append(3, 2)
-  await eventually('the next entries', () => acknowledged().length === 2)
+  await waitFor('the next entries', () => acknowledged().length === 2)
   t.equal(noted.at(-1), 0)
   await member.stop()
 })
@@ -684,19 +684,19 @@ t.test('a state counts as saved once it is on disk itself, not the one before', 
   const writes: (() => void)[] = []
   const adapter = { read: async () => null, write: () => new Promise<void>(resolve => writes.push(resolve)) }
   const { file } = await StateFile.open(adapter, members.length)
-  const begun = (count: number) => eventually(`write ${count}`, () => writes.length >= count)
+  const begun = (count: number) => waitFor(`write ${count}`, () => writes.length >= count)
   const first = file.save({ term: 1 })
   await begun(1)
 
   const second = file.save({ term: 2 })
   writes[0]?.()
   await first
-  t.notOk(file.saved)
+  t.notOk(file.isSaved)
 
   await begun(2)
   writes[1]?.()
   await second
-  t.ok(file.saved)
+  t.ok(file.isSaved)
 })
 
 t.test('what comes while a vote cannot be saved waits, but not without end', async t => {
@@ -720,8 +720,8 @@ t.test('what comes while a vote cannot be saved waits, but not without end', asy
   room.resolve()
 
   const answers = () => sent.filter(({ type }) => type === 'preVoteResponse').length
-  await eventually('the rest to be answered', () => answers() > 0)
-  t.ok(answers() <= messagesWaitingMax, `${answers()} answered`)
+  await waitFor('the rest to be answered', () => answers() > 0)
+  t.ok(answers() <= maxQueuedMessages, `${answers()} answered`)
   await member.stop()
 })
 
@@ -729,20 +729,20 @@ t.test('what comes while a vote cannot be saved waits, but not without end', asy
 for (const code of ['ENOSPC', 'EDQUOT', 'EFBIG']) {
   t.test(`a full disk (${code}) is told, reads go on, and what waits is committed when there is room`, async t => {
     let full = false
-    const disk = wrapped(real => faultyFile(real, { append: appendUnlessFull(real, () => full, code) }))
+    const disk = wrapped(real => createFaultyFile(real, { append: appendUnlessFull(real, () => full, code) }))
     const { leader, propose, identical, running } = await cluster({ 1: disk, 2: disk, 3: disk })
     await propose([fact('a')])
 
     const { log } = await leader()
     full = true
     const waiting = log.propose([fact('b')])
-    await eventually('the leader to see that the disk is full', () => !log.accepting)
-    await log.barrier()
-    t.match(log.lines(2, 2).toString('latin1'), /"key":"a"/, 'reads go on')
+    await waitFor('the leader to see that the disk is full', () => !log.isWritable)
+    await log.readBarrier()
+    t.match(log.readLines(2, 2).toString('latin1'), /"key":"a"/, 'reads go on')
 
     full = false
     t.equal(await waiting, 3, 'what waited is committed when there is room')
-    await eventually('the leader to see that there is room', () => log.accepting)
+    await waitFor('the leader to see that there is room', () => log.isWritable)
     await identical()
     for (const { failures } of running.values()) t.same(failures, [])
   })
@@ -776,34 +776,34 @@ t.test('ticks are counted late, all together, and the replica wakes up only for 
 
   const takes = (ms: number, expected: { looks: number; ticks: number }, message: string) => {
     pass(ms)
-    t.same({ looks, ticks: ticker.take() }, expected, message)
+    t.same({ looks, ticks: ticker.takeElapsedTicks() }, expected, message)
   }
 
-  ticker.lookAfter(3)
+  ticker.scheduleAfter(3)
   takes(29.6, { looks: 0, ticks: 2 }, 'something else happened before: two ticks have passed')
-  ticker.lookAfter(25)
+  ticker.scheduleAfter(25)
   takes(0.9, { looks: 1, ticks: 1 }, 'a timer that is set is left alone')
-  ticker.lookAfter(25)
-  ticker.lookAfter(1)
+  ticker.scheduleAfter(25)
+  ticker.scheduleAfter(1)
   takes(11, { looks: 2, ticks: 1 }, 'unless it is too late')
-  ticker.lookAfter(25)
+  ticker.scheduleAfter(25)
   takes(250, { looks: 3, ticks: 25 }, 'a silence that was waited for counts as a whole')
-  ticker.lookAfter(25)
+  ticker.scheduleAfter(25)
   takes(60_000, { looks: 4, ticks: 24 }, 'a process that was stopped has not listened: it does not act before it does')
-  ticker.lookAfter(1)
+  ticker.scheduleAfter(1)
   takes(10, { looks: 5, ticks: 1 }, 'and then it goes on')
-  ticker.lookAfter(2)
+  ticker.scheduleAfter(2)
   takes(70, { looks: 6, ticks: 1 }, 'one look may be late')
-  ticker.lookAfter(1)
+  ticker.scheduleAfter(1)
   takes(5, { looks: 6, ticks: 0 }, 'whatever happens before the next')
   takes(55, { looks: 7, ticks: 6 }, 'two in a row count: it is the machine that is slow, and time goes on')
-  ticker.lookAfter(1)
+  ticker.scheduleAfter(1)
   takes(60, { looks: 8, ticks: 6 }, 'and the third')
-  ticker.lookAfter(1)
+  ticker.scheduleAfter(1)
   takes(10, { looks: 9, ticks: 1 }, 'one comes in time')
-  ticker.lookAfter(1)
+  ticker.scheduleAfter(1)
   takes(60, { looks: 10, ticks: 0 }, 'after which one may be late again')
-  ticker.lookAfter(1)
+  ticker.scheduleAfter(1)
   ticker.stop()
   pass(100)
   t.equal(looks, 10)
@@ -827,7 +827,7 @@ t.test('a second process on the folder of a replica ends before it touches anyth
   })
 
   const log = join(data, 'order-1', 'log.jsonl')
-  await eventually('the first has written', () => existsSync(log) && readFileSync(log).length > 0)
+  await waitFor('the first has written', () => existsSync(log) && readFileSync(log).length > 0)
 
   // Even when it is stopped, and so cannot say that it is there.
   first.kill('SIGSTOP')
@@ -853,7 +853,7 @@ t.test('where every timer comes late, a silent leader is missed all the same', a
   const lateMs = () => 45 + 30 * Math.random()
   const late: Clock = { ...systemClock, setTimer: (call, delayMs) => systemClock.setTimer(call, delayMs + lateMs()) }
   const socketOf = (member: number): string => join(data, `${member}.sock`)
-  const transports = members.map(id => new UnixTransport({ id, members, clock: systemClock, socketOf }))
+  const transports = members.map(id => new UnixTransport({ id, members, clock: systemClock, getSocketPath: socketOf }))
   const running = await Promise.all(
     members.map((id, place) => startMember(data, id, realDisk, undefined, undefined, transports[place], late)),
   )
@@ -862,12 +862,12 @@ t.test('where every timer comes late, a silent leader is missed all the same', a
     rmSync(data, { recursive: true })
   })
 
-  const leads = ({ log }: RaftMember): boolean => log.leadership.leading
-  await eventually('a leader, and votes for all', () => running.some(leads) && running.every(hasVote))
+  const leads = ({ log }: RaftMember): boolean => log.leadership.isLeader
+  await waitFor('a leader, and votes for all', () => running.some(leads) && running.every(hasVote))
   const leader = running.findIndex(leads)
 
   // As of a process that was stopped: its connections stay open.
   for (const transport of transports.slice(leader, leader + 1)) transport.send = () => {}
   const others = running.toSpliced(leader, 1)
-  await eventually('another leader', () => others.some(leads))
+  await waitFor('another leader', () => others.some(leads))
 })

@@ -1,6 +1,6 @@
-import { decode, encodeFact } from '@bazaar/contract'
+import { decodeLogLine, encodeLogEvent } from '@bazaar/contract'
 import type { Test } from 'tap'
-import { eventually } from '../../../test/patience.ts'
+import { waitFor } from '../../../test/support/wait.ts'
 import type { ReplicatedLog } from '../src/log/replicated-log.ts'
 
 /** A running member of a log under test, and the lines it was handed. */
@@ -14,21 +14,21 @@ export interface Member {
 /** What an implementation of the port gives the suite. */
 export interface Harness {
   /** A database keeps the log, and no number of members can lose any of it. */
-  readonly isInDatabase: boolean
+  readonly isDatabaseBacked: boolean
   /** Starts member 1, 2 or 3, or starts it again on what it had stored. */
   start(id: number): Promise<Member>
   /** Resolves once every member counts for a majority, as it does from some moment after a new log was founded. */
-  founded(): Promise<void>
+  waitForBootstrap(): Promise<void>
   /** Loses all that a member has stored. Only while it is down. */
   wipe(id: number): Promise<void>
-  end(): Promise<void>
+  close(): Promise<void>
 }
 
 let facts = 0
-const fact = (): string => encodeFact({ type: 'stock', name: 'Tux', quantity: 1, key: `fact-${++facts}` })
+const fact = (): string => encodeLogEvent({ type: 'stock', name: 'Tux', quantity: 1, key: `fact-${++facts}` })
 
 /** The behaviour that `ReplicatedLog` promises, for any implementation with three members. */
-export async function replicatedLogSuite(t: Test, startHarness: () => Promise<Harness>): Promise<void> {
+export async function runReplicatedLogSuite(t: Test, startHarness: () => Promise<Harness>): Promise<void> {
   const cluster = async (t: Test) => {
     const harness = await startHarness()
     const members = new Map<number, Member>()
@@ -43,8 +43,8 @@ export async function replicatedLogSuite(t: Test, startHarness: () => Promise<Ha
     }
 
     const leader = () =>
-      eventually('a leader that all follow', () => {
-        const leaders = [...members].filter(([, { log }]) => log.leadership.leading)
+      waitFor('a leader that all follow', () => {
+        const leaders = [...members].filter(([, { log }]) => log.leadership.isLeader)
         const [id, member] = leaders[0] ?? [0, null]
         const agreed = [...members.values()].every(({ log }) => log.leadership.leader === member?.log.leadership.leader)
         return leaders.length === 1 && member !== null && agreed ? { id, ...member } : null
@@ -60,22 +60,22 @@ export async function replicatedLogSuite(t: Test, startHarness: () => Promise<Ha
     }
 
     const converged = (): Promise<string[]> =>
-      eventually('the same lines on all', () => {
+      waitFor('the same lines on all', () => {
         const [first, ...rest] = [...members.values()].map(({ applied }) => applied.join(''))
         const [member] = members.values()
         return first !== undefined && rest.every(lines => lines === first) ? (member?.applied ?? null) : null
       })
 
-    t.teardown(() => harness.end())
+    t.teardown(() => harness.close())
     await start(1, 2, 3)
-    await harness.founded()
+    await harness.waitForBootstrap()
     return { harness, members, start, crash, leader, propose, converged }
   }
 
   await t.test('what is proposed is applied everywhere, in one order, each line once', async t => {
     const { leader, converged } = await cluster(t)
     const { log } = await leader()
-    await log.barrier()
+    await log.readBarrier()
     const firsts = await Promise.all([log.propose([fact(), fact()]), log.propose([fact()]), log.propose([fact()])])
     t.same(
       firsts,
@@ -85,11 +85,11 @@ export async function replicatedLogSuite(t: Test, startHarness: () => Promise<Ha
 
     const lines = await converged()
     t.same(
-      lines.map(line => decode(line).index),
+      lines.map(line => decodeLogLine(line).index),
       lines.map((_, place) => place + 1),
     )
-    t.equal(log.lines(1, lines.length).toString('latin1'), lines.join(''), 'lines can be read back')
-    t.equal(log.lines(2, 2).toString('latin1'), lines[1])
+    t.equal(log.readLines(1, lines.length).toString('latin1'), lines.join(''), 'lines can be read back')
+    t.equal(log.readLines(2, 2).toString('latin1'), lines[1])
   })
 
   await t.test('one that does not lead refuses, and says who does', async t => {
@@ -99,7 +99,7 @@ export async function replicatedLogSuite(t: Test, startHarness: () => Promise<Ha
       if (other === id) continue
       const hint = { reason: 'NOT_LEADER', leader: `order-${id}` } as unknown as Error
       await t.rejects(log.propose([fact()]), hint)
-      await t.rejects(log.barrier(), hint)
+      await t.rejects(log.readBarrier(), hint)
     }
   })
 
@@ -139,9 +139,9 @@ export async function replicatedLogSuite(t: Test, startHarness: () => Promise<Ha
     await converged()
   })
 
-  const { isInDatabase, end } = await startHarness()
-  await end()
-  if (isInDatabase) return
+  const { isDatabaseBacked, close } = await startHarness()
+  await close()
+  if (isDatabaseBacked) return
 
   await t.test('a leader without a majority confirms nothing', async t => {
     const { leader, members, crash, start, converged, propose } = await cluster(t)
@@ -149,7 +149,7 @@ export async function replicatedLogSuite(t: Test, startHarness: () => Promise<Ha
     const others = [...members.keys()].filter(other => other !== id)
     for (const other of others) await crash(other)
     await t.rejects(log.propose([fact()]), { reason: 'NOT_LEADER' } as unknown as Error)
-    await t.rejects(log.barrier(), { reason: 'NOT_LEADER' } as unknown as Error)
+    await t.rejects(log.readBarrier(), { reason: 'NOT_LEADER' } as unknown as Error)
 
     await start(...others)
     await propose()
@@ -159,7 +159,7 @@ export async function replicatedLogSuite(t: Test, startHarness: () => Promise<Ha
   await t.test('a tail that only a minority has gives way', async t => {
     const { leader, members, crash, start, converged, propose } = await cluster(t)
     const { id, log, applied } = await leader()
-    await log.barrier()
+    await log.readBarrier()
     const count = applied.length
     const others = [...members.keys()].filter(other => other !== id)
     for (const other of others) await crash(other)
@@ -185,12 +185,12 @@ export async function replicatedLogSuite(t: Test, startHarness: () => Promise<Ha
     await start(...others)
     await new Promise(resolve => setTimeout(resolve, 1000))
     t.notOk(
-      [...members.values()].some(({ log }) => log.leadership.leading),
+      [...members.values()].some(({ log }) => log.leadership.isLeader),
       'nobody leads',
     )
 
     await start(id)
-    await eventually('the third has its log', () => (members.get(id)?.log.appliedIndex ?? 0) > 0)
+    await waitFor('the third has its log', () => (members.get(id)?.log.appliedIndex ?? 0) > 0)
     t.same(members.get(id)?.applied.slice(0, before.length), before)
   })
 }

@@ -1,8 +1,8 @@
-import { type BazaarError, type Command, type CommandResult, decode } from '@bazaar/contract'
+import { type BazaarError, type Command, type CommandResult, decodeLogLine } from '@bazaar/contract'
 import t from 'tap'
-import { settled } from '../../../packages/contract/test/fake-clock.ts'
-import { commandsWaitingMax } from '../src/sequencer.ts'
-import { openShop } from './shop.ts'
+import { flushPromises } from '../../../packages/contract/test/fake-clock.ts'
+import { maxQueuedCommands } from '../src/sequencer.ts'
+import { createTestShop } from './test-shop.ts'
 
 const buy = (key: string, quantity = 1, name = 'Tux'): Command => ({ type: 'buy', key, name, quantity })
 const say = (result: CommandResult): string | number =>
@@ -18,12 +18,12 @@ const refusal = (promise: Promise<unknown>): Promise<string> =>
 /** Whether it needs nothing any more but the promises that are settled already. */
 async function isSettled(promise: Promise<unknown>): Promise<boolean> {
   const pending = Symbol('pending')
-  await settled()
+  await flushPromises()
   return (await Promise.race([promise.catch(() => null), pending])) !== pending
 }
 
 async function shop(stock: number) {
-  const opened = await openShop({ Tux: stock }, 1)
+  const opened = await createTestShop({ Tux: stock }, 1)
   const execute = async (commands: readonly Command[]) => (await opened.sequencer.execute(commands)).map(say)
   return { ...opened, execute }
 }
@@ -37,47 +37,47 @@ t.test('commands of one request are decided in order and travel as one batch', a
     1,
     'PRODUCT_NOT_FOUND',
   ])
-  t.equal(log.proposed.length, 4, 'a refusal and a repeated key leave no entry')
+  t.equal(log.proposedLines.length, 4, 'a refusal and a repeated key leave no entry')
 })
 
 t.test('while one batch is on its way the next gathers', async t => {
   const { log, sequencer, execute } = await shop(100)
-  const [one = 0, , upToFour = 0] = sequencer.batchSizes.counts
-  log.held = true
+  const [one = 0, , upToFour = 0] = sequencer.batchSizeHistogram.counts
+  log.isPaused = true
   const first = execute([buy('a')])
   const rest = [execute([buy('b')]), execute([buy('c')]), execute([buy('a')])]
-  t.equal(log.proposed.length, 3, 'only the first is proposed')
+  t.equal(log.proposedLines.length, 3, 'only the first is proposed')
 
-  log.release()
+  log.resume()
   t.same(await first, [1])
   t.same(await Promise.all(rest), [[2], [3], [1]])
-  t.match(sequencer.batchSizes.counts, { 0: one + 1, 2: upToFour + 1 }, 'both are counted by their size')
+  t.match(sequencer.batchSizeHistogram.counts, { 0: one + 1, 2: upToFour + 1 }, 'both are counted by their size')
 })
 
 t.test('a refusal is answered only once it is confirmed', async t => {
   const { log, execute } = await shop(1)
   t.same(await execute([buy('a')]), [1])
-  log.held = true
+  log.isPaused = true
   const refused = execute([buy('a'), buy('b')])
   t.notOk(
     await isSettled(refused),
     'a leader that cannot reach a majority does not say no, not even beside what it may say',
   )
 
-  log.depose()
+  log.stepDown()
   t.match(await refusal(refused), /^NOT_LEADER order-2/)
 })
 
 t.test('a repeated key is answered from the log, without a new entry, once that is confirmed', async t => {
   const { log, execute, sequencer } = await shop(5)
   t.same(await execute([buy('a', 2)]), [1])
-  log.held = true
+  log.isPaused = true
   const repeated = execute([buy('a', 2)])
   t.notOk(await isSettled(repeated), 'a deposed leader might not know what has become of the order')
 
-  log.release()
+  log.resume()
   t.same(await repeated, [1])
-  t.equal(log.proposed.length, 3)
+  t.equal(log.proposedLines.length, 3)
   t.same(await execute([buy('a', 3)]), ['KEY_REUSED'])
   t.same(await execute([{ type: 'stock', key: 'a', name: 'Tux', quantity: 2 }]), ['KEY_REUSED'])
   t.same(await sequencer.execute([{ type: 'stock', key: 's', name: 'Tux', quantity: 2 }]), [
@@ -93,16 +93,16 @@ t.test('a repeated key is answered from the log, without a new entry, once that 
 
 t.test('what was in flight when leadership was lost is forgotten; the same keys may be sent again', async t => {
   const { log, ledger, execute } = await shop(1)
-  log.held = true
+  log.isPaused = true
   const lost = execute([buy('a')])
   const waiting = execute([buy('b')])
-  log.depose()
+  log.stepDown()
   t.match(await refusal(lost), /^NOT_LEADER/)
   t.match(await refusal(waiting), /^NOT_LEADER/)
   t.match(await refusal(execute([buy('c')])), /^NOT_LEADER order-2/)
 
-  log.held = false
-  log.lead()
+  log.isPaused = false
+  log.becomeLeader()
   t.same(await execute([buy('b'), buy('a')]), [1, 'OUT_OF_STOCK'])
   t.equal(ledger.product('Tux')?.quantity, 0)
 })
@@ -111,37 +111,37 @@ t.test(
   'a leader judges nothing before all that others have committed is applied, however often it has led',
   async t => {
     const { log, execute } = await shop(1)
-    log.depose()
-    log.held = true
-    log.lead()
+    log.stepDown()
+    log.isPaused = true
+    log.becomeLeader()
 
     const bought = execute([buy('a')])
-    t.equal(log.proposed.length, 3, 'nothing is proposed after its no-op')
-    log.release()
+    t.equal(log.proposedLines.length, 3, 'nothing is proposed after its no-op')
+    log.resume()
     t.same(await bought, [1])
   },
 )
 
 t.test('elections are counted, each once', async t => {
   const { log, sequencer } = await shop(1)
-  t.equal(sequencer.elections, 1)
-  log.depose()
-  t.equal(sequencer.elections, 2, 'another one leads')
+  t.equal(sequencer.electionCount, 1)
+  log.stepDown()
+  t.equal(sequencer.electionCount, 2, 'another one leads')
 
-  log.lead()
-  t.equal(sequencer.elections, 3)
+  log.becomeLeader()
+  t.equal(sequencer.electionCount, 3)
 })
 
 t.test('what waited for a leader that was deposed takes no room of the next', async t => {
   const { log, sequencer, execute } = await shop(1)
-  log.held = true
-  const waiting = Array.from({ length: commandsWaitingMax / 1024 + 1 }, (_, at) =>
+  log.isPaused = true
+  const waiting = Array.from({ length: maxQueuedCommands / 1024 + 1 }, (_, at) =>
     refusal(sequencer.execute(Array.from({ length: 1024 }, (_, place) => buy(`${at}-${place}`)))),
   )
-  log.depose()
+  log.stepDown()
   for (const reason of await Promise.all(waiting)) t.match(reason, /^NOT_LEADER/)
-  log.held = false
-  log.lead()
+  log.isPaused = false
+  log.becomeLeader()
   t.same(await execute([buy('a')]), [1])
 })
 
@@ -159,22 +159,22 @@ t.test('what cannot be judged, because the log cannot be read, is refused, and t
 
 t.test('a queue that is full refuses, and a full disk refuses', async t => {
   const { log, sequencer, execute } = await shop(100)
-  log.held = true
+  log.isPaused = true
   const first = sequencer.execute([buy('first')])
-  const many = Array.from({ length: commandsWaitingMax / 1024 }, (_, at) =>
+  const many = Array.from({ length: maxQueuedCommands / 1024 }, (_, at) =>
     sequencer.execute(Array.from({ length: 1024 }, (_, place) => buy(`${at}-${place}`))),
   )
   t.match(await refusal(execute([buy('one too many')])), /^OVERLOADED/)
 
-  log.release()
+  log.resume()
   await Promise.all([first, ...many])
-  log.accepting = false
+  log.isWritable = false
   t.match(await refusal(execute([buy('z')])), /^OVERLOADED .*disk is full/)
 })
 
 t.test('a batch of long orders ends early, and the next goes on', async t => {
   const names = Array.from({ length: 100 }, (_, at) => `${'🦊'.repeat(60)}${at}`)
-  const { log, execute } = await openShop(Object.fromEntries(names.map(name => [name, 1000])))
+  const { log, execute } = await createTestShop(Object.fromEntries(names.map(name => [name, 1000])))
   const lines = names.map(name => ({ name, quantity: 1 }))
   const batches: number[] = []
   const propose = log.propose.bind(log)
@@ -182,18 +182,18 @@ t.test('a batch of long orders ends early, and the next goes on', async t => {
     batches.push(facts.length)
     return propose(facts)
   }
-  log.held = true
+  log.isPaused = true
 
   const first = execute({ type: 'order', key: 'first', lines })
   const others = Array.from({ length: 40 }, (_, at) => execute({ type: 'order', key: `${at}`, lines }))
-  log.release()
+  log.resume()
   const numbers = (await Promise.all([first, ...others])).map(([result]) => result?.error ?? result?.record?.number)
   t.same(
     numbers,
     Array.from({ length: 41 }, (_, at) => at + 1),
   )
 
-  const bytes = Math.max(...log.proposed.map(({ length }) => length))
+  const bytes = Math.max(...log.proposedLines.map(({ length }) => length))
   t.same(batches, [1, 14, 14, 12], `of ${bytes} bytes each`)
 })
 
@@ -207,7 +207,7 @@ t.test('a thousand orders at once: numbers without gaps, stock to the unit', asy
   )
   t.equal(ledger.product('Tux')?.quantity, 0)
   t.same(
-    log.proposed.slice(2).map(line => (decode(line) as { number: number }).number),
+    log.proposedLines.slice(2).map(line => (decodeLogLine(line) as { number: number }).number),
     numbers,
   )
 })

@@ -1,17 +1,21 @@
 import { delimiter, join } from 'node:path'
-import { root, runProgram } from '@bazaar/cli/terminal'
+import { projectRoot, runProgram } from '@bazaar/cli/terminal'
 import type { Deployment } from './deployment.ts'
 import { DeployError } from './error.ts'
 
 export function runBazaar(...words: string[]): Promise<number> {
-  return runProgram(process.execPath, [join(root, 'packages/cli/dist/main.js'), ...words])
+  return runProgram(process.execPath, [join(projectRoot, 'packages/cli/dist/main.js'), ...words])
 }
 
-export async function cdk(region: string, context: Deployment['context'], command: readonly string[]): Promise<void> {
-  const infra = join(root, 'infra')
+export async function runCdk(
+  region: string,
+  context: Deployment['context'],
+  command: readonly string[],
+): Promise<void> {
+  const infra = join(projectRoot, 'infra')
   const env = {
     ...process.env,
-    PATH: [join(root, 'node_modules/.bin'), process.env.PATH].join(delimiter),
+    PATH: [join(projectRoot, 'node_modules/.bin'), process.env.PATH].join(delimiter),
     AWS_REGION: region,
   }
   const settings = Object.entries(context).flatMap(([key, value]) => ['--context', `${key}=${value}`])

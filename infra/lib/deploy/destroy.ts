@@ -1,39 +1,39 @@
-import { askPerson } from '@bazaar/cli/terminal'
-import { cdk } from './cdk.ts'
-import type { StoredVolume } from './cloud.ts'
-import { type Deployment, newestImage, saveSettings, takenVolume } from './deployment.ts'
+import { promptUser } from '@bazaar/cli/terminal'
+import type { DataVolumeInfo } from './aws-client.ts'
+import { runCdk } from './cdk.ts'
+import { cachedImageKeyPattern, type Deployment, saveCdkContext, volumeKeyPattern } from './deployment.ts'
 import { DeployError } from './error.ts'
 import type { DeployOptions } from './options.ts'
 
 export async function destroy(deployment: Deployment, { yes, withData }: DeployOptions): Promise<number> {
-  const { cloud, settings, context } = deployment
+  const { aws, settings, context } = deployment
   const { stackName } = settings
-  const [machine, volumes] = await Promise.all([cloud.machine(stackName), cloud.dataVolumes(stackName)])
+  const [machine, volumes] = await Promise.all([aws.findInstance(stackName), aws.listDataVolumes(stackName)])
   const ends = machine === null ? 'no machine' : `${machine.id} and its address`
-  console.log(`${stackName} in ${cloud.region}: ${ends} will be deleted`)
+  console.log(`${stackName} in ${aws.region}: ${ends} will be deleted`)
 
   for (const { id, sizeGiB, zone } of volumes) {
     console.log(`${id} (${sizeGiB} GiB in ${zone}) with its orders will be ${withData ? 'deleted' : 'kept'}`)
   }
 
-  const answer = yes ? stackName : await askPerson(`Type ${stackName} to go on: `)
+  const answer = yes ? stackName : await promptUser(`Type ${stackName} to go on: `)
   if (answer === null) throw new DeployError('nobody can be asked here: say --yes to destroy')
   if (answer !== stackName) {
     console.log('nothing was deleted')
     return 1
   }
 
-  await cdk(cloud.region, { ...context, commit: settings.commit }, ['destroy', '--force'])
-  saveSettings({}, newestImage)
+  await runCdk(aws.region, { ...context, commit: settings.commit }, ['destroy', '--force'])
+  saveCdkContext({}, cachedImageKeyPattern)
   for (const volume of volumes) {
-    if (withData) await cloud.deleteVolume(volume.id)
-    console.log(withData ? `${volume.id} is deleted` : kept(volume))
+    if (withData) await aws.deleteVolume(volume.id)
+    console.log(withData ? `${volume.id} is deleted` : formatRetainedVolumeNotice(volume))
   }
 
-  if (withData) saveSettings({}, takenVolume)
+  if (withData) saveCdkContext({}, volumeKeyPattern)
   return 0
 }
 
-export function kept({ id, zone }: StoredVolume): string {
+export function formatRetainedVolumeNotice({ id, zone }: DataVolumeInfo): string {
   return `${id} is kept: bazaar deploy --data-volume ${id} --zone ${zone} takes it over, destroy --with-data deletes it`
 }

@@ -1,8 +1,15 @@
-import { CommandLineError, flag, helpTable, integerOption, option, readArguments } from '@bazaar/cli/terminal'
-import { optionName } from '@bazaar/contract'
-import { type ContextKey, contextKeys } from '../settings.ts'
+import {
+  booleanOption,
+  CommandLineError,
+  formatHelpTable,
+  parseArguments,
+  parseIntegerOption,
+  stringOption,
+} from '@bazaar/cli/terminal'
+import { toFlagName } from '@bazaar/contract'
+import { type ContextKey, contextKeyDescriptions } from '../settings.ts'
 
-export type DeployOptions = ReturnType<typeof readOptions>
+export type DeployOptions = ReturnType<typeof parseDeployOptions>
 
 const commands = {
   deploy: ['(none)', 'deploy this commit, and wait until the shop is open'],
@@ -17,19 +24,19 @@ const commands = {
 
 const linesMax = 10_000
 
-const keys = Object.keys(contextKeys) as ContextKey[]
+const keys = Object.keys(contextKeyDescriptions) as ContextKey[]
 const setting = { type: 'string', multiple: true, valueHint: 'VALUE', description: '' } as const
 
 const definitions = {
   ...(Object.fromEntries(keys.map(key => [key, setting])) as Record<ContextKey, typeof setting>),
-  lines: option('N', 'with logs: how many lines to show, from the end', '60'),
-  withData: flag('with destroy: also delete the volume with the orders'),
-  yes: flag('do not ask'),
+  lines: stringOption('N', 'with logs: how many lines to show, from the end', '60'),
+  withData: booleanOption('with destroy: also delete the volume with the orders'),
+  yes: booleanOption('do not ask'),
 }
 
 const word = { type: 'positional', optional: true, description: '' } as const
 
-export function readOptions(args: readonly string[]) {
+export function parseDeployOptions(args: readonly string[]) {
   const [first = 'deploy', ...others] = args
   const isNamed = !first.startsWith('-')
   const command = (isNamed ? first : 'deploy') as keyof typeof commands
@@ -44,27 +51,27 @@ export function readOptions(args: readonly string[]) {
 
   // `bazaar deploy bench` passes its arguments on to `bazaar bench`, so they are not parsed here.
   const own = help || command === 'bench' ? [] : words
-  const { lines, withData, yes, ...given } = readArguments(takesWord ? { ...definitions, word } : definitions, own)
+  const { lines, withData, yes, ...given } = parseArguments(takesWord ? { ...definitions, word } : definitions, own)
   const context = keys.flatMap(key => given[key]?.slice(-1).map(value => [key, value]) ?? [])
   return {
     command,
-    words: command === 'bench' ? words : 'word' in given ? [given.word as string] : [],
+    commandArgs: command === 'bench' ? words : 'word' in given ? [given.word as string] : [],
     context: Object.fromEntries(context) as Partial<Record<ContextKey, string>>,
     yes,
     withData,
-    lines: integerOption('lines', lines, 1, linesMax),
+    lines: parseIntegerOption('lines', lines, 1, linesMax),
     help,
   }
 }
 
-export const helpText = `Puts the shop on a machine in AWS, and manages this machine.
+export const deployHelpText = `Puts the shop on a machine in AWS, and manages this machine.
 
 Usage: bazaar deploy [COMMAND] [OPTIONS]
 
-${helpTable(Object.values(commands))}
+${formatHelpTable(Object.values(commands))}
 
-${helpTable([
-  ...Object.entries(contextKeys).map(([key, about]) => [`--${optionName(key)} VALUE`, about] as const),
+${formatHelpTable([
+  ...Object.entries(contextKeyDescriptions).map(([key, about]) => [`--${toFlagName(key)} VALUE`, about] as const),
   ['--lines N', `${definitions.lines.description} (${definitions.lines.default})`],
   ['--with-data', definitions.withData.description],
   ['--yes', definitions.yes.description],

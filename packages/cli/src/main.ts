@@ -3,18 +3,25 @@ import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { ClusterError } from '@bazaar/cluster'
-import { BazaarError, ConnectionError, SocketPathError } from '@bazaar/contract'
-import { laboratoryFile, requireClone, root } from './root.ts'
-import { type CommandDefinition, CommandLineError, errorText, exitStatus, runCommand } from './terminal/command.ts'
-import { isInterrupted } from './terminal/interruption.ts'
+import { BazaarError, ConnectionError } from '@bazaar/contract'
+import { SocketPathError } from '@bazaar/data-directory'
+import { projectRoot, requireSourceCheckout, resolveLabModule } from './project-root.ts'
+import {
+  type CommandDefinition,
+  CommandLineError,
+  exitCodes,
+  formatErrorForTerminal,
+  runCommand,
+} from './terminal/command.ts'
+import { isInterrupted } from './terminal/signals.ts'
 
 type Load = () => Promise<CommandDefinition>
 
 /** All commands except `deploy`. `bazaar --help` prints `bin/help.txt`, so each command must be in that file, too. */
 const commands: Record<string, Load> = {
   up: async () => (await import('./commands/up.ts')).upCommand,
-  down: async () => (await import('./commands/control.ts')).downCommand,
-  restart: async () => (await import('./commands/control.ts')).restartCommand,
+  down: async () => (await import('./commands/process-control.ts')).downCommand,
+  restart: async () => (await import('./commands/process-control.ts')).restartCommand,
   upgrade: async () => (await import('./commands/upgrade.ts')).upgradeCommand,
   logs: async () => (await import('./commands/logs.ts')).logsCommand,
   status: async () => (await import('./commands/status.ts')).statusCommand,
@@ -25,10 +32,10 @@ const commands: Record<string, Load> = {
   clock: async () => (await import('./commands/clock.ts')).clockCommand,
   token: async () => (await import('./commands/token.ts')).tokenCommand,
   hooks: async () => (await import('./commands/hooks.ts')).hooksCommand,
-  kill: async () => (await import('./commands/control.ts')).killCommand,
-  pause: async () => (await import('./commands/control.ts')).pauseCommand,
-  resume: async () => (await import('./commands/control.ts')).resumeCommand,
-  start: async () => (await import('./commands/control.ts')).startCommand,
+  kill: async () => (await import('./commands/process-control.ts')).killCommand,
+  pause: async () => (await import('./commands/process-control.ts')).pauseCommand,
+  resume: async () => (await import('./commands/process-control.ts')).resumeCommand,
+  start: async () => (await import('./commands/process-control.ts')).startCommand,
   backup: async () => (await import('./commands/backup.ts')).backupCommand,
   restore: async () => (await import('./commands/restore.ts')).restoreCommand,
   recover: async () => (await import('./commands/recover.ts')).recoverCommand,
@@ -37,7 +44,7 @@ const commands: Record<string, Load> = {
   service: async () => (await import('./commands/service.ts')).serviceCommand,
   install: async () => (await import('./commands/install.ts')).installCommand,
   test: async () => {
-    requireClone('test')
+    requireSourceCheckout('test')
     return (await import('./commands/test.ts')).testCommand
   },
 }
@@ -57,20 +64,20 @@ process.stdout.on('error', (error: NodeJS.ErrnoException) => {
   if (error.code === 'EPIPE' || outputFailed) return
   outputFailed = true
   console.error(`bazaar: standard output cannot be written: ${error.message}`)
-  process.exitCode = exitStatus.failed
+  process.exitCode = exitCodes.failed
 })
 
 process.stderr.on('error', () => {})
 const status = await main(process.argv.slice(2)).catch(explain)
-process.exitCode = outputFailed ? exitStatus.failed : status
+process.exitCode = outputFailed ? exitCodes.failed : status
 
 async function main([name, ...words]: readonly string[]): Promise<number> {
   if (name === 'help' && words.length > 0) return main([...words, '--help'])
   if (name === '--help' || name === '-h' || name === 'help') return say(help())
-  if (name === '--version') return say(JSON.parse(readFileSync(join(root, 'package.json'), 'utf8')).version)
+  if (name === '--version') return say(JSON.parse(readFileSync(join(projectRoot, 'package.json'), 'utf8')).version)
   if (name === undefined) {
     console.error(help())
-    return exitStatus.usage
+    return exitCodes.usage
   }
   if (name === 'deploy') return (await import('./commands/deploy.ts')).runDeploy(words)
 
@@ -85,29 +92,29 @@ async function main([name, ...words]: readonly string[]): Promise<number> {
 
 async function fromLaboratory(name: 'bench' | 'chaos'): Promise<CommandDefinition> {
   type Module = Record<`${typeof name}Command`, CommandDefinition>
-  const module: Module = await import(pathToFileURL(laboratoryFile(`commands/${name}`)).href)
+  const module: Module = await import(pathToFileURL(resolveLabModule(`commands/${name}`)).href)
   return module[`${name}Command`]
 }
 
 /** Prints the error and returns the exit status. An error that points to a bug is printed with its stack. */
 function explain(error: unknown): number {
-  if (isInterrupted()) return exitStatus.failed
+  if (isInterrupted()) return exitCodes.failed
 
   const kinds = [CommandLineError, ClusterError, ConnectionError, BazaarError, SocketPathError]
   // A failed system call, for example on a full disk, is no bug. Its message names the call and the file.
   const foreseen = kinds.some(kind => error instanceof kind) || (error instanceof Error && 'syscall' in error)
-  console.error(foreseen ? `bazaar: ${errorText(error)}` : error)
+  console.error(foreseen ? `bazaar: ${formatErrorForTerminal(error)}` : error)
   const isUsage =
     error instanceof CommandLineError || (error instanceof ClusterError && error.reason === 'UNKNOWN_PROCESS')
 
-  return isUsage ? exitStatus.usage : exitStatus.failed
+  return isUsage ? exitCodes.usage : exitCodes.failed
 }
 
 function say(text: string): number {
   console.log(text)
-  return exitStatus.ok
+  return exitCodes.ok
 }
 
 function help(): string {
-  return readFileSync(join(root, 'bin/help.txt'), 'utf8').trimEnd()
+  return readFileSync(join(projectRoot, 'bin/help.txt'), 'utf8').trimEnd()
 }

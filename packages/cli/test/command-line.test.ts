@@ -9,33 +9,33 @@ import { join } from 'node:path'
 import { text } from 'node:stream/consumers'
 import { rootCertificates } from 'node:tls'
 import { fileURLToPath } from 'node:url'
-import { adminTokenOf, defaultSettings, type Notice, topology } from '@bazaar/cluster'
-import { optionName, serversOf, shopSettings } from '@bazaar/contract'
-import { paymentSheet } from '@bazaar/products'
+import { buildTopology, defaultSettings, getOrCreateAdminToken, type SupervisorNotice } from '@bazaar/cluster'
+import { shopSettings, splitPostgresUrl, toFlagName } from '@bazaar/contract'
+import { exportPaymentsCsv } from '@bazaar/products'
 import t, { type Test } from 'tap'
-import { checkCommand } from '../src/commands/deploy.ts'
-import { unitFiles, unitsCommand } from '../src/commands/deploy-machine/units.ts'
-import { noticeLines } from '../src/commands/greeting.ts'
-import { orderSheet } from '../src/commands/orders.ts'
-import { runTestFile } from '../src/commands/run-test-file.ts'
-import { statusText } from '../src/commands/status.ts'
+import { deployCheckCommand } from '../src/commands/deploy.ts'
+import { formatOrdersCsv } from '../src/commands/orders.ts'
+import { formatSupervisorStatus } from '../src/commands/status.ts'
 import { tokenCommand } from '../src/commands/token.ts'
-import { checkKeyPair, checkVariables, upOptions } from '../src/commands/up.ts'
-import { columnOption, columnsOption, readProductFile } from '../src/products/product-file.ts'
+import { checkEnvironmentVariables, resolveUpOptions, validateTlsOptions } from '../src/commands/up.ts'
+import { columnOption, parseColumnOptions, readProductFile } from '../src/products/product-file.ts'
+import { createEventFormatter } from '../src/startup/banner.ts'
+import { deployUnitsCommand, renderUnitFiles } from '../src/systemd/units.ts'
 import {
+  createProgressBar,
+  createTerminalProgressBar,
   defineCommand,
-  durationOption,
-  helpOf,
-  markdownTable,
-  progressLine,
-  progressOn,
-  readArguments,
+  formatCommandHelp,
+  formatMarkdownTable,
+  formatProgressLine,
+  formatTextTable,
+  parseArguments,
+  parseDurationOption,
+  parseSettingOptions,
   runCommand,
-  settingValues,
-  terminalProgress,
-  textTable,
   writeOutput,
 } from '../src/terminal/index.ts'
+import { runTestFile } from '../src/testing/run-test-file.ts'
 
 const command = defineCommand({
   meta: { name: 'kill', description: 'Kills a process.' },
@@ -49,7 +49,7 @@ const command = defineCommand({
 })
 
 t.test('a command takes what it knows and nothing else', async t => {
-  const read = (...words: string[]) => readArguments(command.args, words)
+  const read = (...words: string[]) => parseArguments(command.args, words)
   t.same(read('order-1'), { name: 'order-1', data: './data', hold: false })
   t.same(read('order-1', '--data', 'x', '--hold'), { name: 'order-1', data: 'x', hold: true })
   t.same(read('--data=-x', 'order-1', '--no-hold', '--port', '5'), {
@@ -58,7 +58,7 @@ t.test('a command takes what it knows and nothing else', async t => {
     hold: false,
     port: '5',
   })
-  t.throws(() => readArguments(checkCommand.args, []), {
+  t.throws(() => parseArguments(deployCheckCommand.args, []), {
     name: 'CommandLineError',
     message: '--url is missing: where the shop is',
   })
@@ -81,7 +81,7 @@ t.test('a command takes what it knows and nothing else', async t => {
 
 t.test('help shows every word and option with its default, on a terminal of 80 columns', async t => {
   t.equal(
-    helpOf(command),
+    formatCommandHelp(command),
     `Kills a process.
 
 Usage: bazaar kill NAME [OPTIONS]
@@ -95,7 +95,7 @@ Usage: bazaar kill NAME [OPTIONS]
   const description = 'so much is to be said of it that the line goes on and on'
   const args = { 'a-long-option': { type: 'string', valueHint: 'N', description, default: '1' } } as const
   t.equal(
-    helpOf({ meta: { name: 'up', description: 'Starts.' }, args, run() {} }),
+    formatCommandHelp({ meta: { name: 'up', description: 'Starts.' }, args, run() {} }),
     `Starts.
 
 Usage: bazaar up [OPTIONS]
@@ -106,7 +106,7 @@ Usage: bazaar up [OPTIONS]
 })
 
 t.test('what was started with nohup goes on without its terminal; what it starts does not', async t => {
-  const interruption = JSON.stringify(new URL('../src/terminal/interruption.ts', import.meta.url).href)
+  const interruption = JSON.stringify(new URL('../src/terminal/signals.ts', import.meta.url).href)
   const source = `import { interruptions } from ${interruption}; console.log(...interruptions, process.env.BAZAAR_NOHUP)`
 
   const said = (nohup: string) => {
@@ -119,7 +119,7 @@ t.test('what was started with nohup goes on without its terminal; what it starts
 })
 
 t.test('durations have a unit', async t => {
-  const read = (text: string) => durationOption('restock', text, 3_600_000)
+  const read = (text: string) => parseDurationOption('restock', text, 3_600_000)
   t.strictSame(['off', '500ms', '10s', '1.5s', '2m', '1h'].map(read), [0, 500, 10_000, 1500, 120_000, 3_600_000])
   for (const text of ['10', '', '-1s', '0s', '2h', '1 s', 's']) {
     t.throws(() => read(text), { name: 'CommandLineError', message: /--restock must be off or a time like/ }, text)
@@ -147,7 +147,7 @@ t.test('up checks its options before anything starts', async t => {
     class: false,
     detach: false,
   }
-  t.match(upOptions(given, 'secret'), {
+  t.match(resolveUpOptions(given, 'secret'), {
     orders: 'token',
     currency: 'JPY',
     cors: ['https://shop.example', 'http://localhost:5173'],
@@ -178,7 +178,10 @@ t.test('up checks its options before anything starts', async t => {
   }
 
   for (const [option, value] of Object.entries(refusals)) {
-    t.throws(() => upOptions({ ...given, [option]: value }, ''), { name: 'CommandLineError', message: `--${option}` })
+    t.throws(() => resolveUpOptions({ ...given, [option]: value }, ''), {
+      name: 'CommandLineError',
+      message: `--${option}`,
+    })
   }
 
   for (const [option, values] of Object.entries({
@@ -190,8 +193,8 @@ t.test('up checks its options before anything starts', async t => {
     tlsKey: ['/nowhere/key.pem'],
   })) {
     for (const value of values) {
-      const mistaken = { name: 'CommandLineError', message: `--${optionName(option)}` }
-      t.throws(() => upOptions({ ...given, [option]: value }, ''), mistaken, `${option} ${value}`)
+      const mistaken = { name: 'CommandLineError', message: `--${toFlagName(option)}` }
+      t.throws(() => resolveUpOptions({ ...given, [option]: value }, ''), mistaken, `${option} ${value}`)
     }
   }
 })
@@ -210,12 +213,18 @@ t.test('a mistyped variable is refused, and those of other programs are not', as
 
   for (const [name, meant] of Object.entries(mistyped)) {
     const message = `BAZAAR_${name} is the variable of no option: is it BAZAAR_${meant}?`
-    t.throws(() => checkVariables(['HOME', `BAZAAR_${name}`]), { name: 'CommandLineError', message })
+    t.throws(() => checkEnvironmentVariables(['HOME', `BAZAAR_${name}`]), { name: 'CommandLineError', message })
   }
 
-  checkVariables(['BAZAAR_URL', 'BAZAAR_SERVICE_HOST', 'BAZAAR_PORT_80_TCP', 'BAZAAR_TLS_KEY', 'BAZAAR_DATA'])
+  checkEnvironmentVariables([
+    'BAZAAR_URL',
+    'BAZAAR_SERVICE_HOST',
+    'BAZAAR_PORT_80_TCP',
+    'BAZAAR_TLS_KEY',
+    'BAZAAR_DATA',
+  ])
   t.strictSame(warnings, [])
-  checkVariables(['BAZAAR_HOME', 'BAZAAR_COLOUR'])
+  checkEnvironmentVariables(['BAZAAR_HOME', 'BAZAAR_COLOUR'])
   t.strictSame(warnings, ['bazaar: no option of up has the variable BAZAAR_HOME, BAZAAR_COLOUR'])
 })
 
@@ -227,12 +236,12 @@ t.test('an address of a database is taken as it is, or refused without a word of
     'postgres:///shop?host=/var/run/postgresql',
   ]
 
-  const read = (database: string) => settingValues({ database: shopSettings.database }, { database }).database
+  const read = (database: string) => parseSettingOptions({ database: shopSettings.database }, { database }).database
   for (const address of taken) t.equal(read(address), address)
   for (const secret of ['se#cret', 'se/cret', 'se?cret', '12#cret', '12?cret', 'se@c:r/et+=']) {
     const typed = `postgres://shop:${secret}@one,two:5433/shop`
     t.equal(read(typed), typed)
-    for (const server of serversOf(typed)) t.equal(decodeURIComponent(new URL(server).password), secret)
+    for (const server of splitPostgresUrl(typed)) t.equal(decodeURIComponent(new URL(server).password), secret)
   }
 
   for (const wrong of ['shop:se%cret@db/shop', 'sh/op:secret@db/shop', 'shop:secret@db:port/shop']) {
@@ -249,7 +258,7 @@ t.test('certificate and key are read before anything starts, and what is wrong w
   writeFileSync(key, privateKey.export({ type: 'pkcs8', format: 'pem' }))
   writeFileSync(cert, rootCertificates[0] as string)
 
-  const read = (tlsCert: string, tlsKey: string) => () => checkKeyPair({ tlsCert, tlsKey })
+  const read = (tlsCert: string, tlsKey: string) => () => validateTlsOptions({ tlsCert, tlsKey })
   t.throws(read(cert, key), { message: `--tls-cert and --tls-key cannot be used: ${key} is not the key of ${cert}` })
   t.throws(read(key, key), { message: /key\.pem has no certificate in PEM/ })
   t.throws(read(cert, cert), { message: /cert\.pem has no private key in PEM without a passphrase/ })
@@ -258,14 +267,14 @@ t.test('certificate and key are read before anything starts, and what is wrong w
 })
 
 t.test('a process that keeps dying is not told about for ever', async t => {
-  const line = noticeLines()
+  const line = createEventFormatter()
 
-  const died = (lastWords: string, restartInMs: number): Notice => ({
+  const died = (lastWords: string, restartInMs: number): SupervisorNotice => ({
     type: 'died',
     name: 'order-1',
     how: 'ended with status 1',
     restartInMs,
-    lastWords,
+    lastError: lastWords,
     log: '/logs/order-1.log',
   })
 
@@ -290,7 +299,7 @@ t.test('status is a table that lines up', async t => {
     rssMiB: null,
   }
 
-  const text = statusText({
+  const text = formatSupervisorStatus({
     url: 'http://127.0.0.1:8080',
     data: '/d',
     leader: 'order-1',
@@ -320,9 +329,9 @@ catalog-1  down   –          –     –          –        –    –    –
   )
 
   const nobody = { url: 'http://127.0.0.1:8080', data: '/d', leader: null, processes: [] }
-  t.match(statusText(nobody), 'http://127.0.0.1:8080  nobody leads  /d')
+  t.match(formatSupervisorStatus(nobody), 'http://127.0.0.1:8080  nobody leads  /d')
   const follower = { ...unknown, name: 'order-1', pid: 11, state: 'up', leader: 'elsewhere' }
-  t.match(statusText({ ...nobody, processes: [follower] }), 'stands by: another machine sells')
+  t.match(formatSupervisorStatus({ ...nobody, processes: [follower] }), 'stands by: another machine sells')
 })
 
 t.test('a result that cannot be written names its file', async t => {
@@ -338,17 +347,17 @@ t.test('tables align their columns in text and in Markdown', async t => {
     ['long|name', '1000'],
   ]
   t.equal(
-    textTable(['<name', 'count'], rows),
+    formatTextTable(['<name', 'count'], rows),
     ['name       count', '────────────────', 'a              1', 'long|name   1000'].join('\n'),
   )
-  t.equal(textTable(['n', '<note'], [['1', '']]), 'n  note\n───────\n1', 'no line ends in blanks')
+  t.equal(formatTextTable(['n', '<note'], [['1', '']]), 'n  note\n───────\n1', 'no line ends in blanks')
   t.equal(
-    textTable(['<note'], [['\u001b[2J\u009ba\r\nb\u202ec']]),
+    formatTextTable(['<note'], [['\u001b[2J\u009ba\r\nb\u202ec']]),
     'note\n──────────\n [2J a b c',
     'notes of customers are text',
   )
   t.equal(
-    markdownTable(['<name', 'count'], rows),
+    formatMarkdownTable(['<name', 'count'], rows),
     ['| name | count |', '| --- | ---: |', '| a | 1 |', '| long\\|name | 1000 |'].join('\n'),
   )
 })
@@ -357,40 +366,40 @@ t.test('a progress bar redraws at most ten times a second and always at the end'
   let now = 0
   const drawn: string[] = []
   let columns = 80
-  const progress = terminalProgress(
+  const progress = createTerminalProgressBar(
     text => drawn.push(text),
     () => columns,
     () => now,
   )
-  progress.stage('p = 0.8', 100)
+  progress.startStage('p = 0.8', 100)
 
   for (let step = 0; step < 100; step += 1) {
     now += 5
-    progress.step()
+    progress.increment()
   }
 
   t.equal(drawn.length, 6, 'once to begin, four times in half a second, and the end')
   t.match(drawn.at(-1), /p = 0\.8 {2}100 % ━{28}$/)
-  progress.time('p = 0.4', 2)
+  progress.startTimedStage('p = 0.4', 2)
   now += 1000
-  progress.step()
+  progress.increment()
   t.match(drawn.at(-1), /p = 0\.4 {3}50 % ━{14}─{14}$/, 'half of the time')
 
   columns = 20
   now += 1000
-  progress.step()
+  progress.increment()
   t.equal(drawn.at(-1), `\r\x1b[2Kp = 0.4  100 % ${'━'.repeat(4)}`, 'never more than one line')
 
-  progress.stage('p = 0.6', 4)
+  progress.startStage('p = 0.6', 4)
   t.match(drawn.at(-1), /p = 0\.6 {4}0 %/, 'the next begins anew')
   now += 1000
-  progress.step()
+  progress.increment()
   t.match(drawn.at(-1), /p = 0\.6 {3}25 %/, 'and counts steps, not time')
-  t.equal(progressLine('x', 999, 1000), `x   99 % ${'━'.repeat(28)}`, 'not all, until it is')
-  t.equal(progressLine('x', 3, 2), progressLine('x', 0, 0), 'nor ever more than all')
-  t.equal(progressLine('wait', 0, null), 'wait')
-  t.equal(progressLine('wait', 1234, null), 'wait  1,234')
-  t.match(progressLine('x', 50, 100), / 50 % ━{14}─{14}$/)
+  t.equal(formatProgressLine('x', 999, 1000), `x   99 % ${'━'.repeat(28)}`, 'not all, until it is')
+  t.equal(formatProgressLine('x', 3, 2), formatProgressLine('x', 0, 0), 'nor ever more than all')
+  t.equal(formatProgressLine('wait', 0, null), 'wait')
+  t.equal(formatProgressLine('wait', 1234, null), 'wait  1,234')
+  t.match(formatProgressLine('x', 50, 100), / 50 % ━{14}─{14}$/)
 })
 
 t.test('there is a bar only on a terminal that can take it away again', async t => {
@@ -401,8 +410,8 @@ t.test('there is a bar only on a terminal that can take it away again', async t 
       text += more
     }
 
-    const progress = progressOn({ isTTY, columns: 80, write } as unknown as NodeJS.WriteStream, terminal)
-    progress.stage('p = 0.8', 100)
+    const progress = createProgressBar({ isTTY, columns: 80, write } as unknown as NodeJS.WriteStream, terminal)
+    progress.startStage('p = 0.8', 100)
     progress.clear()
     return text
   }
@@ -439,7 +448,7 @@ t.test('an interruption takes the bar away for good, and waits for all that has 
 })
 
 const data = '/var/lib/bazaar'
-const options = { data, user: 'bazaar', node: '/opt/node', folder: '/etc/systemd/system' }
+const options = { dataDirectory: data, user: 'bazaar', nodePath: '/opt/node', folder: '/etc/systemd/system' }
 
 /** Runs `deploy check` on a shop that answers as told; gives its exit status and what it said. */
 async function check(t: Test, answer: (route: string) => { status?: number; body: object }, wait: string) {
@@ -457,7 +466,7 @@ async function check(t: Test, answer: (route: string) => { status?: number; body
     t.intercept(console, method, { value: (line: string) => said.push(line) }),
   )
   const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}`
-  await runCommand(checkCommand, ['--url', url, '--wait', wait])
+  await runCommand(deployCheckCommand, ['--url', url, '--wait', wait])
   for (const { restore } of restores) restore()
   const status = process.exitCode
   process.exitCode = 0
@@ -469,8 +478,8 @@ const textOf = (files: readonly { name: string; text: string }[], name: string):
   files.find(file => file.name === name)?.text ?? ''
 
 t.test('every process of the topology has a unit that restarts it, and the target wants them all', async t => {
-  const processes = topology({ ...defaultSettings, replicas: 5 }, data)
-  const files = unitFiles(processes, options)
+  const processes = buildTopology({ ...defaultSettings, replicas: 5 }, data)
+  const files = renderUnitFiles(processes, options)
   const units = processes.map(({ name }) => `bazaar-${name}.service`)
   t.same(files.map(({ name }) => name).sort(), ['bazaar.target', ...units].sort())
   t.match(textOf(files, 'bazaar.target'), `Wants=${units.join(' ')}`)
@@ -491,7 +500,7 @@ t.test('every process of the topology has a unit that restarts it, and the targe
 
 t.test('only the front-end has a network, and only a low port takes a capability', async t => {
   const unit = (port: number, name: string) =>
-    textOf(unitFiles(topology({ ...defaultSettings, port }, data), options), `bazaar-${name}.service`)
+    textOf(renderUnitFiles(buildTopology({ ...defaultSettings, port }, data), options), `bazaar-${name}.service`)
   t.match(unit(80, 'order-1'), '\nPrivateNetwork=yes\n')
   t.notMatch(unit(80, 'frontend-1'), 'PrivateNetwork')
   t.match(unit(80, 'frontend-1'), '\nIPAddressDeny=169.254.169.254\n', 'the credentials of the machine')
@@ -508,7 +517,7 @@ t.test('units are written once, and a change of one setting restarts only whom i
   const changed = async (...words: string[]): Promise<string[]> => {
     const lines: string[] = []
     const restore = t.intercept(console, 'log', { value: (line: string) => lines.push(line) })
-    await runCommand(unitsCommand, ['--to', to, '--data', own, ...words])
+    await runCommand(deployUnitsCommand, ['--to', to, '--data', own, ...words])
     restore.restore()
 
     return lines
@@ -524,7 +533,7 @@ t.test('units are written once, and a change of one setting restarts only whom i
   t.same(await changed(...again), [], 'what was closed stays closed')
 
   const units = readdirSync(to).map(name => readFileSync(join(to, name), 'utf8'))
-  t.notMatch(units.join(), await adminTokenOf(own), 'everybody may read a unit')
+  t.notMatch(units.join(), await getOrCreateAdminToken(own), 'everybody may read a unit')
   const notes = [
     '{damaged',
     '{"term":1,"replicas":7,"replicasCrc":"1ad5be0d"}',
@@ -653,7 +662,7 @@ t.test('tokens are told once, listed without themselves, and taken back', async 
   const list = await token('list')
   t.match(list, /\nadmin +everything .*\ncheckout +orders, read +20\d\d-\d\d-\d\d +never$/)
   t.notMatch(list, second)
-  t.equal(await token('renew', 'admin'), await adminTokenOf(data))
+  t.equal(await token('renew', 'admin'), await getOrCreateAdminToken(data))
 
   const refusals: [words: string[], message: RegExp][] = [
     [['add', 'checkout', '--may', 'orders'], /there is a token checkout/],
@@ -700,7 +709,7 @@ t.test(
       ...{ extras: [{ title: '10 % off', price: -5.2 }], total: 46.8, refund: 26, refunded: 20.79, packed: false },
     } as const
     t.equal(
-      orderSheet([order as never], 'Europe/Berlin'),
+      formatOrdersCsv([order as never], 'Europe/Berlin'),
       `\ufefforder,time,state,type,product,quantity,price,total,returned,key,reference,packed,refunded\r
 412,2026-12-21 00:30:00,placed,buy,Tux,2,26,52,1,"cart;=1+41;x",'=A1,false,20.79\r
 412,2026-12-21 00:30:00,placed,extra,10 % off,1,-5.2,-5.2,0,"cart;=1+41;x",'=A1,false,\r
@@ -712,13 +721,13 @@ t.test(
 t.test('a bookkeeper reads each payment in the time of the shop', async t => {
   const payment = { at: '2026-12-20T23:30:00.000Z', order: 412, reference: 'cart-7', amount: -20.79 }
   const things = { lines: [{ name: 'Tux', quantity: 2 }], extras: [{ title: 'Shipping', price: 4.9 }], payment: 'cash' }
-  const sheet = paymentSheet([{ ...payment, ...things }], 'Europe/Berlin')
+  const sheet = exportPaymentsCsv([{ ...payment, ...things }], 'Europe/Berlin')
   t.equal(
     sheet,
     '\ufefftime,order,reference,products,extras,amount,payment,Shipping\r\n2026-12-21 00:30:00,412,cart-7,2 Tux,Shipping 4.90,-20.79,cash,\r\n',
   )
 
-  const german = paymentSheet([{ ...payment, ...things }], 'Europe/Berlin', ',')
+  const german = exportPaymentsCsv([{ ...payment, ...things }], 'Europe/Berlin', ',')
   t.match(german, '00:30:00;412;cart-7;2 Tux;Shipping 4.90;-20,79;cash', 'as a German spreadsheet expects it')
 })
 
@@ -729,7 +738,7 @@ t.test('a bookkeeper gets a column for each text of the orders and for each extr
     { title: 'Shipping', price: 0.2 },
     { title: 'tax', price: 1.125 },
   ]
-  const sheet = paymentSheet(
+  const sheet = exportPaymentsCsv(
     [
       { ...sale, order: 1, extras, data: { payment: 'cash', tax: 'A19', amount: '=1+1' } },
       { ...sale, order: 2, extras: [{ title: '=off', price: -2 }], data: { constructor: 'x' } },
@@ -746,22 +755,22 @@ t.test('a bookkeeper gets a column for each text of the orders and for each extr
     order,
     extras: [...extras, { title: `${order} off`, price: -1 }],
   }))
-  const [wide = ''] = paymentSheet(coupons, 'UTC').split('\r\n')
+  const [wide = ''] = exportPaymentsCsv(coupons, 'UTC').split('\r\n')
   t.match([wide.split(',').length, wide], [107, /,Shipping,tax$/], 'of very many titles, the commonest')
 })
 
 t.test('an owner says what a column is in one option for each', async t => {
   const args = { column: columnOption }
-  const { column } = readArguments(args, ['--column', 'Montant TTC=price', '--column', 'a=b=Not used'])
+  const { column } = parseArguments(args, ['--column', 'Montant TTC=price', '--column', 'a=b=Not used'])
   t.strictSame(
-    [...columnsOption(column)],
+    [...parseColumnOptions(column)],
     [
       ['Montant TTC', 'price'],
       ['a=b', 'not used'],
     ],
   )
   t.throws(
-    () => columnsOption(['Montant']),
+    () => parseColumnOptions(['Montant']),
     /^--column must be 'HEADING=WHAT' with one of SKU, title, price, .*, got Montant$/,
   )
 })

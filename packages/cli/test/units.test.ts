@@ -4,8 +4,8 @@ import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { join } from 'node:path'
 import t from 'tap'
-import { checkCommand } from '../src/commands/deploy.ts'
-import { unitsCommand } from '../src/commands/deploy-machine/units.ts'
+import { deployCheckCommand } from '../src/commands/deploy.ts'
+import { deployUnitsCommand } from '../src/systemd/units.ts'
 import { runCommand } from '../src/terminal/index.ts'
 
 t.test('the address of a database is in no unit, and orders are never left behind in the other place', async t => {
@@ -14,7 +14,7 @@ t.test('the address of a database is in no unit, and orders are never left behin
   const printed = t.capture(console, 'log')
 
   const changed = async (...words: string[]) => {
-    await runCommand(unitsCommand, ['--to', to, '--data', data, '--secrets', secrets, ...words])
+    await runCommand(deployUnitsCommand, ['--to', to, '--data', data, '--secrets', secrets, ...words])
     return printed.args().flat()
   }
 
@@ -59,7 +59,7 @@ t.test('the machine waits longer for a long log, also for one that grows meanwhi
 
   const printed = t.capture(console, 'error')
   const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}`
-  t.equal(await runCommand(checkCommand, ['--url', url, '--wait', '100ms']), 1)
+  t.equal(await runCommand(deployCheckCommand, ['--url', url, '--wait', '100ms']), 1)
 
   process.exitCode = 0
   t.match(printed.args().join(), 'not ready after 0.4 s')

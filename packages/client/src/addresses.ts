@@ -9,7 +9,7 @@ const unassigned = /^169\.254\./
 const anyAddress = ['0.0.0.0', '::']
 
 /** The URLs at which other machines can reach a server, the most likely first. Without a network, returns a local URL. */
-export function networkUrls(host: string, port: number, isSecure: boolean): string[] {
+export function getNetworkUrls(host: string, port: number, isSecure: boolean): string[] {
   const found = anyAddress.includes(host) ? ownAddresses() : [host]
   const scheme = isSecure ? 'https' : 'http'
   return (found.length > 0 ? found : ['127.0.0.1']).map(
@@ -26,7 +26,7 @@ function ownAddresses(): string[] {
 }
 
 /** Whether `host` is this machine: `localhost`, or one of its own IP addresses. */
-export function isOwnAddress(host: string): boolean {
+export function isLocalMachineAddress(host: string): boolean {
   const address = host.replace(/^\[(.*)\]$/, '$1')
   if (address === 'localhost' || (isIPv4(address) && address.startsWith('127.'))) return true
   return Object.values(networkInterfaces()).some(own => own?.some(each => each.address === address))

@@ -19,9 +19,15 @@ import {
   type ProductSales,
   type StockRequest,
 } from '@bazaar/contract'
-import { PatientRequester, shopEvents } from './patient-requester.ts'
-import { type Answer, Requester } from './request.ts'
-import { type CallOptions, type ClientOptions, type EventsOptions, optionsOf, queryOf } from './request-options.ts'
+import {
+  type CallOptions,
+  type ClientOptions,
+  type EventsOptions,
+  mergeRequestOptions,
+  toSearchParams,
+} from './request-options.ts'
+import { type JSONResponse, Requester } from './requester.ts'
+import { RetryingRequester, streamShopEvents } from './retrying-requester.ts'
 
 /** A process that did not answer in time. */
 export interface Down {
@@ -114,7 +120,7 @@ export class BazaarClient {
 
   constructor(target: string | Requester, options: ClientOptions | number = {}) {
     const given = typeof options === 'number' ? { connections: options } : options
-    this.#requester = typeof target === 'string' ? new PatientRequester(target, given) : target
+    this.#requester = typeof target === 'string' ? new RetryingRequester(target, given) : target
   }
 
   /** `GET /products/:name`. `product` is null if there is none. `hit` tells whether the answer came from the shop's cache. */
@@ -263,12 +269,12 @@ export class BazaarClient {
 
   /** Yields every change of every order, once and in sequence. */
   orderEvents(options: EventsOptions = {}): AsyncGenerator<OrderEvent> {
-    return shopEvents<OrderDetails>(this.#requester, { type: 'order', path: '/events?orders' }, options)
+    return streamShopEvents<OrderDetails>(this.#requester, { type: 'order', path: '/events?orders' }, options)
   }
 
   /** Yields products when they change, with their newest price and stock. */
   stockEvents(options: EventsOptions = {}): AsyncGenerator<StockEvent> {
-    return shopEvents(this.#requester, { type: 'product', path: '/events' }, options)
+    return streamShopEvents(this.#requester, { type: 'product', path: '/events' }, options)
   }
 
   cluster(options?: CallOptions): Promise<ClusterStatus> {
@@ -278,7 +284,7 @@ export class BazaarClient {
   /** `GET /ready`: whether the shop can sell. Returns false if nobody answers. */
   async ready(options?: CallOptions): Promise<boolean> {
     try {
-      return (await this.#requester.send('GET', '/ready', undefined, optionsOf(options))).status === 200
+      return (await this.#requester.send('GET', '/ready', undefined, mergeRequestOptions(options))).status === 200
     } catch {
       return false
     }
@@ -289,16 +295,16 @@ export class BazaarClient {
   }
 
   async #body<T>(path: string, query: object, ...given: Given[]): Promise<T> {
-    return (await this.#call('GET', `${path}?${queryOf(query)}`, undefined, ...given)).body as T
+    return (await this.#call('GET', `${path}?${toSearchParams(query)}`, undefined, ...given)).body as T
   }
 
   async #data<T>(...asked: Asked): Promise<T> {
     return ((await this.#call(...asked)).body as { data: T }).data
   }
 
-  #call(...[method, path, request, ...given]: Asked): Promise<Answer> {
+  #call(...[method, path, request, ...given]: Asked): Promise<JSONResponse> {
     const text = request === undefined ? undefined : JSON.stringify(request)
-    return this.#requester.call(method, path, text, optionsOf(...given))
+    return this.#requester.call(method, path, text, mergeRequestOptions(...given))
   }
 }
 

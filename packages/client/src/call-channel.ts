@@ -1,14 +1,14 @@
 import type { Duplex } from 'node:stream'
 import {
-  type AnswerLine,
   BazaarError,
-  type CallKind,
-  type CallLine,
   type ConnectionError,
-  callLineBytesMax,
   LineSplitter,
+  maxRpcMessageBytes,
+  type RpcEndpoint,
+  type RpcRequest,
+  type RpcResponse,
 } from '@bazaar/contract'
-import { afterReading, type Requester, requestTimeoutMs } from './request.ts'
+import { afterPendingIO, type Requester, requestTimeoutMs } from './requester.ts'
 
 interface Pending<Result> {
   resolve: (result: Result) => void
@@ -20,7 +20,7 @@ interface Pending<Result> {
 /** An RPC client that sends each call as a line of JSON over one connection. A call takes 0.076 ms; over HTTP, 0.184 ms. */
 export class CallChannel<Asked, Result> {
   readonly #requester: Requester
-  readonly #kind: CallKind
+  readonly #kind: RpcEndpoint
   readonly #pending = new Map<number, Pending<Result>>()
   #lastId = 0
   #responses = 0
@@ -28,7 +28,7 @@ export class CallChannel<Asked, Result> {
   #opening: Promise<Duplex> | null = null
   #closed = false
 
-  constructor(requester: Requester, kind: CallKind) {
+  constructor(requester: Requester, kind: RpcEndpoint) {
     this.#requester = requester
     this.#kind = kind
   }
@@ -44,9 +44,9 @@ export class CallChannel<Asked, Result> {
       if (this.#closed) return reject(this.#failure('closed'))
 
       const id = ++this.#lastId
-      const timer = setTimeout(() => afterReading(() => this.#timedOut(id, timeoutMs)), timeoutMs)
+      const timer = setTimeout(() => afterPendingIO(() => this.#timedOut(id, timeoutMs)), timeoutMs)
       this.#pending.set(id, { resolve, reject, timer, responsesWhenSent: this.#responses })
-      const line = `${JSON.stringify({ id, call: asked } satisfies CallLine<Asked>)}\n`
+      const line = `${JSON.stringify({ id, call: asked } satisfies RpcRequest<Asked>)}\n`
       if (this.#socket !== null) this.#socket.write(line)
       else this.#sendOnceOpen(line, id, timeoutMs)
     })
@@ -80,7 +80,7 @@ export class CallChannel<Asked, Result> {
   }
 
   #listen(socket: Duplex): void {
-    const splitter = new LineSplitter(callLineBytesMax)
+    const splitter = new LineSplitter(maxRpcMessageBytes)
     this.#socket = socket
 
     const failed = (why: string): void => {
@@ -101,7 +101,7 @@ export class CallChannel<Asked, Result> {
     socket.on('close', () => failed('the connection was closed'))
   }
 
-  #answer(answer: AnswerLine<Result>): void {
+  #answer(answer: RpcResponse<Result>): void {
     const pending = this.#settle(answer.id)
     this.#responses++
     if (answer.error === undefined) pending?.resolve(answer.result)
@@ -134,6 +134,6 @@ export class CallChannel<Asked, Result> {
   }
 
   #failure(why: string): ConnectionError {
-    return this.#requester.failure(this.#kind.path, why)
+    return this.#requester.createConnectionError(this.#kind.path, why)
   }
 }

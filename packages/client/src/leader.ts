@@ -1,41 +1,41 @@
 import {
   BazaarError,
   type Clock,
-  elsewhere,
-  expectFailure,
   type OrderStatus,
-  pauseBetweenPolls,
+  pollDelayMs,
+  remoteLeaderName,
+  rethrowUnexpected,
   sleep,
 } from '@bazaar/contract'
 
 /** How long a replica may take to say whether it is the leader. It is short, because orders wait meanwhile. */
-export const roleTimeoutMs = 100
+export const leaderProbeTimeoutMs = 100
 
 /** The time limit of one search for the leader. After that, a caller with time left searches again. */
 const searchMs = 100
 
 /** The pauses between polls for the leader. They are short at first, because an election takes only about 150 ms. */
-const rolePolls = { firstMs: 5, maxMs: 100, share: 1 / 20 }
+const rolePolls = { initialMs: 5, maxMs: 100, share: 1 / 20 }
 
 /** The timeout for a replica's status. The search for the leader skips a replica that is slower. */
 const statusTimeoutMs = 250
 
 /** The pauses between polls while waiting for a leader. Each pause is `share` of the time waited so far, within the bounds. */
-const roundPauses = { firstMs: 10, maxMs: 200, share: 1 / 20 }
+const roundPauses = { initialMs: 10, maxMs: 200, share: 1 / 20 }
 
 type Peers<Status> = ReadonlyMap<string, { status(options: { timeoutMs: number }): Promise<Status> }>
 
 /** Finds and caches the leader among the order replicas. Trusts only a replica that says that it is the leader itself. */
-export class KnownLeader {
+export class LeaderTracker {
   readonly #replicas: Peers<OrderStatus>
   readonly #clock: Clock
   name: string | null = null
   /** True if the leader runs on another machine that shares the PostgreSQL database with this one. */
-  isElsewhere = false
+  isRemote = false
   /** What is wrong with the shop's PostgreSQL database, as a replica has reported; null if nothing is. */
-  trouble: string | null = null
+  databaseError: string | null = null
   /** Set while this machine cannot reach the shop's other machines. `find` then returns null without waiting for a leader. */
-  cutOff: BazaarError | null = null
+  partitionError: BazaarError | null = null
   #term = 0
   #lostAt: number
   #search: Promise<void> | null = null
@@ -47,19 +47,19 @@ export class KnownLeader {
   }
 
   async find(deadline: number): Promise<string | null> {
-    while (this.name === null && this.#clock.now() < deadline && this.cutOff === null) {
+    while (this.name === null && this.#clock.now() < deadline && this.partitionError === null) {
       this.#search ??= this.#searchOnce().finally(() => {
         this.#search = null
       })
       await this.#search
-      if (this.isElsewhere) break
+      if (this.isRemote) break
     }
 
-    return this.cutOff === null ? this.name : null
+    return this.partitionError === null ? this.name : null
   }
 
   /** Call this when a request to the leader has failed. If the error names another leader, the next request goes there. */
-  failed(name: string, error: unknown): void {
+  reportFailure(name: string, error: unknown): void {
     if (this.name !== name) return
     const hint = error instanceof BazaarError ? error.leader : null
     const useful = typeof hint === 'string' && hint !== name && this.#replicas.has(hint)
@@ -71,7 +71,7 @@ export class KnownLeader {
   async #searchOnce(): Promise<void> {
     const over = new AbortController()
     const deadline = this.#clock.now() + searchMs
-    this.isElsewhere = false
+    this.isRemote = false
     await Promise.race([...this.#replicas.keys()].map(name => this.#poll(name, deadline, over.signal)))
     over.abort()
   }
@@ -82,33 +82,33 @@ export class KnownLeader {
       if (await this.#leads(name)) {
         // Ignore the answer to a status request that was sent before the last leader failed: it may be stale.
         if (askedAt >= this.#lostAt) this.name ??= name
-        this.isElsewhere = false
+        this.isRemote = false
         return
       }
 
-      await sleep(this.#clock, pauseBetweenPolls(this.#clock.now() - this.#lostAt, rolePolls), over)
+      await sleep(this.#clock, pollDelayMs(this.#clock.now() - this.#lostAt, rolePolls), over)
     }
   }
 
   /** Whether this replica is the leader. False if its Raft term is older than the last known leader's: it has been replaced. */
   async #leads(name: string): Promise<boolean> {
     try {
-      const status = await this.#replicas.get(name)?.status({ timeoutMs: roleTimeoutMs })
-      if (this.name === null && status?.leader === elsewhere) this.isElsewhere = true
-      this.trouble = status?.trouble ?? null
+      const status = await this.#replicas.get(name)?.status({ timeoutMs: leaderProbeTimeoutMs })
+      if (this.name === null && status?.leader === remoteLeaderName) this.isRemote = true
+      this.databaseError = status?.trouble ?? null
       if (status?.role !== 'leader' || status.term < this.#term) return false
 
       this.#term = status.term
       return true
     } catch (error) {
-      expectFailure(error)
+      rethrowUnexpected(error)
       return false
     }
   }
 }
 
 /** The replica that leads in the highest term; null if none leads. */
-export function leaderAmong<Status extends { role: string | null; term: number | null }>(
+export function findHighestTermLeader<Status extends { role: string | null; term: number | null }>(
   statuses: readonly Status[],
 ): Status | null {
   const leaders = statuses.filter(({ role }) => role === 'leader')
@@ -119,25 +119,25 @@ export function leaderAmong<Status extends { role: string | null; term: number |
  * The leader that a majority of all `replicas` follows; null if there is none. The majority proves that no newer leader had been
  * elected when the replicas were asked. In a shop with PostgreSQL, the database confirms the leader instead.
  */
-export function agreedLeader(statuses: readonly OrderStatus[], replicas: number): OrderStatus | null {
-  const leader = leaderAmong(statuses)
+export function findQuorumLeader(statuses: readonly OrderStatus[], replicas: number): OrderStatus | null {
+  const leader = findHighestTermLeader(statuses)
   if (leader?.confirmed !== undefined) return leader.confirmed ? leader : null
   const followers = statuses.filter(({ term, leader: followed }) => term === leader?.term && followed === leader.name)
   return followers.length > replicas / 2 ? leader : null
 }
 
 /** Asks all replicas who leads. Resolves when a majority agrees, or after `timeoutMs` with null as the leader. */
-export async function askForLeader(
+export async function discoverLeader(
   replicas: Peers<OrderStatus>,
   timeoutMs: number,
 ): Promise<{ leader: OrderStatus | null; statuses: readonly OrderStatus[] }> {
-  const leaderIn = (told: readonly OrderStatus[]) => agreedLeader(told, replicas.size)
-  const statuses = [...(await statusesOf(replicas, timeoutMs, told => leaderIn(told) !== null)).values()]
+  const leaderIn = (told: readonly OrderStatus[]) => findQuorumLeader(told, replicas.size)
+  const statuses = [...(await fetchStatuses(replicas, timeoutMs, told => leaderIn(told) !== null)).values()]
   return { leader: leaderIn(statuses), statuses }
 }
 
 /** Requests the status of all processes. Skips those that time out, and returns early once `suffices` accepts the answers. */
-export function statusesOf<Status>(
+export function fetchStatuses<Status>(
   peers: Peers<Status>,
   timeoutMs: number,
   suffices: (told: readonly Status[]) => boolean = () => false,
@@ -145,7 +145,7 @@ export function statusesOf<Status>(
   const told = new Map<string, Status>()
   return new Promise((resolve, reject) => {
     const asked = [...peers].map(async ([name, peer]) => {
-      const status = await peer.status({ timeoutMs }).catch(expectFailure)
+      const status = await peer.status({ timeoutMs }).catch(rethrowUnexpected)
       if (status === undefined) return
       told.set(name, status)
       if (suffices([...told.values()])) resolve(new Map(told))
@@ -161,7 +161,7 @@ export function statusesOf<Status>(
  * This is Raft's ReadIndex (thesis, 6.4). A new leader's commit index may be out of date, so this function waits until the
  * leader has committed all entries that it had when it was first asked.
  */
-export async function confirmedIndex(
+export async function fetchReadIndex(
   replicas: Peers<OrderStatus>,
   clock: Clock,
   signal: AbortSignal,
@@ -171,7 +171,7 @@ export async function confirmedIndex(
   let lastIndex = 0
 
   while (!signal.aborted) {
-    const { leader } = await askForLeader(replicas, statusTimeoutMs)
+    const { leader } = await discoverLeader(replicas, statusTimeoutMs)
     if (leader !== null) {
       if (leader.term !== term) {
         term = leader.term
@@ -181,7 +181,7 @@ export async function confirmedIndex(
       if (leader.commitIndex >= lastIndex) return leader.commitIndex
     }
 
-    await sleep(clock, pauseBetweenPolls(clock.now() - beganAtMs, roundPauses), signal)
+    await sleep(clock, pollDelayMs(clock.now() - beganAtMs, roundPauses), signal)
   }
 
   return null

@@ -1,25 +1,25 @@
-import type { Ballot, Command, CommandResult, OrderAnswer, OrderQuestion, OrderStatus } from '@bazaar/contract'
-import { commandCalls, queryCalls, roundTripMaxMs } from '@bazaar/contract'
+import type { Command, CommandResult, OrderQuery, OrderQueryResult, OrderStatus, VoteRecord } from '@bazaar/contract'
+import { commandEndpoint, maxRoundTripMs, queryEndpoint } from '@bazaar/contract'
 import { CallChannel } from './call-channel.ts'
-import { Requester, requestTimeoutMs } from './request.ts'
 import type { RequestOptions } from './request-options.ts'
+import { Requester, requestTimeoutMs } from './requester.ts'
 
 /** A client for each order replica, by name. `Calls` names the methods that are needed, so that test fakes can be small. */
-export type Replicas<Calls extends keyof OrderClient> = ReadonlyMap<string, Pick<OrderClient, Calls>>
+export type ReplicaClients<Calls extends keyof OrderClient> = ReadonlyMap<string, Pick<OrderClient, Calls>>
 
 /** Sends requests to one order replica. Throws a BazaarError if it refuses, a ConnectionError if it does not answer in time. */
 export class OrderClient {
   readonly #requester: Requester
   readonly #commands: CallChannel<readonly Command[], CommandResult[]>
-  readonly #queries: CallChannel<OrderQuestion, unknown>
+  readonly #queries: CallChannel<OrderQuery, unknown>
   readonly #networkMs: number
 
   /** `isOnMachines`: the shop runs on several machines, so timeouts are longer by two network round trips. */
   constructor(socket: string, isOnMachines = false) {
-    this.#networkMs = isOnMachines ? 2 * roundTripMaxMs : 0
+    this.#networkMs = isOnMachines ? 2 * maxRoundTripMs : 0
     this.#requester = new Requester(socket)
-    this.#commands = new CallChannel(this.#requester, commandCalls)
-    this.#queries = new CallChannel(this.#requester, queryCalls)
+    this.#commands = new CallChannel(this.#requester, commandEndpoint)
+    this.#queries = new CallChannel(this.#requester, queryEndpoint)
   }
 
   /**
@@ -37,11 +37,11 @@ export class OrderClient {
    *
    * @throws BazaarError `NOT_LEADER`, `OVERLOADED` or `INVALID`
    */
-  ask<Question extends OrderQuestion>(
+  query<Question extends OrderQuery>(
     question: Question,
     options?: Pick<RequestOptions, 'timeoutMs'>,
-  ): Promise<OrderAnswer<Question>> {
-    return this.#queries.call(question, this.#timeoutOf(options)) as Promise<OrderAnswer<Question>>
+  ): Promise<OrderQueryResult<Question>> {
+    return this.#queries.call(question, this.#timeoutOf(options)) as Promise<OrderQueryResult<Question>>
   }
 
   /** Streams the committed log lines after index `after`. Empty lines are heartbeats. Throws after `idleMs` of silence. */
@@ -50,7 +50,7 @@ export class OrderClient {
   }
 
   /** `GET /votes`: how the replica voted in the last elections. Empty with PostgreSQL, because replicas then do not vote. */
-  votes(options?: RequestOptions): Promise<Ballot[]> {
+  votes(options?: RequestOptions): Promise<VoteRecord[]> {
     return this.#requester.get('/votes', options)
   }
 

@@ -27,7 +27,7 @@ export interface EventsOptions extends Pick<CallOptions, 'token' | 'headers'> {
   signal?: AbortSignal | undefined
 }
 
-export function optionsOf(...given: readonly (string | CallOptions | undefined)[]): RequestOptions {
+export function mergeRequestOptions(...given: readonly (string | CallOptions | undefined)[]): RequestOptions {
   const options: Record<string, unknown> = {}
   const headers: Record<string, string> = {}
   for (const each of given) {
@@ -48,7 +48,7 @@ export function optionsOf(...given: readonly (string | CallOptions | undefined)[
   return { ...options, headers }
 }
 
-export function queryOf(query: object): URLSearchParams {
+export function toSearchParams(query: object): URLSearchParams {
   const text = new URLSearchParams()
   for (const [name, value] of Object.entries(query)) {
     if (value !== undefined) text.set(name, String(value))

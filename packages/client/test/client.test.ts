@@ -9,8 +9,8 @@ import {
   CatalogClient,
   ConnectionError,
   FrontendClient,
-  lineBytesMax,
-  newline,
+  maxStreamLineBytes,
+  newlineByte,
   OrderClient,
   Requester,
   sleep,
@@ -127,7 +127,7 @@ tap.test('a stream of lines', async t => {
     let text = ''
 
     for await (const lines of log) {
-      t.equal(lines.at(-1), newline, 'only whole lines')
+      t.equal(lines.at(-1), newlineByte, 'only whole lines')
       text += lines.toString()
       if (text.endsWith('"}\n')) break
     }
@@ -162,10 +162,10 @@ tap.test('a stream of lines', async t => {
 
     const endless = await peer(
       t,
-      (_request, response) => void response.writeHead(200).write('x'.repeat(lineBytesMax + 1)),
+      (_request, response) => void response.writeHead(200).write('x'.repeat(maxStreamLineBytes + 1)),
     )
     await t.rejects(drain(closing(t, new CatalogClient(endless)).changes()), {
-      message: new RegExp(`more than ${lineBytesMax} bytes`),
+      message: new RegExp(`more than ${maxStreamLineBytes} bytes`),
     })
   })
 
@@ -197,7 +197,7 @@ async function drain(chunks: AsyncIterable<unknown>): Promise<void> {
 
 tap.test('a catalog client asks for an index and tells at which index the answer was read', async t => {
   const list = await answering(t, 200, { index: 4, data: [product] })
-  t.same(await closing(t, new CatalogClient(list.socket)).productsText(2), {
+  t.same(await closing(t, new CatalogClient(list.socket)).listProductsJSON(2), {
     index: 4,
     data: JSON.stringify([product]),
   })

@@ -1,15 +1,15 @@
 import {
   BazaarError,
+  backoffDelayMs,
   ConnectionError,
-  elsewhere,
   type OrderStatus,
-  pauseAfter,
-  pauseBetweenPolls,
+  pollDelayMs,
+  remoteLeaderName,
 } from '@bazaar/contract'
 import t from 'tap'
 import { FakeClock } from '../../contract/test/fake-clock.ts'
-import { agreedLeader, askForLeader, KnownLeader, leaderAmong, statusesOf } from '../src/leader.ts'
-import type { Replicas } from '../src/order-client.ts'
+import { discoverLeader, fetchStatuses, findHighestTermLeader, findQuorumLeader, LeaderTracker } from '../src/leader.ts'
+import type { ReplicaClients } from '../src/order-client.ts'
 
 const never = new Promise<never>(() => {})
 
@@ -23,70 +23,74 @@ const status = (name: string, term: number, leader: string | null): OrderStatus 
 })
 
 /** Replicas that tell what `tell` has for each name, now. */
-function replicasOf(tell: Record<string, () => Promise<OrderStatus>>): Replicas<'status'> {
+function replicasOf(tell: Record<string, () => Promise<OrderStatus>>): ReplicaClients<'status'> {
   return new Map(Object.entries(tell).map(([name, status]) => [name, { status }]))
 }
 
 t.test('a pause is twice as long as the one before, up to the longest', async t => {
-  const pauses = [1, 2, 3, 4, 5, 2000].map(failures => pauseAfter(failures, { firstMs: 5, maxMs: 30 }))
+  const pauses = [1, 2, 3, 4, 5, 2000].map(failures => backoffDelayMs(failures, { initialMs: 5, maxMs: 30 }))
   t.strictSame(pauses, [5, 10, 20, 30, 30, 30])
 })
 
 t.test('between two polls passes a share of the time that was waited', async t => {
-  const bounds = { firstMs: 5, maxMs: 100, share: 1 / 20 }
+  const bounds = { initialMs: 5, maxMs: 100, share: 1 / 20 }
   t.strictSame(
-    [0, 100, 1000, 9000].map(waitedMs => pauseBetweenPolls(waitedMs, bounds)),
+    [0, 100, 1000, 9000].map(waitedMs => pollDelayMs(waitedMs, bounds)),
     [5, 5, 50, 100],
   )
 })
 
 t.test('the leader is who a majority follows in the highest term that has one', async t => {
   const [a, b, c] = [status('a', 2, 'a'), status('b', 2, 'a'), status('c', 2, null)]
-  t.equal(agreedLeader([a, b], 3), a)
-  t.equal(agreedLeader([a, c], 3), null, 'one and itself are needed')
-  t.equal(agreedLeader([b, c], 3), null, 'the leader itself has to answer')
-  t.equal(agreedLeader([a, b, status('c', 3, null)], 3), a, 'a candidate that is cut off hides nobody')
-  t.equal(agreedLeader([a, status('b', 3, 'b'), status('c', 3, 'b')], 3)?.name, 'b', 'a deposed leader is outvoted')
-  t.equal(agreedLeader([a, b, status('c', 3, 'c')], 3), null, 'nor is it believed before the new one has a majority')
-  t.equal(agreedLeader([], 3), null)
-  t.equal(agreedLeader([a], 1), a)
-  t.equal(leaderAmong([status('c', 3, 'c'), a])?.name, 'c')
-  t.equal(leaderAmong([b, c]), null)
+  t.equal(findQuorumLeader([a, b], 3), a)
+  t.equal(findQuorumLeader([a, c], 3), null, 'one and itself are needed')
+  t.equal(findQuorumLeader([b, c], 3), null, 'the leader itself has to answer')
+  t.equal(findQuorumLeader([a, b, status('c', 3, null)], 3), a, 'a candidate that is cut off hides nobody')
+  t.equal(findQuorumLeader([a, status('b', 3, 'b'), status('c', 3, 'b')], 3)?.name, 'b', 'a deposed leader is outvoted')
+  t.equal(
+    findQuorumLeader([a, b, status('c', 3, 'c')], 3),
+    null,
+    'nor is it believed before the new one has a majority',
+  )
+  t.equal(findQuorumLeader([], 3), null)
+  t.equal(findQuorumLeader([a], 1), a)
+  t.equal(findHighestTermLeader([status('c', 3, 'c'), a])?.name, 'c')
+  t.equal(findHighestTermLeader([b, c]), null)
 })
 
 t.test('where a database has the orders, its word decides and not a majority', async t => {
   const [a, b] = [status('a', 2, 'a'), status('b', 2, 'a')]
-  t.equal(agreedLeader([{ ...a, confirmed: true }], 3)?.name, 'a')
-  t.equal(agreedLeader([{ ...a, confirmed: false }, b, status('c', 2, 'a')], 3), null)
+  t.equal(findQuorumLeader([{ ...a, confirmed: true }], 3)?.name, 'a')
+  t.equal(findQuorumLeader([{ ...a, confirmed: false }, b, status('c', 2, 'a')], 3), null)
 })
 
 t.test('who stands by for another machine is told soon, and finds its own leader once it has one', async t => {
   const clock = new FakeClock()
-  let leader: string = elsewhere
-  const leads = new KnownLeader(replicasOf({ a: async () => status('a', 1, leader), b: () => never }), clock)
+  let leader: string = remoteLeaderName
+  const leads = new LeaderTracker(replicasOf({ a: async () => status('a', 1, leader), b: () => never }), clock)
   const found = leads.find(10_000)
   await clock.advance(200)
-  t.strictSame([await found, leads.isElsewhere], [null, true])
+  t.strictSame([await found, leads.isRemote], [null, true])
 
   leader = 'a'
   const foundNow = leads.find(10_000)
   await clock.advance(100)
-  t.strictSame([await foundNow, leads.isElsewhere], ['a', false])
+  t.strictSame([await foundNow, leads.isRemote], ['a', false])
 })
 
 t.test('whoever asks for the leader waits for a majority and no longer', async t => {
   const [a, b] = [status('a', 2, 'a'), status('b', 2, 'a')]
   const replicas = replicasOf({ a: async () => a, b: async () => b, c: () => never })
-  t.strictSame(await askForLeader(replicas, 100), { leader: a, statuses: [a, b] })
+  t.strictSame(await discoverLeader(replicas, 100), { leader: a, statuses: [a, b] })
 
   const failing = replicasOf({ a: async () => a, b: () => Promise.reject(new ConnectionError('killed')) })
-  t.strictSame(await askForLeader(failing, 100), { leader: null, statuses: [a] })
+  t.strictSame(await discoverLeader(failing, 100), { leader: null, statuses: [a] })
 })
 
 t.test('who refuses has no status; a mistake of ours is not taken for a refusal', async t => {
   const failing = (error: Error) => replicasOf({ a: async () => status('a', 1, 'a'), b: () => Promise.reject(error) })
-  t.strictSame([...(await statusesOf(failing(new BazaarError('INTERNAL', 'a bug')), 100)).keys()], ['a'])
-  await t.rejects(statusesOf(failing(new TypeError('not a function')), 100), TypeError)
+  t.strictSame([...(await fetchStatuses(failing(new BazaarError('INTERNAL', 'a bug')), 100)).keys()], ['a'])
+  await t.rejects(fetchStatuses(failing(new TypeError('not a function')), 100), TypeError)
 })
 
 t.test('while nobody leads, the replicas are asked ever less often, and a silent one holds nobody up', async t => {
@@ -100,7 +104,7 @@ t.test('while nobody leads, the replicas are asked ever less often, and a silent
     return status('order-2', 1, leader)
   }
 
-  const found = new KnownLeader(replicasOf({ 'order-1': () => never, 'order-2': tell }), clock).find(10_000)
+  const found = new LeaderTracker(replicasOf({ 'order-1': () => never, 'order-2': tell }), clock).find(10_000)
   await clock.advance(4000)
   t.ok(asked > 60 && asked < 200, `${asked} times`)
 
@@ -117,7 +121,7 @@ t.test('a leader that woke up in an old term is not believed; a cut-off candidat
     'order-1': async () => candidate,
     'order-2': async () => status('order-2', term, 'order-2'),
   })
-  const leader = new KnownLeader(replicas, clock)
+  const leader = new LeaderTracker(replicas, clock)
 
   const find = async (withinMs: number) => {
     const found = leader.find(clock.now() + withinMs)
@@ -127,7 +131,7 @@ t.test('a leader that woke up in an old term is not believed; a cut-off candidat
   }
 
   t.equal(await find(1000), 'order-2')
-  leader.failed('order-2', new ConnectionError('closed'))
+  leader.reportFailure('order-2', new ConnectionError('closed'))
   term = 4
   t.equal(await find(1000), null)
 
@@ -138,18 +142,18 @@ t.test('a leader that woke up in an old term is not believed; a cut-off candidat
 t.test('only who is taken for the leader fails as one, and a hint at itself or at a stranger is none', async t => {
   const names = ['order-1', 'order-2', 'order-3']
   const replicas = replicasOf(Object.fromEntries(names.map(name => [name, async () => status(name, 1, 'order-3')])))
-  const leader = new KnownLeader(replicas, new FakeClock())
+  const leader = new LeaderTracker(replicas, new FakeClock())
   const hint = (name: string) => new BazaarError('NOT_LEADER', 'somebody else leads', name)
   t.equal(await leader.find(1000), 'order-3')
 
-  leader.failed('order-1', hint('order-2'))
+  leader.reportFailure('order-1', hint('order-2'))
   t.equal(leader.name, 'order-3', 'another was asked before')
   for (const useless of ['order-3', 'order-9']) {
-    leader.failed('order-3', hint(useless))
+    leader.reportFailure('order-3', hint(useless))
     t.equal(leader.name, null, useless)
     t.equal(await leader.find(1000), 'order-3')
   }
 
-  leader.failed('order-3', hint('order-2'))
+  leader.reportFailure('order-3', hint('order-2'))
   t.equal(leader.name, 'order-2', 'a useful one is followed at once')
 })

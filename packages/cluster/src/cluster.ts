@@ -1,20 +1,28 @@
-import { replaceFile, socketPath, until } from '@bazaar/contract'
-import { agreementOf, checkFolder } from './agreement.ts'
-import { type LocalControl, localControl } from './control.ts'
-import { openControl } from './control-server.ts'
-import { adminTokenOf, checkStorage, controlSocketOf, keptOrders, listFile, prepareDataFolder } from './data-folder.ts'
+import { pollUntil } from '@bazaar/contract'
+import { socketPath, writeFileAtomic } from '@bazaar/data-directory'
+import { createLocalControl, type LocalControl } from './control.ts'
+import { startControlServer } from './control-server.ts'
+import {
+  assertStorageMatches,
+  getOrCreateAdminToken,
+  nodeControlSocketName,
+  prepareDataDirectory,
+  resolveOrderAccess,
+  seedProductsPath,
+} from './data-directory.ts'
 import { ClusterError } from './errors.ts'
-import { watchLeader } from './leader-watch.ts'
-import { MachineLinks } from './machine-link.ts'
-import { machinesOf } from './machines.ts'
-import { processesOfAll } from './machines-control.ts'
-import type { ManagedProcess, Notice } from './managed-process.ts'
-import { frontendUrl, openPublicPort, type PublicPort } from './public-port.ts'
-import { commandFor } from './shell.ts'
-import { readyTimeoutMs, readyTimeoutOf, startPatience } from './start-patience.ts'
-import { isWell, type Readiness, readinessOf, type SupervisorStatus } from './status.ts'
+import { assertDataDirectoryMatchesNode, createHandshake } from './handshake.ts'
+import { watchLeader } from './leader-watcher.ts'
+import { NodeLinks } from './machine-link.ts'
+import type { ManagedProcess, SupervisorNotice } from './managed-process.ts'
+import { createMultiNodeProcessGroup } from './multi-node-control.ts'
+import { resolveClusterNodes } from './nodes.ts'
+import { buildFrontendUrl, openPublicPort, type PublicPort } from './public-port.ts'
+import { formatShopCommand } from './shell.ts'
+import { baseReadyTimeoutMs, calculateReadyTimeoutMs, createStartupTimeout } from './startup-timeout.ts'
+import { fetchReadiness, probeHealth, type Readiness, type SupervisorStatus } from './status.ts'
 import { Supervisor } from './supervisor.ts'
-import { type ClusterSettings, defaultSettings, type ProcessSpec, serviceOf, topology } from './topology.ts'
+import { buildTopology, type ClusterSettings, defaultSettings, getServiceName, type ProcessSpec } from './topology.ts'
 
 /** If a process dies this many times before the shop has opened, the start has failed. */
 const deathsBeforeReadyMax = 3
@@ -26,7 +34,7 @@ const machinesWaitMs = 3000
 /** Settings that you leave out have their default values. The default of `port` is 0, which stands for any free port. */
 export interface ClusterOptions extends Partial<ClusterSettings> {
   data: string
-  onNotice?: (notice: Notice) => void
+  onNotice?: (notice: SupervisorNotice) => void
   onOutput?: (chunk: Buffer) => void
   /** Abort this signal to give up the start. `startCluster` then stops all processes and rejects with the signal's reason. */
   signal?: AbortSignal
@@ -40,9 +48,9 @@ export interface Cluster extends LocalControl {
   /** Who may order. `open`: everybody. `token`: only customers with a token. */
   readonly orders: 'open' | 'token'
   /** Why the shop could not take orders at startup, for example because other machines are down. Null if it could. */
-  readonly standby: string | null
+  readonly standbyReason: string | null
   readiness(): Promise<Readiness>
-  pidOf(name: string): number | null
+  getPid(name: string): number | null
   /** Stops the shop, and resolves when every process has ended. Can be called several times. */
   stop(): Promise<void>
   /** Kills every process immediately, even while `stop` waits for the processes to end. */
@@ -54,7 +62,7 @@ export interface Cluster extends LocalControl {
  * (`standby` in the result). If the start fails, stops every process and throws a ClusterError.
  */
 export async function startCluster(options: ClusterOptions): Promise<Cluster> {
-  const data = await prepareDataFolder(options.data)
+  const data = await prepareDataDirectory(options.data)
   const closers: (() => unknown)[] = []
 
   const closeAll = async (): Promise<void> => {
@@ -79,33 +87,39 @@ async function launch(
 ): Promise<Omit<Cluster, 'stop'>> {
   const { onNotice = () => {}, onOutput } = options
   const wanted = { ...defaultSettings, port: 0, ...options }
-  const controlServer = await openControl(data)
+  const controlServer = await startControlServer(data)
   closers.push(controlServer.close)
 
-  const machines = machinesOf(wanted)
-  checkFolder(data, machines)
-  checkStorage(data, wanted.database !== '')
-  if (wanted.products !== null) await replaceFile(listFile(data), JSON.stringify(wanted.products))
+  const machines = resolveClusterNodes(wanted)
+  assertDataDirectoryMatchesNode(data, machines)
+  assertStorageMatches(data, wanted.database !== '')
+  if (wanted.products !== null) await writeFileAtomic(seedProductsPath(data), JSON.stringify(wanted.products))
   const publicPort = await openPublicPort(wanted.host, wanted.port)
   closers.push(publicPort.close)
 
-  const url = frontendUrl(wanted.host, publicPort.port, wanted.tlsCert !== '')
-  const adminToken = wanted.adminToken || (await adminTokenOf(data, machines?.secretFor('owner').toString('base64url')))
-  const settings = { ...wanted, orders: await keptOrders(data, wanted.orders), port: publicPort.port }
-  const isHealthy = (name: string) => isWell(socketPath(data, name), '/health', probeTimeoutMs)
-  const specs = topology(settings, data, machines?.own.number).map(spec => onPublicPort(spec, publicPort))
+  const url = buildFrontendUrl(wanted.host, publicPort.port, wanted.tlsCert !== '')
+  const adminToken =
+    wanted.adminToken || (await getOrCreateAdminToken(data, machines?.deriveSecret('owner').toString('base64url')))
+  const settings = { ...wanted, orders: await resolveOrderAccess(data, wanted.orders), port: publicPort.port }
+  const isHealthy = (name: string) => probeHealth(socketPath(data, name), '/health', probeTimeoutMs)
+  const specs = buildTopology(settings, data, machines?.local.number).map(spec => onPublicPort(spec, publicPort))
   const supervisor = new Supervisor(specs, { data, onNotice, onOutput, isHealthy })
-  let control = localControl(url, data, supervisor)
+  let control = createLocalControl(url, data, supervisor)
 
   if (machines !== null) {
-    const links = new MachineLinks({ data, machines, agreement: agreementOf(data, machines, settings), onNotice })
-    const ownServer = await openControl(data, controlSocketOf(machines.own.number))
+    const links = new NodeLinks({ data, machines, agreement: createHandshake(data, machines, settings), onNotice })
+    const ownServer = await startControlServer(data, nodeControlSocketName(machines.local.number))
     closers.push(ownServer.close, () => links.close())
     await links.open()
 
     // Nothing waits from here to `supervisor.start()`, so another machine cannot start one of these processes first.
     ownServer.serve(control)
-    control = localControl(url, data, supervisor, processesOfAll(data, machines, links.troubles))
+    control = createLocalControl(
+      url,
+      data,
+      supervisor,
+      createMultiNodeProcessGroup(data, machines, links.disconnectReasons),
+    )
   }
 
   controlServer.serve(control)
@@ -113,16 +127,26 @@ async function launch(
   closers.push(() => supervisor.stop(), publicPort.close)
   supervisor.start()
   if (options.onNotice) void watchLeader(supervisor, control, onNotice)
-  const readiness = () => readinessOf(url, probeTimeoutMs, adminToken)
+  const readiness = () => fetchReadiness(url, probeTimeoutMs, adminToken)
   const standby = await untilOpen({ ...control, data, readiness }, supervisor, options)
   const pidOf = (name: string) => supervisor.find(name).pid
   const forceStop = () => supervisor.forceStop()
 
-  return { ...control, url, data, adminToken, orders: settings.orders, standby, readiness, pidOf, forceStop }
+  return {
+    ...control,
+    url,
+    data,
+    adminToken,
+    orders: settings.orders,
+    standbyReason: standby,
+    readiness,
+    getPid: pidOf,
+    forceStop,
+  }
 }
 
 function onPublicPort(spec: ProcessSpec, { descriptors }: PublicPort): ProcessSpec {
-  if (serviceOf(spec.name) !== 'frontend') return spec
+  if (getServiceName(spec.name) !== 'frontend') return spec
   return { ...spec, descriptors, env: { ...spec.env, BAZAAR_INHERITED_SOCKETS: String(descriptors.length) } }
 }
 
@@ -135,14 +159,14 @@ async function untilOpen(
   const names = processes.map(({ name }) => name)
   const startedAtMs = performance.now()
   let startingAtMs = startedAtMs
-  const isOver = startPatience(readyTimeoutOf(data, names), readyTimeoutMs)
+  const isOver = createStartupTimeout(calculateReadyTimeoutMs(data, names), baseReadyTimeoutMs)
   let told: Readiness = { state: 'not ready', message: null }
 
   const isDecided = async () => {
     options.signal?.throwIfAborted()
     // Exit status 2 means wrong settings, so a restart would not help.
     const dying = processes.find(
-      ({ deaths, howItDied }) => deaths >= deathsBeforeReadyMax || howItDied.endsWith('status 2'),
+      ({ crashCount, exitReason }) => crashCount >= deathsBeforeReadyMax || exitReason.endsWith('status 2'),
     )
     if (dying !== undefined) throw new ClusterError('NOT_READY', `${dying.name} keeps dying: ${reasonOf(dying)}`)
 
@@ -155,12 +179,12 @@ async function untilOpen(
     return told.state !== 'not ready' || isOver(processes)
   }
 
-  await until(isDecided, Number.POSITIVE_INFINITY)
+  await pollUntil(isDecided, Number.POSITIVE_INFINITY)
   if (told.state !== 'not ready') return told.message
 
   const advice = adviceFor(await status())
   const states = processes.map(
-    ({ name, state, lastWords }) => `${name} ${state}${lastWords === '' ? '' : ` (${lastWords})`}`,
+    ({ name, state, lastError }) => `${name} ${state}${lastError === '' ? '' : ` (${lastError})`}`,
   )
   const reasons = [told.message, states.join(', '), advice].filter(text => text !== null)
   const seconds = Math.round((performance.now() - startedAtMs) / 1000)
@@ -169,15 +193,15 @@ async function untilOpen(
 
 /** Recovery advice if most replicas are non-voting learners, so that no leader can be elected; otherwise null. */
 function adviceFor({ data, processes }: SupervisorStatus): string | null {
-  const replicas = processes.filter(({ name }) => serviceOf(name) === 'order')
+  const replicas = processes.filter(({ name }) => getServiceName(name) === 'order')
   const learners = replicas.filter(({ role }) => role === 'learner')
 
   // A replica that has lost its data becomes a learner. But all replicas of a new shop start as learners, too.
   const isNew = replicas.every(({ lastIndex }) => (lastIndex ?? 0) === 0)
   if (isNew || learners.length <= replicas.length / 2) return null
-  return `too few have a vote to elect a leader; to open the shop with what is left: ${commandFor(data, 'recover')}`
+  return `too few have a vote to elect a leader; to open the shop with what is left: ${formatShopCommand(data, 'recover')}`
 }
 
-function reasonOf({ howItDied, lastWords }: ManagedProcess): string {
-  return `it ${howItDied}${lastWords === '' ? ' and said nothing' : `; the last it said: ${lastWords}`}`
+function reasonOf({ exitReason, lastError }: ManagedProcess): string {
+  return `it ${exitReason}${lastError === '' ? ' and said nothing' : `; the last it said: ${lastError}`}`
 }

@@ -1,13 +1,14 @@
 import { once } from 'node:events'
 import { get } from 'node:http'
 import { resolve } from 'node:path'
-import { socketPath, until } from '@bazaar/contract'
-import { type Act, actionTimeoutMs, type Control, controlBy } from './control.ts'
-import { controlSocket, controlSocketOf, replicaFolders } from './data-folder.ts'
+import { pollUntil } from '@bazaar/contract'
+import { socketPath } from '@bazaar/data-directory'
+import { type ActionRunner, actionTimeoutMs, type ClusterControl, createClusterControl } from './control.ts'
+import { controlSocketName, listReplicaDirectories, nodeControlSocketName } from './data-directory.ts'
 import { ClusterError, type ControlError } from './errors.ts'
-import { commandFor } from './shell.ts'
-import { readyTimeoutOf, startPatience, statOf } from './start-patience.ts'
-import { askProcess, type SupervisorStatus } from './status.ts'
+import { formatShopCommand } from './shell.ts'
+import { calculateReadyTimeoutMs, createStartupTimeout, readProcStat } from './startup-timeout.ts'
+import { type SupervisorStatus, sendProcessRequest } from './status.ts'
 
 /** A starting process is considered hung if it uses no CPU time for this long. */
 const idleMsMax = 5000
@@ -19,14 +20,17 @@ const turnMaxMs = 60 * 60_000
  * Controls the shop that another process has started on this data folder. Every method rejects with `NOT_RUNNING` if no
  * supervisor answers, and with `OLDER_RELEASE` if the supervisor is too old to know the method.
  */
-export function connectCluster(path: string): Control {
+export function connectCluster(path: string): ClusterControl {
   const data = resolve(path)
-  const act = actThrough(data, controlSocket)
+  const act = createRemoteActionRunner(data, controlSocketName)
 
   const status = async (): Promise<SupervisorStatus> => {
-    const told = (await send(data, controlSocket, 'GET', '/status')) as SupervisorStatus
+    const told = (await send(data, controlSocketName, 'GET', '/status')) as SupervisorStatus
     // Old releases do not report the supervisor's pid, so it is read from /proc as the parent of one of the shop's processes.
-    return { ...told, pid: told.pid ?? Number(statOf(told.processes.find(({ pid }) => pid !== null)?.pid ?? null)[2]) }
+    return {
+      ...told,
+      pid: told.pid ?? Number(readProcStat(told.processes.find(({ pid }) => pid !== null)?.pid ?? null)[2]),
+    }
   }
 
   /** Keeps waiting after the supervisor's 10 s start timeout, because a replica may need longer to replay a large log. */
@@ -41,8 +45,8 @@ export function connectCluster(path: string): Control {
     // so we use the elapsed time instead. Such a process is given up only at the overall time limit.
     const beganAtMs = performance.now()
     const workOf = first?.machine === (await status()).machine ? undefined : () => performance.now() - beganAtMs
-    const isOver = startPatience(readyTimeoutOf(data, replicaFolders(data)), idleMsMax, workOf)
-    const outcome = await until(async () => {
+    const isOver = createStartupTimeout(calculateReadyTimeoutMs(data, listReplicaDirectories(data)), idleMsMax, workOf)
+    const outcome = await pollUntil(async () => {
       const now = await look()
       if (now === undefined || now.pid !== first?.pid) return 'has died'
       return now.state === 'up' ? 'up' : isOver([now]) && 'hangs'
@@ -51,14 +55,14 @@ export function connectCluster(path: string): Control {
 
     throw new ClusterError(
       'WRONG_STATE',
-      `${name} ${outcome} during its start; see: ${commandFor(data, `logs ${name}`)}`,
+      `${name} ${outcome} during its start; see: ${formatShopCommand(data, `logs ${name}`)}`,
     )
   }
 
-  return controlBy(status, (action, name, keepDown) => act(action, name, keepDown).catch(waitLonger))
+  return createClusterControl(status, (action, name, keepDown) => act(action, name, keepDown).catch(waitLonger))
 }
 
-export function actThrough(data: string, socket: string): Act {
+export function createRemoteActionRunner(data: string, socket: string): ActionRunner {
   return async (action, name, keepDown) => {
     const body = await send(
       data,
@@ -72,9 +76,9 @@ export function actThrough(data: string, socket: string): Act {
 }
 
 /** Runs `work` under a shop-wide lock, so that only one command at a time restarts processes. Machine 1 manages the lock. */
-export async function inTurn(data: string, work: () => Promise<void>): Promise<void> {
+export async function withRestartLock(data: string, work: () => Promise<void>): Promise<void> {
   const signal = AbortSignal.timeout(turnMaxMs)
-  const request = get({ socketPath: socketPath(data, controlSocketOf(1)), path: '/turn', agent: false, signal })
+  const request = get({ socketPath: socketPath(data, nodeControlSocketName(1)), path: '/turn', agent: false, signal })
   request.on('error', () => {})
   await once(request, 'response').catch(({ message }) => {
     throw new ClusterError(
@@ -87,13 +91,13 @@ export async function inTurn(data: string, work: () => Promise<void>): Promise<v
 }
 
 async function send(data: string, socket: string, method: 'GET' | 'POST', path: string): Promise<unknown> {
-  const { status, body } = await askProcess(socketPath(data, socket), path, {
+  const { status, body } = await sendProcessRequest(socketPath(data, socket), path, {
     method,
     timeoutMs: actionTimeoutMs,
   }).catch(error => {
     // These error codes mean that no supervisor is running. Any other error, such as a timeout, is rethrown.
     if (!['ENOENT', 'ENOTDIR', 'ECONNREFUSED'].includes(error.cause?.code)) throw error
-    throw new ClusterError('NOT_RUNNING', `nothing runs on ${data}; start it with: ${commandFor(data, 'up')}`)
+    throw new ClusterError('NOT_RUNNING', `nothing runs on ${data}; start it with: ${formatShopCommand(data, 'up')}`)
   })
   if (status === 200) return body
 
@@ -103,6 +107,6 @@ async function send(data: string, socket: string, method: 'GET' | 'POST', path: 
   }
   if (reason !== 'ROUTE_NOT_FOUND') throw new ClusterError(reason, message)
 
-  const advice = `to give this release to the shop, run: ${commandFor(data, 'upgrade --close')}`
+  const advice = `to give this release to the shop, run: ${formatShopCommand(data, 'upgrade --close')}`
   throw new ClusterError('OLDER_RELEASE', `an older release started the shop on ${data} and cannot do this; ${advice}`)
 }

@@ -1,16 +1,16 @@
 import { once } from 'node:events'
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http'
 import { unescape as decode } from 'node:querystring'
-import { claimSocket, socketPath } from '@bazaar/contract'
-import { type Action, actions, type Control } from './control.ts'
-import { controlSocket } from './data-folder.ts'
+import { claimSocket, socketPath } from '@bazaar/data-directory'
+import { type ClusterControl, type ProcessAction, processActions } from './control.ts'
+import { controlSocketName } from './data-directory.ts'
 import { ClusterError, type ControlError } from './errors.ts'
 
 const codeOf: Record<string, number> = { UNKNOWN_PROCESS: 404, WRONG_STATE: 409, NO_LEADER: 503, NOT_RUNNING: 503 }
 
 /** Opens the supervisor's HTTP API on a unix socket. Throws `ALREADY_RUNNING` if another supervisor has the socket. */
-export async function openControl(data: string, socket = controlSocket) {
-  let control: Control | null = null
+export async function startControlServer(data: string, socket = controlSocketName) {
+  let control: ClusterControl | null = null
   let turns: Promise<unknown> = Promise.resolve()
   const server = createServer((request, response) => {
     if (request.url !== '/turn') return void answer(control, request, response)
@@ -24,7 +24,7 @@ export async function openControl(data: string, socket = controlSocket) {
   }
 
   return {
-    serve(by: Control): void {
+    serve(by: ClusterControl): void {
       control = by
     },
     async close(): Promise<void> {
@@ -35,7 +35,11 @@ export async function openControl(data: string, socket = controlSocket) {
   }
 }
 
-async function answer(control: Control | null, request: IncomingMessage, response: ServerResponse): Promise<void> {
+async function answer(
+  control: ClusterControl | null,
+  request: IncomingMessage,
+  response: ServerResponse,
+): Promise<void> {
   response.setHeader('content-type', 'application/json')
   const send = (code: number, body: unknown) => response.writeHead(code).end(JSON.stringify(body))
   const refuse = (error: ControlError) => send(error.code, { error })
@@ -51,15 +55,15 @@ async function answer(control: Control | null, request: IncomingMessage, respons
   }
 }
 
-async function act(control: Control, request: IncomingMessage): Promise<unknown> {
+async function act(control: ClusterControl, request: IncomingMessage): Promise<unknown> {
   const url = URL.parse(request.url ?? '/', 'http://supervisor')
   if (url === null) return null
   if (request.method === 'GET' && url.pathname === '/status') return control.status()
 
   const [, name, action] = /^\/processes\/([^/]*)\/([a-z]+)$/.exec(url.pathname) ?? []
-  if (request.method !== 'POST' || name === undefined || !actions.includes(action as Action)) return null
+  if (request.method !== 'POST' || name === undefined || !processActions.includes(action as ProcessAction)) return null
 
   const target = decode(name)
   if (action === 'kill') return { name: await control.kill(target, { keepDown: url.searchParams.has('hold') }) }
-  return { name: await control[action as Exclude<Action, 'kill'>](target) }
+  return { name: await control[action as Exclude<ProcessAction, 'kill'>](target) }
 }

@@ -1,9 +1,9 @@
 import { pid } from 'node:process'
-import { leaderAmong } from '@bazaar/client'
-import { until } from '@bazaar/contract'
+import { findHighestTermLeader } from '@bazaar/client'
+import { pollUntil } from '@bazaar/contract'
 import { ClusterError } from './errors.ts'
-import { killAfterMs, type ManagedProcess } from './managed-process.ts'
-import { type SupervisorStatus, statusOfProcess } from './status.ts'
+import { type ManagedProcess, shutdownGracePeriodMs } from './managed-process.ts'
+import { fetchProcessStatus, type SupervisorStatus } from './status.ts'
 import type { Supervisor } from './supervisor.ts'
 
 /**
@@ -12,7 +12,7 @@ import type { Supervisor } from './supervisor.ts'
  * with `UNKNOWN_PROCESS` if no process has this name, with `NO_LEADER` if no replica leads within `leaderWaitMs`, and with
  * `WRONG_STATE` if the action does not fit the state of the process.
  */
-export interface Control {
+export interface ClusterControl {
   status(): Promise<SupervisorStatus>
   /** Kills the process with SIGKILL. The supervisor then restarts it; with `keepDown`, it stays down until you call `start`. */
   kill(name: string, options?: { keepDown?: boolean }): Promise<string>
@@ -25,26 +25,26 @@ export interface Control {
   restart(name: string): Promise<string>
 }
 
-export const actions = ['kill', 'pause', 'resume', 'start', 'restart'] as const
-export type Action = (typeof actions)[number]
+export const processActions = ['kill', 'pause', 'resume', 'start', 'restart'] as const
+export type ProcessAction = (typeof processActions)[number]
 
 /** How long a command such as `kill leader` waits for an election to produce a leader. */
-export const leaderWaitMs = 5000
+export const leaderWaitTimeoutMs = 5000
 
 /** How long the supervisor waits for a started process to respond, before it reports a failure. */
 export const startTimeoutMs = 10_000
 
 /** How long the client waits for the answer to an action. The supervisor always answers before this time is up. */
-export const actionTimeoutMs = leaderWaitMs + killAfterMs + startTimeoutMs + 1000
+export const actionTimeoutMs = leaderWaitTimeoutMs + shutdownGracePeriodMs + startTimeoutMs + 1000
 
-export interface LocalControl extends Control {
+export interface LocalControl extends ClusterControl {
   /** The name of the replica that leads. Waits up to `leaderWaitMs` for a leader, then rejects with `NO_LEADER`. */
   leader(): Promise<string>
 }
 
-export type Act = (action: Action, name: string, keepDown?: boolean) => Promise<string>
+export type ActionRunner = (action: ProcessAction, name: string, keepDown?: boolean) => Promise<string>
 
-export function controlBy(status: Control['status'], act: Act): Control {
+export function createClusterControl(status: ClusterControl['status'], act: ActionRunner): ClusterControl {
   return {
     status,
     kill: (name, options) => act('kill', name, options?.keepDown),
@@ -57,10 +57,10 @@ export function controlBy(status: Control['status'], act: Act): Control {
 
 export interface ProcessGroup {
   status(): Promise<Pick<SupervisorStatus, 'processes' | 'machine' | 'machines'>>
-  act: Act
+  runAction: ActionRunner
 }
 
-export function localControl(
+export function createLocalControl(
   url: string,
   data: string,
   supervisor: Supervisor,
@@ -68,32 +68,32 @@ export function localControl(
 ): LocalControl {
   const status = async (): Promise<SupervisorStatus> => {
     const told = await all.status()
-    return { url, data, pid, leader: leaderAmong(told.processes)?.name ?? null, ...told }
+    return { url, data, pid, leader: findHighestTermLeader(told.processes)?.name ?? null, ...told }
   }
 
   const leader = async () => {
-    const name = await until(async () => {
+    const name = await pollUntil(async () => {
       const { leader } = await status()
       // While the shop closes, no replica becomes leader any more, so waiting is useless.
-      if (leader === null && supervisor.closing) throw new ClusterError('NO_LEADER', 'nobody leads: the shop closes')
+      if (leader === null && supervisor.isStopping) throw new ClusterError('NO_LEADER', 'nobody leads: the shop closes')
       return leader
-    }, leaderWaitMs)
-    if (name === null) throw new ClusterError('NO_LEADER', `no order replica led within ${leaderWaitMs} ms`)
+    }, leaderWaitTimeoutMs)
+    if (name === null) throw new ClusterError('NO_LEADER', `no order replica led within ${leaderWaitTimeoutMs} ms`)
 
     return name
   }
 
-  const act: Act = async (action, name, keepDown) =>
-    all.act(action, name === 'leader' ? await leader() : name, keepDown)
-  return { ...controlBy(status, act), leader }
+  const act: ActionRunner = async (action, name, keepDown) =>
+    all.runAction(action, name === 'leader' ? await leader() : name, keepDown)
+  return { ...createClusterControl(status, act), leader }
 }
 
 function processesOf(data: string, supervisor: Supervisor): ProcessGroup {
   return {
     status: async () => ({
-      processes: await Promise.all(supervisor.processes.map(each => statusOfProcess(data, each))),
+      processes: await Promise.all(supervisor.processes.map(each => fetchProcessStatus(data, each))),
     }),
-    async act(action, name, keepDown = false) {
+    async runAction(action, name, keepDown = false) {
       const process = supervisor.find(name)
       if (action === 'kill') await process.kill(keepDown)
       else if (action === 'pause') process.pause()
@@ -116,8 +116,8 @@ function resume(process: ManagedProcess, all: readonly ManagedProcess[]): void {
 
 async function untilUp(process: ManagedProcess, action: 'start' | 'restart'): Promise<void> {
   await process[action]()
-  await until(() => process.state === 'up' || process.staysDown, startTimeoutMs)
+  await pollUntil(() => process.state === 'up' || process.shouldStayDown, startTimeoutMs)
   if (process.state === 'up') return
-  if (process.staysDown) throw new ClusterError('WRONG_STATE', `${process.name} was stopped before it answered`)
+  if (process.shouldStayDown) throw new ClusterError('WRONG_STATE', `${process.name} was stopped before it answered`)
   throw new ClusterError('WRONG_STATE', `${process.name} is ${process.state} ${startTimeoutMs} ms after its start`)
 }

@@ -1,4 +1,4 @@
-export type ClusterReason =
+export type ClusterErrorReason =
   | 'ALREADY_RUNNING'
   | 'PORT_IN_USE'
   | 'DATA_NOT_WRITABLE'
@@ -19,24 +19,28 @@ export type ClusterReason =
   | 'NO_LEADER'
 
 /** An error response of the supervisor. `ROUTE_NOT_FOUND`: its release is too old for the request. `INTERNAL`: a bug. */
-export type ControlError = { code: number; reason: ClusterReason | 'ROUTE_NOT_FOUND' | 'INTERNAL'; message: string }
+export type ControlError = {
+  code: number
+  reason: ClusterErrorReason | 'ROUTE_NOT_FOUND' | 'INTERNAL'
+  message: string
+}
 
 /** A shop could not be started, or did not carry out a command. The message is for the person at the terminal. */
 export class ClusterError extends Error {
   override readonly name = 'ClusterError'
-  readonly reason: ClusterReason
+  readonly reason: ClusterErrorReason
 
-  constructor(reason: ClusterReason, message: string) {
+  constructor(reason: ClusterErrorReason, message: string) {
     super(message)
     this.reason = reason
   }
 }
 
-export function refuseStart(why: string): never {
+export function throwNodeConfigError(why: string): never {
   throw new ClusterError('WRONG_MACHINES', why)
 }
 
-export function unknownProcess(name: string, names: readonly string[]): never {
+export function throwUnknownProcess(name: string, names: readonly string[]): never {
   const known = ['leader', ...names].join(', ')
   throw new ClusterError('UNKNOWN_PROCESS', `no process is called ${JSON.stringify(name)}: it is one of ${known}`)
 }

@@ -1,22 +1,29 @@
 export type { Cluster, ClusterOptions } from './cluster.ts'
 export { startCluster } from './cluster.ts'
-export type { Action, Control } from './control.ts'
-export { connectCluster, inTurn } from './control-client.ts'
+export type { ClusterControl, ProcessAction } from './control.ts'
+export { connectCluster, withRestartLock } from './control-client.ts'
 export {
-  adminTokenOf,
-  checkStorage,
-  keptOrders,
-  logFileOf,
-  machineFile,
-  notedReplicasOf,
-  prepareDataFolder,
-  renewAdminToken,
-  replicaFolders,
-  replicasOf,
-} from './data-folder.ts'
-export { ClusterError, type ClusterReason } from './errors.ts'
-export type { Notice, ProcessState } from './managed-process.ts'
-export { bazaar, commandFor, shellWord } from './shell.ts'
-export { statOf } from './start-patience.ts'
-export { logFormatOf, type ProcessStatus, type SupervisorStatus } from './status.ts'
-export { type ClusterSettings, defaultSettings, namesOf, type ProcessSpec, serviceOf, topology } from './topology.ts'
+  assertStorageMatches,
+  detectReplicaCount,
+  getOrCreateAdminToken,
+  listReplicaDirectories,
+  nodeFilePath,
+  prepareDataDirectory,
+  readStoredReplicaCount,
+  replicaLogPath,
+  resolveOrderAccess,
+  rotateAdminToken,
+} from './data-directory.ts'
+export { ClusterError, type ClusterErrorReason } from './errors.ts'
+export type { ProcessState, SupervisorNotice } from './managed-process.ts'
+export { bazaarCommand, formatShopCommand, shellQuote } from './shell.ts'
+export { readProcStat } from './startup-timeout.ts'
+export { fetchLogFormat, type ProcessStatus, type SupervisorStatus } from './status.ts'
+export {
+  buildTopology,
+  type ClusterSettings,
+  defaultSettings,
+  getProcessNames,
+  getServiceName,
+  type ProcessSpec,
+} from './topology.ts'

@@ -2,12 +2,13 @@ import { once } from 'node:events'
 import http2, { type ClientHttp2Session, type Http2Session, type Http2Stream, type ServerHttp2Stream } from 'node:http2'
 import { connect, createServer, type Server, type Socket } from 'node:net'
 import { connect as connectTls } from 'node:tls'
-import { claimSocket, clearSocket, roundTripMaxMs, sleep, socketPath, systemClock } from '@bazaar/contract'
-import type { agreementOf, Greeting } from './agreement.ts'
-import { controlSocketOf } from './data-folder.ts'
-import { refuseStart } from './errors.ts'
-import type { ListedMachine, Machines } from './machines.ts'
-import type { Notice } from './managed-process.ts'
+import { maxRoundTripMs, sleep, systemClock } from '@bazaar/contract'
+import { claimSocket, removeStaleSocket, socketPath } from '@bazaar/data-directory'
+import { nodeControlSocketName } from './data-directory.ts'
+import { throwNodeConfigError } from './errors.ts'
+import type { createHandshake, HandshakeMessage } from './handshake.ts'
+import type { SupervisorNotice } from './managed-process.ts'
+import type { ClusterNode, ClusterNodes } from './nodes.ts'
 
 /** TLS with a pre-shared key instead of certificates. Pre-shared keys work only with SHA-256 ciphers. */
 const tls = { minVersion: 'TLSv1.3', ciphers: 'TLS_AES_128_GCM_SHA256' } as const
@@ -28,29 +29,29 @@ const strangersMax = 64
 /** The limit on connections forwarded to one remote socket. HTTP/2 buffers up to 64 KiB per connection, so 8 MiB in all. */
 const connectionsMax = 128
 
-const socketsOf = ({ number }: ListedMachine): string[] => [
+const socketsOf = ({ number }: ClusterNode): string[] => [
   `order-${number}`,
   `order-${number}.peer`,
-  controlSocketOf(number),
+  nodeControlSocketName(number),
 ]
 
 const ignore = (): void => {}
 
-interface LinkParts {
+interface NodeLinksDeps {
   data: string
-  machines: Machines
-  agreement: ReturnType<typeof agreementOf>
-  onNotice(notice: Notice): void
+  machines: ClusterNodes
+  agreement: ReturnType<typeof createHandshake>
+  onNotice(notice: SupervisorNotice): void
 }
 
 /**
  * Makes the unix sockets of the shop's other machines appear in the local data folder. Each machine opens one HTTP/2
  * connection to every other machine, and forwards each connection to such a socket as a stream.
  */
-export class MachineLinks {
+export class NodeLinks {
   /** For each machine that is not connected, the reason, such as "has not answered yet". */
-  readonly troubles = new Map<string, string>()
-  readonly #parts: LinkParts
+  readonly disconnectReasons = new Map<string, string>()
+  readonly #parts: NodeLinksDeps
   readonly #closed = new AbortController()
   /** The random id that each connected machine chose at startup. Used to detect two machines with the same name. */
   readonly #runs = new Map<string, string>()
@@ -59,17 +60,17 @@ export class MachineLinks {
   /** The notices that were already shown, so that they are not repeated. Cleared when a machine connects. */
   readonly #told = new Set<string>()
 
-  constructor(parts: LinkParts) {
+  constructor(parts: NodeLinksDeps) {
     this.#parts = parts
   }
 
   /** Listens on this machine's port, and keeps connecting to the other machines. Throws `WRONG_MACHINES` if it cannot listen. */
   async open(): Promise<void> {
     const { data, machines, agreement } = this.#parts
-    const others = machines.all.filter(machine => machine !== machines.own)
+    const others = machines.all.filter(machine => machine !== machines.local)
     await this.#listen()
-    await agreement.claimFolder()
-    for (const name of others.flatMap(socketsOf)) await clearSocket(socketPath(data, name))
+    await agreement.claimDataDirectory()
+    for (const name of others.flatMap(socketsOf)) await removeStaleSocket(socketPath(data, name))
     for (const machine of others) void this.#keepCalling(machine)
   }
 
@@ -78,10 +79,15 @@ export class MachineLinks {
   }
 
   async #listen(): Promise<void> {
-    const { own, secretFor } = this.#parts.machines
-    const { name, host, port } = own
+    const { local, deriveSecret } = this.#parts.machines
+    const { name, host, port } = local
     const limits = { handshakeTimeout: silenceMaxMs, settings: { maxConcurrentStreams: 4 * connectionsMax } }
-    const server = http2.createSecureServer({ ...tls, ...limits, noDelay: true, pskCallback: () => secretFor('link') })
+    const server = http2.createSecureServer({
+      ...tls,
+      ...limits,
+      noDelay: true,
+      pskCallback: () => deriveSecret('link'),
+    })
     const strangers = new Map<string, Socket>()
     const addressOf = (socket: Socket) => `${socket.remoteAddress} ${socket.remotePort}`
     server.on('connection', (socket: Socket) => {
@@ -105,7 +111,7 @@ export class MachineLinks {
     await once(server.listen({ host, port, signal: this.#closed.signal }), 'listening').catch(({ code, message }) => {
       const why =
         code === 'EADDRNOTAVAIL' ? 'this machine does not have that address; is --machine its own name?' : message
-      refuseStart(`cannot listen as machine ${name} on ${host}:${port}: ${why}`)
+      throwNodeConfigError(`cannot listen as machine ${name} on ${host}:${port}: ${why}`)
     })
 
     // Ignores a failed accept (too many open files, for example), because the other machine retries.
@@ -115,16 +121,16 @@ export class MachineLinks {
   /** Handles a request of another machine: its handshake or, after that, a connection to one of the local unix sockets. */
   async #answer(session: Http2Session, stream: ServerHttp2Stream, headers: http2.IncomingHttpHeaders): Promise<void> {
     const { data, machines, agreement } = this.#parts
-    const socket = socketsOf(machines.own).find(name => headers[':path'] === `/${name}`)
+    const socket = socketsOf(machines.local).find(name => headers[':path'] === `/${name}`)
     if (socket !== undefined && [...this.#callers.values()].includes(session)) {
       stream.respond()
       return join(connect(socketPath(data, socket)), stream)
     }
 
-    const other: Greeting = JSON.parse(String(headers.greeting))
+    const other: HandshakeMessage = JSON.parse(String(headers.greeting))
     const isSecond = (this.#runs.get(other.machine) ?? other.run) !== other.run
     const trouble =
-      (await agreement.differenceTo(other)) ?? (isSecond ? 'runs twice: the second one is turned away' : null)
+      (await agreement.findMismatch(other)) ?? (isSecond ? 'runs twice: the second one is turned away' : null)
 
     if (trouble !== null) {
       this.#tell(other.machine, trouble)
@@ -137,14 +143,14 @@ export class MachineLinks {
     stream.respond({ ':status': trouble === null ? 200 : 409, greeting }, { endStream: true })
   }
 
-  async #keepCalling(machine: ListedMachine): Promise<void> {
+  async #keepCalling(machine: ClusterNode): Promise<void> {
     const { name, host, port } = machine
     const { signal } = this.#closed
-    const pskCallback = () => ({ psk: this.#parts.machines.secretFor('link'), identity: 'bazaar' })
+    const pskCallback = () => ({ psk: this.#parts.machines.deriveSecret('link'), identity: 'bazaar' })
 
     // Trusts no certificate, so the other machine can authenticate only with the pre-shared key.
     const trust = { pskCallback, ca: [], checkServerIdentity: () => undefined }
-    this.troubles.set(name, 'has not answered yet')
+    this.disconnectReasons.set(name, 'has not answered yet')
     while (!signal.aborted) {
       const socket = connectTls({ ...tls, ...trust, host, port, ALPNProtocols: ['h2'] }).setNoDelay(true)
       const session = http2.connect('https://bazaar', { createConnection: () => socket }).on('error', ignore)
@@ -155,24 +161,24 @@ export class MachineLinks {
       )
       session.destroy()
       socket.destroy()
-      this.troubles.set(name, trouble)
+      this.disconnectReasons.set(name, trouble)
       this.#tell(name, trouble)
       await sleep(systemClock, redialMs, signal)
     }
   }
 
   /** Connects to another machine and makes its unix sockets available locally. Resolves with the reason when the link breaks. */
-  async #call(machine: ListedMachine, session: ClientHttp2Session): Promise<string> {
+  async #call(machine: ClusterNode, session: ClientHttp2Session): Promise<string> {
     const { data, agreement } = this.#parts
     const signal = AbortSignal.timeout(silenceMaxMs)
     await once(session, 'remoteSettings', { signal })
     const greeting = JSON.stringify(await agreement.greeting())
     const askedAtMs = performance.now()
     const [headers] = await once(session.request({ greeting }).on('error', ignore).resume(), 'response', { signal })
-    if (performance.now() - askedAtMs > roundTripMaxMs) return `needs more than ${roundTripMaxMs} ms to answer`
+    if (performance.now() - askedAtMs > maxRoundTripMs) return `needs more than ${maxRoundTripMs} ms to answer`
 
-    const other: Greeting = JSON.parse(headers.greeting)
-    const difference = await agreement.differenceTo(other)
+    const other: HandshakeMessage = JSON.parse(headers.greeting)
+    const difference = await agreement.findMismatch(other)
     if (difference !== null) return difference
     if (other.machine !== machine.name) return `is not at its address: machine ${other.machine} answers there`
     if (headers[':status'] !== 200) return 'has a link to another machine with the name of this one'
@@ -181,7 +187,7 @@ export class MachineLinks {
     try {
       for (const name of socketsOf(machine)) servers.push(await proxyFor(data, name, session))
       this.#runs.set(machine.name, other.run)
-      this.troubles.delete(machine.name)
+      this.disconnectReasons.delete(machine.name)
       this.#told.clear()
       this.#tell(machine.name, 'is linked')
       await untilSilent(session, this.#closed.signal)
@@ -227,7 +233,7 @@ async function untilSilent(session: Http2Session, signal: AbortSignal): Promise<
   let unanswered = 0
   while (unanswered++ < unansweredMax && !session.closed && !session.destroyed && !signal.aborted) {
     session.ping((error, roundTripMs) => {
-      if (error === null && roundTripMs <= roundTripMaxMs) unanswered = 0
+      if (error === null && roundTripMs <= maxRoundTripMs) unanswered = 0
     })
     await sleep(systemClock, pingMs, signal)
   }

@@ -1,13 +1,13 @@
 import { type ChildProcess, spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { type Backoff, pauseAfter, until } from '@bazaar/contract'
+import { type BackoffOptions, backoffDelayMs, pollUntil } from '@bazaar/contract'
 import { ClusterError } from './errors.ts'
 import type { ProcessOutput } from './process-output.ts'
 import type { ProcessSpec } from './topology.ts'
 
-export type Notice =
+export type SupervisorNotice =
   /** A process ended by itself. `lastWords` is its last error, empty if a signal killed it. `log` is the path of its log file. */
-  | { type: 'died'; name: string; how: string; restartInMs: number; lastWords: string; log: string }
+  | { type: 'died'; name: string; how: string; restartInMs: number; lastError: string; log: string }
   /** A process that had died answers again. */
   | { type: 'up'; name: string; pid: number }
   | { type: 'leader'; name: string; term: number }
@@ -15,23 +15,23 @@ export type Notice =
   | { type: 'machine'; name: string; news: string }
 
 /** How long a process may take to stop before the supervisor kills it. A process that stops normally may need 5 s. */
-export const killAfterMs = 6000
+export const shutdownGracePeriodMs = 6000
 
 /** A process that was up for at least this long before it died is restarted without delay. */
-export const healthyAfterMs = 2000
-const restartPauses: Backoff = { firstMs: 100, maxMs: 5000 }
+export const minStableUptimeMs = 2000
+const restartPauses: BackoffOptions = { initialMs: 100, maxMs: 5000 }
 
 /** A process that is `starting` runs but does not answer yet. */
 export type ProcessState = 'starting' | 'up' | 'paused' | 'down'
 
-export interface ProcessSurroundings {
+export interface ManagedProcessDeps {
   data: string
   /** The program that runs the JavaScript file of a process, and the arguments that come before this file. */
   runner: readonly [string, ...string[]]
   env: NodeJS.ProcessEnv
   log: ProcessOutput
   isHealthy(name: string): Promise<boolean>
-  onNotice(notice: Notice): void
+  onNotice(notice: SupervisorNotice): void
 }
 
 /**
@@ -40,7 +40,7 @@ export interface ProcessSurroundings {
  */
 export class ManagedProcess {
   readonly spec: ProcessSpec
-  readonly #surroundings: ProcessSurroundings
+  readonly #surroundings: ManagedProcessDeps
   #child: ChildProcess | null = null
   #paused = false
   /** When the process first answered since its start (`performance.now()`); null if it has not answered yet. */
@@ -51,12 +51,12 @@ export class ManagedProcess {
   #restarting = false
   /** How many times in a row the process has died soon after its start (see `healthyAfterMs`). */
   #youngDeaths = 0
-  deaths = 0
+  crashCount = 0
   #wordsAtDeath = ''
   /** How the process last died, such as `was killed by SIGKILL`; empty if it has never died. */
-  howItDied = ''
+  exitReason = ''
 
-  constructor(spec: ProcessSpec, surroundings: ProcessSurroundings) {
+  constructor(spec: ProcessSpec, surroundings: ManagedProcessDeps) {
     this.spec = spec
     this.#surroundings = surroundings
   }
@@ -75,14 +75,14 @@ export class ManagedProcess {
     return this.#child?.pid ?? null
   }
 
-  get staysDown(): boolean {
+  get shouldStayDown(): boolean {
     return this.#stayDown || this.#stopping
   }
 
   /** The last error that the process printed. If it has printed nothing since a restart, its last error before the restart. */
-  get lastWords(): string {
-    const { lastWords } = this.#surroundings.log
-    return lastWords === '' ? this.#wordsAtDeath : lastWords
+  get lastError(): string {
+    const { lastError } = this.#surroundings.log
+    return lastError === '' ? this.#wordsAtDeath : lastError
   }
 
   start(): void {
@@ -151,7 +151,7 @@ export class ManagedProcess {
     const failed = (error: Error) => log.write(Buffer.from(`cannot start ${program}: ${error.message}\n`))
     this.#paused = false
     this.#healthySince = null
-    log.forgetLastWords()
+    log.clearLastError()
 
     try {
       // `detached` gives each process its own group. So Ctrl-C reaches only the supervisor, which stops the processes in order.
@@ -182,35 +182,36 @@ export class ManagedProcess {
   async #watchHealth(child: ChildProcess): Promise<void> {
     const isGone = () => this.#child !== child
     const isHealthy = async () => !this.#paused && (await this.#surroundings.isHealthy(this.name))
-    await until(async () => isGone() || (await isHealthy()), Number.POSITIVE_INFINITY)
+    await pollUntil(async () => isGone() || (await isHealthy()), Number.POSITIVE_INFINITY)
     if (isGone()) return
 
     this.#healthySince = performance.now()
-    if (this.deaths > 0) this.#surroundings.onNotice({ type: 'up', name: this.name, pid: child.pid ?? 0 })
+    if (this.crashCount > 0) this.#surroundings.onNotice({ type: 'up', name: this.name, pid: child.pid ?? 0 })
   }
 
   #died(code: number | null, signal: NodeJS.Signals | null): void {
     this.#child = null
-    if (this.staysDown) return
+    if (this.shouldStayDown) return
     if (this.#restarting) {
       this.#restarting = false
       this.#spawn()
       return
     }
 
-    this.deaths += 1
-    if (this.#healthySince !== null && performance.now() - this.#healthySince >= healthyAfterMs) this.#youngDeaths = 0
+    this.crashCount += 1
+    if (this.#healthySince !== null && performance.now() - this.#healthySince >= minStableUptimeMs)
+      this.#youngDeaths = 0
     const delayMs = restartDelayMs(this.#youngDeaths)
     this.#youngDeaths += 1
 
     const wasStarted = code === null || code >= 0
     const how = signal !== null ? `was killed by ${signal}` : wasStarted ? `ended with status ${code}` : 'did not start'
     const { onNotice, log } = this.#surroundings
-    this.#wordsAtDeath = log.lastWords
-    this.howItDied = how
+    this.#wordsAtDeath = log.lastError
+    this.exitReason = how
 
-    const lastWords = signal === null ? log.lastWords : ''
-    onNotice({ type: 'died', name: this.name, how, restartInMs: delayMs, lastWords, log: log.path })
+    const lastWords = signal === null ? log.lastError : ''
+    onNotice({ type: 'died', name: this.name, how, restartInMs: delayMs, lastError: lastWords, log: log.path })
     if (delayMs === 0) this.#spawn()
     else this.#restart = setTimeout(() => this.#spawn(), delayMs)
   }
@@ -225,7 +226,7 @@ async function end(child: ChildProcess): Promise<void> {
   const exit = once(child, 'close')
   child.kill('SIGTERM')
   child.kill('SIGCONT')
-  const killer = setTimeout(() => child.kill('SIGKILL'), killAfterMs)
+  const killer = setTimeout(() => child.kill('SIGKILL'), shutdownGracePeriodMs)
   await exit
   clearTimeout(killer)
 }
@@ -239,5 +240,5 @@ function wrongState(process: ManagedProcess, what: string): ClusterError {
  * after its start, the pauses grow from 100 ms to 5 s, so that it does not use up the processor.
  */
 export function restartDelayMs(youngDeaths: number): number {
-  return youngDeaths === 0 ? 0 : pauseAfter(youngDeaths, restartPauses)
+  return youngDeaths === 0 ? 0 : backoffDelayMs(youngDeaths, restartPauses)
 }

@@ -1,7 +1,7 @@
 import { closeSync, existsSync, fstatSync, openSync, renameSync, writeSync } from 'node:fs'
 
 /** How many bytes a log file may have. Each process also keeps one older log file, so it needs up to twice as much. */
-export const logBytesMax = 4 * 1024 * 1024
+export const maxLogFileBytes = 4 * 1024 * 1024
 const lastWordsLengthMax = 500
 
 /** Matches the line with the error in the report that Node prints when a program crashes. */
@@ -21,7 +21,7 @@ const lineLengthMax = 1 << 16
 export class ProcessOutput {
   readonly path: string
   /** The last error in the output, or its last line if there is no error. At most `lastWordsLengthMax` characters. */
-  lastWords = ''
+  lastError = ''
   #descriptor: number | null
   #bytes: number
   #unfinished = ''
@@ -40,7 +40,7 @@ export class ProcessOutput {
     if (this.#descriptor === null) return
 
     try {
-      if (this.#bytes > 0 && this.#bytes + chunk.length > logBytesMax) this.#rotate(this.#descriptor)
+      if (this.#bytes > 0 && this.#bytes + chunk.length > maxLogFileBytes) this.#rotate(this.#descriptor)
       this.#bytes += writeSync(this.#descriptor, chunk)
     } catch {
       // If the disk is full, the process's output is dropped, so that the shop keeps running.
@@ -53,8 +53,8 @@ export class ProcessOutput {
   }
 
   /** Call this before a restart: errors of the old process do not explain problems of the new one. */
-  forgetLastWords(): void {
-    this.lastWords = ''
+  clearLastError(): void {
+    this.lastError = ''
     this.#unfinished = ''
   }
 
@@ -73,7 +73,7 @@ export class ProcessOutput {
     if (this.#unfinished !== '') lines.pop()
     const said = lines.map(line => errorIn(line.trim())).filter(line => line !== '' && !endOfCrashReport.test(line))
     const why = said.findLast(line => errorLine.test(line)) ?? said.at(-1)
-    if (why !== undefined) this.lastWords = why.slice(0, lastWordsLengthMax)
+    if (why !== undefined) this.lastError = why.slice(0, lastWordsLengthMax)
   }
 }
 

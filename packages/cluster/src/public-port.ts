@@ -37,7 +37,7 @@ export async function openPublicPort(host: string, port: number): Promise<Public
   }
 }
 
-export function frontendUrl(host: string, port: number, isSecure: boolean): string {
+export function buildFrontendUrl(host: string, port: number, isSecure: boolean): string {
   const reachable = { '0.0.0.0': '127.0.0.1', '::': '[::1]' }[host] ?? (host.includes(':') ? `[${host}]` : host)
   return `${isSecure ? 'https' : 'http'}://${reachable}:${port}`
 }

@@ -1,8 +1,9 @@
-import { type Answer, Requester } from '@bazaar/client'
-import { BazaarError, type OrderStatus, socketPath } from '@bazaar/contract'
+import { type JSONResponse, Requester } from '@bazaar/client'
+import { BazaarError, type OrderStatus } from '@bazaar/contract'
+import { socketPath } from '@bazaar/data-directory'
 import { ClusterError } from './errors.ts'
 import type { ProcessState } from './managed-process.ts'
-import { serviceOf } from './topology.ts'
+import { getServiceName } from './topology.ts'
 
 /** How long a process may take to report its status, so that `bazaar status` does not hang on a paused process. */
 export const statusTimeoutMs = 500
@@ -42,8 +43,8 @@ export interface SupervisorStatus {
 }
 
 /** The log format of a running shop: the newest one that a replica reports. Throws `NO_LEADER` if no replica answers. */
-export async function logFormatOf({ data, processes }: SupervisorStatus): Promise<number> {
-  const replicas = processes.filter(({ name, state }) => serviceOf(name) === 'order' && state === 'up')
+export async function fetchLogFormat({ data, processes }: SupervisorStatus): Promise<number> {
+  const replicas = processes.filter(({ name, state }) => getServiceName(name) === 'order' && state === 'up')
   const answers = await Promise.all(replicas.map(({ name }) => askStatus(data, name)))
 
   // Replicas of old releases know only format 1, and do not report a format.
@@ -52,7 +53,7 @@ export async function logFormatOf({ data, processes }: SupervisorStatus): Promis
   return Math.max(...formats)
 }
 
-export async function statusOfProcess(
+export async function fetchProcessStatus(
   data: string,
   known: Pick<ProcessStatus, 'name' | 'pid' | 'state'>,
 ): Promise<ProcessStatus> {
@@ -76,12 +77,12 @@ export async function statusOfProcess(
 
 /** The answer of a process to `GET /status`; null if there is none. Catalogs and front-ends send only some of these members. */
 async function askStatus(data: string, name: string): Promise<Partial<OrderStatus> | null> {
-  const request = askProcess(socketPath(data, name), '/status', { timeoutMs: statusTimeoutMs })
+  const request = sendProcessRequest(socketPath(data, name), '/status', { timeoutMs: statusTimeoutMs })
   const answer = await request.catch(() => null)
   return answer?.status === 200 ? (answer.body as Partial<OrderStatus>) : null
 }
 
-export interface Question {
+export interface ProcessRequestOptions {
   method?: 'GET' | 'POST'
   timeoutMs: number
   /** The owner's token. Even an overloaded front-end answers requests that have this token. */
@@ -89,18 +90,18 @@ export interface Question {
 }
 
 /** Sends one request to a process on a connection of its own, so that a request that hangs cannot block others. */
-export async function askProcess(
+export async function sendProcessRequest(
   target: string,
   path: string,
-  { method = 'GET', timeoutMs, token }: Question,
-): Promise<Answer> {
+  { method = 'GET', timeoutMs, token }: ProcessRequestOptions,
+): Promise<JSONResponse> {
   const requester = new Requester(target, 1)
   const headers: Record<string, string> = token === undefined ? {} : { authorization: `Bearer ${token}` }
   return requester.send(method, path, undefined, { timeoutMs, headers }).finally(() => requester.close())
 }
 
-export async function isWell(target: string, path: string, timeoutMs: number): Promise<boolean> {
-  const answer = await askProcess(target, path, { timeoutMs }).catch(() => null)
+export async function probeHealth(target: string, path: string, timeoutMs: number): Promise<boolean> {
+  const answer = await sendProcessRequest(target, path, { timeoutMs }).catch(() => null)
   return answer?.status === 200
 }
 
@@ -110,8 +111,8 @@ export interface Readiness {
   message: string | null
 }
 
-export async function readinessOf(url: string, timeoutMs: number, token: string): Promise<Readiness> {
-  const answer = await askProcess(url, '/ready', { timeoutMs, token }).catch(() => null)
+export async function fetchReadiness(url: string, timeoutMs: number, token: string): Promise<Readiness> {
+  const answer = await sendProcessRequest(url, '/ready', { timeoutMs, token }).catch(() => null)
   if (answer?.status === 200) return { state: 'ready', message: null }
   const error = BazaarError.from(answer?.body)
   return { state: error?.reason === 'STANDBY' ? 'standing by' : 'not ready', message: error?.message ?? null }

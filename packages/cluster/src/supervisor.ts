@@ -1,16 +1,16 @@
 import { spawnSync } from 'node:child_process'
 import { mkdirSync } from 'node:fs'
 import { join } from 'node:path'
-import { unknownProcess } from './errors.ts'
-import { ManagedProcess, type Notice } from './managed-process.ts'
+import { throwUnknownProcess } from './errors.ts'
+import { ManagedProcess, type SupervisorNotice } from './managed-process.ts'
 import { ProcessOutput } from './process-output.ts'
-import { type ProcessSpec, serviceOf } from './topology.ts'
+import { getServiceName, type ProcessSpec } from './topology.ts'
 
 export interface SupervisorOptions {
   /** The absolute path of the data folder, which is the working directory of every process. */
   data: string
   isHealthy(name: string): Promise<boolean>
-  onNotice(notice: Notice): void
+  onNotice(notice: SupervisorNotice): void
   onOutput?: (chunk: Buffer) => void
 }
 
@@ -18,7 +18,7 @@ export interface SupervisorOptions {
 export class Supervisor {
   readonly processes: readonly ManagedProcess[]
   readonly #logs: readonly ProcessOutput[]
-  closing = false
+  isStopping = false
 
   /** Opens the log files, but starts no process yet. */
   constructor(specs: readonly ProcessSpec[], { data, isHealthy, onNotice, onOutput }: SupervisorOptions) {
@@ -35,7 +35,7 @@ export class Supervisor {
 
   find(name: string): ManagedProcess {
     const names = this.processes.map(process => process.name)
-    return this.processes[names.indexOf(name)] ?? unknownProcess(name, names)
+    return this.processes[names.indexOf(name)] ?? throwUnknownProcess(name, names)
   }
 
   start(): void {
@@ -44,8 +44,8 @@ export class Supervisor {
 
   /** Stops all processes. The front-end stops first, because it still needs the others to answer its last requests. */
   async stop(): Promise<void> {
-    this.closing = true
-    const isFrontend = (process: ManagedProcess) => serviceOf(process.name) === 'frontend'
+    this.isStopping = true
+    const isFrontend = (process: ManagedProcess) => getServiceName(process.name) === 'frontend'
     await Promise.all(this.processes.filter(isFrontend).map(process => process.stop()))
     await Promise.all(this.processes.map(process => process.stop()))
     for (const log of this.#logs) log.close()

@@ -2,31 +2,31 @@ import { existsSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
 import {
   frontendSettings,
-  type ListedProduct,
+  getDefaultValues,
+  type SeedProduct,
   type SettingValues,
   shopSettings,
-  usualValues,
-  variablesOf,
+  toEnvVars,
 } from '@bazaar/contract'
-import { controlSocket, listFile } from './data-folder.ts'
+import { controlSocketName, seedProductsPath } from './data-directory.ts'
 
 /** The settings of a shop: the options of `bazaar up`, and some settings that have no option. */
 export interface ClusterSettings extends Omit<SettingValues<typeof shopSettings>, 'products'> {
   /** The products that the owner has listed in a file, or null for the twelve example products. */
-  products: readonly ListedProduct[] | null
+  products: readonly SeedProduct[] | null
   /** Whether the shop's web page lets the owner kill, pause and start processes. */
-  isTryout: boolean
+  isDemo: boolean
   /** True for a classroom demo, in which pupils may kill replicas from their phones. */
-  isOfClass: boolean
+  isClassroom: boolean
   /** The token that the owner has chosen. If it is empty, the shop uses the token in the data folder. */
   adminToken: string
 }
 
 export const defaultSettings: ClusterSettings = {
-  ...usualValues(shopSettings),
+  ...getDefaultValues(shopSettings),
   products: null,
-  isTryout: false,
-  isOfClass: false,
+  isDemo: false,
+  isClassroom: false,
   adminToken: '',
 }
 
@@ -50,9 +50,9 @@ const nodeOptions = (service: ServiceName): string =>
 export type ServiceName = 'order' | 'catalog' | 'frontend'
 
 /** The processes to start: replicas first, the front-end last. With `machine`, only the processes of that machine. */
-export function topology(settings: ClusterSettings, data: string, machine?: number): ProcessSpec[] {
+export function buildTopology(settings: ClusterSettings, data: string, machine?: number): ProcessSpec[] {
   const spec = (name: string): ProcessSpec => {
-    const service = serviceOf(name)
+    const service = getServiceName(name)
     const common = {
       BAZAAR_NAME: name,
       BAZAAR_DATA: data,
@@ -69,35 +69,39 @@ export function topology(settings: ClusterSettings, data: string, machine?: numb
 
   const catalogEnv: Record<string, string> = { BAZAAR_STOCK: String(settings.stock) }
   if (settings.restock !== null) catalogEnv.BAZAAR_RESTOCK_MS = String(settings.restock)
-  if (settings.products !== null) catalogEnv.BAZAAR_PRODUCTS = listFile(data)
+  if (settings.products !== null) catalogEnv.BAZAAR_PRODUCTS = seedProductsPath(data)
   const frontendEnv: Record<string, string> = {
-    ...variablesOf(frontendSettings, settings),
-    BAZAAR_OWN_PRODUCTS: existsSync(listFile(data)) ? '1' : '0',
-    BAZAAR_CLASS: settings.isOfClass ? '1' : '0',
+    ...toEnvVars(frontendSettings, settings),
+    BAZAAR_OWN_PRODUCTS: existsSync(seedProductsPath(data)) ? '1' : '0',
+    BAZAAR_CLASS: settings.isClassroom ? '1' : '0',
     ADMIN_TOKEN: settings.adminToken,
   }
 
-  if (settings.isTryout || settings.isOfClass) frontendEnv.BAZAAR_SUPERVISOR = controlSocket
+  if (settings.isDemo || settings.isClassroom) frontendEnv.BAZAAR_SUPERVISOR = controlSocketName
   const envOf = {
     order: { BAZAAR_DATABASE: settings.database, BAZAAR_TIME_ZONE: settings.timeZone },
     catalog: catalogEnv,
     frontend: frontendEnv,
   }
-  if (machine !== undefined) return namesOn(machine).map(spec)
+  if (machine !== undefined) return getNodeProcessNames(machine).map(spec)
 
-  return [...namesOf('order', settings.replicas), ...namesOf('catalog', settings.catalogs), 'frontend-1'].map(spec)
+  return [
+    ...getProcessNames('order', settings.replicas),
+    ...getProcessNames('catalog', settings.catalogs),
+    'frontend-1',
+  ].map(spec)
 }
 
-export function serviceOf(name: string): ServiceName {
+export function getServiceName(name: string): ServiceName {
   const service = /^(order|catalog|frontend)-\d+$/.exec(name)?.[1]
   if (service === undefined) throw new Error(`not the name of a process: ${JSON.stringify(name)}`)
   return service as ServiceName
 }
 
-export function namesOf(service: ServiceName, count: number): string[] {
+export function getProcessNames(service: ServiceName, count: number): string[] {
   return Array.from({ length: count }, (_, at) => `${service}-${at + 1}`)
 }
 
-export function namesOn(machine: number): string[] {
+export function getNodeProcessNames(machine: number): string[] {
   return ['order', 'catalog', 'frontend'].map(service => `${service}-${machine}`)
 }

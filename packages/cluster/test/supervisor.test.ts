@@ -20,19 +20,20 @@ import { connect, createServer } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
-import { leaderAmong } from '@bazaar/client'
-import { socketPath, until } from '@bazaar/contract'
+import { findHighestTermLeader } from '@bazaar/client'
+import { pollUntil } from '@bazaar/contract'
+import { socketPath } from '@bazaar/data-directory'
 import t, { type Test } from 'tap'
-import { type Control, localControl } from '../src/control.ts'
+import { type ClusterControl, createLocalControl } from '../src/control.ts'
 import { connectCluster } from '../src/control-client.ts'
-import { openControl } from '../src/control-server.ts'
-import { adminTokenOf } from '../src/data-folder.ts'
-import { healthyAfterMs, type Notice, restartDelayMs } from '../src/managed-process.ts'
-import { logBytesMax, ProcessOutput } from '../src/process-output.ts'
-import { readyTimeoutOf } from '../src/start-patience.ts'
-import { askProcess, isWell } from '../src/status.ts'
+import { startControlServer } from '../src/control-server.ts'
+import { getOrCreateAdminToken } from '../src/data-directory.ts'
+import { minStableUptimeMs, restartDelayMs, type SupervisorNotice } from '../src/managed-process.ts'
+import { maxLogFileBytes, ProcessOutput } from '../src/process-output.ts'
+import { calculateReadyTimeoutMs } from '../src/startup-timeout.ts'
+import { probeHealth, sendProcessRequest } from '../src/status.ts'
 import { Supervisor } from '../src/supervisor.ts'
-import { defaultSettings, type ProcessSpec, topology } from '../src/topology.ts'
+import { buildTopology, defaultSettings, type ProcessSpec } from '../src/topology.ts'
 
 const stub = fileURLToPath(new URL('stub.mjs', import.meta.url))
 const patienceMs = 10_000
@@ -48,8 +49,8 @@ function specOf(data: string, name: string, env: Record<string, string> = {}): P
 }
 
 function supervise(t: Test, data: string, specs: ProcessSpec[]) {
-  const notices: Notice[] = []
-  const isHealthy = (name: string) => isWell(socketPath(data, name), '/health', 1000)
+  const notices: SupervisorNotice[] = []
+  const isHealthy = (name: string) => probeHealth(socketPath(data, name), '/health', 1000)
   const supervisor = new Supervisor(specs, { data, isHealthy, onNotice: notice => notices.push(notice) })
   t.teardown(() => supervisor.stop())
 
@@ -57,7 +58,7 @@ function supervise(t: Test, data: string, specs: ProcessSpec[]) {
 }
 
 async function eventually(t: Test, what: string, condition: () => boolean | Promise<boolean>): Promise<void> {
-  t.ok(await until(condition, patienceMs), what)
+  t.ok(await pollUntil(condition, patienceMs), what)
 }
 
 function isAlive(pid: number): boolean {
@@ -71,7 +72,7 @@ function isAlive(pid: number): boolean {
 
 t.test('the topology names every process and gives each its environment', async t => {
   const settings = { ...defaultSettings, replicas: 5, catalogs: 2, products: [], restock: 5000, adminToken: 'secret' }
-  const specs = topology(settings, '/data')
+  const specs = buildTopology(settings, '/data')
   t.strictSame(
     specs.map(({ name }) => name),
     ['order-1', 'order-2', 'order-3', 'order-4', 'order-5', 'catalog-1', 'catalog-2', 'frontend-1'],
@@ -92,13 +93,13 @@ t.test('the topology names every process and gives each its environment', async 
 t.test('a token is made once, and one that opens no door is told by its file', async t => {
   const data = folder(t)
   const path = join(data, 'admin-token')
-  const token = await adminTokenOf(data)
-  t.equal(await adminTokenOf(data), token)
+  const token = await getOrCreateAdminToken(data)
+  t.equal(await getOrCreateAdminToken(data), token)
   t.strictSame([readFileSync(path, 'utf8'), statSync(path).mode & 0o777], [`${token}\n`, 0o600])
 
   for (const spoilt of ['\0'.repeat(33), 'two\nlines\n']) {
     writeFileSync(path, spoilt)
-    await t.rejects(adminTokenOf(data), {
+    await t.rejects(getOrCreateAdminToken(data), {
       reason: 'TOKEN_UNUSABLE',
       message: RegExp(`${path} is not of visible ASCII`),
     })
@@ -106,7 +107,10 @@ t.test('a token is made once, and one that opens no door is told by its file', a
 
   rmSync(path)
   mkdirSync(path)
-  await t.rejects(adminTokenOf(data), { reason: 'TOKEN_UNUSABLE', message: RegExp(`${path} cannot be read: EISDIR`) })
+  await t.rejects(getOrCreateAdminToken(data), {
+    reason: 'TOKEN_UNUSABLE',
+    message: RegExp(`${path} cannot be read: EISDIR`),
+  })
 })
 
 t.test('a token is neither read nor written through a link', async t => {
@@ -116,11 +120,11 @@ t.test('a token is neither read nor written through a link', async t => {
   writeFileSync(other, 'secret')
   symlinkSync(other, `${path}.new`)
 
-  const token = await adminTokenOf(data)
-  t.strictSame([readFileSync(other, 'utf8'), await adminTokenOf(data)], ['secret', token])
+  const token = await getOrCreateAdminToken(data)
+  t.strictSame([readFileSync(other, 'utf8'), await getOrCreateAdminToken(data)], ['secret', token])
   rmSync(path)
   symlinkSync(other, path)
-  await t.rejects(adminTokenOf(data), { reason: 'TOKEN_UNUSABLE', message: RegExp(`${path} is a link`) })
+  await t.rejects(getOrCreateAdminToken(data), { reason: 'TOKEN_UNUSABLE', message: RegExp(`${path} is a link`) })
 })
 
 t.test('restarts wait longer and longer, up to a limit', async t => {
@@ -141,7 +145,7 @@ t.test('a killed process is back at once, a held one only when it is started', a
 
   await order.kill(false)
   await eventually(t, 'it comes up again', () => order.state === 'up' && order.pid !== first)
-  t.match(notices[0], { type: 'died', name: 'order-1', how: 'was killed by SIGKILL', restartInMs: 0, lastWords: '' })
+  t.match(notices[0], { type: 'died', name: 'order-1', how: 'was killed by SIGKILL', restartInMs: 0, lastError: '' })
 
   await eventually(t, 'which is noticed', () => notices.some(({ type }) => type === 'up'))
   await order.kill(false)
@@ -158,7 +162,7 @@ t.test('a killed process is back at once, a held one only when it is started', a
   await Promise.all([order.kill(true), order.kill(false)])
   t.equal(order.state, 'down')
   t.throws(() => order.pause(), { reason: 'WRONG_STATE', message: 'order-1 is down' })
-  t.equal(await until(() => order.state !== 'down', 300), null, 'it stays down')
+  t.equal(await pollUntil(() => order.state !== 'down', 300), null, 'it stays down')
 
   order.start()
   t.equal(order.state, 'starting')
@@ -178,28 +182,28 @@ t.test('a paused process does not answer, and goes on when it is resumed', async
   await eventually(t, 'all are up', () => supervisor.processes.every(({ state }) => state === 'up'))
   order.pause()
   t.throws(() => order.pause(), { reason: 'WRONG_STATE', message: /paused/ })
-  t.notOk(await isWell(socketPath(data, 'order-2'), '/health', 200))
+  t.notOk(await probeHealth(socketPath(data, 'order-2'), '/health', 200))
 
-  const paused = (await localControl('http://127.0.0.1', data, supervisor).status()).processes
+  const paused = (await createLocalControl('http://127.0.0.1', data, supervisor).status()).processes
   t.match(paused, [
     { name: 'order-1', state: 'up', role: 'follower' },
     { state: 'paused', role: null, rssMiB: null },
   ])
-  t.equal(leaderAmong(paused), null)
+  t.equal(findHighestTermLeader(paused), null)
 
-  const { resume } = localControl('http://127.0.0.1', data, supervisor)
+  const { resume } = createLocalControl('http://127.0.0.1', data, supervisor)
   await t.rejects(resume('order-1'), { reason: 'WRONG_STATE', message: 'order-1 is not paused, but order-2' })
   t.throws(() => order.start(), { reason: 'WRONG_STATE', message: 'order-2 is paused: resume it, or kill it' })
   t.equal(await resume('order-2'), 'order-2')
   t.throws(() => order.resume(), { message: /is not paused/ })
   await t.rejects(resume('order-1'), { message: /order-1 is not paused$/ })
 
-  await eventually(t, 'it answers', () => isWell(socketPath(data, 'order-2'), '/health', 200))
-  const resumed = (await localControl('http://127.0.0.1', data, supervisor).status()).processes
-  t.equal(leaderAmong(resumed)?.name, 'order-2')
+  await eventually(t, 'it answers', () => probeHealth(socketPath(data, 'order-2'), '/health', 200))
+  const resumed = (await createLocalControl('http://127.0.0.1', data, supervisor).status()).processes
+  t.equal(findHighestTermLeader(resumed)?.name, 'order-2')
 
   const newer = { ...resumed[0], name: 'order-3', role: 'leader', term: 5 } as (typeof resumed)[number]
-  t.equal(leaderAmong([...resumed, newer])?.name, 'order-3', 'the other does not know yet')
+  t.equal(findHighestTermLeader([...resumed, newer])?.name, 'order-3', 'the other does not know yet')
 })
 
 t.test('a crash loop slows down and says why', async t => {
@@ -212,22 +216,22 @@ t.test('a crash loop slows down and says why', async t => {
     notices.map(notice => notice.type === 'died' && notice.restartInMs),
     [0, 100, 200],
   )
-  t.match(notices[2], { how: 'ended with status 3', lastWords: 'no such thing as luck', log: /catalog-1\.log$/ })
+  t.match(notices[2], { how: 'ended with status 3', lastError: 'no such thing as luck', log: /catalog-1\.log$/ })
 
   const catalog = supervisor.find('catalog-1')
   await eventually(t, 'it waits', () => catalog.state === 'down')
   await t.rejects(catalog.kill(false), { reason: 'WRONG_STATE', message: 'catalog-1 is down' })
 
   await catalog.kill(true)
-  t.equal(await until(() => catalog.state !== 'down', 500), null, 'it can be held down between two deaths')
+  t.equal(await pollUntil(() => catalog.state !== 'down', 500), null, 'it can be held down between two deaths')
   catalog.start()
-  t.equal(catalog.lastWords, 'no such thing as luck', 'until the next says something')
+  t.equal(catalog.lastError, 'no such thing as luck', 'until the next says something')
 
   await eventually(t, 'it waits again', () => catalog.state === 'down')
   spec.env.STUB = ''
   catalog.start()
   const { pid } = catalog
-  t.equal(await until(() => catalog.pid !== pid, 1000), null, 'what is started while it waits is not started twice')
+  t.equal(await pollUntil(() => catalog.pid !== pid, 1000), null, 'what is started while it waits is not started twice')
 })
 
 t.test('a process that cannot be started for a while is started as soon as it can be', async t => {
@@ -243,7 +247,7 @@ t.test('a process that cannot be started for a while is started as soon as it ca
   writeFileSync(data, 'not a folder to work in')
   await order.kill(false)
   await eventually(t, 'it is tried again', () => notices.length > 2)
-  t.match(notices[1], { how: 'did not start', restartInMs: 100, lastWords: /^cannot start .*: spawn ENOTDIR$/ })
+  t.match(notices[1], { how: 'did not start', restartInMs: 100, lastError: /^cannot start .*: spawn ENOTDIR$/ })
 
   rmSync(data)
   renameSync(aside, data)
@@ -288,7 +292,7 @@ t.test('what waits for its restart when all is stopped does not come back', asyn
   supervisor.start()
   await eventually(t, 'it waits for a while', () => notices.length === 4)
   await supervisor.stop()
-  t.equal(await until(() => supervisor.find('catalog-1').state !== 'down', 800), null)
+  t.equal(await pollUntil(() => supervisor.find('catalog-1').state !== 'down', 800), null)
 })
 
 t.test('a process that was healthy for a while is restarted at once, however often it died before', async t => {
@@ -300,14 +304,14 @@ t.test('a process that was healthy for a while is restarted at once, however oft
   const dies = async (times: number) => {
     await eventually(t, `it runs after ${times - 1} deaths`, () => order.pid !== null)
     process.kill(order.pid as number, 'SIGKILL')
-    await eventually(t, `it dies ${times} times`, () => order.deaths === times)
+    await eventually(t, `it dies ${times} times`, () => order.crashCount === times)
   }
 
   await dies(1)
   await dies(2)
   await eventually(t, 'it is up again', () => order.state === 'up')
   const upAt = performance.now()
-  await eventually(t, 'for a while', () => performance.now() - upAt >= healthyAfterMs)
+  await eventually(t, 'for a while', () => performance.now() - upAt >= minStableUptimeMs)
   await dies(3)
 
   const delaysMs = notices.flatMap(notice => (notice.type === 'died' ? notice.restartInMs : []))
@@ -339,7 +343,7 @@ t.test('what is stopped at once is not asked, and does not come back', async t =
   await eventually(t, 'for its restart', () => supervisor.find('catalog-1').state === 'down')
   supervisor.forceStop()
   await eventually(t, 'all are gone', () => order.state === 'down')
-  t.equal(await until(() => supervisor.processes.some(({ state }) => state !== 'down'), 800), null)
+  t.equal(await pollUntil(() => supervisor.processes.some(({ state }) => state !== 'down'), 800), null)
 })
 
 t.test('what is killed or started while all is stopped does not come back', async t => {
@@ -364,7 +368,7 @@ t.test('what is killed or started while all is stopped does not come back', asyn
 t.test('who waits for a start or a leader is told when there will be none, and keeps nobody from ending', async t => {
   const data = folder(t)
   const { supervisor } = supervise(t, data, [specOf(data, 'order-1'), specOf(data, 'catalog-1')])
-  const control = localControl('http://127.0.0.1', data, supervisor)
+  const control = createLocalControl('http://127.0.0.1', data, supervisor)
   const timers = () => process.getActiveResourcesInfo().filter(resource => resource === 'Timeout').length
   const timersBefore = timers()
   t.equal(await control.start('catalog-1'), 'catalog-1')
@@ -377,7 +381,7 @@ t.test('who waits for a start or a leader is told when there will be none, and k
   const nobody = { reason: 'NO_LEADER', message: 'nobody leads: the shop closes' }
   const refusedKill = t.rejects(control.kill('leader'), nobody)
   await supervisor.stop()
-  t.ok(await until(() => timers() === timersBefore, 4000), 'long before any time-out')
+  t.ok(await pollUntil(() => timers() === timersBefore, 4000), 'long before any time-out')
   await Promise.all([refusedStart, refusedKill])
 })
 
@@ -389,7 +393,7 @@ t.test('the door is closed before what is behind it', async t => {
   await eventually(t, 'all are up', () => supervisor.processes.every(({ state }) => state === 'up'))
 
   const stopped = supervisor.stop()
-  t.equal(await until(() => supervisor.find('order-1').state === 'down', 300), null, 'requests may be under way')
+  t.equal(await pollUntil(() => supervisor.find('order-1').state === 'down', 300), null, 'requests may be under way')
   await supervisor.find('frontend-1').kill(false)
   await stopped
 })
@@ -425,49 +429,49 @@ t.test('nothing outlives a supervisor that was killed, not even a paused process
 t.test('a log starts anew when it is full and keeps one predecessor', async t => {
   const path = join(folder(t), 'order-1.log')
   const earlier = new ProcessOutput(path)
-  earlier.write(Buffer.alloc(logBytesMax - 1, 'a'))
+  earlier.write(Buffer.alloc(maxLogFileBytes - 1, 'a'))
   earlier.close()
 
   const log = new ProcessOutput(path)
   log.write(Buffer.from('b\n\n'))
   t.equal(readFileSync(path, 'utf8'), 'b\n\n')
-  t.equal(log.lastWords, 'b')
+  t.equal(log.lastError, 'b')
 
   log.write(
     Buffer.from('node:internal/loader:1\n\nError: no module x\n    at y (z)\n  code: 1\n}\n\nNode.js v24.0.0\n'),
   )
   log.write(Buffer.from('\nNode.js v24.0.0\n'))
-  t.equal(log.lastWords, 'Error: no module x')
+  t.equal(log.lastError, 'Error: no module x')
 
   const logged = (line: object) => log.write(Buffer.from(`${JSON.stringify(line)}\n`))
   logged({ level: 60, name: 'order-1', msg: 'cannot go on: Error: fdatasync: EIO\n    at a (b)' })
   logged({ level: 30, name: 'order-1', msg: 'nothing wrong' })
-  t.equal(log.lastWords, 'cannot go on: Error: fdatasync: EIO', 'a service logs JSON')
+  t.equal(log.lastError, 'cannot go on: Error: fdatasync: EIO', 'a service logs JSON')
 
   logged({ level: 40, msg: 'a warning' })
-  t.equal(log.lastWords, 'a warning')
+  t.equal(log.lastError, 'a warning')
   log.write(Buffer.from(`Error: first\nUncaught Error: ${'x'.repeat(600)}\nand so on\n`))
-  t.equal(log.lastWords, `Uncaught Error: ${'x'.repeat(484)}`, 'the last error, shortened')
+  t.equal(log.lastError, `Uncaught Error: ${'x'.repeat(484)}`, 'the last error, shortened')
 
   logged({ level: 60, err: { type: 'RangeError', message: 'too far', stack: 'RangeError: too far' }, msg: 'too far' })
-  t.equal(log.lastWords, 'RangeError: too far')
+  t.equal(log.lastError, 'RangeError: too far')
   for (const piece of ['{"level":60,"msg":"in two', ' pieces"}\n{"level":30,"msg":"x"}\n']) {
     log.write(Buffer.from(piece))
   }
 
-  t.equal(log.lastWords, 'in two pieces')
+  t.equal(log.lastError, 'in two pieces')
   for (const piece of [`{"level":60,"msg":"${'x'.repeat(65_536)}`, '"}\n']) log.write(Buffer.from(piece))
-  t.equal(log.lastWords, '"}', 'a line without an end is not waited for')
+  t.equal(log.lastError, '"}', 'a line without an end is not waited for')
 
-  log.forgetLastWords()
+  log.clearLastError()
   logged({ level: 30, msg: 'listening' })
-  t.equal(log.lastWords, '', 'what an earlier one said is no reason of the next')
+  t.equal(log.lastError, '', 'what an earlier one said is no reason of the next')
 
   log.write(Buffer.from('{"level":60,"msg":"cut o'))
-  log.forgetLastWords()
+  log.clearLastError()
   log.write(Buffer.from('Error: of the next\n'))
-  t.equal(log.lastWords, 'Error: of the next', 'nor the beginning of its first line')
-  t.equal(readFileSync(`${path}.1`).length, logBytesMax - 1)
+  t.equal(log.lastError, 'Error: of the next', 'nor the beginning of its first line')
+  t.equal(readFileSync(`${path}.1`).length, maxLogFileBytes - 1)
   t.equal(statSync(path).mode & 0o777, 0o600)
 
   log.close()
@@ -480,7 +484,7 @@ t.test('a log starts anew when it is full and keeps one predecessor', async t =>
 t.test('a full disk costs lines of the log and nothing else', { skip: !existsSync('/dev/full') }, async t => {
   const log = new ProcessOutput('/dev/full')
   log.write(Buffer.from('Error: no room\n'))
-  t.equal(log.lastWords, 'Error: no room')
+  t.equal(log.lastError, 'Error: no room')
   log.close()
 })
 
@@ -488,7 +492,7 @@ t.test('a log that somebody removed is there again once it would have been full'
   const path = join(folder(t), 'order-1.log')
   const log = new ProcessOutput(path)
   t.teardown(() => log.close())
-  log.write(Buffer.alloc(logBytesMax, 'a'))
+  log.write(Buffer.alloc(maxLogFileBytes, 'a'))
   rmSync(path)
 
   const filesBefore = readdirSync('/proc/self/fd').length
@@ -500,7 +504,7 @@ t.test('a log that somebody removed is there again once it would have been full'
 t.test('the control socket', async t => {
   const data = folder(t)
   const calls: unknown[] = []
-  const control: Control = {
+  const control: ClusterControl = {
     status: async () => ({ url: 'http://x', data, leader: null, pid: 7, processes: [] }),
     kill: async (name, options) => {
       calls.push(['kill', name, options])
@@ -518,7 +522,7 @@ t.test('the control socket', async t => {
 
   const client = connectCluster(data)
   await t.rejects(client.status(), { reason: 'NOT_RUNNING', message: /nothing runs on/ })
-  const server = await openControl(data)
+  const server = await startControlServer(data)
   t.equal(statSync(socketPath(data, 'supervisor')).mode & 0o777, 0o600)
   await t.rejects(client.status(), { reason: 'NOT_RUNNING', message: /about to start/ })
 
@@ -538,7 +542,7 @@ t.test('the control socket', async t => {
   const unforeseen = await client.start('order-1').catch((error: Error) => error)
   t.match(unforeseen, { name: 'Error', message: /answered 500 to POST \/processes\/order-1\/start and said: boom$/ })
   const path = socketPath(data, 'supervisor')
-  const malformed = await askProcess(path, '/processes/%/resume', { method: 'POST', timeoutMs: 1000 })
+  const malformed = await sendProcessRequest(path, '/processes/%/resume', { method: 'POST', timeoutMs: 1000 })
   t.match(malformed, { status: 404, body: { error: { code: 404, reason: 'UNKNOWN_PROCESS', message: /called "%":/ } } })
 
   for (const [method, route] of [
@@ -548,12 +552,12 @@ t.test('the control socket', async t => {
     ['GET', '//'],
   ] as const) {
     const refused = { status: 404, body: { error: { code: 404, reason: 'ROUTE_NOT_FOUND', message: `no ${route}` } } }
-    t.match(await askProcess(path, route, { method, timeoutMs: 1000 }), refused, `${method} ${route}`)
+    t.match(await sendProcessRequest(path, route, { method, timeoutMs: 1000 }), refused, `${method} ${route}`)
   }
 
   t.equal(calls.length, 3, 'which does nothing')
 
-  await t.rejects(openControl(data), { reason: 'ALREADY_RUNNING', message: /a cluster runs on/ })
+  await t.rejects(startControlServer(data), { reason: 'ALREADY_RUNNING', message: /a cluster runs on/ })
   t.ok(await client.status(), 'the first is still there')
   const halfway = connect(path)
   halfway.write('GET /sta')
@@ -571,15 +575,15 @@ t.test('the control socket', async t => {
   await once(deaf, 'close')
   await t.rejects(client.status(), { reason: 'NOT_RUNNING', message: /nothing runs on/ }, 'a dead one left it behind')
 
-  await (await openControl(data)).close()
+  await (await startControlServer(data)).close()
   t.notOk(existsSync(path), 'what it left is replaced')
 })
 
 t.test('a cluster that has a long log to read has longer to get ready', async t => {
   const data = folder(t)
-  t.equal(readyTimeoutOf(data, ['order-1', 'order-2']), 30_000)
+  t.equal(calculateReadyTimeoutMs(data, ['order-1', 'order-2']), 30_000)
   mkdirSync(join(data, 'order-2'))
   writeFileSync(join(data, 'order-2', 'log.jsonl'), '')
   truncateSync(join(data, 'order-2', 'log.jsonl'), 1400 * 2 ** 20)
-  t.equal(readyTimeoutOf(data, ['order-1', 'order-2', 'catalog-1']), 310_000)
+  t.equal(calculateReadyTimeoutMs(data, ['order-1', 'order-2', 'catalog-1']), 310_000)
 })

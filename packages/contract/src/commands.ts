@@ -16,26 +16,26 @@ import {
   Side,
   strictObject,
 } from './api.ts'
-import { storedKeyLengthMax } from './caller.ts'
 import type { ErrorBody } from './errors.ts'
+import { maxScopedKeyLength } from './idempotency-key.ts'
 import { quantityMax } from './limits.ts'
 import type { LoggedOrder } from './log-entry.ts'
-import type { ProductChanges, SalesPart } from './product-history.ts'
+import type { ProductHistoryPage, SalesReportPage } from './product-history.ts'
 
 /** The most commands that a front-end sends to the leader in one request. Further commands wait for the next request. */
-export const commandsPerRequestMax = 1024
+export const maxCommandsPerRequest = 1024
 
 /** The idempotency key of a command. Keys that the shop generates contain a space, so they never clash with a client's key. */
 const Key = Type.String({
-  pattern: `^[\\x20-\\x7e]{1,${storedKeyLengthMax}}$`,
-  description: `1–${storedKeyLengthMax} printable ASCII characters`,
+  pattern: `^[\\x20-\\x7e]{1,${maxScopedKeyLength}}$`,
+  description: `1–${maxScopedKeyLength} printable ASCII characters`,
 })
 
 /** The header `If-Match`: one or more versions of an order (`versionOf`), or `*`. */
 const Versions = Type.String({ pattern: '^[\\x20-\\x7e]{1,1000}$', description: 'versions of an order' })
 
 /** Limits the page size of a product's history, so that a single request cannot block the leader for long. */
-export const changesPerPageMax = 1000
+export const maxChangesPerPage = 1000
 
 /**
  * A pagination cursor, `INDEX-VALUE`. INDEX is the log index at which the next page continues. VALUE is the stock at that point
@@ -93,11 +93,11 @@ export const Command = Type.Union([
 export type Command = Static<typeof Command>
 
 /** The result of a command. A read at log index `index` or later sees the command's effect. */
-export type CommandResult = Accepted | { error: ErrorBody['error'] }
+export type CommandResult = CommandSuccess | { error: ErrorBody['error'] }
 
-export type Accepted = {
+export type CommandSuccess = {
   index: number
-  order?: PlainOrder
+  order?: SimpleOrder
   /** After an order of one product: the product's remaining stock. Missing if the command was a retry. */
   stock?: number
   /** The order's new state. Set if the command changed an order, or placed an order of several products. */
@@ -111,20 +111,20 @@ export type Accepted = {
 }
 
 /** A single-product order that has never been changed. `at` is when it was placed, in ms since 1970. */
-export interface PlainOrder extends Order {
+export interface SimpleOrder extends Order {
   at?: number
   title?: string
 }
 
 /** A read-only query about orders, products or sales. Only the leader answers, except for the `titlesOf` query. */
-export const OrderQuestion = Type.Union([
+export const OrderQuery = Type.Union([
   strictObject({ number: OrderNumber, withKey: Type.Boolean() }),
   strictObject({ key: Key }),
   strictObject({ historyOf: OrderNumber }),
   strictObject({ titlesOf: Type.Array(Type.String()) }),
   strictObject({
     changesOf: Name,
-    count: Type.Integer({ minimum: 1, maximum: changesPerPageMax }),
+    count: Type.Integer({ minimum: 1, maximum: maxChangesPerPage }),
     before: Type.Optional(PageCursor),
   }),
   strictObject({
@@ -149,9 +149,9 @@ export const OrderQuestion = Type.Union([
   }),
 ])
 
-export type OrderQuestion = Static<typeof OrderQuestion>
+export type OrderQuery = Static<typeof OrderQuery>
 
-export type SalesQuestion = Extract<OrderQuestion, { soldFrom: string }>
+export type SalesReportQuery = Extract<OrderQuery, { soldFrom: string }>
 
 export interface OrderPage {
   orders: readonly LoggedOrder[]
@@ -159,7 +159,7 @@ export interface OrderPage {
 }
 
 /** One log entry about an order: the requested change, and the state after it. */
-export interface OrderMoment {
+export interface OrderHistoryEntry {
   index: number
   /** The time of the entry, in ms since 1970; 0 if the log has no time for it. */
   at: number
@@ -173,15 +173,15 @@ export interface OrderMoment {
 
 /** The answer type for each kind of query. For example, a query with the field `historyOf` returns `OrderMoment[]`. */
 interface Answers {
-  number: PlainOrder | LoggedOrder | null
+  number: SimpleOrder | LoggedOrder | null
   key: LoggedOrder | null
-  historyOf: OrderMoment[]
+  historyOf: OrderHistoryEntry[]
   titlesOf: (string | null)[]
-  changesOf: ProductChanges | null
-  soldFrom: SalesPart
+  changesOf: ProductHistoryPage | null
+  soldFrom: SalesReportPage
   limit: OrderPage
 }
 
-export type OrderAnswer<Question extends OrderQuestion> = Question extends unknown
+export type OrderQueryResult<Question extends OrderQuery> = Question extends unknown
   ? Answers[keyof Question & keyof Answers]
   : never

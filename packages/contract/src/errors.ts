@@ -22,7 +22,7 @@ export interface ErrorDetails {
 }
 
 /** All errors of the shop with their HTTP status. `NOT_LEADER` (421, RFC 9110, 15.5.20) occurs only between its own processes. */
-export const statusOf = {
+export const httpStatusByReason = {
   INVALID: 400,
   UNAUTHORIZED: 401,
   FORBIDDEN: 403,
@@ -54,7 +54,7 @@ export const statusOf = {
   UPGRADING: 503,
 } as const
 
-export type ErrorReason = keyof typeof statusOf
+export type ErrorReason = keyof typeof httpStatusByReason
 
 export const retryAfterSeconds = 1
 
@@ -75,7 +75,7 @@ export class BazaarError extends Error {
   }
 
   get code(): number {
-    return statusOf[this.reason]
+    return httpStatusByReason[this.reason]
   }
 
   toBody(): ErrorBody {
@@ -86,7 +86,7 @@ export class BazaarError extends Error {
 
   static from(body: unknown): BazaarError | null {
     const error = (body as Partial<ErrorBody> | null)?.error
-    if (typeof error !== 'object' || error === null || !Object.hasOwn(statusOf, error.reason)) return null
+    if (typeof error !== 'object' || error === null || !Object.hasOwn(httpStatusByReason, error.reason)) return null
     const { code: _, reason, message, leader, ...details } = error
     return new BazaarError(reason, message, leader, details)
   }
@@ -98,6 +98,6 @@ export class ConnectionError extends Error {
 }
 
 /** For `catch` blocks: ignores an error response or a connection failure, which are expected. Rethrows any other error. */
-export function expectFailure(error: unknown): void {
+export function rethrowUnexpected(error: unknown): void {
   if (!(error instanceof BazaarError) && !(error instanceof ConnectionError)) throw error
 }

@@ -7,8 +7,8 @@ export const nameLengthMax = 255
 export const namePattern = `^[^\\p{Cc}\\p{Cs}]{1,${nameLengthMax}}$`
 
 /** How many products a shop may have, on sale or not. There is a limit because every process keeps all products in memory. */
-export const listedProductsMax = 100_000
-export const callerNameLengthMax = 32
+export const maxProducts = 100_000
+export const maxTokenNameLength = 32
 
 /** Matches the names that a token may have. Names that differ only in upper and lower case count as the same. */
-export const callerName = new RegExp(`^[A-Za-z0-9][A-Za-z0-9._-]{0,${callerNameLengthMax - 1}}$`)
+export const tokenNamePattern = new RegExp(`^[A-Za-z0-9][A-Za-z0-9._-]{0,${maxTokenNameLength - 1}}$`)

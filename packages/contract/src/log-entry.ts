@@ -26,22 +26,22 @@ import type { Extra, Order, OrderChange, OrderData, OrderLine, OrderState } from
  *
  * An entry of the type `format` marks where a new version begins.
  */
-export type LogEntry = { index: number; term: number } & Fact
+export type LogEntry = { index: number; term: number } & LogEvent
 
-export type Fact =
+export type LogEvent =
   | { type: 'noop' }
   | { type: 'seeded'; key: string }
-  | ProductFact
+  | ProductLogEvent
   | { type: 'stock'; name: string; quantity: number; counted?: number; reason?: string; at?: number; key: string }
   | { type: 'buy' | 'sell'; number: number; name: string; quantity: number; price: number; at?: number; key: string }
-  | FormatFact
+  | FormatLogEvent
   | { type: 'clock'; at: number; key: string }
   | { type: 'withdrawn'; name: string; at?: number; key: string }
   | { type: 'restored'; lastOrder: number; position: number; since?: string; key: string }
-  | OrderFact
+  | OrderLogEvent
 
 /** A log entry that upgrades the log format, or sets the shop's time zone to `zone` from the time `since` on. */
-interface FormatFact {
+interface FormatLogEvent {
   type: 'format'
   version: number
   zone?: string
@@ -53,7 +53,7 @@ interface FormatFact {
 }
 
 /** Creates or updates a product. Omitted fields keep their values. `quantity` is the initial stock, ignored in an update. */
-export interface ProductFact {
+export interface ProductLogEvent {
   type: 'product'
   name: string
   price: number
@@ -66,7 +66,7 @@ export interface ProductFact {
 }
 
 /** A log entry with the full state of an order after a change. Times are in ms since 1970; 0 means none. */
-export interface OrderFact {
+export interface OrderLogEvent {
   type: 'order'
   number: number
   state: OrderState
@@ -113,13 +113,13 @@ export interface OrderFact {
  * Fields that stop old releases from misreading a log in a newer format. Old releases do not check the format version,
  * so `key` has the wrong type on purpose, which makes them fail. `release` is the first git commit that reads the format.
  */
-const formatMarks: Readonly<Record<number, Pick<FormatFact, 'release' | 'key'>>> = {
+const formatMarks: Readonly<Record<number, Pick<FormatLogEvent, 'release' | 'key'>>> = {
   4: { release: '7007e95', key: 4 },
   /** Releases that read format 4 accept a number as `key`, so only null stops them from reading format 5. */
   5: { release: '1bbf48c9', key: null },
 }
 
-export function formatFact(version: number, shop: { readonly zone: string }): FormatFact {
+export function createFormatEvent(version: number, shop: { readonly zone: string }): FormatLogEvent {
   return {
     type: 'format',
     version,
@@ -130,12 +130,12 @@ export function formatFact(version: number, shop: { readonly zone: string }): Fo
 }
 
 /** The idempotency key of the command that made the entry; '' if the leader wrote the entry by itself. */
-export function keyIn(fact: Fact): string {
+export function getEventKey(fact: LogEvent): string {
   return fact.type === 'noop' || fact.type === 'format' ? '' : fact.key
 }
 
 /** The oldest log format version that can store this entry. */
-export function formatOf(fact: Fact): number {
+export function getMinFormatVersion(fact: LogEvent): number {
   switch (fact.type) {
     case 'order':
       return isOfFormat4(fact) ? 4 : isOfFormat3(fact) ? 3 : 2
@@ -159,28 +159,28 @@ export function formatOf(fact: Fact): number {
 
 const shortName = /^[^/]{1,64}$/u
 
-function isPlainProduct({ name, title, perCustomer, sku }: ProductFact): boolean {
+function isPlainProduct({ name, title, perCustomer, sku }: ProductLogEvent): boolean {
   return shortName.test(name) && title === undefined && perCustomer === undefined && sku === undefined
 }
 
-function isOfFormat3({ reference, customer, data, dataAt, paid, change }: OrderFact): boolean {
+function isOfFormat3({ reference, customer, data, dataAt, paid, change }: OrderLogEvent): boolean {
   const carries = reference !== undefined || customer !== undefined || data !== undefined || dataAt !== undefined
   const isNewChange = change?.data !== undefined || change?.lines?.some(({ quantity }) => quantity !== undefined)
   return carries || paid !== undefined || isNewChange === true
 }
 
-function isOfFormat4({ extras, refunded, packed, change = {} }: OrderFact): boolean {
+function isOfFormat4({ extras, refunded, packed, change = {} }: OrderLogEvent): boolean {
   const told = [extras, refunded, packed, change.extras, change.refunded, change.packed]
   const isNew = told.some(each => each !== undefined)
   return isNew || (change.state !== undefined && (change.lines ?? change.data) !== undefined)
 }
 
 /** True for the entry with which an order first becomes paid. Reports of sales count each order at this one entry. */
-export function isSale({ state, before, change, paid }: OrderFact): boolean {
+export function isSaleEvent({ state, before, change, paid }: OrderLogEvent): boolean {
   return state === 'placed' && (before === undefined || (change?.state === 'placed' && paid === undefined))
 }
 
-export function isToPack({ state, packed }: { state: OrderState; packed?: boolean | undefined }): boolean {
+export function isAwaitingShipment({ state, packed }: { state: OrderState; packed?: boolean | undefined }): boolean {
   return state === 'placed' && packed === false
 }
 
@@ -216,8 +216,8 @@ export interface LoggedOrder extends OrderRecord {
   dataAt?: number
 }
 
-export function loggedOrderOf(entry: LogEntry): LoggedOrder | null {
-  const record = orderRecordOf(entry)
+export function toLoggedOrder(entry: LogEntry): LoggedOrder | null {
+  const record = toOrderRecord(entry)
   if (record === null) return null
 
   const { index } = entry
@@ -228,17 +228,17 @@ export function loggedOrderOf(entry: LogEntry): LoggedOrder | null {
 }
 
 /** The `ETag` of an order: its last log index and time. The index alone could be reused after a restore from a backup. */
-export function versionOf({ index, updated }: Pick<LoggedOrder, 'index' | 'updated'>): string {
+export function getOrderETag({ index, updated }: Pick<LoggedOrder, 'index' | 'updated'>): string {
   return `"${index}-${updated.toString(36)}"`
 }
 
-function paidBy(fact: OrderFact): number | undefined {
+function paidBy(fact: OrderLogEvent): number | undefined {
   if (fact.paid !== undefined) return fact.paid
   if (fact.state === 'held' || fact.state === 'expired') return 0
-  return isSale(fact) ? fact.at : undefined
+  return isSaleEvent(fact) ? fact.at : undefined
 }
 
-export function orderRecordOf(fact: Fact): OrderRecord | null {
+export function toOrderRecord(fact: LogEvent): OrderRecord | null {
   if (fact.type === 'order') {
     const { number, state, until, created, key, orderKey = key, plain, reference, customer } = fact
     const { extras, refunded, packed } = fact
@@ -259,8 +259,8 @@ export function orderRecordOf(fact: Fact): OrderRecord | null {
 }
 
 /** By how many units a log entry changes the reserved stock of one product in an order. Negative if the reservation shrinks. */
-export function heldChangeOf(
-  { state, held }: Pick<OrderFact, 'state' | 'held'>,
+export function getReservedDelta(
+  { state, held }: Pick<OrderLogEvent, 'state' | 'held'>,
   line: { quantity: number; stock: number },
 ): number {
   if (state === 'held') return -line.stock
@@ -272,7 +272,7 @@ export function heldChangeOf(
 }
 
 /** How a log entry changes the stock of each product. Returns [] for an entry that creates a product, even with initial stock. */
-export function stockChangesOf(fact: Fact): readonly { name: string; stock: number }[] {
+export function getStockChanges(fact: LogEvent): readonly { name: string; stock: number }[] {
   switch (fact.type) {
     case 'buy':
       return [{ name: fact.name, stock: -fact.quantity }]

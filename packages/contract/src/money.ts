@@ -4,7 +4,10 @@ import type { Extra, OrderDetails, OrderLine } from './api.ts'
 const decimalsMax = 9
 
 /** The total price of order lines. Adds whole cents (or finer units if needed) to avoid floating-point errors. */
-export function sumOf<Line extends { price: number }>(lines: readonly Line[], unitsOf: (line: Line) => number): number {
+export function sumLineItems<Line extends { price: number }>(
+  lines: readonly Line[],
+  unitsOf: (line: Line) => number,
+): number {
   let scale = 100
   for (const { price } of lines) {
     while (!isWhole(price, scale) && scale < 10 ** decimalsMax) scale *= 10
@@ -16,22 +19,31 @@ export function sumOf<Line extends { price: number }>(lines: readonly Line[], un
 }
 
 /** The exact sum of these amounts, without the rounding errors of fractions. */
-export function moneyOf(amounts: readonly number[]): number {
+export function sumAmounts(amounts: readonly number[]): number {
   const lines = amounts.map(price => ({ price }))
-  return sumOf(lines, () => 1)
+  return sumLineItems(lines, () => 1)
 }
 
-export function totalOf({ lines, extras = [] }: { lines: readonly OrderLine[]; extras?: readonly Extra[] }): number {
-  if (extras.length === 0) return sumOf(lines, ({ quantity }) => quantity)
-  return sumOf([...lines, ...extras.map(({ price }) => ({ price, quantity: 1 }))], ({ quantity }) => quantity)
+export function calculateOrderTotal({
+  lines,
+  extras = [],
+}: {
+  lines: readonly OrderLine[]
+  extras?: readonly Extra[]
+}): number {
+  if (extras.length === 0) return sumLineItems(lines, ({ quantity }) => quantity)
+  return sumLineItems([...lines, ...extras.map(({ price }) => ({ price, quantity: 1 }))], ({ quantity }) => quantity)
 }
 
-type Refundable = Pick<OrderDetails, 'state' | 'refunded'> & Parameters<typeof totalOf>[0]
+type Refundable = Pick<OrderDetails, 'state' | 'refunded'> & Parameters<typeof calculateOrderTotal>[0]
 
 /** The refund still owed for a paid order. To preview a return before it is saved, pass the return's value as `more`. */
-export function refundDueOf(order: Refundable, more = 0): number {
-  const due = order.state === 'cancelled' ? totalOf(order) : sumOf(order.lines, ({ returned }) => returned) + more
-  return due === 0 ? 0 : Math.max(0, moneyOf([Math.min(due, totalOf(order)), -(order.refunded ?? 0)]))
+export function calculateRefundDue(order: Refundable, more = 0): number {
+  const due =
+    order.state === 'cancelled'
+      ? calculateOrderTotal(order)
+      : sumLineItems(order.lines, ({ returned }) => returned) + more
+  return due === 0 ? 0 : Math.max(0, sumAmounts([Math.min(due, calculateOrderTotal(order)), -(order.refunded ?? 0)]))
 }
 
 function isWhole(price: number, scale: number): boolean {
@@ -39,7 +51,7 @@ function isWhole(price: number, scale: number): boolean {
 }
 
 /** Formats an amount with two decimals (29.90 euros), or three if needed (1.125 dinars). */
-export function amountText(amount: number): string {
+export function formatAmount(amount: number): string {
   const [, decimals = ''] = String(amount).split('.')
   return amount.toFixed(Math.max(2, Math.min(decimals.length, 3)))
 }
@@ -47,7 +59,7 @@ export function amountText(amount: number): string {
 const usualDecimals = 2
 
 /** How many decimals prices have in a currency (a code of ISO 4217, such as EUR); null if the currency does not exist. */
-export function priceDecimals(currency: string): number | null {
+export function getCurrencyDecimals(currency: string): number | null {
   if (currency === '') return usualDecimals
   if (!Intl.supportedValuesOf('currency').includes(currency)) return null
   const format = new Intl.NumberFormat('en', { style: 'currency', currency })

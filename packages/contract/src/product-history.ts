@@ -1,6 +1,6 @@
 import Type, { type Static } from 'typebox'
 import { Extra, Name, OrderData, type OrderLine, Price } from './api.ts'
-import { moneyOf } from './money.ts'
+import { sumAmounts } from './money.ts'
 
 const words = [
   'stocked',
@@ -33,7 +33,7 @@ export const ProductChange = Type.Object({
 
 export type ProductChange = Static<typeof ProductChange>
 
-export interface ProductChanges {
+export interface ProductHistoryPage {
   changes: readonly ProductChange[]
   next: string | null
 }
@@ -46,7 +46,7 @@ export interface Sale extends Pick<OrderLine, 'name' | 'price'> {
 }
 
 /** One batch of a paginated sales report. `next` is the cursor for the next batch, or null after the last. */
-export interface SalesPart extends ExtrasOfDays {
+export interface SalesReportPage extends AdjustmentTotals {
   sales: readonly Sale[]
   refunded: number
   payments?: readonly Payment[]
@@ -83,7 +83,7 @@ export const ExtraSales = Type.Object({ title: Type.String(), total: Type.Number
 export type ExtraSales = Static<typeof ExtraSales>
 
 /** The money totals of a sales report for a range of days. `charged` is what customers paid, including extra charges. */
-export const moneyOfDays = {
+export const salesTotalsProperties = {
   charged: Type.Number({ minimum: 0 }),
   refunded: Type.Number({ minimum: 0 }),
   /** The 50 largest kinds of extra charges, such as shipping. `otherExtras` is the sum of the rest. */
@@ -91,17 +91,17 @@ export const moneyOfDays = {
   otherExtras: Type.Number(),
 }
 
-export interface ExtrasOfDays {
+export interface AdjustmentTotals {
   extras: ExtraSales[]
   otherExtras: number
 }
 
 /** Sums extra charges, such as shipping, by title. Lists the `count` largest sums and adds the rest up in `otherExtras`. */
-export function addedExtras(each: readonly ExtraSales[], count: number, otherExtrasSoFar = 0): ExtrasOfDays {
+export function sumAdjustments(each: readonly ExtraSales[], count: number, otherExtrasSoFar = 0): AdjustmentTotals {
   const titles = Map.groupBy(each, ({ title }) => title)
-  const extras = Array.from(titles, ([title, those]) => ({ title, total: moneyOf(those.map(({ total }) => total)) }))
+  const extras = Array.from(titles, ([title, those]) => ({ title, total: sumAmounts(those.map(({ total }) => total)) }))
   extras.sort((one, other) => Math.abs(other.total) - Math.abs(one.total))
   const rest = extras.splice(count).map(({ total }) => total)
 
-  return { extras, otherExtras: moneyOf([otherExtrasSoFar, ...rest]) }
+  return { extras, otherExtras: sumAmounts([otherExtrasSoFar, ...rest]) }
 }

@@ -15,7 +15,7 @@ const ascii = /^[\0-\x7f]*$/
 const usual = /^[\x21-\x7e](?:[\x20-\x7e]*[\x21-\x7e])?$/
 
 /** Normalizes a product's name: Unicode NFC, plain spaces, none at the ends, and no invisible characters. */
-export function productName(text: string): string {
+export function normalizeProductName(text: string): string {
   if (usual.test(text)) return text
   const visible = text.replace(invisible, '').replace(/\p{Z}/gu, ' ').normalize('NFC')
   // Removing a zero-width joiner can put a combining accent next to its letter, so a second NFC pass has to merge the two.
@@ -23,16 +23,16 @@ export function productName(text: string): string {
 }
 
 /** The text without accents and capitals, for searches. */
-export function folded(text: string): string {
+export function normalizeForSearch(text: string): string {
   const small = text.toLowerCase()
   return ascii.test(small) ? small : small.normalize('NFKD').replaceAll(/\p{M}/gu, '').toLowerCase()
 }
 
 /** Extracts `8812` from an order reference like `WEB-8812`, so that a search for the number alone finds the order. */
-export const numberIn = (code: string): string | undefined => /\D(\d{3,})\D*$/.exec(code)?.[1]
+export const extractReferenceNumber = (code: string): string | undefined => /\D(\d{3,})\D*$/.exec(code)?.[1]
 
 /** Characters that break a line, move a terminal's cursor or change the text direction. Customers' text may contain them. */
-export const unfitCharacter = /[\p{Cc}\u2028-\u202e\u2066-\u2069]/gu
+export const unsafeCharacterPattern = /[\p{Cc}\u2028-\u202e\u2066-\u2069]/gu
 
 interface Titled {
   readonly name: string
@@ -41,12 +41,12 @@ interface Titled {
 }
 
 /** Finds a product by its display title, for API clients that send the title instead of the product's unique `name`. */
-export class Titles<Item extends Titled> {
+export class TitleIndex<Item extends Titled> {
   /** The products on sale by title; null for a title that several products have. `find` fills this map when it needs it. */
   #items: Map<string, Item | null> | null = null
 
   /** Invalidates the cached title index. Call this when a product is added, changes its title, or goes on or off sale. */
-  forget(): void {
+  invalidate(): void {
     this.#items = null
   }
 
@@ -56,11 +56,11 @@ export class Titles<Item extends Titled> {
       this.#items = new Map()
       for (const item of all()) {
         if (!item.title || item.isOffSale) continue
-        const read = productName(item.title)
+        const read = normalizeProductName(item.title)
         this.#items.set(read, this.#items.has(read) ? null : item)
       }
     }
 
-    return this.#items.get(productName(title)) ?? undefined
+    return this.#items.get(normalizeProductName(title)) ?? undefined
   }
 }

@@ -1,38 +1,38 @@
 import { isIP } from 'node:net'
 import { resolve } from 'node:path'
-import { zoneNamed, zoneRule } from './days.ts'
+import { normalizeTimeZone, timeZoneHint } from './days.ts'
 import { quantityMax } from './limits.ts'
-import { priceDecimals } from './money.ts'
-import { serversOf } from './postgres-address.ts'
+import { getCurrencyDecimals } from './money.ts'
+import { splitPostgresUrl } from './postgres-url.ts'
 
 /** An upper bound for `--replicas`. Each further replica lengthens the worst-case leader election. */
-export const replicasMax = 9
-export const catalogsMax = 9
-export const cacheEntriesMax = 1_000_000
-export const portMax = 65_535
+export const maxReplicas = 9
+export const maxCatalogs = 9
+export const maxCacheEntries = 1_000_000
+export const maxPort = 65_535
 
 /** The largest rate limit that the owner can set: how many requests one IP address may send in a second. */
-export const rateLimitMax = 1_000_000
-export const restockMaxMs = 24 * 60 * 60 * 1000
+export const maxRateLimit = 1_000_000
+export const maxRestockIntervalMs = 24 * 60 * 60 * 1000
 
 /** The longest acceptable network round-trip time between a shop's machines. A slower machine is treated as down. */
-export const roundTripMaxMs = 250
+export const maxRoundTripMs = 250
 const itemsMax = 100
 
 /** A setting of `bazaar up`. For example, the user gives `rateLimit` as `--rate-limit` or as `BAZAAR_RATE_LIMIT`. */
 export interface Setting<Value> {
   readonly hint: string
   readonly help: string
-  readonly usual: Value
+  readonly defaultValue: Value
   /** Converts the user's text. Throws an Error such as "must be a file"; the caller puts the setting's name before it. */
-  read(words: string): Value
+  parse(words: string): Value
 }
 
 type Settings = Readonly<Record<string, Setting<unknown>>>
-export type SettingValues<Known extends Settings> = { [Name in keyof Known]: ReturnType<Known[Name]['read']> }
+export type SettingValues<Known extends Settings> = { [Name in keyof Known]: ReturnType<Known[Name]['parse']> }
 
 export const frontendSettings = {
-  port: number('N', 'TCP port; 0 means any free port', 8080, 0, portMax),
+  port: number('N', 'TCP port; 0 means any free port', 8080, 0, maxPort),
   host: setting(
     'ADDRESS',
     'address to listen on (127.0.0.1; with --class 0.0.0.0, which means all)',
@@ -40,8 +40,8 @@ export const frontendSettings = {
     'an address',
     notEmpty,
   ),
-  catalogs: number('N', 'how many catalog processes', 1, 1, catalogsMax),
-  cache: number('N|off', 'how many products the cache holds', 10, 0, cacheEntriesMax),
+  catalogs: number('N', 'how many catalog processes', 1, 1, maxCatalogs),
+  cache: number('N|off', 'how many products the cache holds', 10, 0, maxCacheEntries),
   /** Who may order. Null if the option is not given; the shop then keeps the value from its last start. */
   orders: choice(
     ['open', 'token'],
@@ -53,7 +53,8 @@ export const frontendSettings = {
     'the currency of the prices; it also decides how many decimals a price has',
     '',
     'a code of ISO 4217, such as EUR',
-    words => (priceDecimals(words.trim().toUpperCase()) === null ? undefined : notEmpty(words.trim().toUpperCase())),
+    words =>
+      getCurrencyDecimals(words.trim().toUpperCase()) === null ? undefined : notEmpty(words.trim().toUpperCase()),
   ),
   cors: list(
     'ORIGIN,…',
@@ -65,8 +66,8 @@ export const frontendSettings = {
     'N|off',
     'how many requests one address may send in a second; requests with a token do not count',
     0,
-    `off or an integer 1..${rateLimitMax}`,
-    words => integer(words, 0, rateLimitMax),
+    `off or an integer 1..${maxRateLimit}`,
+    words => integer(words, 0, maxRateLimit),
   ),
   trustProxy: list(
     'CIDR,…',
@@ -80,17 +81,17 @@ export const frontendSettings = {
 
 export const shopSettings = {
   ...frontendSettings,
-  replicas: setting('N', 'how many order replicas; an odd number (3)', 3, `an odd integer 1..${replicasMax}`, words => {
-    const count = integer(words, 1, replicasMax) ?? 0
+  replicas: setting('N', 'how many order replicas; an odd number (3)', 3, `an odd integer 1..${maxReplicas}`, words => {
+    const count = integer(words, 1, maxReplicas) ?? 0
     return count % 2 === 1 ? count : undefined
   }),
   database: {
     hint: 'URL',
     help: 'keep the orders in this PostgreSQL database: postgres://user:password@host/name; better use the variable BAZAAR_DATABASE, because other users of the machine can see options',
-    usual: '',
+    defaultValue: '',
     /** Checks the address of the database. The error does not show the address, because it contains a password. */
-    read(words: string): string {
-      serversOf(words)
+    parse(words: string): string {
+      splitPostgresUrl(words)
       return words
     },
   },
@@ -98,7 +99,7 @@ export const shopSettings = {
     'NAME=HOST:PORT,…',
     'run the shop on these machines, with one replica on each; give the same list to all of them',
     'machines such as a=10.0.0.1:7000',
-    words => (machineIn(words) === null ? undefined : words),
+    words => (parseNodeAddress(words) === null ? undefined : words),
   ),
   machine: setting('NAME', 'which of the machines this one is', '', 'a name', notEmpty),
   clusterKey: file('the secret with which the machines know each other; make it with: openssl rand -hex 32'),
@@ -114,7 +115,7 @@ export const shopSettings = {
     'how often the shop restocks products that are sold out; without this option, it restocks only the twelve sample products, every 10s',
     null,
     'off or a time like 500ms, 10s or 2m, at most 24h',
-    words => durationMs(words, restockMaxMs),
+    words => parseDurationMs(words, maxRestockIntervalMs),
   ),
   stock: number(
     'N',
@@ -127,8 +128,8 @@ export const shopSettings = {
     'Europe/Berlin',
     "the time zone in which the days of the shop begin (the machine's); each zone counts once, so that bazaar clock or the page can change it",
     '',
-    zoneRule,
-    zoneNamed,
+    timeZoneHint,
+    normalizeTimeZone,
   ),
   logs: choice(
     ['files', 'stdout'],
@@ -138,30 +139,30 @@ export const shopSettings = {
 }
 
 /** Reads one machine of `--machines`, such as `a=10.0.0.1:7000` or `a=[fd00::1]:7000`; null for any other text. */
-export function machineIn(words: string): { name: string; host: string; port: number } | null {
+export function parseNodeAddress(words: string): { name: string; host: string; port: number } | null {
   const [, name, ipv6, other = '', digits = ''] = /^([\w-]+)=(?:\[([\da-f:]+)\]|([\w.-]+)):(\d+)$/i.exec(words) ?? []
-  const port = integer(digits, 1, portMax)
+  const port = integer(digits, 1, maxPort)
   return name === undefined || port === undefined ? null : { name, host: ipv6 ?? other, port }
 }
 
-export function optionName(name: string): string {
+export function toFlagName(name: string): string {
   return name.replace(/[A-Z]/g, letter => `-${letter.toLowerCase()}`)
 }
 
-export function variableName(name: string): string {
-  return `BAZAAR_${optionName(name).replaceAll('-', '_').toUpperCase()}`
+export function toEnvVarName(name: string): string {
+  return `BAZAAR_${toFlagName(name).replaceAll('-', '_').toUpperCase()}`
 }
 
 /** Reads all settings. `given` returns the user's text for a setting, and `refuse` throws an error if this text is wrong. */
-export function readSettings<Known extends Settings>(
+export function parseSettings<Known extends Settings>(
   settings: Known,
   given: (name: string) => string | undefined,
   refuse: (name: string, why: string) => never,
 ): SettingValues<Known> {
-  const valueFor = (name: string, { usual, read }: Setting<unknown>) => {
+  const valueFor = (name: string, { defaultValue, parse }: Setting<unknown>) => {
     const words = given(name)
     try {
-      return words === undefined ? usual : read(words)
+      return words === undefined ? defaultValue : parse(words)
     } catch (error) {
       return refuse(name, (error as Error).message)
     }
@@ -171,19 +172,21 @@ export function readSettings<Known extends Settings>(
   return Object.fromEntries(values) as SettingValues<Known>
 }
 
-export function usualValues<Known extends Settings>(settings: Known): SettingValues<Known> {
-  return Object.fromEntries(Object.entries(settings).map(([name, { usual }]) => [name, usual])) as SettingValues<Known>
+export function getDefaultValues<Known extends Settings>(settings: Known): SettingValues<Known> {
+  return Object.fromEntries(
+    Object.entries(settings).map(([name, { defaultValue }]) => [name, defaultValue]),
+  ) as SettingValues<Known>
 }
 
-export function variablesOf<Known extends Settings>(
+export function toEnvVars<Known extends Settings>(
   settings: Known,
   values: SettingValues<Known>,
 ): Record<string, string> {
-  return Object.fromEntries(Object.keys(settings).map(name => [variableName(name), String(values[name] ?? '')]))
+  return Object.fromEntries(Object.keys(settings).map(name => [toEnvVarName(name), String(values[name] ?? '')]))
 }
 
 /** Converts texts such as `500ms`, `10s`, `2m` or `1h` to ms, and `off` to 0. Returns undefined for any other text. */
-export function durationMs(words: string, maxMs: number): number | undefined {
+export function parseDurationMs(words: string, maxMs: number): number | undefined {
   if (words === 'off') return 0
   const [, count, unit = ''] = /^(\d+(?:\.\d+)?)(ms|s|m|h)$/.exec(words) ?? []
   const ms = Math.round(Number(count) * ({ ms: 1, s: 1000, m: 60_000, h: 3_600_000 }[unit] ?? Number.NaN))
@@ -200,8 +203,8 @@ function setting<Value>(
   return {
     hint,
     help,
-    usual,
-    read(words) {
+    defaultValue: usual,
+    parse(words) {
       const value = read(words)
       if (value === undefined) throw new Error(`must be ${rule}, got ${JSON.stringify(words)}`)
       return value

@@ -1,8 +1,8 @@
-import type { Zone } from './days.ts'
-import type { PositionStep } from './positions.ts'
+import type { ShopTimeZone } from './days.ts'
+import type { PositionJump } from './position-map.ts'
 
 /** The name that a replica reports for the leader if the leader runs on another machine. */
-export const elsewhere = 'elsewhere'
+export const remoteLeaderName = 'elsewhere'
 
 /** The answer of an order replica to `GET /status`. Every index in it is the index of a log entry. */
 export interface OrderStatus {
@@ -23,13 +23,13 @@ export interface OrderStatus {
   /** The shop's time zone as an IANA name. If missing, the shop uses the machine's time zone. */
   zone?: string
   /** The current time zone together with the shop's earlier zones. Missing if nobody has chosen a zone. */
-  chosenZone?: Zone
+  chosenZone?: ShopTimeZone
   /** Set only if the log has timestamps in the future: the latest of them, in ms since 1970. */
   datedUntil?: number
   /** What may be wrong with the clock or the time zone, and what to do. */
   clockWarning?: string
   /** Where the ids of the shop's event stream skip ahead. A restore from a backup skips ids that clients may have seen. */
-  steps?: readonly PositionStep[]
+  steps?: readonly PositionJump[]
   diskFull: boolean
   /** Only in a shop with PostgreSQL: whether the database has just confirmed that this replica leads. */
   confirmed?: boolean
@@ -38,7 +38,7 @@ export interface OrderStatus {
   rssMiB: number
 }
 
-export interface Ballot {
+export interface VoteRecord {
   /** When the replica answered the candidate, in ms since 1970. */
   at: number
   term: number

@@ -2,14 +2,14 @@ import { crc32 } from 'node:zlib'
 import t from 'tap'
 import { Random } from '../../../test/simulation/random.ts'
 import { linesMax } from '../src/api.ts'
-import { callerOf, keyOf } from '../src/caller.ts'
-import type { Fact, LogEntry, OrderFact } from '../src/log-entry.ts'
-import { decode, encodeFact, LineCursor, logLineBytesMax, seal } from '../src/log-line.ts'
+import { parseScopedKey, toScopedKey } from '../src/idempotency-key.ts'
+import type { LogEntry, LogEvent, OrderLogEvent } from '../src/log-entry.ts'
+import { decodeLogLine, encodeLogEvent, encodeLogLine, LineCursor, maxLogLineBytes } from '../src/log-line.ts'
 
 /** No line of a log of format 1 is longer: the code that wrote it takes a longer one for rot. */
 const firstFormatBytesMax = 2048
 
-const buy = (number: number, quantity: number, key: string): Fact => {
+const buy = (number: number, quantity: number, key: string): LogEvent => {
   return { type: 'buy', number, name: 'Tux', quantity, price: 25.99, key }
 }
 
@@ -29,7 +29,7 @@ function open(line: string) {
 
 t.test('a line of the log', async t => {
   const awkward = 'Zoë "the\\ 🦊" \u2028'
-  const facts: Fact[] = [
+  const facts: LogEvent[] = [
     { type: 'product', name: 'Tux', price: 25.99, quantity: 10, key: 'seed:Tux' },
     { type: 'seeded', key: 'seed' },
     { type: 'stock', name: awkward, quantity: 3, key: 'k"\\' },
@@ -46,33 +46,37 @@ t.test('a line of the log', async t => {
   ]
 
   for (const fact of facts) {
-    const line = seal(12, 3, encodeFact(fact))
+    const line = encodeLogLine(12, 3, encodeLogEvent(fact))
     t.match(line, /^[\x20-\x7e]+\n$/, 'is one line of ASCII')
-    t.equal(JSON.stringify(JSON.parse(`{${encodeFact(fact)}}`)), JSON.stringify(fact), 'has its members in their order')
+    t.equal(
+      JSON.stringify(JSON.parse(`{${encodeLogEvent(fact)}}`)),
+      JSON.stringify(fact),
+      'has its members in their order',
+    )
     t.same(JSON.parse(line), { index: 12, term: 3, ...fact, crc: line.slice(-11, -3) }, 'is JSON that anybody reads')
 
-    const { crc: _, ...read } = { crc: '', ...decode(line) } as LogEntry & { crc: string }
+    const { crc: _, ...read } = { crc: '', ...decodeLogLine(line) } as LogEntry & { crc: string }
     t.same(read, { index: 12, term: 3, ...fact }, 'reads back as it was written')
-    t.same(decode(line.trimEnd()), decode(line), 'with its newline or without')
+    t.same(decodeLogLine(line.trimEnd()), decodeLogLine(line), 'with its newline or without')
     t.same(open(line), { index: 12, term: 3 }, 'passes its own checksum')
   }
 
-  const longest = seal(
+  const longest = encodeLogLine(
     2 ** 40,
     2 ** 40,
-    encodeFact({ ...buy(2 ** 40, 1e6, '"'.repeat(255)), name: '🦊'.repeat(64) } as Fact),
+    encodeLogEvent({ ...buy(2 ** 40, 1e6, '"'.repeat(255)), name: '🦊'.repeat(64) } as LogEvent),
   )
   t.ok(longest.length <= firstFormatBytesMax, 'is never longer than the limit')
 
-  const withKeyOf = (length: number) => seal(1, 1, encodeFact(buy(1, 1, 'k'.repeat(length))))
-  const roomForKey = logLineBytesMax - withKeyOf(0).length
+  const withKeyOf = (length: number) => encodeLogLine(1, 1, encodeLogEvent(buy(1, 1, 'k'.repeat(length))))
+  const roomForKey = maxLogLineBytes - withKeyOf(0).length
   t.same(open(withKeyOf(roomForKey)), { index: 1, term: 1 })
   t.equal(open(withKeyOf(roomForKey + 1)), null, 'does not pass if it is')
 
   const greatest = Number.MAX_SAFE_INTEGER
-  const last = seal(greatest, greatest, encodeFact(buy(greatest, 1, 'k')))
+  const last = encodeLogLine(greatest, greatest, encodeLogEvent(buy(greatest, 1, 'k')))
   t.same(open(last), { index: greatest, term: greatest }, 'the greatest numbers are read to the last digit')
-  t.match(decode(last), { index: greatest, number: greatest })
+  t.match(decodeLogLine(last), { index: greatest, number: greatest })
 
   for (let length = 1; length <= 255; length++) {
     if (open(withKeyOf(length))?.index !== 1) t.fail(`a line with a key of ${length} characters did not pass`)
@@ -93,7 +97,7 @@ t.test('a line of the log', async t => {
     )
   }
 
-  const line = seal(1, 1, encodeFact(buy(1, 1, 'k')))
+  const line = encodeLogLine(1, 1, encodeLogEvent(buy(1, 1, 'k')))
   for (let at = 0; at < line.length; at++) {
     for (let bit = 0; bit < 8; bit++) {
       const flipped = line.slice(0, at) + String.fromCharCode(line.charCodeAt(at) ^ (1 << bit)) + line.slice(at + 1)
@@ -129,16 +133,16 @@ const keyPieces = ['"', '\\', '{', '}],', ',"lines":[', ' ', 'a', 'Z', '7', '~']
 
 function randomText(random: Random, from: readonly string[], lengthMax: number): string {
   let text = ''
-  for (const length = 1 + random.below(lengthMax); text.length < length; ) text += random.pick(from)
+  for (const length = 1 + random.nextInt(lengthMax); text.length < length; ) text += random.pick(from)
   return text
 }
 
-function randomOrder(random: Random): OrderFact {
+function randomOrder(random: Random): OrderLogEvent {
   const isNew = random.chance(0.5)
   const wholes = [0, 1, 9, 1_000_000, 1_700_000_000_123, Number.MAX_SAFE_INTEGER]
-  const lines = Array.from({ length: 1 + random.below(random.pick([1, 4, linesMax])) }, () => ({
+  const lines = Array.from({ length: 1 + random.nextInt(random.pick([1, 4, linesMax])) }, () => ({
     name: randomText(random, pieces, 20),
-    quantity: 1 + random.below(1_000_000),
+    quantity: 1 + random.nextInt(1_000_000),
     price: random.pick([0, 0.1, 25.99, 1e-7, 1.2345e-7, 1_000_000, 999_999.99]),
     returned: random.pick([0, 1, 1_000_000]),
     stock: random.pick([0, 1, -1, 1_000_000, -1_000_000]),
@@ -146,7 +150,7 @@ function randomOrder(random: Random): OrderFact {
 
   return {
     type: 'order',
-    number: 1 + random.below(2 ** 40),
+    number: 1 + random.nextInt(2 ** 40),
     state: random.pick(['held', 'placed', 'expired', 'cancelled']),
     until: random.pick(wholes),
     at: random.pick(wholes),
@@ -156,7 +160,7 @@ function randomOrder(random: Random): OrderFact {
     key: random.chance(0.2) ? '' : randomText(random, random.chance(0.5) ? keyPieces : ['a', ' ', '}', '~'], 30),
     lines,
     created: random.pick(wholes),
-    ...(isNew ? { hold: 900 } : { orderKey: randomText(random, keyPieces, 30), before: 1 + random.below(2 ** 40) }),
+    ...(isNew ? { hold: 900 } : { orderKey: randomText(random, keyPieces, 30), before: 1 + random.nextInt(2 ** 40) }),
     ...(random.chance(0.3) && { plain: random.pick(['buy', 'sell'] as const) }),
     ...(!isNew && { change: { lines: [{ name: randomText(random, pieces, 20), returned: 1 }], restock: false } }),
   }
@@ -166,7 +170,7 @@ function randomOrder(random: Random): OrderFact {
 function shuffled<T extends object>(random: Random, value: T): T {
   const members = Object.entries(value)
   for (let at = members.length - 1; at > 0; at--) {
-    const other = random.below(at + 1)
+    const other = random.nextInt(at + 1)
     ;[members[at], members[other]] = [members[other], members[at]] as [[string, unknown], [string, unknown]]
   }
 
@@ -181,13 +185,13 @@ t.test('earlier releases find the members of an order in their places', async t 
   for (let round = 0; round < 300; round++) {
     const fact = { ...randomOrder(random), reference: 'A-1', customer: '7' }
     const lines = fact.lines.map(line => shuffled(random, line))
-    const written = JSON.parse(`{${encodeFact(shuffled(random, { ...fact, lines }))}}`)
+    const written = JSON.parse(`{${encodeLogEvent(shuffled(random, { ...fact, lines }))}}`)
     const places = new Set(written.lines.map((line: object) => Object.keys(line).join(' ')))
     t.same(written, fact, `SEED=${seed}`)
     t.same([...places, Object.keys(written).slice(0, 12).join(' ')], ['name quantity price returned stock', members])
   }
 
-  const bought = encodeFact(shuffled(random, { ...buy(1, 2, 'k'), at: 5 }))
+  const bought = encodeLogEvent(shuffled(random, { ...buy(1, 2, 'k'), at: 5 }))
   t.equal(bought, '"type":"buy","number":1,"name":"Tux","quantity":2,"price":25.99,"at":5,"key":"k"')
 })
 
@@ -197,7 +201,7 @@ t.test('an order with a hundred names of 64 characters fits in a line', async t 
   const most = 1_000_000
   const longest = Number.MAX_SAFE_INTEGER
   const key = '"'.repeat(255)
-  const fact: OrderFact = {
+  const fact: OrderLogEvent = {
     ...{ type: 'order', number: longest, state: 'cancelled', until: longest, at: longest },
     ...{ held: -100 * most, expired: 100 * most, returned: 100 * most, key },
     lines: Array(linesMax).fill({ name, quantity: most, price, returned: most, stock: -most }),
@@ -205,14 +209,14 @@ t.test('an order with a hundred names of 64 characters fits in a line', async t 
     change: { lines: Array(linesMax).fill({ name, returned: most }), restock: false },
   }
 
-  const line = seal(longest, longest, encodeFact(fact))
-  t.ok(line.length <= logLineBytesMax, `${line.length} of ${logLineBytesMax} bytes`)
+  const line = encodeLogLine(longest, longest, encodeLogEvent(fact))
+  t.ok(line.length <= maxLogLineBytes, `${line.length} of ${maxLogLineBytes} bytes`)
   t.same(open(line), { index: longest, term: longest })
 })
 
 t.test('a stored key says who sent the command, whatever clients call theirs', async t => {
-  t.same(callerOf(keyOf('checkout', 'cart-7')), { by: 'checkout', key: 'cart-7' })
-  t.same(callerOf(keyOf(undefined, 'cart-7')), { key: 'cart-7' })
-  t.same(callerOf('@checkout'), { key: '@checkout' }, 'a key that a client may choose')
-  t.same(callerOf('seeded products'), { key: 'seeded products' })
+  t.same(parseScopedKey(toScopedKey('checkout', 'cart-7')), { by: 'checkout', key: 'cart-7' })
+  t.same(parseScopedKey(toScopedKey(undefined, 'cart-7')), { key: 'cart-7' })
+  t.same(parseScopedKey('@checkout'), { key: '@checkout' }, 'a key that a client may choose')
+  t.same(parseScopedKey('seeded products'), { key: 'seeded products' })
 })

@@ -1,4 +1,4 @@
-import { productName } from '@bazaar/contract'
+import { normalizeProductName } from '@bazaar/contract'
 import t from 'tap'
 
 t.test('a name is one name, however it was typed', async t => {
@@ -10,7 +10,7 @@ t.test('a name is one name, however it was typed', async t => {
     '\ufeffLamp\u3000\u200b2',
     'La\u00admp 2\u200e',
   ]
-  t.strictSame([...new Set(lamps.map(productName))], ['Lamp 2'])
+  t.strictSame([...new Set(lamps.map(normalizeProductName))], ['Lamp 2'])
 
   const foxes = [
     'F\u00fcchsin',
@@ -19,12 +19,12 @@ t.test('a name is one name, however it was typed', async t => {
     'Fu\u0308ch\u200dsin',
     '\u200dF\u00fcchsin\u200c',
   ]
-  t.strictSame([...new Set(foxes.map(productName))], ['F\u00fcchsin'])
+  t.strictSame([...new Set(foxes.map(normalizeProductName))], ['F\u00fcchsin'])
 })
 
 t.test('what can be seen stays: case, doubled spaces, and joiners that join', async t => {
   const names = ['tux', 'Tux  2', '👩🏽\u200d🚀', '👁️\u200d🗨️', 'می\u200cخواهم', 'क्\u200dष', '½ ㎡ № 5', 'a\tb', '']
-  t.strictSame(names.map(productName), names)
+  t.strictSame(names.map(normalizeProductName), names)
 })
 
 t.test('the form of a form is itself', async t => {
@@ -32,6 +32,6 @@ t.test('the form of a form is itself', async t => {
   const texts = parts.flatMap(one =>
     parts.flatMap(two => parts.flatMap(three => parts.map(four => one + two + three + four))),
   )
-  const unstable = texts.filter(text => productName(productName(text)) !== productName(text))
+  const unstable = texts.filter(text => normalizeProductName(normalizeProductName(text)) !== normalizeProductName(text))
   t.strictSame(unstable, [])
 })

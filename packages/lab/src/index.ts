@@ -1,4 +1,4 @@
-export { checkCalls } from './histories/check-calls.ts'
-export { checkLookups } from './histories/check-lookups.ts'
-export { type Fault, LoggedShop } from './histories/logged-shop.ts'
-export type * from './histories/shop-call.ts'
+export { checkLinearizability } from './consistency/check-linearizability.ts'
+export { checkMonotonicReads } from './consistency/check-monotonic-reads.ts'
+export type * from './consistency/shop-call.ts'
+export { type LogViolation, ShopModel } from './consistency/shop-model.ts'

@@ -1,13 +1,17 @@
 import t from 'tap'
-import { type AgainstResult, againstReport, startUsual } from '../src/bench/against/against.ts'
-import { findPostgres, PostgresServer } from '../src/bench/against/postgres-server.ts'
+import {
+  buildComparisonReport,
+  type ComparisonResult,
+  startReferenceServices,
+} from '../src/bench/comparison/comparison.ts'
+import { findPostgresBinDirectory, PostgresServer } from '../src/bench/comparison/postgres-server.ts'
 
 const measured = (perSecond: number) => {
   const times = { count: 100, mean: 1, ci95: 0.1, p50: 1000 / perSecond, p90: 2, p99: 3, max: 4 }
   return { ...times, perSecond, cpuMs: 1, clientCpuMs: 0.1 }
 }
 
-const result: AgainstResult = {
+const result: ComparisonResult = {
   loads: [
     {
       connections: 64,
@@ -25,24 +29,24 @@ const result: AgainstResult = {
 }
 
 t.test('the report says how many times as many orders the shop takes', async t => {
-  const { text, json } = againstReport(result)
+  const { text, json } = buildComparisonReport(result)
   t.match(text, /64 connections, one hot product +9,500 +1,000 +9\.5 +500 +19\.0 +8,000 +8\.0\n/)
   t.match(json, { loads: [{ times: { bazaar: 9.5, bazaarOnTwo: 19, onPostgres: 8 } }], passed: true })
   t.notMatch(JSON.stringify(json), /cpuMs/i, 'the processor time of the database is not known')
 
   const doubled = { ...result, orders: { acknowledged: 700, counted: 701 } }
-  t.match(againstReport(doubled), { text: /FAILED$/, failures: [/not taken each order once/] })
+  t.match(buildComparisonReport(doubled), { text: /FAILED$/, failures: [/not taken each order once/] })
 })
 
 t.test(
   'the usual service sells what there is, and each order once',
-  { skip: findPostgres() === null && 'no PostgreSQL' },
+  { skip: findPostgresBinDirectory() === null && 'no PostgreSQL' },
   async t => {
     const database = await PostgresServer.create()
-    t.teardown(() => database.end())
-    const [service] = await startUsual(database, ['Tux', 'Whale'], {
+    t.teardown(() => database.destroy())
+    const [service] = await startReferenceServices(database, ['Tux', 'Whale'], {
       add: step => t.teardown(step),
-      waitsForWork: false,
+      shouldWaitForWork: false,
     })
     database.sql("UPDATE products SET stock = 3 WHERE name = 'Tux'", 'usual')
 

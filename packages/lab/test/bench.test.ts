@@ -3,34 +3,39 @@ import { createServer } from 'node:http'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import type { Cluster } from '@bazaar/cluster'
-import { socketPath } from '@bazaar/contract'
+import { socketPath } from '@bazaar/data-directory'
 import t, { type Test } from 'tap'
-import type { AgainstResult } from '../src/bench/against/against.ts'
-import { type Limits, limitsReport } from '../src/bench/baseline/limits.ts'
+import { buildLimitsReport, type LimitsResult } from '../src/bench/baseline/limits.ts'
 import { type BenchArguments, parseBenchOptions } from '../src/bench/bench-options.ts'
-import { type Evaluation, evaluationMarkdown } from '../src/bench/evaluation.ts'
+import {
+  buildCacheReplacementReport,
+  type CacheReplacementStep,
+  createLruModel,
+  traceCacheReplacement,
+} from '../src/bench/cache-replacement.ts'
+import type { ComparisonResult } from '../src/bench/comparison/comparison.ts'
+import { type EvaluationResult, renderEvaluationMarkdown } from '../src/bench/evaluation.ts'
 import { type BenchmarkResult, runBenchmark } from '../src/bench/experiment/benchmark.ts'
-import { benchmarkCsv, benchmarkReport } from '../src/bench/experiment/benchmark-report.ts'
-import type { openVenue, Venue } from '../src/bench/experiment/venue.ts'
-import { type GrowthResult, growthFigures, measureCatchUp, measureRestart } from '../src/bench/growth/growth.ts'
-import { type LinePlot, linePlotSvg } from '../src/bench/line-plot.ts'
-import type { Meter } from '../src/bench/meter.ts'
-import { benchmarkPlot, failoverPlot } from '../src/bench/plots.ts'
-import { lruOf, type ReplacementStep, replacementReport, watchReplacement } from '../src/bench/replacement.ts'
+import { buildBenchmarkReport, formatBenchmarkCsv } from '../src/bench/experiment/benchmark-report.ts'
+import type { BenchmarkTarget, openBenchmarkTarget } from '../src/bench/experiment/benchmark-target.ts'
+import { evaluateGrowthTargets, type GrowthResult, measureCatchUp, measureRestart } from '../src/bench/growth/growth.ts'
+import { type LinePlot, renderLinePlotSvg } from '../src/bench/line-plot.ts'
+import type { LoadGenerator } from '../src/bench/load-generator.ts'
+import { buildBenchmarkPlot, buildFailoverPlot } from '../src/bench/plots.ts'
 import { loadPngRenderer } from '../src/bench/report.ts'
+import { ChaosHistory } from '../src/chaos/chaos-history.ts'
 import { parseChaosOptions } from '../src/chaos/chaos-options.ts'
-import { ChaosRecord } from '../src/chaos/chaos-record.ts'
-import type { Shopper } from '../src/workload/shopper.ts'
-import { summarize } from '../src/workload/statistics.ts'
+import type { Shopper } from '../src/workload/checkout-client.ts'
+import { summarizeLatencies } from '../src/workload/statistics.ts'
 import { defaultProducts, FakeShop, type FakeShopOptions } from './fake-shop.ts'
 
-const benchmarkText = (result: BenchmarkResult) => benchmarkReport(result).text
-const benchmarkJson = (result: BenchmarkResult) => benchmarkReport(result).json
-const benchmarkPassed = (result: BenchmarkResult) => benchmarkReport(result).failures.length === 0
-const replacementPassed = (steps: ReplacementStep[]) =>
-  replacementReport({ products: [], entriesMax: 2, steps }).failures.length === 0
-const replacementText = (products: string[], entriesMax: number, steps: ReplacementStep[]) =>
-  replacementReport({ products, entriesMax, steps }).text
+const benchmarkText = (result: BenchmarkResult) => buildBenchmarkReport(result).text
+const benchmarkJson = (result: BenchmarkResult) => buildBenchmarkReport(result).json
+const benchmarkPassed = (result: BenchmarkResult) => buildBenchmarkReport(result).failures.length === 0
+const replacementPassed = (steps: CacheReplacementStep[]) =>
+  buildCacheReplacementReport({ products: [], entriesMax: 2, steps }).failures.length === 0
+const replacementText = (products: string[], entriesMax: number, steps: CacheReplacementStep[]) =>
+  buildCacheReplacementReport({ products, entriesMax, steps }).text
 
 const given: BenchArguments = { p: '0,0.8', clients: '2', seed: '5', limits: false, replacement: false }
 
@@ -38,12 +43,12 @@ const machine = { cpu: 'Test CPU', cores: 2, memoryGiB: 4, system: 'Linux', node
 
 /** Opens a shop in memory for each setting of the cache. */
 const shopsIn =
-  (shops = new Map<string, FakeShop>(), options: FakeShopOptions = {}): typeof openVenue =>
+  (shops = new Map<string, FakeShop>(), options: FakeShopOptions = {}): typeof openBenchmarkTarget =>
   (cache, { clients }, cleanUp) => {
     const shop = new FakeShop(options)
     shops.set(cache, shop)
     cleanUp.add(() => shops.delete(cache))
-    return shop.venue(cache, clients)
+    return shop.createTarget(cache, clients)
   }
 
 const summary = (mean: number | null) =>
@@ -77,7 +82,7 @@ const example: BenchmarkResult = {
   warmUp: { iterations: 40_000, orders: 20_056, errors: 0, errorMessages: [] },
   verified: { orders: 21_656, mismatches: 0, unread: 0, examples: [] },
   stock: { expected: 23_998_400, actual: 23_998_400, wrong: 0 },
-  network: summarize([0.08, 0.09, 0.1]),
+  network: summarizeLatencies([0.08, 0.09, 0.1]),
   machine,
   disturbance: 0.01,
   seed: 1,
@@ -89,9 +94,9 @@ const example: BenchmarkResult = {
 t.test('options are read, and every mistake is named with its option, rule and value', async t => {
   const folder = t.testdir({ 'kept.json': 'kept' })
   const options = parseBenchOptions({ ...given, cache: 'both', plot: `${folder}/a.svg` })
-  t.match(options, { probabilities: [0, 0.8], clients: 2, extent: { iterations: 200 }, cacheModes: ['on', 'off'] })
+  t.match(options, { probabilities: [0, 0.8], clients: 2, runLength: { iterations: 200 }, cacheModes: ['on', 'off'] })
   t.match(parseBenchOptions({ ...given, seconds: '2.5', rate: '100' }), {
-    extent: { seconds: 2.5 },
+    runLength: { seconds: 2.5 },
     ratePerSecond: 100,
   })
   t.match(parseBenchOptions({ ...given, url: 'http://shop.example:8080/' }), { url: 'http://shop.example:8080' })
@@ -171,8 +176,8 @@ t.test('a running shop is as before: it gets back what was bought, or nothing is
 
   const measure = async (p: string, takesBack: boolean) => {
     const options = parseBenchOptions({ ...given, p, url: 'http://shop' })
-    const shop = new FakeShop({ products: few, takesBack })
-    const result = await runBenchmark(options, cache => shop.venue(cache, 2)).catch((error: Error) => error)
+    const shop = new FakeShop({ products: few, acceptsReturns: takesBack })
+    const result = await runBenchmark(options, cache => shop.createTarget(cache, 2)).catch((error: Error) => error)
     return { result, orders: shop.orders.length, stock: [...shop.stock.values()] }
   }
 
@@ -216,8 +221,8 @@ t.test('errors, mismatches and a wrong stock make it fail', async t => {
 
 t.test('an error of the warm-up is told and fails the check; a shop that answers nothing is not measured', async t => {
   const options = parseBenchOptions({ ...given, p: '0,0', iterations: '5', url: 'http://x' })
-  const failing = (failures: number) => (cache: Venue['cache']) =>
-    Object.assign(new FakeShop(), { failures }).venue(cache, 2)
+  const failing = (failures: number) => (cache: BenchmarkTarget['cache']) =>
+    Object.assign(new FakeShop(), { failures }).createTarget(cache, 2)
   const result = await runBenchmark(options, failing(2))
   t.match(result, { warmUp: { iterations: 400, errors: 2 }, runs: [{ errors: 0 }, { errors: 0 }] })
   t.notOk(benchmarkPassed(result))
@@ -237,7 +242,10 @@ t.test('what is special about a run is told', async t => {
   t.match(text, / · seed 1, 5,000 orders stored before\n/)
   t.match(text, /1 iteration to warm up is not counted\n/)
   t.match(text, /Disturbed: other programs took 30 %/)
-  t.match(benchmarkPlot(special).subtitle, /^Disturbed: other programs took 30 % of the processor time · 5 clients, /)
+  t.match(
+    buildBenchmarkPlot(special).subtitle,
+    /^Disturbed: other programs took 30 % of the processor time · 5 clients, /,
+  )
   t.match(
     text,
     /differ\nstock: .*\n\nDisturbed: .*\n\n2 requests failed\nerror: connection reset\nFAILED$/,
@@ -261,7 +269,7 @@ t.test('a run in which much was sold out is not compared, and says why', async t
 t.test('nor does a figure of a run in which much was sold out stand beside others', async t => {
   const runs = [run(0.6, 'on', 0.4, 1.5), { ...run(0.8, 'on', 0.4, 1.5), soldOut: 800 }]
   const result = { ...example, runs: [...runs, run(0.6, 'off', 0.8, 1.5), run(0.8, 'off', 0.8, 1.5)] }
-  const points = benchmarkPlot(result).series.map(({ name, points }) => [name, points.map(({ x }) => x)])
+  const points = buildBenchmarkPlot(result).series.map(({ name, points }) => [name, points.map(({ x }) => x)])
   t.match(points, [
     ['look-up', [0.6, 0.8]],
     ['order', [0.6]],
@@ -277,7 +285,7 @@ t.test('nor is one in which much failed, or whose shop was given up', async t =>
   const hung = { ...run(0.8, 'on', 0.4, 1.5), errors: 3, givenUp: true }
   const result = { ...example, runs: [{ ...run(0.4, 'on', 0.4, 1.5), errors: 10 }, failed, hung] }
   t.match(benchmarkText(result), /\n\nat p 0\.6 cache on, 11 of 1,000 iterations .*\nat p 0\.8 cache on, 3 of/)
-  t.match(benchmarkPlot(result).series[2], { name: 'look-up + order', points: [{ x: 0.4 }] })
+  t.match(buildBenchmarkPlot(result).series[2], { name: 'look-up + order', points: [{ x: 0.4 }] })
   t.match(benchmarkJson(result), { runs: [{}, { originalReportMs: null }, { originalReportMs: null }] })
 })
 
@@ -289,21 +297,21 @@ t.test('the same p twice is two runs, each with orders of its own', async t => {
 
 t.test('what was asked for is told as it was, and how far a rate was from what was reached', async t => {
   const runs = [run(0.2, 'on', 1, 1), run(0.2, 'on', 2, 1), run(0.2, 'off', 4, 1), run(0.2, 'off', 8, 1)]
-  const twice = evaluationMarkdown({ ...evaluation, benchmark: { ...example, runs } })
+  const twice = renderEvaluationMarkdown({ ...evaluation, benchmark: { ...example, runs } })
   t.match(twice, '| 0.2 | 1.20±0.010 | 4.20±0.010 | 57.47 |\n| 0.2 | 2.20±0.010 | 8.20±0.010 |', 'the same p twice')
 
   const tiny = { ...example, runs: [run(0.00001, 'on', 1, 1)], ratePerSecond: 0.00001 }
   t.match(benchmarkJson(tiny), { runs: [{ p: 0.00001 }], ratePerSecond: 0.00001 })
-  t.match(benchmarkCsv(tiny), /^0\.00001,on,/m)
+  t.match(formatBenchmarkCsv(tiny), /^0\.00001,on,/m)
 
   const timed = { ...example, runs: [{ ...run(0.2, 'on', 1, 1), iterations: 1161 }] }
   t.match(benchmarkJson(timed), { runs: [{ iterations: 232 }] }, 'the clients of a timed run differ by some')
-  t.match(benchmarkCsv(timed), /^0\.2,on,5,232,1000,/m)
+  t.match(formatBenchmarkCsv(timed), /^0\.2,on,5,232,1000,/m)
 
   const open = { ...run(0.2, 'on', 1, 1), lateStarts: 900, missedStarts: 500 }
   const missed = { ...example, runs: [open], ratePerSecond: 20_000 }
   t.match(benchmarkText(missed), /^ *p .* errors +late +never\n.*\n0\.2 .* 0 +900 +500$/m)
-  t.match(benchmarkCsv(missed), /,lateStarts,missedStarts\n.*,900,500\n/s)
+  t.match(formatBenchmarkCsv(missed), /,lateStarts,missedStarts\n.*,900,500\n/s)
 
   const rare = { ...example, runs: [{ ...run(0, 'on', 1, null), iterations: 2, perSecond: 0.4 }] }
   t.match(benchmarkJson(rare), { runs: [{ iterations: 1, perSecond: 0.4 }] })
@@ -346,16 +354,16 @@ t.test('the JSON has what the contract names', async t => {
 })
 
 t.test('the CSV has a column for each figure and a line for each run', async t => {
-  const [header, ...lines] = benchmarkCsv(example).trimEnd().split('\n')
+  const [header, ...lines] = formatBenchmarkCsv(example).trimEnd().split('\n')
   t.match(header, /^p,cache,clients,iterations,lookup_count,lookup_mean,lookup_ci95,/)
   t.equal(lines.length, 4)
   t.match(lines[0], /^0,on,5,200,1000,0\.31,0\.01,0\.31,1\.24,6\.2,0,,,,,,1000,/)
-  t.match(benchmarkCsv({ ...example, runs: [run(0, 'on', 1 / 3, null)] }), /,0\.3333,0\.01,/, 'to 0.1 µs')
+  t.match(formatBenchmarkCsv({ ...example, runs: [run(0, 'on', 1 / 3, null)] }), /,0\.3333,0\.01,/, 'to 0.1 µs')
   for (const line of lines) t.equal(line.split(',').length, header?.split(',').length)
 })
 
 t.test('the plot names its axes with units, has a legend, and follows the colour scheme', async t => {
-  const svg = linePlotSvg(benchmarkPlot(example))
+  const svg = renderLinePlotSvg(buildBenchmarkPlot(example))
   const texts = [...svg.matchAll(/<text[^>]*>([^<]+)<\/text>/g)].map(([, text]) => text)
   for (const text of [
     'average latency (ms)',
@@ -369,15 +377,15 @@ t.test('the plot names its axes with units, has a legend, and follows the colour
   t.match(svg, /^<svg [^>]*xmlns="http:\/\/www.w3.org\/2000\/svg"/)
   t.match(svg, /@media \(prefers-color-scheme:dark\)/)
   t.notMatch(svg, /NaN|undefined/)
-  t.equal(svg, linePlotSvg(benchmarkPlot(example)), 'the same result gives the same file')
+  t.equal(svg, renderLinePlotSvg(buildBenchmarkPlot(example)), 'the same result gives the same file')
 
-  const third = linePlotSvg(benchmarkPlot({ ...example, runs: [run(1 / 3, 'on', 1, 1)] }))
+  const third = renderLinePlotSvg(buildBenchmarkPlot({ ...example, runs: [run(1 / 3, 'on', 1, 1)] }))
   t.match(third, />0\.333<\/text>/, 'a label that would not fit is rounded')
-  const rare = linePlotSvg(benchmarkPlot({ ...example, runs: [run(0.00001, 'on', 1, 1)] }))
+  const rare = renderLinePlotSvg(buildBenchmarkPlot({ ...example, runs: [run(0.00001, 'on', 1, 1)] }))
   t.match(rare, />0\.00001<\/text>/, 'and a small one is not 0')
 
   const cpu = 'Processor of Many Words & Marks™ with 96 Cores @ 2.50GHz'
-  const long = linePlotSvg(benchmarkPlot({ ...example, machine: { ...machine, cpu } }))
+  const long = renderLinePlotSvg(buildBenchmarkPlot({ ...example, machine: { ...machine, cpu } }))
   t.match(
     long,
     />5 clients, 4,000 iterations, seed 1, bars: .* · 2 × Processor of Many Words &amp; Marks.*…<\/text>/,
@@ -394,7 +402,7 @@ t.test('the points of the plot are the figures of the table, from the left', asy
   const few = { ...run(0.2, 'on', 0.3, 1.5), order: { ...summary(1.5), count: 1, ci95: null } }
   const vague = { ...run(0.4, 'on', 0.3, 1.5), order: { ...summary(1.5), ci95: 2 } }
   const result = { ...example, runs: [vague, few, run(0.4, 'off', 0.6, 1.6)], url: 'http://shop.example' }
-  const plot = benchmarkPlot(result)
+  const plot = buildBenchmarkPlot(result)
   t.match(plot.subtitle, /^5 clients, 3,000 iterations, .* · http:\/\/shop\.example$/)
   t.strictSame(plot.series[1], {
     name: 'order',
@@ -428,7 +436,7 @@ t.test('the plot is drawn to scale, in the colours of its legend', async t => {
     ],
   }
 
-  const svg = linePlotSvg(spec)
+  const svg = renderLinePlotSvg(spec)
   t.match(svg, 'd="M398,259L712,137.5"', 'both axes begin at 0, and the upper one ends at a round number')
   t.match(svg, /<g [^>]*stroke="#1f62c8" aria-label="rule"><line y2="232" y1="286" x2="398" x1="398"/, 'the interval')
   t.match(svg, /<g stroke-dasharray="6 5"[^>]* stroke="#b45309" [^>]*aria-label="line"><path d="M712,259/, 'dashed')
@@ -448,12 +456,13 @@ t.test('the plot is drawn to scale, in the colours of its legend', async t => {
 
   t.strictSame(ticksOf(svg, 'x'), ['0', '0.5', '1'])
   t.strictSame(ticksOf(svg, 'y'), ['0', '2', '4', '6', '8', '10'])
-  const cutShort = linePlotSvg({ ...spec, series: [{ name: 'on', color: 'blue', points: [{ x: 0.5, y: 5 }] }] })
+  const cutShort = renderLinePlotSvg({ ...spec, series: [{ name: 'on', color: 'blue', points: [{ x: 0.5, y: 5 }] }] })
   t.match(cutShort, / cx="398" \/>/, 'the axis is as long where the last runs had no answer')
 
   const dots = (count: number) => {
     const curve = Array.from({ length: count }, (_, x) => ({ x, y: x }))
-    return linePlotSvg({ ...spec, series: [{ name: 'on', color: 'blue', points: curve }] }).match(/<circle/g)?.length
+    return renderLinePlotSvg({ ...spec, series: [{ name: 'on', color: 'blue', points: curve }] }).match(/<circle/g)
+      ?.length
   }
 
   t.strictSame([dots(30), dots(31)], [31, 1], 'a curve has none but that of its legend')
@@ -468,7 +477,7 @@ const measured = (p50: number, perSecond = 5000, cpuMs = 0.1) => ({
 
 const load = { bazaar: measured(1.2, 8000), bare: measured(0.4, 10_000, 0.05), chain: measured(1, 9000, 0.08) }
 
-const limits: Limits = {
+const limits: LimitsResult = {
   loads: { lookups50: { ...load, chain: null }, orders64: load, order5: load, order1: load },
   lookupAndOrder5: { bazaar: { count: 500, mean: 1.5, ci95: 0.02 }, chain: { count: 600, mean: 1.2, ci95: 0.02 } },
   parts: { publicHttp: 0.4, frontend: 0.3, hop: 0.1, judge: 0.05, disk: 0.2, replicate: 0.15 },
@@ -480,7 +489,7 @@ const limits: Limits = {
 }
 
 t.test('the limits are told beside each other, and to programs as ratios to the bare server', async t => {
-  const report = limitsReport(limits, null)
+  const report = buildLimitsReport(limits, null)
   t.matchSnapshot(report.text)
   const json = JSON.parse(JSON.stringify(report.json))
   const ratios = Object.entries(json.ratios as Record<string, { value: number; chain?: number }>)
@@ -507,10 +516,10 @@ t.test('the limits are told beside each other, and to programs as ratios to the 
 
 t.test('an order that is not in the log exactly once fails the limits, however slow the machine', async t => {
   for (const disturbance of [0.02, 0.4]) {
-    t.match(limitsReport({ ...limits, disturbance }, null).text, /all well$/)
+    t.match(buildLimitsReport({ ...limits, disturbance }, null).text, /all well$/)
     for (const counted of [8999, 9001]) {
       const wrong = { ...limits, disturbance, orders: { acknowledged: 9000, counted } }
-      t.match(limitsReport(wrong, null), {
+      t.match(buildLimitsReport(wrong, null), {
         failures: [`${counted} orders are in the log, 9000 were acknowledged`],
         json: { judged: disturbance < 0.1, passed: false },
       })
@@ -518,7 +527,7 @@ t.test('an order that is not in the log exactly once fails the limits, however s
   }
 
   t.match(
-    limitsReport({ ...limits, disturbance: 0.4 }, null).text,
+    buildLimitsReport({ ...limits, disturbance: 0.4 }, null).text,
     /Disturbed: other programs took 40 % of the processor time/,
   )
 })
@@ -539,7 +548,7 @@ const growth: GrowthResult = {
 }
 
 t.test('growth is judged by its goals', async t => {
-  const figures = Object.entries(growthFigures(growth))
+  const figures = Object.entries(evaluateGrowthTargets(growth))
   t.strictSame(
     figures.filter(([, { met }]) => !met).map(([name]) => name),
     ['growthQuery', 'growthStore', 'growthMeanwhile'],
@@ -548,30 +557,35 @@ t.test('growth is judged by its goals', async t => {
     figures.filter(([, { verdict }]) => verdict === 'MISSED').map(([name]) => name),
     ['growthStore'],
   )
-  t.match(limitsReport(limits, growth).text, /\n\nMISSED, .*: the shop’s memory, MiB\nFAILED$/)
+  t.match(buildLimitsReport(limits, growth).text, /\n\nMISSED, .*: the shop’s memory, MiB\nFAILED$/)
   t.match(
-    limitsReport({ ...limits, disturbance: 0.4 }, growth).text,
+    buildLimitsReport({ ...limits, disturbance: 0.4 }, growth).text,
     /FAILED$/,
     'whatever disturbed the machine before',
   )
 
   const disturbed = { ...growth, disturbance: 0.4 }
-  const unjudged = limitsReport(limits, disturbed)
+  const unjudged = buildLimitsReport(limits, disturbed)
   t.match(unjudged.text, /\nThe goals of growth are not judged/)
   t.match(unjudged.text, /Disturbed: other programs took 40 %/)
   t.match(unjudged.json, { judged: false, passed: true })
-  t.match(limitsReport(limits, growth).json, {
+  t.match(buildLimitsReport(limits, growth).json, {
     ratios: { growthStore: { value: 1300, goal: 600, better: 'below', met: false } },
   })
 
-  const few = growthFigures({ ...growth, stored: 50_000 })
+  const few = evaluateGrowthTargets({ ...growth, stored: 50_000 })
   const caughtUp = ['growthCatchUp', 'growthMeanwhile']
   t.notOk(
     caughtUp.some(name => name in few),
     'nothing can be measured while a few orders are fetched',
   )
 
-  const tenMillion = growthFigures({ stored: 10_000_000, restartMs: 2000, memory: growth.memory, disturbance: 0 })
+  const tenMillion = evaluateGrowthTargets({
+    stored: 10_000_000,
+    restartMs: 2000,
+    memory: growth.memory,
+    disturbance: 0,
+  })
   t.strictSame(
     Object.entries(tenMillion).map(([name, { goal }]) => [name, goal]),
     [['growthRestart', 15]],
@@ -579,10 +593,10 @@ t.test('growth is judged by its goals', async t => {
   )
 
   const dear = { ...growth.order, many: measured(1.05, 5000, 0.15) }
-  t.match(growthFigures({ ...growth, order: dear }).growthOrderCpu, { value: 0.15 / 0.1 })
-  t.match(limitsReport(limits, growth).text, /fetched 1,001,234 orders in 8\.0 s, its start included/)
+  t.match(evaluateGrowthTargets({ ...growth, order: dear }).growthOrderCpu, { value: 0.15 / 0.1 })
+  t.match(buildLimitsReport(limits, growth).text, /fetched 1,001,234 orders in 8\.0 s, its start included/)
 
-  const none = growthFigures({
+  const none = evaluateGrowthTargets({
     ...growth,
     restartMs: Number.NaN,
     catchUp: { ...growth.catchUp, perSecond: Number.NaN },
@@ -595,17 +609,17 @@ t.test('growth is judged by its goals', async t => {
 
 const beside = (connections: number, products: number, rates: number[]) => {
   const [bazaar, usual, usualOnTwo, onPostgres] = rates.map(perSecond => measured(1, perSecond))
-  return { connections, products, bazaar, usual, usualOnTwo, onPostgres } as AgainstResult['loads'][number]
+  return { connections, products, bazaar, usual, usualOnTwo, onPostgres } as ComparisonResult['loads'][number]
 }
 
 const probabilities = [0, 0.2, 0.4, 0.6, 0.8]
 
-const evaluation: Evaluation = {
+const evaluation: EvaluationResult = {
   benchmark: {
     ...example,
     runs: [...probabilities.map(p => run(p, 'on', 0.42, 1.5)), ...probabilities.map(p => run(p, 'off', 0.75, 1.5))],
   },
-  against: {
+  comparison: {
     loads: [
       beside(64, 12, [15_600, 5400, 2800, 11_600]),
       beside(64, 1, [16_200, 2400, 1100, 11_400]),
@@ -621,7 +635,7 @@ const evaluation: Evaluation = {
   growth,
   large: { stored: 10_000_000, restartMs: 12_000, memory: { replica: 220, store: 740 }, disturbance: 0.03 },
   failover: {
-    record: { ...new ChaosRecord(), requests: 12_345 },
+    record: { ...new ChaosHistory(), requests: 12_345 },
     stallsMs: [],
     slowestLookupsMs: [],
     failoversMs: [60, 45, 80],
@@ -644,18 +658,21 @@ const evaluation: Evaluation = {
 }
 
 t.test('the evaluation tells what a reader wants to know first, in few words', async t => {
-  const text = evaluationMarkdown(evaluation)
+  const text = renderEvaluationMarkdown(evaluation)
   t.matchSnapshot(text)
 
   // A real machine has a longer name, and may be disturbed.
   const words = text.match(/\S+/g)?.length ?? 0
   t.ok(words <= 830, `${words} words`)
-  t.match(evaluationMarkdown({ ...evaluation, against: null }), 'Not measured, because PostgreSQL is not installed.')
+  t.match(
+    renderEvaluationMarkdown({ ...evaluation, comparison: null }),
+    'Not measured, because PostgreSQL is not installed.',
+  )
 })
 
 t.test('what went wrong is told in the evaluation as it was', async t => {
   const { failover, replacement } = evaluation
-  const text = evaluationMarkdown({
+  const text = renderEvaluationMarkdown({
     ...evaluation,
     benchmark: {
       ...example,
@@ -671,7 +688,7 @@ t.test('what went wrong is told in the evaluation as it was', async t => {
       sha256: ['a', 'b', 'a'],
       orders: { ok: false, explanation: 'order 1 changed' },
     },
-    replacement: { ...replacement, steps: [{ ...replacement.steps[0], event: 'hit' } as ReplacementStep] },
+    replacement: { ...replacement, steps: [{ ...replacement.steps[0], event: 'hit' } as CacheReplacementStep] },
   })
   t.match(text, /Of 21,656 orders read back, 0 differed; \*\*3 more could not be read\*\*/)
   t.match(text, /^at p 0\.8 cache off, 100 of 1,000 iterations were sold out or failed: the average is not compared$/m)
@@ -683,7 +700,7 @@ t.test('what went wrong is told in the evaluation as it was', async t => {
 })
 
 t.test('the evaluation’s pictures have axes with units and a point for each figure', async t => {
-  const failover = failoverPlot(evaluation.failover)
+  const failover = buildFailoverPlot(evaluation.failover)
   t.strictSame(
     failover.series[0]?.points.map(({ x, y }) => [x, Math.round(y)]),
     [
@@ -693,9 +710,9 @@ t.test('the evaluation’s pictures have axes with units and a point for each fi
     ],
   )
 
-  const unanswered = failoverPlot({ ...evaluation.failover, failoversMs: [60, null] })
+  const unanswered = buildFailoverPlot({ ...evaluation.failover, failoversMs: [60, null] })
   t.match(unanswered, { subtitle: /^2 kills/, series: [{ points: [{ x: 60, y: 50 }] }] }, 'one is not over')
-  const svg = linePlotSvg(failover)
+  const svg = renderLinePlotSvg(failover)
   t.match(svg, /to a later order \(ms\)/)
   t.notMatch(svg, /NaN|undefined/)
 })
@@ -705,7 +722,7 @@ const names = ['Tux', 'Whale', 'Elephant']
 /** A shop whose cache is an LRU of `entriesMax`, which an order uses, too. */
 function cachingShopper(entriesMax: number): Shopper {
   const shopper = new FakeShop().shopper()
-  const use = lruOf(entriesMax)
+  const use = createLruModel(entriesMax)
   return {
     ...shopper,
     async lookUp(name) {
@@ -719,13 +736,13 @@ function cachingShopper(entriesMax: number): Shopper {
   }
 }
 
-async function watch(shopper: Shopper, entriesMax = 2, p = 0.2): Promise<ReplacementStep[]> {
-  const venue = { ...(await new FakeShop().venue()), shopper: { ...shopper, cacheSize: async () => entriesMax } }
-  return (await watchReplacement(venue, 30, p, 1)).steps
+async function watch(shopper: Shopper, entriesMax = 2, p = 0.2): Promise<CacheReplacementStep[]> {
+  const venue = { ...(await new FakeShop().createTarget()), shopper: { ...shopper, cacheSize: async () => entriesMax } }
+  return (await traceCacheReplacement(venue, 30, p, 1)).steps
 }
 
 t.test('the model forgets what was not used for longest', async t => {
-  const use = lruOf(2)
+  const use = createLruModel(2)
   const steps = ['a', 'b', 'a', 'c'].map(use)
   t.strictSame(
     steps.map(({ evicted }) => evicted),
@@ -763,7 +780,7 @@ t.test('the picture fits a terminal, however long the names are', async t => {
     evicted: null,
   }))
 
-  const lines = replacementText(long, 2, hits as ReplacementStep[]).split('\n')
+  const lines = replacementText(long, 2, hits as CacheReplacementStep[]).split('\n')
   t.equal(Math.max(...lines.map(line => line.length)), 80)
   t.ok(lines.includes(`Whale of the northern s…  ${'─'.repeat(54)}`), lines.join('\n'))
   t.ok(lines.includes(`${'Tux'.padEnd(24)}  ${'●'.repeat(46)}`), 'the rest goes below')
@@ -773,7 +790,7 @@ t.test('the picture lines up, however wide the letters of the names are', async 
   // Precomposed, with a combining mark, wide, and a family of one emoji.
   const wide = ['Caf\u00e9', 'Cafe\u0301', '\u30da\u30f3\u30ae\u30f3', '\u{1f469}\u200d\u{1f467}', '\u9be8'.repeat(20)]
   const step = { name: wide[0], event: 'hit', expected: 'hit', held: wide, evicted: null }
-  const rows = replacementText(wide, 5, [step] as ReplacementStep[])
+  const rows = replacementText(wide, 5, [step] as CacheReplacementStep[])
     .split('\n\n')[1]
     ?.split('\n')
   const columns = [4, 4, 8, 2, 23]
@@ -801,7 +818,7 @@ t.test('a cache of another size or kind is found out', async t => {
   t.notOk(replacementPassed(await watch(cachingShopper(1))))
   const steps = await watch(new FakeShop().shopper())
   t.match(replacementText(names, 2, steps), /\nFAILED$/)
-  t.match(replacementReport({ products: names, entriesMax: 2, steps }).json, { entriesMax: 2, passed: false })
+  t.match(buildCacheReplacementReport({ products: names, entriesMax: 2, steps }).json, { entriesMax: 2, passed: false })
 })
 
 const leaderStatus = { appliedIndex: 6, commitIndex: 6, lastIndex: 7, orders: 5 }
@@ -855,12 +872,12 @@ t.test('catching up is over when the log is as long as the leader’s, and clien
   const slices: number[] = []
   let perSecond = 900
   const load = {
-    slice: async (durationMs: number) => void slices.push(durationMs),
-    measured: () => ({ perSecond }),
-    restart() {
+    runFor: async (durationMs: number) => void slices.push(durationMs),
+    getStats: () => ({ perSecond }),
+    reset() {
       perSecond = 2000
     },
-  } as unknown as Meter
+  } as unknown as LoadGenerator
 
   const applied = [5, 6, 7]
   state.applied = () => applied.shift() as number

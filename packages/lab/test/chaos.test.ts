@@ -5,41 +5,41 @@ import { join } from 'node:path'
 import { createInterface } from 'node:readline'
 import type { Cluster, SupervisorStatus } from '@bazaar/cluster'
 import { BazaarError, type LogEntry } from '@bazaar/contract'
-import { checkCalls, checkLookups, type LookupOperation, type ShopCall } from '@bazaar/lab'
+import { checkLinearizability, checkMonotonicReads, type LookupOperation, type ShopCall } from '@bazaar/lab'
 import t, { type Test } from 'tap'
 import { runChaosClient } from '../src/chaos/chaos-client.ts'
+import {
+  type AcknowledgedOrder,
+  ChaosHistory,
+  type ChaosRequestKind,
+  computeFailoverTimes,
+  computeMaxLookupLatencies,
+  computeStallTimes,
+} from '../src/chaos/chaos-history.ts'
 import { parseChaosOptions } from '../src/chaos/chaos-options.ts'
+import { buildChaosReport } from '../src/chaos/chaos-report.ts'
 import {
-  type Acknowledged,
-  ChaosRecord,
-  failoversOf,
-  type RequestKind,
-  slowestLookups,
-  stallsOf,
-} from '../src/chaos/chaos-record.ts'
-import { chaosReport } from '../src/chaos/chaos-report.ts'
-import {
-  canFailSystemCalls,
+  canInjectSyscallErrors,
+  createFaultInjector,
   type FaultKind,
   type FaultTarget,
-  failSystemCalls,
-  faultInjector,
   faultKinds,
-  faultPlan,
   faultTargets,
+  generateFaultPlan,
   type InjectedFault,
+  injectSyscallErrors,
 } from '../src/chaos/fault-injector.ts'
-import { auditLog, hashLogs, readLog } from '../src/chaos/log-audit.ts'
+import { auditLog, hashReplicaLogs, readReplicaLog } from '../src/chaos/log-audit.ts'
 import type { ChaosResult } from '../src/chaos/run-chaos.ts'
-import { unsettled } from '../src/workload/own-cluster.ts'
-import { seededRandom } from '../src/workload/seeded-random.ts'
-import type { CheckoutClient } from '../src/workload/shopper.ts'
-import { FakeCheckout } from './fake-checkout.ts'
+import type { CheckoutClient } from '../src/workload/checkout-client.ts'
+import { createSeededRandom } from '../src/workload/seeded-random.ts'
+import { findConvergenceBlocker } from '../src/workload/test-cluster.ts'
+import { FakeCheckoutClient } from './fake-checkout-client.ts'
 import { defaultProducts } from './fake-shop.ts'
 
-const chaosText = (result: ChaosResult) => chaosReport(result).text
-const chaosJson = (result: ChaosResult) => chaosReport(result).json
-const chaosPassed = (result: ChaosResult) => chaosReport(result).failures.length === 0
+const chaosText = (result: ChaosResult) => buildChaosReport(result).text
+const chaosJson = (result: ChaosResult) => buildChaosReport(result).json
+const chaosPassed = (result: ChaosResult) => buildChaosReport(result).failures.length === 0
 
 const given = { seconds: '30', clients: '5', fault: 'kill,pause', target: 'leader,follower' }
 
@@ -77,7 +77,7 @@ t.test('chaos options are read, and mistakes are named', async t => {
 
 t.test('one seed makes one plan, within its bounds', async t => {
   const plan = (seed: number) => {
-    const planned = faultPlan(faultKinds, faultTargets, seededRandom(seed))
+    const planned = generateFaultPlan(faultKinds, faultTargets, createSeededRandom(seed))
     return Array.from({ length: 500 }, () => planned.next().value)
   }
 
@@ -97,16 +97,16 @@ t.test('one seed makes one plan, within its bounds', async t => {
 const leaderKill = {
   fault: 'kill',
   target: 'leader',
-  names: ['order-3'],
+  processNames: ['order-3'],
   leaderKilled: true,
-  from: 0,
-  to: 400,
+  startedAt: 0,
+  endedAt: 400,
 } as const
 
 const names = ['order-1', 'order-2', 'order-3', 'catalog-1', 'frontend-1']
 
 /** A cluster that only notes what is done to it; `order-3` leads. */
-function noteCluster(t: Test): { cluster: Cluster; done: string[]; fail: typeof failSystemCalls } {
+function noteCluster(t: Test): { cluster: Cluster; done: string[]; fail: typeof injectSyscallErrors } {
   const done: string[] = []
 
   const note = (what: string) => async (name: string) => {
@@ -117,7 +117,7 @@ function noteCluster(t: Test): { cluster: Cluster; done: string[]; fail: typeof 
   const processes = names.map(name => ({ name, state: 'up', rssMiB: 50 }))
   const cluster = {
     data: '/data',
-    pidOf: (name: string) => names.indexOf(name) + 100 * done.filter(what => what === `EIO ${name}`).length,
+    getPid: (name: string) => names.indexOf(name) + 100 * done.filter(what => what === `EIO ${name}`).length,
     leader: async () => 'order-3',
     status: async () => ({ processes }) as unknown as SupervisorStatus,
     kill: async (name: string, options?: { keepDown?: boolean }) =>
@@ -127,7 +127,7 @@ function noteCluster(t: Test): { cluster: Cluster; done: string[]; fail: typeof 
     start: note('start'),
   } as unknown as Cluster
 
-  const fail: typeof failSystemCalls = async (pid, calls, error, paths) => {
+  const fail: typeof injectSyscallErrors = async (pid, calls, error, paths) => {
     const name = names[pid as number] as string
     done.push(`${error} ${name}`)
     t.same(paths, [`/data/${name}/log.jsonl`, `/data/${name}/log.ring`])
@@ -141,7 +141,7 @@ function noteCluster(t: Test): { cluster: Cluster; done: string[]; fail: typeof 
 
 t.test('the injector finds its targets and brings them back', async t => {
   const { cluster, done, fail } = noteCluster(t)
-  const injector = faultInjector(cluster, names, seededRandom(1), fail)
+  const injector = createFaultInjector(cluster, names, createSeededRandom(1), fail)
 
   const inject = async (fault: FaultKind, target: FaultTarget, holdMs: number) => {
     const faults: InjectedFault[] = []
@@ -150,37 +150,37 @@ t.test('the injector finds its targets and brings them back', async t => {
   }
 
   const killed = await inject('kill', 'leader', 0)
-  t.match(killed, { names: ['order-3'], leaderKilled: true })
-  t.ok(killed.to > killed.from)
-  t.match(await inject('down', 'catalog', 1), { names: ['catalog-1'], leaderKilled: false })
-  t.match(await inject('pause', 'leader', 1), { names: ['order-3'], leaderKilled: false })
+  t.match(killed, { processNames: ['order-3'], leaderKilled: true })
+  t.ok(killed.endedAt > killed.startedAt)
+  t.match(await inject('down', 'catalog', 1), { processNames: ['catalog-1'], leaderKilled: false })
+  t.match(await inject('pause', 'leader', 1), { processNames: ['order-3'], leaderKilled: false })
   t.strictSame(done, ['kill order-3', 'keep down catalog-1', 'start catalog-1', 'pause order-3', 'resume order-3'])
 
   for (let turn = 0; turn < 20; turn += 1) {
-    const { names: follower } = await inject('kill', 'follower', 0)
+    const { processNames: follower } = await inject('kill', 'follower', 0)
     t.match(follower[0], /^order-[12]$/)
   }
 
   done.length = 0
-  t.match(await inject('enospc', 'leader', 1), { names: ['order-1', 'order-2', 'order-3'], leaderKilled: false })
+  t.match(await inject('enospc', 'leader', 1), { processNames: ['order-1', 'order-2', 'order-3'], leaderKilled: false })
   t.strictSame(done, [...[1, 2, 3].map(id => `ENOSPC order-${id}`), ...[1, 2, 3].map(id => `end order-${id}`)])
 
   done.length = 0
   t.match(
     await inject('eio', 'catalog', 0),
-    { names: ['order-3'], target: 'leader' },
+    { processNames: ['order-3'], target: 'leader' },
     'only replicas must not lose what they synced',
   )
   t.strictSame(done, ['EIO order-3', 'end order-3'])
 
   const rolled: string[] = []
-  for (let turn = 0; turn < 6; turn += 1) rolled.push((await inject('kill', 'rolling', 0)).names[0] as string)
+  for (let turn = 0; turn < 6; turn += 1) rolled.push((await inject('kill', 'rolling', 0)).processNames[0] as string)
   t.strictSame(rolled, [...names, 'order-1'])
 
   const both = await inject('both', 'frontend', 1)
-  t.equal(both.names[0], 'frontend-1')
-  t.equal(both.names.length, 2)
-  t.not(both.names[1], 'frontend-1', 'the one paused beside is another')
+  t.equal(both.processNames[0], 'frontend-1')
+  t.equal(both.processNames.length, 2)
+  t.not(both.processNames[1], 'frontend-1', 'the one paused beside is another')
   t.match(await inject('both', 'leader', 1), { leaderKilled: true })
 })
 
@@ -203,11 +203,11 @@ t.test('a fault is noted before it is injected, and over when all whom it befell
   const faults: InjectedFault[] = []
 
   const kill: Cluster['kill'] = name => {
-    done.push(...faults.map(({ names, to }) => `${names} ${to}`))
+    done.push(...faults.map(({ processNames, endedAt }) => `${processNames} ${endedAt}`))
     return cluster.kill(name)
   }
 
-  const injector = faultInjector({ ...cluster, status, kill }, names, seededRandom(1), fail)
+  const injector = createFaultInjector({ ...cluster, status, kill }, names, createSeededRandom(1), fail)
   const inject = (fault: FaultKind) => injector({ fault, target: 'leader', holdMs: 1 }, faults)
   await inject('kill')
   t.strictSame(done, ['order-3 Infinity', 'kill order-3'])
@@ -222,27 +222,38 @@ const answer = (invoked: number, returned: number) => ({ invoked, returned })
 t.test('a stall is the longest wait between a fault and the next one', async t => {
   const answers = [answer(90, 95), answer(95, 105), answer(105, 180), answer(180, 190), answer(190, 420)]
   const faults = [
-    { from: 100, to: 150 },
-    { from: 200, to: 300 },
+    { startedAt: 100, endedAt: 150 },
+    { startedAt: 200, endedAt: 300 },
   ]
-  t.strictSame(stallsOf(faults, answers, 500), [75, 220])
-  t.strictSame(stallsOf([{ from: 100, to: 150 }], [], 900), [800], 'no answer at all stalls to the end')
-  t.strictSame(stallsOf([{ from: 0, to: 10 }], [answer(1, 5), answer(5, 1200), answer(1200, 9000)], 9000), [1195])
-  t.strictSame(stallsOf([{ from: 0, to: 10 }], [answer(5, 500), answer(500, 1400)], 9000), [900], 'felt afterwards')
+  t.strictSame(computeStallTimes(faults, answers, 500), [75, 220])
+  t.strictSame(
+    computeStallTimes([{ startedAt: 100, endedAt: 150 }], [], 900),
+    [800],
+    'no answer at all stalls to the end',
+  )
+  t.strictSame(
+    computeStallTimes([{ startedAt: 0, endedAt: 10 }], [answer(1, 5), answer(5, 1200), answer(1200, 9000)], 9000),
+    [1195],
+  )
+  t.strictSame(
+    computeStallTimes([{ startedAt: 0, endedAt: 10 }], [answer(5, 500), answer(500, 1400)], 9000),
+    [900],
+    'felt afterwards',
+  )
 })
 
 t.test('a fault is blamed for the slowest look-up that it touched', async t => {
   const lookups = [answer(0, 50), answer(90, 120), answer(400, 900), answer(1300, 9000)]
-  t.strictSame(slowestLookups([{ from: 100, to: 200 }], lookups), [500])
-  t.strictSame(slowestLookups([{ from: 10_000, to: 10_100 }], lookups), [null])
+  t.strictSame(computeMaxLookupLatencies([{ startedAt: 100, endedAt: 200 }], lookups), [500])
+  t.strictSame(computeMaxLookupLatencies([{ startedAt: 10_000, endedAt: 10_100 }], lookups), [null])
 })
 
 t.test('a failover ends with an order that was asked for after the kill', async t => {
-  const kill = { from: 100, leaderKilled: true }
+  const kill = { startedAt: 100, leaderKilled: true }
   const answers = [answer(90, 104), answer(95, 160), answer(161, 170), answer(104, 165)]
-  t.strictSame(failoversOf([kill], answers), [65])
-  t.strictSame(failoversOf([{ from: 100, leaderKilled: false }], answers), [])
-  t.strictSame(failoversOf([{ from: 200, leaderKilled: true }], answers), [null])
+  t.strictSame(computeFailoverTimes([kill], answers), [65])
+  t.strictSame(computeFailoverTimes([{ startedAt: 100, leaderKilled: false }], answers), [])
+  t.strictSame(computeFailoverTimes([{ startedAt: 200, leaderKilled: true }], answers), [null])
 })
 
 const log: LogEntry[] = [
@@ -253,7 +264,7 @@ const log: LogEntry[] = [
   { index: 5, term: 2, type: 'sell', number: 2, name: 'Tux', quantity: 1, price: 5, key: 'b' },
 ]
 
-const acknowledged = (number: number, type: 'buy' | 'sell', quantity: number, key: string): Acknowledged => {
+const acknowledged = (number: number, type: 'buy' | 'sell', quantity: number, key: string): AcknowledgedOrder => {
   const lines = [{ name: 'Tux', quantity, price: 5, returned: 0 }]
   const plain = { name: 'Tux', type, quantity, price: 5 }
   const order = {
@@ -281,7 +292,7 @@ t.test('the audit finds nothing in a good log and adds its stock up', async t =>
 })
 
 t.test('the audit finds what is lost, wrong, doubled, missing or below zero', async t => {
-  const find = (entries: LogEntry[], acks: Acknowledged[]) => {
+  const find = (entries: LogEntry[], acks: AcknowledgedOrder[]) => {
     const { lost, wrong, duplicated, examples } = auditLog(entries, acks)
     return { counts: [lost, wrong, duplicated], text: examples.join('\n') }
   }
@@ -306,11 +317,11 @@ t.test('logs are hashed as sha256sum does and read line by line', async t => {
   }
 
   const hash = createHash('sha256').update(text).digest('hex')
-  t.strictSame(await hashLogs(data, ['order-1', 'order-2']), [hash, hash])
-  t.strictSame(await readLog(data, 'order-1'), log)
+  t.strictSame(await hashReplicaLogs(data, ['order-1', 'order-2']), [hash, hash])
+  t.strictSame(await readReplicaLog(data, 'order-1'), log)
 
   writeFileSync(join(data, 'order-2', 'log.jsonl'), `${text}{"index":`)
-  await t.rejects(readLog(data, 'order-2'), /log\.jsonl: line 6: /)
+  await t.rejects(readReplicaLog(data, 'order-2'), /log\.jsonl: line 6: /)
 })
 
 t.test('a cluster is settled when all are up and at one index', async t => {
@@ -324,50 +335,53 @@ t.test('a cluster is settled when all are up and at one index', async t => {
   }
 
   const status = (...processes: object[]) => ({ leader: 'order-1', processes }) as unknown as SupervisorStatus
-  t.equal(unsettled(status(at('order-1', 5), at('order-2', 5), at('catalog-1', 5), at('frontend-1', null))), null)
-  t.equal(unsettled(status(at('order-1', 5), at('order-2', 4))), 'order-2 is at 4/4/4 of 5')
-  t.equal(unsettled(status(at('order-1', 5), at('catalog-1', 4))), 'catalog-1 is at 4 of 5')
-  t.equal(unsettled(status(at('order-1', 5), at('order-2', 5, 'paused'))), 'order-2 is paused')
-  t.equal(unsettled(status(at('order-1', null))), 'nobody leads')
+  t.equal(
+    findConvergenceBlocker(status(at('order-1', 5), at('order-2', 5), at('catalog-1', 5), at('frontend-1', null))),
+    null,
+  )
+  t.equal(findConvergenceBlocker(status(at('order-1', 5), at('order-2', 4))), 'order-2 is at 4/4/4 of 5')
+  t.equal(findConvergenceBlocker(status(at('order-1', 5), at('catalog-1', 4))), 'catalog-1 is at 4 of 5')
+  t.equal(findConvergenceBlocker(status(at('order-1', 5), at('order-2', 5, 'paused'))), 'order-2 is paused')
+  t.equal(findConvergenceBlocker(status(at('order-1', null))), 'nobody leads')
 })
 
 t.test('a client tries again with its key, and a failure counts unless the front-end was down', async t => {
-  const checkout = new FakeCheckout(defaultProducts)
-  const record = new ChaosRecord()
+  const checkout = new FakeCheckoutClient(defaultProducts)
+  const record = new ChaosHistory()
 
   const run = (turns: number) => {
     let begun = 0
     return runChaosClient({
       checkout,
       name: `client-${turns}`,
-      random: seededRandom(5),
+      random: createSeededRandom(5),
       products: ['Tux', 'Whale'],
-      looksUp: true,
+      shouldSendLookups: true,
       record,
-      isOver: () => begun++ >= turns,
+      shouldStop: () => begun++ >= turns,
     })
   }
 
   await run(60)
   t.strictSame([record.failed, record.retried], [0, 0])
-  t.equal(record.acknowledged.length, checkout.orders)
-  t.ok(record.lookups.length > 5 && record.calls.some(({ asked }) => 'withKey' in asked))
+  t.equal(record.acknowledged.length, checkout.orderCount)
+  t.ok(record.lookups.length > 5 && record.calls.some(({ request }) => 'withKey' in request))
 
-  checkout.failures = 2
+  checkout.remainingFailures = 2
   await run(8)
   t.strictSame([record.failed, record.retried], [2, 0])
   t.match(record.failures[0], /: Error: connection reset after \d+ ms$/)
 
-  record.faults.push({ ...leaderKill, names: ['frontend-1'], to: Number.POSITIVE_INFINITY })
-  checkout.failures = 3
+  record.faults.push({ ...leaderKill, processNames: ['frontend-1'], endedAt: Number.POSITIVE_INFINITY })
+  checkout.remainingFailures = 3
   await run(9)
   t.strictSame([record.failed, record.retried], [2, 3])
-  t.equal(record.acknowledged.length, checkout.orders, 'nothing was ordered twice')
+  t.equal(record.acknowledged.length, checkout.orderCount, 'nothing was ordered twice')
 })
 
 t.test('a look-up that does not find a product that is there is a failure', async t => {
-  const checkout = new FakeCheckout(defaultProducts)
-  const record = new ChaosRecord()
+  const checkout = new FakeCheckoutClient(defaultProducts)
+  const record = new ChaosHistory()
   let lookedUp = 0
   const { lookUp } = checkout
   checkout.lookUp = name =>
@@ -375,18 +389,18 @@ t.test('a look-up that does not find a product that is there is a failure', asyn
   await runChaosClient({
     checkout,
     name: 'client',
-    random: seededRandom(5),
+    random: createSeededRandom(5),
     products: ['Tux'],
-    looksUp: true,
+    shouldSendLookups: true,
     record,
-    isOver: () => lookedUp > 0,
+    shouldStop: () => lookedUp > 0,
   })
   t.strictSame([record.failed, record.lookups.length], [1, 1])
   t.match(record.failures, [/^look-up "Tux": .*gone after/])
 })
 
 /** Notes what a client is told; one answer of twenty is lost. */
-function moody(checkout: FakeCheckout) {
+function moody(checkout: FakeCheckoutClient) {
   const told: string[] = []
   const numbersAhead: number[] = []
   let asked = 0
@@ -402,7 +416,7 @@ function moody(checkout: FakeCheckout) {
   }
 
   const findOrder: CheckoutClient['findOrder'] = async number => {
-    numbersAhead.push(number - checkout.orders)
+    numbersAhead.push(number - checkout.orderCount)
     if (asked++ % 20 === 3) throw new Error('reset')
     return checkout.findOrder(number)
   }
@@ -412,8 +426,8 @@ function moody(checkout: FakeCheckout) {
     findOrder,
     lookUp: name => checkout.lookUp(name),
     products: () => checkout.products(),
-    takesBaskets: () => checkout.takesBaskets(),
-    holdsAny: () => checkout.holdsAny(),
+    supportsCarts: () => checkout.supportsCarts(),
+    hasReservations: () => checkout.hasReservations(),
     close() {},
   }
 
@@ -422,17 +436,23 @@ function moody(checkout: FakeCheckout) {
 
 t.test('what a client asked and was told, of whom and when, is on its record', async t => {
   const products = defaultProducts.map(product => ({ ...product, quantity: 12 }))
-  const checkout = new FakeCheckout(products)
+  const checkout = new FakeCheckoutClient(products)
   const { shop, told, numbersAhead } = moody(checkout)
-  const record = new ChaosRecord()
-  record.faults.push({ ...leaderKill, names: ['frontend-1'], to: Number.POSITIVE_INFINITY })
+  const record = new ChaosHistory()
+  record.faults.push({ ...leaderKill, processNames: ['frontend-1'], endedAt: Number.POSITIVE_INFINITY })
 
   const run = async (looksUp: boolean) => {
     let begun = 0
     const names = products.map(({ name }) => name)
     const isOver = () => begun++ >= 300
-    const client = { checkout: shop, name: `${looksUp}`, random: seededRandom(5), products: names, looksUp }
-    await runChaosClient({ ...client, record, isOver })
+    const client = {
+      checkout: shop,
+      name: `${looksUp}`,
+      random: createSeededRandom(5),
+      products: names,
+      shouldSendLookups: looksUp,
+    }
+    await runChaosClient({ ...client, record, shouldStop: isOver })
   }
 
   await run(true)
@@ -441,7 +461,9 @@ t.test('what a client asked and was told, of whom and when, is on its record', a
   t.ok(lookedUp > 0 && record.lookups.length === lookedUp, 'who only orders looks nothing up')
   t.ok(Math.max(...numbersAhead) > 1, 'what is not there yet is asked for, too')
 
-  const outcomes = record.calls.flatMap(({ asked, outcome }) => ('type' in asked && outcome !== null ? outcome : []))
+  const outcomes = record.calls.flatMap(({ request, outcome }) =>
+    'type' in request && outcome !== null ? outcome : [],
+  )
   t.strictSame(
     outcomes.map(outcome => ('refused' in outcome ? outcome.refused : 'order' in outcome && outcome.order?.state)),
     told,
@@ -452,7 +474,9 @@ t.test('what a client asked and was told, of whom and when, is on its record', a
   t.ok(record.calls.every(({ frontend }) => frontend === 'frontend-1, start 2'))
 
   const firstAsked = (key: string) =>
-    Math.min(...record.calls.flatMap(({ asked, invoked }) => ('type' in asked && asked.key === key ? invoked : [])))
+    Math.min(
+      ...record.calls.flatMap(({ request, invoked }) => ('type' in request && request.key === key ? invoked : [])),
+    )
   t.ok(
     record.acknowledged.every(({ key, invoked }) => {
       const first = firstAsked(key)
@@ -460,10 +484,10 @@ t.test('what a client asked and was told, of whom and when, is on its record', a
     }),
     'an order may be seen from its first attempt on',
   )
-  t.equal(record.acknowledged.length, checkout.orders, 'nothing was ordered twice')
+  t.equal(record.acknowledged.length, checkout.orderCount, 'nothing was ordered twice')
 
   const { log } = checkout
-  t.same(checkCalls(log, record.calls), { ok: true })
+  t.same(checkLinearizability(log, record.calls), { ok: true })
   t.match(auditLog(log, record.acknowledged), { lost: 0, wrong: 0, duplicated: 0 })
 
   const isLate = (entry: LogEntry) => entry.type === 'order' && entry.change?.state === 'placed' && entry.held === 0
@@ -472,23 +496,27 @@ t.test('what a client asked and was told, of whom and when, is on its record', a
     ({ outcome }) => outcome !== null && 'order' in outcome && outcome.order !== null,
   )
   const lied = record.calls.with(wrong, { ...(record.calls[wrong] as ShopCall), outcome: { order: null } })
-  t.match(checkCalls(log, lied), { ok: false }, 'an answer that is not true')
-  t.same(checkLookups(log, record.lookups, record.calls), { ok: true })
+  t.match(checkLinearizability(log, lied), { ok: false }, 'an answer that is not true')
+  t.same(checkMonotonicReads(log, record.lookups, record.calls), { ok: true })
 
   const last = record.lookups.at(-1) as LookupOperation
   const gone = { ...last, invoked: performance.now(), returned: performance.now(), product: null }
-  t.match(checkLookups(log, [...record.lookups, gone], record.calls), { ok: false }, 'nothing, after it was seen')
+  t.match(
+    checkMonotonicReads(log, [...record.lookups, gone], record.calls),
+    { ok: false },
+    'nothing, after it was seen',
+  )
 })
 
 const good: ChaosResult = {
   record: {
-    ...new ChaosRecord(),
+    ...new ChaosHistory(),
     requests: 1200,
     retried: 3,
     acknowledged: [first, second],
     faults: [
-      { ...leaderKill, names: ['order-3'] },
-      { ...leaderKill, names: ['order-2'], fault: 'pause', leaderKilled: false },
+      { ...leaderKill, processNames: ['order-3'] },
+      { ...leaderKill, processNames: ['order-2'], fault: 'pause', leaderKilled: false },
     ],
   },
   stallsMs: [61.4, 212],
@@ -505,36 +533,36 @@ const good: ChaosResult = {
 }
 
 t.test('only a closed door and a full disk excuse a failure, and only their own kind', async t => {
-  const record = new ChaosRecord()
+  const record = new ChaosHistory()
 
-  const excuses = (kind: RequestKind, error: Error, invoked: number): boolean => {
+  const excuses = (kind: ChaosRequestKind, error: Error, invoked: number): boolean => {
     const { retried, failed } = record
-    record.noteFailure(kind, 'Tux', error, invoked)
+    record.recordFailure(kind, 'Tux', error, invoked)
     t.equal(record.retried + record.failed, retried + failed + 1)
     return record.retried > retried
   }
 
   const [reset, refused] = [new Error('reset'), new BazaarError('OVERLOADED', 'the disk is full')]
-  record.faults.push({ ...leaderKill, names: ['order-3'], to: 400 })
+  record.faults.push({ ...leaderKill, processNames: ['order-3'], endedAt: 400 })
   t.notOk(excuses('order', reset, 100), 'a replica')
 
-  record.faults.push({ ...leaderKill, fault: 'pause', names: ['frontend-1'], to: 400 })
+  record.faults.push({ ...leaderKill, fault: 'pause', processNames: ['frontend-1'], endedAt: 400 })
   t.notOk(excuses('order', reset, 100), 'a pause breaks no connection')
-  record.faults.push({ ...leaderKill, names: ['frontend-1'], to: 400 })
+  record.faults.push({ ...leaderKill, processNames: ['frontend-1'], endedAt: 400 })
   t.ok(excuses('order', reset, 100))
   t.ok(excuses('order', reset, 600), 'a moment later')
   t.notOk(excuses('order', reset, 1000), 'long after')
   t.notOk(excuses('order', refused, 100), 'an answer came through the door')
-  t.equal(record.frontend(), 'frontend-1, start 2')
+  t.equal(record.getFrontendInstanceId(), 'frontend-1, start 2')
 
-  record.faults.push({ ...leaderKill, fault: 'enospc', names: ['order-1'], to: 2000 })
+  record.faults.push({ ...leaderKill, fault: 'enospc', processNames: ['order-1'], endedAt: 2000 })
   t.ok(excuses('order', refused, 1500))
   t.notOk(excuses('query', refused, 1500), 'reads go on')
   t.notOk(excuses('order', reset, 1500), 'and no connection breaks')
   t.notOk(excuses('order', new BazaarError('INTERNAL', 'oops'), 1500))
 })
 
-const strace = canFailSystemCalls()
+const strace = canInjectSyscallErrors()
 
 t.test('system calls of a running process fail and succeed again', { skip: !strace && 'no strace' }, async t => {
   const path = join(t.testdir(), 'file')
@@ -555,7 +583,7 @@ t.test('system calls of a running process fail and succeed again', { skip: !stra
   }
 
   t.equal((await lines.next()).value, 'open')
-  const failSync = (pid: number) => failSystemCalls(pid, ['fdatasync'], 'EIO', [`${path}.other`, path])
+  const failSync = (pid: number) => injectSyscallErrors(pid, ['fdatasync'], 'EIO', [`${path}.other`, path])
   const end = await failSync(child.pid as number)
   t.equal(await sync(), 'EIO')
 
@@ -567,7 +595,7 @@ t.test('system calls of a running process fail and succeed again', { skip: !stra
 t.test('the report of a good run answers both questions well', async t => {
   t.ok(chaosPassed(good))
   t.matchSnapshot(chaosText(good))
-  const fault = (fault: FaultKind, target: FaultTarget) => ({ ...leaderKill, names: ['order-3'], fault, target })
+  const fault = (fault: FaultKind, target: FaultTarget) => ({ ...leaderKill, processNames: ['order-3'], fault, target })
   const faults = [fault('pause', 'leader'), fault('enospc', 'leader'), fault('kill', 'leader'), fault('kill', 'leader')]
   const text = chaosText({
     ...good,

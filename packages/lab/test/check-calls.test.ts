@@ -1,7 +1,7 @@
 import type { Command, LogEntry, OrderDetails, OrderState } from '@bazaar/contract'
-import { checkCalls, type ShopCall, type ShopOutcome } from '@bazaar/lab'
+import { checkLinearizability, type ShopCall, type ShopOutcome } from '@bazaar/lab'
 import t from 'tap'
-import { cancelled, expired, held, logOf, opening, paid } from './order-log.ts'
+import { buildLog, cancelled, expired, held, paid, setupEvents } from './log-fixtures.ts'
 
 const openers = ['tux', 'kite'].map((key, at) => {
   const product = { name: at === 0 ? 'Tux' : 'Kite', price: at === 0 ? 1 : 3, quantity: at === 0 ? 5 : 2 }
@@ -18,12 +18,12 @@ const payment: Command = { type: 'change', key: 'b', number: 1, change: { state:
 const cancellation: Command = { type: 'change', key: 'c', number: 1, change: { state: 'cancelled' } }
 
 function call(
-  asked: ShopCall['asked'],
+  asked: ShopCall['request'],
   invoked: number,
   returned: number | null,
   outcome: ShopOutcome | null,
 ): ShopCall {
-  return { client: 'c', frontend: 'f', asked, invoked, returned, outcome }
+  return { client: 'c', frontend: 'f', request: asked, invoked, returned, outcome }
 }
 
 /** The order as its customer sees it. */
@@ -39,8 +39,8 @@ const shortOfTux = (stock: number): ShopOutcome => ({ refused: 'OUT_OF_STOCK', s
 const read = (invoked: number, outcome: ShopOutcome) =>
   call({ number: 1, withKey: true }, invoked, invoked + 1, outcome)
 
-const paidLog = logOf(...opening, held, paid)
-const expiredLog = logOf(...opening, held, expired)
+const paidLog = buildLog(...setupEvents, held, paid)
+const expiredLog = buildLog(...setupEvents, held, expired)
 const holding = call(basket, 0, 10, shown('held'))
 
 t.test('what clients may see', async t => {
@@ -69,7 +69,7 @@ t.test('what clients may see', async t => {
       [call(basket, 0, null, null), read(1, shown('held'))],
     ],
     'too little while units are held, and enough when they are back': [
-      logOf(...opening, held, expired, {
+      buildLog(...setupEvents, held, expired, {
         type: 'buy',
         number: 2,
         name: 'Tux',
@@ -84,9 +84,9 @@ t.test('what clients may see', async t => {
       paidLog.slice(0, 5),
       [holding, call(buyTux('a', 1), 11, 12, { refused: 'KEY_REUSED' })],
     ],
-    'a payment of what there is not': [logOf(...opening), [call(payment, 0, 1, { refused: 'ORDER_NOT_FOUND' })]],
+    'a payment of what there is not': [buildLog(...setupEvents), [call(payment, 0, 1, { refused: 'ORDER_NOT_FOUND' })]],
     'a price of before': [
-      logOf(...opening),
+      buildLog(...setupEvents),
       [
         call({ ...buyTux('p', 1), price: 2 } as Command, 0, 1, {
           refused: 'PRICE_CHANGED',
@@ -111,7 +111,7 @@ t.test('what clients may see', async t => {
   }
 
   for (const [name, [log, calls]] of Object.entries(histories)) {
-    t.strictSame(checkCalls(log, [...openers, ...calls]), { ok: true }, name)
+    t.strictSame(checkLinearizability(log, [...openers, ...calls]), { ok: true }, name)
   }
 })
 
@@ -119,7 +119,7 @@ t.test('what clients may not see', async t => {
   const pay = call(payment, 20, 30, shown('placed'))
   const histories: Record<string, [log: LogEntry[], calls: ShopCall[], told: RegExp]> = {
     'an acknowledged hold that is not there': [
-      logOf(...opening),
+      buildLog(...setupEvents),
       [holding],
       /"key":"a".*\nfits no state of the log from index 3 on/,
     ],
@@ -177,19 +177,19 @@ t.test('what clients may not see', async t => {
       /"until":3001,.* but by the rules it is .*"until":3000,/,
     ],
     'another price than the order was held at': [
-      logOf(...opening, held, { ...paid, lines: paid.lines.map(line => ({ ...line, price: 2 })) }),
+      buildLog(...setupEvents, held, { ...paid, lines: paid.lines.map(line => ({ ...line, price: 2 })) }),
       [holding, pay],
       /"price":2,.* but by the rules it is .*"price":1,/,
     ],
     'a payment of a cancelled order': [
-      logOf(...opening, held, cancelled, { ...paid, held: 0, before: 6, lines: held.lines }),
+      buildLog(...setupEvents, held, cancelled, { ...paid, held: 0, before: 6, lines: held.lines }),
       [holding, call(cancellation, 11, 12, shown('cancelled')), pay],
       /but by the rules it is WRONG_STATE, order 1 is cancelled/,
     ],
   }
 
   for (const [name, [log, calls, told]] of Object.entries(histories)) {
-    const verdict = checkCalls(log, [...openers, ...calls])
+    const verdict = checkLinearizability(log, [...openers, ...calls])
     t.match(verdict.ok ? 'all is well' : verdict.explanation, told, name)
   }
 })

@@ -1,5 +1,5 @@
 import type { LogEntry } from '@bazaar/contract'
-import { checkLookups, type ShopCall } from '@bazaar/lab'
+import { checkMonotonicReads, type ShopCall } from '@bazaar/lab'
 import t from 'tap'
 
 t.test('look-ups may lag, but not behind what their front-end acknowledged, and never go back', async t => {
@@ -13,7 +13,7 @@ t.test('look-ups may lag, but not behind what their front-end acknowledged, and 
 
   const bought = (key: string, quantity: number, invoked: number): ShopCall => {
     const asked = { type: 'buy', key, name: 'Tux', quantity } as const
-    return { client: 'c', frontend: 'f', asked, invoked, returned: invoked + 10, outcome: { done: true } }
+    return { client: 'c', frontend: 'f', request: asked, invoked, returned: invoked + 10, outcome: { done: true } }
   }
 
   const acknowledged = [bought('a', 1, 0), bought('b', 2, 20)]
@@ -33,7 +33,7 @@ t.test('look-ups may lag, but not behind what their front-end acknowledged, and 
   }
 
   for (const [name, lookups] of Object.entries(good)) {
-    t.same(checkLookups(log, lookups, acknowledged), { ok: true }, name)
+    t.same(checkMonotonicReads(log, lookups, acknowledged), { ok: true }, name)
   }
 
   const bad = {
@@ -46,6 +46,6 @@ t.test('look-ups may lag, but not behind what their front-end acknowledged, and 
   }
 
   for (const [name, lookups] of Object.entries(bad)) {
-    t.match(checkLookups(log, lookups, acknowledged), { ok: false }, name)
+    t.match(checkMonotonicReads(log, lookups, acknowledged), { ok: false }, name)
   }
 })

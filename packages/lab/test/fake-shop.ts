@@ -1,31 +1,31 @@
 import { BazaarError, type Order, type OrderRequest, type Product } from '@bazaar/contract'
-import type { Venue } from '../src/bench/experiment/venue.ts'
-import type { Shopper } from '../src/workload/shopper.ts'
-import { summarize } from '../src/workload/statistics.ts'
+import type { BenchmarkTarget } from '../src/bench/experiment/benchmark-target.ts'
+import type { Shopper } from '../src/workload/checkout-client.ts'
+import { summarizeLatencies } from '../src/workload/statistics.ts'
 
 export interface FakeShopOptions {
   products?: Product[]
   /** How long each request takes, in ms; 0 answers in the same turn. */
   delayMs?: () => number
   /** Whether customers may give units back. */
-  takesBack?: boolean
+  acceptsReturns?: boolean
 }
 
 /** A shop in memory, shared by its shoppers, with switches for what may go wrong. */
 export class FakeShop {
   readonly stock: Map<string, Product>
   readonly orders: Order[] = []
-  readonly lookedUp: string[] = []
+  readonly lookups: string[] = []
   readonly #byKey = new Map<string, Order>()
   readonly #delayMs: () => number
   readonly #takesBack: boolean
   /** Fails the next so many requests. */
-  failures = 0
+  remainingFailures = 0
 
-  constructor({ products = defaultProducts, delayMs = () => 0, takesBack = true }: FakeShopOptions = {}) {
+  constructor({ products = defaultProducts, delayMs = () => 0, acceptsReturns = true }: FakeShopOptions = {}) {
     this.stock = new Map(products.map(product => [product.name, { ...product }]))
     this.#delayMs = delayMs
-    this.#takesBack = takesBack
+    this.#takesBack = acceptsReturns
   }
 
   shopper(): Shopper {
@@ -33,11 +33,11 @@ export class FakeShop {
       products: async () => [...this.stock.values()].map(product => ({ ...product })),
       lookUp: async name => {
         await this.#travel()
-        this.lookedUp.push(name)
+        this.lookups.push(name)
         const product = this.stock.get(name)
         if (product === undefined) throw new BazaarError('PRODUCT_NOT_FOUND', `no product ${name}`)
 
-        return { product: { ...product }, hit: this.lookedUp.indexOf(name) < this.lookedUp.length - 1 }
+        return { product: { ...product }, hit: this.lookups.indexOf(name) < this.lookups.length - 1 }
       },
       order: async (request, key) => {
         await this.#travel()
@@ -53,10 +53,17 @@ export class FakeShop {
     }
   }
 
-  async venue(cache: Venue['cache'] = 'on', clients = 1): Promise<Venue> {
+  async createTarget(cache: BenchmarkTarget['cache'] = 'on', clients = 1): Promise<BenchmarkTarget> {
     const shoppers = Array.from({ length: clients }, () => this.shopper())
     const shopper = shoppers[0] as Shopper
-    return { cache, shopper, shoppers, before: await shopper.products(), orders: [], network: summarize([0.1]) }
+    return {
+      cache,
+      shopper,
+      shoppers,
+      initialProducts: await shopper.products(),
+      orders: [],
+      network: summarizeLatencies([0.1]),
+    }
   }
 
   #accept({ name, quantity, type = 'buy' }: OrderRequest, key: string): Order {
@@ -79,8 +86,8 @@ export class FakeShop {
   async #travel(): Promise<void> {
     const delayMs = this.#delayMs()
     if (delayMs > 0) await new Promise(resolve => setTimeout(resolve, delayMs))
-    if (this.failures === 0) return
-    this.failures -= 1
+    if (this.remainingFailures === 0) return
+    this.remainingFailures -= 1
     throw new Error('connection reset')
   }
 }

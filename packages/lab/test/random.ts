@@ -1,5 +1,5 @@
 /** A small seeded generator (mulberry32): uniform in [0, 1). */
-export function seeded(seed: number): () => number {
+export function mulberry32(seed: number): () => number {
   let state = seed | 0
   return () => {
     state = (state + 0x6d2b79f5) | 0

@@ -9,27 +9,37 @@ import { availableParallelism } from 'node:os'
 import { join } from 'node:path'
 import { text } from 'node:stream/consumers'
 import { getCACertificates, setDefaultCACertificates } from 'node:tls'
-import { errorText, formatMs, progress } from '@bazaar/cli/terminal'
+import { formatErrorForTerminal, formatMs, progress } from '@bazaar/cli/terminal'
 import type { Order, Product } from '@bazaar/contract'
 import t, { type Test } from 'tap'
-import { eventually } from '../../../test/patience.ts'
-import { measureNetwork } from '../src/bench/experiment/venue.ts'
-import { cpuTimeMs, familyTimeMs, tickMs, watchDisturbance } from '../src/bench/machine.ts'
-import { bodyOf, Meter, measuredServer, Rounds } from '../src/bench/meter.ts'
-import { withCleanUp } from '../src/workload/clean-up.ts'
-import { closedPace, type ExperimentOptions, openPace, runExperiment as run } from '../src/workload/experiment.ts'
-import { type HttpAnswer, HttpConnection } from '../src/workload/http-connection.ts'
-import { seededRandom } from '../src/workload/seeded-random.ts'
-import { httpCheckout, type Shopper } from '../src/workload/shopper.ts'
-import { Recorder, summarize } from '../src/workload/statistics.ts'
-import { compareStock, stockAfter, verifyOrders } from '../src/workload/verification.ts'
+import { waitFor } from '../../../test/support/wait.ts'
+import { measureNetworkLatency } from '../src/bench/experiment/benchmark-target.ts'
+import {
+  createServerUnderTest,
+  fetchResponseBody,
+  InterleavedRunner,
+  LoadGenerator,
+} from '../src/bench/load-generator.ts'
+import { cpuTickMs, monitorCpuContention, readCpuTimeMs, readProcessTreeCpuTimeMs } from '../src/bench/system-info.ts'
+import { createCheckoutClient, type Shopper } from '../src/workload/checkout-client.ts'
+import { withCleanup } from '../src/workload/cleanup.ts'
+import {
+  createClosedLoopPacer,
+  createOpenLoopPacer,
+  type ExperimentOptions,
+  runExperiment as run,
+} from '../src/workload/experiment.ts'
+import { HttpConnection, type HttpResponse } from '../src/workload/http-connection.ts'
+import { createSeededRandom } from '../src/workload/seeded-random.ts'
+import { LatencyRecorder, summarizeLatencies } from '../src/workload/statistics.ts'
+import { compareStock, computeExpectedStock, verifyOrders } from '../src/workload/verification.ts'
 import { defaultProducts, FakeShop } from './fake-shop.ts'
 
 const close = (actual: number | null, expected: number, tolerance: number) =>
   actual !== null && Math.abs(actual - expected) <= tolerance
 
 t.test('a recorder agrees with the exact statistics of known samples to 0.1 %', async t => {
-  const recorder = new Recorder()
+  const recorder = new LatencyRecorder()
   for (let time = 1000; time >= 1; time -= 1) recorder.record(time / 10)
   const { count, ...figures } = recorder.summary()
   t.equal(count, 1000)
@@ -44,9 +54,9 @@ t.test('a recorder agrees with the exact statistics of known samples to 0.1 %', 
 
 t.test('no sample means no figures, and a few are too few for an interval', async t => {
   const none = { count: 0, mean: null, ci95: null, p50: null, p99: null, max: null }
-  t.strictSame(summarize([]), none)
-  t.match(summarize([5, 1, 4, 2, 3]), { count: 5, ci95: null })
-  t.ok((summarize([0]).p50 ?? 1) < 1e-5, 'a time of zero is kept')
+  t.strictSame(summarizeLatencies([]), none)
+  t.match(summarizeLatencies([5, 1, 4, 2, 3]), { count: 5, ci95: null })
+  t.ok((summarizeLatencies([0]).p50 ?? 1) < 1e-5, 'a time of zero is kept')
 })
 
 t.test('times have three digits that matter, also where they are rounded up', async t => {
@@ -56,21 +66,24 @@ t.test('times have three digits that matter, also where they are rounded up', as
 })
 
 t.test('what others write into an error does not move the terminal', async t => {
-  t.equal(errorText(new Error('\u001b[2J\u009b1mall well\r\nTux ✓')), '\\x1b[2J\\x9b1mall well\\x0d\nTux ✓')
-  t.equal(errorText(new TypeError()), 'TypeError')
+  t.equal(
+    formatErrorForTerminal(new Error('\u001b[2J\u009b1mall well\r\nTux ✓')),
+    '\\x1b[2J\\x9b1mall well\\x0d\nTux ✓',
+  )
+  t.equal(formatErrorForTerminal(new TypeError()), 'TypeError')
 })
 
 t.test('a seed decides the numbers, and streams differ', async t => {
   const draw = (seed: number, stream: number) => {
-    const random = seededRandom(seed, stream)
-    return Array.from({ length: 8 }, () => random.below(1000))
+    const random = createSeededRandom(seed, stream)
+    return Array.from({ length: 8 }, () => random.nextInt(1000))
   }
 
   t.strictSame(draw(1, 0), draw(1, 0))
   t.notSame(draw(1, 0), draw(2, 0))
   t.notSame(draw(1, 0), draw(1, 1))
 
-  const random = seededRandom(7)
+  const random = createSeededRandom(7)
   const mean = Array.from({ length: 20_000 }, () => random.next()).reduce((a, b) => a + b) / 20_000
   t.ok(close(mean, 0.5, 0.01), `mean ${mean}`)
   t.throws(() => random.pick([]), { message: /at least one item/ })
@@ -88,16 +101,16 @@ const during = (seconds: number) => ({ iterations: 1_000_000, seconds })
 
 const options = {
   p: 0.5,
-  extent: times(40),
+  runLength: times(40),
   ratePerSecond: null,
   seed: 3,
   products: defaultProducts.map(product => product.name),
-  silenceMaxMs: 30_000,
+  stallTimeoutMs: 30_000,
 }
 
 t.test('the experiment orders with the probability asked, counts all, and acknowledges what the shop has', async t => {
   const shop = new FakeShop()
-  const steps = t.capture(progress, 'step')
+  const steps = t.capture(progress, 'increment')
   const shoppers = [shop.shopper(), shop.shopper()]
   const result = await runExperiment(shoppers, options)
   t.equal(result.iterations, 80)
@@ -112,7 +125,7 @@ t.test('the experiment orders with the probability asked, counts all, and acknow
   const verified = await verifyOrders(shoppers, result.acknowledged)
   t.strictSame(verified, { orders: shop.orders.length, mismatches: 0, unread: 0, examples: [] })
   const after = await shop.shopper().products()
-  const left = stockAfter(defaultProducts, result.acknowledged)
+  const left = computeExpectedStock(defaultProducts, result.acknowledged)
   const { expected, actual, wrong } = compareStock(left, after)
   t.strictSame([actual, wrong], [expected, 0])
 
@@ -125,14 +138,14 @@ t.test('one seed makes one client shop alike, another seed otherwise', async t =
   const visited = async (seed: number) => {
     const shop = new FakeShop()
     await runExperiment([shop.shopper()], { ...options, seed })
-    return [shop.lookedUp, shop.orders]
+    return [shop.lookups, shop.orders]
   }
 
   t.strictSame(await visited(3), await visited(3))
   t.notSame(await visited(3), await visited(4))
   const [one, other] = [new FakeShop(), new FakeShop()]
   await runExperiment([one.shopper(), other.shopper()], options)
-  t.notSame(one.lookedUp, other.lookedUp, 'and each client in its own way')
+  t.notSame(one.lookups, other.lookups, 'and each client in its own way')
 })
 
 t.test('one seed makes an open loop look up and order alike, whichever client has the time', async t => {
@@ -141,9 +154,9 @@ t.test('one seed makes an open loop look up and order alike, whichever client ha
     const shop = new FakeShop({ delayMs: () => delays[request++ % delays.length] as number })
     const crowd = [shop.shopper(), shop.shopper(), shop.shopper()]
     const { acknowledged } = await runExperiment(crowd, { ...options, ratePerSecond: 2000 })
-    t.equal(shop.lookedUp.length, 120, 'as many for each client')
+    t.equal(shop.lookups.length, 120, 'as many for each client')
 
-    return [shop.lookedUp.toSorted(), acknowledged.map(({ name }) => name).toSorted()]
+    return [shop.lookups.toSorted(), acknowledged.map(({ name }) => name).toSorted()]
   }
 
   t.strictSame(await visited([1, 5, 1]), await visited([3, 1, 1, 2]))
@@ -171,11 +184,11 @@ t.test('a refusal is no error, and an error is counted with its message', async 
 
   // All look at the last one before any of them has it.
   const crowd = Array.from({ length: 5 }, () => shop.shopper())
-  const race = await runExperiment(crowd, { ...options, p: 1, extent: times(1), products: ['Tux'] })
+  const race = await runExperiment(crowd, { ...options, p: 1, runLength: times(1), products: ['Tux'] })
   t.strictSame([race.order.count, race.refused, race.errors], [1, 4, 0])
   t.equal(race.perSecond, 10_000 / race.elapsedMs, 'a refusal is an answer')
 
-  shop.failures = 1
+  shop.remainingFailures = 1
   const failing = await runExperiment([shop.shopper()], { ...options, products: ['Tux'] })
   t.strictSame([failing.errors, failing.errorMessages], [1, ['connection reset']])
   t.equal(failing.iterations, 40)
@@ -200,7 +213,7 @@ t.test('an order that is not the one asked for is an error, however well it read
       ...shopper,
       order: async (...asked: Parameters<typeof shopper.order>) => ({ ...(await shopper.order(...asked)), ...wrong }),
     }
-    const asked = { ...options, p: 1, products: ['Tux'], extent: times(1) }
+    const asked = { ...options, p: 1, products: ['Tux'], runLength: times(1) }
     const { errors, errorMessages, acknowledged } = await runExperiment([liar], asked)
     t.strictSame([errors, errorMessages, acknowledged], [1, [message], []])
   }
@@ -208,27 +221,27 @@ t.test('an order that is not the one asked for is an error, however well it read
 
 t.test('a shop that answers nothing for long enough is given up', async t => {
   const shop = new FakeShop()
-  shop.failures = Number.POSITIVE_INFINITY
+  shop.remainingFailures = Number.POSITIVE_INFINITY
   const crowd = [shop.shopper(), shop.shopper()]
-  const atOnce = await runExperiment(crowd, { ...options, silenceMaxMs: 0 })
+  const atOnce = await runExperiment(crowd, { ...options, stallTimeoutMs: 0 })
   t.ok(atOnce.errors >= 1 && atOnce.errors <= 2, `${atOnce.errors} errors`)
 
-  const later = await runExperiment(crowd, { ...options, silenceMaxMs: 120, extent: times(1000) })
+  const later = await runExperiment(crowd, { ...options, stallTimeoutMs: 120, runLength: times(1000) })
   t.ok(later.errors > 2 && later.errors < 20, `${later.errors} errors`)
   t.equal(later.errorMessages.at(-1), 'nothing was answered for 0.12 s: the rest was not tried')
 
-  const open = await runExperiment(crowd, { ...options, ratePerSecond: 10, silenceMaxMs: 0 })
+  const open = await runExperiment(crowd, { ...options, ratePerSecond: 10, stallTimeoutMs: 0 })
   t.strictSame([open.givenUp, open.missedStarts, open.lookup.count], [true, 0, 0], 'what was not tried took no time')
   let requests = 0
   const slow = new FakeShop({
     delayMs() {
       requests += 1
-      if (requests === 2) slow.failures = 1
+      if (requests === 2) slow.remainingFailures = 1
       return requests === 1 ? 300 : 0
     },
   })
 
-  const goingOn = await runExperiment([slow.shopper()], { ...options, silenceMaxMs: 250 })
+  const goingOn = await runExperiment([slow.shopper()], { ...options, stallTimeoutMs: 250 })
   t.strictSame([goingOn.errors, goingOn.givenUp, goingOn.iterations], [1, false, 40], 'it has just answered')
 })
 
@@ -253,24 +266,24 @@ t.test('a lost, changed or twice numbered order is a mismatch', async t => {
 t.test('a shop that answers no more is not asked for every order', async t => {
   const shop = new FakeShop()
   const { acknowledged } = await runExperiment([shop.shopper()], { ...options, p: 1 })
-  shop.failures = Number.POSITIVE_INFINITY
-  const steps = t.capture(progress, 'step')
+  shop.remainingFailures = Number.POSITIVE_INFINITY
+  const steps = t.capture(progress, 'increment')
   const { orders, mismatches, unread } = await verifyOrders([shop.shopper()], acknowledged)
   t.strictSame([orders, mismatches, unread, steps().length], [0, 0, 40, 20])
 })
 
 t.test('a closed loop ends by count or by time', async t => {
-  const counted = closedPace(times(2), performance.now())
+  const counted = createClosedLoopPacer(times(2), performance.now())
   t.ok(counted() !== null && counted() !== null)
   t.equal(counted(), null)
 
-  const timed = closedPace(during(10), performance.now() - 10_001)
+  const timed = createClosedLoopPacer(during(10), performance.now() - 10_001)
   t.equal(timed(), null)
 })
 
 t.test('an open loop measures from the intended start when every client was busy', async t => {
   const startedAt = performance.now() - 1000
-  const pace = openPace(times(12), startedAt, 10, 1)
+  const pace = createOpenLoopPacer(times(12), startedAt, 10, 1)
   for (let start = 0; start < 10; start += 1) t.equal(await pace.next(), startedAt + start * 100)
   t.equal(pace.lateStarts(), 9, 'nobody was busy when the first was due')
 
@@ -288,7 +301,7 @@ t.test(
   async t => {
     const shop = new FakeShop({ delayMs: () => 20 })
     const asked = { ...options, p: 0 }
-    const fast = await runExperiment([shop.shopper()], { ...asked, ratePerSecond: 10_000, extent: during(0.2) })
+    const fast = await runExperiment([shop.shopper()], { ...asked, ratePerSecond: 10_000, runLength: during(0.2) })
     t.ok(fast.iterations >= 1 && fast.iterations <= 10, `${fast.iterations} of 2,000`)
     t.ok(fast.lateStarts >= fast.iterations - 1, `${fast.lateStarts} late`)
     t.equal(fast.iterations + fast.missedStarts, 2000)
@@ -296,7 +309,7 @@ t.test(
     t.ok((fast.lookup.p50 ?? 0) > 90, `p50 ${fast.lookup.p50}`)
     t.ok(fast.perSecond <= 50, `${fast.perSecond} a second were answered`)
 
-    const slow = await runExperiment([shop.shopper()], { ...asked, ratePerSecond: 4, extent: during(0.2) })
+    const slow = await runExperiment([shop.shopper()], { ...asked, ratePerSecond: 4, runLength: during(0.2) })
     t.strictSame([slow.iterations, slow.lateStarts, slow.missedStarts], [1, 0, 0])
     t.ok(close(slow.perSecond, 5, 0.1), `${slow.perSecond} a second`)
   },
@@ -329,7 +342,7 @@ t.test('finding the address of a name is no part of the network’s round trip',
     setTimeout(onFound, 40)
   })
 
-  const { count, p50 } = await measureNetwork(`http://shop.test:${(server.address() as AddressInfo).port}`)
+  const { count, p50 } = await measureNetworkLatency(`http://shop.test:${(server.address() as AddressInfo).port}`)
   t.strictSame([count, found], [9, 9])
   t.ok((p50 ?? 40) < 36, `p50 ${p50}`)
 })
@@ -358,7 +371,7 @@ function open(t: Test, url: string, timeoutMs?: number): HttpConnection {
   return connection
 }
 
-const send = (connection: HttpConnection, path: string): Promise<HttpAnswer | Error> =>
+const send = (connection: HttpConnection, path: string): Promise<HttpResponse | Error> =>
   connection.send({ method: 'GET', path }).catch(error => error)
 
 t.test('a connection sends what it is given and reads status, cache status and body', async t => {
@@ -489,7 +502,7 @@ t.test('a shopper turns the shop’s errors into errors and escapes names', asyn
     response.writeHead(found ? 200 : 409, cache).end(answer)
   })
 
-  const shopper = httpCheckout(url)
+  const shopper = createCheckoutClient(url)
   t.teardown(shopper.close)
   t.strictSame(await shopper.lookUp('Café'), { product: { name: 'Café', price: 1, quantity: 2 }, hit: false })
 
@@ -503,7 +516,7 @@ t.test('a shopper turns the shop’s errors into errors and escapes names', asyn
 })
 
 t.test('a page of another web server is no answer', async t => {
-  const shopper = httpCheckout(await serve(t, (_, response) => response.end('<!doctype html>')))
+  const shopper = createCheckoutClient(await serve(t, (_, response) => response.end('<!doctype html>')))
   t.teardown(shopper.close)
   await t.rejects(shopper.products(), { message: 'GET /products answered 200 with "<!doctype html>"' })
 })
@@ -515,34 +528,34 @@ t.test('load goes on over every connection until its time is over, and stops at 
     requests += 1
     response.writeHead(status).end('{}')
   })
-  const meter = measuredServer(url, [process.pid]).load(2, connection =>
-    bodyOf(connection, { method: 'GET', path: '/' }),
+  const meter = createServerUnderTest(url, [process.pid]).createLoad(2, connection =>
+    fetchResponseBody(connection, { method: 'GET', path: '/' }),
   )
-  await meter.slice(50)
-  t.equal(meter.measured().count, requests)
+  await meter.runFor(50)
+  t.equal(meter.getStats().count, requests)
 
-  meter.restart()
-  t.equal(meter.measured().count, 0)
+  meter.reset()
+  t.equal(meter.getStats().count, 0)
   const [before, startedAt, cpuBeforeMs, clientBefore] = [
     requests,
     performance.now(),
-    cpuTimeMs(process.pid),
+    readCpuTimeMs(process.pid),
     process.cpuUsage(),
   ]
 
-  for (const sliceMs of [50, 50]) await meter.slice(sliceMs)
+  for (const sliceMs of [50, 50]) await meter.runFor(sliceMs)
   const elapsedMs = performance.now() - startedAt
-  const { count, mean, perSecond, cpuMs, clientCpuMs } = meter.measured()
+  const { count, mean, perSecond, cpuMs, clientCpuMs } = meter.getStats()
   const { user, system } = process.cpuUsage(clientBefore)
   t.equal(count, requests - before)
   t.ok(perSecond < count / 0.099 && perSecond > (count * 999) / elapsedMs, `${perSecond} a second`)
   t.ok((mean ?? 0) * count <= elapsedMs * 2, `${mean} ms, one request after the other on each`)
 
   // Less than a tick more: products of quotients are rounded.
-  t.ok(cpuMs * count < cpuTimeMs(process.pid) - cpuBeforeMs + tickMs, `${cpuMs} ms each`)
+  t.ok(cpuMs * count < readCpuTimeMs(process.pid) - cpuBeforeMs + cpuTickMs, `${cpuMs} ms each`)
   t.ok(clientCpuMs > 0 && clientCpuMs * count < (user + system) / 1000 + 1, `${clientCpuMs} ms each`)
   status = 503
-  await t.rejects(meter.slice(50), { message: 'a request under load failed: 503 {}' })
+  await t.rejects(meter.runFor(50), { message: 'a request under load failed: 503 {}' })
 })
 
 t.test('what is measured in turns warms up first, and then each has the same time', async t => {
@@ -555,8 +568,8 @@ t.test('what is measured in turns warms up first, and then each has the same tim
   })
 
   const measureInTurns = async (meters: object[], seconds: number) => {
-    const turns = new Rounds()
-    const figures = meters.map(meter => turns.add(meter as Meter))
+    const turns = new InterleavedRunner()
+    const figures = meters.map(meter => turns.add(meter as LoadGenerator))
     await turns.measure(seconds)
     t.ok(
       figures.every(({ count }) => count === log.length),
@@ -581,18 +594,18 @@ t.test('each order of a load has a key of its own', async t => {
     bodies.add(await text(request))
     response.end('{}')
   })
-  const server = measuredServer(url, [])
-  const meter = server.orders(3, ['Tux', 'Whale'])
-  await meter.slice(50)
+  const server = createServerUnderTest(url, [])
+  const meter = server.createOrderLoad(3, ['Tux', 'Whale'])
+  await meter.runFor(50)
 
-  const { count } = meter.measured()
-  meter.restart()
+  const { count } = meter.getStats()
+  meter.reset()
   t.strictSame([keys.size, server.ordered(), bodies.size], [count, count, 2], 'and counts, also after a restart')
 })
 
 t.test('the clean-up runs its last step first, and every step even if the work or another step fails', async t => {
   const done: number[] = []
-  const failing = withCleanUp(async cleanUp => {
+  const failing = withCleanup(async cleanUp => {
     cleanUp.add(() => done.push(1))
     cleanUp.add(() => Promise.reject(new Error('stuck')))
     cleanUp.add(async () => done.push(3))
@@ -604,16 +617,16 @@ t.test('the clean-up runs its last step first, and every step even if the work o
 
 t.test('what several workers do again and again is timed', async t => {
   let done = 0
-  const meter = new Meter([() => done++, () => new Promise(resolve => setImmediate(resolve, done++))])
-  await meter.slice(20)
-  const { count, p50, cpuMs } = meter.measured()
+  const meter = new LoadGenerator([() => done++, () => new Promise(resolve => setImmediate(resolve, done++))])
+  await meter.runFor(20)
+  const { count, p50, cpuMs } = meter.getStats()
   t.equal(count, done)
   t.ok(p50 !== null && p50 > 0)
   t.equal(cpuMs, 0, 'of no process')
 })
 
 t.test('processor time is read from /proc', { skip: process.platform !== 'linux' }, async t => {
-  const before = cpuTimeMs(process.pid)
+  const before = readCpuTimeMs(process.pid)
   const start = process.cpuUsage()
 
   const usedMs = () => {
@@ -622,12 +635,12 @@ t.test('processor time is read from /proc', { skip: process.platform !== 'linux'
   }
 
   // However little of the machine this process gets: what counts is what it got.
-  while (usedMs() < 3 * tickMs);
-  t.ok(cpuTimeMs(process.pid) > before)
+  while (usedMs() < 3 * cpuTickMs);
+  t.ok(readCpuTimeMs(process.pid) > before)
   const { user, system } = process.cpuUsage()
-  const difference = cpuTimeMs(process.pid) - (user + system) / 1000
-  t.ok(Math.abs(difference) <= 5 * tickMs, `${difference} ms from what the process knows of itself`)
-  t.throws(() => cpuTimeMs(2 ** 30), { code: 'ENOENT' })
+  const difference = readCpuTimeMs(process.pid) - (user + system) / 1000
+  t.ok(Math.abs(difference) <= 5 * cpuTickMs, `${difference} ms from what the process knows of itself`)
+  t.throws(() => readCpuTimeMs(2 ** 30), { code: 'ENOENT' })
 })
 
 t.test('what others take of the machine is seen', { skip: process.platform !== 'linux' }, async t => {
@@ -638,19 +651,19 @@ t.test('what others take of the machine is seen', { skip: process.platform !== '
   t.teardown(() => process.kill(pid, 'SIGKILL'))
   await once(shell, 'exit')
 
-  const disturbance = watchDisturbance()
-  const [beganAt, beganMs] = [performance.now(), cpuTimeMs(pid)]
-  await eventually('enough of its time to be counted', () => cpuTimeMs(pid) >= beganMs + 10 * tickMs)
-  const share = (cpuTimeMs(pid) - beganMs) / (performance.now() - beganAt) / availableParallelism()
+  const disturbance = monitorCpuContention()
+  const [beganAt, beganMs] = [performance.now(), readCpuTimeMs(pid)]
+  await waitFor('enough of its time to be counted', () => readCpuTimeMs(pid) >= beganMs + 10 * cpuTickMs)
+  const share = (readCpuTimeMs(pid) - beganMs) / (performance.now() - beganAt) / availableParallelism()
   t.ok((disturbance() ?? 0) > share / 2, `${disturbance()} of the machine, of which ${share} is what was started`)
 })
 
 t.test('what we start is no disturbance, not even once it has ended', async t => {
-  const before = familyTimeMs()
+  const before = readProcessTreeCpuTimeMs()
   const ours = spawn(process.execPath, ['-e', ''])
   await once(ours, 'exit')
-  const spentMs = familyTimeMs() - before
+  const spentMs = readProcessTreeCpuTimeMs() - before
 
   // However little of the machine it got: it takes Node more than that to start.
-  t.ok(spentMs >= 2 * tickMs, `${spentMs} ms`)
+  t.ok(spentMs >= 2 * cpuTickMs, `${spentMs} ms`)
 })

@@ -1,13 +1,13 @@
-export type DecimalMark = '.' | ','
+export type DecimalSeparator = '.' | ','
 
 interface Digits {
   /** The number, or null if it is ambiguous: `1.234` means 1234 in Germany, but about 1.2 in the USA. */
   value: number | null
   /** The decimal separator that this number implies; null if it implies none, as `12` does. */
-  decimalMark: DecimalMark | null
+  decimalSeparator: DecimalSeparator | null
 }
 
-export interface Amount extends Digits {
+export interface ParsedAmount extends Digits {
   /** The sign of the currency beside the number, such as `€` or `CHF`; empty if there is none. */
   currency: string
 }
@@ -16,7 +16,7 @@ export interface Amount extends Digits {
  * Parses an amount such as `1.234,50 €`, or returns null.
  * `fileMark` is the file's decimal separator, if known. It decides whether `1.234` means 1234 or a little over 1.
  */
-export function readAmount(text: string, fileMark: DecimalMark | null): Amount | null {
+export function parseAmount(text: string, fileMark: DecimalSeparator | null): ParsedAmount | null {
   // NFKC turns full-width digits and no-break spaces into plain ones.
   const plain = text.normalize('NFKC').replaceAll('−', '-').replaceAll('’', "'").trim()
   const [, before = '', digits, after = ''] = /^(\D*)(\d(?:.*\d)?)(\D*)$/.exec(plain) ?? []
@@ -33,33 +33,33 @@ export function readAmount(text: string, fileMark: DecimalMark | null): Amount |
   return { ...number, value: sign === '-' && number.value !== null ? -number.value : number.value, currency }
 }
 
-function readDigits(written: string, fileMark: DecimalMark | null): Digits | null {
+function readDigits(written: string, fileMark: DecimalSeparator | null): Digits | null {
   const text = written.replace(/^\d{1,3}(?:[ ']\d{3})+(?!\d)/, thousands => thousands.replaceAll(/\D/g, ''))
   const [isExponential, point, mantissa = '', exponent] = /^\d(?:([.,])(\d+))?E([+-]?\d{1,2})$/i.exec(text) ?? []
   if (isExponential !== undefined) {
     // Rejects a number that has lost digits: a spreadsheet may save 123456 from a narrow column as 1.23E+05.
     const isWhole = mantissa.length >= Number(exponent)
-    return { value: isWhole ? Number(text.replace(',', '.')) : null, decimalMark: markOf(point) }
+    return { value: isWhole ? Number(text.replace(',', '.')) : null, decimalSeparator: markOf(point) }
   }
 
   const [, whole = '', mark, decimals = ''] = /^([\d.,]*?)(?:([.,])(\d+))?$/.exec(text) ?? []
-  if (mark === undefined) return /^\d+$/.test(text) ? { value: Number(text), decimalMark: null } : null
+  if (mark === undefined) return /^\d+$/.test(text) ? { value: Number(text), decimalSeparator: null } : null
 
   const other = mark === '.' ? ',' : '.'
-  const asGroups = { value: Number(text.replaceAll(mark, '')), decimalMark: markOf(other) }
+  const asGroups = { value: Number(text.replaceAll(mark, '')), decimalSeparator: markOf(other) }
   if (/^\d*$/.test(whole)) {
     const mayBeGroups = decimals.length === 3 && /^[1-9]\d{0,2}$/.test(whole)
-    if (!mayBeGroups) return { value: Number(`${whole}.${decimals}`), decimalMark: markOf(mark) }
-    return fileMark === other ? asGroups : { value: null, decimalMark: null }
+    if (!mayBeGroups) return { value: Number(`${whole}.${decimals}`), decimalSeparator: markOf(mark) }
+    return fileMark === other ? asGroups : { value: null, decimalSeparator: null }
   }
   if (isGrouped(text, mark)) return asGroups
   if (!isGrouped(whole, other)) return null
 
-  return { value: Number(`${whole.replaceAll(other, '')}.${decimals}`), decimalMark: markOf(mark) }
+  return { value: Number(`${whole.replaceAll(other, '')}.${decimals}`), decimalSeparator: markOf(mark) }
 }
 
 /** True if `mark` separates thousands, as in `1.234.567`, or groups of digits as in India: `12.34.567`. */
-function isGrouped(text: string, mark: DecimalMark | string): boolean {
+function isGrouped(text: string, mark: DecimalSeparator | string): boolean {
   const [first = '', ...groups] = text.split(mark)
   const lengths = groups.map(group => (/^\d+$/.test(group) ? group.length : 0))
   const isUsual = /^\d{1,3}$/.test(first) && lengths.every(length => length === 3)
@@ -68,7 +68,7 @@ function isGrouped(text: string, mark: DecimalMark | string): boolean {
   return groups.length > 0 && (isUsual || isIndian)
 }
 
-function markOf(text: string | undefined): DecimalMark | null {
+function markOf(text: string | undefined): DecimalSeparator | null {
   return text === '.' || text === ',' ? text : null
 }
 

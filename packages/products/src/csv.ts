@@ -1,4 +1,4 @@
-import type { DecimalMark } from './amount.ts'
+import type { DecimalSeparator } from './amount.ts'
 import { phrase } from './phrase.ts'
 
 export interface Sheet {
@@ -13,7 +13,7 @@ export interface Sheet {
 const separators = [';', '\t', ',', '|']
 
 /** Returns one reading of the CSV text for each possible separator, because the file's separator is not known yet. */
-export function csvSheets(text: string): Sheet[] {
+export function createCsvSheets(text: string): Sheet[] {
   return separators.map(separator => ({ separator, rows: () => parseCsv(text, separator) }))
 }
 
@@ -45,7 +45,10 @@ function* parseCsv(text: string, separator: string): Generator<string[]> {
  * Writes CSV for spreadsheets: UTF-8 with a byte order mark, CRLF, and semicolons as separators if numbers use a comma.
  * Quotes any text that a spreadsheet might split into two cells, because the second cell could then run as a formula.
  */
-export function csvText(rows: readonly (readonly (string | number)[])[], decimalMark: DecimalMark = '.'): string {
+export function formatCsv(
+  rows: readonly (readonly (string | number)[])[],
+  decimalMark: DecimalSeparator = '.',
+): string {
   const quoted = (text: string) =>
     /[",;|\t\r\n]|[^\p{L}\p{N}'][=+@＝＋－＠-]/u.test(text) ? `"${text.replaceAll('"', '""')}"` : text
   const written = (cell: string | number) =>
@@ -74,12 +77,12 @@ const likeMonth =
   /^(?:\d{1,4}[\s./-]*)?(?:jan|feb|mar|apr|may|jun|jul|aug|sep|oct|nov|dec)[a-z]*\.?(?:[\s./,-]*\d{1,4}){0,2}$/i
 
 /** Prefixes an apostrophe to a text that a spreadsheet would otherwise run as a formula or turn into a number or date. */
-export function asText(text: string): string {
-  return mistaken.some(pattern => pattern.test(text)) || fromText(text) !== text ? `'${text}` : text
+export function escapeSpreadsheetText(text: string): string {
+  return mistaken.some(pattern => pattern.test(text)) || unescapeSpreadsheetText(text) !== text ? `'${text}` : text
 }
 
 /** Removes the leading apostrophe that exports add to stop a spreadsheet from reading a cell as a formula, number or date. */
-export function fromText(cell: string): string {
+export function unescapeSpreadsheetText(cell: string): string {
   const bare = cell.replace(/^'+/, '')
   const wasEscaped = bare !== cell && [...mistaken, likeMonth].some(pattern => pattern.test(bare))
   return wasEscaped ? cell.slice(1) : cell
@@ -89,13 +92,13 @@ const signs: Record<string, string> = { amp: '&', lt: '<', gt: '>', quot: '"', a
 const reference = /&(?:(amp|lt|gt|quot|apos|nbsp)|#(\d{1,6})|#x([\da-f]{1,5}));/g
 
 /** Turns `Tom &amp; Kate&#39;s` into `Tom & Kate's`: Etsy and other shops export their texts as HTML. */
-export function withoutHTMLSigns(text: string): string {
+export function decodeHtmlEntities(text: string): string {
   return text.replace(reference, (_, name, decimal, hex) =>
     name === undefined ? String.fromCodePoint(decimal ?? Number.parseInt(hex, 16)) : (signs[name] ?? ''),
   )
 }
 
 /** Escapes HTML entities for export: `&amp;` becomes `&amp;amp;`. Imports decode entities, and so get the original back. */
-export function withHTMLSigns(text: string): string {
+export function escapeHtmlEntities(text: string): string {
   return text.replace(reference, found => `&amp;${found.slice(1)}`)
 }

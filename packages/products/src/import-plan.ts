@@ -1,5 +1,5 @@
-import { productName } from '@bazaar/contract/product-name'
-import { type FileProduct, type Remark, remarkLines, shown } from './draft.ts'
+import { normalizeProductName } from '@bazaar/contract/product-name'
+import { formatImportNotes, type ImportedProduct, type ImportNote, quoteValue } from './validation.ts'
 
 export interface ShopProduct {
   name: string
@@ -25,7 +25,7 @@ export interface ImportPlan {
   lines: string[]
 }
 
-export interface ImportWishes {
+export interface ImportOptions {
   /** Whether the quantities in the file replace the stock of products that are in the shop already. */
   counted?: boolean
   /** Whether products that are not in the file go off sale. */
@@ -37,12 +37,12 @@ export interface ImportWishes {
 const compared = { price: 'new prices', title: 'new titles', perCustomer: 'new limits per customer' } as const
 
 export function planImport(
-  file: readonly FileProduct[],
+  file: readonly ImportedProduct[],
   shop: readonly ShopProduct[],
-  { counted = false, removeOthers = false, isPriceList = false }: ImportWishes,
+  { counted = false, removeOthers = false, isPriceList = false }: ImportOptions,
 ): ImportPlan {
   const plan: ImportPlan = { changes: [], counts: [], gone: [], lines: [] }
-  const remarks: Remark[] = []
+  const remarks: ImportNote[] = []
   const known = matched(file, shop)
 
   for (const wanted of file) {
@@ -50,7 +50,7 @@ export function planImport(
     if (held === undefined) {
       const kind = isPriceList ? 'not in the shop, and not made, since the file has only their prices' : 'new'
       if (!isPriceList) plan.changes.push(wanted)
-      remarks.push([kind, shown(textOf(wanted))])
+      remarks.push([kind, quoteValue(textOf(wanted))])
       continue
     }
 
@@ -62,13 +62,14 @@ export function planImport(
       const [from, to] = [before[field], wanted[field]]
       if (to === undefined || to === from) continue
       Object.assign(change, { [field]: to })
-      const texts = field === 'title' ? [shown(title), shown(to)] : [`${shown(title)} ${from ?? 'none'}`, to]
+      const texts =
+        field === 'title' ? [quoteValue(title), quoteValue(to)] : [`${quoteValue(title)} ${from ?? 'none'}`, to]
       remarks.push([kind, texts.join(' → ')])
     }
 
     if (wanted.title !== undefined && wanted.name !== name && wanted.name !== held.sku) {
       Object.assign(change, { sku: wanted.name })
-      remarks.push(['article numbers from now on', `${shown(title)} ${wanted.name}`])
+      remarks.push(['article numbers from now on', `${quoteValue(title)} ${wanted.name}`])
     }
 
     if (Object.keys(change).length > 1) plan.changes.push(change)
@@ -76,7 +77,7 @@ export function planImport(
 
     if (counted) plan.counts.push({ name, counted: wanted.quantity, seen })
     const kind = counted ? 'counted' : 'quantities not taken (--counted takes them)'
-    remarks.push([kind, `${shown(title)} ${seen} → ${wanted.quantity}`])
+    remarks.push([kind, `${quoteValue(title)} ${seen} → ${wanted.quantity}`])
   }
 
   const kept = new Set(known.values())
@@ -84,22 +85,22 @@ export function planImport(
     if (kept.has(held)) continue
     if (removeOthers) plan.gone.push(held.name)
     const kind = removeOthers ? 'off sale from now on' : 'still sold, though the file leaves them out'
-    remarks.push([kind, shown(textOf(held))])
+    remarks.push([kind, quoteValue(textOf(held))])
   }
 
-  return { ...plan, lines: remarkLines(remarks) }
+  return { ...plan, lines: formatImportNotes(remarks) }
 }
 
 /**
  * Pairs each product in the file with the same product in the shop. A product's `name` is its SKU, or its title if it has no SKU.
  * Adding SKUs to a file thus changes the names, so titles are compared as a fallback, to avoid creating duplicates.
  */
-function matched(file: readonly FileProduct[], shop: readonly ShopProduct[]): Map<FileProduct, ShopProduct> {
+function matched(file: readonly ImportedProduct[], shop: readonly ShopProduct[]): Map<ImportedProduct, ShopProduct> {
   // Normalises the shop's names again, because an older release may have stored them in another form.
-  const byName = new Map(shop.map(held => [productName(held.name), held]))
+  const byName = new Map(shop.map(held => [normalizeProductName(held.name), held]))
   const bySku = new Map(shop.map(held => [held.sku, held]))
   const byTitle = Map.groupBy(shop, ({ title }) => title)
-  const found = new Map<FileProduct, ShopProduct>()
+  const found = new Map<ImportedProduct, ShopProduct>()
 
   for (const wanted of file) {
     const held = byName.get(wanted.name) ?? bySku.get(wanted.name)

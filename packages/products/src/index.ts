@@ -1,10 +1,16 @@
-export { type Amount, type DecimalMark, readAmount } from './amount.ts'
-export type { ColumnMeaning, FileColumn, RememberedColumns, ToldColumns } from './columns.ts'
-export { columnMeanings, nameOfField, UnreadableProducts, withTold } from './columns.ts'
-export { asText, csvText } from './csv.ts'
-export { daysLeft, lookedBackDays } from './days-left.ts'
-export { type FileProduct, listed, shown } from './draft.ts'
-export { type ImportPlan, type ImportWishes, planImport, type ShopProduct } from './import-plan.ts'
+export { type DecimalSeparator, type ParsedAmount, parseAmount } from './amount.ts'
+export type { ColumnOverrides, ColumnRole, FileColumn, SavedColumnMappings } from './columns.ts'
+export { columnRoles, getFieldLabel, mergeColumnMappings, ProductFileError } from './columns.ts'
+export { escapeSpreadsheetText, formatCsv } from './csv.ts'
+export {
+  createLocalTimeFormatter,
+  type ExportTarget,
+  exportPaymentsCsv,
+  exportProductsCsv,
+  exportTargets,
+} from './csv-export.ts'
+export { type ImportOptions, type ImportPlan, planImport, type ShopProduct } from './import-plan.ts'
 export { type OpenedFile, openProductFile } from './open-file.ts'
-export { type ProductFile, type ReadOptions, readProducts } from './product-file.ts'
-export { paymentSheet, productSheet, type SheetReader, sheetReaders, wallClock } from './product-sheet.ts'
+export { type ProductFile, type ReadProductsOptions, readProducts } from './product-file.ts'
+export { estimateDaysOfStock, salesLookbackDays } from './stock-forecast.ts'
+export { formatTruncatedList, type ImportedProduct, quoteValue } from './validation.ts'

@@ -1,6 +1,6 @@
 import { type UnzipFileInfo, unzipSync, zipSync } from 'fflate'
 import readWorkbook from 'read-excel-file/universal'
-import { csvSheets, type Sheet } from './csv.ts'
+import { createCsvSheets, type Sheet } from './csv.ts'
 import { phrase } from './phrase.ts'
 
 /** The largest size of an unpacked workbook. A list of 100,000 products with many columns is smaller. */
@@ -36,22 +36,25 @@ export interface OpenedFile {
   /** The sheets of an Excel file. A CSV file gives one sheet for each possible separator, and a JSON file none. */
   sheets: Sheet[]
   /** The content of a JSON file; null for other files. */
-  list: unknown
+  json: unknown
   /** Whether the encoding of the text is only a guess, so that letters with accents may be wrong. */
-  isGuessed: boolean
+  isEncodingGuessed: boolean
 }
 
 /** Opens an Excel, CSV or JSON file of products. `decimals` is the number of decimals in the shop's currency. */
 export async function openProductFile(bytes: Uint8Array, fileName: string, decimals = 2): Promise<OpenedFile> {
   const start = String.fromCharCode(...bytes.subarray(0, 4))
-  if (start === 'PK\x03\x04') return { sheets: await workbookSheets(bytes, decimals), list: null, isGuessed: false }
+  if (start === 'PK\x03\x04')
+    return { sheets: await workbookSheets(bytes, decimals), json: null, isEncodingGuessed: false }
   if (start === '\xd0\xcf\x11\xe0') throw new Error(phrase('it is a workbook of Excel before 2007: save it as .xlsx'))
 
   const { text, isGuessed } = decodeText(bytes)
   if (text.trim() === '') throw new Error(phrase('it is empty'))
 
   const isJSON = /\.json$/i.test(fileName) || /^\s*[[{]/.test(text)
-  return isJSON ? { sheets: [], list: parseJSON(text), isGuessed } : { sheets: csvSheets(text), list: null, isGuessed }
+  return isJSON
+    ? { sheets: [], json: parseJSON(text), isEncodingGuessed: isGuessed }
+    : { sheets: createCsvSheets(text), json: null, isEncodingGuessed: isGuessed }
 }
 
 function parseJSON(text: string): unknown {

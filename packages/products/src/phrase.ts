@@ -7,7 +7,7 @@ export function phrase(sentence: string, values: Readonly<Record<string, unknown
 }
 
 /** The names of the product fields as they appear in messages. */
-export const fieldNames = {
+export const fieldLabels = {
   name: phrase('name'),
   sku: phrase('SKU'),
   title: phrase('title'),

@@ -1,5 +1,5 @@
 import t from 'tap'
-import { type FileProduct, openProductFile, planImport, productSheet, readProducts } from '../src/index.ts'
+import { exportProductsCsv, type ImportedProduct, openProductFile, planImport, readProducts } from '../src/index.ts'
 
 const today = '2026-12-21'
 const read = async (text: string) => readProducts(await openProductFile(Buffer.from(text), 'export.csv'), { today })
@@ -13,7 +13,7 @@ const mistakeOf = async (text: string) => {
 }
 
 /** What each shop system exports, shortened by columns that say nothing of price or stock. */
-const exports: Record<string, { file: string; products: FileProduct[]; remarks: RegExp[] }> = {
+const exports: Record<string, { file: string; products: ImportedProduct[]; remarks: RegExp[] }> = {
   Shopify: {
     file: `Handle,Title,Body (HTML),Vendor,Type,Tags,Published,Option1 Name,Option1 Value,Option2 Name,Option2 Value,Variant SKU,Variant Inventory Tracker,Variant Inventory Qty,Variant Inventory Policy,Variant Price,Variant Compare At Price,Variant Barcode,Image Src,Image Position,Price / International,Status
 tee,"Tee ""Sun""",<p>Soft</p>,Acme,Shirts,"a, b",true,Size,S,Colour,Red,TEE-S-R,shopify,4,deny,24.90,29.90,'4006381333931,https://shop.example/1.jpg,1,,active
@@ -130,8 +130,8 @@ for (const [system, { file, products, remarks }] of Object.entries(exports)) {
   t.test(`an export of ${system} is read as it is`, async t => {
     const found = await read(file)
     t.same(found.products, products)
-    t.equal(found.remarks.length, remarks.length, found.remarks.join('\n'))
-    t.match(found.remarks, remarks)
+    t.equal(found.notes.length, remarks.length, found.notes.join('\n'))
+    t.match(found.notes, remarks)
   })
 }
 
@@ -160,14 +160,14 @@ const shop = [
 ]
 
 t.test('what was exported is imported without a difference, and text stays text in a spreadsheet', async t => {
-  const sheet = productSheet(shop)
+  const sheet = exportProductsCsv(shop)
   t.equal(sheet.split('\r\n')[2], `'1984,"Orwell's &amp;amp; ""1984""",12,3,`)
-  const { products, remarks } = await read(sheet)
-  t.strictSame(remarks, [])
+  const { products, notes } = await read(sheet)
+  t.strictSame(notes, [])
 
   const { lines, ...plan } = planImport(products, shop, { counted: true, removeOthers: true })
   t.strictSame([lines, plan], [[], { changes: [], counts: [], gone: [] }])
-  t.match(productSheet(shop.slice(3, 4)), /^\ufeffname,price,quantity\r\n'Mar 5,1000,1\r\n$/)
+  t.match(exportProductsCsv(shop.slice(3, 4)), /^\ufeffname,price,quantity\r\n'Mar 5,1000,1\r\n$/)
 })
 
 t.test('a spreadsheet neither computes nor converts a text, and only what it would has an apostrophe', async t => {
@@ -192,7 +192,7 @@ t.test('a spreadsheet neither computes nor converts a text, and only what it wou
   }
 
   for (const [text, cell] of Object.entries(texts)) {
-    const sheet = productSheet([{ name: text, price: 1, quantity: 2 }])
+    const sheet = exportProductsCsv([{ name: text, price: 1, quantity: 2 }])
     t.equal(sheet, `\ufeffname,price,quantity\r\n${cell},1,2\r\n`)
     if (!text.includes('\t')) t.equal((await read(sheet)).products[0]?.name, text, 'it comes back')
   }

@@ -1,5 +1,5 @@
 import t from 'tap'
-import { openProductFile, readProducts, withTold } from '../src/index.ts'
+import { mergeColumnMappings, openProductFile, readProducts } from '../src/index.ts'
 
 const today = '2026-12-21'
 const read = async (text: string) => readProducts(await openProductFile(Buffer.from(text), 'export.csv'), { today })
@@ -41,7 +41,7 @@ simple,REVIEW,Waits for review,2,,,1,5,,"3,00",,
 
 for (const [language, headings] of Object.entries(wooCommerce)) {
   t.test(`variants, sales and stock of WooCommerce in ${language}`, async t => {
-    const { products, remarks } = await read(headings + wooRows)
+    const { products, notes } = await read(headings + wooRows)
     t.strictSame(products, [
       { name: 'TS-1', price: 14.9, title: 'T-Shirt - Red', quantity: 3 },
       { name: 'TEA', price: 5.5, title: 'Green tea', quantity: 40 },
@@ -50,7 +50,7 @@ for (const [language, headings] of Object.entries(wooCommerce)) {
       { name: 'LATE', price: 3, title: 'On its way', quantity: 0 },
       { name: 'FREE', price: 3, title: 'Not counted' },
     ])
-    t.match(remarks, [
+    t.match(notes, [
       /^not used: "[^"]+"$/,
       /a sale: "Green tea"$/,
       /"FREE"$/,
@@ -104,23 +104,23 @@ t.test('an owner says what a column is, and sees what each is taken for', async 
   ])
 
   const told = new Map([['Nazwa', 'title'] as const, ['Cena', 'price'] as const, ['Stan', 'quantity'] as const])
-  const { products, columns } = readProducts(file, { told })
+  const { products, columns } = readProducts(file, { overrides: told })
   t.strictSame(products, [{ name: 'Tux', price: 12.5, quantity: 3 }])
   t.strictSame(
-    columns.map(({ meaning }) => meaning),
+    columns.map(({ role }) => role),
     ['title', 'price', 'quantity', 'not used'],
   )
   t.throws(
-    () => readProducts(file, { told: new Map([['Cana', 'price']]) }),
+    () => readProducts(file, { overrides: new Map([['Cana', 'price']]) }),
     /^no column is called "Cana"; there are "Nazwa",/,
   )
 
   const sale = await openProductFile(Buffer.from('Name,Net,Gross,Sale price\nTux,10,12,9\n'), 'sale.csv')
   const isOn = new Map([['Gross', 'price'] as const, ['Sale price', 'sale price'] as const])
-  t.match(readProducts(sale, { told: isOn }).products, [{ price: 9 }])
+  t.match(readProducts(sale, { overrides: isOn }).products, [{ price: 9 }])
 
   const isOff = new Map([['Gross', 'price'] as const, ['Sale price', 'not used'] as const])
-  t.match(readProducts(sale, { told: isOff }).products, [{ price: 12 }])
+  t.match(readProducts(sale, { overrides: isOff }).products, [{ price: 12 }])
 })
 
 t.test('the short headings of German and French lists are known, and the price with tax counts', async t => {
@@ -135,10 +135,11 @@ t.test('the short headings of German and French lists are known, and the price w
 })
 
 t.test('a column that was told once is known in later files', async t => {
-  const first = withTold([], new Map([['Netto', 'price'] as const, ['Akcja', 'sale price'] as const]))
-  const remembered = withTold(first, new Map([['Brutto', 'price'] as const]))
+  const first = mergeColumnMappings([], new Map([['Netto', 'price'] as const, ['Akcja', 'sale price'] as const]))
+  const remembered = mergeColumnMappings(first, new Map([['Brutto', 'price'] as const]))
   const priceIn = async (text: string, told = new Map()) =>
-    readProducts(await openProductFile(Buffer.from(text), 'next.csv'), { remembered, told }).products[0]?.price
+    readProducts(await openProductFile(Buffer.from(text), 'next.csv'), { savedMappings: remembered, overrides: told })
+      .products[0]?.price
   t.equal(await priceIn('Name,Netto\nTux,10\n'), 10)
   t.equal(await priceIn('Name,Price\nTux,11\n'), 11, 'a file need not have the column')
   t.equal(await priceIn('Name,Netto,Brutto\nTux,10,12\n'), 12, 'the newer word counts')

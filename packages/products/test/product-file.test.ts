@@ -1,6 +1,6 @@
 import { zipSync } from 'fflate'
 import t from 'tap'
-import { readAmount } from '../src/amount.ts'
+import { parseAmount } from '../src/amount.ts'
 import { openProductFile, readProducts } from '../src/index.ts'
 
 const today = '2026-12-21'
@@ -74,14 +74,14 @@ t.test('a file of products is read alike in whatever form it was saved', async t
 })
 
 t.test('what was not taken as it stands is said', async t => {
-  t.strictSame((await read(clean)).remarks, [])
-  t.match((await read(forms['in windows-1252'] as Buffer)).remarks, [/^read as windows-1252, .* "Füchsin"/])
-  t.match((await read('name,price,quantity,colour\nTux,1,2,x')).remarks, ['not used: "colour"'])
+  t.strictSame((await read(clean)).notes, [])
+  t.match((await read(forms['in windows-1252'] as Buffer)).notes, [/^read as windows-1252, .* "Füchsin"/])
+  t.match((await read('name,price,quantity,colour\nTux,1,2,x')).notes, ['not used: "colour"'])
 
   const odd = await read('name,price,quantity,a\u009b2Jb\u202ec\nTux,1,2,x')
-  t.match(odd.remarks, ['not used: "a\\u009b2Jb\\u202ec"'], 'a terminal obeys none of it')
-  t.match((await read('SKU,Name,Price,Colour,Pack\nC-1,A chair,13,white,4\n')).remarks, ['not used: "Colour", "Pack"'])
-  t.match(await read('name;price\nTux;1\n'), { products: [{ name: 'Tux', price: 1 }], remarks: [] })
+  t.match(odd.notes, ['not used: "a\\u009b2Jb\\u202ec"'], 'a terminal obeys none of it')
+  t.match((await read('SKU,Name,Price,Colour,Pack\nC-1,A chair,13,white,4\n')).notes, ['not used: "Colour", "Pack"'])
+  t.match(await read('name;price\nTux;1\n'), { products: [{ name: 'Tux', price: 1 }], notes: [] })
 })
 
 t.test('a number is read in every usual spelling, and one that has two meanings in none', async t => {
@@ -104,12 +104,12 @@ t.test('a number is read in every usual spelling, and one that has two meanings 
   }
 
   for (const [value, texts] of Object.entries(spellings)) {
-    for (const text of texts) t.equal(readAmount(text, null)?.value, Number(value), text)
+    for (const text of texts) t.equal(parseAmount(text, null)?.value, Number(value), text)
   }
 
-  for (const text of ['1.234', '1,234', '1.234 €', '1.23E+05']) t.match(readAmount(text, null), { value: null }, text)
-  t.equal(readAmount('1.234', ',')?.value, 1234, 'the rest of the file tells')
-  t.equal(readAmount('1.234', '.')?.value, null, 'but no price has three decimals')
+  for (const text of ['1.234', '1,234', '1.234 €', '1.23E+05']) t.match(parseAmount(text, null), { value: null }, text)
+  t.equal(parseAmount('1.234', ',')?.value, 1234, 'the rest of the file tells')
+  t.equal(parseAmount('1.234', '.')?.value, null, 'but no price has three decimals')
 
   const none = [
     '',
@@ -126,7 +126,7 @@ t.test('a number is read in every usual spelling, and one that has two meanings 
     '2026-11-05',
   ]
 
-  for (const text of none) t.equal(readAmount(text, null), null, text)
+  for (const text of none) t.equal(parseAmount(text, null), null, text)
 })
 
 t.test('a price has the decimals of the currency, and a cell the price that it shows', async t => {

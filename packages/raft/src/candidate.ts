@@ -1,12 +1,12 @@
-import type { Member, RoleHandler, Transitions } from './member.ts'
+import type { Member, RoleHandler, RoleTransitions } from './member.ts'
 import type { MemberId, Message } from './types.ts'
 import { quorumSize } from './voting.ts'
 
 /** Ticks between pre-vote retries after the leader disconnects. Other members refuse until they notice the disconnect too. */
-export const hintRetryTicks = 2
+export const fastRetryTicks = 2
 
 /** How many quick pre-vote retries a candidate makes before it falls back to the normal election timeout. */
-export const hintRetriesMax = 5
+export const defaultMaxFastRetries = 5
 
 /**
  * Asks the other members for their votes (Raft paper, section 5.2; figure 2, "Candidates"). First comes a pre-vote (Raft thesis,
@@ -15,21 +15,21 @@ export const hintRetriesMax = 5
  */
 export class Candidate implements RoleHandler {
   readonly leader = null
-  readonly settled = false
+  readonly hasActiveLeader = false
   readonly #member: Member
-  readonly #transitions: Transitions
+  readonly #transitions: RoleTransitions
   readonly #granted = new Set<MemberId>()
   #preVote = true
   #retriesLeft: number
 
-  constructor(member: Member, transitions: Transitions, hinted: boolean) {
+  constructor(member: Member, transitions: RoleTransitions, hinted: boolean) {
     this.#member = member
     this.#transitions = transitions
-    this.#retriesLeft = hinted ? (member.options.hintRetries ?? hintRetriesMax) : 0
+    this.#retriesLeft = hinted ? (member.options.hintRetries ?? defaultMaxFastRetries) : 0
   }
 
-  get ticksToDue(): number {
-    return this.#member.timer.remaining
+  get ticksUntilDue(): number {
+    return this.#member.timer.remainingTicks
   }
 
   /** Starts a pre-vote: asks the others whether they would vote for this member. A single member becomes leader at once. */
@@ -37,9 +37,9 @@ export class Candidate implements RoleHandler {
     this.#preVote = true
     if (this.#retriesLeft > 0) {
       this.#retriesLeft -= 1
-      this.#member.timer.remaining = hintRetryTicks
+      this.#member.timer.remainingTicks = fastRetryTicks
     } else {
-      this.#member.timer.restart()
+      this.#member.timer.reset()
     }
 
     this.#ask()
@@ -57,7 +57,7 @@ export class Candidate implements RoleHandler {
   }
 
   /** Asks a member again for its vote when there is a new connection to it, because the earlier request may be lost. */
-  connected(member: MemberId): void {
+  onConnected(member: MemberId): void {
     if (!this.#granted.has(member)) this.#request(member)
   }
 
@@ -78,20 +78,20 @@ export class Candidate implements RoleHandler {
     this.#granted.add(member)
     if (this.#granted.size < quorumSize(this.#member.options.members.length)) return
     if (this.#preVote) this.#standForElection()
-    else this.#transitions.lead()
+    else this.#transitions.becomeLeader()
   }
 
   #standForElection(): void {
     this.#preVote = false
-    this.#member.enterTerm(this.#member.term + 1)
+    this.#member.advanceTerm(this.#member.term + 1)
     this.#member.voteFor(this.#member.id)
-    this.#member.timer.restart()
+    this.#member.timer.reset()
 
     // After a leader disconnects, several members may stand for election at once and split the vote. To recover from a split
     // quickly, this election times out after about a tenth of the usual time.
     const { hintRetries, electionTicks } = this.#member.options
     if (hintRetries !== undefined && this.#retriesLeft > 0) {
-      this.#member.timer.remaining -= Math.floor(0.9 * electionTicks)
+      this.#member.timer.remainingTicks -= Math.floor(0.9 * electionTicks)
     }
 
     this.#ask()

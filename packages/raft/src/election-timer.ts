@@ -1,30 +1,30 @@
-import type { MemberId, Options } from './types.ts'
+import type { MemberId, RaftOptions } from './types.ts'
 
 /** This member's rank in the order of preferred leaders: how many members have a higher id, not counting `ignored`. */
-export function rankOf(options: Options, ignored: MemberId | null): number {
+export function getElectionRank(options: RaftOptions, ignored: MemberId | null): number {
   return options.members.filter(member => member > options.id && member !== ignored).length
 }
 
 /** Counts the ticks until this member starts an election (Raft paper, section 5.2). The highest id waits the shortest time. */
 export class ElectionTimer {
-  readonly #options: Options
+  readonly #options: RaftOptions
   readonly #baseTicks: number
-  remaining = 0
+  remainingTicks = 0
 
-  constructor(options: Options) {
+  constructor(options: RaftOptions) {
     this.#options = options
-    this.#baseTicks = options.electionTicks + options.preferenceTicks * rankOf(options, null)
-    this.restart()
+    this.#baseTicks = options.electionTicks + options.preferenceTicks * getElectionRank(options, null)
+    this.reset()
   }
 
   /** Starts a new countdown of random length, so that members seldom start elections together (Raft paper, section 5.2). */
-  restart(): void {
+  reset(): void {
     const { jitterTicks, random } = this.#options
-    this.remaining = this.#baseTicks + Math.floor(random() * (jitterTicks + 1))
+    this.remainingTicks = this.#baseTicks + Math.floor(random() * (jitterTicks + 1))
   }
 
   tick(): boolean {
-    this.remaining -= 1
-    return this.remaining <= 0
+    this.remainingTicks -= 1
+    return this.remainingTicks <= 0
   }
 }

@@ -1,48 +1,48 @@
-import { rankOf } from './election-timer.ts'
-import type { Member, RoleHandler, Transitions } from './member.ts'
-import { LedRole, type Replication } from './replication.ts'
+import { type AppendReceiver, PassiveRole } from './append-receiver.ts'
+import { getElectionRank } from './election-timer.ts'
+import type { Member, RoleHandler, RoleTransitions } from './member.ts'
 import type { MemberId, Message } from './types.ts'
 
 /** Follows the leader, and starts an election when it hears from none (Raft paper, section 5.2; figure 2, "Followers"). */
-export class Follower extends LedRole implements RoleHandler {
-  readonly #transitions: Transitions
+export class Follower extends PassiveRole implements RoleHandler {
+  readonly #transitions: RoleTransitions
   /** True if there is probably no leader: its connection has closed, or the cluster is new. Elections are then retried faster. */
   #hinted = false
 
-  constructor(member: Member, transitions: Transitions, replication?: Replication) {
+  constructor(member: Member, transitions: RoleTransitions, replication?: AppendReceiver) {
     super(member, replication)
     this.#transitions = transitions
   }
 
-  get ticksToDue(): number {
-    return this.member.timer.remaining
+  get ticksUntilDue(): number {
+    return this.member.timer.remainingTicks
   }
 
   tick(): void {
-    this.replication.tick()
-    if (this.member.timer.tick()) this.#transitions.campaign(this.#hinted)
+    this.receiver.tick()
+    if (this.member.timer.tick()) this.#transitions.becomeCandidate(this.#hinted)
   }
 
   receive(message: Message): void {
     if (message.type !== 'appendRequest') return
     this.#hinted = false
-    this.member.timer.restart()
-    this.replication.accept(message)
+    this.member.timer.reset()
+    this.receiver.handleAppendRequest(message)
   }
 
-  closed(member: MemberId): void {
-    if (member === this.replication.leader) this.expectElection(member)
+  onDisconnected(member: MemberId): void {
+    if (member === this.receiver.leader) this.scheduleEarlyElection(member)
   }
 
   /**
    * Schedules an early election, because the leader `gone` has disconnected or the cluster is new (`gone` is null).
    * The remaining member with the highest id starts at once. Each lower id waits `preferenceTicks` longer.
    */
-  expectElection(gone: MemberId | null): void {
-    const rank = rankOf(this.member.options, gone)
-    this.replication.forgetLeader()
+  scheduleEarlyElection(gone: MemberId | null): void {
+    const rank = getElectionRank(this.member.options, gone)
+    this.receiver.clearLeader()
     this.#hinted = true
-    this.member.timer.remaining = rank * this.member.options.preferenceTicks
-    if (rank === 0) this.#transitions.campaign(true)
+    this.member.timer.remainingTicks = rank * this.member.options.preferenceTicks
+    if (rank === 0) this.#transitions.becomeCandidate(true)
   }
 }

@@ -1,18 +1,18 @@
-import type { Member, RoleHandler, Transitions } from './member.ts'
+import type { Member, RoleHandler, RoleTransitions } from './member.ts'
 import { Progress } from './progress.ts'
 import { type AppendResponse, assert, type Entry, type MemberId, type Message } from './types.ts'
-import { majorityValue, quorumSize } from './voting.ts'
+import { quorumSize, quorumValue } from './voting.ts'
 
 const noEntries: readonly Entry[] = Object.freeze([])
 
 /** The leader role: replicates the log to the followers and commits entries (Raft paper, sections 5.3 and 5.4). */
 export class Leader implements RoleHandler {
   /** Whether this member knows of a live leader. Always true, because this member is the leader. */
-  readonly settled = true
+  readonly hasActiveLeader = true
   readonly #member: Member
-  readonly #transitions: Transitions
+  readonly #transitions: RoleTransitions
   readonly #followers: readonly Progress[]
-  readonly #reads: Reads
+  readonly #reads: ReadIndexQueue
   /** A counter that each request carries and each response echoes, so that the leader can recognize stale responses. */
   #round = 1
   #ticks = 0
@@ -20,12 +20,12 @@ export class Leader implements RoleHandler {
   /** The index of the last log entry at the time of the last heartbeat. */
   #heartbeatIndex = 0
 
-  constructor(member: Member, transitions: Transitions) {
+  constructor(member: Member, transitions: RoleTransitions) {
     const { options, others, log } = member
     this.#member = member
     this.#transitions = transitions
     this.#followers = others.map(other => new Progress(other, options, log.lastIndex + 1))
-    this.#reads = new Reads(member)
+    this.#reads = new ReadIndexQueue(member)
     this.#ticksToHeartbeat = options.heartbeatTicks
   }
 
@@ -34,14 +34,14 @@ export class Leader implements RoleHandler {
   }
 
   /** The number of ticks until the leader next has work: sending entries, sending a heartbeat, or stepping down. */
-  get ticksToDue(): number {
+  get ticksUntilDue(): number {
     if (this.#followers.some(follower => this.#countWaiting(follower) > 0 && this.#isUrgent(follower))) return 1
     return Math.min(this.#ticksToHeartbeat, this.#member.options.electionTicks - this.#ticksUnheard)
   }
 
   /** For how many ticks the leader has not heard from a majority of the members. */
   get #ticksUnheard(): number {
-    return this.#ticks - majorityValue([this.#ticks, ...this.#followers.map(follower => follower.heardAt)])
+    return this.#ticks - quorumValue([this.#ticks, ...this.#followers.map(follower => follower.lastResponseTick)])
   }
 
   /**
@@ -50,7 +50,7 @@ export class Leader implements RoleHandler {
    */
   start(): void {
     const { options, log, term } = this.#member
-    this.#member.append([options.seal(log.lastIndex + 1, term, null)])
+    this.#member.append([options.createEntry(log.lastIndex + 1, term, null)])
     for (const follower of this.#followers) this.#replicate(follower)
   }
 
@@ -59,7 +59,7 @@ export class Leader implements RoleHandler {
 
     const { options, log, term } = this.#member
     const first = log.lastIndex + 1
-    this.#member.append(payloads.map((payload, position) => options.seal(first + position, term, payload)))
+    this.#member.append(payloads.map((payload, position) => options.createEntry(first + position, term, payload)))
     this.#ticksToHeartbeat = Math.min(this.#ticksToHeartbeat, options.heartbeatTicks)
     for (const follower of this.#followers) this.#replicateSoon(follower)
   }
@@ -69,16 +69,16 @@ export class Leader implements RoleHandler {
     this.#confirmReads()
   }
 
-  resign(): void {
-    this.#reads.refuse()
-    this.#member.timer.restart()
+  stepDown(): void {
+    this.#reads.rejectAll()
+    this.#member.timer.reset()
   }
 
   tick(): void {
     this.#ticks += 1
     this.#ticksToHeartbeat -= 1
     if (this.#ticksUnheard >= this.#member.options.electionTicks) {
-      this.#transitions.follow()
+      this.#transitions.becomeFollower()
       return
     }
 
@@ -96,15 +96,15 @@ export class Leader implements RoleHandler {
     if (message.type === 'appendResponse') this.#answered(message)
   }
 
-  persisted(): void {
+  onPersisted(): void {
     this.#commit()
   }
 
   /** Finds out again which entries a newly connected follower has. It may have missed messages or lost its log. */
-  connected(member: MemberId): void {
+  onConnected(member: MemberId): void {
     const follower = this.#followerOf(member)
     this.#round += 1
-    follower.setBack(this.#member.log.lastIndex, this.#round)
+    follower.rewind(this.#member.log.lastIndex, this.#round)
     follower.matchIndex = 0
     this.#send(follower, 0)
   }
@@ -113,17 +113,17 @@ export class Leader implements RoleHandler {
    * Called when a follower disconnects. Normally, followers that are not needed for a majority get new entries late.
    * They may be needed now, so all followers get their entries at once.
    */
-  closed(): void {
+  onDisconnected(): void {
     for (const follower of this.#followers) this.#replicate(follower)
   }
 
   #answered(response: AppendResponse): void {
     const follower = this.#followerOf(response.from)
     assert(response.round <= this.#round, `no round after ${this.#round} was started`, response.round)
-    follower.heardAt = this.#ticks
+    follower.lastResponseTick = this.#ticks
     follower.round = Math.max(follower.round, response.round)
 
-    if (follower.isCurrent(response.round)) {
+    if (follower.isCurrentRound(response.round)) {
       if (response.accepted) this.#accepted(follower, response.matchIndex)
       else this.#refused(follower, response)
     }
@@ -133,7 +133,7 @@ export class Leader implements RoleHandler {
 
   #accepted(follower: Progress, matchIndex: number): void {
     assert(matchIndex <= this.#member.log.lastIndex, `no entry after ${this.#member.log.lastIndex} matches`, matchIndex)
-    follower.accepted(matchIndex)
+    follower.recordMatch(matchIndex)
     this.#commit()
     this.#replicateSoon(follower)
   }
@@ -141,7 +141,7 @@ export class Leader implements RoleHandler {
   /** Handles a rejected append: backs up to the last entry at which both logs may match, and resends (Raft paper, 5.3). */
   #refused(follower: Progress, { conflictIndex, conflictTerm }: AppendResponse): void {
     this.#round += 1
-    follower.setBack(this.#member.log.lastIndexWithin(conflictTerm, conflictIndex), this.#round)
+    follower.rewind(this.#member.log.findConflictByTerm(conflictTerm, conflictIndex), this.#round)
     this.#send(follower, this.#countFor(follower))
   }
 
@@ -151,7 +151,7 @@ export class Leader implements RoleHandler {
   }
 
   #isUrgent(follower: Progress): boolean {
-    return this.#isNear(follower) || this.#countWaiting(follower) >= this.#member.options.entriesPerAppendMax
+    return this.#isNear(follower) || this.#countWaiting(follower) >= this.#member.options.maxEntriesPerAppend
   }
 
   /** How many entries have not been sent to the follower yet. */
@@ -171,13 +171,13 @@ export class Leader implements RoleHandler {
   }
 
   #replicate(follower: Progress): void {
-    while (follower.mayAppend && this.#countWaiting(follower) > 0) {
+    while (follower.canAppend && this.#countWaiting(follower) > 0) {
       this.#send(follower, this.#countFor(follower))
     }
   }
 
   #countFor(follower: Progress): number {
-    return Math.min(this.#countWaiting(follower), this.#member.options.entriesPerAppendMax, follower.allowance)
+    return Math.min(this.#countWaiting(follower), this.#member.options.maxEntriesPerAppend, follower.sendBudget)
   }
 
   /** Sends each follower an empty append request. A follower that has missed entries rejects it, and gets them resent. */
@@ -197,7 +197,7 @@ export class Leader implements RoleHandler {
 
     const range = { prevIndex, prevTerm, count, entries: noEntries, commitIndex, round: this.#round }
     this.#member.send({ type: 'appendRequest', from, to: follower.member, term, ...range })
-    follower.sent(count)
+    follower.recordSent(count)
   }
 
   /**
@@ -206,7 +206,7 @@ export class Leader implements RoleHandler {
    */
   #commit(): void {
     const { durableIndex, commitIndex, log, term } = this.#member
-    const index = majorityValue([durableIndex, ...this.#followers.map(follower => follower.matchIndex)])
+    const index = quorumValue([durableIndex, ...this.#followers.map(follower => follower.matchIndex)])
     if (index <= commitIndex || log.termAt(index) !== term) return
     this.#member.commit(index)
     this.#confirmReads()
@@ -214,14 +214,14 @@ export class Leader implements RoleHandler {
 
   /** Before reads are answered, checks that this member still leads: sends heartbeats, which a majority must answer. */
   #confirmReads(): void {
-    if (this.#reads.idle) return
+    if (this.#reads.isIdle) return
 
     if (this.#reads.startRound(this.#round + 1)) {
       this.#round += 1
       this.#heartbeat()
     }
 
-    const echoed = majorityValue([this.#round, ...this.#followers.map(follower => follower.round)])
+    const echoed = quorumValue([this.#round, ...this.#followers.map(follower => follower.round)])
     if (this.#reads.confirm(echoed)) this.#confirmReads()
   }
 
@@ -243,7 +243,7 @@ interface Round {
  * Read requests that wait until a majority confirms that this member still leads (ReadIndex; Raft thesis, section 6.4).
  * One round of heartbeats runs at a time, and all reads that arrive meanwhile share the next round.
  */
-export class Reads {
+export class ReadIndexQueue {
   readonly #member: Member
   #waiting: number[] = []
   #current: Round | null = null
@@ -252,7 +252,7 @@ export class Reads {
     this.#member = member
   }
 
-  get idle(): boolean {
+  get isIdle(): boolean {
     return this.#current === null && this.#waiting.length === 0
   }
 
@@ -278,9 +278,9 @@ export class Reads {
     return true
   }
 
-  refuse(): void {
-    for (const id of this.#current?.ids ?? []) this.#member.refuseRead(id)
-    for (const id of this.#waiting) this.#member.refuseRead(id)
+  rejectAll(): void {
+    for (const id of this.#current?.ids ?? []) this.#member.rejectRead(id)
+    for (const id of this.#waiting) this.#member.rejectRead(id)
     this.#current = null
     this.#waiting = []
   }

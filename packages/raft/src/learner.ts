@@ -1,13 +1,13 @@
+import { type AppendReceiver, PassiveRole } from './append-receiver.ts'
 import type { Member, RoleHandler } from './member.ts'
-import { LedRole, type Replication } from './replication.ts'
 import type { MemberId, Message } from './types.ts'
 
 /** Callbacks for the two ways in which a learner (a non-voting member) becomes a voting member. */
-export interface Promotion {
+export interface PromotionCallbacks {
   /** Called when the learner has copied the leader's log. The member then becomes an ordinary follower of the same leader. */
-  caughtUp(replication: Replication): void
+  onCaughtUp(replication: AppendReceiver): void
   /** Called when the learner has found out that the cluster is new, so that there is nothing to copy. */
-  founded(): void
+  onBootstrap(): void
 }
 
 /**
@@ -20,47 +20,47 @@ export interface Promotion {
  *
  * In a new cluster, where all logs are empty and all terms are 0, there is nothing to recover, and it may vote at once.
  */
-export class Learner extends LedRole implements RoleHandler {
-  readonly #promotion: Promotion
-  readonly #census: Census
+export class Learner extends PassiveRole implements RoleHandler {
+  readonly #promotion: PromotionCallbacks
+  readonly #census: PeerSurvey
   #ticksToCensus = 1
 
-  constructor(member: Member, promotion: Promotion) {
+  constructor(member: Member, promotion: PromotionCallbacks) {
     super(member)
     this.#promotion = promotion
-    this.#census = new Census(member.others)
+    this.#census = new PeerSurvey(member.others)
   }
 
-  get ticksToDue(): number {
+  get ticksUntilDue(): number {
     return this.#ticksToCensus
   }
 
   /** Records the sender's term. Returns whether this member knows its own term, which it may have lost with its disk. */
-  recollect(message: Message): boolean {
-    this.#census.note(message)
-    if (this.member.knowsTerm) return true
-    if (!this.#census.complete || this.#census.highestTerm === 0) return false
+  recoverTerm(message: Message): boolean {
+    this.#census.record(message)
+    if (this.member.isTermKnown) return true
+    if (!this.#census.isComplete || this.#census.highestTerm === 0) return false
     this.#recallTerm()
 
     return true
   }
 
   /** Lets this member vote if it has all entries that the leader has committed, or if the cluster is new. */
-  graduate(): void {
-    const { leader } = this.replication
-    if (leader !== null && this.replication.caughtUp) {
+  maybePromote(): void {
+    const { leader } = this.receiver
+    if (leader !== null && this.receiver.isCaughtUp) {
       this.#startVoting(leader)
-      this.#promotion.caughtUp(this.replication)
+      this.#promotion.onCaughtUp(this.receiver)
     } else if (this.#hasNothingToRecover) {
       this.#recallTerm()
       this.#startVoting(this.member.id)
-      this.#promotion.founded()
+      this.#promotion.onBootstrap()
     }
   }
 
   tick(): void {
-    this.replication.tick()
-    if (!this.replication.settled) this.replication.forgetLeader()
+    this.receiver.tick()
+    if (!this.receiver.hasActiveLeader) this.receiver.clearLeader()
     this.#ticksToCensus -= 1
 
     if (this.#ticksToCensus <= 0) {
@@ -68,43 +68,43 @@ export class Learner extends LedRole implements RoleHandler {
       for (const other of this.member.others) this.#ask(other)
     }
 
-    this.graduate()
+    this.maybePromote()
   }
 
   receive(message: Message): void {
-    if (message.type === 'appendRequest') this.replication.accept(message)
+    if (message.type === 'appendRequest') this.receiver.handleAppendRequest(message)
   }
 
-  override persisted(): void {
-    super.persisted()
-    this.graduate()
+  override onPersisted(): void {
+    super.onPersisted()
+    this.maybePromote()
   }
 
-  connected(member: MemberId): void {
+  onConnected(member: MemberId): void {
     this.#ask(member)
   }
 
-  closed(member: MemberId): void {
-    if (member === this.replication.leader) this.replication.forgetLeader()
+  onDisconnected(member: MemberId): void {
+    if (member === this.receiver.leader) this.receiver.clearLeader()
   }
 
   get #hasNothingToRecover(): boolean {
     const { others, log, term } = this.member
     if (log.lastIndex > 0) return others.length === 0
-    return term === 0 && this.#census.highestTerm === 0 && this.#census.everyoneEmpty
+    return term === 0 && this.#census.highestTerm === 0 && this.#census.areAllLogsEmpty
   }
 
   /** Switches to the highest known term: the stored term, the last log entry's term, or a term reported by another member. */
   #recallTerm(): void {
-    const { term: noted, knowsTerm, log } = this.member
+    const { term: noted, isTermKnown, log } = this.member
     const term = Math.max(noted, this.#census.highestTerm, log.lastTerm)
-    if (term > (knowsTerm ? noted : 0)) this.member.enterTerm(term)
+    if (term > (isTermKnown ? noted : 0)) this.member.advanceTerm(term)
   }
 
   /** Sends a pre-vote request only to learn the other member's term and log length from the response. */
   #ask(to: MemberId): void {
-    const { id: from, term, knowsTerm, log } = this.member
-    if (knowsTerm && log.lastIndex > 0) return
+    const { id: from, term, isTermKnown, log } = this.member
+    if (isTermKnown && log.lastIndex > 0) return
     const { lastIndex, lastTerm } = log
     this.member.send({ type: 'preVoteRequest', from, to, term: term + 1, lastIndex, lastTerm })
   }
@@ -120,7 +120,7 @@ export class Learner extends LedRole implements RoleHandler {
 }
 
 /** What a learner has heard about the other members since it started: their terms, and whether their logs are empty. */
-export class Census {
+export class PeerSurvey {
   readonly #others: readonly MemberId[]
   readonly #terms = new Map<MemberId, number>()
   readonly #empty = new Set<MemberId>()
@@ -130,7 +130,7 @@ export class Census {
   }
 
   /** Whether the terms of all other members are known. */
-  get complete(): boolean {
+  get isComplete(): boolean {
     return this.#terms.size === this.#others.length
   }
 
@@ -139,11 +139,11 @@ export class Census {
     return Math.max(0, ...this.#terms.values())
   }
 
-  get everyoneEmpty(): boolean {
+  get areAllLogsEmpty(): boolean {
     return this.#empty.size === this.#others.length
   }
 
-  note(message: Message): void {
+  record(message: Message): void {
     const { from, type } = message
     // Pre-vote requests and granted pre-votes carry the sender's term plus 1 (Raft thesis, section 9.6).
     const ahead = type === 'preVoteRequest' || (type === 'preVoteResponse' && message.granted)

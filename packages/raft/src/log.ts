@@ -34,12 +34,12 @@ export class Log {
   }
 
   /** Whether another log, which ends with the given entry, is at least as new as this one (Raft paper, section 5.4.1). */
-  isCoveredBy(lastIndex: number, lastTerm: number): boolean {
+  isCandidateUpToDate(lastIndex: number, lastTerm: number): boolean {
     return lastTerm > this.lastTerm || (lastTerm === this.lastTerm && lastIndex >= this.lastIndex)
   }
 
   /** Finds the last entry whose term is at most `term` and whose index is at most `limit`. Returns its index, or 0. */
-  lastIndexWithin(term: number, limit: number): number {
+  findConflictByTerm(term: number, limit: number): number {
     const newer = this.#runs.find(run => run.term > term)
     return Math.min(newer === undefined ? this.lastIndex : newer.from - 1, limit)
   }

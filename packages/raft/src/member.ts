@@ -1,35 +1,43 @@
 import { ElectionTimer } from './election-timer.ts'
 import { Log } from './log.ts'
-import { assert, type Effects, type Entry, type MemberId, type Message, type Options, unknownVote } from './types.ts'
+import {
+  assert,
+  type Effects,
+  type Entry,
+  type MemberId,
+  type Message,
+  type RaftOptions,
+  unknownVote,
+} from './types.ts'
 
 const nothing: readonly never[] = Object.freeze([])
 
 /** Changes a member's role to candidate, leader or follower (Raft paper, figure 4). */
-export interface Transitions {
+export interface RoleTransitions {
   /** Makes the member a candidate. `hinted` is true if the leader's connection closed or the cluster is new. */
-  campaign(hinted: boolean): void
-  lead(): void
+  becomeCandidate(hinted: boolean): void
+  becomeLeader(): void
   /** Makes a leader or candidate a follower in the same term. */
-  follow(): void
+  becomeFollower(): void
 }
 
 /** The behavior of one Raft role, such as leader or follower. The caller filters out messages from old terms. */
 export interface RoleHandler {
   readonly leader: MemberId | null
   /** True while the member knows of a live leader. It then refuses to vote for others (Raft thesis, sections 4.2.3 and 6.2). */
-  readonly settled: boolean
+  readonly hasActiveLeader: boolean
   /** Ticks until this role next has work to do, unless an event comes first. */
-  readonly ticksToDue: number
+  readonly ticksUntilDue: number
   tick(): void
   receive(message: Message): void
-  persisted?(): void
-  connected?(member: MemberId): void
-  closed?(member: MemberId): void
+  onPersisted?(): void
+  onConnected?(member: MemberId): void
+  onDisconnected?(member: MemberId): void
 }
 
 /** The state that all roles share (Raft paper, figure 2), and the writes and messages that the current event has caused. */
 export class Member {
-  readonly options: Options
+  readonly options: RaftOptions
   readonly id: MemberId
   readonly others: readonly MemberId[]
   readonly log: Log
@@ -49,7 +57,7 @@ export class Member {
   #reads: { id: number; index: number }[] = []
   #readsRefused: number[] = []
 
-  constructor(options: Options) {
+  constructor(options: RaftOptions) {
     const { id, members, hardState, lastIndex } = options
     const isOneOfAll = members.includes(id) && new Set(members).size === members.length
     assert(isOneOfAll, `members are distinct, with ${id}`, members)
@@ -65,7 +73,7 @@ export class Member {
     this.durableIndex = lastIndex
 
     // True if the member has lost its stored term. Only then may its log have entries of a newer term than `hardState.term`.
-    const forgetful = !hardState.voting && !this.knowsTerm
+    const forgetful = !hardState.voting && !this.isTermKnown
     const { lastTerm } = this.log
     assert(forgetful || lastTerm <= hardState.term, `no entry is newer than the term ${hardState.term}`, lastTerm)
   }
@@ -76,13 +84,13 @@ export class Member {
   }
 
   /** False if the member has lost its stored term and has not yet relearned the term from the other members. */
-  get knowsTerm(): boolean {
+  get isTermKnown(): boolean {
     return this.term > 0 && this.vote !== unknownVote
   }
 
   /** Enters a newer term, in which the member has not voted yet (Raft paper, figure 2, "All Servers"). */
-  enterTerm(term: number): void {
-    assert(this.knowsTerm ? term > this.term : term >= this.term, `a term never falls from ${this.term}`, term)
+  advanceTerm(term: number): void {
+    assert(this.isTermKnown ? term > this.term : term >= this.term, `a term never falls from ${this.term}`, term)
     this.term = term
     this.vote = null
     this.#hardStateChanged = true
@@ -116,7 +124,7 @@ export class Member {
     this.#truncateFrom = from
   }
 
-  persisted(index: number): void {
+  markPersisted(index: number): void {
     assert(index <= this.log.lastIndex, `nothing past the last index ${this.log.lastIndex} is persisted`, index)
     this.durableIndex = Math.max(this.durableIndex, index)
   }
@@ -127,7 +135,7 @@ export class Member {
     this.commitIndex = Math.max(this.commitIndex, index)
   }
 
-  hearCommit(index: number): void {
+  recordLeaderCommit(index: number): void {
     this.#heardCommitIndex = Math.max(this.#heardCommitIndex, index)
   }
 
@@ -139,7 +147,7 @@ export class Member {
     this.#reads.push({ id, index })
   }
 
-  refuseRead(id: number): void {
+  rejectRead(id: number): void {
     this.#readsRefused.push(id)
   }
 
@@ -152,7 +160,7 @@ export class Member {
       send: this.#send.length > 0 ? this.#send : nothing,
       commitIndex: this.commitIndex,
       reads: this.#reads.length > 0 ? this.#reads : nothing,
-      readsRefused: this.#readsRefused.length > 0 ? this.#readsRefused : nothing,
+      rejectedReads: this.#readsRefused.length > 0 ? this.#readsRefused : nothing,
     }
 
     this.#hardStateChanged = false

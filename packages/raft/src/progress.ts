@@ -1,4 +1,4 @@
-import type { MemberId, Options } from './types.ts'
+import type { MemberId, RaftOptions } from './types.ts'
 
 /**
  * What the leader knows about one follower (Raft paper, figure 2, nextIndex and matchIndex). At first, the leader is *probing*:
@@ -7,52 +7,52 @@ import type { MemberId, Options } from './types.ts'
  */
 export class Progress {
   readonly member: MemberId
-  readonly #options: Options
+  readonly #options: RaftOptions
   matchIndex = 0
   nextIndex: number
   /** The leader's tick count when this follower last responded. */
-  heardAt = 0
+  lastResponseTick = 0
   /** The highest `round`, the leader's request counter, that this follower has echoed in a response. */
   round = 0
   /** Responses with a lower `round` are stale: they answer requests from before the follower's last reconnect or rejection. */
   #roundMin = 1
   /** How many entries the leader may still send to this follower in the current tick. */
-  allowance: number
+  sendBudget: number
   #probing = true
   #probeSent = false
   /** The index of the last entry in each request that has no answer yet. The oldest request comes first. */
   readonly #inFlight: number[] = []
 
-  constructor(member: MemberId, options: Options, nextIndex: number) {
+  constructor(member: MemberId, options: RaftOptions, nextIndex: number) {
     this.member = member
     this.#options = options
-    this.allowance = options.entriesPerTickMax
+    this.sendBudget = options.entriesPerTickMax
     this.nextIndex = nextIndex
   }
 
   tick(): void {
-    this.allowance = this.#options.entriesPerTickMax
+    this.sendBudget = this.#options.entriesPerTickMax
   }
 
-  get mayAppend(): boolean {
-    if (this.allowance === 0) return false
-    return this.#probing ? !this.#probeSent : this.#inFlight.length < this.#options.appendsInFlightMax
+  get canAppend(): boolean {
+    if (this.sendBudget === 0) return false
+    return this.#probing ? !this.#probeSent : this.#inFlight.length < this.#options.maxInflightAppends
   }
 
-  isCurrent(round: number): boolean {
+  isCurrentRound(round: number): boolean {
     return round >= this.#roundMin
   }
 
-  sent(count: number): void {
+  recordSent(count: number): void {
     this.#probeSent = true
     if (count === 0) return
-    this.allowance -= count
+    this.sendBudget -= count
     this.nextIndex += count
     this.#inFlight.push(this.nextIndex - 1)
   }
 
   /** Notes that the follower has the leader's entries up to `matchIndex` on its disk. */
-  accepted(matchIndex: number): void {
+  recordMatch(matchIndex: number): void {
     this.#probing = false
     this.matchIndex = Math.max(this.matchIndex, matchIndex)
     this.nextIndex = Math.max(this.nextIndex, matchIndex + 1)
@@ -60,7 +60,7 @@ export class Progress {
   }
 
   /** Makes the leader resend the entries after `index`, and ignore the follower's responses to the requests sent so far. */
-  setBack(index: number, round: number): void {
+  rewind(index: number, round: number): void {
     this.#probing = true
     this.#probeSent = false
     this.#inFlight.length = 0

@@ -1,20 +1,20 @@
+import { type AppendReceiver, PassiveRole, rejectAppend } from './append-receiver.ts'
 import { Candidate } from './candidate.ts'
 import { Follower } from './follower.ts'
 import { Leader } from './leader.ts'
 import { Learner } from './learner.ts'
 import { Member, type RoleHandler } from './member.ts'
-import { LedRole, type Replication, refuseAppend } from './replication.ts'
 import {
   assert,
   type Effects,
-  type Event,
   type MemberId,
   type Message,
-  type Options,
+  type RaftEvent,
+  type RaftOptions,
   type Role,
   type VoteRequest,
 } from './types.ts'
-import { answerPreVote, answerVote } from './voting.ts'
+import { handlePreVoteRequest, handleVoteRequest } from './voting.ts'
 
 /**
  * One member of a Raft cluster with fixed membership, as a state machine without I/O. The caller passes each event to `step`, and
@@ -24,7 +24,7 @@ export class Raft {
   readonly #member: Member
   #role: RoleHandler
 
-  constructor(options: Options) {
+  constructor(options: RaftOptions) {
     this.#member = new Member(options)
     this.#role = options.hardState.voting ? this.#newFollower() : this.#newLearner()
   }
@@ -41,8 +41,8 @@ export class Raft {
   }
 
   /** Ticks until this member next has work, at least 1. The caller may sleep until then and deliver the ticks in a batch. */
-  get ticksToDue(): number {
-    return Math.max(1, this.#role.ticksToDue)
+  get ticksUntilDue(): number {
+    return Math.max(1, this.#role.ticksUntilDue)
   }
 
   get term(): number {
@@ -54,8 +54,8 @@ export class Raft {
   }
 
   /** Whether the candidate's log is at least as new as this member's log. Only then can the candidate get this member's vote. */
-  isCoveredBy({ lastIndex, lastTerm }: Pick<VoteRequest, 'lastIndex' | 'lastTerm'>): boolean {
-    return this.#member.log.isCoveredBy(lastIndex, lastTerm)
+  isCandidateUpToDate({ lastIndex, lastTerm }: Pick<VoteRequest, 'lastIndex' | 'lastTerm'>): boolean {
+    return this.#member.log.isCandidateUpToDate(lastIndex, lastTerm)
   }
 
   /** The index of the last committed entry. A majority has the entry on disk, but this member's own write may be pending. */
@@ -69,7 +69,7 @@ export class Raft {
   }
 
   /** Handles one event and returns the effects to perform. On a non-leader, a `propose` event throws and a `read` is refused. */
-  step(event: Event): Effects {
+  step(event: RaftEvent): Effects {
     switch (event.type) {
       case 'tick':
         this.#role.tick()
@@ -83,17 +83,17 @@ export class Raft {
         break
       case 'read':
         if (this.#role instanceof Leader) this.#role.read(event.id)
-        else this.#member.refuseRead(event.id)
+        else this.#member.rejectRead(event.id)
         break
       case 'persisted':
-        this.#member.persisted(event.index)
-        this.#role.persisted?.()
+        this.#member.markPersisted(event.index)
+        this.#role.onPersisted?.()
         break
       case 'connected':
-        this.#role.connected?.(event.member)
+        this.#role.onConnected?.(event.member)
         break
       case 'closed':
-        this.#role.closed?.(event.member)
+        this.#role.onDisconnected?.(event.member)
         break
     }
 
@@ -105,35 +105,35 @@ export class Raft {
     assert(message.to === id && others.includes(message.from), `a message goes from a member to ${id}`, message)
     const learner = this.#role instanceof Learner ? this.#role : null
 
-    if (learner === null || learner.recollect(message)) this.#checkTerm(message)
+    if (learner === null || learner.recoverTerm(message)) this.#checkTerm(message)
     // A member without saved state must not vote, but its refusal tells how long its log is.
     // If all logs turn out to be empty, the cluster is new, and its members may begin to vote.
-    else if (message.type === 'preVoteRequest') answerPreVote(this.#member, message, true)
+    else if (message.type === 'preVoteRequest') handlePreVoteRequest(this.#member, message, true)
 
-    learner?.graduate()
+    learner?.maybePromote()
   }
 
   /** Compares the message's term with this member's (Raft paper, figure 2, "All Servers"), then calls the current role. */
   #checkTerm(message: Message): void {
     const { type, term } = message
     if (type === 'preVoteRequest') {
-      answerPreVote(this.#member, message, this.#role.settled)
+      handlePreVoteRequest(this.#member, message, this.#role.hasActiveLeader)
       return
     }
 
     // While a leader is alive, vote requests are ignored (Raft thesis, section 4.2.3). Those of an old term are rejected below.
-    if (type === 'voteRequest' && this.#role.settled && term >= this.#member.term) return
+    if (type === 'voteRequest' && this.#role.hasActiveLeader && term >= this.#member.term) return
 
     // A granted pre-vote carries only a proposed term, which this member must not adopt.
     const entered = type !== 'preVoteResponse' || !message.granted
     if (entered && term > this.#member.term) this.#enterTerm(term)
     if (type === 'voteRequest') {
-      if (!answerVote(this.#member, message)) return
+      if (!handleVoteRequest(this.#member, message)) return
       // Gives the candidate time to win the election before this member starts another one (Raft paper, figure 2, "Followers").
-      this.#member.timer.restart()
+      this.#member.timer.reset()
       if (this.#role instanceof Candidate) this.#follow()
     } else if (type === 'appendRequest' && term < this.#member.term) {
-      refuseAppend(this.#member, message, 0, 0)
+      rejectAppend(this.#member, message, 0, 0)
     } else if (!entered || term === this.#member.term) {
       if (type === 'appendRequest' && this.#role instanceof Candidate) this.#follow()
       this.#role.receive(message)
@@ -141,44 +141,44 @@ export class Raft {
   }
 
   #enterTerm(term: number): void {
-    this.#member.enterTerm(term)
-    if (this.#role instanceof LedRole) this.#role.enterTerm()
+    this.#member.advanceTerm(term)
+    if (this.#role instanceof PassiveRole) this.#role.onNewTerm()
     else this.#follow()
   }
 
   #follow(): void {
-    if (this.#role instanceof Leader) this.#role.resign()
+    if (this.#role instanceof Leader) this.#role.stepDown()
     this.#role = this.#newFollower()
   }
 
-  #newFollower(replication?: Replication): Follower {
+  #newFollower(replication?: AppendReceiver): Follower {
     return new Follower(this.#member, this.#transitions, replication)
   }
 
   #newLearner(): Learner {
     return new Learner(this.#member, {
-      caughtUp: replication => {
+      onCaughtUp: replication => {
         this.#role = this.#newFollower(replication)
       },
-      founded: () => {
+      onBootstrap: () => {
         const follower = this.#newFollower()
         this.#role = follower
-        follower.expectElection(null)
+        follower.scheduleEarlyElection(null)
       },
     })
   }
 
   readonly #transitions = {
-    campaign: (hinted: boolean): void => {
+    becomeCandidate: (hinted: boolean): void => {
       const candidate = new Candidate(this.#member, this.#transitions, hinted)
       this.#role = candidate
       candidate.start()
     },
-    lead: (): void => {
+    becomeLeader: (): void => {
       const leader = new Leader(this.#member, this.#transitions)
       this.#role = leader
       leader.start()
     },
-    follow: (): void => this.#follow(),
+    becomeFollower: (): void => this.#follow(),
   }
 }

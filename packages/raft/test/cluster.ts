@@ -1,17 +1,17 @@
 import {
   type Effects,
   type Entry,
-  type Event,
   type HardState,
   type MemberId,
   type Message,
-  type Options,
   Raft,
+  type RaftEvent,
+  type RaftOptions,
 } from '../src/index.ts'
 import { type TermRun, unknownVote } from '../src/types.ts'
 
 /** What a crash leaves of a member. */
-export interface Disk {
+export interface DiskState {
   hardState: HardState
   /** What was reported as persisted; a crash keeps at least this, or what truncated it. */
   entries: Entry[]
@@ -21,41 +21,44 @@ export interface Replica {
   readonly id: MemberId
   /** Null while the process is down. */
   raft: Raft | null
-  disk: Disk
+  disk: DiskState
   /** The log as written, durable or not. */
   log: Entry[]
   commitIndex: number
   /** Takes part in nothing, but its connections stay open. */
-  paused: boolean
+  isPaused: boolean
   /** Reports entries as persisted only when `persist` is called. */
-  slowDisk: boolean
+  hasSlowDisk: boolean
   /** What a read must at least see: the highest index that was committed anywhere when it was asked for. */
-  readonly readFloors: Map<number, number>
+  readonly minReadIndexes: Map<number, number>
 }
 
-export type Tuning = Omit<Options, 'id' | 'members' | 'hardState' | 'lastIndex' | 'termRuns' | 'commitIndex' | 'seal'>
+export type TuningOptions = Omit<
+  RaftOptions,
+  'id' | 'members' | 'hardState' | 'lastIndex' | 'termRuns' | 'commitIndex' | 'createEntry'
+>
 
-export const defaultTuning: Tuning = {
+export const defaultTuning: TuningOptions = {
   heartbeatTicks: 2,
   idleHeartbeatTicks: 2,
   electionTicks: 10,
   preferenceTicks: 3,
   jitterTicks: 0,
-  entriesPerAppendMax: 4,
-  appendsInFlightMax: 2,
+  maxEntriesPerAppend: 4,
+  maxInflightAppends: 2,
   entriesPerTickMax: 1000,
   random: () => 0,
 }
 
-export type Observer = (replica: Replica, event: Event, effects: Effects) => void
+export type StepObserver = (replica: Replica, event: RaftEvent, effects: Effects) => void
 
 /** An entry with a line that is this text. */
-export function entryOf(index: number, term: number, text: string): Entry {
+export function createTestEntry(index: number, term: number, text: string): Entry {
   const bytes = Buffer.from(text)
   return { index, term, bytes, start: 0, end: bytes.length }
 }
 
-export function textOf({ bytes, start, end }: Entry): string {
+export function getEntryText({ bytes, start, end }: Entry): string {
   return Buffer.from(bytes).toString('utf8', start, end)
 }
 
@@ -73,21 +76,26 @@ function termRunsOf(entries: readonly Entry[]): TermRun[] {
  * Members joined by in-memory connections, one each way between any two. It does what a driver does, at once or when told
  * to, and after each step checks what Raft promises (figure 3), throwing an error that names the broken property.
  */
-export class Cluster {
+export class TestCluster {
   readonly members: readonly MemberId[]
   readonly replicas: ReadonlyMap<MemberId, Replica>
   /** Messages on their way, by connection. */
   readonly queues = new Map<string, Message[]>()
   /** Connections that are cut: what is sent on them is lost. */
-  readonly cut = new Set<string>()
+  readonly blockedLinks = new Set<string>()
   readonly committed: Entry[] = []
   /** The terms of the members that were the first to know of a committed entry, by position. */
   readonly #committedIn: number[] = []
-  readonly #tuning: Tuning
-  readonly #observe: Observer
+  readonly #tuning: TuningOptions
+  readonly #observe: StepObserver
   readonly #leaders = new Map<number, MemberId>()
 
-  constructor(size: number, tuning: Tuning, disk: (id: MemberId) => Disk, observe: Observer = () => {}) {
+  constructor(
+    size: number,
+    tuning: TuningOptions,
+    disk: (id: MemberId) => DiskState,
+    observe: StepObserver = () => {},
+  ) {
     this.members = Array.from({ length: size }, (_, position) => position + 1)
     this.#tuning = tuning
     this.#observe = observe
@@ -118,8 +126,8 @@ export class Cluster {
     const { hardState, entries } = replica.disk
     replica.log = [...entries]
     replica.commitIndex = 0
-    replica.paused = false
-    replica.readFloors.clear()
+    replica.isPaused = false
+    replica.minReadIndexes.clear()
     replica.raft = new Raft({
       ...this.#tuning,
       id,
@@ -128,7 +136,7 @@ export class Cluster {
       lastIndex: entries.length,
       termRuns: termRunsOf(entries),
       commitIndex: 0,
-      seal: (index, term, payload) => entryOf(index, term, payload ?? ''),
+      createEntry: (index, term, payload) => createTestEntry(index, term, payload ?? ''),
     })
   }
 
@@ -146,33 +154,33 @@ export class Cluster {
   }
 
   /** The log is gone, the hard state is not. */
-  rot(id: MemberId): void {
+  loseLog(id: MemberId): void {
     const { disk } = this.replica(id)
     disk.hardState = { ...disk.hardState, voting: false }
     disk.entries = []
   }
 
   /** Log and hard state are gone, and the member knows it. */
-  lose(id: MemberId): void {
+  loseLogAndHardState(id: MemberId): void {
     const { disk } = this.replica(id)
     disk.hardState = { term: disk.entries.at(-1)?.term ?? 1, vote: unknownVote, voting: false }
     disk.entries = []
   }
 
   /** The hard state is gone, the log is not. */
-  forget(id: MemberId): void {
+  loseHardState(id: MemberId): void {
     this.replica(id).disk.hardState = { term: 0, vote: null, voting: false }
   }
 
   /** Hands one event to the member and does what it asks. A member that is down does nothing. */
-  step(id: MemberId, event: Event): void {
+  step(id: MemberId, event: RaftEvent): void {
     const replica = this.replica(id)
     if (replica.raft === null) return
 
-    if (event.type === 'read') replica.readFloors.set(event.id, this.committed.length)
-    const { role: before, ticksToDue } = replica.raft
+    if (event.type === 'read') replica.minReadIndexes.set(event.id, this.committed.length)
+    const { role: before, ticksUntilDue } = replica.raft
     const effects = replica.raft.step(event)
-    if (event.type === 'tick' && ticksToDue > 1) this.#checkNothingDone(replica, before, effects)
+    if (event.type === 'tick' && ticksUntilDue > 1) this.#checkNothingDone(replica, before, effects)
     this.#observe(replica, event, effects)
     if (effects.hardState !== null) replica.disk.hardState = this.#checkedHardState(replica, effects.hardState)
     if (effects.truncateFrom !== null) replica.log.length = effects.truncateFrom - 1
@@ -181,7 +189,7 @@ export class Cluster {
     if (before !== 'leader' && replica.raft.role === 'leader') this.#checkLeader(replica, replica.raft.term)
     this.#checkCommit(replica, effects.commitIndex)
     this.#checkReads(replica, effects)
-    if (effects.append.length > 0 && !replica.slowDisk) this.persist(id, replica.log.length)
+    if (effects.append.length > 0 && !replica.hasSlowDisk) this.persist(id, replica.log.length)
   }
 
   /** The disk has written the log up to `index`. */
@@ -203,7 +211,7 @@ export class Cluster {
   }
 
   /** Delivers in order until nothing is on its way, except to members that are paused. */
-  settle(): void {
+  deliverAll(): void {
     const deliveriesMax = 10_000
     for (let deliveries = 0; deliveries < deliveriesMax; deliveries += 1) {
       const waiting = [...this.queues].find(([name, queue]) => queue.length > 0 && !this.#isPaused(name))
@@ -226,16 +234,25 @@ export class Cluster {
   }
 
   #isPaused(connection: string): boolean {
-    return this.replica(Number(connection.split('-')[1])).paused
+    return this.replica(Number(connection.split('-')[1])).isPaused
   }
 
-  #newReplica(id: MemberId, disk: Disk): Replica {
-    return { id, raft: null, disk, log: [], commitIndex: 0, paused: false, slowDisk: false, readFloors: new Map() }
+  #newReplica(id: MemberId, disk: DiskState): Replica {
+    return {
+      id,
+      raft: null,
+      disk,
+      log: [],
+      commitIndex: 0,
+      isPaused: false,
+      hasSlowDisk: false,
+      minReadIndexes: new Map(),
+    }
   }
 
   #send(replica: Replica, message: Message): void {
     const connection = `${message.from}-${message.to}`
-    if (this.cut.has(connection) || this.replica(message.to).raft === null) return
+    if (this.blockedLinks.has(connection) || this.replica(message.to).raft === null) return
 
     const { queues } = this
     if (message.type !== 'appendRequest') {
@@ -271,7 +288,7 @@ export class Cluster {
       if ((this.#committedIn[position] ?? 0) >= term) continue
 
       const own = replica.log[entry.index - 1]
-      if (own?.term !== entry.term || textOf(own) !== textOf(entry)) {
+      if (own?.term !== entry.term || getEntryText(own) !== getEntryText(entry)) {
         throw new Error(`leader ${replica.id} of term ${term} lacks the committed entry ${entry.index}`)
       }
     }
@@ -289,7 +306,7 @@ export class Cluster {
       if (agreed === undefined) {
         this.committed.push(own)
         this.#committedIn.push(replica.raft?.term ?? 0)
-      } else if (agreed.term !== own.term || textOf(agreed) !== textOf(own)) {
+      } else if (agreed.term !== own.term || getEntryText(agreed) !== getEntryText(own)) {
         throw new Error(`${replica.id} commits another entry ${index}: ${JSON.stringify([own, agreed])}`)
       }
     }
@@ -298,16 +315,16 @@ export class Cluster {
   }
 
   /** A confirmed read sees everything that was committed when it was asked for. */
-  #checkReads(replica: Replica, { reads, readsRefused }: Effects): void {
+  #checkReads(replica: Replica, { reads, rejectedReads }: Effects): void {
     for (const { id, index } of reads) {
-      const floor = replica.readFloors.get(id)
+      const floor = replica.minReadIndexes.get(id)
       if (floor === undefined) throw new Error(`read ${id} of ${replica.id} is answered twice`)
       if (index < floor) throw new Error(`read ${id} of ${replica.id} sees ${index}, not ${floor}`)
-      replica.readFloors.delete(id)
+      replica.minReadIndexes.delete(id)
     }
 
-    for (const id of readsRefused) {
-      if (!replica.readFloors.delete(id)) throw new Error(`read ${id} of ${replica.id} is answered twice`)
+    for (const id of rejectedReads) {
+      if (!replica.minReadIndexes.delete(id)) throw new Error(`read ${id} of ${replica.id} is answered twice`)
     }
   }
 }

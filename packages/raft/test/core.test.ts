@@ -1,22 +1,22 @@
 import { test } from 'tap'
 import type { MemberId } from '../src/index.ts'
 import { Log } from '../src/log.ts'
-import { majorityValue, quorumSize } from '../src/voting.ts'
-import { Cluster, defaultTuning } from './cluster.ts'
-import { generator, Simulation } from './simulation.ts'
+import { quorumSize, quorumValue } from '../src/voting.ts'
+import { defaultTuning, TestCluster } from './cluster.ts'
+import { createSeededRandom, Simulation } from './simulation.ts'
 
 test('a quorum is more than half of the members', async t => {
   t.same([1, 2, 3, 4, 5].map(quorumSize), [1, 2, 2, 3, 3])
 })
 
 test('the majority value is the highest that more than half have reached', async t => {
-  t.equal(majorityValue([7]), 7)
-  t.equal(majorityValue([7, 3]), 3)
-  t.equal(majorityValue([1, 9, 5]), 5)
-  t.equal(majorityValue([5, 5, 0]), 5)
-  t.equal(majorityValue([0, 0, 9]), 0)
-  t.equal(majorityValue([4, 1, 3, 2]), 2)
-  t.equal(majorityValue([1, 2, 3, 4, 5]), 3)
+  t.equal(quorumValue([7]), 7)
+  t.equal(quorumValue([7, 3]), 3)
+  t.equal(quorumValue([1, 9, 5]), 5)
+  t.equal(quorumValue([5, 5, 0]), 5)
+  t.equal(quorumValue([0, 0, 9]), 0)
+  t.equal(quorumValue([4, 1, 3, 2]), 2)
+  t.equal(quorumValue([1, 2, 3, 4, 5]), 3)
 })
 
 test('the log knows the term of every index', async t => {
@@ -40,13 +40,13 @@ test('the log finds the last index of at most a term', async t => {
     { from: 3, term: 4 },
     { from: 6, term: 5 },
   ])
-  t.equal(log.lastIndexWithin(0, 6), 0)
-  t.equal(log.lastIndexWithin(1, 6), 2)
-  t.equal(log.lastIndexWithin(3, 6), 2)
-  t.equal(log.lastIndexWithin(4, 6), 5)
-  t.equal(log.lastIndexWithin(4, 4), 4)
-  t.equal(log.lastIndexWithin(9, 6), 6)
-  t.equal(new Log(0, []).lastIndexWithin(9, 0), 0)
+  t.equal(log.findConflictByTerm(0, 6), 0)
+  t.equal(log.findConflictByTerm(1, 6), 2)
+  t.equal(log.findConflictByTerm(3, 6), 2)
+  t.equal(log.findConflictByTerm(4, 6), 5)
+  t.equal(log.findConflictByTerm(4, 4), 4)
+  t.equal(log.findConflictByTerm(9, 6), 6)
+  t.equal(new Log(0, []).findConflictByTerm(9, 0), 0)
 })
 
 test('the log grows and is truncated by whole runs and parts of them', async t => {
@@ -80,27 +80,27 @@ test('the log refuses what cannot be', async t => {
 
 test('the more up-to-date log is the one with the later term, then the longer one', async t => {
   const log = new Log(2, [{ from: 1, term: 3 }])
-  t.equal(log.isCoveredBy(2, 3), true)
-  t.equal(log.isCoveredBy(1, 4), true)
-  t.equal(log.isCoveredBy(1, 3), false)
-  t.equal(log.isCoveredBy(9, 2), false)
+  t.equal(log.isCandidateUpToDate(2, 3), true)
+  t.equal(log.isCandidateUpToDate(1, 4), true)
+  t.equal(log.isCandidateUpToDate(1, 3), false)
+  t.equal(log.isCandidateUpToDate(9, 2), false)
 })
 
 const failover = { heartbeatTicks: 4, idleHeartbeatTicks: 8, electionTicks: 25, preferenceTicks: 5, jitterTicks: 5 }
 
 /** Elects a leader, lets `lose` take it away, and returns in how many ticks each seed has another one. */
-function ticksToReplace(lose: (cluster: Cluster, leader: MemberId, random: () => number) => void): number[] {
+function ticksToReplace(lose: (cluster: TestCluster, leader: MemberId, random: () => number) => void): number[] {
   return Array.from({ length: 200 }, (_, seed) => {
-    const random = generator(seed)
+    const random = createSeededRandom(seed)
     const hardState = { term: 0, vote: null, voting: true }
     const tuning = { ...defaultTuning, ...failover, random }
-    const cluster = new Cluster(3, tuning, () => ({ hardState, entries: [] }))
-    const leads = (id: MemberId) => cluster.replica(id).raft?.role === 'leader' && !cluster.replica(id).paused
+    const cluster = new TestCluster(3, tuning, () => ({ hardState, entries: [] }))
+    const leads = (id: MemberId) => cluster.replica(id).raft?.role === 'leader' && !cluster.replica(id).isPaused
 
     const pass = (): void => {
       for (const id of [...cluster.members].sort(() => random() - 0.5)) {
-        if (!cluster.replica(id).paused) cluster.step(id, { type: 'tick' })
-        cluster.settle()
+        if (!cluster.replica(id).isPaused) cluster.step(id, { type: 'tick' })
+        cluster.deliverAll()
       }
     }
 
@@ -115,9 +115,9 @@ function ticksToReplace(lose: (cluster: Cluster, leader: MemberId, random: () =>
     }
 
     // Another first leader than the preferred one, in half of the runs.
-    if (random() < 0.5) cluster.replica(3).paused = true
+    if (random() < 0.5) cluster.replica(3).isPaused = true
     ticksUntilLed()
-    cluster.replica(3).paused = false
+    cluster.replica(3).isPaused = false
     for (let ticks = 0; ticks < 20; ticks += 1) pass()
     const leader = cluster.members.find(leads)
     if (leader === undefined) throw new Error(`no leader, seed ${seed}`)
@@ -131,7 +131,7 @@ test('a leader to which nothing is proposed sends fewer heartbeats, and as many 
   const hardState = { term: 0, vote: null, voting: true }
   const sentAt: number[] = []
   let tick = 0
-  const cluster = new Cluster(
+  const cluster = new TestCluster(
     3,
     { ...defaultTuning, ...failover },
     () => ({ hardState, entries: [] }),
@@ -145,7 +145,7 @@ test('a leader to which nothing is proposed sends fewer heartbeats, and as many 
     sentAt.length = 0
     for (tick = 1; tick <= count; tick += 1) {
       for (const id of cluster.members) cluster.step(id, { type: 'tick' })
-      cluster.settle()
+      cluster.deliverAll()
     }
 
     return [...sentAt]
@@ -162,7 +162,7 @@ test('a leader to which nothing is proposed sends fewer heartbeats, and as many 
   passTicks(8 - (32 - (idle.at(-1) as number)))
   tick = 0
   cluster.step(3, { type: 'propose', payloads: ['something'] })
-  cluster.settle()
+  cluster.deliverAll()
   t.strictSame(passTicks(32), [4, 8, 16, 24, 32], 'the entry, what is committed, and then silence again')
   t.equal(cluster.replica(1).commitIndex, cluster.replica(3).commitIndex)
 })
@@ -173,7 +173,7 @@ test('a killed leader is replaced within three ticks of its closed connections',
     const others = cluster.members.filter(id => id !== leader).sort(() => random() - 0.5)
     for (const other of others) {
       cluster.step(other, { type: 'closed', member: leader })
-      cluster.settle()
+      cluster.deliverAll()
     }
   })
   t.ok(Math.max(...ticks) <= 3, `${Math.max(...ticks)} ticks at most`)
@@ -181,7 +181,7 @@ test('a killed leader is replaced within three ticks of its closed connections',
 
 test('a paused leader is replaced within two election timeouts', async t => {
   const ticks = ticksToReplace((cluster, leader) => {
-    cluster.replica(leader).paused = true
+    cluster.replica(leader).isPaused = true
   })
   t.ok(Math.max(...ticks) <= 2 * failover.electionTicks, `${Math.max(...ticks)} ticks at most`)
 
@@ -199,10 +199,10 @@ test('whatever happens, one log is agreed on, and once all is mended it grows', 
   for (let run = seed; run < seed + runs; run += 1) {
     const simulation = new Simulation(run)
     try {
-      for (let action = 0; action < actions; action += 1) simulation.act()
+      for (let action = 0; action < actions; action += 1) simulation.step()
       simulation.heal()
     } catch (error) {
-      t.comment(simulation.weather)
+      t.comment(simulation.config)
       t.fail(`SEED=${run} RUNS=1 ACTIONS=${actions}: ${(error as Error).stack}`)
       return
     }

@@ -1,8 +1,8 @@
 import type { Entry, HardState, MemberId } from '../src/index.ts'
-import { Cluster, defaultTuning, textOf } from './cluster.ts'
+import { defaultTuning, getEntryText, TestCluster } from './cluster.ts'
 
 /** A small seeded generator (xorshift32): uniform in [0, 1). */
-export function generator(seed: number): () => number {
+export function createSeededRandom(seed: number): () => number {
   let state = Math.imul(seed + 1, 0x9e3779b1) | 1
 
   const next = (): number => {
@@ -16,17 +16,17 @@ export function generator(seed: number): () => number {
   return next
 }
 
-export interface Weather {
-  readonly members: number
+export interface SimulationConfig {
+  readonly memberCount: number
   /** All members start without a folder. */
-  readonly fresh: boolean
-  readonly loss: number
-  readonly duplication: number
-  readonly reordering: number
+  readonly isNewCluster: boolean
+  readonly lossRate: number
+  readonly duplicationRate: number
+  readonly reorderRate: number
   /** How often something breaks or is mended, per action. */
-  readonly trouble: number
+  readonly faultRate: number
   /** How often everything flows for a moment, per action. */
-  readonly calm: number
+  readonly stablePeriodRate: number
   readonly electionTicks: number
   readonly jitterTicks: number
   readonly idleHeartbeatTicks: number
@@ -34,45 +34,45 @@ export interface Weather {
 
 /** Runs a cluster through random events. Every choice comes from the seed, so a seed replays a run. */
 export class Simulation {
-  readonly cluster: Cluster
-  readonly weather: Weather
+  readonly cluster: TestCluster
+  readonly config: SimulationConfig
   readonly #random: () => number
   #payloads = 0
   #reads = 0
 
   constructor(seed: number) {
-    const random = generator(seed)
+    const random = createSeededRandom(seed)
     this.#random = random
     const maybe = (most: number): number => (random() < 0.5 ? 0 : random() * most)
     const electionTicks = this.#oneOf([3, 5, 10])
-    this.weather = {
-      members: this.#oneOf([1, 3, 3, 3, 3, 5]),
-      fresh: random() < 0.3,
-      loss: maybe(0.2),
-      duplication: maybe(0.2),
-      reordering: maybe(0.3),
-      trouble: 0.002 + random() * 0.1,
-      calm: random() * 0.02,
+    this.config = {
+      memberCount: this.#oneOf([1, 3, 3, 3, 3, 5]),
+      isNewCluster: random() < 0.3,
+      lossRate: maybe(0.2),
+      duplicationRate: maybe(0.2),
+      reorderRate: maybe(0.3),
+      faultRate: 0.002 + random() * 0.1,
+      stablePeriodRate: random() * 0.02,
       electionTicks,
       jitterTicks: this.#oneOf([0, 2, 6]),
       idleHeartbeatTicks: Math.min(electionTicks - 1, this.#oneOf([2, 4])),
     }
 
-    const { members, fresh, jitterTicks, idleHeartbeatTicks } = this.weather
+    const { memberCount, isNewCluster, jitterTicks, idleHeartbeatTicks } = this.config
     const tuning = { ...defaultTuning, electionTicks, jitterTicks, idleHeartbeatTicks, random }
-    const hardState: HardState = { term: 0, vote: null, voting: !fresh }
-    this.cluster = new Cluster(members, tuning, () => ({
+    const hardState: HardState = { term: 0, vote: null, voting: !isNewCluster }
+    this.cluster = new TestCluster(memberCount, tuning, () => ({
       hardState,
       entries: [],
     }))
-    for (const { id } of this.cluster.replicas.values()) this.cluster.replica(id).slowDisk = true
+    for (const { id } of this.cluster.replicas.values()) this.cluster.replica(id).hasSlowDisk = true
   }
 
   /** One random action. */
-  act(): void {
-    const { trouble, calm } = this.weather
-    if (this.#random() < trouble) this.#trouble()
-    if (this.#random() < calm) this.#flow()
+  step(): void {
+    const { faultRate, stablePeriodRate } = this.config
+    if (this.#random() < faultRate) this.#trouble()
+    if (this.#random() < stablePeriodRate) this.#flow()
     const dice = this.#random()
 
     if (dice < 0.01) this.#tickAll()
@@ -86,9 +86,9 @@ export class Simulation {
   /** Mends everything and lets time pass. Throws unless the cluster then agrees on a log with every committed entry. */
   heal(): void {
     const { cluster } = this
-    cluster.cut.clear()
+    cluster.blockedLinks.clear()
     for (const replica of cluster.replicas.values()) {
-      replica.paused = false
+      replica.isPaused = false
       if (replica.raft === null) cluster.start(replica.id)
     }
 
@@ -113,35 +113,35 @@ export class Simulation {
     if (!this.#agreed()) throw new Error(`the logs differ ${ticksMax} ticks after everything was mended`)
 
     const last = cluster.committed.at(-1)
-    if (last === undefined || textOf(last) !== 'last') throw new Error('the last proposal is not committed')
-    for (const { id, readFloors, raft } of cluster.replicas.values()) {
-      if (readFloors.size > 0) throw new Error(`a read of ${id} was never answered`)
+    if (last === undefined || getEntryText(last) !== 'last') throw new Error('the last proposal is not committed')
+    for (const { id, minReadIndexes, raft } of cluster.replicas.values()) {
+      if (minReadIndexes.size > 0) throw new Error(`a read of ${id} was never answered`)
       if (raft?.role === 'learner') throw new Error(`${id} still learns`)
     }
   }
 
   /** Enough for an election, as far as the connections allow it. */
   #flow(): void {
-    for (let tick = this.#below(2 * this.weather.electionTicks); tick >= 0; tick -= 1) this.#calm()
+    for (let tick = this.#below(2 * this.config.electionTicks); tick >= 0; tick -= 1) this.#calm()
   }
 
   #calm(): void {
     this.#tickAll()
     for (let turn = 0; turn < 4; turn += 1) {
-      this.cluster.settle()
+      this.cluster.deliverAll()
       for (const id of this.cluster.members) this.#persistAll(id)
     }
   }
 
   #tickAll(): void {
-    for (const { id, paused } of this.cluster.replicas.values()) {
-      if (!paused) this.cluster.step(id, { type: 'tick' })
+    for (const { id, isPaused } of this.cluster.replicas.values()) {
+      if (!isPaused) this.cluster.step(id, { type: 'tick' })
     }
   }
 
   #agreed(): boolean {
     const { committed, replicas } = this.cluster
-    const logOf = (entries: readonly Entry[]) => entries.map(entry => `${entry.term} ${textOf(entry)}`).join('\n')
+    const logOf = (entries: readonly Entry[]) => entries.map(entry => `${entry.term} ${getEntryText(entry)}`).join('\n')
     const log = logOf(committed)
     return [...replicas.values()].every(replica => logOf(replica.disk.entries) === log)
   }
@@ -157,19 +157,19 @@ export class Simulation {
 
     const [connection, queue] = this.#oneOf(waiting)
     const [from = 0, to = 0] = connection.split('-').map(Number)
-    if (this.cluster.replica(to).paused) return
-    if (this.#random() < this.weather.loss) {
+    if (this.cluster.replica(to).isPaused) return
+    if (this.#random() < this.config.lossRate) {
       queue.shift()
       return
     }
 
-    const position = this.#random() < this.weather.reordering ? this.#below(queue.length) : 0
-    this.cluster.deliver(from, to, position, this.#random() < this.weather.duplication)
+    const position = this.#random() < this.config.reorderRate ? this.#below(queue.length) : 0
+    this.cluster.deliver(from, to, position, this.#random() < this.config.duplicationRate)
   }
 
   #tick(): void {
     const replica = this.#anyone()
-    if (!replica.paused) this.cluster.step(replica.id, { type: 'tick' })
+    if (!replica.isPaused) this.cluster.step(replica.id, { type: 'tick' })
   }
 
   #persist(): void {
@@ -181,21 +181,21 @@ export class Simulation {
   }
 
   #persistAll(id: MemberId): void {
-    const { log, disk, paused } = this.cluster.replica(id)
-    if (paused) return
+    const { log, disk, isPaused } = this.cluster.replica(id)
+    if (isPaused) return
     if (disk.entries.length !== log.length || disk.entries.at(-1) !== log.at(-1)) this.cluster.persist(id, log.length)
   }
 
   #propose(): void {
-    const { id, raft, paused } = this.#anyone()
-    if (raft?.role !== 'leader' || paused) return
+    const { id, raft, isPaused } = this.#anyone()
+    if (raft?.role !== 'leader' || isPaused) return
     const payloads = Array.from({ length: 1 + this.#below(6) }, () => `p${++this.#payloads}`)
     this.cluster.step(id, { type: 'propose', payloads })
   }
 
   #read(): void {
-    const { id, paused } = this.#anyone()
-    if (!paused) this.cluster.step(id, { type: 'read', id: ++this.#reads })
+    const { id, isPaused } = this.#anyone()
+    if (!isPaused) this.cluster.step(id, { type: 'read', id: ++this.#reads })
   }
 
   #trouble(): void {
@@ -218,15 +218,15 @@ export class Simulation {
   }
 
   #mend(): void {
-    if (this.#random() < 0.5) this.cluster.cut.clear()
+    if (this.#random() < 0.5) this.cluster.blockedLinks.clear()
     for (const replica of this.cluster.replicas.values()) {
-      if (this.#random() < 0.5) replica.paused = false
+      if (this.#random() < 0.5) replica.isPaused = false
       if (this.#random() < 0.5) this.#restart(replica.id)
     }
   }
 
   #pause(id: MemberId): void {
-    this.cluster.replica(id).paused = true
+    this.cluster.replica(id).isPaused = true
   }
 
   #crash(id: MemberId): void {
@@ -260,7 +260,7 @@ export class Simulation {
     if (others.length === 0 || others.some(({ disk }) => !disk.hardState.voting)) return
 
     this.cluster.crash(id)
-    const loss = this.#oneOf(['wipe', 'rot', 'forget', 'lose'] as const)
+    const loss = this.#oneOf(['wipe', 'loseLog', 'loseHardState', 'loseLogAndHardState'] as const)
     this.cluster[loss](id)
     if (this.#random() < 0.8) this.#restart(id)
   }
@@ -270,8 +270,8 @@ export class Simulation {
     const directions = this.#oneOf(['in', 'out', 'both'])
     for (const other of this.cluster.members) {
       if (other === id) continue
-      if (directions !== 'in') this.cluster.cut.add(`${id}-${other}`)
-      if (directions !== 'out') this.cluster.cut.add(`${other}-${id}`)
+      if (directions !== 'in') this.cluster.blockedLinks.add(`${id}-${other}`)
+      if (directions !== 'out') this.cluster.blockedLinks.add(`${other}-${id}`)
     }
   }
 
@@ -287,8 +287,8 @@ export class Simulation {
     if (from === to) return
 
     const connection = `${from}-${to}`
-    if (this.cluster.cut.has(connection)) this.cluster.cut.delete(connection)
-    else this.cluster.cut.add(connection)
+    if (this.cluster.blockedLinks.has(connection)) this.cluster.blockedLinks.delete(connection)
+    else this.cluster.blockedLinks.add(connection)
 
     if (this.#random() < 0.5) this.cluster.step(from, { type: 'closed', member: to })
   }

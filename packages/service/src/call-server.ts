@@ -1,43 +1,43 @@
 import type { IncomingMessage, Server } from 'node:http'
 import type { Duplex } from 'node:stream'
 import {
-  type AnswerLine,
   BazaarError,
-  type CallKind,
-  type CallLine,
-  callLineBytesMax,
   type ErrorBody,
   LineSplitter,
+  maxRpcMessageBytes,
+  type RpcEndpoint,
+  type RpcRequest,
+  type RpcResponse,
 } from '@bazaar/contract'
-import { internalError } from './error-handler.ts'
+import { createInternalError } from './error-handler.ts'
 
 /** How many channels (connections on which other processes send calls) may be open at once. Further ones are refused. */
-export const channelsMax = 64
+export const maxCallChannels = 64
 
 /** How many response bytes a caller may leave unread before its connection is closed. */
 const unsentBytesMax = 8 << 20
 
 /** How long callers may take to read their last answers when the server stops. */
-export const lastAnswersMaxMs = 1000
+export const callDrainTimeoutMs = 1000
 
 /** Handles a call from another process. A thrown error is sent to the caller. `callerGone` aborts if the caller disconnects. */
-export type Execute = (asked: unknown, callerGone: AbortSignal) => Promise<unknown>
+export type CallHandler = (asked: unknown, callerGone: AbortSignal) => Promise<unknown>
 
-export interface ServedCalls {
-  readonly kind: CallKind
-  readonly execute: Execute
+export interface CallRoute {
+  readonly kind: RpcEndpoint
+  readonly execute: CallHandler
 }
 
 /** Answers the calls that other processes send through a `CallChannel` of `@bazaar/client`. */
 export class CallServer {
-  readonly #served: readonly ServedCalls[]
+  readonly #served: readonly CallRoute[]
   readonly #onBug: (error: unknown) => void
   /** Each open channel, with the number of its calls under way. */
   readonly #channels = new Map<Duplex, number>()
   #stopping = false
 
   /** `onBug` is called with unexpected errors (not BazaarError) from the handlers. The remote caller only gets INTERNAL. */
-  constructor(server: Server, served: readonly ServedCalls[], onBug: (error: unknown) => void) {
+  constructor(server: Server, served: readonly CallRoute[], onBug: (error: unknown) => void) {
     this.#served = served
     this.#onBug = onBug
     server.on('upgrade', (request, socket, head) => this.#accept(request, socket, head))
@@ -49,18 +49,18 @@ export class CallServer {
     for (const socket of this.#channels.keys()) this.#endIfIdle(socket)
     setTimeout(() => {
       for (const socket of this.#channels.keys()) socket.destroy()
-    }, lastAnswersMaxMs).unref()
+    }, callDrainTimeoutMs).unref()
   }
 
   #accept({ url, headers }: IncomingMessage, socket: Duplex, head: Buffer): void {
     socket.on('error', () => socket.destroy())
     const calls = this.#served.find(({ kind }) => kind.path === url && kind.protocol === headers.upgrade)
     if (calls === undefined) refuse(socket, '400 Bad Request')
-    else if (this.#stopping || this.#channels.size >= channelsMax) refuse(socket, '503 Service Unavailable')
+    else if (this.#stopping || this.#channels.size >= maxCallChannels) refuse(socket, '503 Service Unavailable')
     else this.#open(calls, socket, head)
   }
 
-  #open({ kind, execute }: ServedCalls, socket: Duplex, head: Buffer): void {
+  #open({ kind, execute }: CallRoute, socket: Duplex, head: Buffer): void {
     this.#channels.set(socket, 0)
     const callerGone = new AbortController()
     socket.on('close', () => {
@@ -70,7 +70,7 @@ export class CallServer {
     socket.on('end', () => socket.end())
     socket.write(`HTTP/1.1 101 Switching Protocols\r\nconnection: upgrade\r\nupgrade: ${kind.protocol}\r\n\r\n`)
 
-    const splitter = new LineSplitter(callLineBytesMax)
+    const splitter = new LineSplitter(maxRpcMessageBytes)
 
     const take = (chunk: Buffer): void => {
       try {
@@ -87,14 +87,14 @@ export class CallServer {
 
   async #answer(
     socket: Duplex,
-    { id, call }: CallLine<unknown>,
-    execute: Execute,
+    { id, call }: RpcRequest<unknown>,
+    execute: CallHandler,
     callerGone: AbortSignal,
   ): Promise<void> {
     this.#count(socket, 1)
     const answer = await execute(call, callerGone).then(
-      (result): AnswerLine<unknown> => ({ id, result }),
-      (error): AnswerLine<unknown> => ({ id, ...this.#bodyOf(error) }),
+      (result): RpcResponse<unknown> => ({ id, result }),
+      (error): RpcResponse<unknown> => ({ id, ...this.#bodyOf(error) }),
     )
     this.#count(socket, -1)
     if (socket.destroyed) return
@@ -107,7 +107,7 @@ export class CallServer {
   #bodyOf(error: unknown): ErrorBody {
     if (error instanceof BazaarError) return error.toBody()
     this.#onBug(error)
-    return internalError().toBody()
+    return createInternalError().toBody()
   }
 
   #count(socket: Duplex, difference: number): void {
@@ -121,10 +121,10 @@ export class CallServer {
 }
 
 /** Parses a line of JSON as a call, and throws if it has no id. The call's content is validated later, by its handler. */
-function callOf(line: string): CallLine<unknown> {
-  const call: CallLine<unknown> | null = JSON.parse(line)
+function callOf(line: string): RpcRequest<unknown> {
+  const call: RpcRequest<unknown> | null = JSON.parse(line)
   if (!Number.isSafeInteger(call?.id)) throw new Error('a call without an id')
-  return call as CallLine<unknown>
+  return call as RpcRequest<unknown>
 }
 
 function refuse(socket: Duplex, status: string): void {

@@ -1,6 +1,6 @@
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import type { Socket } from 'node:net'
-import { TimedResponse } from './durations.ts'
+import { TimedResponse } from './request-durations.ts'
 
 /** How many pipelined requests may queue on one connection. Node keeps 8 KB of memory for each. */
 const waitingMax = 128
@@ -15,7 +15,7 @@ const unreadMaxMs = 5000
 const unreadBytesMin = 16 * 1024
 
 /** Tracks the pending requests of each connection, to limit HTTP pipelining. */
-export class UnansweredRequests {
+export class PendingRequestTracker {
   /** The pending responses of each connection, in the order of the requests. */
   readonly #answers = new WeakMap<Socket, ServerResponse[]>()
   #waiting = 0
@@ -38,7 +38,7 @@ export class UnansweredRequests {
   }
 
   /** The last pending response on a connection. Requests that have not fully arrived are skipped, as they get no response. */
-  lastAnswer(socket: Socket): ServerResponse | undefined {
+  lastPendingResponse(socket: Socket): ServerResponse | undefined {
     return this.#answers.get(socket)?.findLast(({ req }) => req.complete)
   }
 
@@ -55,7 +55,7 @@ export class UnansweredRequests {
 }
 
 /** A response that closes its connection if the client stops reading it. */
-export class LimitedResponse<Request extends IncomingMessage = IncomingMessage> extends TimedResponse<Request> {
+export class StallGuardedResponse<Request extends IncomingMessage = IncomingMessage> extends TimedResponse<Request> {
   // biome-ignore lint/suspicious/noExplicitAny: Node's method has three signatures
   override end(...parts: any[]): this {
     super.end(...parts)

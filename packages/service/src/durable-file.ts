@@ -1,4 +1,5 @@
-import { type DocumentDisk, documentDisk, replaceFile, SharedCall } from '@bazaar/contract'
+import { CoalescedCall } from '@bazaar/contract'
+import { type FileStorage, localFileStorage, writeFileAtomic } from '@bazaar/data-directory'
 import type { Adapter } from 'lowdb'
 
 /** The file exists but is not valid JSON. This means damage, because writes replace the file atomically. */
@@ -13,13 +14,13 @@ export class CorruptFileError extends Error {
  */
 export class DurableJSONFile<T> implements Adapter<T> {
   readonly #path: string
-  readonly #disk: DocumentDisk
+  readonly #disk: FileStorage
   #text = ''
-  readonly #replacement = new SharedCall(() => this.#replace())
+  readonly #replacement = new CoalescedCall(() => this.#replace())
   #failure: { error: unknown } | null = null
 
   /** The file need not exist, but its folder must. */
-  constructor(path: string, disk: DocumentDisk = documentDisk) {
+  constructor(path: string, disk: FileStorage = localFileStorage) {
     this.#path = path
     this.#disk = disk
   }
@@ -44,7 +45,7 @@ export class DurableJSONFile<T> implements Adapter<T> {
   /** Serializes the data at once. Resolves when this data, or the data of a later call, is on disk. */
   write(data: T): Promise<void> {
     this.#text = `${JSON.stringify(data)}\n`
-    return this.#replacement.result()
+    return this.#replacement.run()
   }
 
   async #replace(): Promise<void> {
@@ -54,7 +55,7 @@ export class DurableJSONFile<T> implements Adapter<T> {
     // Clears the field so that the JSON text, which can be large, is freed after the write.
     this.#text = ''
     try {
-      await replaceFile(this.#path, text, undefined, this.#disk)
+      await writeFileAtomic(this.#path, text, undefined, this.#disk)
     } catch (error) {
       if (!isDiskFull(error)) this.#failure = { error }
       throw error

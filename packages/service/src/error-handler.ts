@@ -2,8 +2,8 @@ import { maxHeaderSize } from 'node:http'
 import type { Socket } from 'node:net'
 import { BazaarError, bodyBytesMax, type ErrorReason, retryAfterSeconds } from '@bazaar/contract'
 import type { FastifyError, FastifyInstance, FastifyReply, FastifyRequest } from 'fastify'
-import type { UnansweredRequests } from './client-limits.ts'
-import { endWithError, refuseWhatFollows, requestIdHeader, requestIdOf } from './http-server.ts'
+import type { PendingRequestTracker } from './client-limits.ts'
+import { closeAfterResponse, endWithError, getRequestId, requestIdHeader } from './http-server.ts'
 
 /** The error reason for each HTTP status that Fastify or a plugin may choose. Any other status from 400 to 499 gets INVALID. */
 const reasonOfStatus: Readonly<Record<number, ErrorReason>> = {
@@ -17,9 +17,13 @@ const reasonOfStatus: Readonly<Record<number, ErrorReason>> = {
 }
 
 /** Sends any error as a JSON error response. The cause of an unexpected error is only logged, with the request id. */
-export function answerError(error: FastifyError | BazaarError, request: FastifyRequest, reply: FastifyReply): void {
+export function handleRequestError(
+  error: FastifyError | BazaarError,
+  request: FastifyRequest,
+  reply: FastifyReply,
+): void {
   const known = toBazaarError(error, request)
-  const requestId = requestIdOf(request.headers)
+  const requestId = getRequestId(request.headers)
   if (known.reason === 'INTERNAL') {
     request.log.error({ err: error, requestId, method: request.method, url: request.url })
   }
@@ -37,14 +41,14 @@ export function answerError(error: FastifyError | BazaarError, request: FastifyR
     reply.removeHeader('connection')
   } else if (isTooLong || reply.hasHeader('connection')) {
     reply.header('connection', 'close')
-    refuseWhatFollows(request.raw)
+    closeAfterResponse(request.raw)
   }
 
   reply.code(known.code).send(known.toBody())
 }
 
 /** The error that a client gets for a bug in the shop. It does not reveal the cause. */
-export function internalError(): BazaarError {
+export function createInternalError(): BazaarError {
   return new BazaarError('INTERNAL', 'the shop made a mistake; its log shows the cause')
 }
 
@@ -53,7 +57,7 @@ function toBazaarError(error: FastifyError | BazaarError, request: FastifyReques
 
   const { statusCode } = error
   if (statusCode === undefined || statusCode < 400 || (statusCode >= 500 && statusCode !== 503)) {
-    return internalError()
+    return createInternalError()
   }
 
   return new BazaarError(reasonOfStatus[statusCode] ?? 'INVALID', messageOf(error, request))
@@ -81,10 +85,10 @@ const broken = new WeakSet<Socket>()
  * Sends an error for a malformed, oversized or timed-out request, and closes the connection. Earlier requests on the connection
  * get their responses first, so that the client does not mistake the error for one of them (RFC 9112, 9.3.2).
  */
-export function answerBrokenHTTP(
+export function handleClientError(
   error: Error & { code?: string },
   socket: Socket,
-  unanswered: UnansweredRequests,
+  unanswered: PendingRequestTracker,
 ): void {
   if (error.code === 'ECONNRESET') return void socket.destroy()
   if (broken.has(socket)) return
@@ -102,7 +106,7 @@ export function answerBrokenHTTP(
     endWithError(socket, 'Bad Request', notHTTP)
   }
 
-  const answer = unanswered.lastAnswer(socket)
+  const answer = unanswered.lastPendingResponse(socket)
   if (answer === undefined) end()
   else answer.once('finish', end)
 }
@@ -111,7 +115,7 @@ export function answerBrokenHTTP(
 const needlessSlashes = /\/(?=\/)|(?<=.)\/$/g
 
 /** Answers unknown routes with 404, or 405 if the path has other methods (RFC 9110, 15.5.6). Call this before adding routes. */
-export function answerUnknownRoute<T extends Pick<FastifyInstance, 'addHook' | 'setNotFoundHandler'>>(
+export function registerNotFoundHandler<T extends Pick<FastifyInstance, 'addHook' | 'setNotFoundHandler'>>(
   service: T,
 ): void {
   const methodsOfPath = new Map<string, Set<string>>()

@@ -9,10 +9,11 @@ import {
 } from 'node:http'
 import type { Socket } from 'node:net'
 import type { Duplex } from 'node:stream'
-import { BazaarError, type KeyPairFiles, readKeyPair } from '@bazaar/contract'
-import { LimitedResponse, type UnansweredRequests } from './client-limits.ts'
-import type { GracefulStop } from './graceful-stop.ts'
-import type { Turns } from './turns.ts'
+import { BazaarError } from '@bazaar/contract'
+import { type KeyPairFiles, readKeyPair } from '@bazaar/data-directory'
+import { type PendingRequestTracker, StallGuardedResponse } from './client-limits.ts'
+import type { FairScheduler } from './fair-scheduler.ts'
+import type { GracefulShutdown } from './graceful-shutdown.ts'
 
 /** How long a rejected client may keep sending before its connection is destroyed. The data is discarded. */
 const lingerMs = 1000
@@ -24,20 +25,20 @@ export const requestIdHeader = 'x-request-id'
 /** The ids that a client may choose for its requests. They have only visible ASCII characters, because they get into the log. */
 const usableId = /^[\x21-\x7e]{1,128}$/
 
-export type AdmitHost = (host: string, socket: Socket) => boolean
+export type HostFilter = (host: string, socket: Socket) => boolean
 
 export interface HTTPServerOptions {
-  answer: RequestListener
+  handler: RequestListener
   timeouts: ServerOptions
   /** How long, in ms, a connection may stay open during a request if no data is sent or received on it. */
-  idleMs: number
-  turns: Turns
-  unanswered: UnansweredRequests
-  stop: GracefulStop
+  idleTimeoutMs: number
+  scheduler: FairScheduler
+  pendingRequests: PendingRequestTracker
+  shutdown: GracefulShutdown
   /** The files with the certificate and its key. If this is null, the server speaks plain HTTP. */
   keyPair: KeyPairFiles | null
   /** Whether a client may name this host in its `Host` header. */
-  admitsHost: AdmitHost
+  isHostAllowed: HostFilter
 }
 
 /** Connections that close after the answer that is being sent. Further requests on them are ignored. */
@@ -48,27 +49,27 @@ const closing = new WeakSet<Socket>()
  * of Node's empty ones. An unknown `Expect` header is ignored, as RFC 9110, 10.1.1 allows.
  */
 export function createHTTPServer(options: HTTPServerOptions): Server {
-  const { answer, timeouts, turns, unanswered, stop, keyPair, admitsHost } = options
+  const { handler, timeouts, scheduler, pendingRequests, shutdown, keyPair, isHostAllowed } = options
 
   const listener: RequestListener = (request, response) => {
     const { socket } = request
     if (socket.destroyed || closing.has(socket)) return
 
     // Drops a connection with too many pipelined requests. An error response would be mistaken for an earlier request's response.
-    if (!unanswered.add(request, response)) return void socket.destroy()
+    if (!pendingRequests.add(request, response)) return void socket.destroy()
 
-    turns.begin(request, response)
-    const error = hostError(request, admitsHost)
-    if (error === null) return stop.begin(response, () => answer(request, response))
+    scheduler.onRequest(request, response)
+    const error = hostError(request, isHostAllowed)
+    if (error === null) return shutdown.handleRequest(response, () => handler(request, response))
 
-    const { head, body } = closingAnswer(error, requestIdOf(request.headers))
-    refuseWhatFollows(request)
+    const { head, body } = closingAnswer(error, getRequestId(request.headers))
+    closeAfterResponse(request)
     response.writeHead(error.code, head).end(body)
   }
 
-  const all = { ...timeouts, requireHostHeader: false, ServerResponse: LimitedResponse }
+  const all = { ...timeouts, requireHostHeader: false, ServerResponse: StallGuardedResponse }
   const server = keyPair === null ? createServer(all, listener) : createSecureServer(all, keyPair, listener)
-  server.on(keyPair === null ? 'connection' : 'secureConnection', (socket: Socket) => turns.welcome(socket))
+  server.on(keyPair === null ? 'connection' : 'secureConnection', (socket: Socket) => scheduler.onConnection(socket))
   server.on('checkExpectation', listener)
   server.on('connect', (_request, socket) => {
     // Node has removed its error listener from this socket, so a connection reset would otherwise crash the process.
@@ -78,10 +79,10 @@ export function createHTTPServer(options: HTTPServerOptions): Server {
   })
 
   // A client that closes its side of the connection after its last request still gets the answer.
-  return Object.assign(server, { httpAllowHalfOpen: true }).setTimeout(options.idleMs)
+  return Object.assign(server, { httpAllowHalfOpen: true }).setTimeout(options.idleTimeoutMs)
 }
 
-function hostError({ rawHeaders, httpVersion, socket }: IncomingMessage, admitsHost: AdmitHost): BazaarError | null {
+function hostError({ rawHeaders, httpVersion, socket }: IncomingMessage, admitsHost: HostFilter): BazaarError | null {
   // Uses `rawHeaders` (name, value, name, value, …), because `headers` keeps only the first of several `Host` headers.
   const hosts = rawHeaders.filter((_, at) => at % 2 === 1 && isHost(rawHeaders[at - 1] as string))
   const [host] = hosts
@@ -101,7 +102,7 @@ function isHost(name: string): boolean {
 }
 
 /** Closes the connection after this request's response, and ignores later requests on it (RFC 9112, 9.6). */
-export function refuseWhatFollows({ socket }: IncomingMessage): void {
+export function closeAfterResponse({ socket }: IncomingMessage): void {
   closing.add(socket)
   // Node would reset the connection, and a client that is still sending would lose the response. This closes it gently.
   socket.destroySoon = () => endAndLinger(socket)
@@ -127,7 +128,7 @@ function endAndLinger(socket: Duplex, lastBytes = ''): void {
   socket.once('close', () => clearTimeout(timer))
 }
 
-function closingAnswer(error: BazaarError, requestId = requestIdOf()): { head: Head; body: string } {
+function closingAnswer(error: BazaarError, requestId = getRequestId()): { head: Head; body: string } {
   const body = JSON.stringify(error.toBody())
   const head = {
     'content-type': 'application/json; charset=utf-8',
@@ -141,7 +142,7 @@ function closingAnswer(error: BazaarError, requestId = requestIdOf()): { head: H
 }
 
 /** The id that the client has given its request, or a new one. */
-export function requestIdOf(headers: IncomingHttpHeaders = {}): string {
+export function getRequestId(headers: IncomingHttpHeaders = {}): string {
   const given = headers[requestIdHeader]
   return typeof given === 'string' && usableId.test(given) ? given : randomUUID()
 }

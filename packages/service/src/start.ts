@@ -1,25 +1,25 @@
 import { chmod } from 'node:fs/promises'
 import { createServer, type Server } from 'node:net'
-import { clearSocket } from '@bazaar/contract'
+import { removeStaleSocket } from '@bazaar/data-directory'
 import closeWithGrace from 'close-with-grace'
 import type { Service } from './service.ts'
 
 /** How long a process may take to stop, in ms. After that it exits with status 1. */
-export const gracefulStopMaxMs = 5_000
+export const gracefulShutdownTimeoutMs = 5_000
 
 /** How many new connections may wait to be accepted. This is the most that Linux allows by default. */
 const backlog = 4096
 const firstInherited = 3
 
-export interface Listener {
+export interface ServiceListener {
   app: Service
-  listen: Listen
+  listen: ListenAddress
 }
 
-export interface StartOptions {
-  listeners: readonly [Listener, ...Listener[]]
+export interface StartServiceOptions {
+  listeners: readonly [ServiceListener, ...ServiceListener[]]
   /** Stop when standard input closes (`BAZAAR_SUPERVISED=1`), so that the process does not outlive its supervisor. */
-  supervised: boolean
+  isSupervised: boolean
   onStop?: () => Promise<void>
 }
 
@@ -27,11 +27,11 @@ export interface StartOptions {
  * Starts the services, and sets up a graceful shutdown on SIGTERM, SIGINT or, if `supervised`, the end of standard input. An
  * uncaught error is logged, and exits the process with status 1.
  */
-export async function startService({ listeners, supervised, onStop }: StartOptions): Promise<void> {
+export async function startService({ listeners, isSupervised, onStop }: StartServiceOptions): Promise<void> {
   process.umask(0o077)
   const { log } = listeners[0].app
   let stopping: Promise<void> | undefined
-  const grace = closeWithGrace({ delay: gracefulStopMaxMs, logger: log }, async ({ err }) => {
+  const grace = closeWithGrace({ delay: gracefulShutdownTimeoutMs, logger: log }, async ({ err }) => {
     if (err !== undefined) {
       log.fatal({ err })
       process.exit(1)
@@ -42,7 +42,7 @@ export async function startService({ listeners, supervised, onStop }: StartOptio
     await stopping
   })
 
-  if (supervised) stopWithStandardInput(grace.close)
+  if (isSupervised) stopWithStandardInput(grace.close)
   for (const { app, listen: where } of listeners) await listen(app, where)
 }
 
@@ -53,16 +53,16 @@ function stopWithStandardInput(stop: () => void): void {
 }
 
 /** Where a service listens. `inherited` is the number of sockets that the process has inherited, from file descriptor 3 on. */
-export type Listen = { socket: string } | { host: string; port: number } | { inherited: number }
+export type ListenAddress = { socket: string } | { host: string; port: number } | { inherited: number }
 
-async function listen(app: Service, where: Listen): Promise<void> {
+async function listen(app: Service, where: ListenAddress): Promise<void> {
   if ('port' in where) await app.listen({ ...where, backlog })
   else if ('inherited' in where) await listenOnInherited(app, where.inherited)
   else await listenOnSocket(app, where.socket)
 }
 
 async function listenOnSocket(app: Service, socket: string): Promise<void> {
-  if (!(await clearSocket(socket))) throw new Error(`${socket}: another process listens there`)
+  if (!(await removeStaleSocket(socket))) throw new Error(`${socket}: another process listens there`)
   await app.listen({ path: socket })
   // The umask has already made the socket owner-only (0o700). This only drops the execute bit, which sockets do not use.
   await chmod(socket, 0o600)

@@ -10,9 +10,9 @@ import {
   type Command,
   type CommandResult,
   ConnectionError,
-  callLineBytesMax,
-  commandCalls,
-  queryCalls,
+  commandEndpoint,
+  maxRpcMessageBytes,
+  queryEndpoint,
 } from '@bazaar/contract'
 import { CallServer } from '@bazaar/service'
 import tap, { type Test } from 'tap'
@@ -25,7 +25,7 @@ const resultOf = ({ key }: Command): CommandResult => ({
 })
 
 const resultsOf = async (commands: unknown) => (commands as Command[]).map(resultOf)
-const upgrade = `GET /commands HTTP/1.1\r\nhost: x\r\nconnection: upgrade\r\nupgrade: ${commandCalls.protocol}\r\n\r\n`
+const upgrade = `GET /commands HTTP/1.1\r\nhost: x\r\nconnection: upgrade\r\nupgrade: ${commandEndpoint.protocol}\r\n\r\n`
 
 /** An HTTP server on a unix socket of its own, which the test's end stops. */
 async function listening(t: Test) {
@@ -48,7 +48,7 @@ async function listening(t: Test) {
 async function channel(t: Test, execute: (commands: unknown) => Promise<CommandResult[]> = resultsOf) {
   const bugs: unknown[] = []
   const { socket, server, connections } = await listening(t)
-  const commands = new CallServer(server, [{ kind: commandCalls, execute }], bug => bugs.push(bug))
+  const commands = new CallServer(server, [{ kind: commandEndpoint, execute }], bug => bugs.push(bug))
   return { client: clientOf(t, socket), commands, server, socket, connections, bugs }
 }
 
@@ -58,7 +58,7 @@ async function misbehaving(t: Test, onUpgrade: (connection: Socket) => void) {
   server.on('upgrade', (_request, connection: Socket) => {
     connection.on('error', () => undefined)
     connection.write(
-      `HTTP/1.1 101 Switching Protocols\r\nconnection: upgrade\r\nupgrade: ${commandCalls.protocol}\r\n\r\n`,
+      `HTTP/1.1 101 Switching Protocols\r\nconnection: upgrade\r\nupgrade: ${commandEndpoint.protocol}\r\n\r\n`,
     )
     onUpgrade(connection)
   })
@@ -119,9 +119,9 @@ tap.test('calls of two kinds have a connection each', async t => {
   const { socket, server, connections } = await listening(t)
   const order = { number: 7, name: 'Tüx', type: 'buy', quantity: 1, price: 25.99 } as const
   const served = [
-    { kind: commandCalls, execute: resultsOf },
+    { kind: commandEndpoint, execute: resultsOf },
     {
-      kind: queryCalls,
+      kind: queryEndpoint,
       execute: async (asked: unknown) => ((asked as { number: number }).number === 7 ? order : null),
     },
   ]
@@ -130,9 +130,9 @@ tap.test('calls of two kinds have a connection each', async t => {
   const client = clientOf(t, socket)
   t.strictSame(
     await Promise.all([
-      client.ask({ number: 7, withKey: false }),
+      client.query({ number: 7, withKey: false }),
       client.execute([named('x')]),
-      client.ask({ number: 8, withKey: false }),
+      client.query({ number: 8, withKey: false }),
     ]),
     [order, [resultOf(named('x'))], null],
   )
@@ -140,7 +140,7 @@ tap.test('calls of two kinds have a connection each', async t => {
   t.match(await conversation(socket, upgrade.replace('/commands', '/queries')), /^HTTP\/1.1 400 /)
 
   await client.close()
-  await t.rejects(client.ask({ number: 7, withKey: false }), { name: 'ConnectionError', message: /closed/ })
+  await t.rejects(client.query({ number: 7, withKey: false }), { name: 'ConnectionError', message: /closed/ })
 })
 
 tap.test('what the replica refuses is an error of the call, and a bug tells nothing of its cause', async t => {
@@ -206,7 +206,7 @@ tap.test('a connection that is refused, cut, ended or full of nonsense rejects w
     ['ended', connection => connection.end(), /the peer ended the connection/],
     ['nonsense', connection => connection.write('<html>\n'), /not valid JSON/],
     ['null', connection => connection.write('null\n'), /null/],
-    ['endless', connection => connection.write('x'.repeat(callLineBytesMax + 1)), /more than \d+ bytes/],
+    ['endless', connection => connection.write('x'.repeat(maxRpcMessageBytes + 1)), /more than \d+ bytes/],
   ]
 
   for (const [name, end, message] of ends) {
@@ -259,7 +259,7 @@ tap.test('lines may come in any pieces, and with the upgrade itself', async t =>
 tap.test('what is not of the protocol ends the connection, and nothing else', async t => {
   const { client, socket, bugs } = await channel(t)
   const lines = ['<html>\n', 'null\n', '[]\n', '{"call":[]}\n', '{"id":"1"}\n', '\n']
-  for (const line of [...lines, 'x'.repeat(callLineBytesMax + 1)]) {
+  for (const line of [...lines, 'x'.repeat(maxRpcMessageBytes + 1)]) {
     t.match(
       await conversation(socket, upgrade, line),
       /^HTTP\/1.1 101 [^\n]*\n[^{]*$/,
@@ -268,7 +268,7 @@ tap.test('what is not of the protocol ends the connection, and nothing else', as
   }
 
   t.match(await conversation(socket, upgrade.replace('/commands', '/log')), /^HTTP\/1.1 400 /)
-  t.match(await conversation(socket, upgrade.replace(commandCalls.protocol, 'websocket')), /^HTTP\/1.1 400 /)
+  t.match(await conversation(socket, upgrade.replace(commandEndpoint.protocol, 'websocket')), /^HTTP\/1.1 400 /)
   t.strictSame(await client.execute([named('x')]), [resultOf(named('x'))])
   t.strictSame(bugs, [])
 })

@@ -1,7 +1,7 @@
 import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import type { DocumentDisk } from '@bazaar/contract'
+import type { FileStorage } from '@bazaar/data-directory'
 import { CorruptFileError, DurableJSONFile, isDiskFull } from '@bazaar/service'
 import t from 'tap'
 
@@ -10,7 +10,7 @@ function failure(code: string): Error {
 }
 
 /** A folder of files on a disk that forgets, when it crashes, whatever was not synced. */
-class SimulatedDisk implements DocumentDisk {
+class SimulatedDisk implements FileStorage {
   /** What a crash would leave: names of the folder, and the synced text of each file. */
   #durable = new Map<string, string>()
   #files = new Map<string, { text: string; synced: string }>()

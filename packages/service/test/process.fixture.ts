@@ -1,13 +1,13 @@
 import type { AddressInfo } from 'node:net'
 import { setTimeout as delay } from 'node:timers/promises'
-import { buildService, commonEnvironment, DurableJSONFile, readConfig, runMain, startService } from '@bazaar/service'
+import { buildService, commonEnvSchema, DurableJSONFile, readConfig, runMain, startService } from '@bazaar/service'
 import Type from 'typebox'
 
 // A service as the apps are, for the tests to start, stop and break. It prints `listening` once it listens.
 await runMain(async () => {
   const config = readConfig(
     Type.Object({
-      ...commonEnvironment,
+      ...commonEnvSchema,
       FIXTURE_SOCKET: Type.String(),
       FIXTURE_FILE: Type.Optional(Type.String()),
     }),
@@ -55,7 +55,7 @@ await runMain(async () => {
       { app, listen: { socket: config.FIXTURE_SOCKET } },
       { app: publicApp, listen: { host: '127.0.0.1', port: 0 } },
     ],
-    supervised: config.BAZAAR_SUPERVISED === 1,
+    isSupervised: config.BAZAAR_SUPERVISED === 1,
     onStop: async () => console.log('stopped'),
   })
 

@@ -4,17 +4,17 @@ import { BazaarError, OrderRequest } from '@bazaar/contract'
 import {
   buildService,
   ConfigError,
-  checkOf,
-  commonEnvironment,
-  healthRoute,
-  metricsRoute,
+  commonEnvSchema,
+  createValidator,
+  getRssMiB,
   readConfig,
-  rssMiB,
+  registerHealthRoute,
+  registerMetricsRoute,
 } from '@bazaar/service'
 import type { InjectOptions } from 'fastify'
 import t from 'tap'
 import Type from 'typebox'
-import { eventually } from '../../../test/patience.ts'
+import { waitFor } from '../../../test/support/wait.ts'
 
 function buildShop() {
   const app = buildService({ name: 'shop-1' })
@@ -29,8 +29,8 @@ function buildShop() {
   app.get('/leader', async () => {
     throw new BazaarError('NOT_LEADER', 'this replica does not lead', 'order-3')
   })
-  healthRoute(app)
-  metricsRoute(app).gauge('answer', 'The answer.', () => 42)
+  registerHealthRoute(app)
+  registerMetricsRoute(app).gauge('answer', 'The answer.', () => 42)
 
   // What the tests provoke is logged at `error`; keep it out of the report.
   app.log.level = 'silent'
@@ -257,7 +257,7 @@ t.test('who has not sent all yet when it is refused can go on sending, and read 
   await once(socket, 'end')
 
   const connections = () => new Promise(resolve => app.server.getConnections((_error, count) => resolve(count)))
-  await eventually('but not for ever', async () => (await connections()) === 0)
+  await waitFor('but not for ever', async () => (await connections()) === 0)
   socket.destroy()
 })
 
@@ -295,7 +295,7 @@ t.test('a process out of file descriptors tells its memory all the same', async 
   t.capture(process.memoryUsage, 'rss', () => {
     throw Object.assign(new Error('EMFILE: too many open files, uv_resident_set_memory'), { code: 'EMFILE' })
   })
-  t.ok(rssMiB() > 10)
+  t.ok(getRssMiB() > 10)
 
   const app = buildShop()
   t.match((await app.inject('/metrics')).body, /^process_resident_memory_bytes \d+$/m)
@@ -304,7 +304,7 @@ t.test('a process out of file descriptors tells its memory all the same', async 
 
 t.test('the configuration is read by its schema', async t => {
   const schema = Type.Object({
-    ...commonEnvironment,
+    ...commonEnvSchema,
     PORT: Type.Integer({ minimum: 0, maximum: 65535, default: 8080 }),
     NOTE: Type.Optional(Type.String()),
   })
@@ -328,7 +328,7 @@ t.test('the configuration is read by its schema', async t => {
 
 t.test('a file is checked by the same rules, and long values are cut in messages', async t => {
   const List = Type.Array(Type.Object({ price: Type.Number({ minimum: 0 }) }), { minItems: 1 })
-  const check = checkOf(List, 'the file')
+  const check = createValidator(List, 'the file')
   t.throws(() => check([{ price: -1 }]), { message: '0.price must be at least 0, got -1' })
   t.throws(() => check([{}]), { message: '0.price is missing: it must be at least 0' })
   t.throws(() => check('x'.repeat(500)), { message: /^the file must be an array.*, got "x{79}…$/ })

@@ -1,6 +1,7 @@
 import {
   BasketRequest,
   BazaarError,
+  httpStatusByReason,
   LineRequest,
   Name,
   NamedProductRequest,
@@ -8,23 +9,22 @@ import {
   OrderRequest,
   ProductRequest,
   StockRequest,
-  statusOf,
 } from '@bazaar/contract'
 import Type, { type TObject, type TSchema } from 'typebox'
-import { keyHeader } from '../orders/key.ts'
-import type { Operation } from '../routes/about.ts'
-import { namedAnswers } from './answers.ts'
-import { errorDetails, errorTexts, type PublicReason } from './errors.ts'
+import { idempotencyKeyHeader } from '../http/idempotency-key.ts'
+import type { ApiOperation } from '../http/route-options.ts'
+import { errorDescriptions, exampleErrorDetails, type PublicErrorReason } from './errors.ts'
+import { responseSchemas } from './responses.ts'
 
-export interface DescribedRoute {
+export interface DocumentedRoute {
   readonly method: string | readonly string[]
   readonly url: string
-  readonly operation: Operation
+  readonly operation: ApiOperation
   readonly schema?: { readonly body?: unknown; readonly querystring?: unknown }
 }
 
 const named: Readonly<Record<string, TSchema>> = {
-  ...namedAnswers,
+  ...responseSchemas,
   OrderRequest,
   BasketRequest,
   LineRequest,
@@ -40,7 +40,7 @@ const pathParameters: Readonly<Record<string, TSchema>> = {
 }
 
 /** The errors that any request may get (`usualErrors`), and those that only requests with a body may get (`bodyErrors`). */
-const usualErrors: readonly PublicReason[] = [
+const usualErrors: readonly PublicErrorReason[] = [
   'INVALID',
   'WRONG_HOST',
   'TOO_MANY_REQUESTS',
@@ -48,10 +48,10 @@ const usualErrors: readonly PublicReason[] = [
   'INTERNAL',
 ]
 
-const bodyErrors: readonly PublicReason[] = ['BODY_TOO_LARGE', 'UNSUPPORTED_MEDIA_TYPE', 'NOT_IMPLEMENTED']
+const bodyErrors: readonly PublicErrorReason[] = ['BODY_TOO_LARGE', 'UNSUPPORTED_MEDIA_TYPE', 'NOT_IMPLEMENTED']
 
-const readErrors: readonly PublicReason[] = ['NO_QUORUM', 'OVERLOADED', 'STANDBY']
-const writeErrors: readonly PublicReason[] = ['KEY_REUSED', 'UPGRADING', ...readErrors]
+const readErrors: readonly PublicErrorReason[] = ['NO_QUORUM', 'OVERLOADED', 'STANDBY']
+const writeErrors: readonly PublicErrorReason[] = ['KEY_REUSED', 'UPGRADING', ...readErrors]
 const aboutGoods = /^\/(products|stocks|orders|sales)\b/
 
 const description = `The stock and the orders of a shop. It never sells more than it has.
@@ -60,7 +60,7 @@ Each error has a \`reason\` for programs, and an \`X-Request-Id\` to find it in 
 repeat the request with the same \`Idempotency-Key\`. The shop carries it out only once.`
 
 /** Describes the routes as OpenAPI 3.1. The schemas are the same that check the requests. */
-export function openAPIDocument(routes: readonly DescribedRoute[]): object {
+export function buildOpenApiDocument(routes: readonly DocumentedRoute[]): object {
   const paths: Record<string, Record<string, unknown>> = {}
   for (const route of routes) {
     const path = route.url.replaceAll(/:(\w+)/g, '{$1}')
@@ -83,7 +83,9 @@ export function openAPIDocument(routes: readonly DescribedRoute[]): object {
     paths,
     components: {
       schemas: Object.fromEntries(Object.entries(named).map(([name, schema]) => [name, withNames(schema, name)])),
-      examples: Object.fromEntries(Object.keys(errorTexts).map(reason => [reason, exampleOf(reason as PublicReason)])),
+      examples: Object.fromEntries(
+        Object.keys(errorDescriptions).map(reason => [reason, exampleOf(reason as PublicErrorReason)]),
+      ),
       securitySchemes: {
         token: {
           type: 'http',
@@ -96,25 +98,25 @@ export function openAPIDocument(routes: readonly DescribedRoute[]): object {
   }
 }
 
-function described({ method, url, operation, schema = {} }: DescribedRoute): object {
-  const { id, summary, description, needs, body = schema.body, bodies = {} } = operation
+function described({ method, url, operation, schema = {} }: DocumentedRoute): object {
+  const { id, summary, description, requires, body = schema.body, requestExamples = {} } = operation
   const isRead = method === 'GET'
   const isAboutGoods = aboutGoods.test(url)
   const [tag = 'shop'] = /^\/(tokens|sessions|invitations)\b/.test(url)
     ? ['tokens']
     : (aboutGoods.exec(url)?.slice(1) ?? [])
-  const headers = isAboutGoods && !isRead ? keyHeader : (operation.headers ?? {})
+  const headers = isAboutGoods && !isRead ? idempotencyKeyHeader : (operation.headers ?? {})
   const errors = [...(operation.errors ?? []), ...(isAboutGoods ? (isRead ? readErrors : writeErrors) : [])]
   const inPath = Array.from(url.matchAll(/:(\w+)/g), ([, name = '']) => [name, pathParameters[name]] as const)
   const query = (schema.querystring as Partial<TObject> | undefined)?.properties ?? {}
-  const isForAll = needs === 'nothing' && !errors.includes('UNAUTHORIZED')
-  const isForSome = needs === 'nothing' || needs.endsWith('where closed')
+  const isForAll = requires === 'nothing' && !errors.includes('UNAUTHORIZED')
+  const isForSome = requires === 'nothing' || requires.endsWith('where closed')
   const parameters = [
     ...inPath.map(([name, schema]) => ({ name, in: 'path', required: true, schema: withNames(schema) })),
     ...Object.entries(query).map(([name, schema]) => parameter(name, 'query', schema)),
     ...Object.entries(headers).map(([name, schema]) => parameter(name, 'header', schema)),
   ]
-  const examples = Object.fromEntries(Object.entries(bodies).map(([name, value]) => [name, { value }]))
+  const examples = Object.fromEntries(Object.entries(requestExamples).map(([name, value]) => [name, { value }]))
 
   return {
     operationId: id,
@@ -135,45 +137,52 @@ function parameter(name: string, place: 'query' | 'header', schema: TSchema): ob
 }
 
 function answersOf(
-  { answer, answerAsJSON, answerType = 'application/json', needs, takesAnyToken = false, errors = [] }: Operation,
+  {
+    response,
+    jsonResponse,
+    responseContentType = 'application/json',
+    requires,
+    ignoresInvalidToken = false,
+    errors = [],
+  }: ApiOperation,
   hasBody: boolean,
 ): object {
-  const reasons: PublicReason[] = [
+  const reasons: PublicErrorReason[] = [
     ...usualErrors,
-    ...(takesAnyToken ? [] : (['UNAUTHORIZED'] as const)),
-    ...(needs === 'nothing' ? [] : (['FORBIDDEN'] as const)),
+    ...(ignoresInvalidToken ? [] : (['UNAUTHORIZED'] as const)),
+    ...(requires === 'nothing' ? [] : (['FORBIDDEN'] as const)),
     ...(hasBody ? bodyErrors : []),
     ...errors,
   ]
 
-  const byStatus = Map.groupBy(new Set(reasons), reason => statusOf[reason])
-  const asJSON = answerAsJSON && { 'application/json': { schema: withNames(answerAsJSON) } }
+  const byStatus = Map.groupBy(new Set(reasons), reason => httpStatusByReason[reason])
+  const asJSON = jsonResponse && { 'application/json': { schema: withNames(jsonResponse) } }
   return {
-    200: { description: 'Done.', content: { [answerType]: { schema: withNames(answer) }, ...asJSON } },
+    200: { description: 'Done.', content: { [responseContentType]: { schema: withNames(response) }, ...asJSON } },
     ...Object.fromEntries(Array.from(byStatus, ([status, reasons]) => [status, refusal(status, reasons)])),
   }
 }
 
-function refusal(status: number, reasons: readonly PublicReason[]): object {
+function refusal(status: number, reasons: readonly PublicErrorReason[]): object {
   const retries = status === 503 || status === 429
   return {
-    description: reasons.map(reason => `\`${reason}\`: ${errorTexts[reason]}`).join(' '),
+    description: reasons.map(reason => `\`${reason}\`: ${errorDescriptions[reason]}`).join(' '),
     headers: {
       'X-Request-Id': { schema: { type: 'string' } },
       'Retry-After': retries ? { description: 'How many seconds to wait.', schema: { type: 'integer' } } : undefined,
     },
     content: {
       'application/json': {
-        schema: withNames(namedAnswers.Error),
+        schema: withNames(responseSchemas.Error),
         examples: Object.fromEntries(reasons.map(reason => [reason, { $ref: `#/components/examples/${reason}` }])),
       },
     },
   }
 }
 
-function exampleOf(reason: PublicReason): object {
-  const summary = errorTexts[reason]
-  return { summary, value: new BazaarError(reason, summary, undefined, errorDetails[reason]).toBody() }
+function exampleOf(reason: PublicErrorReason): object {
+  const summary = errorDescriptions[reason]
+  return { summary, value: new BazaarError(reason, summary, undefined, exampleErrorDetails[reason]).toBody() }
 }
 
 let nameOf: ReadonlyMap<string, string> | undefined

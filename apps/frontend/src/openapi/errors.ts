@@ -1,9 +1,9 @@
 import type { ErrorDetails, ErrorReason } from '@bazaar/contract'
 
 /** The reasons that clients can get. `NOT_LEADER` is only sent between processes. */
-export type PublicReason = Exclude<ErrorReason, 'NOT_LEADER'>
+export type PublicErrorReason = Exclude<ErrorReason, 'NOT_LEADER'>
 
-export const errorTexts: Readonly<Record<PublicReason, string>> = {
+export const errorDescriptions: Readonly<Record<PublicErrorReason, string>> = {
   INVALID: 'The request breaks a rule. The message names the field, the rule and the value.',
   UNAUTHORIZED: 'The token is missing or wrong.',
   FORBIDDEN: 'The token does not allow this request.',
@@ -36,7 +36,7 @@ export const errorTexts: Readonly<Record<PublicReason, string>> = {
 }
 
 /** Example values for the extra fields that some errors have. */
-export const errorDetails: Partial<Record<PublicReason, ErrorDetails>> = {
+export const exampleErrorDetails: Partial<Record<PublicErrorReason, ErrorDetails>> = {
   OUT_OF_STOCK: { short: [{ name: 'Tux', stock: 2 }] },
   PRICE_CHANGED: { prices: [{ name: 'Tux', price: 27.5 }] },
   WRONG_STATE: { state: 'cancelled' },

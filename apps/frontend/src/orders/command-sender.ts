@@ -1,21 +1,21 @@
-import type { KnownLeader, Replicas } from '@bazaar/client'
+import type { LeaderTracker, ReplicaClients } from '@bazaar/client'
 import {
-  type Accepted,
   BazaarError,
+  backoffDelayMs,
   type Clock,
   type Command,
   type CommandResult,
-  pauseAfter,
+  type CommandSuccess,
   sleep,
 } from '@bazaar/contract'
-import { isTransient, reasonNotToWait, retryPauses } from '../retry.ts'
-import { earlyMin, Gathering } from './gathering.ts'
+import { getFailFastError, isTransientUpstreamError, upstreamBackoff } from '../cluster/retry.ts'
+import { BatchWindow, earlySendThreshold } from './batch-window.ts'
 
 /** The most line items of orders in one request to the leader. That many take about 1 MiB in the log. */
 const linesPerRequestMax = 2048
 
 /** The most commands in one request to the leader. Larger requests would make clients wait longer. */
-export const commandsTogetherMax = 256
+export const maxCommandBatchSize = 256
 
 /** How much each command in a request adds to the request's timeout. */
 const commandMs = 1
@@ -32,16 +32,16 @@ export interface OrderLimits {
   /** The timeout for one request to the leader. It detects a paused leader, whose connections stay open. */
   attemptTimeoutMs: number
   /** How many requests to the leader may run at once. Further orders wait and are sent together in the next request. */
-  requestsInFlightMax: number
+  maxRequestsInFlight: number
   /** How many orders may be under way or waiting. More are refused with OVERLOADED. */
-  ordersWaitingMax: number
+  maxPendingOrders: number
 }
 
-export const orderLimits: OrderLimits = {
+export const defaultOrderLimits: OrderLimits = {
   orderDeadlineMs: 10_000,
   attemptTimeoutMs: 250,
-  requestsInFlightMax: 1,
-  ordersWaitingMax: 10_240,
+  maxRequestsInFlight: 1,
+  maxPendingOrders: 10_240,
 }
 
 interface Waiting {
@@ -49,16 +49,16 @@ interface Waiting {
   deadline: number
   /** Whether the command was sent before, in which case the leader may have executed it already. */
   sent: boolean
-  resolve: (accepted: Accepted) => void
+  resolve: (accepted: CommandSuccess) => void
   reject: (error: unknown) => void
 }
 
-export interface CommandSenderParts {
-  replicas: Replicas<'execute'>
-  leader: KnownLeader
+export interface CommandSenderDeps {
+  replicas: ReplicaClients<'execute'>
+  leader: LeaderTracker
   clock: Clock
   /** Called with each command's result before the client gets it. `accepted` is null if the command was refused. */
-  onAnswer: (command: Command, accepted: Accepted | null, refusal?: unknown) => void
+  onResult: (command: Command, accepted: CommandSuccess | null, refusal?: unknown) => void
   limits?: Partial<OrderLimits> | undefined
 }
 
@@ -67,33 +67,33 @@ export interface CommandSenderParts {
  * with the same idempotency keys until its deadline, without holding up new commands.
  */
 export class CommandSender {
-  readonly #parts: CommandSenderParts
+  readonly #parts: CommandSenderDeps
   readonly #limits: OrderLimits
   readonly #waiting: Waiting[] = []
-  readonly #gathering: Gathering
-  pending = 0
+  readonly #gathering: BatchWindow
+  pendingCount = 0
   #requestsInFlight = 0
 
-  constructor(parts: CommandSenderParts) {
+  constructor(parts: CommandSenderDeps) {
     this.#parts = parts
-    this.#limits = { ...orderLimits, ...parts.limits }
-    this.#gathering = new Gathering(parts.clock, () => this.#sendWaiting())
+    this.#limits = { ...defaultOrderLimits, ...parts.limits }
+    this.#gathering = new BatchWindow(parts.clock, () => this.#sendWaiting())
   }
 
-  hasRoom = (): boolean => this.pending < ordersInHandMax
+  hasCapacity = (): boolean => this.pendingCount < ordersInHandMax
 
   /**
    * Makes the leader carry out the command exactly once, even if the command has to be sent several times.
    * Throws the leader's error if it rejects the command, OVERLOADED if the queue is full, NO_QUORUM on timeout, and STANDBY if
    * this machine is only a backup for another one.
    */
-  submit(command: Command): Promise<Accepted> {
+  submit(command: Command): Promise<CommandSuccess> {
     return new Promise((resolve, reject) => {
-      if (this.pending >= this.#limits.ordersWaitingMax) {
-        return reject(new BazaarError('OVERLOADED', `${this.pending} orders are waiting already`))
+      if (this.pendingCount >= this.#limits.maxPendingOrders) {
+        return reject(new BazaarError('OVERLOADED', `${this.pendingCount} orders are waiting already`))
       }
 
-      this.pending++
+      this.pendingCount++
       const deadline = this.#parts.clock.now() + this.#limits.orderDeadlineMs
       this.#waiting.push({ command, deadline, sent: false, resolve, reject })
       this.#sendWaiting()
@@ -102,7 +102,7 @@ export class CommandSender {
 
   #sendWaiting(): void {
     if (this.#gathering.shouldWait(this.#waiting.length)) return
-    while (this.#requestsInFlight < this.#limits.requestsInFlightMax && this.#waiting.length > 0) {
+    while (this.#requestsInFlight < this.#limits.maxRequestsInFlight && this.#waiting.length > 0) {
       this.#requestsInFlight++
       void this.#deliver(this.#waiting.splice(0, countTogether(this.#waiting)))
     }
@@ -120,13 +120,13 @@ export class CommandSender {
     // The callback runs when the leader responds, before the clients get their results.
     // If the queue is long, it sends the next batch right then, so that the leader is not idle.
     let unanswered = await this.#attempt(commands, () => {
-      if (this.#waiting.length > earlyMin) sendNext()
+      if (this.#waiting.length > earlySendThreshold) sendNext()
     })
-    if (isUnderWay && unanswered.length === 0) this.#gathering.begin(commands.length, this.#waiting.length)
+    if (isUnderWay && unanswered.length === 0) this.#gathering.open(commands.length, this.#waiting.length)
     sendNext()
 
     for (let failures = 1; unanswered.length > 0; failures++) {
-      if (failures > 1) await sleep(this.#parts.clock, pauseAfter(failures - 1, retryPauses))
+      if (failures > 1) await sleep(this.#parts.clock, backoffDelayMs(failures - 1, upstreamBackoff))
       unanswered = await this.#attempt(unanswered)
     }
   }
@@ -135,7 +135,7 @@ export class CommandSender {
   async #attempt(batch: Waiting[], onResults = () => {}): Promise<Waiting[]> {
     const { replicas, leader, clock } = this.#parts
     const name = await leader.find(batch[0]?.deadline ?? 0)
-    const refusal = name === null ? reasonNotToWait(leader) : null
+    const refusal = name === null ? getFailFastError(leader) : null
     if (refusal !== null) {
       for (const waiting of batch) this.#refuse(waiting, refusal)
       return []
@@ -155,10 +155,10 @@ export class CommandSender {
 
       return live.filter((waiting, at) => !this.#answered(waiting, results[at], name))
     } catch (error) {
-      leader.failed(name, error)
+      leader.reportFailure(name, error)
       // Keep retrying if a retry gets OVERLOADED: that error means "nothing was ordered", but the first attempt may have worked.
       const isOverload = error instanceof BazaarError && error.reason === 'OVERLOADED'
-      if (isTransient(error) || (again && isOverload)) return live
+      if (isTransientUpstreamError(error) || (again && isOverload)) return live
 
       for (const waiting of live) this.#refuse(waiting, error)
       return []
@@ -169,15 +169,15 @@ export class CommandSender {
   #answered(waiting: Waiting, result: CommandResult | undefined, replica: string): boolean {
     if (result === undefined) return false
     if (result.error === undefined) {
-      this.pending--
-      this.#parts.onAnswer(waiting.command, result)
+      this.pendingCount--
+      this.#parts.onResult(waiting.command, result)
       waiting.resolve(result)
       return true
     }
 
     const error = BazaarError.from(result) ?? new BazaarError('INTERNAL', result.error.message)
-    if (isTransient(error)) {
-      this.#parts.leader.failed(replica, error)
+    if (isTransientUpstreamError(error)) {
+      this.#parts.leader.reportFailure(replica, error)
       return false
     }
 
@@ -189,14 +189,14 @@ export class CommandSender {
   }
 
   #refuse(waiting: Waiting, error: unknown): void {
-    this.pending--
-    this.#parts.onAnswer(waiting.command, null, error)
+    this.pendingCount--
+    this.#parts.onResult(waiting.command, null, error)
     waiting.reject(error)
   }
 
   #expire(waiting: Waiting): false {
     const seconds = this.#limits.orderDeadlineMs / 1000
-    const why = this.#parts.leader.trouble ?? `no majority of order replicas answered within ${seconds} s`
+    const why = this.#parts.leader.databaseError ?? `no majority of order replicas answered within ${seconds} s`
     const message = `${why}: repeat it with the same Idempotency-Key`
     this.#refuse(waiting, new BazaarError('NO_QUORUM', message))
 
@@ -210,7 +210,7 @@ function countTogether(waiting: readonly Waiting[]): number {
     lines += linesIn(command)
     // A `clock` command corrects the shop's time. It ends the batch, so that the commands after it get the corrected time.
     if (waiting[place - 1]?.command.type === 'clock') return true
-    return place === commandsTogetherMax || (place > 0 && lines > linesPerRequestMax)
+    return place === maxCommandBatchSize || (place > 0 && lines > linesPerRequestMax)
   })
 
   return end === -1 ? waiting.length : end

@@ -1,35 +1,35 @@
-import type { KnownLeader, Replicas } from '@bazaar/client'
-import { BazaarError, type Clock, type OrderAnswer, type OrderQuestion } from '@bazaar/contract'
-import { askUntil, reasonNotToWait } from '../retry.ts'
-import { type OrderLimits, orderLimits } from './command-sender.ts'
+import type { LeaderTracker, ReplicaClients } from '@bazaar/client'
+import { BazaarError, type Clock, type OrderQuery, type OrderQueryResult } from '@bazaar/contract'
+import { getFailFastError, retryUntilDeadline } from '../cluster/retry.ts'
+import { defaultOrderLimits, type OrderLimits } from './command-sender.ts'
 
 /** The most pending order queries. More are refused with OVERLOADED. */
-export const queriesMax = 4096
+export const maxPendingOrderQueries = 4096
 
 /** The timeout for a page of the order list, for which the leader reads up to a thousand orders from disk. */
 const pageTimeoutMs = 2000
 
-export interface OrderQueriesParts {
-  replicas: Replicas<'ask'>
-  leader: KnownLeader
+export interface OrderQueriesDeps {
+  replicas: ReplicaClients<'query'>
+  leader: LeaderTracker
   clock: Clock
   limits?: Partial<OrderLimits> | undefined
 }
 
 /** Sends order queries to the leader, because only the leader knows every committed change. */
 export class OrderQueries {
-  readonly #parts: OrderQueriesParts
+  readonly #parts: OrderQueriesDeps
   readonly #limits: OrderLimits
   #pending = 0
 
-  constructor(parts: OrderQueriesParts) {
+  constructor(parts: OrderQueriesDeps) {
     this.#parts = parts
-    this.#limits = { ...orderLimits, ...parts.limits }
+    this.#limits = { ...defaultOrderLimits, ...parts.limits }
   }
 
   /** @throws BazaarError OVERLOADED if too many queries wait; NO_QUORUM on timeout; STANDBY if this machine is a standby */
-  async ask<Question extends OrderQuestion>(question: Question): Promise<OrderAnswer<Question>> {
-    if (this.#pending >= queriesMax) {
+  async execute<Question extends OrderQuery>(question: Question): Promise<OrderQueryResult<Question>> {
+    if (this.#pending >= maxPendingOrderQueries) {
       throw new BazaarError('OVERLOADED', `${this.#pending} order queries are waiting already`)
     }
 
@@ -41,26 +41,26 @@ export class OrderQueries {
     }
   }
 
-  async #untilDeadline<Question extends OrderQuestion>(question: Question): Promise<OrderAnswer<Question>> {
+  async #untilDeadline<Question extends OrderQuery>(question: Question): Promise<OrderQueryResult<Question>> {
     const { replicas, leader, clock } = this.#parts
     const { orderDeadlineMs, attemptTimeoutMs } = this.#limits
     const timeoutMs = 'limit' in question ? pageTimeoutMs : attemptTimeoutMs
     const deadline = clock.now() + orderDeadlineMs
-    const answer = await askUntil({ clock, deadline, quickAttempts: 2 }, async () => {
+    const answer = await retryUntilDeadline({ clock, deadline, immediateAttempts: 2 }, async () => {
       const name = await leader.find(deadline)
-      const refusal = name === null ? reasonNotToWait(leader) : null
+      const refusal = name === null ? getFailFastError(leader) : null
       if (refusal !== null) throw refusal
 
       const replica = name === null ? undefined : replicas.get(name)
       if (name === null || replica === undefined) return undefined
-      return replica.ask(question, { timeoutMs }).catch(error => {
-        leader.failed(name, error)
+      return replica.query(question, { timeoutMs }).catch(error => {
+        leader.reportFailure(name, error)
         throw error
       })
     })
     if (answer !== undefined) return answer
 
-    const why = leader.trouble === null ? '' : `: ${leader.trouble}`
+    const why = leader.databaseError === null ? '' : `: ${leader.databaseError}`
     throw new BazaarError('NO_QUORUM', `no order replica could answer within ${orderDeadlineMs / 1000} s${why}`)
   }
 }

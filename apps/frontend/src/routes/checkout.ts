@@ -1,26 +1,26 @@
 import { randomUUID } from 'node:crypto'
 import {
   BazaarError,
+  calculateOrderTotal,
   LineRequest,
   type LoggedOrder,
   linesMax,
   OrderDetails,
   Price,
   strictObject,
-  totalOf,
 } from '@bazaar/contract'
 import type { Service } from '@bazaar/service'
 import type { FastifyRequest } from 'fastify'
 import ipaddr from 'ipaddr.js'
 import Type from 'typebox'
-import type { AppParts } from '../app-parts.ts'
-import { clientAt, RateLimit } from '../guard/rate-limit.ts'
-import { dataOf } from '../openapi/answers.ts'
-import { orderDetails } from '../orders/details.ts'
-import { idempotencyKey, keyHeader } from '../orders/key.ts'
+import type { AppDeps } from '../app-deps.ts'
+import { idempotencyKeyHeader, parseIdempotencyKey } from '../http/idempotency-key.ts'
+import { getClientKey, RateLimiter } from '../http/rate-limit.ts'
+import { routeOptions } from '../http/route-options.ts'
+import { dataEnvelope } from '../openapi/responses.ts'
+import { toOrderDetails } from '../orders/order-details.ts'
 import type { StoreServices } from '../store/services.ts'
-import { about } from './about.ts'
-import { orderNumber } from './orders.ts'
+import { parseOrderNumberParam } from './orders.ts'
 
 const Page = Type.String({ pattern: '^cs_\\w{1,250}$', description: 'the id of a payment page, which begins with cs_' })
 
@@ -61,26 +61,26 @@ const CustomersOrder = Type.Object({
 
 type Numbered = { Params: { number: string } }
 
-export function checkoutRoutes(app: Service, { guard }: Pick<AppParts, 'guard'>, services: StoreServices): void {
+export function checkoutRoutes(app: Service, { http }: Pick<AppDeps, 'http'>, services: StoreServices): void {
   const { store, checkout, payments } = services
   app.post(
     '/checkout',
-    about({
+    routeOptions({
       schema: { body: CheckoutBody },
-      needs: 'nothing',
+      requires: 'nothing',
       id: 'beginCheckout',
       summary: 'Keep units for a customer, and open a page to pay them',
       description:
         'Send the customer to `url`. After the payment, he comes back to `home` with `?paid=cs_…`. While many customers buy, the answer may take some seconds.',
-      headers: keyHeader,
-      bodies: { 'one piece': { lines: [{ name: 'LP-01', quantity: 1 }] } },
-      answer: dataOf(Type.Object({ page: text, url: text, number: Type.Integer(), total: Price })),
+      headers: idempotencyKeyHeader,
+      requestExamples: { 'one piece': { lines: [{ name: 'LP-01', quantity: 1 }] } },
+      response: dataEnvelope(Type.Object({ page: text, url: text, number: Type.Integer(), total: Price })),
       errors: ['PRODUCT_NOT_FOUND', 'OUT_OF_STOCK', 'PRICE_CHANGED', 'STORE_CLOSED', 'PAYMENT_DOWN', 'ALREADY_PAID'],
     }),
     async request => {
       const { home: given, ...wanted } = request.body
-      const key = idempotencyKey(request.headers['idempotency-key']) ?? randomUUID()
-      const home = homeOf(request, given, guard.cors ?? [])
+      const key = parseIdempotencyKey(request.headers['idempotency-key']) ?? randomUUID()
+      const home = homeOf(request, given, http.cors ?? [])
       const visitor = { home, client: clientOf(request), language: languageOf(request) }
 
       return { data: await checkout.begin({ key, ...wanted, ...visitor }) }
@@ -89,12 +89,12 @@ export function checkoutRoutes(app: Service, { guard }: Pick<AppParts, 'guard'>,
 
   app.get<{ Params: { page: string } }>(
     '/checkout/:page',
-    about({
+    routeOptions({
       schema: { params: Type.Object({ page: Page }) },
-      needs: 'nothing',
+      requires: 'nothing',
       id: 'getCheckout',
       summary: 'What became of the order of a payment page',
-      answer: dataOf(CustomersOrder),
+      response: dataEnvelope(CustomersOrder),
       errors: ['ORDER_NOT_FOUND', 'STORE_CLOSED', 'PAYMENT_DOWN'],
     }),
     async ({ params: { page } }) => {
@@ -107,7 +107,7 @@ export function checkoutRoutes(app: Service, { guard }: Pick<AppParts, 'guard'>,
           isSlow,
           lines,
           extras,
-          total: totalOf(order),
+          total: calculateOrderTotal(order),
           refunded,
           withdrawnAt: data?.withdrawn ?? null,
           createdAt: new Date(created).toISOString(),
@@ -117,32 +117,38 @@ export function checkoutRoutes(app: Service, { guard }: Pick<AppParts, 'guard'>,
   )
 
   /** An attacker could cancel a purchase by guessing its order number and e-mail, so each IP address gets one try a second. */
-  const withdrawals = new RateLimit(1)
-  app.post('/withdrawals', about({ schema: { body: Withdrawal }, needs: 'nothing' }), async request => {
-    if (!withdrawals.admits(clientAt(request.ip), performance.now())) {
+  const withdrawals = new RateLimiter(1)
+  app.post('/withdrawals', routeOptions({ schema: { body: Withdrawal }, requires: 'nothing' }), async request => {
+    if (!withdrawals.tryAcquire(getClientKey(request.ip), performance.now())) {
       throw new BazaarError('TOO_MANY_REQUESTS', 'one address may withdraw from one contract a second')
     }
     return { data: await checkout.withdraw(request.body) }
   })
 
-  app.get<Numbered>('/orders/:number/address', about({ needs: 'orders' }), async ({ params: { number } }) => {
-    return { data: await checkout.addressOf(orderNumber(number)) }
+  app.get<Numbered>('/orders/:number/address', routeOptions({ requires: 'orders' }), async ({ params: { number } }) => {
+    return { data: await checkout.addressOf(parseOrderNumberParam(number)) }
   })
 
   app.post<Numbered & { Body: { total: number; cancel?: boolean } }>(
     '/orders/:number/refund',
-    about({
+    routeOptions({
       schema: { body: strictObject({ total: Price, cancel: Type.Optional(Type.Boolean()) }) },
-      needs: 'orders',
+      requires: 'orders',
       id: 'refundOrder',
       summary: 'Give a customer of the store money back, through Stripe',
       description: '`total` is what the customer has got back in all. With `cancel`, the order is cancelled, too.',
-      bodies: { 'all of it, and cancel': { total: 67.9, cancel: true }, 'a part': { total: 29 } },
-      answer: dataOf(OrderDetails),
+      requestExamples: { 'all of it, and cancel': { total: 67.9, cancel: true }, 'a part': { total: 29 } },
+      response: dataEnvelope(OrderDetails),
       errors: ['ORDER_NOT_FOUND', 'WRONG_STATE', 'STORE_CLOSED', 'PAYMENT_DOWN'],
     }),
     async ({ params: { number }, body: { total, cancel = false } }) => {
-      return { data: orderDetails(await payments.giveBack(orderNumber(number), total, cancel), true, store.currency) }
+      return {
+        data: toOrderDetails(
+          await payments.giveBack(parseOrderNumberParam(number), total, cancel),
+          true,
+          store.currency,
+        ),
+      }
     },
   )
 }
@@ -150,7 +156,7 @@ export function checkoutRoutes(app: Service, { guard }: Pick<AppParts, 'guard'>,
 function stateOf({ state, packed, refunded = 0, lines, extras }: LoggedOrder, isPaid: boolean) {
   if (state === 'held') return 'unpaid'
   if (state !== 'placed') return isPaid ? 'refunded' : 'ended'
-  if (refunded > 0 && refunded >= totalOf({ lines, extras })) return 'refunded'
+  if (refunded > 0 && refunded >= calculateOrderTotal({ lines, extras })) return 'refunded'
   return packed ? 'packed' : 'paid'
 }
 
@@ -173,7 +179,7 @@ function homeOf({ protocol, host }: FastifyRequest, given: string | undefined, s
 /** The customer's IP address; '' for a private address, which may be a proxy that many customers share. */
 function clientOf({ ip }: FastifyRequest): string {
   const isPublic = ipaddr.isValid(ip) && ipaddr.process(ip).range() === 'unicast'
-  return isPublic ? clientAt(ip) : ''
+  return isPublic ? getClientKey(ip) : ''
 }
 
 function languageOf({ headers }: FastifyRequest): 'de' | 'en' {

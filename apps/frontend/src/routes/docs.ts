@@ -3,17 +3,17 @@ import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { Service } from '@bazaar/service'
 import Type from 'typebox'
-import { type DescribedRoute, openAPIDocument } from '../openapi/document.ts'
-import { about, aboutOf } from './about.ts'
-import { builtFolder } from './page.ts'
+import { getRouteMetadata, routeOptions } from '../http/route-options.ts'
+import { buildOpenApiDocument, type DocumentedRoute } from '../openapi/document.ts'
+import { frontendDistDirectory } from './web.ts'
 
-const open = about({ needs: 'nothing' })
+const open = routeOptions({ requires: 'nothing' })
 
 /** Adds `GET /openapi.json` and its viewer `GET /docs`. They describe all routes that are added after this call. */
-export function docsRoutes(app: Service): void {
-  const described: DescribedRoute[] = []
+export function registerDocsRoutes(app: Service): void {
+  const described: DocumentedRoute[] = []
   app.addHook('onRoute', route => {
-    const operation = aboutOf(route)
+    const operation = getRouteMetadata(route)
     // HEAD routes are left out of the OpenAPI document: they are only Fastify's automatic copies of the GET routes.
     if ('id' in operation && route.method !== 'HEAD') described.push({ ...route, operation })
   })
@@ -22,14 +22,14 @@ export function docsRoutes(app: Service): void {
   let viewer: Buffer | undefined
   app.get(
     '/openapi.json',
-    about({
-      needs: 'nothing',
+    routeOptions({
+      requires: 'nothing',
       id: 'getDocument',
       summary: 'Get this description of the API',
-      answer: Type.Object({ openapi: Type.String() }, { additionalProperties: true }),
+      response: Type.Object({ openapi: Type.String() }, { additionalProperties: true }),
     }),
     (_request, reply) => {
-      text ??= Buffer.from(JSON.stringify(openAPIDocument(described)))
+      text ??= Buffer.from(JSON.stringify(buildOpenApiDocument(described)))
       return reply.header('content-type', 'application/json; charset=utf-8').send(text)
     },
   )
@@ -43,7 +43,7 @@ export function docsRoutes(app: Service): void {
 
   app.get('/docs/rapidoc.js', open, (_request, reply) => {
     const headers = { 'content-type': 'text/javascript', 'content-encoding': 'gzip', 'cache-control': 'max-age=3600' }
-    viewer ??= readFileSync(join(builtFolder, 'rapidoc.js.gz'))
+    viewer ??= readFileSync(join(frontendDistDirectory, 'rapidoc.js.gz'))
     return reply.headers(headers).send(viewer)
   })
 }

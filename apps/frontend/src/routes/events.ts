@@ -1,19 +1,19 @@
 import { once } from 'node:events'
 import type { ServerResponse } from 'node:http'
 import type { OrderEvent } from '@bazaar/client'
-import { BazaarError, OrderDetails, ordersPerPageMax, type Positions } from '@bazaar/contract'
-import { refuseWhatFollows, type Service } from '@bazaar/service'
+import { BazaarError, OrderDetails, ordersPerPageMax, type PositionMap } from '@bazaar/contract'
+import { closeAfterResponse, type Service } from '@bazaar/service'
 import Type from 'typebox'
-import type { AppParts } from '../app-parts.ts'
-import type { ClusterOverview } from '../cluster-overview.ts'
-import { heartbeatMs, subscribersMax } from '../events.ts'
-import { clientAt } from '../guard/rate-limit.ts'
-import { Tally } from '../guard/tally.ts'
-import type { OrderEvents } from '../orders/order-events.ts'
-import { about } from './about.ts'
+import type { AppDeps } from '../app-deps.ts'
+import type { ClusterMonitor } from '../cluster/monitor.ts'
+import { eventStreamHeartbeatMs, maxEventSubscribers } from '../events/broadcaster.ts'
+import type { OrderEventReader } from '../events/order-event-reader.ts'
+import { ConnectionCounter } from '../http/connection-counter.ts'
+import { getClientKey } from '../http/rate-limit.ts'
+import { routeOptions } from '../http/route-options.ts'
 
 /** How often the cluster status is polled while `GET /events` has subscribers. */
-export const clusterPollMs = 500
+export const clusterPollIntervalMs = 500
 
 /**
  * The most clients that may stream order events at once, because each makes a replica read its log.
@@ -48,9 +48,9 @@ const Query = Type.Object({
   ),
 })
 
-const aboutEvents = about({
+const aboutEvents = routeOptions({
   schema: { querystring: Query },
-  needs: 'nothing',
+  requires: 'nothing',
   id: 'readEvents',
   summary: 'Follow changes as server-sent events',
   description:
@@ -62,9 +62,9 @@ const aboutEvents = about({
         'The id of the last event that you received. You then get every later change of an order, but only the newest state of each changed product.',
     }),
   },
-  answer: Type.String(),
-  answerType: 'text/event-stream',
-  answerAsJSON: Type.Object({
+  response: Type.String(),
+  responseContentType: 'text/event-stream',
+  jsonResponse: Type.Object({
     data: Type.Array(Type.Object({ ...OrderDetails.properties, position: Type.Integer() })),
     next: Type.Integer(),
   }),
@@ -72,9 +72,9 @@ const aboutEvents = about({
 })
 
 /** Adds `GET /events`. A client resumes after its last event with the header `Last-Event-ID` or the parameter `after`. */
-export function eventRoutes(app: Service, { events, orderEvents, cluster, access }: AppParts): void {
+export function registerEventRoutes(app: Service, { events, orderEvents, cluster, access }: AppDeps): void {
   const { positions } = events
-  const places = new Tally<string | null>()
+  const places = new ConnectionCounter<string | null>()
   const tokenChecks = new Map<ServerResponse, () => boolean>()
   const readers = { stream: 0, page: 0 }
   let known = ''
@@ -84,7 +84,7 @@ export function eventRoutes(app: Service, { events, orderEvents, cluster, access
       if (!isGood()) sink.destroy()
     }
 
-    if (events.subscribers === 0) return
+    if (events.subscriberCount === 0) return
 
     const status = await cluster.status()
     const digest = JSON.stringify(status, [
@@ -98,11 +98,14 @@ export function eventRoutes(app: Service, { events, orderEvents, cluster, access
       'datedUntil',
     ])
 
-    if (digest !== known) events.publish('cluster', access.shown(status))
+    if (digest !== known) events.publish('cluster', access.redactClusterStatus(status))
     known = digest
   }
 
-  const timers = [setInterval(() => void poll(), clusterPollMs), setInterval(() => events.heartbeat(), heartbeatMs)]
+  const timers = [
+    setInterval(() => void poll(), clusterPollIntervalMs),
+    setInterval(() => events.sendHeartbeat(), eventStreamHeartbeatMs),
+  ]
   app.addHook('preClose', async () => {
     for (const timer of timers) clearInterval(timer)
     events.close()
@@ -111,7 +114,7 @@ export function eventRoutes(app: Service, { events, orderEvents, cluster, access
   app.get('/events', aboutEvents, async (request, reply) => {
     const { orders, after: begin, limit = usualPage } = request.query
     const isAboutOrders = orders !== undefined
-    if (isAboutOrders) access.need('orders', request, reply)
+    if (isAboutOrders) access.requirePermission('orders', request, reply)
     if (request.method === 'HEAD') return void reply.headers(streamHeaders).send()
 
     const sink = reply.raw
@@ -120,13 +123,15 @@ export function eventRoutes(app: Service, { events, orderEvents, cluster, access
 
     const open = () => {
       reply.hijack()
-      if (access.isSignedIn(request)) {
-        tokenChecks.set(sink, () => (isAboutOrders ? access.may('orders', request) : access.isSignedIn(request)))
+      if (access.isAuthenticated(request)) {
+        tokenChecks.set(sink, () =>
+          isAboutOrders ? access.hasPermission('orders', request) : access.isAuthenticated(request),
+        )
         sink.once('close', () => tokenChecks.delete(sink))
       }
 
       // The event stream never ends, so further requests pipelined on this connection are refused.
-      refuseWhatFollows(request.raw)
+      closeAfterResponse(request.raw)
       sink.writeHead(200, streamHeaders)
 
       // Treat a half-closed connection as a client that has left: real clients keep their side open.
@@ -138,7 +143,7 @@ export function eventRoutes(app: Service, { events, orderEvents, cluster, access
 
       const kind = wantsPage(request.headers.accept) ? 'page' : 'stream'
       const last = wanted === null || kind === 'page' ? await lastIndexOf(cluster) : 0
-      const from = wanted === null ? last : positions.indexAt(wanted)
+      const from = wanted === null ? last : positions.toIndex(wanted)
       if (readers[kind] >= orderReadersMax) {
         throw new BazaarError('OVERLOADED', 'too many readers of the orders are connected already')
       }
@@ -148,18 +153,18 @@ export function eventRoutes(app: Service, { events, orderEvents, cluster, access
 
       open()
       // Send an event id at once, so that the client can resume from here even if it is disconnected before the first order.
-      sink.write(`retry: 1000\nid: ${positions.of(from)}\n\n`)
+      sink.write(`retry: 1000\nid: ${positions.toPosition(from)}\n\n`)
       await streamOrders(orderEvents, from, sink).catch(error => request.log.error({ err: error }))
       readers.stream--
 
       return void sink.destroy()
     }
 
-    takePlace(places, access.callerOf(request).may.length > 0 ? null : clientAt(request.ip), sink)
+    takePlace(places, access.getCaller(request).permissions.length > 0 ? null : getClientKey(request.ip), sink)
     open()
 
     // After a restore from a backup, the client may have seen changes that no longer exist. Index 0 resends every product.
-    const after = wanted === null ? null : isLost ? 0 : positions.indexAt(wanted)
+    const after = wanted === null ? null : isLost ? 0 : positions.toIndex(wanted)
     events.subscribe(sink, after).catch(() => sink.destroy())
 
     // Forget the last cluster status, so that the next poll sends it to the new subscriber even if it is unchanged.
@@ -178,32 +183,32 @@ function wantsPage(accept = ''): boolean {
 
 /** Returns up to `limit` order changes after the log index `from`. Stops reading once it reaches the index `last`. */
 async function pageOf(
-  orders: OrderEvents,
+  orders: OrderEventReader,
   { from, last, limit }: Record<'from' | 'last' | 'limit', number>,
-  positions: Positions,
+  positions: PositionMap,
 ) {
   const data: OrderEvent[] = []
-  if (from >= last) return { data, next: positions.of(from) }
+  if (from >= last) return { data, next: positions.toPosition(from) }
 
-  for await (const part of orders.after(from, AbortSignal.timeout(pageMaxMs))) {
+  for await (const part of orders.readAfter(from, AbortSignal.timeout(pageMaxMs))) {
     for (const { event } of part.changes) {
       if (data.push(event) === limit) return { data, next: event.position }
     }
-    if (part.last >= last) return { data, next: positions.of(part.last) }
+    if (part.lastIndex >= last) return { data, next: positions.toPosition(part.lastIndex) }
   }
 
   throw new BazaarError('NO_QUORUM', `no order replica sent its log within ${pageMaxMs / 1000} s`)
 }
 
 /** Sends the changes of orders after a log index until the reader leaves. Waits for a slow reader. */
-async function streamOrders(orders: OrderEvents, from: number, sink: ServerResponse): Promise<void> {
+async function streamOrders(orders: OrderEventReader, from: number, sink: ServerResponse): Promise<void> {
   const closing = new AbortController()
   sink.once('close', () => closing.abort())
   if (sink.closed) return
 
   let wroteAt = performance.now()
-  for await (const { changes } of orders.after(from, closing.signal)) {
-    if (changes.length === 0 && performance.now() - wroteAt < heartbeatMs) continue
+  for await (const { changes } of orders.readAfter(from, closing.signal)) {
+    if (changes.length === 0 && performance.now() - wroteAt < eventStreamHeartbeatMs) continue
 
     wroteAt = performance.now()
     const texts = changes.map(
@@ -219,13 +224,13 @@ function lastEventId(text: string | string[] | undefined): number | null {
   throw new BazaarError('INVALID', `Last-Event-ID must be an index of the log, got ${JSON.stringify(text)}`)
 }
 
-function lostEvents(wanted: number, positions: Positions): string {
-  const last = positions.of(positions.indexAt(wanted))
+function lostEvents(wanted: number, positions: PositionMap): string {
+  const last = positions.toPosition(positions.toIndex(wanted))
   return `there are no events up to ${wanted}: the shop was restored from a copy that ends at ${last}; compare your orders with the shop's, and go on after ${last}`
 }
 
-async function lastIndexOf(cluster: ClusterOverview): Promise<number> {
-  if (cluster.cutOff !== null) throw cluster.cutOff
+async function lastIndexOf(cluster: ClusterMonitor): Promise<number> {
+  if (cluster.partitionError !== null) throw cluster.partitionError
 
   const indexes = (await cluster.status()).replicas.flatMap(replica =>
     replica.role === 'down' ? [] : replica.commitIndex,
@@ -239,22 +244,22 @@ async function lastIndexOf(cluster: ClusterOverview): Promise<number> {
 const placesForTokens = 64
 
 /** The most event streams from one IP address, so that one client cannot take all slots. */
-const placesOfAddressMax = subscribersMax / 2
+const placesOfAddressMax = maxEventSubscribers / 2
 
 /** Takes a connection slot for an event stream, or throws OVERLOADED. `address` is null for clients with a token. */
-function takePlace(places: Tally<string | null>, address: string | null, sink: ServerResponse): void {
+function takePlace(places: ConnectionCounter<string | null>, address: string | null, sink: ServerResponse): void {
   if (
-    places.all >= subscribersMax ||
-    (address !== null && places.all - places.of(null) >= subscribersMax - placesForTokens)
+    places.total >= maxEventSubscribers ||
+    (address !== null && places.total - places.get(null) >= maxEventSubscribers - placesForTokens)
   ) {
-    throw new BazaarError('OVERLOADED', `${places.all} readers of events are connected already`)
+    throw new BazaarError('OVERLOADED', `${places.total} readers of events are connected already`)
   }
-  if (address !== null && places.of(address) >= placesOfAddressMax) {
+  if (address !== null && places.get(address) >= placesOfAddressMax) {
     throw new BazaarError(
       'OVERLOADED',
-      `${places.of(address)} readers of events from this address are connected already`,
+      `${places.get(address)} readers of events from this address are connected already`,
     )
   }
 
-  places.add(address, sink)
+  places.track(address, sink)
 }

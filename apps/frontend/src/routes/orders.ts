@@ -3,26 +3,26 @@ import {
   BazaarError,
   Code,
   type Extra,
-  keyOf,
+  getOrderETag,
   type LoggedOrder,
   OrderChange,
   OrderDetails,
   OrderRequest,
   OrderState,
   ordersPerPageMax,
-  type PlainOrder,
-  versionOf,
+  type SimpleOrder,
+  toScopedKey,
 } from '@bazaar/contract'
-import { checkOf, type Service } from '@bazaar/service'
+import { createValidator, type Service } from '@bazaar/service'
 import type { FastifyReply } from 'fastify'
 import Type from 'typebox'
-import type { AppParts } from '../app-parts.ts'
-import { dataOf, PlacedOrder } from '../openapi/answers.ts'
-import { orderDetails } from '../orders/details.ts'
-import { idempotencyKey, keyHeader } from '../orders/key.ts'
-import { about } from './about.ts'
-import { askedSpan } from './history.ts'
-import { checkPrice } from './products.ts'
+import type { AppDeps } from '../app-deps.ts'
+import { idempotencyKeyHeader, parseIdempotencyKey } from '../http/idempotency-key.ts'
+import { routeOptions } from '../http/route-options.ts'
+import { dataEnvelope, PlacedOrder } from '../openapi/responses.ts'
+import { toOrderDetails } from '../orders/order-details.ts'
+import { validatePriceDecimals } from './products.ts'
+import { parseDateRangeQuery } from './reports.ts'
 
 const usualPage = 100
 const fullFormatFields = ['hold', 'packed', 'reference', 'customer', 'data'] as const
@@ -77,36 +77,36 @@ const OrderPage = Type.Object({
   }),
 })
 
-const checkOrder = checkOf(OrderRequest, 'body')
-const checkBasket = checkOf(BasketRequest, 'body')
+const checkOrder = createValidator(OrderRequest, 'body')
+const checkBasket = createValidator(BasketRequest, 'body')
 
 type Numbered = { Params: { number: string } }
 
-export function orderRoutes(
+export function registerOrderRoutes(
   app: Service,
-  { commands, queries, events, access, underKey, currency, priceDecimals }: AppParts,
+  { commands, queries, events, access, withIdempotencyKey, currency, priceDecimals }: AppDeps,
 ): void {
-  const shown = (order: PlainOrder | LoggedOrder, forInsiders: boolean) => orderDetails(order, forInsiders, currency)
+  const shown = (order: SimpleOrder | LoggedOrder, forInsiders: boolean) => toOrderDetails(order, forInsiders, currency)
 
   const versioned = (reply: FastifyReply, order: LoggedOrder) => {
-    reply.header('etag', versionOf(order))
+    reply.header('etag', getOrderETag(order))
     return { data: shown(order, true) }
   }
 
   const checkExtras = (extras: readonly Extra[] = []): void => {
-    for (const { price } of extras) checkPrice(price, priceDecimals, 'extras.price')
+    for (const { price } of extras) validatePriceDecimals(price, priceDecimals, 'extras.price')
   }
 
   app.post(
     '/orders',
-    about({
-      needs: 'orders or stock where closed',
+    routeOptions({
+      requires: 'orders or stock where closed',
       id: 'placeOrder',
       summary: 'Place an order, or reserve units until the customer has paid',
       description:
         'An order of several products succeeds as a whole or not at all. Give the `price` that the customer saw: if the price has changed, the order is refused. Without a token, you can only use `name`, `quantity`, `type` and `price`.',
       body: Type.Union([OrderRequest, BasketRequest]),
-      bodies: {
+      requestExamples: {
         'one product': { name: 'Tux', quantity: 1 },
         'a basket, held for 15 minutes': { lines: [{ name: 'Tux', quantity: 2 }], hold: 900 },
         'with your own order number and customer number': {
@@ -116,24 +116,26 @@ export function orderRoutes(
           data: { channel: 'web' },
         },
       },
-      answer: dataOf(PlacedOrder),
+      response: dataEnvelope(PlacedOrder),
       errors: ['PRODUCT_NOT_FOUND', 'OUT_OF_STOCK', 'PRICE_CHANGED', 'CUSTOMER_LIMIT'],
     }),
     async (request, reply) => {
       const basket = basketOf(request.body)
       if (basket !== null) {
-        access.need('orders', request, reply)
+        access.requirePermission('orders', request, reply)
         checkExtras(basket.extras)
-        const { record } = await underKey(request, reply, key => commands.submit({ type: 'order', key, ...basket }))
+        const { record } = await withIdempotencyKey(request, reply, key =>
+          commands.submit({ type: 'order', key, ...basket }),
+        )
         if (record === undefined) throw new Error('the leader accepted a basket without an order')
 
         return versioned(reply, record)
       }
 
       const { type = 'buy', name, quantity, price } = checkOrder(request.body)
-      if (type === 'sell' && !access.maySell(name, request)) access.need('stock', request, reply)
-      if (type === 'buy' && !access.mayBuy(quantity, request)) access.need('orders', request, reply)
-      const { order, record } = await underKey(request, reply, key =>
+      if (type === 'sell' && !access.canSell(name, request)) access.requirePermission('stock', request, reply)
+      if (type === 'buy' && !access.canBuy(quantity, request)) access.requirePermission('orders', request, reply)
+      const { order, record } = await withIdempotencyKey(request, reply, key =>
         commands.submit({ type, key, name, quantity, price }),
       )
       const placed = record ?? order
@@ -147,12 +149,12 @@ export function orderRoutes(
 
   app.get(
     '/orders',
-    about({
+    routeOptions({
       schema: { querystring: ListQuery },
-      needs: 'orders',
+      requires: 'orders',
       id: 'listOrders',
       summary: 'List orders, or find one by its Idempotency-Key',
-      answer: OrderPage,
+      response: OrderPage,
     }),
     async request => {
       const { key, packed, alike, owed, ...page } = request.query
@@ -161,17 +163,19 @@ export function orderRoutes(
           throw new BazaarError('INVALID', 'key must be the only parameter, and come once')
         }
 
-        const order = await queries.ask({ key: keyOf(access.callerOf(request).by, idempotencyKey(key) as string) })
+        const order = await queries.execute({
+          key: toScopedKey(access.getCaller(request).tokenName, parseIdempotencyKey(key) as string),
+        })
         return { data: order === null ? [] : [shown(order, true)], next: null }
       }
       if (page.after !== undefined && page.before !== undefined) {
         throw new BazaarError('INVALID', 'after and before must not come together: a page goes up or down')
       }
 
-      const { orders, next } = await queries.ask({
+      const { orders, next } = await queries.execute({
         limit: usualPage,
         ...page,
-        ...askedSpan(page),
+        ...parseDateRangeQuery(page),
         packed: packed === undefined ? undefined : false,
         owed: owed === undefined ? undefined : true,
         alike: alike === undefined ? undefined : true,
@@ -183,19 +187,19 @@ export function orderRoutes(
 
   app.get<Numbered>(
     '/orders/:number',
-    about({
-      needs: 'orders where closed',
+    routeOptions({
+      requires: 'orders where closed',
       id: 'getOrder',
       summary: 'Get an order',
       description:
         'Without a token, you can only get orders that were placed with just `name`, `quantity`, `type` and `price`. The answer then has no `key`, `version`, `reference`, `customer` or `data`.',
-      answer: dataOf(OrderDetails),
+      response: dataEnvelope(OrderDetails),
       errors: ['ORDER_NOT_FOUND'],
     }),
     async (request, reply) => {
-      const number = orderNumber(request.params.number)
-      const withKey = access.may('orders', request)
-      const order = await queries.ask({ number, withKey })
+      const number = parseOrderNumberParam(request.params.number)
+      const withKey = access.hasPermission('orders', request)
+      const order = await queries.execute({ number, withKey })
       if (order === null) {
         const { since } = events.positions
         const why = since === undefined ? '' : `; orders that were finished before ${since} were put away`
@@ -203,27 +207,27 @@ export function orderRoutes(
       }
 
       // Order numbers can be guessed, so a token is needed, except for `plain` orders: one product, and no customer data.
-      if ('state' in order && order.plain === undefined) access.need('orders', request, reply)
+      if ('state' in order && order.plain === undefined) access.requirePermission('orders', request, reply)
       return 'state' in order && withKey ? versioned(reply, order) : { data: shown(order, withKey) }
     },
   )
 
   app.patch<Numbered & { Body: OrderChange }>(
     '/orders/:number',
-    about({
+    routeOptions({
       schema: { body: OrderChange },
-      needs: 'orders',
+      requires: 'orders',
       id: 'changeOrder',
       summary: 'Change an order: mark it as paid, cancel it, hold it for longer, or take products back',
       description:
         'All of the changes in a request are made, or none. A payment, `"state":"placed"`, may come with `lines`, `extras` and `data`, and `lines` may come with `extras`. Send every other change in a request of its own. With `ifState`, the change is refused if the order is in another state.',
       headers: {
-        ...keyHeader,
+        ...idempotencyKeyHeader,
         'If-Match': Type.String({
           title: 'The `ETag` of the order as you read it. If the order has changed since, the request is refused.',
         }),
       },
-      bodies: {
+      requestExamples: {
         paid: { state: 'placed', data: { payment: 'pi_3X' } },
         packed: { packed: true },
         'the total refunded so far': { refunded: 20.79 },
@@ -233,15 +237,15 @@ export function orderRoutes(
         'three Tux, while the order is held': { lines: [{ name: 'Tux', quantity: 3 }] },
         'the customer returned one Tux, and it is broken': { lines: [{ name: 'Tux', returned: 1 }], restock: false },
       },
-      answer: dataOf(OrderDetails),
+      response: dataEnvelope(OrderDetails),
       errors: ['ORDER_NOT_FOUND', 'OUT_OF_STOCK', 'PRICE_CHANGED', 'WRONG_STATE', 'CUSTOMER_LIMIT', 'CHANGED'],
     }),
     async (request, reply) => {
-      const number = orderNumber(request.params.number)
+      const number = parseOrderNumberParam(request.params.number)
       const change = request.body
       checkChange(change)
       checkExtras(change.extras)
-      checkPrice(change.refunded ?? 0, priceDecimals, 'refunded')
+      validatePriceDecimals(change.refunded ?? 0, priceDecimals, 'refunded')
 
       const bringsBack = change.state === 'cancelled' || change.lines?.some(({ returned }) => returned !== undefined)
       if (change.restock !== undefined && bringsBack !== true) {
@@ -249,7 +253,7 @@ export function orderRoutes(
       }
 
       const ifMatch = versionsIn(request.headers['if-match'])
-      const { record, order } = await underKey(request, reply, key =>
+      const { record, order } = await withIdempotencyKey(request, reply, key =>
         commands.submit({ type: 'change', key, number, change, ifMatch }),
       )
       if (record !== undefined) return versioned(reply, record)
@@ -298,7 +302,7 @@ function versionsIn(header: string | undefined): string | undefined {
   throw new BazaarError('INVALID', `If-Match must be the ETag of an order, got ${JSON.stringify(header.slice(0, 80))}`)
 }
 
-export function orderNumber(text: string): number {
+export function parseOrderNumberParam(text: string): number {
   if (/^[1-9][0-9]{0,15}$/.test(text) && Number.isSafeInteger(Number(text))) return Number(text)
   const shown = JSON.stringify(text.slice(0, 80))
   throw new BazaarError('INVALID', `number must be a whole number 1..${Number.MAX_SAFE_INTEGER}, got ${shown}`)

@@ -1,25 +1,25 @@
 import {
-  type Accepted,
   BazaarError,
   type Command,
-  keyInList,
+  type CommandSuccess,
+  deriveBatchItemKey,
   Name,
   NamedProductRequest,
+  normalizeProductName,
   Product,
   ProductRequest,
-  productName,
   quantityMax,
   StockRequest,
 } from '@bazaar/contract'
-import { checkOf, type Service } from '@bazaar/service'
+import { createValidator, type Service } from '@bazaar/service'
 import type { FastifyReply } from 'fastify'
 import Type from 'typebox'
-import type { AppParts } from '../app-parts.ts'
-import { clientAt } from '../guard/rate-limit.ts'
-import type { Cache } from '../lookups/cache.ts'
-import { ListsUnderWay } from '../lookups/lists.ts'
-import { dataOf, ErrorAnswer } from '../openapi/answers.ts'
-import { about } from './about.ts'
+import type { AppDeps } from '../app-deps.ts'
+import { getClientKey } from '../http/rate-limit.ts'
+import { routeOptions } from '../http/route-options.ts'
+import { dataEnvelope, ErrorResponseSchema } from '../openapi/responses.ts'
+import type { ProductCache } from '../products/cache.ts'
+import { ListDownloadTracker } from '../products/list-download-tracker.ts'
 
 /** The content type for responses that are serialized already, which Fastify would otherwise send as text/plain. */
 const jsonType = 'application/json; charset=utf-8'
@@ -32,7 +32,7 @@ const hit = 'bazaar; hit'
 const miss = 'bazaar; fwd=miss'
 
 const Params = Type.Object({ name: Name })
-const checkName = checkOf(Name, 'name')
+const checkName = createValidator(Name, 'name')
 
 /** The most products that one request may ask for by name, because each name costs a look-up. */
 const namesMax = 100
@@ -63,50 +63,52 @@ const ProductPage = Type.Object({
 })
 
 /** Adds the product routes, under `/products` and, for older clients, under `/stocks`. */
-export function productRoutes(app: Service, parts: AppParts): void {
-  const lists = new ListsUnderWay()
+export function registerProductRoutes(app: Service, parts: AppDeps): void {
+  const lists = new ListDownloadTracker()
   productRoutesAt(app, parts, lists, 'products', 'Product')
   productRoutesAt(app, parts, lists, 'stocks', 'Stock')
 }
 
 function productRoutesAt(
   app: Service,
-  { cache, commands, access, underKey, priceDecimals }: AppParts,
-  lists: ListsUnderWay,
+  { cache, commands, access, withIdempotencyKey, priceDecimals }: AppDeps,
+  lists: ListDownloadTracker,
   tag: 'products' | 'stocks',
   noun: 'Product' | 'Stock',
 ): void {
   const path = `/${tag}`
-  const answer = dataOf(Product)
-  const changed = { needs: 'stock', answer } as const
+  const answer = dataEnvelope(Product)
+  const changed = { requires: 'stock', response: answer } as const
 
   app.get(
     path,
-    about({
+    routeOptions({
       schema: { querystring: PageQuery },
-      needs: 'nothing',
+      requires: 'nothing',
       id: `list${noun}s`,
       summary: 'List products',
       description:
         'With a token, each product also has `onShelf`: all units on the shelf: the free ones, the held ones, and those that are paid but not packed yet. `?offSale` needs a token.',
-      answer: ProductPage,
+      response: ProductPage,
       errors: ['UNAUTHORIZED', 'FORBIDDEN'],
     }),
     async (request, reply) => {
       const { after, limit, name, offSale } = request.query
       const isOffSale = offSale !== undefined
-      if (isOffSale) access.need('read', request, reply)
-      const inside = access.may('read', request)
+      if (isOffSale) access.requirePermission('read', request, reply)
+      const inside = access.hasPermission('read', request)
       const isPage = after !== undefined || limit !== undefined || isOffSale
       if (name !== undefined) {
         if (isPage) throw new BazaarError('INVALID', 'name must come without after, limit and offSale')
-        const found = await Promise.all([name].flat().map(each => (inside ? cache.inside(each) : cache.product(each))))
+        const found = await Promise.all(
+          [name].flat().map(each => (inside ? cache.fetchForStaff(each) : cache.getProduct(each))),
+        )
         return { data: found.filter(product => product !== null) }
       }
-      if (isPage) return cache.page(after, limit ?? productsPerPage, inside, isOffSale)
+      if (isPage) return cache.fetchPage(after, limit ?? productsPerPage, inside, isOffSale)
 
-      if (!inside) lists.begin(clientAt(request.ip), reply.raw)
-      const json = await lists.sent(await cache.list(inside), reply.raw)
+      if (!inside) lists.startDownload(getClientKey(request.ip), reply.raw)
+      const json = await lists.scheduleSend(await cache.getListJson(inside), reply.raw)
       reply.header('content-type', jsonType).header(cacheStatus, miss)
       return json
     },
@@ -115,16 +117,17 @@ function productRoutesAt(
   // This handler sends a product from the cache without `await`, because Fastify answers fastest that way.
   app.get<{ Params: { name: string } }>(
     `${path}/:name`,
-    about({
-      needs: 'nothing',
+    routeOptions({
+      requires: 'nothing',
       id: `get${noun}`,
       summary: 'Get a product with its price and stock',
-      answer,
+      response: answer,
       errors: ['PRODUCT_NOT_FOUND'],
     }),
     (request, reply) => {
       const { name } = request.params
-      if (request.headers.authorization !== undefined && access.may('read', request)) return insider(cache, name, reply)
+      if (request.headers.authorization !== undefined && access.hasPermission('read', request))
+        return insider(cache, name, reply)
       const json = cache.get(name)
       if (json === undefined) return fetched(cache, name, reply)
 
@@ -134,13 +137,13 @@ function productRoutesAt(
 
   app.put(
     `${path}/:name`,
-    about({
+    routeOptions({
       schema: { params: Params, body: ProductRequest },
       ...changed,
       id: `put${noun}`,
       summary: 'Create or change a product, or start selling it again',
       description: '`quantity` is the first stock of a new product. It does not change the stock of an existing one.',
-      bodies: {
+      requestExamples: {
         'a price': { price: 9.5 },
         'at most two for each customer': { perCustomer: 2 },
         'a new product': { price: 19.9, title: 'T-shirt red, size L', quantity: 40 },
@@ -148,13 +151,15 @@ function productRoutesAt(
     }),
     async (request, reply) => {
       const wanted = { name: request.params.name, ...request.body }
-      return shown(await underKey(request, reply, key => commands.submit(putCommand(wanted, key, priceDecimals))))
+      return shown(
+        await withIdempotencyKey(request, reply, key => commands.submit(putCommand(wanted, key, priceDecimals))),
+      )
     },
   )
 
   app.delete(
     `${path}/:name`,
-    about({
+    routeOptions({
       schema: { params: Params },
       ...changed,
       id: `withdraw${noun}`,
@@ -163,20 +168,20 @@ function productRoutesAt(
     }),
     async (request, reply) => {
       const name = storedName(request.params.name)
-      return shown(await underKey(request, reply, key => commands.submit({ type: 'withdraw', key, name })))
+      return shown(await withIdempotencyKey(request, reply, key => commands.submit({ type: 'withdraw', key, name })))
     },
   )
 
   app.post(
     `${path}/:name/stock`,
-    about({
+    routeOptions({
       schema: { params: Params, body: StockRequest },
       ...changed,
       id: `change${noun}Quantity`,
       summary: 'Change the stock of a product, or correct it after counting',
       description:
         'To correct the stock, read `onShelf` before you count. Then send it as `seen`, together with the number that you `counted`. The stock changes by the difference of the two. The shop can go on selling, but take nothing off the shelf until you have counted.',
-      bodies: {
+      requestExamples: {
         delivered: { quantity: 50 },
         damaged: { quantity: -3, reason: 'damaged' },
         counted: { counted: 46, seen: 47 },
@@ -186,13 +191,15 @@ function productRoutesAt(
     async (request, reply) => {
       const name = storedName(request.params.name)
       const change = stockChange(request.body)
-      return shown(await underKey(request, reply, key => commands.submit({ type: 'stock', key, name, ...change })))
+      return shown(
+        await withIdempotencyKey(request, reply, key => commands.submit({ type: 'stock', key, name, ...change })),
+      )
     },
   )
 }
 
-async function fetched(cache: Cache, name: string, reply: FastifyReply): Promise<string> {
-  const usual = productName(checkName(name))
+async function fetched(cache: ProductCache, name: string, reply: FastifyReply): Promise<string> {
+  const usual = normalizeProductName(checkName(name))
   const known = usual === name ? undefined : cache.get(usual)
   reply.header(cacheStatus, known === undefined ? miss : hit)
   const json = known ?? (await cache.fetch(name))
@@ -202,14 +209,14 @@ async function fetched(cache: Cache, name: string, reply: FastifyReply): Promise
   return json
 }
 
-function shown({ product, gone }: Accepted) {
+function shown({ product, gone }: CommandSuccess) {
   return { data: product ?? gone }
 }
 
 /** Looks up a product with the stock details that need a token. Bypasses the cache and always queries a catalog. */
-async function insider(cache: Cache, name: string, reply: FastifyReply): Promise<{ data: Product }> {
+async function insider(cache: ProductCache, name: string, reply: FastifyReply): Promise<{ data: Product }> {
   reply.header(cacheStatus, miss)
-  const data = await cache.inside(checkName(name))
+  const data = await cache.fetchForStaff(checkName(name))
   if (data === null) throw new BazaarError('PRODUCT_NOT_FOUND', `${name}: no such product`)
   return { data }
 }
@@ -233,42 +240,48 @@ function stockChange({ quantity, counted, seen, reason }: StockRequest) {
 const productsTogetherMax = 1000
 const listBytesMax = 1024 * 1024
 
-const checkProduct = checkOf(NamedProductRequest, 'the product')
+const checkProduct = createValidator(NamedProductRequest, 'the product')
 
 /** `PUT /products`: makes or changes several products. Each of them succeeds or fails separately. */
-export function productListRoutes(app: Service, { commands, underKey, priceDecimals }: AppParts): void {
+export function registerBulkProductRoutes(
+  app: Service,
+  { commands, withIdempotencyKey, priceDecimals }: AppDeps,
+): void {
   app.put<{ Body: unknown[] }>(
     '/products',
     {
       bodyLimit: listBytesMax,
-      ...about({
+      ...routeOptions({
         schema: { body: Type.Array(Type.Unknown(), { minItems: 1, maxItems: productsTogetherMax }) },
-        needs: 'stock',
+        requires: 'stock',
         id: 'putProducts',
         summary: `Create or change up to ${productsTogetherMax} products`,
         description:
           'Works like `PUT /products/{name}` for each product. The answer has one entry for each product, in the same order: the product, or the error if it was refused.',
         body: Type.Array(NamedProductRequest, { minItems: 1, maxItems: productsTogetherMax }),
-        bodies: {
+        requestExamples: {
           'two products': [
             { name: 'TS-RED/L', price: 19.9, quantity: 40 },
             { name: 'Tux', price: 9.5 },
           ],
         },
-        answer: Type.Object({
+        response: Type.Object({
           data: Type.Array(
-            Type.Union([Product, Type.Object({ name: Type.Optional(Type.String()), ...ErrorAnswer.properties })]),
+            Type.Union([
+              Product,
+              Type.Object({ name: Type.Optional(Type.String()), ...ErrorResponseSchema.properties }),
+            ]),
           ),
         }),
       }),
     },
     async (request, reply) => {
-      const data = await underKey(request, reply, key =>
+      const data = await withIdempotencyKey(request, reply, key =>
         Promise.all(
           request.body.map(async (product, place) => {
             try {
               return shown(
-                await commands.submit(putCommand(checkProduct(product), keyInList(key, place), priceDecimals)),
+                await commands.submit(putCommand(checkProduct(product), deriveBatchItemKey(key, place), priceDecimals)),
               ).data
             } catch (error) {
               if (!(error instanceof BazaarError)) throw error
@@ -289,7 +302,7 @@ export function productListRoutes(app: Service, { commands, underKey, priceDecim
 function putCommand({ name: typed, ...wanted }: NamedProductRequest, key: string, decimals: number): Command {
   const name = storedName(typed)
   const { price, title, sku, ...others } = wanted
-  if (price !== undefined) checkPrice(price, decimals)
+  if (price !== undefined) validatePriceDecimals(price, decimals)
   if (price !== undefined && Object.keys(wanted).length === 1) return { type: 'product', key, name, price }
 
   return {
@@ -303,20 +316,20 @@ function putCommand({ name: typed, ...wanted }: NamedProductRequest, key: string
   }
 }
 
-export function checkPrice(price: number, decimals: number, name = 'price'): void {
+export function validatePriceDecimals(price: number, decimals: number, name = 'price'): void {
   if (Number(price.toFixed(decimals)) === price) return
   throw new BazaarError('INVALID', `${name} must have at most ${decimals} decimals, got ${price}`)
 }
 
 function visible(field: string, text: string): string {
-  const usual = productName(text)
+  const usual = normalizeProductName(text)
   if (usual !== '') return checkName(usual)
   throw new BazaarError('INVALID', `${field} must be more than spaces, got ${JSON.stringify(text)}`)
 }
 
 /** Checks the name of a product. `.` and `..` are refused, because in a URL they mean this folder and the folder above. */
 function storedName(name: string): string {
-  const usual = productName(name)
+  const usual = normalizeProductName(name)
   if (usual !== '') checkName(usual)
   if (usual !== '' && usual !== '.' && usual !== '..') return name
   throw new BazaarError('INVALID', `name must be more than spaces and dots, got ${JSON.stringify(name)}`)

@@ -1,15 +1,15 @@
 import { gzipSync } from 'node:zlib'
-import { BazaarError, type Product, SharedCall, strictObject } from '@bazaar/contract'
+import { BazaarError, CoalescedCall, type Product, strictObject } from '@bazaar/contract'
 import type { Service } from '@bazaar/service'
 import type { FastifyRequest } from 'fastify'
-import type { AppParts } from '../app-parts.ts'
-import { dataOf } from '../openapi/answers.ts'
+import type { AppDeps } from '../app-deps.ts'
+import { routeOptions } from '../http/route-options.ts'
+import { dataEnvelope } from '../openapi/responses.ts'
 import { checkAccount } from '../store/mail.ts'
 import { pictureBytesMax } from '../store/pictures.ts'
 import type { StoreServices } from '../store/services.ts'
 import { ShownStore, StoreChange, text } from '../store/settings.ts'
-import { about } from './about.ts'
-import { checkPrice } from './products.ts'
+import { validatePriceDecimals } from './products.ts'
 
 /** The body limit of `PUT /store`. It leaves room for several pages of terms and conditions. */
 const storeBytesMax = 512 * 1024
@@ -26,7 +26,7 @@ type Named = { Params: { name: string } }
 
 export function storeRoutes(
   app: Service,
-  { cache, access, priceDecimals, machine }: AppParts,
+  { cache, access, priceDecimals, nodeNumber }: AppDeps,
   services: StoreServices,
 ): void {
   const { store, pictures, letters, payments } = services
@@ -46,27 +46,27 @@ export function storeRoutes(
 
   app.get(
     '/store',
-    about({
-      needs: 'nothing',
+    routeOptions({
+      requires: 'nothing',
       id: 'getStore',
       summary: 'What the store is called, how it delivers, and whether it is open',
-      answer: dataOf(ShownStore),
+      response: dataEnvelope(ShownStore),
     }),
-    async request => shown(access.may('owner', request)),
+    async request => shown(access.hasPermission('owner', request)),
   )
 
   app.put(
     '/store',
     {
       bodyLimit: storeBytesMax,
-      ...about({
+      ...routeOptions({
         schema: { body: StoreChange },
-        needs: 'owner',
+        requires: 'owner',
         id: 'putStore',
         summary: 'Open a store for customers, or change it',
         description:
           'Changes only what you send. The first `key` of Stripe opens the store. From then on, people without a token can order only there. No answer has the key or the password for e-mails.',
-        bodies: {
+        requestExamples: {
           'a new store': {
             name: 'Night Trains, the tour',
             delivery: [{ title: 'To Germany', countries: ['DE'], price: 4.9 }],
@@ -74,17 +74,17 @@ export function storeRoutes(
           },
           'close it': { isOpen: false },
         },
-        answer: dataOf(ShownStore),
+        response: dataEnvelope(ShownStore),
       }),
     },
     async ({ body }) => {
       // A shop on several machines refuses a Stripe key: only this machine would have it, so the others would take unpaid orders.
-      if (body.key !== undefined && machine !== undefined) {
+      if (body.key !== undefined && nodeNumber !== undefined) {
         throw new BazaarError('INVALID', 'key cannot be used: a shop that runs with --machines has no store')
       }
 
       for (const { price, countries } of body.delivery ?? []) {
-        checkPrice(price, priceDecimals, 'delivery.price')
+        validatePriceDecimals(price, priceDecimals, 'delivery.price')
         const wrong = countries.find(code => countryNames.of(code) === undefined || notServed.has(code))
         if (wrong !== undefined) {
           throw new BazaarError('INVALID', `delivery.countries must be countries that Stripe knows, got ${wrong}`)
@@ -105,8 +105,8 @@ export function storeRoutes(
   )
 
   let list: { madeAt: number; json: Buffer; zipped: Buffer } | null = null
-  const lists = new SharedCall(async () => {
-    const { data } = JSON.parse((await cache.list()).toString()) as { data: Product[] }
+  const lists = new CoalescedCall(async () => {
+    const { data } = JSON.parse((await cache.getListJson()).toString()) as { data: Product[] }
     const held = new Map<string, number>()
     for (const { lines } of payments.unpaid.values()) {
       for (const { name, quantity } of lines) held.set(name, (held.get(name) ?? 0) + quantity)
@@ -124,9 +124,8 @@ export function storeRoutes(
     return list
   })
 
-  app.get('/store/products', about({ needs: 'nothing' }), async (request, reply) => {
-    const { json, zipped } =
-      list !== null && performance.now() - list.madeAt < listMaxAgeMs ? list : await lists.result()
+  app.get('/store/products', routeOptions({ requires: 'nothing' }), async (request, reply) => {
+    const { json, zipped } = list !== null && performance.now() - list.madeAt < listMaxAgeMs ? list : await lists.run()
     reply.headers({
       'cache-control': 'public, max-age=1',
       'content-type': 'application/json; charset=utf-8',
@@ -140,7 +139,7 @@ export function storeRoutes(
 
   app.put<Named & { Body: { text: string } }>(
     '/products/:name/text',
-    about({ schema: { body: strictObject({ text: text(2000) }) }, needs: 'stock' }),
+    routeOptions({ schema: { body: strictObject({ text: text(2000) }) }, requires: 'stock' }),
     async ({ params: { name }, body: { text } }) => {
       const stored = await productCalled(name)
       await store.describe(stored, text.trim())
@@ -150,14 +149,14 @@ export function storeRoutes(
   )
 
   const productCalled = async (typed: string): Promise<string> => {
-    const product = await cache.inside(typed)
+    const product = await cache.fetchForStaff(typed)
     if (product === null) throw new BazaarError('PRODUCT_NOT_FOUND', `${typed}: no such product`)
     return product.name
   }
 
   app.get<Named>(
     '/products/:name/picture',
-    about({ needs: 'nothing' }),
+    routeOptions({ requires: 'nothing' }),
     async ({ params: { name }, query, headers }, reply) => {
       const picture = await pictures.read(name)
       if (picture === null) throw new BazaarError('PRODUCT_NOT_FOUND', `${name}: no picture`)
@@ -177,13 +176,13 @@ export function storeRoutes(
     },
   )
 
-  app.delete<Named>('/products/:name/picture', about({ needs: 'stock' }), async ({ params: { name } }) => {
+  app.delete<Named>('/products/:name/picture', routeOptions({ requires: 'stock' }), async ({ params: { name } }) => {
     await pictures.remove(name)
     list = null
     return { data: { name } }
   })
 
-  app.get('/store/picture', about({ needs: 'nothing' }), async (_request, reply) => {
+  app.get('/store/picture', routeOptions({ requires: 'nothing' }), async (_request, reply) => {
     const picture = await pictures.newest()
     if (picture === null) throw new BazaarError('PRODUCT_NOT_FOUND', 'no product has a picture')
     return reply.header('cache-control', 'public, max-age=3600').type(picture.type).send(picture.bytes)
@@ -199,7 +198,7 @@ export function storeRoutes(
       '/products/:name/picture',
       {
         bodyLimit: pictureBytesMax,
-        ...about({ needs: 'stock' }),
+        ...routeOptions({ requires: 'stock' }),
       },
       async ({ params: { name }, body }) => {
         const stored = await productCalled(name)

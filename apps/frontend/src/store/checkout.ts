@@ -1,5 +1,12 @@
 import { hash } from 'node:crypto'
-import { BazaarError, type Extra, type LineRequest, type LoggedOrder, totalOf, wasPaid } from '@bazaar/contract'
+import {
+  BazaarError,
+  calculateOrderTotal,
+  type Extra,
+  type LineRequest,
+  type LoggedOrder,
+  wasPaid,
+} from '@bazaar/contract'
 import { LRUCache } from 'lru-cache'
 import { toMinorUnits } from './amounts.ts'
 import type { Letters } from './letters.ts'
@@ -206,7 +213,7 @@ export class Checkout {
     Object.assign(entry, { page: page.id, until: from + payMinutes * 60_000, askAt: now + askEveryMs })
     this.#numbers.set(page.id, number)
 
-    return { page: page.id, url: page.url, number, total: totalOf(order) }
+    return { page: page.id, url: page.url, number, total: calculateOrderTotal(order) }
   }
 
   /** Closes the payment page of a customer's earlier checkout. Returns the number of its unpaid order, if there is one. */

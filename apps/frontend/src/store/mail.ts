@@ -1,4 +1,4 @@
-import { isOwnAddress } from '@bazaar/client'
+import { isLocalMachineAddress } from '@bazaar/client'
 import { BazaarError } from '@bazaar/contract'
 import { createTransport, type Transporter } from 'nodemailer'
 import type { MailAccount } from './settings.ts'
@@ -14,7 +14,7 @@ export function connectTo({ host, port = usualPort, user = '', password = '' }: 
     host,
     port,
     secure: port === encryptedPort,
-    requireTLS: !isOwnAddress(host),
+    requireTLS: !isLocalMachineAddress(host),
     ...(user !== '' && { auth: { user, pass: password } }),
     pool: true,
     maxConnections: 2,

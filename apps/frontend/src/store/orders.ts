@@ -1,16 +1,16 @@
 import {
-  type Accepted,
   BazaarError,
+  type CommandSuccess,
   type Extra,
-  expectFailure,
   type LineRequest,
   type LoggedOrder,
   type OrderChange,
   type OrderPage,
+  rethrowUnexpected,
 } from '@bazaar/contract'
-import type { Cache } from '../lookups/cache.ts'
 import type { CommandSender } from '../orders/command-sender.ts'
 import type { OrderQueries } from '../orders/queries.ts'
+import type { ProductCache } from '../products/cache.ts'
 
 /** The prefix of the idempotency keys of storefront orders. API clients' keys may not contain a space, so they never collide. */
 const keyStart = 'store '
@@ -29,7 +29,7 @@ export interface Basket {
 export interface ShopParts {
   readonly commands: CommandSender
   readonly queries: OrderQueries
-  readonly cache: Cache
+  readonly cache: ProductCache
 }
 
 export class StoreOrders {
@@ -41,7 +41,7 @@ export class StoreOrders {
 
   /** Creates an unpaid order that reserves the goods. @throws BazaarError such as OUT_OF_STOCK */
   async hold({ key, lines, extras, holdSeconds: hold, instead }: Basket): Promise<LoggedOrder> {
-    const products = await Promise.all(lines.map(({ name }) => this.#shop.cache.product(name)))
+    const products = await Promise.all(lines.map(({ name }) => this.#shop.cache.getProduct(name)))
     // A per-customer limit needs a customer id, but the storefront has no accounts.
     // So a customer id is made up for each order, and the limit in effect applies per order.
     const isLimited = products.some(product => product?.perCustomer !== undefined)
@@ -59,13 +59,13 @@ export class StoreOrders {
       packed: false,
     })
 
-    await ended?.catch(expectFailure)
+    await ended?.catch(rethrowUnexpected)
     return recordOf(await held)
   }
 
   /** The order with this number; null if there is none, or if it was not placed in the storefront. */
   async find(number: number): Promise<LoggedOrder | null> {
-    const order = await this.#shop.queries.ask({ number, withKey: true })
+    const order = await this.#shop.queries.execute({ number, withKey: true })
     return order !== null && 'state' in order && isOfStore(order) ? order : null
   }
 
@@ -79,7 +79,12 @@ export class StoreOrders {
   async *inState(state: LoggedOrder['state'], sinceMs: number): AsyncGenerator<LoggedOrder> {
     const from = new Date(sinceMs).toISOString()
     for (let before: number | null = Number.MAX_SAFE_INTEGER; before !== null; ) {
-      const { orders, next }: OrderPage = await this.#shop.queries.ask({ state, from, before, limit: ordersPerPage })
+      const { orders, next }: OrderPage = await this.#shop.queries.execute({
+        state,
+        from,
+        before,
+        limit: ordersPerPage,
+      })
       yield* orders.filter(isOfStore)
       before = next
     }
@@ -90,7 +95,7 @@ function isOfStore({ key }: LoggedOrder): boolean {
   return key.startsWith(keyStart)
 }
 
-function recordOf({ record }: Accepted): LoggedOrder {
+function recordOf({ record }: CommandSuccess): LoggedOrder {
   if (record === undefined) throw new BazaarError('INTERNAL', 'the leader changed an order and told nothing of it')
   return record
 }

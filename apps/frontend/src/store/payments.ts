@@ -1,4 +1,11 @@
-import { BazaarError, holdSecondsMax, type LoggedOrder, type OrderChange, versionOf, wasPaid } from '@bazaar/contract'
+import {
+  BazaarError,
+  getOrderETag,
+  holdSecondsMax,
+  type LoggedOrder,
+  type OrderChange,
+  wasPaid,
+} from '@bazaar/contract'
 import { amountOf, fromMinorUnits, toMinorUnits } from './amounts.ts'
 import type { Letters } from './letters.ts'
 import type { StoreOrders } from './orders.ts'
@@ -142,7 +149,7 @@ export class Payments {
   async #end(order: LoggedOrder): Promise<LoggedOrder> {
     if (order.state === 'cancelled') return order
     try {
-      return await this.#parts.orders.change(order.number, { state: 'cancelled' }, 'end', versionOf(order))
+      return await this.#parts.orders.change(order.number, { state: 'cancelled' }, 'end', getOrderETag(order))
     } catch (error) {
       if (!isRefusal(error)) throw error
       return (await this.#parts.orders.find(order.number)) ?? order

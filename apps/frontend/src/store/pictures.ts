@@ -2,7 +2,8 @@ import { hash } from 'node:crypto'
 import { existsSync } from 'node:fs'
 import { mkdir, readdir, readFile, rm, stat } from 'node:fs/promises'
 import { join } from 'node:path'
-import { BazaarError, oneAtATime, productName, replaceFile } from '@bazaar/contract'
+import { BazaarError, createSerialQueue, normalizeProductName } from '@bazaar/contract'
+import { writeFileAtomic } from '@bazaar/data-directory'
 import { LRUCache } from 'lru-cache'
 
 /** The largest picture that the shop takes, in bytes. The owner's page makes larger pictures smaller before it sends them. */
@@ -29,7 +30,7 @@ export class Pictures {
     sizeCalculation: ({ bytes }) => bytes.length,
   })
 
-  readonly #inTurn = oneAtATime()
+  readonly #inTurn = createSerialQueue()
 
   private constructor(folder: string, versions: Map<string, string>) {
     this.#folder = folder
@@ -86,7 +87,7 @@ export class Pictures {
     await mkdir(this.#folder, { recursive: true, mode: 0o700 })
 
     // Two people may store a picture of the same product at the same time, so one write waits for the other.
-    await this.#inTurn(() => replaceFile(path, bytes))
+    await this.#inTurn(() => writeFileAtomic(path, bytes))
     this.#versions.delete(file)
     this.#versions.set(file, await versionIn(path))
   }
@@ -104,7 +105,7 @@ function typeOf(bytes: Buffer): string | null {
 
 /** The name of the file with a product's picture. It is a hash, because a product's name may be too long or have a `/`. */
 function fileOf(product: string): string {
-  return hash('sha256', productName(product)).slice(0, 40)
+  return hash('sha256', normalizeProductName(product)).slice(0, 40)
 }
 
 async function versionIn(path: string): Promise<string> {

@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises'
-import { type Answer, Requester } from '@bazaar/client'
+import { type JSONResponse, Requester } from '@bazaar/client'
 import { BazaarError } from '@bazaar/contract'
 
 /** The most requests per second that the shop sends to Stripe. Stripe's own rate limit is 25 in test mode. */
@@ -105,7 +105,7 @@ export class StripeError extends BazaarError {
   readonly status: number
   readonly stripeCode: string
 
-  constructor({ status, body }: Answer) {
+  constructor({ status, body }: JSONResponse) {
     const { message = `status ${status}`, code = '' } = (body as { error?: Record<string, string> } | null)?.error ?? {}
     super('PAYMENT_DOWN', `Stripe says: ${message}`)
     this.status = status

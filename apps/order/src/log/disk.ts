@@ -13,7 +13,7 @@ import {
 import { statfs } from 'node:fs/promises'
 import { dirname } from 'node:path'
 import { promisify } from 'node:util'
-import { documentDisk, syncFolder } from '@bazaar/contract'
+import { localFileStorage, syncDirectory } from '@bazaar/data-directory'
 import { Histogram } from '@bazaar/service'
 
 const fdatasyncInThread = promisify(fdatasync)
@@ -26,7 +26,7 @@ export interface Disk {
   /** Resolves once the new name is durable. */
   rename(from: string, to: string): Promise<void>
   /** The free space on the disk with this path, in bytes. */
-  room(path: string): Promise<number>
+  getFreeBytes(path: string): Promise<number>
 }
 
 /** An open file. Offsets and lengths are in bytes. */
@@ -41,7 +41,7 @@ export interface DiskFile {
   /** Runs fdatasync. Returns null if it finished synchronously, else a promise. If it fails, the process must crash. */
   sync(): Promise<void> | null
   /** Runs fdatasync in a background thread, so that the event loop is not blocked. */
-  syncInThread(): Promise<void>
+  syncInBackground(): Promise<void>
   /** Cuts the file to this size. The cut is durable after the next `sync`. */
   truncate(size: number): void
   /** Writes all bytes after `offset` again. After a failed sync, Linux may wrongly treat them as already written to disk. */
@@ -56,21 +56,23 @@ const syncInPlaceMaxMs = 4
 const syncInPlaceMaxBytes = 1 << 15
 
 /** How long the syncs of this process took, in seconds. */
-export const syncDurations = new Histogram([0.0001, 0.0002, 0.0005, 0.001, 0.002, 0.005, 0.01, 0.05, 0.1, 0.5, 1])
+export const syncDurationHistogram = new Histogram([
+  0.0001, 0.0002, 0.0005, 0.001, 0.002, 0.005, 0.01, 0.05, 0.1, 0.5, 1,
+])
 const rewriteChunkBytes = 1 << 18
 
 /** Opens or creates a file, and syncs its folder so that the file's name survives a power cut. */
-export async function openFile(path: string, Kind = RealFile): Promise<DiskFile> {
+export async function openDiskFile(path: string, Kind = RealFile): Promise<DiskFile> {
   const descriptor = openSync(path, constants.O_RDWR | constants.O_CREAT, 0o600)
-  await syncFolder(dirname(path))
+  await syncDirectory(dirname(path))
   return new Kind(descriptor)
 }
 
 export const realDisk: Disk = {
-  open: path => openFile(path),
+  open: path => openDiskFile(path),
   exists: async path => statSync(path, { throwIfNoEntry: false }) !== undefined,
-  rename: documentDisk.rename,
-  async room(path) {
+  rename: localFileStorage.rename,
+  async getFreeBytes(path) {
     const { bavail, bsize } = await statfs(dirname(path))
     return bavail * bsize
   },
@@ -124,7 +126,7 @@ class RealFile implements DiskFile {
   }
 
   sync(): Promise<void> | null {
-    if (this.#syncMs >= syncInPlaceMaxMs || this.#bytesToSync > syncInPlaceMaxBytes) return this.syncInThread()
+    if (this.#syncMs >= syncInPlaceMaxMs || this.#bytesToSync > syncInPlaceMaxBytes) return this.syncInBackground()
 
     const startedAt = performance.now()
     fdatasyncSync(this.#descriptor)
@@ -134,7 +136,7 @@ class RealFile implements DiskFile {
     return null
   }
 
-  async syncInThread(): Promise<void> {
+  async syncInBackground(): Promise<void> {
     const startedAt = performance.now()
     this.#bytesToSync = 0
     await fdatasyncInThread(this.#descriptor)
@@ -143,7 +145,7 @@ class RealFile implements DiskFile {
 
   #synced(startedAt: number): void {
     this.#syncMs = performance.now() - startedAt
-    syncDurations.observe(this.#syncMs / 1000)
+    syncDurationHistogram.observe(this.#syncMs / 1000)
   }
 
   truncate(size: number): void {
@@ -173,13 +175,13 @@ export class UnsyncedFile extends RealFile {
     return null
   }
 
-  override async syncInThread(): Promise<void> {}
+  override async syncInBackground(): Promise<void> {}
 
   override rewrite(): void {}
 }
 
 /** A position in the log file: a byte offset, and the index of the last entry before that offset. */
-export interface LogPoint {
+export interface LogFilePosition {
   readonly bytes: number
   readonly index: number
 }
@@ -188,48 +190,48 @@ export interface LogPoint {
  * Syncs the log file and tracks how much of it is on disk. Only one fsync runs at a time, because Linux reports a failed write to
  * only one of two concurrent fsyncs. Callers that arrive during an fsync share the next fsync.
  */
-export class LogSync {
+export class LogSyncer {
   readonly #file: DiskFile
-  readonly #written: () => LogPoint
-  #synced: LogPoint = { bytes: 0, index: 0 }
+  readonly #written: () => LogFilePosition
+  #synced: LogFilePosition = { bytes: 0, index: 0 }
   /** The log position that the running fsync will make durable. */
-  #goal: LogPoint = { bytes: 0, index: 0 }
+  #goal: LogFilePosition = { bytes: 0, index: 0 }
   #underWay: Promise<void> | null = null
   #next: Promise<void> | null = null
 
   /** `written` returns the end of the data written to the file so far, synced or not. */
-  constructor(file: DiskFile, written: () => LogPoint) {
+  constructor(file: DiskFile, written: () => LogFilePosition) {
     this.#file = file
     this.#written = written
   }
 
-  get synced(): LogPoint {
+  get synced(): LogFilePosition {
     return this.#synced
   }
 
-  get isUnderWay(): boolean {
+  get isSyncing(): boolean {
     return this.#underWay !== null
   }
 
   /** Runs fsync in a background thread. If it fails, the caller must exit, because a failed fsync cannot be retried safely. */
-  inThread(): Promise<void> {
-    if (this.#underWay === null) return this.#start(() => this.#file.syncInThread()) as Promise<void>
+  syncInBackground(): Promise<void> {
+    if (this.#underWay === null) return this.#start(() => this.#file.syncInBackground()) as Promise<void>
 
     this.#next ??= this.#underWay.then(() => {
       this.#next = null
-      return this.inThread()
+      return this.syncInBackground()
     })
 
     return this.#next
   }
 
   /** Runs fsync on the main thread if the disk is fast and idle, otherwise in the background. Returns null if already done. */
-  soon(): Promise<void> | null {
-    return this.#underWay === null ? this.#start(() => this.#file.sync()) : this.inThread()
+  sync(): Promise<void> | null {
+    return this.#underWay === null ? this.#start(() => this.#file.sync()) : this.syncInBackground()
   }
 
   /** Call this after truncating the log at `point`, so that the dropped bytes no longer count as synced. */
-  cut(point: LogPoint): void {
+  markTruncated(point: LogFilePosition): void {
     this.#synced = earlier(this.#synced, point)
     this.#goal = earlier(this.#goal, point)
   }
@@ -249,6 +251,6 @@ export class LogSync {
   }
 }
 
-function earlier(one: LogPoint, other: LogPoint): LogPoint {
+function earlier(one: LogFilePosition, other: LogFilePosition): LogFilePosition {
   return one.bytes <= other.bytes ? one : other
 }

@@ -1,36 +1,36 @@
 import assert from 'node:assert/strict'
-import { LineCursor, logLineBytesMax, type Place, seal } from '@bazaar/contract'
+import { encodeLogLine, LineCursor, type LogEntryId, maxLogLineBytes } from '@bazaar/contract'
 import type { Entry, TermRun } from '@bazaar/raft'
 import { isDiskFull } from '@bazaar/service'
-import { NumberColumn } from '../columns.ts'
-import { type DiskFile, LogSync } from './disk.ts'
-import { RecentBytes } from './recent-bytes.ts'
-import { bytesTogetherMax, linesTogetherMax } from './replicated-log.ts'
-import type { Ring } from './ring.ts'
+import { Uint32Column } from '../columns.ts'
+import { type DiskFile, LogSyncer } from './disk.ts'
+import { maxBytesPerBatch, maxLinesPerBatch } from './replicated-log.ts'
+import { LogTailBuffer } from './tail-buffer.ts'
+import type { WriteAheadRing } from './write-ahead-ring.ts'
 
 /** How many of the newest lines are cached at least, so that they can be sent to other processes without reading the file. */
-export const recentLinesMin = 1024
+export const minCachedLines = 1024
 
 /** How many bytes recovery reads at a time: enough for the longest line. */
-const recoveryChunkBytes = 2 * logLineBytesMax
+const recoveryChunkBytes = 2 * maxLogLineBytes
 const stretchEntries = 1 << 16
 
 /** Larger writes skip the write-ahead file `log.ring`, because a replica that is catching up would quickly fill that file. */
-export const ringWriteBytesMax = 1 << 15
+export const maxRingWriteBytes = 1 << 15
 
 /** Thrown if a part of the log that was already synced is corrupt, which a crash cannot explain. */
-export class RotError extends Error {
-  override readonly name = 'RotError'
+export class LogCorruptionError extends Error {
+  override readonly name = 'LogCorruptionError'
 }
 
 /** How much of the log is kept in memory. */
-export interface RecentSizes {
-  readonly linesMin: number
+export interface TailCacheOptions {
+  readonly minLines: number
   /** The initial size of the buffer that caches the newest lines. */
-  readonly roomBytes: number
+  readonly initialBytes: number
 }
 
-const usualSizes: RecentSizes = { linesMin: recentLinesMin, roomBytes: 1 << 18 }
+const usualSizes: TailCacheOptions = { minLines: minCachedLines, initialBytes: 1 << 18 }
 
 const noBytes = new Uint8Array()
 
@@ -40,29 +40,29 @@ const noBytes = new Uint8Array()
  */
 export class LogFile {
   readonly #file: DiskFile
-  readonly #ring: Ring | null
+  readonly #ring: WriteAheadRing | null
   /** Each entry's byte offset, relative to the start of its block of 65,536 entries, so that the offset fits into 4 bytes. */
-  readonly #offsets = new NumberColumn()
+  readonly #offsets = new Uint32Column()
   /** The file offset of each block of 65,536 entries. */
   readonly #stretchOffsets: number[] = []
   readonly #termRuns: TermRun[] = []
   /** The last lines of the log, including all lines that are not in the file yet. */
-  #recent: RecentBytes
-  readonly #recentSizes: RecentSizes
+  #recent: LogTailBuffer
+  readonly #recentSizes: TailCacheOptions
   /** The index of the last entry that is written to the file. */
   #writtenIndex = 0
   #bytes = 0
-  readonly #sync: LogSync
+  readonly #sync: LogSyncer
   /** Up to this offset the log is durable, either in the log file or in the write-ahead file `log.ring`. */
   #ringedBytes = 0
 
   /** If the file is not empty, call `recover` before anything else. */
-  constructor(file: DiskFile, ring: Ring | null = null, recentSizes: RecentSizes = usualSizes) {
+  constructor(file: DiskFile, ring: WriteAheadRing | null = null, recentSizes: TailCacheOptions = usualSizes) {
     this.#file = file
     this.#ring = ring
     this.#recentSizes = recentSizes
-    this.#recent = new RecentBytes(0, recentSizes.roomBytes)
-    this.#sync = new LogSync(file, () => ({ bytes: file.size, index: this.#writtenIndex }))
+    this.#recent = new LogTailBuffer(0, recentSizes.initialBytes)
+    this.#sync = new LogSyncer(file, () => ({ bytes: file.size, index: this.#writtenIndex }))
   }
 
   get lastIndex(): number {
@@ -107,11 +107,11 @@ export class LogFile {
     const lost = ringed?.subarray(0, this.#recoverLines(ringed, onLine)) ?? noBytes
     const ringHasAll = goodBytes + lost.length >= this.#file.size
     if (syncedBytes !== null && goodBytes < syncedBytes && !(ringHasAll && this.#file.size >= syncedBytes)) {
-      throw new RotError(`${bad}, though ${syncedBytes} bytes were synced`)
+      throw new LogCorruptionError(`${bad}, though ${syncedBytes} bytes were synced`)
     }
 
     const isForgotten = syncedBytes === null || this.lastTerm > term
-    if (isForgotten && !ringHasAll) throw new RotError(`${bad}, and how much was synced is forgotten`)
+    if (isForgotten && !ringHasAll) throw new LogCorruptionError(`${bad}, and how much was synced is forgotten`)
 
     // Overwrites the damaged end of the log with the copy from the write-ahead file.
     // Truncating first and then appending would be unsafe: a crash in between could lose synced data.
@@ -120,12 +120,12 @@ export class LogFile {
     if (!ringHasAll) this.#file.truncate(goodBytes + lost.length)
     if (lost.length > over.length) this.#file.append(lost.subarray(over.length))
     this.#writtenIndex = this.lastIndex
-    this.#recent = new RecentBytes(this.#bytes, this.#recentSizes.roomBytes)
+    this.#recent = new LogTailBuffer(this.#bytes, this.#recentSizes.initialBytes)
 
     // Writes the unsynced end of the file again. After a failed fsync, Linux treats cached bytes as written though they never
     // reached the disk, so another fsync alone would skip them ("Can Applications Recover from fsync Failures?", ATC '20).
     this.#file.rewrite(syncedBytes ?? 0)
-    await this.#sync.inThread().catch(failSync)
+    await this.#sync.syncInBackground().catch(failSync)
 
     // Clears the write-ahead file, because the next recovery could mistake its old lines for a continuation of the log.
     await this.#ring?.clear()
@@ -170,11 +170,11 @@ export class LogFile {
   appendLines(lines: Buffer, onLine: (line: LineCursor) => void): void {
     this.#recent.append(lines, 0, lines.length)
     if (this.#recoverLines(lines, onLine) < lines.length) {
-      throw new RotError(`the line after index ${this.lastIndex} is damaged`)
+      throw new LogCorruptionError(`the line after index ${this.lastIndex} is damaged`)
     }
   }
 
-  #push({ index, term }: Place, bytes: number): void {
+  #push({ index, term }: LogEntryId, bytes: number): void {
     const place = index - 1
     if (place % stretchEntries === 0) this.#stretchOffsets[place / stretchEntries] = this.#bytes
     this.#offsets.push(this.#bytes - (this.#stretchOffsets[Math.floor(place / stretchEntries)] as number))
@@ -190,7 +190,7 @@ export class LogFile {
   flush(): number | Promise<number> {
     let inRing = false
     while (this.#writtenIndex < this.lastIndex) {
-      const last = this.reach(this.#writtenIndex + 1, this.lastIndex)
+      const last = this.getBatchEnd(this.#writtenIndex + 1, this.lastIndex)
       const lines = this.read(this.#writtenIndex + 1, last)
       this.#file.append(lines)
       this.#writtenIndex = last
@@ -198,12 +198,12 @@ export class LogFile {
     }
 
     const { lastIndex } = this
-    const kept = Math.min(this.#writtenIndex, lastIndex - this.#recentSizes.linesMin) + 1
-    if (kept > 0) this.#recent.forget(this.offsetOf(kept))
+    const kept = Math.min(this.#writtenIndex, lastIndex - this.#recentSizes.minLines) + 1
+    if (kept > 0) this.#recent.discardBefore(this.getOffset(kept))
     const done = (): number => lastIndex
 
     try {
-      const syncing = inRing ? (this.#ring as Ring).sync() : this.#sync.soon()
+      const syncing = inRing ? (this.#ring as WriteAheadRing).sync() : this.#sync.sync()
       return syncing === null ? done() : syncing.then(done, failSync)
     } catch (error) {
       return failSync(error as Error)
@@ -215,7 +215,7 @@ export class LogFile {
     const { size } = this.#file
     const start = size - lines.length
     const { syncedBytes } = this
-    if (this.#ring === null || lines.length > ringWriteBytesMax || size - syncedBytes > this.#ring.bytes) return false
+    if (this.#ring === null || lines.length > maxRingWriteBytes || size - syncedBytes > this.#ring.bytes) return false
     if (start !== Math.max(syncedBytes, this.#ringedBytes)) return false
 
     try {
@@ -230,20 +230,20 @@ export class LogFile {
   }
 
   /** True when the write-ahead file `log.ring` is more than half full, so that `checkpoint` should free its space. */
-  get checkpointDue(): boolean {
+  get isCheckpointDue(): boolean {
     const { size } = this.#file
-    return this.#ring !== null && !this.#sync.isUnderWay && size - this.syncedBytes > this.#ring.bytes / 2
+    return this.#ring !== null && !this.#sync.isSyncing && size - this.syncedBytes > this.#ring.bytes / 2
   }
 
   /** Syncs the log file, which frees the space in the write-ahead file `log.ring`. If this fails, the process must crash. */
   async checkpoint(): Promise<void> {
-    if (this.syncedBytes < this.#file.size) await this.#sync.inThread().catch(failSync)
+    if (this.syncedBytes < this.#file.size) await this.#sync.syncInBackground().catch(failSync)
   }
 
   /** Drops the entries from `index` on. Resolves once that is durable. */
   async truncate(index: number): Promise<void> {
     this.#writtenIndex = Math.min(this.#writtenIndex, index - 1)
-    this.#bytes = this.offsetOf(index)
+    this.#bytes = this.getOffset(index)
     this.#recent.truncate(this.#bytes)
     this.#offsets.truncate(index - 1)
     this.#stretchOffsets.length = Math.ceil((index - 1) / stretchEntries)
@@ -251,30 +251,30 @@ export class LogFile {
     const { size } = this.#file
     if (this.#bytes >= size) return
 
-    this.#sync.cut({ bytes: this.#bytes, index: index - 1 })
+    this.#sync.markTruncated({ bytes: this.#bytes, index: index - 1 })
     this.#ringedBytes = Math.min(this.#ringedBytes, this.#bytes)
     this.#file.truncate(this.#bytes)
-    await this.#sync.inThread().catch(failSync)
+    await this.#sync.syncInBackground().catch(failSync)
 
     // Erases the dropped lines from the write-ahead file too. Otherwise recovery could put them back into the log.
     await this.#ring?.erase(this.#bytes, size)
   }
 
   /** The offset in the file at which an entry begins, or at which the next new entry will begin. */
-  offsetOf(index: number): number {
+  getOffset(index: number): number {
     if (index === this.lastIndex + 1) return this.#bytes
     return (this.#stretchOffsets[Math.floor((index - 1) / stretchEntries)] as number) + this.#offsets.at(index - 1)
   }
 
   /** Caps a read of the entries `from` to `to` at the batch size limits. Returns the index of the last entry that fits. */
-  reach(from: number, to: number): number {
-    let last = Math.min(to, from + linesTogetherMax - 1)
-    const end = this.offsetOf(from) + bytesTogetherMax
-    while (last > from && this.offsetOf(last + 1) > end) last = from + Math.floor((last - from) / 2)
+  getBatchEnd(from: number, to: number): number {
+    let last = Math.min(to, from + maxLinesPerBatch - 1)
+    const end = this.getOffset(from) + maxBytesPerBatch
+    while (last > from && this.getOffset(last + 1) > end) last = from + Math.floor((last - from) / 2)
     return last
   }
 
-  termOf(index: number): number {
+  getTerm(index: number): number {
     return this.#termRuns.findLast(({ from }) => from <= index)?.term ?? 0
   }
 
@@ -283,7 +283,7 @@ export class LogFile {
    * @throws RotError if the disk returns other bytes than were written
    */
   read(from: number, to: number): Buffer {
-    const [start, end] = [this.offsetOf(from), this.offsetOf(to + 1)]
+    const [start, end] = [this.getOffset(from), this.getOffset(to + 1)]
     const recentStart = this.#recent.start
     if (start >= recentStart) return this.#recent.read(start, end)
 
@@ -293,7 +293,7 @@ export class LogFile {
 
     for (let index = from; index <= to; index++) {
       if (!line.next() || !line.verify() || line.index !== index) {
-        throw new RotError(`log.jsonl is bad at index ${index}`)
+        throw new LogCorruptionError(`log.jsonl is bad at index ${index}`)
       }
     }
 
@@ -312,7 +312,7 @@ function failSync(error: Error): never {
 }
 
 /** Builds a log entry. `fact` is its payload, or null for the empty entry with which a leader starts its term. */
-export function entryOf(index: number, term: number, fact: string | null): Entry {
-  const bytes = Buffer.from(seal(index, term, fact), 'latin1')
+export function createLogEntry(index: number, term: number, fact: string | null): Entry {
+  const bytes = Buffer.from(encodeLogLine(index, term, fact), 'latin1')
   return { index, term, bytes, start: 0, end: bytes.length }
 }

@@ -1,17 +1,17 @@
-import { tooNew } from '@bazaar/client/log-entry'
-import type { Ballot, LineCursor, LogEnd, LogEntry, OrderStatus } from '@bazaar/contract'
+import { getUnsupportedFormatMessage } from '@bazaar/client/log-entry'
+import type { LineCursor, LogEntry, LogTail, OrderStatus, VoteRecord } from '@bazaar/contract'
 import { ConfigError } from '@bazaar/service'
 
 /** The most log lines that are sent, written or applied at a time: about 60 KiB if the lines have the usual length. */
-export const linesTogetherMax = 400
+export const maxLinesPerBatch = 400
 
 /** The most bytes of log lines that are sent, written or applied at a time. A line larger than this is handled on its own. */
-export const bytesTogetherMax = 1 << 20
+export const maxBytesPerBatch = 1 << 20
 
 /** Who leads the replicas, as far as this replica knows. */
 export interface Leadership {
   /** True while this replica believes that it is the leader. Another replica may already have taken over. */
-  readonly leading: boolean
+  readonly isLeader: boolean
   readonly leader: string | null
   readonly term: number
 }
@@ -25,9 +25,9 @@ export interface LogStatus {
 }
 
 /** The state machine to which the committed lines of the log are applied. */
-export interface Fold {
+export interface StateMachine {
   /** The order number, event sequence number and log format version as of the last applied entry. */
-  readonly end: LogEnd
+  readonly end: LogTail
   /** Applies the next committed line. Each line is passed once, in order. */
   apply(line: LineCursor): void
   /** Clears the state, because the stored log turned out to be corrupt. The lines are then applied again from the start. */
@@ -35,29 +35,29 @@ export interface Fold {
 }
 
 /** Throws a ConfigError if the entry switches the log to a format that only a newer release can read. */
-export function refuseNewer(entry: LogEntry): void {
-  const why = tooNew(entry)
+export function assertSupportedLogFormat(entry: LogEntry): void {
+  const why = getUnsupportedFormatMessage(entry)
   if (why !== null) throw new ConfigError(why)
 }
 
 /** The settings for opening a replica's log. */
-export interface LogPlace {
+export interface ReplicatedLogOptions {
   /** The replica's name: `order-` and its `id`, such as `order-1`. */
   readonly name: string
   readonly id: number
-  readonly replicas: number
+  readonly replicaCount: number
   /** The data folder, an absolute path. */
-  readonly data: string
+  readonly dataDirectory: string
   /** The PostgreSQL URL, possibly with several hosts; '' if the log is stored in files. */
-  readonly database: string
-  readonly isOnMachines?: boolean
+  readonly databaseUrl: string
+  readonly isMultiNode?: boolean
   readonly warn: (message: string) => void
   /** Called after an error that leaves the stored data in an unknown state. Must exit the process. */
-  readonly fatal: (error: Error) => void
+  readonly onFatalError: (error: Error) => void
 }
 
 /** Opens a log, and replays the stored lines that are known to be committed into `fold`, which builds the shop's state. */
-export type OpenLog = (fold: Fold) => Promise<ReplicatedLog>
+export type LogOpener = (stateMachine: StateMachine) => Promise<ReplicatedLog>
 
 /**
  * The order service's storage: a log that has the same lines, in the same order, on every replica. Each line has an index, a
@@ -67,17 +67,17 @@ export type OpenLog = (fold: Fold) => Promise<ReplicatedLog>
  */
 export interface ReplicatedLog {
   /** True if the replicas share the log in a database; false if each replica stores the log in its own files. */
-  readonly isInDatabase: boolean
+  readonly isDatabaseBacked: boolean
   readonly leadership: Leadership
   /** False while this replica cannot store more entries, for example because its disk is full. */
-  readonly accepting: boolean
+  readonly isWritable: boolean
   /** The index of the last entry that was passed to `onCommitted`. */
   readonly appliedIndex: number
   readonly status: LogStatus
   /** This replica's recent responses to Raft vote requests. Absent if the log is in a database, where nobody votes. */
-  readonly ballots?: { readonly list: readonly Ballot[] }
+  readonly voteHistory?: { readonly votes: readonly VoteRecord[] }
   /** The newest log format that all replicas are known to read. */
-  readonly formatsRead: number
+  readonly maxSupportedFormat: number
 
   /** Joins the other replicas. Before this call no entry is committed, and no listener is called. */
   start(): Promise<void>
@@ -89,13 +89,13 @@ export interface ReplicatedLog {
    * Appends `facts` to the log as consecutive entries. Resolves with the first entry's index once all are committed and applied.
    * Rejects with `NOT_LEADER` if this replica does not lead or steps down meanwhile. The entries may still be committed later.
    */
-  propose(facts: readonly string[]): Promise<number>
+  propose(payloads: readonly string[]): Promise<number>
 
   /**
    * Resolves once this replica is confirmed as the leader and has applied every entry committed before the call, so that a read
    * is not stale (ReadIndex; Raft thesis, section 6.4). Rejects with `NOT_LEADER` if another replica leads.
    */
-  barrier(): Promise<void>
+  readBarrier(): Promise<void>
 
   /**
    * Called with newly committed lines, each line once and in order. Set this callback before `start`; it must not throw.
@@ -103,11 +103,11 @@ export interface ReplicatedLog {
    */
   onCommitted: (lines: LineCursor) => void
 
-  onLeadership: (leadership: Leadership) => void
+  onLeadershipChange: (leadership: Leadership) => void
 
   /** Returns the last log index, at most `to`, that fits in one read starting at index `from`. */
-  reach(from: number, to: number): number
+  getBatchEnd(from: number, to: number): number
 
   /** Reads applied entries. Get `to` from `reach()`, or the read may be too large. The next call may reuse the buffer. */
-  lines(from: number, to: number): Buffer
+  readLines(from: number, to: number): Buffer
 }

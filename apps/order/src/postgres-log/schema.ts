@@ -92,7 +92,7 @@ FROM (
 ) AS new`
 
 /** SQL that updates `bazaar_stock` with log entries `$1 + 1` through `$2`. Does nothing if another replica was faster. */
-export const countText = `WITH counting AS (UPDATE bazaar_counted SET index = $2 WHERE index = $1 RETURNING index)
+export const updateStockSql = `WITH counting AS (UPDATE bazaar_counted SET index = $2 WHERE index = $1 RETURNING index)
 INSERT INTO bazaar_stock ${counted('$1::bigint', '$2::bigint')} LEFT JOIN bazaar_stock AS known USING (name)
 WHERE EXISTS (SELECT FROM counting)
 ON CONFLICT (name) DO UPDATE SET (price, quantity, on_sale, title, per_customer) =
@@ -181,7 +181,7 @@ export const viewNames = Object.keys(views) as (keyof typeof views)[]
 const viewLockTimeout = '20ms'
 
 /** SQL that makes or replaces a view if it is missing or from an older release. It fails if somebody is reading the view. */
-export const renewText = (name: keyof typeof views): string => `DO $$ BEGIN
+export const buildViewSql = (name: keyof typeof views): string => `DO $$ BEGIN
   SET LOCAL lock_timeout = '${viewLockTimeout}';
   -- Without the lock, another member is making the view.
   IF ${isOld(`'${name}'`)} AND pg_try_advisory_xact_lock(hashtext('bazaar schema')) THEN
@@ -192,19 +192,20 @@ export const renewText = (name: keyof typeof views): string => `DO $$ BEGIN
 END $$`
 
 /** SQL that is true if a table or index is missing. */
-export const isIncompleteText = "SELECT to_regclass('bazaar_stock') IS NULL OR to_regclass('bazaar_log_number') IS NULL"
+export const isSchemaIncompleteSql =
+  "SELECT to_regclass('bazaar_stock') IS NULL OR to_regclass('bazaar_log_number') IS NULL"
 
 /** SQL that makes the missing tables. A lock lets only one replica do it at a time. */
-export const schema = `
+export const createSchemaSql = `
 SELECT pg_advisory_xact_lock(hashtext('bazaar schema'));
 ${tables}
 CREATE INDEX IF NOT EXISTS bazaar_log_number ON bazaar_log (number, index) WHERE number IS NOT NULL;`
 
 /** SQL that tells whether the index on `created_at` is missing or was never finished. */
-export const isUnsortedText = `SELECT coalesce((SELECT NOT indisvalid FROM pg_index WHERE indexrelid = to_regclass('bazaar_log_created')), true)`
+export const isCreatedAtIndexMissingSql = `SELECT coalesce((SELECT NOT indisvalid FROM pg_index WHERE indexrelid = to_regclass('bazaar_log_created')), true)`
 
 /** The statements that build the index on `created_at` without blocking writes. They cannot run inside a transaction. */
-export const sortText = [
+export const createdAtIndexStatements = [
   'SET lock_timeout = 0',
   'DROP INDEX CONCURRENTLY IF EXISTS bazaar_log_created',
   `CREATE INDEX CONCURRENTLY bazaar_log_created ON bazaar_log ((${createdAt})) WHERE number IS NOT NULL`,

@@ -1,7 +1,7 @@
-import { nameOfServer, serversOf } from '@bazaar/contract'
+import { getPostgresHost, splitPostgresUrl } from '@bazaar/contract'
 import pg from 'pg'
-import { type Statement, statements } from './statements.ts'
-import { type DatabaseError, pooler, readOnly, standby } from './troubles.ts'
+import { connectionPoolerError, type DatabaseError, readOnlyDatabaseError, standbyServerError } from './errors.ts'
+import { type PreparedStatement, statements } from './statements.ts'
 
 /** The timeout for connecting. It is short, because a failover waits until each server has answered or timed out. */
 const connectTimeoutMs = 1000
@@ -34,7 +34,7 @@ type Row = readonly (string | boolean | null)[]
  * A connection to the primary database server. An unexpected error closes it. So does a warning, because PostgreSQL merely
  * warns when it commits rows without waiting for the standby, and a failover would lose those rows.
  */
-export class Session {
+export class PostgresSession {
   readonly #client: pg.Client
   /** The highest PostgreSQL timeline among the servers that answered. The number goes up with each failover to a standby. */
   timeline: number
@@ -61,21 +61,21 @@ export class Session {
    * a failover, picks the server with the newest log.
    * @throws Error that says for each server why it cannot be used
    */
-  static async open(url: string, applicationName: string): Promise<Session> {
-    const servers = serversOf(url)
-    const sessions = await Promise.allSettled(servers.map(server => Session.#connect(server, applicationName)))
+  static async open(url: string, applicationName: string): Promise<PostgresSession> {
+    const servers = splitPostgresUrl(url)
+    const sessions = await Promise.allSettled(servers.map(server => PostgresSession.#connect(server, applicationName)))
     const open = sessions.flatMap(session => (session.status === 'fulfilled' ? session.value : []))
-    if (open.length > 0) return open.length > 1 ? newestOf(open) : (open[0] as Session)
+    if (open.length > 0) return open.length > 1 ? newestOf(open) : (open[0] as PostgresSession)
 
     const reasons = sessions.map(session => (session as PromiseRejectedResult).reason as DatabaseError)
-    const text = reasons.map(({ message, code }, at) => `${nameOfServer(servers[at] as string)}: ${message || code}`)
+    const text = reasons.map(({ message, code }, at) => `${getPostgresHost(servers[at] as string)}: ${message || code}`)
 
     // The combined error gets a code only if all servers, apart from standbys, failed with the same code.
-    const codes = new Set(reasons.flatMap(({ code }) => (code === standby.code ? [] : code)))
+    const codes = new Set(reasons.flatMap(({ code }) => (code === standbyServerError.code ? [] : code)))
     throw Object.assign(new Error(text.join('; ')), { code: codes.size === 1 ? [...codes][0] : undefined })
   }
 
-  static async #connect(url: string, applicationName: string): Promise<Session> {
+  static async #connect(url: string, applicationName: string): Promise<PostgresSession> {
     const client = new pg.Client({
       connectionString: url,
       connectionTimeoutMillis: connectTimeoutMs,
@@ -91,12 +91,12 @@ export class Session {
       const text =
         "SELECT pg_is_in_recovery(), current_setting('transaction_read_only'), current_setting('bazaar.mark', true)"
       const { rows } = await client.query({ text, rowMode: 'array' })
-      if (rows[0]?.[0] !== false) throw standby
-      if (rows[0]?.[1] !== 'off') throw readOnly
-      if (rows[0]?.[2] === 'set') throw pooler
+      if (rows[0]?.[0] !== false) throw standbyServerError
+      if (rows[0]?.[1] !== 'off') throw readOnlyDatabaseError
+      if (rows[0]?.[2] === 'set') throw connectionPoolerError
 
       await client.query(settings)
-      return new Session(client, await timelineOf(client))
+      return new PostgresSession(client, await timelineOf(client))
     } catch (error) {
       close(client)
       throw error
@@ -118,12 +118,12 @@ export class Session {
    * @throws DatabaseError, which ends the session unless the statement's `mayFail` matches the error's code
    */
   query(
-    statement: Statement,
+    statement: PreparedStatement,
     values: readonly unknown[] = [],
     timeoutMs = answerTimeoutMs,
   ): Promise<{ rows: Row[]; count: number }> {
-    const { name, text, mayFail } = statement
-    return this.#send({ name, text, values: [...values], rowMode: 'array' }, timeoutMs, mayFail)
+    const { name, text, nonFatalCodes } = statement
+    return this.#send({ name, text, values: [...values], rowMode: 'array' }, timeoutMs, nonFatalCodes)
   }
 
   end(why: Error): void {
@@ -197,20 +197,20 @@ export class Session {
 }
 
 /** Given one session per database server, picks the session whose server has the newest log, and closes the others. */
-async function newestOf(sessions: readonly Session[]): Promise<Session> {
-  let newest: Session | undefined
+async function newestOf(sessions: readonly PostgresSession[]): Promise<PostgresSession> {
+  let newest: PostgresSession | undefined
   try {
     const ranked = await Promise.all(
       sessions.map(async session => {
         const { rows } = await session
-          .query(statements.last)
+          .query(statements.selectLastEntry)
           .catch(error => (session.isOpen ? { rows: [] } : Promise.reject(error)))
         return { session, term: Number(rows[0]?.[0] ?? 0), index: Number(rows[0]?.[1] ?? 0) }
       }),
     )
 
     ranked.sort((a, b) => b.term - a.term || b.index - a.index || b.session.timeline - a.session.timeline)
-    newest = ranked[0]?.session as Session
+    newest = ranked[0]?.session as PostgresSession
 
     // Remembers this server as newer than the others. If it fails later and only an outdated server answers, the replica
     // then refuses the outdated server instead of giving up the entries that are missing there.

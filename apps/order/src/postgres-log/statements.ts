@@ -1,5 +1,5 @@
 import { newestFormat } from '@bazaar/client/log-entry'
-import { countText, renewText, viewNames } from './schema.ts'
+import { buildViewSql, updateStockSql, viewNames } from './schema.ts'
 
 /** SQL for the OID of the table `bazaar_leader`. It keeps apart the advisory locks of shops that share a database. */
 const lockClass = `('bazaar_leader'::regclass::oid::bigint % 2147483647)::int`
@@ -11,21 +11,21 @@ const readsFormat = ' reads format '
 const memberName = (member: string): string => `bazaar ${member}`
 
 /** The `application_name` of a replica's sessions. It tells the leader the newest log format that the replica can read. */
-export const applicationName = (member: string): string => `${memberName(member)}${readsFormat}${newestFormat}`
+export const formatApplicationName = (member: string): string => `${memberName(member)}${readsFormat}${newestFormat}`
 
 /** A statement that the server prepares once for each connection. */
-export interface Statement {
+export interface PreparedStatement {
   readonly name: string
   readonly text: string
   /** The SQLSTATE codes of errors that leave the connection open. Any other error closes the connection. */
-  readonly mayFail?: RegExp
+  readonly nonFatalCodes?: RegExp
 }
 
 /** The CSV quote character for `COPY`: a control character that no log line contains. */
 const quote = "E'\\x02'"
 
 /** SQL that copies the log lines after index `after`, up to index `last`. A row has up to 500 lines, each with its line feed. */
-export const copyText = (after: number, last: number): string => `COPY (
+export const buildCopySql = (after: number, last: number): string => `COPY (
   SELECT (SELECT string_agg(line || E'\\n', '' ORDER BY index) FROM bazaar_log WHERE index > first AND index <= least(first + 500, ${last}))
   FROM generate_series(${after}, ${last - 1}, 500) AS first
 ) TO STDOUT (FORMAT csv, DELIMITER E'\\x01', QUOTE ${quote}, ESCAPE ${quote}, FORCE_QUOTE *)`
@@ -41,7 +41,7 @@ const anyState = /^(?!E)[0-9A-Z]{5}$/
  * Creates a trigger that keeps a replica from becoming leader if it cannot read this log format.
  * Some old releases need this, because they can fail to notice the new format themselves.
  */
-export const refuseOlderThan = (format: number): Statement => ({
+export const buildFormatGuardStatement = (format: number): PreparedStatement => ({
   name: `refuse ${format}`,
   text: `DO $$ BEGIN
   SET LOCAL lock_timeout = '20ms';
@@ -52,7 +52,7 @@ export const refuseOlderThan = (format: number): Statement => ({
     EXECUTE FUNCTION bazaar_refuse('the log has format ${format}, which this release of Bazaar cannot read: install a newer one');
   END IF;
 END $$`,
-  mayFail: anyState,
+  nonFatalCodes: anyState,
 })
 
 export const statements = {
@@ -65,20 +65,20 @@ export const statements = {
     text: `${insert('$3')}
 WHERE (SELECT coalesce(max(index), 0) FROM bazaar_log) = $1::bigint - 1
   AND (SELECT term FROM bazaar_leader WHERE id = 1) = $2::bigint`,
-    mayFail: /^(23505|53100)$/,
+    nonFatalCodes: /^(23505|53100)$/,
   },
 
   /** Inserts the log lines `$2`, starting at index `$1`. Used to restore a backup, so it does not check who is the leader. */
-  fill: { name: 'fill', text: insert('$2') },
+  bulkInsert: { name: 'fill', text: insert('$2') },
 
   /** The leader's heartbeat. It is a write, because after a database failover the old primary may still answer reads. */
-  beat: {
+  heartbeat: {
     name: 'beat',
     text: 'UPDATE bazaar_leader SET beat = beat + 1 WHERE id = 1 AND term = $1',
   },
 
   /** Reads the current leader, the last log index, and whether the leader's session is gone (its lock is free). */
-  look: {
+  selectLeader: {
     name: 'look',
     text: `SELECT term, name, place, beat, (SELECT coalesce(max(index), 0) FROM bazaar_log),
   pg_try_advisory_xact_lock_shared(${lockOf('term')})
@@ -86,7 +86,7 @@ FROM bazaar_leader WHERE id = 1`,
   },
 
   /** Reads the log lines after index `$1` as one string, limited to `$2` lines and about `$3` bytes. */
-  read: {
+  selectLines: {
     name: 'read',
     text: `SELECT string_agg(line || E'\\n', '' ORDER BY index) FROM (
   SELECT index, line, sum(octet_length(line)) OVER (ORDER BY index) - octet_length(line) AS before
@@ -95,38 +95,38 @@ FROM bazaar_leader WHERE id = 1`,
   },
 
   /** Tries to take the advisory lock named `$1`, for example so that only one replica per machine downloads the log. */
-  lockReader: { name: 'reader', text: `SELECT pg_try_advisory_lock(${lockClass}, hashtext($1))` },
+  tryNamedLock: { name: 'reader', text: `SELECT pg_try_advisory_lock(${lockClass}, hashtext($1))` },
 
   /** Reads the newest log format that all connected replicas support. A replica that announces no format counts as format 2. */
-  formats: {
+  selectSupportedFormat: {
     name: 'formats',
     text: `SELECT min(coalesce(substring(application_name FROM '${readsFormat}([0-9]+)$')::int, 2)) FROM pg_stat_activity
 WHERE datname = current_database() AND application_name LIKE '${memberName('order-')}%'`,
   },
 
   /** Tests for a full disk by inserting a row and rolling back. The row is long, because a short row might still fit. */
-  room: {
+  probeDiskSpace: {
     name: 'room',
     text: `DO $$ BEGIN
   INSERT INTO bazaar_log (index, line) VALUES (0, repeat(' ', 1900));
   RAISE SQLSTATE 'BZ000';
 EXCEPTION WHEN SQLSTATE 'BZ000' THEN NULL; END $$`,
-    mayFail: /^53100$/,
+    nonFatalCodes: /^53100$/,
   },
 
   /** Reads the index of the last log entry that is included in the table `bazaar_stock`. */
-  counted: { name: 'counted', text: 'SELECT index FROM bazaar_counted' },
+  selectStockIndex: { name: 'counted', text: 'SELECT index FROM bazaar_counted' },
 
   /** Brings the table `bazaar_stock` up to date: from the log entry with index `$1` to the entry with index `$2`. */
-  count: { name: 'count', text: countText, mayFail: anyState },
+  updateStock: { name: 'count', text: updateStockSql, nonFatalCodes: anyState },
 
   /** For each view, the statement that makes or replaces the view. The statement fails if somebody is reading the view. */
-  renewed: Object.fromEntries(
-    viewNames.map(name => [name, { name: `renew ${name}`, text: renewText(name), mayFail: anyState }]),
-  ) as Record<(typeof viewNames)[number], Statement>,
+  ensureView: Object.fromEntries(
+    viewNames.map(name => [name, { name: `renew ${name}`, text: buildViewSql(name), nonFatalCodes: anyState }]),
+  ) as Record<(typeof viewNames)[number], PreparedStatement>,
 
   /** Names the sessions that are reading the view `$1`, and so keep it from being replaced. */
-  readers: {
+  selectViewReaders: {
     name: 'readers',
     text: `SELECT string_agg(DISTINCT format('%s (%s, process %s)', usename, coalesce(nullif(application_name, ''), 'no name'), pid), ', ')
 FROM pg_locks JOIN pg_stat_activity USING (pid)
@@ -134,27 +134,27 @@ WHERE relation = to_regclass($1::text) AND granted AND pid <> pg_backend_pid()`,
   },
 
   /** Reads the term and index of the last log entry. Error 42P01 means that the table does not exist yet. */
-  last: {
+  selectLastEntry: {
     name: 'last',
     text: `SELECT substring(line FROM '"term":([0-9]+)'), index FROM bazaar_log ORDER BY index DESC LIMIT 1`,
-    mayFail: /^42P01$/,
+    nonFatalCodes: /^42P01$/,
   },
 
   /** Checks whether a replica's write has been waiting for a standby's confirmation for more than a second. */
-  waitsForStandby: {
+  isWaitingForStandby: {
     name: 'standby',
     text: `SELECT count(*) > 0 FROM pg_stat_activity WHERE datname = current_database()
 AND application_name LIKE '${memberName('order-')}%' AND wait_event = 'SyncRep' AND query_start < now() - interval '1 s'`,
   },
 
-  lineAt: { name: 'line', text: 'SELECT line FROM bazaar_log WHERE index = $1' },
+  selectLine: { name: 'line', text: 'SELECT line FROM bazaar_log WHERE index = $1' },
 
-  lock: { name: 'lock', text: `SELECT pg_try_advisory_lock(${lockOf('$1::bigint')})` },
+  tryLeaderLock: { name: 'lock', text: `SELECT pg_try_advisory_lock(${lockOf('$1::bigint')})` },
 
-  unlock: { name: 'unlock', text: `SELECT pg_advisory_unlock(${lockOf('$1::bigint')})` },
+  releaseLeaderLock: { name: 'unlock', text: `SELECT pg_advisory_unlock(${lockOf('$1::bigint')})` },
 
   /** Terminates the session of the old leader of term `$1`. After a network failure, that session could still hold its locks. */
-  evict: {
+  evictLeader: {
     name: 'evict',
     text: `SELECT pg_terminate_backend(pid) FROM pg_locks JOIN pg_stat_activity USING (pid)
 WHERE usename = current_user AND locktype = 'advisory' AND granted AND mode = 'ExclusiveLock' AND classid = ${lockClass} AND objid = ($1::bigint % 2147483647)::int
@@ -162,7 +162,7 @@ WHERE usename = current_user AND locktype = 'advisory' AND granted AND mode = 'E
   },
 
   /** Makes replica `$3` on machine `$4` the leader of term `$2`. Changes nothing if `$1` is no longer the current term. */
-  takeLead: {
+  claimLeadership: {
     name: 'take',
     text: 'UPDATE bazaar_leader SET term = $2, name = $3, place = $4, beat = 0 WHERE id = 1 AND term = $1',
   },

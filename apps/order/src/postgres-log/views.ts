@@ -1,7 +1,13 @@
 import { systemClock } from '@bazaar/contract'
-import { isIncompleteText, isUnsortedText, schema, sortText, viewNames } from './schema.ts'
-import type { Session } from './session.ts'
-import { refuseOlderThan, statements } from './statements.ts'
+import {
+  createdAtIndexStatements,
+  createSchemaSql,
+  isCreatedAtIndexMissingSql,
+  isSchemaIncompleteSql,
+  viewNames,
+} from './schema.ts'
+import type { PostgresSession } from './session.ts'
+import { buildFormatGuardStatement, statements } from './statements.ts'
 
 /** How many log entries the cache table `bazaar_stock` may lag behind. Kept small, because a lag slows down stock queries. */
 const uncountedMax = 200
@@ -17,24 +23,24 @@ const viewRetryMs = 5000
 const indexTimeoutMs = 60 * 60 * 1000
 
 /** Creates any missing tables. Checks first, because creating takes a lock that VACUUM may hold for hours. */
-export async function makeTables(session: Session): Promise<void> {
-  const { rows } = await session.query({ name: 'schema', text: isIncompleteText })
-  if (rows[0]?.[0] !== false) await session.run(schema)
+export async function ensureTables(session: PostgresSession): Promise<void> {
+  const { rows } = await session.query({ name: 'schema', text: isSchemaIncompleteSql })
+  if (rows[0]?.[0] !== false) await session.run(createSchemaSql)
 }
 
 /** Builds the index on the orders' creation time if it is missing and no other replica is building it. Closes the session. */
-export async function indexTimes(session: Session): Promise<void> {
-  const { rows } = await session.query(statements.lockReader, ['index'])
+export async function ensureCreatedAtIndex(session: PostgresSession): Promise<void> {
+  const { rows } = await session.query(statements.tryNamedLock, ['index'])
   if (rows[0]?.[0] === true) {
-    const { rows } = await session.query({ name: 'unsorted', text: isUnsortedText })
-    if (rows[0]?.[0] === true) for (const text of sortText) await session.run(text, indexTimeoutMs)
+    const { rows } = await session.query({ name: 'unsorted', text: isCreatedAtIndexMissingSql })
+    if (rows[0]?.[0] === true) for (const text of createdAtIndexStatements) await session.run(text, indexTimeoutMs)
   }
 
   session.end(new Error('done'))
 }
 
 /** Keeps the SQL views, which other programs query, up to date. Every replica does this. */
-export class Views {
+export class SqlViewManager {
   readonly #warn: (message: string) => void
   /** The views that are not yet known to exist in their current version. */
   #old = new Set(viewNames)
@@ -51,16 +57,16 @@ export class Views {
   }
 
   /** Creates missing views and replaces outdated views. A view that is in use is skipped, and a later call retries it. */
-  async renew(session: Session): Promise<void> {
+  async ensureViews(session: PostgresSession): Promise<void> {
     if (this.#old.size === 0 || systemClock.now() - this.#triedAtMs < viewRetryMs) return
 
     this.#triedAtMs = systemClock.now()
     for (const name of this.#old) {
       try {
-        await session.query(statements.renewed[name])
+        await session.query(statements.ensureView[name])
         this.#old.delete(name)
       } catch (error) {
-        const readers = session.isOpen && (await session.query(statements.readers, [name])).rows[0]?.[0]
+        const readers = session.isOpen && (await session.query(statements.selectViewReaders, [name])).rows[0]?.[0]
         const why = readers ? `it is in use by ${readers}` : (error as Error).message
         this.#complain(`the view "${name}" stays as an older release made it: ${why}`)
       }
@@ -68,10 +74,10 @@ export class Views {
   }
 
   /** Keeps releases that cannot read this log format from becoming leader. If that fails, a later call tries again. */
-  async refuseOlder(session: Session, format: number): Promise<void> {
+  async installFormatGuard(session: PostgresSession, format: number): Promise<void> {
     if (format <= this.#guardedFormat || systemClock.now() < this.#guardAgainAtMs) return
     try {
-      await session.query(refuseOlderThan(format))
+      await session.query(buildFormatGuardStatement(format))
       this.#guardedFormat = format
     } catch (error) {
       this.#guardAgainAtMs = systemClock.now() + viewRetryMs
@@ -80,15 +86,18 @@ export class Views {
   }
 
   /** Applies a batch of log entries to the table `bazaar_stock` if the table lags too far behind. Returns true if it did lag. */
-  async addUp(session: Session, lastIndex: number, isLeading: boolean): Promise<boolean> {
+  async updateStockTable(session: PostgresSession, lastIndex: number, isLeading: boolean): Promise<boolean> {
     const most = isLeading ? uncountedByLeaderMax : uncountedMax
     if (lastIndex - this.#countedIndex <= most) return false
 
-    const counted = Number((await session.query(statements.counted)).rows[0]?.[0])
+    const counted = Number((await session.query(statements.selectStockIndex)).rows[0]?.[0])
     this.#countedIndex = counted
     if (lastIndex - counted <= most) return false
 
-    const counting = session.query(statements.count, [counted, Math.min(counted + entriesPerStockUpdate, lastIndex)])
+    const counting = session.query(statements.updateStock, [
+      counted,
+      Math.min(counted + entriesPerStockUpdate, lastIndex),
+    ])
     await counting.catch(({ message }: Error) => {
       this.#countedIndex = lastIndex
       this.#complain(`the view "stock" gets slower, because new entries cannot be added up: ${message}`)

@@ -1,30 +1,31 @@
 import { mkdir } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
-import { decode, jsonCrc, type LineCursor, syncFolder } from '@bazaar/contract'
+import { decodeLogLine, jsonChecksum, type LineCursor } from '@bazaar/contract'
+import { syncDirectory } from '@bazaar/data-directory'
 import { type HardState, unknownVote } from '@bazaar/raft'
 import { CorruptFileError, DurableJSONFile } from '@bazaar/service'
 import { type Adapter, Low } from 'lowdb'
 import { type Disk, realDisk } from '../log/disk.ts'
-import { LogFile, type RecentSizes, RotError } from '../log/log-file.ts'
-import { type Fold, refuseNewer } from '../log/replicated-log.ts'
-import { Ring } from '../log/ring.ts'
+import { LogCorruptionError, LogFile, type TailCacheOptions } from '../log/log-file.ts'
+import { assertSupportedLogFormat, type StateMachine } from '../log/replicated-log.ts'
+import { WriteAheadRing } from '../log/write-ahead-ring.ts'
 
 export interface RecoveryOptions {
   readonly disk: Disk
   readonly logPath: string
   readonly ringPath: string
   /** Overrides the default size of the write-ahead file `log.ring`. */
-  readonly ringBytes?: number
+  readonly ringSizeBytes?: number
   /** Overrides how much of the log is cached in memory. */
-  readonly recentSizes?: RecentSizes
+  readonly tailCache?: TailCacheOptions
   /** Reads and writes `state.json`. A write must not resolve before the data is synced to disk. */
-  readonly stateAdapter: Adapter<StoredState | null>
+  readonly stateAdapter: Adapter<StoredReplicaState | null>
   /** The number of replicas in the shop, including this replica. It never changes. */
-  readonly replicas: number
+  readonly replicaCount: number
   /** Builds the state of the shop from the log lines that are known to be committed. */
-  readonly fold: Pick<Fold, 'apply' | 'reset'>
+  readonly stateMachine: Pick<StateMachine, 'apply' | 'reset'>
   /** Returns the timestamp for the name under which a corrupt log is kept: `log.jsonl.corrupt-<timestamp>`. */
-  readonly timestamp: () => string
+  readonly getTimestamp: () => string
   readonly warn: (message: string) => void
 }
 
@@ -33,10 +34,10 @@ export interface RecoveryOptions {
  * votes or entries, so it stops voting until it has caught up.
  * @throws Error if the data belong to a shop with another number of replicas
  */
-export async function recover(options: RecoveryOptions): Promise<{ logFile: LogFile; stateFile: StateFile }> {
+export async function recoverReplica(options: RecoveryOptions): Promise<{ logFile: LogFile; stateFile: StateFile }> {
   const { disk, logPath, warn } = options
   const logExists = await disk.exists(logPath)
-  const { file: stateFile, found } = await StateFile.open(options.stateAdapter, options.replicas)
+  const { file: stateFile, found } = await StateFile.open(options.stateAdapter, options.replicaCount)
   if (!found && logExists) warn('state.json is missing or damaged: this replica does not vote until it has caught up')
 
   if (found && !logExists) {
@@ -45,13 +46,13 @@ export async function recover(options: RecoveryOptions): Promise<{ logFile: LogF
   }
 
   const { voting, term, vote } = stateFile.state
-  const ring = await Ring.open(disk, options.ringPath, options.ringBytes)
+  const ring = await WriteAheadRing.open(disk, options.ringPath, options.ringSizeBytes)
 
   // If the log file is gone, clears its write-ahead file too, so that lines of the lost log do not get into the new log.
   if (!logExists) await ring?.clear()
   const { commitIndex, syncedBytes } = stateFile.state
   const file = await disk.open(logPath)
-  let logFile = new LogFile(file, ring, options.recentSizes)
+  let logFile = new LogFile(file, ring, options.tailCache)
 
   // Whether the state file has a real Raft term and vote. False for a new replica, or after the state file was lost.
   const knowsTerm = term > 0 && vote !== unknownVote
@@ -62,18 +63,18 @@ export async function recover(options: RecoveryOptions): Promise<{ logFile: LogF
 
   try {
     const onLine = (line: LineCursor) => {
-      if (++index <= commitIndex) options.fold.apply(line)
+      if (++index <= commitIndex) options.stateMachine.apply(line)
       // Refuse to start if an uncommitted entry switches to a log format that this release cannot read.
-      else if (line.text.includes('"type":"format"')) refuseNewer(decode(line.text))
+      else if (line.text.includes('"type":"format"')) assertSupportedLogFormat(decodeLogLine(line.text))
     }
 
     await logFile.recover(knowsTerm ? syncedBytes : null, onLine, term)
   } catch (error) {
-    if (!(error instanceof RotError)) throw error
+    if (!(error instanceof LogCorruptionError)) throw error
 
-    const aside = `${logPath}.corrupt-${options.timestamp()}`
+    const aside = `${logPath}.corrupt-${options.getTimestamp()}`
     warn(`${error.message}: set aside as ${aside}; starting empty; this replica does not vote until it has caught up`)
-    options.fold.reset()
+    options.stateMachine.reset()
     file.close()
 
     const isForgetful = !knowsTerm || isOld()
@@ -86,7 +87,7 @@ export async function recover(options: RecoveryOptions): Promise<{ logFile: LogF
     if (!isForgetful) await save()
     isSetAside = true
     await ring?.clear()
-    logFile = new LogFile(await disk.open(logPath), ring, options.recentSizes)
+    logFile = new LogFile(await disk.open(logPath), ring, options.tailCache)
   }
 
   if (logExists && !isSetAside && !voting && term > 0 && logFile.lastIndex === 0) {
@@ -95,7 +96,7 @@ export async function recover(options: RecoveryOptions): Promise<{ logFile: LogF
 
   if (isOld()) {
     warn('state.json is older than log.jsonl: this replica does not vote until it has caught up')
-    options.fold.reset()
+    options.stateMachine.reset()
     await stateFile.save(unknownState)
   }
 
@@ -107,7 +108,7 @@ export async function recover(options: RecoveryOptions): Promise<{ logFile: LogF
  * The state to save for a replica whose log was lost: the replica may not vote. `lastLogTerm` is the last term in the lost log.
  * The saved term is never 0, because a replica with term 0 counts as brand new and may start a new cluster.
  */
-function lost({ term }: State, lastLogTerm = 0): Partial<State> {
+function lost({ term }: ReplicaState, lastLogTerm = 0): Partial<ReplicaState> {
   const nothing = { voting: false, syncedBytes: 0, commitIndex: 0 }
   return term > 0 && term >= lastLogTerm ? nothing : { ...nothing, term: Math.max(1, lastLogTerm), vote: unknownVote }
 }
@@ -115,15 +116,15 @@ function lost({ term }: State, lastLogTerm = 0): Partial<State> {
 /** Opens the log and the state in a replica's folder, and makes the folder if it is missing. */
 export async function openReplicaFiles(
   folder: string,
-  options: Pick<RecoveryOptions, 'replicas' | 'fold' | 'timestamp' | 'warn'>,
+  options: Pick<RecoveryOptions, 'replicaCount' | 'stateMachine' | 'getTimestamp' | 'warn'>,
 ) {
   await mkdir(folder, { recursive: true, mode: 0o700 })
-  await syncFolder(dirname(folder))
+  await syncDirectory(dirname(folder))
   const logPath = join(folder, 'log.jsonl')
   const ringPath = join(folder, 'log.ring')
-  const stateAdapter = new DurableJSONFile<StoredState | null>(join(folder, 'state.json'))
+  const stateAdapter = new DurableJSONFile<StoredReplicaState | null>(join(folder, 'state.json'))
 
-  return { logPath, ...(await recover({ disk: realDisk, logPath, ringPath, stateAdapter, ...options })) }
+  return { logPath, ...(await recoverReplica({ disk: realDisk, logPath, ringPath, stateAdapter, ...options })) }
 }
 
 /**
@@ -131,22 +132,26 @@ export async function openReplicaFiles(
  * `syncedBytes` and `commitIndex` say how much of the log was synced and committed. Because these two are saved only now and
  * then, they may be too low.
  */
-export interface State extends HardState {
+export interface ReplicaState extends HardState {
   readonly syncedBytes: number
   readonly commitIndex: number
 }
 
 /** `state.json` with checksums. The replica count has a separate checksum, so that older releases can still verify `crc`. */
-export type StoredState = State & { readonly crc: string; readonly replicas?: number; readonly replicasCrc?: string }
+export type StoredReplicaState = ReplicaState & {
+  readonly crc: string
+  readonly replicas?: number
+  readonly replicasCrc?: string
+}
 
 /** The file `state.json`. It has a checksum, because a replica with a damaged vote could vote twice in one term. */
 export class StateFile {
-  readonly #low: Low<StoredState | null>
+  readonly #low: Low<StoredReplicaState | null>
   readonly #replicas: number
-  #state: State
-  #written: State
+  #state: ReplicaState
+  #written: ReplicaState
 
-  private constructor(low: Low<StoredState | null>, state: State, replicas: number) {
+  private constructor(low: Low<StoredReplicaState | null>, state: ReplicaState, replicas: number) {
     this.#low = low
     this.#replicas = replicas
     this.#state = state
@@ -159,10 +164,10 @@ export class StateFile {
    * @throws Error if the state belongs to a shop with another number of replicas
    */
   static async open(
-    adapter: Adapter<StoredState | null>,
+    adapter: Adapter<StoredReplicaState | null>,
     replicas: number,
   ): Promise<{ file: StateFile; found: boolean }> {
-    const low = new Low<StoredState | null>(adapter, null)
+    const low = new Low<StoredReplicaState | null>(adapter, null)
     try {
       await low.read()
     } catch (error) {
@@ -174,38 +179,38 @@ export class StateFile {
     const noted = low.data?.replicas ?? replicas
 
     // Refuses to change the number of replicas: a majority of the new set might lack orders that were already confirmed.
-    if (noted !== replicas && low.data?.replicasCrc === jsonCrc(noted)) {
+    if (noted !== replicas && low.data?.replicasCrc === jsonChecksum(noted)) {
       throw new Error(`the data belong to a shop with ${noted} replicas, and cannot be used with ${replicas}`)
     }
 
-    return { file: new StateFile(low, found ? stateOf(low.data as StoredState) : unknownState, replicas), found }
+    return { file: new StateFile(low, found ? stateOf(low.data as StoredReplicaState) : unknownState, replicas), found }
   }
 
-  get state(): State {
+  get state(): ReplicaState {
     return this.#state
   }
 
   /** Whether the current state is on disk. False during a write, and after a write that failed because the disk was full. */
-  get saved(): boolean {
+  get isSaved(): boolean {
     return this.#written === this.#state
   }
 
   /** Saves a change and resolves once it is durable. On any error but `ENOSPC` (disk full), the process must crash. */
-  async save(change: Partial<State>): Promise<void> {
+  async save(change: Partial<ReplicaState>): Promise<void> {
     const state = { ...this.#state, ...change }
     const replicas = this.#replicas
     this.#state = state
-    this.#low.data = { ...state, crc: checksum(state), replicas, replicasCrc: jsonCrc(replicas) }
+    this.#low.data = { ...state, crc: checksum(state), replicas, replicasCrc: jsonChecksum(replicas) }
     await this.#low.write()
     this.#written = state
   }
 }
 
 /** The state of a replica that is new, or that has forgotten its term and its vote. */
-const unknownState: State = { term: 0, vote: null, voting: false, syncedBytes: 0, commitIndex: 0 }
+const unknownState: ReplicaState = { term: 0, vote: null, voting: false, syncedBytes: 0, commitIndex: 0 }
 
-function stateOf({ term, vote, voting, syncedBytes, commitIndex }: State): State {
+function stateOf({ term, vote, voting, syncedBytes, commitIndex }: ReplicaState): ReplicaState {
   return { term, vote, voting, syncedBytes, commitIndex }
 }
 
-const checksum = (state: State): string => jsonCrc(stateOf(state))
+const checksum = (state: ReplicaState): string => jsonChecksum(stateOf(state))

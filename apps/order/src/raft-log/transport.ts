@@ -1,7 +1,8 @@
 import { connect, createServer, type Server, type Socket } from 'node:net'
-import { type Clock, claimSocket, LineCursor, newline } from '@bazaar/contract'
+import { type Clock, LineCursor, newlineByte } from '@bazaar/contract'
+import { claimSocket } from '@bazaar/data-directory'
 import type { AppendRequest, Entry, MemberId, Message } from '@bazaar/raft'
-import { bytesTogetherMax } from '../log/replicated-log.ts'
+import { maxBytesPerBatch } from '../log/replicated-log.ts'
 
 /** Carries messages between replicas, in order on each connection. A lost message does no harm, because Raft sends it again. */
 export interface Transport {
@@ -12,12 +13,12 @@ export interface Transport {
   /** Called whenever this replica has connected to the member. Messages that were sent over an earlier connection may be lost. */
   onConnected: (member: MemberId) => void
   /** Called when the member's connection to this replica was closed, most often because the member's process died. */
-  onClosed: (member: MemberId) => void
+  onDisconnected: (member: MemberId) => void
   start(): Promise<void>
   /** Closes all connections. From then on no message is sent or received. */
   stop(): Promise<void>
   /** Closes the listening socket, which also serves as the lock on the replica's data folder. */
-  release(): Promise<void>
+  releaseLock(): Promise<void>
 }
 
 /** The delay before reconnecting. It is short, because the leader may need this connection for a majority. */
@@ -33,7 +34,7 @@ export interface UnixTransportOptions {
   readonly id: MemberId
   readonly members: readonly MemberId[]
   readonly clock: Clock
-  readonly socketOf: (id: MemberId) => string
+  readonly getSocketPath: (id: MemberId) => string
 }
 
 /**
@@ -49,7 +50,7 @@ export class UnixTransport implements Transport {
   #stopped = false
   onMessage: (message: Message) => void = () => {}
   onConnected: (member: MemberId) => void = () => {}
-  onClosed: (member: MemberId) => void = () => {}
+  onDisconnected: (member: MemberId) => void = () => {}
 
   constructor(options: UnixTransportOptions) {
     this.#options = options
@@ -61,8 +62,8 @@ export class UnixTransport implements Transport {
    * Locks the replica's folder by listening on its socket. Call this before touching any file there. No message is read yet.
    * @throws Error if another process already runs this replica
    */
-  async claim(): Promise<void> {
-    const path = this.#options.socketOf(this.#options.id)
+  async acquireLock(): Promise<void> {
+    const path = this.#options.getSocketPath(this.#options.id)
     if (!(await claimSocket(this.#server, path))) throw new Error(`${path}: another process listens there`)
     // Ignores failures to accept a connection, such as too many open files: the other replica will reconnect.
     this.#server.on('error', () => {})
@@ -70,7 +71,7 @@ export class UnixTransport implements Transport {
 
   async start(): Promise<void> {
     const { id, members } = this.#options
-    if (!this.#server.listening) await this.claim()
+    if (!this.#server.listening) await this.acquireLock()
     this.#started = true
     for (const socket of this.#incoming) socket.resume()
 
@@ -84,21 +85,21 @@ export class UnixTransport implements Transport {
     for (const socket of [...this.#outgoing.values(), ...this.#incoming]) socket.destroy()
   }
 
-  async release(): Promise<void> {
+  async releaseLock(): Promise<void> {
     await new Promise(resolve => this.#server.close(resolve))
   }
 
   send(message: Message, lines: Uint8Array): void {
     const socket = this.#outgoing.get(message.to)
     if (socket === undefined || socket.connecting || socket.writableLength > unsentBytesMax) return
-    socket.write(encode(message, lines))
+    socket.write(encodeRaftMessage(message, lines))
   }
 
   #connect(member: MemberId): void {
-    const { clock, socketOf } = this.#options
+    const { clock, getSocketPath } = this.#options
     if (this.#stopped) return
 
-    const socket = connect(socketOf(member))
+    const socket = connect(getSocketPath(member))
     this.#outgoing.set(member, socket)
     socket.on('connect', () => this.onConnected(member))
     socket.on('error', () => {})
@@ -130,7 +131,7 @@ export class UnixTransport implements Transport {
     socket.on('error', () => {})
     socket.on('close', () => {
       this.#incoming.delete(socket)
-      if (member !== null && !this.#stopped) this.onClosed(member)
+      if (member !== null && !this.#stopped) this.onDisconnected(member)
     })
     if (this.#started) socket.resume()
   }
@@ -163,7 +164,7 @@ const numbersOf: ReadonlyMap<unknown, readonly string[]> = new Map(
   } satisfies Record<Message['type'], string[]>).map(([type, numbers]) => [type, [...ofEveryMessage, ...numbers]]),
 )
 
-export function encode(message: Message, lines: Uint8Array): Buffer {
+export function encodeRaftMessage(message: Message, lines: Uint8Array): Buffer {
   const head = `${JSON.stringify({ ...message, bytes: lines.length })}\n`
   return Buffer.concat([Buffer.from(head, 'latin1'), lines])
 }
@@ -177,7 +178,7 @@ export class MessageReader {
   /** The full length in bytes of the message that is being received; 0 if that is not known yet. */
   #needed = 0
 
-  constructor(linesBytesMax = bytesTogetherMax) {
+  constructor(linesBytesMax = maxBytesPerBatch) {
     this.#bytesMax = headBytesMax + linesBytesMax
   }
 
@@ -195,7 +196,7 @@ export class MessageReader {
     let start = 0
     this.#needed = 0
 
-    for (let end = received.indexOf(newline); end > 0; end = received.indexOf(newline, start)) {
+    for (let end = received.indexOf(newlineByte); end > 0; end = received.indexOf(newlineByte, start)) {
       const message = messageOf(received.toString('latin1', start, end))
       const { bytes } = message
       const linesEnd = end + 1 + bytes

@@ -1,8 +1,8 @@
-import { LineCursor, LineSplitter, logLineBytesMax } from '@bazaar/contract'
-import { databaseConfig } from '../config.ts'
-import { Session } from '../postgres-log/session.ts'
+import { LineCursor, LineSplitter, maxLogLineBytes } from '@bazaar/contract'
+import { readDatabaseUrl } from '../config.ts'
+import { PostgresSession } from '../postgres-log/session.ts'
 import { statements } from '../postgres-log/statements.ts'
-import { makeTables, Views } from '../postgres-log/views.ts'
+import { ensureTables, SqlViewManager } from '../postgres-log/views.ts'
 
 /**
  * `BAZAAR_DATABASE=postgres://… node fill-database.js` reads the lines of a log from standard input and stores them in an empty
@@ -14,11 +14,12 @@ const batchBytes = 1 << 20
 /** The timeout of one SQL statement. It is long because COMMIT waits until the whole log has reached the standby database. */
 const batchTimeoutMs = 120_000
 
-async function run(session: Session): Promise<void> {
-  await makeTables(session)
-  await new Views(message => console.error(`bazaar: ${message}`)).renew(session)
+async function run(session: PostgresSession): Promise<void> {
+  await ensureTables(session)
+  await new SqlViewManager(message => console.error(`bazaar: ${message}`)).ensureViews(session)
   await session.run('BEGIN; LOCK TABLE bazaar_log IN EXCLUSIVE MODE')
-  if ((await session.query(statements.lineAt, [1])).rows.length > 0) throw new Error('the database has a shop already')
+  if ((await session.query(statements.selectLine, [1])).rows.length > 0)
+    throw new Error('the database has a shop already')
 
   let lastIndex = 0
   let lastTerm = 0
@@ -32,14 +33,14 @@ async function run(session: Session): Promise<void> {
     while (cursor.next() && cursor.verify()) [lastIndex, lastTerm] = [cursor.index, cursor.term]
 
     if (lastIndex >= first) {
-      await session.query(statements.fill, [first, lines.toString('latin1', 0, lines.length - 1)], batchTimeoutMs)
+      await session.query(statements.bulkInsert, [first, lines.toString('latin1', 0, lines.length - 1)], batchTimeoutMs)
     }
 
     gathered = []
     bytes = 0
   }
 
-  const splitter = new LineSplitter(logLineBytesMax)
+  const splitter = new LineSplitter(maxLogLineBytes)
   for await (const chunk of process.stdin) {
     const lines = splitter.pushBytes(chunk as Buffer)
     if (lines.length > 0) gathered.push(Buffer.from(lines))
@@ -49,7 +50,7 @@ async function run(session: Session): Promise<void> {
 
   await write()
   // Stores the last term of the log, because the next leader's term must be higher.
-  await session.query(statements.takeLead, [0, lastTerm, '', ''])
+  await session.query(statements.claimLeadership, [0, lastTerm, '', ''])
   const stored = 'all orders are stored, but no standby of the database has confirmed it'
   await session.run('COMMIT', batchTimeoutMs).catch(({ message }: Error) => {
     throw new StoredError(`${stored}: ${message}. Look after the standby, then start the shop`)
@@ -59,10 +60,10 @@ async function run(session: Session): Promise<void> {
 /** Thrown when the orders were committed, but the database's standby server has not confirmed them. */
 class StoredError extends Error {}
 
-let session: Session | null = null
+let session: PostgresSession | null = null
 
 try {
-  session = await Session.open(databaseConfig(), 'bazaar restore')
+  session = await PostgresSession.open(readDatabaseUrl(), 'bazaar restore')
   await run(session)
 } catch (error) {
   console.error(`bazaar: ${(error as Error).message}${error instanceof StoredError ? '' : '; nothing was restored'}`)

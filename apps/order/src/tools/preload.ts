@@ -1,11 +1,11 @@
 import { copyFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'
-import { encodeFact, type Fact, LineCursor } from '@bazaar/contract'
+import { encodeLogEvent, LineCursor, type LogEvent } from '@bazaar/contract'
+import { Ledger } from '../domain/ledger.ts'
 import { realDisk } from '../log/disk.ts'
-import { entryOf } from '../log/log-file.ts'
+import { createLogEntry } from '../log/log-file.ts'
 import { openReplicaFiles } from '../raft-log/recovery.ts'
-import { Ledger } from '../shop/ledger.ts'
 
 /**
  * `node preload.js --data FOLDER --orders N [--replicas 3]` quickly adds N orders to the logs of a stopped shop, for benchmarks.
@@ -21,9 +21,9 @@ async function open(data: string, name: string, replicas: number) {
   const newLedger = (): Ledger => new Ledger(index => logFile.read(index, index), 1)
   let ledger = newLedger()
   const { logPath, logFile, stateFile } = await openReplicaFiles(join(data, name), {
-    replicas,
-    fold: { apply: line => ledger.apply(line), reset: () => (ledger = newLedger()) },
-    timestamp: () => String(Date.now()),
+    replicaCount: replicas,
+    stateMachine: { apply: line => ledger.apply(line), reset: () => (ledger = newLedger()) },
+    getTimestamp: () => String(Date.now()),
     warn: message => console.error(`${name}: ${message}`),
   })
 
@@ -40,13 +40,13 @@ function apply(ledger: Ledger, lines: Buffer): void {
 }
 
 async function append({ logFile, ledger }: Replica, orders: number): Promise<void> {
-  const names = ledger.products().map(({ name }) => name)
+  const names = ledger.listActiveProducts().map(({ name }) => name)
   if (names.length === 0) throw new Error('the log has no products: start the cluster once, then preload')
 
   const term = logFile.termRuns.at(-1)?.term ?? 1
 
-  const add = (fact: Fact): void => {
-    const entry = entryOf(logFile.lastIndex + 1, term, encodeFact(fact))
+  const add = (fact: LogEvent): void => {
+    const entry = createLogEntry(logFile.lastIndex + 1, term, encodeLogEvent(fact))
     logFile.append([entry])
     apply(ledger, logFile.read(entry.index, entry.index))
   }
@@ -54,7 +54,7 @@ async function append({ logFile, ledger }: Replica, orders: number): Promise<voi
   for (let done = 0; done < orders; done++) {
     const name = names[done % names.length] as string
     const { price, quantity } = ledger.product(name) as { price: number; quantity: number }
-    const number = ledger.orders + 1
+    const number = ledger.orderCount + 1
     if (quantity < 10) add({ type: 'stock', name, quantity: stockQuantity, key: `preload-stock-${number}` })
     add({ type: 'buy', number, name, quantity: 1, price, key: `preload-${number}` })
     if (done % entriesPerFlush === 0) await logFile.flush()
@@ -68,7 +68,7 @@ async function append({ logFile, ledger }: Replica, orders: number): Promise<voi
 async function copyDurably(from: string, to: string): Promise<void> {
   await copyFile(from, to)
   const file = await realDisk.open(to)
-  await file.syncInThread()
+  await file.syncInBackground()
   file.close()
 }
 
@@ -84,7 +84,7 @@ async function preload(data: string, orders: number, replicas: number): Promise<
     await stateFile.save({ voting: true, syncedBytes: logFile.syncedBytes, commitIndex: logFile.lastIndex })
   }
 
-  console.log(JSON.stringify({ orders: ledger.orders, lastIndex: logFile.lastIndex, bytes: logFile.syncedBytes }))
+  console.log(JSON.stringify({ orders: ledger.orderCount, lastIndex: logFile.lastIndex, bytes: logFile.syncedBytes }))
 }
 
 const { values } = parseArgs({

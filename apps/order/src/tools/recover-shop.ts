@@ -3,21 +3,19 @@ import { appendFile, copyFile, link, readdir, rm, stat } from 'node:fs/promises'
 import { createServer, type Server } from 'node:net'
 import { basename, dirname, join } from 'node:path'
 import {
-  claimSocket,
-  clearSocket,
-  decode,
-  encodeFact,
-  factsAfterLoss,
-  numberAfterLoss,
-  seal,
-  socketPath,
+  createDataLossEvents,
+  decodeLogLine,
+  encodeLogEvent,
+  encodeLogLine,
+  nextOrderNumberAfterDataLoss,
 } from '@bazaar/contract'
+import { claimSocket, removeStaleSocket, socketPath } from '@bazaar/data-directory'
 import { ConfigError } from '@bazaar/service'
-import { openFile, realDisk, UnsyncedFile } from '../log/disk.ts'
+import { Ledger } from '../domain/ledger.ts'
+import { openDiskFile, realDisk, UnsyncedFile } from '../log/disk.ts'
 import { LogFile } from '../log/log-file.ts'
-import { refuseNewer } from '../log/replicated-log.ts'
+import { assertSupportedLogFormat } from '../log/replicated-log.ts'
 import { openReplicaFiles, type StateFile } from '../raft-log/recovery.ts'
-import { Ledger } from '../shop/ledger.ts'
 
 /**
  * `node recover-shop.js FOLDER REPLICAS [--accept-loss]` repairs a stopped shop that cannot elect a leader, because too many
@@ -69,7 +67,7 @@ async function* claim(data: string, names: readonly string[]): AsyncGenerator<Se
   for (const file of await readdir(data)) {
     if (!file.endsWith('.sock')) continue
     const socket = basename(file, '.sock')
-    if (!(await clearSocket(socketPath(data, socket)))) throw refuse(socket)
+    if (!(await removeStaleSocket(socketPath(data, socket)))) throw refuse(socket)
   }
 
   for (const socket of ['supervisor', ...names.map(name => `${name}.peer`)]) {
@@ -82,9 +80,9 @@ async function* claim(data: string, names: readonly string[]): AsyncGenerator<Se
 /** Opens a replica's files in the same way as the replica does when it starts, which also repairs small damage. */
 async function examine(data: string, name: string, replicas: number): Promise<Replica> {
   const { logPath, logFile, stateFile } = await openReplicaFiles(join(data, name), {
-    replicas,
-    fold: { apply: line => refuseNewer(decode(line.text)), reset: () => {} },
-    timestamp: () => timestamp,
+    replicaCount: replicas,
+    stateMachine: { apply: line => assertSupportedLogFormat(decodeLogLine(line.text)), reset: () => {} },
+    getTimestamp: () => timestamp,
     warn: () => {},
   })
 
@@ -134,7 +132,7 @@ async function recoverShop(data: string, names: readonly string[], acceptLoss: b
   }
 
   const term = termGap + Math.max(newest.lastTerm, ...replicas.map(({ stateFile }) => stateFile.state.term))
-  const nextOrder = isMajority(whole) ? newest.orders + 1 : numberAfterLoss(newest.orders)
+  const nextOrder = isMajority(whole) ? newest.orders + 1 : nextOrderNumberAfterDataLoss(newest.orders)
   const gap = isMajority(whole) ? '' : await linesAfterLoss(newest, term, nextOrder)
 
   // `gap` holds the entries that skip the numbers of lost orders. A log is replaced together with `gap` in one step,
@@ -156,13 +154,13 @@ async function recoverShop(data: string, names: readonly string[], acceptLoss: b
 
 /** Builds the log lines that make order numbers continue at `nextOrder`, so that the numbers of lost orders are not reused. */
 async function linesAfterLoss({ path, lastIndex }: Remains, term: number, nextOrder: number): Promise<string> {
-  const log = new LogFile(await openFile(path, UntouchedFile))
+  const log = new LogFile(await openDiskFile(path, UntouchedFile))
   const ledger = new Ledger(index => log.read(index, index), 0)
   await log.recover(0, line => ledger.apply(line))
   log.close()
 
-  const facts = factsAfterLoss(ledger.end, nextOrder)
-  return facts.map((fact, at) => seal(lastIndex + 1 + at, term, encodeFact(fact))).join('')
+  const facts = createDataLossEvents(ledger.end, nextOrder)
+  return facts.map((fact, at) => encodeLogLine(lastIndex + 1 + at, term, encodeLogEvent(fact))).join('')
 }
 
 /** When run as root, switches to the user who owns the replicas' folders, so that the shop can open the new files. */
@@ -206,7 +204,7 @@ async function remainsAside(logPath: string): Promise<Remains[]> {
   const remains: Remains[] = []
   for (const name of names) {
     const path = join(dirname(logPath), name)
-    const log = new LogFile(await openFile(path, UntouchedFile))
+    const log = new LogFile(await openDiskFile(path, UntouchedFile))
     await log.recover(0, () => {})
     remains.push(remainsIn(path, log))
     log.close()
@@ -240,7 +238,7 @@ async function replaceLog(logPath: string, { path }: Remains, lastLines: string)
 
 function lastOrder(log: LogFile): number {
   for (let index = log.lastIndex; index > 0; index--) {
-    const entry = decode(log.read(index, index).toString('latin1'))
+    const entry = decodeLogLine(log.read(index, index).toString('latin1'))
     if (entry.type === 'restored') return entry.lastOrder
     // Skip changes to existing orders, which have `before`: only an entry that creates an order has the highest number.
     if ('number' in entry && !('before' in entry)) return entry.number

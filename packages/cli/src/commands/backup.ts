@@ -2,25 +2,29 @@ import { existsSync, rmSync, statSync } from 'node:fs'
 import { open } from 'node:fs/promises'
 import { setPriority } from 'node:os'
 import { join } from 'node:path'
-import { confirmedIndex, OrderClient, statusesOf } from '@bazaar/client'
-import { ClusterError, namesOf, notedReplicasOf, replicaFolders, shellWord } from '@bazaar/cluster'
+import { fetchReadIndex, fetchStatuses, OrderClient } from '@bazaar/client'
 import {
-  documentDisk,
-  expectFailure,
-  giveToOwnerOfFolder,
-  lastCopyFile,
-  replaceFile,
-  sleep,
+  ClusterError,
+  getProcessNames,
+  listReplicaDirectories,
+  readStoredReplicaCount,
+  shellQuote,
+} from '@bazaar/cluster'
+import { rethrowUnexpected, sleep, systemClock } from '@bazaar/contract'
+import {
+  chownToDirectoryOwner,
+  lastBackupFile,
+  localFileStorage,
   socketPath,
-  systemClock,
-} from '@bazaar/contract'
+  writeFileAtomic,
+} from '@bazaar/data-directory'
+import { type BackupAccessSettings, readAccessSettings } from '../backup/access-settings.ts'
+import { BackupLog, type BackupTrailer, InvalidLogLineError, serializeBackupTrailer } from '../backup/backup-log.ts'
+import { getStoreBackupPath, serializeStoreFiles } from '../backup/store-backup.ts'
 import { defineCommand } from '../terminal/command.ts'
-import { whenInterrupted } from '../terminal/interruption.ts'
-import { dataOption, enterDataFolder, notWritten, outputOption } from '../terminal/option-values.ts'
+import { dataOption, enterDataDirectory, resolveOutputPath, throwWriteError } from '../terminal/options.ts'
 import { progress } from '../terminal/progress-bar.ts'
-import { accessOf, type CopiedAccess } from './access-copy.ts'
-import { BadLineError, CopiedLog, type CopySeal, sealLine } from './copied-log.ts'
-import { fileBeside, storeLines } from './store-copy.ts'
+import { onInterrupt } from '../terminal/signals.ts'
 
 /** The nice value of the backup process, so that the shop's processes (nice 0) get the CPU first. */
 const lowPriority = 10
@@ -32,11 +36,11 @@ export const backupCommand = defineCommand({
   },
   args: { file: { type: 'positional', description: 'the file for the copy; - means standard output' }, ...dataOption },
   async run({ args }) {
-    const file = outputOption('file', args.file) as string
-    const data = enterDataFolder(args.data)
+    const file = resolveOutputPath('file', args.file) as string
+    const data = enterDataDirectory(args.data)
 
     // A shop that uses a database does not save its number of replicas. In that case, counts the replicas' folders.
-    const names = namesOf('order', notedReplicasOf(data) ?? replicaFolders(data).length)
+    const names = getProcessNames('order', readStoredReplicaCount(data) ?? listReplicaDirectories(data).length)
     if (names.length === 0) throw new ClusterError('NOT_RUNNING', `there is no shop in ${data}`)
 
     setPriority(lowPriority)
@@ -44,21 +48,23 @@ export const backupCommand = defineCommand({
     const isReplaced = file !== '-' && existsSync(file)
 
     try {
-      const { orders } = await writeWhole(file, async write => backUp(replicas, await accessOf(data), write))
-      await replaceFile(join(data, lastCopyFile), '')
-      const place = file === '-' ? 'the copy' : shellWord(file)
+      const { orders } = await writeOutputAtomically(file, async write =>
+        backUp(replicas, await readAccessSettings(data), write),
+      )
+      await writeFileAtomic(join(data, lastBackupFile), '')
+      const place = file === '-' ? 'the copy' : shellQuote(file)
       console.error(`${orders} orders are in ${place}${isReplaced ? ', in place of what was there' : ''}`)
     } finally {
       for (const replica of replicas.values()) await replica.close()
     }
 
     if (!isPlainFile(file)) return
-    if (!existsSync(join(data, 'store'))) return rmSync(fileBeside(file), { force: true })
+    if (!existsSync(join(data, 'store'))) return rmSync(getStoreBackupPath(file), { force: true })
 
-    await writeWhole(fileBeside(file), async write => {
-      for await (const line of storeLines(data)) await write(line)
+    await writeOutputAtomically(getStoreBackupPath(file), async write => {
+      for await (const line of serializeStoreFiles(data)) await write(line)
     })
-    console.error(`the store is in ${shellWord(fileBeside(file))}: keep both files`)
+    console.error(`the store is in ${shellQuote(getStoreBackupPath(file))}: keep both files`)
   },
 })
 
@@ -74,15 +80,19 @@ const workMs = 5
 const restTimes = 4
 
 type Source = Pick<OrderClient, 'status' | 'log'>
-export type Write = (bytes: Uint8Array | string) => Promise<void>
+export type ChunkWriter = (bytes: Uint8Array | string) => Promise<void>
 
 /** Backs up a running shop's log, including every order confirmed so far. If a replica dies, another sends the rest. */
-async function backUp(replicas: ReadonlyMap<string, Source>, access: CopiedAccess, write: Write): Promise<CopySeal> {
-  const lastIndex = await confirmedIndex(replicas, systemClock, AbortSignal.timeout(leaderWaitMs))
+async function backUp(
+  replicas: ReadonlyMap<string, Source>,
+  access: BackupAccessSettings,
+  write: ChunkWriter,
+): Promise<BackupTrailer> {
+  const lastIndex = await fetchReadIndex(replicas, systemClock, AbortSignal.timeout(leaderWaitMs))
   if (lastIndex === null) throw new ClusterError('NO_LEADER', `no order replica led within ${leaderWaitMs} ms`)
 
-  progress.stage('copying', lastIndex)
-  const copy = new CopiedLog(lastIndex)
+  progress.startStage('copying', lastIndex)
+  const copy = new BackupLog(lastIndex)
   const sources = await followersFirst(replicas)
 
   for (let failures = 0; !copy.isComplete; failures++) {
@@ -92,28 +102,28 @@ async function backUp(replicas: ReadonlyMap<string, Source>, access: CopiedAcces
     else if (failures >= failuresMax) throw failure
   }
 
-  const seal = { ...copy.seal(), access }
-  await write(sealLine(seal))
+  const seal = { ...copy.finalize(), access }
+  await write(serializeBackupTrailer(seal))
   return seal
 }
 
 /** Sorts the replicas so that the busy leader and unreachable replicas come last. */
 async function followersFirst(replicas: ReadonlyMap<string, Source>): Promise<Source[]> {
-  const statuses = await statusesOf(replicas, 1000)
+  const statuses = await fetchStatuses(replicas, 1000)
   const isLast = (name: string) => Number((statuses.get(name)?.role ?? 'leader') === 'leader')
   return [...replicas].sort(([one], [other]) => isLast(one) - isLast(other)).map(([, source]) => source)
 }
 
 /** Copies the log from one replica, until the copy is complete or the replica fails. Returns the replica's error, or null. */
-async function copyFrom(source: Source, copy: CopiedLog, write: Write): Promise<unknown> {
+async function copyFrom(source: Source, copy: BackupLog, write: ChunkWriter): Promise<unknown> {
   const ended = new AbortController()
   let began = process.cpuUsage()
   try {
     for await (const lines of await source.log(copy.lastIndex, { signal: ended.signal })) {
       const before = copy.lastIndex
-      const taken = copy.take(lines)
+      const taken = copy.consume(lines)
       if (taken.length > 0) await write(taken)
-      progress.step(copy.lastIndex - before)
+      progress.increment(copy.lastIndex - before)
       if (copy.isComplete) break
 
       const { user, system } = process.cpuUsage(began)
@@ -126,7 +136,7 @@ async function copyFrom(source: Source, copy: CopiedLog, write: Write): Promise<
 
     return null
   } catch (error) {
-    if (!(error instanceof BadLineError)) expectFailure(error)
+    if (!(error instanceof InvalidLogLineError)) rethrowUnexpected(error)
     return error
   } finally {
     ended.abort()
@@ -134,7 +144,10 @@ async function copyFrom(source: Source, copy: CopiedLog, write: Write): Promise<
 }
 
 /** Writes a file atomically: an existing file is replaced only after `fill` has written all the content. */
-export async function writeWhole<Result>(file: string, fill: (write: Write) => Promise<Result>): Promise<Result> {
+export async function writeOutputAtomically<Result>(
+  file: string,
+  fill: (write: ChunkWriter) => Promise<Result>,
+): Promise<Result> {
   if (file === '-') return fill(writeToOutput).finally(() => progress.clear())
 
   const partial = isPlainFile(file) ? `${file}.partial` : null
@@ -146,15 +159,15 @@ export async function writeWhole<Result>(file: string, fill: (write: Write) => P
     if (partial !== null) rmSync(partial, { force: true })
   }
 
-  const cancel = whenInterrupted(cleanUp)
+  const cancel = onInterrupt(cleanUp)
   try {
     // Errors are ignored, because some file systems (on USB sticks, for example) have no file owners.
-    if (partial !== null) await giveToOwnerOfFolder(partial).catch(() => {})
-    const result = await fill(bytes => handle.writeFile(bytes).catch(error => notWritten(file, error)))
+    if (partial !== null) await chownToDirectoryOwner(partial).catch(() => {})
+    const result = await fill(bytes => handle.writeFile(bytes).catch(error => throwWriteError(file, error)))
     if (partial === null) return result
 
-    await handle.sync().catch(error => notWritten(file, error))
-    await documentDisk.rename(partial, file)
+    await handle.sync().catch(error => throwWriteError(file, error))
+    await localFileStorage.rename(partial, file)
     return result
   } finally {
     cancel()

@@ -1,12 +1,19 @@
 import { statSync } from 'node:fs'
 import { join } from 'node:path'
 import { FrontendClient } from '@bazaar/client'
-import { adminTokenOf, logFileOf } from '@bazaar/cluster'
-import { until } from '@bazaar/contract'
-import { requireClone, root } from '../root.ts'
-import { defineCommand, durationOption, exitStatus, option, runCommand, runProgram } from '../terminal/index.ts'
-import { unitsCommand } from './deploy-machine/units.ts'
-import { installPart } from './install.ts'
+import { getOrCreateAdminToken, replicaLogPath } from '@bazaar/cluster'
+import { pollUntil } from '@bazaar/contract'
+import { projectRoot, requireSourceCheckout } from '../project-root.ts'
+import { deployUnitsCommand } from '../systemd/units.ts'
+import {
+  defineCommand,
+  exitCodes,
+  parseDurationOption,
+  runCommand,
+  runProgram,
+  stringOption,
+} from '../terminal/index.ts'
+import { installOptionalTools } from './install.ts'
 
 const waitMaxMs = 3_600_000
 
@@ -16,24 +23,28 @@ const timeoutMs = 15_000
 /** A low estimate of how fast a starting shop reads its log, even on a throttled t2.micro. Used to extend the start timeout. */
 const logBytesPerMs = 1000
 
-export const checkCommand = defineCommand({
+export const deployCheckCommand = defineCommand({
   meta: { name: 'deploy check', description: 'Waits until a shop is ready, and changes nothing.' },
   args: {
     url: { type: 'string', required: true, valueHint: 'URL', description: 'where the shop is' },
-    wait: option('TIME', 'how long it may take; on the machine itself, a second more for each MB of the log', '60s'),
+    wait: stringOption(
+      'TIME',
+      'how long it may take; on the machine itself, a second more for each MB of the log',
+      '60s',
+    ),
   },
   async run({ args: { url, wait } }) {
-    const waitMs = durationOption('wait', wait, waitMaxMs)
+    const waitMs = parseDurationOption('wait', wait, waitMaxMs)
     // An environment variable instead of an option, because the boot script may run an older release that would reject `--data`.
     const data = process.env.BAZAAR_DATA
-    const token = data === undefined ? null : await adminTokenOf(data)
+    const token = data === undefined ? null : await getOrCreateAdminToken(data)
     const logBytes = () =>
-      data === undefined ? 0 : (statSync(logFileOf(data, 'order-1'), { throwIfNoEntry: false })?.size ?? 0)
+      data === undefined ? 0 : (statSync(replicaLogPath(data, 'order-1'), { throwIfNoEntry: false })?.size ?? 0)
     const shop = new FrontendClient(url)
 
     try {
       // A longer log takes longer to replay. The log may still be downloading from the database, so recompute the timeout.
-      for (let givenMs = 0, neededMs = waitMs; (await until(() => shop.ready(), neededMs - givenMs)) === null; ) {
+      for (let givenMs = 0, neededMs = waitMs; (await pollUntil(() => shop.ready(), neededMs - givenMs)) === null; ) {
         givenMs = neededMs
         neededMs = Math.min(waitMs + Math.floor(logBytes() / logBytesPerMs), waitMaxMs)
         if (neededMs <= givenMs) throw new Error(`not ready after ${givenMs / 1000} s (GET ${url}/ready)`)
@@ -45,10 +56,10 @@ export const checkCommand = defineCommand({
       const isWritten = token !== null && product !== undefined
       if (isWritten) await shop.putProduct(product.name, product.price, token, { timeoutMs })
       console.log(`ready, with ${products.length} products${isWritten ? ', and takes changes' : ''}`)
-      process.exitCode = exitStatus.ok
+      process.exitCode = exitCodes.ok
     } catch (error) {
       console.error(`bazaar: ${url}: ${(error as Error).message}`)
-      process.exitCode = exitStatus.failed
+      process.exitCode = exitCodes.failed
     } finally {
       await shop.close()
     }
@@ -57,10 +68,10 @@ export const checkCommand = defineCommand({
 
 /** Runs `bazaar deploy`. The subcommands `units` (systemd) and `check` run on the server, so they must not need AWS tools. */
 export async function runDeploy(words: readonly string[]): Promise<number> {
-  if (words[0] === 'units') return runCommand(unitsCommand, words.slice(1))
-  if (words[0] === 'check') return runCommand(checkCommand, words.slice(1))
-  requireClone('deploy')
-  if (!words.includes('--help') && !words.includes('-h')) installPart('infra')
+  if (words[0] === 'units') return runCommand(deployUnitsCommand, words.slice(1))
+  if (words[0] === 'check') return runCommand(deployCheckCommand, words.slice(1))
+  requireSourceCheckout('deploy')
+  if (!words.includes('--help') && !words.includes('-h')) installOptionalTools('infra')
 
-  return runProgram(process.execPath, [join(root, 'infra/bin/deploy.ts'), ...words])
+  return runProgram(process.execPath, [join(projectRoot, 'infra/bin/deploy.ts'), ...words])
 }

@@ -1,6 +1,13 @@
-import { changesPerPageMax, type ProductChange } from '@bazaar/contract'
-import { dataOption, defineCommand, flag, integerOption, option, textTable } from '../terminal/index.ts'
-import { withShop } from './with-shop.ts'
+import { maxChangesPerPage, type ProductChange } from '@bazaar/contract'
+import { withShopConnection } from '../shop-connection.ts'
+import {
+  booleanOption,
+  dataOption,
+  defineCommand,
+  formatTextTable,
+  parseIntegerOption,
+  stringOption,
+} from '../terminal/index.ts'
 
 export const historyCommand = defineCommand({
   meta: {
@@ -9,13 +16,13 @@ export const historyCommand = defineCommand({
   },
   args: {
     product: { type: 'positional', description: 'the name of the product in the shop' },
-    limit: option('N', 'how many changes to show, the newest first', '50'),
-    json: flag('print JSON, for programs'),
+    limit: stringOption('N', 'how many changes to show, the newest first', '50'),
+    json: booleanOption('print JSON, for programs'),
     ...dataOption,
   },
   async run({ args }) {
-    const limit = integerOption('limit', args.limit, 1, changesPerPageMax)
-    await withShop(args.data, async ({ client }) => {
+    const limit = parseIntegerOption('limit', args.limit, 1, maxChangesPerPage)
+    await withShopConnection(args.data, async ({ client }) => {
       const { data } = await client.productHistory(args.product, { limit })
       console.log(args.json ? JSON.stringify(data) : tableOf(data))
     })
@@ -29,5 +36,5 @@ function tableOf(changes: readonly ProductChange[]): string {
     return [time, what, units, String(quantity), String(price), String(order), by, reason]
   })
 
-  return textTable(['<time (UTC)', '<what', 'change', 'stock', 'price', 'order', '<who', '<why'], rows)
+  return formatTextTable(['<time (UTC)', '<what', 'change', 'stock', 'price', 'order', '<who', '<why'], rows)
 }

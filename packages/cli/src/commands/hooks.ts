@@ -1,8 +1,9 @@
 import { randomBytes, randomUUID } from 'node:crypto'
-import { addressesOf, changeHooks, type Hook, readHooks } from '@bazaar/client/hook-file'
-import { CommandLineError, defineCommand, flag, option } from '../terminal/command.ts'
-import { choiceOption, dataOption, enterDataFolder, integerOption } from '../terminal/option-values.ts'
-import { withShop } from './with-shop.ts'
+import { resolveWebhookHost } from '@bazaar/client/webhook-host'
+import { readWebhooks, type StoredWebhook, updateWebhooks } from '@bazaar/data-directory'
+import { withShopConnection } from '../shop-connection.ts'
+import { booleanOption, CommandLineError, defineCommand, stringOption } from '../terminal/command.ts'
+import { dataOption, enterDataDirectory, parseChoiceOption, parseIntegerOption } from '../terminal/options.ts'
 
 /** The maximum number of webhooks. Each webhook needs its own reader of the log, which costs a replica time. */
 const hooksMax = 16
@@ -18,24 +19,24 @@ export const hooksCommand = defineCommand({
   args: {
     action: { type: 'positional', optional: true, description: 'list, add, resume or remove' },
     url: { type: 'positional', optional: true, description: 'the address of the receiver' },
-    after: option('POSITION', 'with add or resume: send the changes after this position; 0 means all'),
-    yes: flag("with add: allow http://, and an address in this machine's own network"),
+    after: stringOption('POSITION', 'with add or resume: send the changes after this position; 0 means all'),
+    yes: booleanOption("with add: allow http://, and an address in this machine's own network"),
     ...dataOption,
   },
   async run({ args }) {
-    const action = choiceOption('action', args.action ?? 'list', ['list', 'add', 'resume', 'remove'])
-    const data = enterDataFolder(args.data)
-    if (action === 'list') return console.log((await readHooks(data)).map(stateOf).join('\n') || 'no hooks')
+    const action = parseChoiceOption('action', args.action ?? 'list', ['list', 'add', 'resume', 'remove'])
+    const data = enterDataDirectory(args.data)
+    if (action === 'list') return console.log((await readWebhooks(data)).map(stateOf).join('\n') || 'no hooks')
 
     const { href: url = '', protocol = '' } = URL.parse(args.url ?? '') ?? {}
     if (!/^https?:$/.test(protocol)) {
       throw new CommandLineError(`URL must begin with https://, got ${args.url ?? 'none'}`)
     }
 
-    const after = args.after === undefined ? null : integerOption('after', args.after, 0, Number.MAX_SAFE_INTEGER)
+    const after = args.after === undefined ? null : parseIntegerOption('after', args.after, 0, Number.MAX_SAFE_INTEGER)
     if (action === 'add') return add(data, url, after, args.yes)
 
-    const said = await changeHooks(data, hooks => {
+    const said = await updateWebhooks(data, hooks => {
       const hook = hooks.find(each => isAt(each, url))
       if (hook === undefined) {
         throw new CommandLineError(`there is no hook to ${shownUrl(url)}: bazaar hooks lists them`)
@@ -65,22 +66,22 @@ async function add(data: string, url: string, after: number | null, mayBeInside:
   }
 
   if (!mayBeInside) {
-    const found = await addressesOf(url).catch(error =>
+    const found = await resolveWebhookHost(url).catch(error =>
       console.error(`bazaar: the host is not known now: ${error.message}`),
     )
-    if (found?.inside) {
-      throw new CommandLineError(`${found.inside} is in this machine's own network: add --yes if you mean it`)
+    if (found?.privateAddress) {
+      throw new CommandLineError(`${found.privateAddress} is in this machine's own network: add --yes if you mean it`)
     }
     if (url.startsWith('http:')) {
       throw new CommandLineError('others can read what goes to http://: use https://, or add --yes')
     }
   }
 
-  await withShop(data, async ({ requester }) => {
+  await withShopConnection(data, async ({ requester }) => {
     const { next } = await requester.get<{ next: number }>('/events?orders', {
       headers: { accept: 'application/json' },
     })
-    await changeHooks(data, hooks => {
+    await updateWebhooks(data, hooks => {
       if (hooks.some(hook => isAt(hook, url))) throw new CommandLineError(`there is a hook to ${shownUrl(url)} already`)
       if (hooks.length >= hooksMax) throw new CommandLineError(`a shop may have at most ${hooksMax} hooks`)
       hooks.push({ url, secret, edition: randomUUID(), mayBeInside, after: after ?? next })
@@ -92,9 +93,9 @@ async function add(data: string, url: string, after: number | null, mayBeInside:
 }
 
 const shownUrl = (url: string): string => url.replace(/\/\/[^/]*@/, '//')
-const isAt = (hook: Hook, url: string): boolean => shownUrl(hook.url) === shownUrl(url)
+const isAt = (hook: StoredWebhook, url: string): boolean => shownUrl(hook.url) === shownUrl(url)
 
-function stateOf({ url, after, stuck }: Hook): string {
+function stateOf({ url, after, stuck }: StoredWebhook): string {
   if (stuck === undefined) return `${shownUrl(url)}: sent up to position ${after}`
   const { position, order, since, attempts, reason, isStopped } = stuck
   const place = `at position ${position} (order ${order}) since ${new Date(since).toISOString()}`

@@ -2,8 +2,8 @@ import { closeSync, existsSync, openSync, readdirSync, readSync, statSync } from
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { connectCluster } from '@bazaar/cluster'
-import { CommandLineError, dataOption, defineCommand, enterDataFolder } from '../terminal/index.ts'
-import { unitOf } from './service.ts'
+import { CommandLineError, dataOption, defineCommand, enterDataDirectory } from '../terminal/index.ts'
+import { findUnitByPid } from './service.ts'
 
 /** How many bytes from the end of each log are shown at first. */
 const shownBytes = 16_384
@@ -22,7 +22,7 @@ export const logsCommand = defineCommand({
     follow: { type: 'boolean', short: 'f', default: false, description: 'go on and show new messages as they come' },
   },
   async run({ args }) {
-    const data = enterDataFolder(args.data)
+    const data = enterDataDirectory(args.data)
     const folder = join(data, 'logs')
     const known = existsSync(folder) ? readdirSync(folder).filter(file => file.endsWith(ending)) : []
     const names = known.map(file => file.slice(0, -ending.length)).sort()
@@ -37,7 +37,7 @@ export const logsCommand = defineCommand({
     const status = await connectCluster(data)
       .status()
       .catch(() => null)
-    const unit = status && unitOf(status.pid)
+    const unit = status && findUnitByPid(status.pid)
     if (unit !== null) console.error(`the messages of bazaar up are in the journal: journalctl --unit ${unit}`)
 
     while (args.follow) {

@@ -1,28 +1,42 @@
 import { randomUUID } from 'node:crypto'
 import { resolve } from 'node:path'
-import { logFormatOf } from '@bazaar/cluster'
-import { BazaarError, dayOf, type ErrorBody, type Product, priceDecimals, sleep, systemClock } from '@bazaar/contract'
+import { fetchLogFormat } from '@bazaar/cluster'
 import {
-  daysLeft,
+  BazaarError,
+  type ErrorBody,
+  getCurrencyDecimals,
+  type Product,
+  sleep,
+  systemClock,
+  toLocalDate,
+} from '@bazaar/contract'
+import {
+  estimateDaysOfStock,
+  exportProductsCsv,
+  exportTargets,
   type ImportPlan,
-  lookedBackDays,
   planImport,
-  productSheet,
-  sheetReaders,
-  shown,
+  quoteValue,
+  salesLookbackDays,
 } from '@bazaar/products'
 import {
   columnOption,
-  columnsOption,
+  loadColumnMappings,
+  parseColumnOptions,
   readProductFile,
-  rememberColumns,
-  rememberedColumns,
+  saveColumnMappings,
 } from '../products/product-file.ts'
-import { CommandLineError, defineCommand, exitStatus, flag, option } from '../terminal/command.ts'
-import { textTable } from '../terminal/format.ts'
-import { choiceOption, dataOption, integerOption, outputOption, writeOutput } from '../terminal/option-values.ts'
-import { askPerson } from '../terminal/question.ts'
-import { type OwnShop, withShop, zoneOf } from './with-shop.ts'
+import { fetchShopTimeZone, type ShopConnection, withShopConnection } from '../shop-connection.ts'
+import { booleanOption, CommandLineError, defineCommand, exitCodes, stringOption } from '../terminal/command.ts'
+import { formatTextTable } from '../terminal/format.ts'
+import {
+  dataOption,
+  parseChoiceOption,
+  parseIntegerOption,
+  resolveOutputPath,
+  writeOutput,
+} from '../terminal/options.ts'
+import { promptUser } from '../terminal/prompt.ts'
 
 const pageLength = 1_000
 const dayMs = 24 * 60 * 60 * 1000
@@ -42,47 +56,56 @@ export const productsCommand = defineCommand({
       optional: true,
       description: 'import: a workbook (.xlsx), CSV or JSON file; export: the CSV file to write',
     },
-    counted: flag(
+    counted: booleanOption(
       'set the stock to the quantities in the file, which somebody has just counted; without this option, products that the shop knows keep their stock',
     ),
     column: columnOption,
-    for: option(
+    for: stringOption(
       'READER',
-      `with export: the program that will read the file: ${sheetReaders.join(', ')}`,
+      `with export: the program that will read the file: ${exportTargets.join(', ')}`,
       'spreadsheet',
     ),
-    low: option('DAYS', `alone: list what sells out within so many days, by the sales of the last ${lookedBackDays}`),
-    replace: flag('stop selling products that are not in the file'),
-    yes: flag('do not ask before the change; for scripts'),
+    low: stringOption(
+      'DAYS',
+      `alone: list what sells out within so many days, by the sales of the last ${salesLookbackDays}`,
+    ),
+    replace: booleanOption('stop selling products that are not in the file'),
+    yes: booleanOption('do not ask before the change; for scripts'),
     ...dataOption,
   },
   async run({ args }) {
     if (args.low !== undefined) {
       if (args.action !== undefined) throw new CommandLineError(`--low cannot be used with ${args.action}`)
-      const days = integerOption('low', args.low, 1, 365)
-      return withShop(args.data, shop => printLow(days, shop))
+      const days = parseIntegerOption('low', args.low, 1, 365)
+      return withShopConnection(args.data, shop => printLow(days, shop))
     }
     if (args.action === undefined) {
       throw new CommandLineError('ACTION is missing: import FILE, export FILE, or --low DAYS')
     }
 
-    const action = choiceOption('action', args.action, ['import', 'export'])
+    const action = parseChoiceOption('action', args.action, ['import', 'export'])
     if (args.file === undefined) throw new CommandLineError(`FILE is missing: bazaar products ${action} products.csv`)
     if (action === 'export') {
-      const file = outputOption('file', args.file) ?? '-'
-      const reader = choiceOption('for', args.for, sheetReaders)
-      return withShop(args.data, async shop => writeOutput(file, productSheet(await productsOf(shop), reader)))
+      const file = resolveOutputPath('file', args.file) ?? '-'
+      const reader = parseChoiceOption('for', args.for, exportTargets)
+      return withShopConnection(args.data, async shop =>
+        writeOutput(file, exportProductsCsv(await productsOf(shop), reader)),
+      )
     }
 
     // The path must be absolute, because `withShop` changes the working directory to the shop's data folder.
     const path = resolve(args.file)
-    await withShop(args.data, async shop => {
+    await withShopConnection(args.data, async shop => {
       const { data } = await shop.requester.get<{ data: { currency: string } }>('/page/shop')
-      const decimals = priceDecimals(data.currency) ?? undefined
-      const told = columnsOption(args.column)
-      const file = await readProductFile(path, { told, remembered: await rememberedColumns(shop.data), decimals })
-      const { products, remarks, isPriceList } = file
-      if (args.counted && file.isForOtherShop) {
+      const decimals = getCurrencyDecimals(data.currency) ?? undefined
+      const told = parseColumnOptions(args.column)
+      const file = await readProductFile(path, {
+        overrides: told,
+        savedMappings: await loadColumnMappings(shop.dataDirectory),
+        decimals,
+      })
+      const { products, notes, isPriceList } = file
+      if (args.counted && file.isThirdPartyExport) {
         throw new CommandLineError(
           `${args.file} was exported for another shop, so it lacks the units that are sold and not packed yet: count with an export for a spreadsheet`,
         )
@@ -90,19 +113,19 @@ export const productsCommand = defineCommand({
 
       const wishes = { counted: args.counted, removeOthers: args.replace, isPriceList }
       const plan = planImport(products, await productsOf(shop), wishes)
-      for (const line of [...remarks, ...plan.lines]) console.log(line)
+      for (const line of [...notes, ...plan.lines]) console.log(line)
       const changes = plan.changes.length + plan.counts.length + plan.gone.length
       if (changes > 0 && !args.yes && !(await isWanted(changes))) return console.log('nothing was changed')
 
-      await rememberColumns(shop.data, told)
+      await saveColumnMappings(shop.dataDirectory, told)
       if (changes === 0) return console.log('nothing to change')
 
-      const format = () => logFormatOf(shop.status).catch(() => null)
+      const format = () => fetchLogFormat(shop.status).catch(() => null)
       const before = await format()
       const refused = await carryOut(plan, shop)
       console.log(`changed: ${changes - refused.length} of ${changes}`)
       for (const line of refused) console.error(`refused: ${line}`)
-      if (refused.length > 0) process.exitCode = exitStatus.failed
+      if (refused.length > 0) process.exitCode = exitCodes.failed
       const after = await format()
 
       if (before && after && after > before) {
@@ -112,7 +135,7 @@ export const productsCommand = defineCommand({
   },
 })
 
-async function productsOf({ requester }: OwnShop): Promise<Product[]> {
+async function productsOf({ requester }: ShopConnection): Promise<Product[]> {
   const products: Product[] = []
   for (let after = ''; ; ) {
     const page: { data: Product[]; next: string | null } = await requester.get(`/products?limit=${pageLength}${after}`)
@@ -123,23 +146,26 @@ async function productsOf({ requester }: OwnShop): Promise<Product[]> {
 }
 
 /** Prints the products that will sell out within `daysMax` days. Silent if there are none, so that cron sends no e-mail. */
-async function printLow(daysMax: number, shop: OwnShop): Promise<void> {
-  const zone = await zoneOf(shop)
+async function printLow(daysMax: number, shop: ShopConnection): Promise<void> {
+  const zone = await fetchShopTimeZone(shop)
   const { data } = await shop.client.sales({
-    from: dayOf(Date.now() - lookedBackDays * dayMs, zone),
-    to: dayOf(Date.now(), zone),
+    from: toLocalDate(Date.now() - salesLookbackDays * dayMs, zone),
+    to: toLocalDate(Date.now(), zone),
   })
   const sold = new Map(data.map(({ name, sold }) => [name, sold]))
-  const all = (await productsOf(shop)).map(product => ({ ...product, days: daysLeft(product, sold.get(product.name)) }))
+  const all = (await productsOf(shop)).map(product => ({
+    ...product,
+    days: estimateDaysOfStock(product, sold.get(product.name)),
+  }))
   const low = all.filter(({ days }) => days <= daysMax).sort((one, other) => one.days - other.days)
   const rows = low.map(({ name, title = '', quantity, days }) => {
     return [name, title, String(quantity), quantity === 0 ? 'sold out' : String(Math.max(1, days))]
   })
-  if (rows.length > 0) console.log(textTable(['<product', '<title', 'free', 'days left'], rows))
+  if (rows.length > 0) console.log(formatTextTable(['<product', '<title', 'free', 'days left'], rows))
 }
 
 async function isWanted(changes: number): Promise<boolean> {
-  const answer = await askPerson('do this? [y/N] ')
+  const answer = await promptUser('do this? [y/N] ')
   const these = changes === 1 ? 'this change' : `these ${changes} changes`
   if (answer === null) throw new CommandLineError(`nobody can be asked about ${these}: add --yes`)
   return /^y(?:es)?$/i.test(answer)
@@ -154,11 +180,11 @@ const attemptsMax = 60
 const pauseMs = 500
 
 /** Applies the planned import to the shop. Returns a message for each change that the shop refused. */
-async function carryOut({ changes, counts, gone }: ImportPlan, shop: OwnShop): Promise<string[]> {
+async function carryOut({ changes, counts, gone }: ImportPlan, shop: ShopConnection): Promise<string[]> {
   const refused: string[] = []
   for (let at = 0; at < changes.length; at += productsMax) {
     for (const { name, error } of await put(changes.slice(at, at + productsMax), shop)) {
-      if (error !== undefined) refused.push(`${shown(name)}: ${error.message}`)
+      if (error !== undefined) refused.push(`${quoteValue(name)}: ${error.message}`)
     }
   }
 
@@ -182,7 +208,7 @@ async function carryOut({ changes, counts, gone }: ImportPlan, shop: OwnShop): P
 
 type Result = Partial<ErrorBody> & { name: string }
 
-async function put(batch: ImportPlan['changes'], { requester }: OwnShop): Promise<Result[]> {
+async function put(batch: ImportPlan['changes'], { requester }: ShopConnection): Promise<Result[]> {
   const headers = { 'idempotency-key': randomUUID() }
   for (let attempts = 1; ; attempts++) {
     const { body } = await requester.call('PUT', '/products', JSON.stringify(batch), { headers })

@@ -1,11 +1,11 @@
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
-import { commandFor, machineFile, notedReplicasOf } from '@bazaar/cluster'
-import { replicasMax } from '@bazaar/contract'
-import { root } from '../root.ts'
+import { formatShopCommand, nodeFilePath, readStoredReplicaCount } from '@bazaar/cluster'
+import { maxReplicas } from '@bazaar/contract'
+import { projectRoot } from '../project-root.ts'
 import { runProgram } from '../terminal/child-process.ts'
-import { CommandLineError, defineCommand, exitStatus, flag, option } from '../terminal/command.ts'
-import { dataOption, enterDataFolder, integerOption } from '../terminal/option-values.ts'
+import { booleanOption, CommandLineError, defineCommand, exitCodes, stringOption } from '../terminal/command.ts'
+import { dataOption, enterDataDirectory, parseIntegerOption } from '../terminal/options.ts'
 
 export const recoverCommand = defineCommand({
   meta: {
@@ -16,27 +16,27 @@ export const recoverCommand = defineCommand({
   },
   args: {
     ...dataOption,
-    replicas: option('N', 'how many replicas the shop has; needed only if no state.json is left'),
-    acceptLoss: flag('repair the shop even if confirmed orders may be missing'),
+    replicas: stringOption('N', 'how many replicas the shop has; needed only if no state.json is left'),
+    acceptLoss: booleanOption('repair the shop even if confirmed orders may be missing'),
   },
   async run({ args }) {
-    const data = enterDataFolder(args.data)
-    if (existsSync(machineFile(data))) {
+    const data = enterDataDirectory(args.data)
+    if (existsSync(nodeFilePath(data))) {
       throw new CommandLineError(
         `${data} is one of several machines, and the others may have newer orders: see docs/machines.md`,
       )
     }
 
     const status = await runRecovery(data, replicasFor(data, args.replicas), { acceptLoss: args.acceptLoss })
-    if (status === exitStatus.ok) console.log(`start it with: ${commandFor(data, 'up')}`)
-    process.exitCode = status === exitStatus.ok ? exitStatus.ok : exitStatus.failed
+    if (status === exitCodes.ok) console.log(`start it with: ${formatShopCommand(data, 'up')}`)
+    process.exitCode = status === exitCodes.ok ? exitCodes.ok : exitCodes.failed
   },
 })
 
 /** The number of replicas. Throws if it is unknown, because recovery must know how many replicas are a majority. */
 function replicasFor(data: string, given: string | undefined): number {
-  const noted = notedReplicasOf(data)
-  const replicas = given === undefined ? noted : integerOption('replicas', given, 1, replicasMax)
+  const noted = readStoredReplicaCount(data)
+  const replicas = given === undefined ? noted : parseIntegerOption('replicas', given, 1, maxReplicas)
   if (replicas === null) {
     const reason = `no state.json in ${data} tells how many replicas there are`
     throw new CommandLineError(`${reason}: say it with --replicas (up has 3)`)
@@ -55,7 +55,7 @@ export async function runRecovery(
   { acceptLoss = false, quiet = false },
 ): Promise<number> {
   const words = [data, String(replicas), ...(acceptLoss ? ['--accept-loss'] : [])]
-  const program = join(root, 'apps/order/dist/recover-shop.js')
+  const program = join(projectRoot, 'apps/order/dist/recover-shop.js')
   return runProgram(process.execPath, [program, ...words], {
     stdio: ['inherit', quiet ? 'ignore' : 'inherit', 'inherit'],
   })

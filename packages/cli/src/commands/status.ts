@@ -1,20 +1,20 @@
 import { connectCluster, type ProcessStatus, type SupervisorStatus } from '@bazaar/cluster'
-import { elsewhere } from '@bazaar/contract'
-import { dataOption, defineCommand, enterDataFolder, flag, textTable } from '../terminal/index.ts'
+import { remoteLeaderName } from '@bazaar/contract'
+import { booleanOption, dataOption, defineCommand, enterDataDirectory, formatTextTable } from '../terminal/index.ts'
 
 export const statusCommand = defineCommand({
   meta: { name: 'status', description: 'Shows every process of a running shop, and which replica leads.' },
-  args: { ...dataOption, json: flag('print JSON, for programs') },
+  args: { ...dataOption, json: booleanOption('print JSON, for programs') },
   async run({ args }) {
-    const status = await connectCluster(enterDataFolder(args.data)).status()
-    console.log(args.json ? JSON.stringify(status) : statusText(status))
+    const status = await connectCluster(enterDataDirectory(args.data)).status()
+    console.log(args.json ? JSON.stringify(status) : formatSupervisorStatus(status))
   },
 })
 
-export function statusText({ url, data, leader, processes, machines = [] }: SupervisorStatus): string {
+export function formatSupervisorStatus({ url, data, leader, processes, machines = [] }: SupervisorStatus): string {
   const headings = ['<process', '<state', '<role', 'term', 'last', 'committed', 'applied', 'MiB', 'pid']
   if (machines.length > 0) headings.unshift('<machine')
-  const isStandby = leader === null && processes.some(process => process.leader === elsewhere)
+  const isStandby = leader === null && processes.some(process => process.leader === remoteLeaderName)
   const nobody = isStandby ? 'stands by: another machine sells' : 'nobody leads'
   const lead = leader === null ? nobody : `${leader} leads`
   const troubles = processes.flatMap(({ name, trouble }) => (trouble ? `${name}: ${trouble}\n` : []))
@@ -23,7 +23,7 @@ export function statusText({ url, data, leader, processes, machines = [] }: Supe
     if (trouble !== null) troubles.push(`machine ${name} ${trouble}\n`)
   }
 
-  return `${url}  ${lead}  ${data}\n${troubles.join('')}\n${textTable(headings, processes.map(cells))}`
+  return `${url}  ${lead}  ${data}\n${troubles.join('')}\n${formatTextTable(headings, processes.map(cells))}`
 }
 
 function cells(status: ProcessStatus): string[] {

@@ -4,11 +4,11 @@ import { globSync } from 'node:fs'
 import { availableParallelism } from 'node:os'
 import { delimiter, join } from 'node:path'
 import { text } from 'node:stream/consumers'
-import { CommandLineError, defineCommand, exitStatus, flag, root } from '../terminal/index.ts'
-import { installPart } from './install.ts'
-import { type FileResult, runTestFile, type TestFileOptions } from './run-test-file.ts'
+import { booleanOption, CommandLineError, defineCommand, exitCodes, projectRoot } from '../terminal/index.ts'
+import { runTestFile, type TestFileOptions, type TestFileResult } from '../testing/run-test-file.ts'
+import { installOptionalTools } from './install.ts'
 
-const bin = join(root, 'node_modules/.bin')
+const bin = join(projectRoot, 'node_modules/.bin')
 
 /** The test files that measure the shop's speed. They run alone, so that other tests do not slow them down. */
 const measuringFiles = (isSoak: boolean) =>
@@ -26,7 +26,7 @@ const longFiles = /^(test\/(page|simulation)|packages\/lab|apps\/order\/test\/\w
 const fileTimeoutSeconds = 900
 const soakTimeoutSeconds = 7200
 
-type Run = () => Promise<FileResult>
+type Run = () => Promise<TestFileResult>
 
 export const testCommand = defineCommand({
   meta: { name: 'test', description: 'Runs every check and test of the project.' },
@@ -36,16 +36,16 @@ export const testCommand = defineCommand({
       optional: true,
       description: 'run only test files with this text in their path, and no checks',
     },
-    unit: flag('run only the tests that do not start a shop'),
-    soak: flag('run the random tests for hours instead of seconds'),
+    unit: booleanOption('run only the tests that do not start a shop'),
+    soak: booleanOption('run the random tests for hours instead of seconds'),
   },
   async run({ args }) {
-    installPart('test')
+    installOptionalTools('test')
     const { file: wanted = '' } = args
     const withInfra = !args.unit && (wanted === '' || wanted.includes('infra')) && hasInfra()
     const env = { ...process.env, PATH: [bin, process.env.PATH].join(delimiter) }
     const options: TestFileOptions = {
-      cwd: root,
+      cwd: projectRoot,
       env: args.soak ? { ...env, BAZAAR_SOAK: '1' } : env,
       timeoutSeconds: args.soak ? soakTimeoutSeconds : fileTimeoutSeconds,
     }
@@ -63,19 +63,19 @@ export const testCommand = defineCommand({
     ]
     const failed = results.flatMap(({ failures }) => failures).length
     console.log(`\n${results.reduce((sum, { passed }) => sum + passed, 0)} passed, ${failed} failed`)
-    process.exitCode = failed === 0 ? exitStatus.ok : exitStatus.failed
+    process.exitCode = failed === 0 ? exitCodes.ok : exitCodes.failed
   },
 })
 
 function testFiles(withInfra: boolean): string[] {
   const folders = ['.', 'packages/*', 'apps/*', ...(withInfra ? ['infra'] : [])]
-  return folders.flatMap(folder => globSync(`${folder}/test/**/*.test.ts`, { cwd: root }).sort())
+  return folders.flatMap(folder => globSync(`${folder}/test/**/*.test.ts`, { cwd: projectRoot }).sort())
 }
 
 /** Installs the tools for AWS, which the tests of `infra` need. If that fails, these tests are skipped. */
 function hasInfra(): boolean {
   try {
-    installPart('infra')
+    installOptionalTools('infra')
     return true
   } catch (error) {
     console.log(`skipped  infra: ${(error as Error).message}`)
@@ -93,17 +93,17 @@ function checks(withInfra: boolean, env: NodeJS.ProcessEnv): Run[] {
 
   return programs.map(([file, program, ...words]) => async () => {
     const began = performance.now()
-    const child = spawn(program, words, { cwd: root, env, stdio: ['ignore', 'pipe', 'pipe'] })
+    const child = spawn(program, words, { cwd: projectRoot, env, stdio: ['ignore', 'pipe', 'pipe'] })
     const [[status], ...output] = await Promise.all([once(child, 'exit'), text(child.stdout), text(child.stderr)])
-    const result = { file, passed: 1, failed: 0, skipped: [], failures: [], ms: performance.now() - began }
+    const result = { file, passed: 1, failed: 0, skipped: [], failures: [], durationMs: performance.now() - began }
 
     return status === 0 ? result : { ...result, passed: 0, failed: 1, failures: [output.join('\n').trim()] }
   })
 }
 
 /** Runs `jobs` test files or checks at the same time, and prints each result as soon as it is known. */
-async function runAll(runs: readonly Run[], jobs: number): Promise<FileResult[]> {
-  const results: FileResult[] = []
+async function runAll(runs: readonly Run[], jobs: number): Promise<TestFileResult[]> {
+  const results: TestFileResult[] = []
   const waiting = runs.values()
 
   const work = async () => {
@@ -118,9 +118,9 @@ async function runAll(runs: readonly Run[], jobs: number): Promise<FileResult[]>
   return results
 }
 
-function report({ file, passed, failed, skipped, failures, ms }: FileResult): void {
+function report({ file, passed, failed, skipped, failures, durationMs }: TestFileResult): void {
   const counts = `${passed} passed${failed > 0 ? `, ${failed} failed` : ''}`
-  const time = (ms / 1000).toFixed(1).padStart(6)
+  const time = (durationMs / 1000).toFixed(1).padStart(6)
   console.log(`${failed === 0 ? 'ok    ' : 'FAILED'}   ${file.padEnd(52)} ${counts.padStart(22)} ${time} s`)
   for (const name of skipped) console.log(`skipped  ${name}`)
   for (const failure of failures) console.log(`\n${failure}\n`.replaceAll('\n', '\n    '))

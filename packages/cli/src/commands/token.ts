@@ -1,18 +1,15 @@
-import { renewAdminToken } from '@bazaar/cluster'
+import { rotateAdminToken } from '@bazaar/cluster'
+import { maxGracePeriodSeconds, ownerTokenName, type TokenPermission, tokenPermissions } from '@bazaar/contract'
+import { addToken, readTokens, readTokenUsage, removeToken, rotateToken } from '@bazaar/data-directory'
+import { CommandLineError, defineCommand, stringOption } from '../terminal/command.ts'
+import { formatTextTable } from '../terminal/format.ts'
 import {
-  addToken,
-  keepOldSecondsMax,
-  ownerName,
-  readLastUse,
-  readTokens,
-  removeToken,
-  renewToken,
-  type TokenRight,
-  tokenRights,
-} from '@bazaar/contract'
-import { CommandLineError, defineCommand, option } from '../terminal/command.ts'
-import { textTable } from '../terminal/format.ts'
-import { choiceOption, dataOption, durationOption, enterDataFolder, listOption } from '../terminal/option-values.ts'
+  dataOption,
+  enterDataDirectory,
+  parseChoiceOption,
+  parseDurationOption,
+  parseListOption,
+} from '../terminal/options.ts'
 
 const actions = ['add', 'list', 'remove', 'renew'] as const
 
@@ -26,10 +23,13 @@ export const tokenCommand = defineCommand({
     name: {
       type: 'positional',
       optional: true,
-      description: `the name of the token; to renew the owner's token, use ${ownerName}`,
+      description: `the name of the token; to renew the owner's token, use ${ownerTokenName}`,
     },
-    may: option('orders,stock,read', 'what a new token allows; every token may also read stock, sales and metrics'),
-    keepOld: option('TIME', 'with renew: how long the old token still works'),
+    may: stringOption(
+      'orders,stock,read',
+      'what a new token allows; every token may also read stock, sales and metrics',
+    ),
+    keepOld: stringOption('TIME', 'with renew: how long the old token still works'),
     ...dataOption,
   },
   async run({ args }) {
@@ -42,29 +42,31 @@ export const tokenCommand = defineCommand({
       throw new CommandLineError(`--keep-old cannot be used with ${action}`)
     }
 
-    const data = enterDataFolder(args.data)
+    const data = enterDataDirectory(args.data)
     if (action === 'list') return console.log(await tableOf(data))
 
     const { name, may } = args
     if (name === undefined) throw new CommandLineError(`NAME is missing: bazaar token ${action} checkout`)
     if (action === 'add') {
       if (may === undefined) {
-        throw new CommandLineError(`--may is missing: ${tokenRights.join(', ')}, or several of them`)
+        throw new CommandLineError(`--may is missing: ${tokenPermissions.join(', ')}, or several of them`)
       }
 
-      const rights = listOption('may', may, tokenRights.length, word =>
-        choiceOption<TokenRight>('may', word, tokenRights),
+      const rights = parseListOption('may', may, tokenPermissions.length, word =>
+        parseChoiceOption<TokenPermission>('may', word, tokenPermissions),
       )
       return tell(await addToken(data, name, rights))
     }
     if (action === 'remove') return removeToken(data, name)
 
-    const keepMs = args.keepOld === undefined ? 0 : durationOption('keep-old', args.keepOld, keepOldSecondsMax * 1000)
-    if (name !== ownerName) return tell(await renewToken(data, name, Math.ceil(keepMs / 1000)))
+    const keepMs =
+      args.keepOld === undefined ? 0 : parseDurationOption('keep-old', args.keepOld, maxGracePeriodSeconds * 1000)
+    if (name !== ownerTokenName) return tell(await rotateToken(data, name, Math.ceil(keepMs / 1000)))
     if (process.env.ADMIN_TOKEN) throw new CommandLineError('ADMIN_TOKEN is yours: start the shop with another one')
-    if (keepMs > 0) throw new CommandLineError(`--keep-old cannot be used with ${ownerName}: the owner has one token`)
+    if (keepMs > 0)
+      throw new CommandLineError(`--keep-old cannot be used with ${ownerTokenName}: the owner has one token`)
 
-    tell(await renewAdminToken(data))
+    tell(await rotateAdminToken(data))
   },
 })
 
@@ -74,11 +76,11 @@ function tell(token: string): void {
 }
 
 async function tableOf(data: string): Promise<string> {
-  const [tokens, days] = await Promise.all([readTokens(data), readLastUse(data)])
+  const [tokens, days] = await Promise.all([readTokens(data), readTokenUsage(data)])
   const rows = tokens.map(({ name, may, since }) => {
     return [name, may.join(', '), new Date(since).toISOString().slice(0, 10), days[name] ?? 'never']
   })
-  const owner = [ownerName, 'everything', '–', '–']
+  const owner = [ownerTokenName, 'everything', '–', '–']
 
-  return textTable(['<name', '<may', '<since', '<last used'], [owner, ...rows])
+  return formatTextTable(['<name', '<may', '<since', '<last used'], [owner, ...rows])
 }

@@ -1,28 +1,35 @@
 import { spawnSync } from 'node:child_process'
 import { once } from 'node:events'
-import { type ClusterSettings, type Notice, prepareDataFolder, replicaFolders, startCluster } from '@bazaar/cluster'
-import { isOfClass as isFolderOfClass, priceDecimals, readKeyPair, shopSettings, variableName } from '@bazaar/contract'
-import type { ProductFile, ReadOptions } from '@bazaar/products'
+import {
+  type ClusterSettings,
+  listReplicaDirectories,
+  prepareDataDirectory,
+  type SupervisorNotice,
+  startCluster,
+} from '@bazaar/cluster'
+import { getCurrencyDecimals, shopSettings, toEnvVarName } from '@bazaar/contract'
+import { isClassroomShop as isFolderOfClass, readKeyPair } from '@bazaar/data-directory'
+import type { ProductFile, ReadProductsOptions } from '@bazaar/products'
 import {
   columnOption,
-  columnsOption,
+  loadColumnMappings,
+  parseColumnOptions,
   readProductFile,
-  rememberColumns,
-  rememberedColumns,
+  saveColumnMappings,
 } from '../products/product-file.ts'
+import { createEventFormatter, isLoopback, printBannerWhenReady, printStartupBanner } from '../startup/banner.ts'
+import { startDetached } from '../startup/detach.ts'
 import {
   type ArgumentValues,
+  booleanOption,
   CommandLineError,
+  createSettingOptions,
   defineCommand,
-  exitStatus,
-  flag,
-  settingOptions,
-  settingValues,
+  exitCodes,
+  parseSettingOptions,
 } from '../terminal/command.ts'
-import { interruptions } from '../terminal/interruption.ts'
-import { checkReplicas, dataFolder, dataOption, enterDataFolder } from '../terminal/option-values.ts'
-import { startDetached } from './detached.ts'
-import { greet, greetOnceOpen, isLoopback, noticeLines } from './greeting.ts'
+import { dataOption, enterDataDirectory, resolveDataDirectory, validateReplicaCount } from '../terminal/options.ts'
+import { terminationSignals } from '../terminal/signals.ts'
 
 /** How many characters of output are buffered for a slow terminal. Beyond that, new messages are dropped. */
 const unreadLengthMax = 65_536
@@ -35,9 +42,9 @@ const args = {
     description: `where the shop keeps its data (${dataOption.data.default}; with --class ${classData})`,
     variable: dataOption.data.variable,
   },
-  ...settingOptions(shopSettings),
+  ...createSettingOptions(shopSettings),
   column: columnOption,
-  class: flag('a practice shop for a lesson: a page for the projector, and one for the phones'),
+  class: booleanOption('a practice shop for a lesson: a page for the projector, and one for the phones'),
   detach: { type: 'boolean', short: 'd', default: false, description: 'run in the background until bazaar down' },
 } as const
 
@@ -50,25 +57,25 @@ export const upCommand = defineCommand({
   },
   args,
   async run({ args }) {
-    checkVariables(Object.keys(process.env))
-    const options = upOptions(args, process.env.ADMIN_TOKEN ?? '')
+    checkEnvironmentVariables(Object.keys(process.env))
+    const options = resolveUpOptions(args, process.env.ADMIN_TOKEN ?? '')
 
     // Keeps other users out of the files and sockets that the shop creates. Child processes inherit the umask.
     process.umask(0o077)
-    if (options.isOfClass) checkClassFolder(options.data)
-    if (args.detach) return startDetached(await prepareDataFolder(options.data))
+    if (options.isClassroom) checkClassFolder(options.data)
+    if (args.detach) return startDetached(await prepareDataDirectory(options.data))
 
-    const decimals = priceDecimals(options.currency) ?? undefined
-    const told = columnsOption(args.column)
+    const decimals = getCurrencyDecimals(options.currency) ?? undefined
+    const told = parseColumnOptions(args.column)
     const file = await productsOf(options.products, {
-      told,
-      remembered: await rememberedColumns(options.data),
+      overrides: told,
+      savedMappings: await loadColumnMappings(options.data),
       decimals,
     })
-    await rememberColumns(enterDataFolder(await prepareDataFolder(options.data)), told)
+    await saveColumnMappings(enterDataDirectory(await prepareDataDirectory(options.data)), told)
 
     const isTryout = process.stdout.isTTY && isLoopback(options.host) && options.machine === ''
-    await up({ ...options, isTryout, products: file?.products ?? null }, file?.remarks ?? [])
+    await up({ ...options, isDemo: isTryout, products: file?.products ?? null }, file?.notes ?? [])
   },
 })
 
@@ -76,8 +83,8 @@ export const upCommand = defineCommand({
 const othersVariables = /^BAZAAR_(?:URL|TOKEN|CALLED|SOAK|STRIPE_URL|SERVICE_\w+|PORT_\w+)$/
 
 /** Warns of unknown `BAZAAR_*` variables. Throws for a likely typo, as an ignored access setting could leave the shop open. */
-export function checkVariables(names: readonly string[]): void {
-  const known = [...Object.keys(shopSettings), 'data'].map(variableName)
+export function checkEnvironmentVariables(names: readonly string[]): void {
+  const known = [...Object.keys(shopSettings), 'data'].map(toEnvVarName)
   const unknown = names.filter(
     name => name.startsWith('BAZAAR_') && !known.includes(name) && !othersVariables.test(name),
   )
@@ -106,17 +113,20 @@ function isNear(one: string, other: string, mistakes: number): boolean {
   )
 }
 
-export function upOptions({ class: isOfClass, ...given }: ArgumentValues<typeof args>, adminToken: string) {
-  const data = dataFolder(given.data ?? (isOfClass ? classData : dataOption.data.default))
-  const settings = settingValues(shopSettings, { ...given, host: given.host ?? (isOfClass ? '0.0.0.0' : undefined) })
+export function resolveUpOptions({ class: isOfClass, ...given }: ArgumentValues<typeof args>, adminToken: string) {
+  const data = resolveDataDirectory(given.data ?? (isOfClass ? classData : dataOption.data.default))
+  const settings = parseSettingOptions(shopSettings, {
+    ...given,
+    host: given.host ?? (isOfClass ? '0.0.0.0' : undefined),
+  })
   if (given.replicas === undefined && settings.machines.length > 2) settings.replicas = settings.machines.length
-  checkReplicas(settings.replicas, data)
-  checkKeyPair(settings)
+  validateReplicaCount(settings.replicas, data)
+  validateTlsOptions(settings)
 
-  return { ...settings, data, isOfClass, adminToken }
+  return { ...settings, data, isClassroom: isOfClass, adminToken }
 }
 
-export function checkKeyPair({ tlsCert: cert, tlsKey: key }: Pick<ClusterSettings, 'tlsCert' | 'tlsKey'>): void {
+export function validateTlsOptions({ tlsCert: cert, tlsKey: key }: Pick<ClusterSettings, 'tlsCert' | 'tlsKey'>): void {
   if (cert === '' && key === '') return
   if (cert === '' || key === '') {
     throw new CommandLineError('--tls-cert and --tls-key must both be files: one is nothing without the other')
@@ -131,15 +141,15 @@ export function checkKeyPair({ tlsCert: cert, tlsKey: key }: Pick<ClusterSetting
 
 /** Refuses to run the classroom demo on a real shop's folder, because every student may kill the shop's processes. */
 function checkClassFolder(data: string): void {
-  if (replicaFolders(data).length === 0 || isFolderOfClass(data)) return
+  if (listReplicaDirectories(data).length === 0 || isFolderOfClass(data)) return
   throw new CommandLineError(`--data must be a folder for classes: ${data} has a shop of its own`)
 }
 
 async function productsOf(
   option: string,
-  options: ReadOptions,
-): Promise<Pick<ProductFile, 'products' | 'remarks'> | null> {
-  if (option === 'none') return { products: [], remarks: [] }
+  options: ReadProductsOptions,
+): Promise<Pick<ProductFile, 'products' | 'notes'> | null> {
+  if (option === 'none') return { products: [], notes: [] }
   return option === '' ? null : readProductFile(option, options)
 }
 
@@ -148,17 +158,17 @@ async function up(options: ClusterSettings & { data: string }, remarks: readonly
   const interruption = new AbortController()
   const { signal } = interruption
   const interrupted = once(signal, 'abort')
-  let stopAtOnce = (): void => process.exit(exitStatus.failed)
+  let stopAtOnce = (): void => process.exit(exitCodes.failed)
 
-  for (const name of interruptions) {
+  for (const name of terminationSignals) {
     process.on(name, () => (signal.aborted ? stopAtOnce() : interruption.abort(new Error('interrupted'))))
   }
 
-  const lines = noticeLines()
+  const lines = createEventFormatter()
   // While the shop starts, problems are not printed here, because they are part of the final error message.
   let isOpen = false
 
-  const onNotice = (notice: Notice) => {
+  const onNotice = (notice: SupervisorNotice) => {
     const line = (isOpen || notice.type === 'machine') && !signal.aborted ? lines(notice, performance.now()) : null
     if (line !== null && hasRoom()) console.log(`${new Date().toISOString()} ${line}`)
   }
@@ -174,12 +184,12 @@ async function up(options: ClusterSettings & { data: string }, remarks: readonly
   try {
     const cluster = await startCluster({ ...options, onNotice, onOutput, signal })
     isOpen = true
-    await greet(cluster, options).catch(async error => {
+    await printStartupBanner(cluster, options).catch(async error => {
       await cluster.stop()
       throw error
     })
     if (process.env.NOTIFY_SOCKET !== undefined) spawnSync('systemd-notify', ['--ready'], { stdio: 'ignore' })
-    if (machine !== '' && cluster.standby !== null) void greetOnceOpen(cluster, options, signal)
+    if (machine !== '' && cluster.standbyReason !== null) void printBannerWhenReady(cluster, options, signal)
     await interrupted
     console.log('stopping; once more to stop at once')
     stopAtOnce = () => cluster.forceStop()

@@ -2,15 +2,22 @@ import { execFileSync } from 'node:child_process'
 import { existsSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { newestFormat } from '@bazaar/client'
-import { bazaar, ClusterError, commandFor, connectCluster, logFormatOf, type SupervisorStatus } from '@bazaar/cluster'
-import { keepFormatFile } from '@bazaar/contract'
+import {
+  bazaarCommand,
+  ClusterError,
+  connectCluster,
+  fetchLogFormat,
+  formatShopCommand,
+  type SupervisorStatus,
+} from '@bazaar/cluster'
+import { keepFormatFile } from '@bazaar/data-directory'
 import { exchangeBundles } from '../exchange-bundles.ts'
-import { requireClone, root } from '../root.ts'
+import { projectRoot, requireSourceCheckout } from '../project-root.ts'
 import { runProgram } from '../terminal/child-process.ts'
-import { CommandLineError, defineCommand, flag, option } from '../terminal/command.ts'
-import { dataOption, enterDataFolder } from '../terminal/option-values.ts'
-import { restartAll, stop } from './control.ts'
-import { renewUnit } from './service.ts'
+import { booleanOption, CommandLineError, defineCommand, stringOption } from '../terminal/command.ts'
+import { dataOption, enterDataDirectory } from '../terminal/options.ts'
+import { performRollingRestart, stopShop } from './process-control.ts'
+import { updateInstalledUnit } from './service.ts'
 
 export const upgradeCommand = defineCommand({
   meta: {
@@ -20,18 +27,20 @@ export const upgradeCommand = defineCommand({
   },
   args: {
     ...dataOption,
-    to: option('VERSION', 'first check out this version, older or newer'),
-    close: flag('stop the shop during the upgrade; needed only if a release without bazaar upgrade started it'),
+    to: stringOption('VERSION', 'first check out this version, older or newer'),
+    close: booleanOption(
+      'stop the shop during the upgrade; needed only if a release without bazaar upgrade started it',
+    ),
   },
   async run({ args }) {
-    const cluster = connectCluster(enterDataFolder(args.data))
+    const cluster = connectCluster(enterDataDirectory(args.data))
     const status = await cluster.status()
     if (args.to !== undefined) {
       process.exitCode = await changeTo(args.to, status)
       return
     }
 
-    refuseOlder(await logFormatOf(status), newestFormat, 'this version')
+    refuseOlder(await fetchLogFormat(status), newestFormat, 'this version')
     // Tests whether the running release supports `restart`. No process is named `-`, so nothing is restarted.
     const reason = await cluster.restart('-').catch(error => (error as ClusterError).reason)
     if (reason === 'OLDER_RELEASE') {
@@ -40,8 +49,8 @@ export const upgradeCommand = defineCommand({
     }
 
     takeNewCode(status.data)
-    await restartAll(cluster, status.machine).catch(error => {
-      const advice = `the shop goes on, but some of it still runs the old code: run ${bazaar} upgrade again`
+    await performRollingRestart(cluster, status.machine).catch(error => {
+      const advice = `the shop goes on, but some of it still runs the old code: run ${bazaarCommand} upgrade again`
       throw new ClusterError('WRONG_STATE', `${(error as Error).message}; ${advice}`)
     })
     console.log('upgraded; the next start of the shop renews the process that watches over the others')
@@ -60,19 +69,19 @@ function refuseOlder(format: number, readable: number, version: string): void {
 
 /** Switches to the new build that `bin/bazaar` has prepared, and updates the systemd unit. */
 function takeNewCode(data: string): void {
-  exchangeBundles(root)
-  renewUnit(data)
-  const building = join(root, '.bazaar/building')
-  if (existsSync(building)) renameSync(building, join(root, '.bazaar/built'))
+  exchangeBundles(projectRoot)
+  updateInstalledUnit(data)
+  const building = join(projectRoot, '.bazaar/building')
+  if (existsSync(building)) renameSync(building, join(projectRoot, '.bazaar/built'))
 }
 
 /** Checks out `version` with git and runs that version's own `upgrade` command. Returns the exit status. */
 async function changeTo(version: string, status: SupervisorStatus): Promise<number> {
-  requireClone('upgrade --to')
+  requireSourceCheckout('upgrade --to')
   const { data } = status
   const hold = join(data, keepFormatFile)
   const isHeld = existsSync(hold)
-  const git = (...words: string[]) => execFileSync('git', words, { cwd: root, encoding: 'utf8', stdio: 'pipe' })
+  const git = (...words: string[]) => execFileSync('git', words, { cwd: projectRoot, encoding: 'utf8', stdio: 'pipe' })
 
   try {
     // This marker file blocks upgrades of the log format, so that processes of the old version can still read the log.
@@ -87,12 +96,12 @@ async function changeTo(version: string, status: SupervisorStatus): Promise<numb
 
     const source = files.includes(formats) ? git('show', `${commit}:${formats}`) : ''
     const readable = Number(/^export const newestFormat = (\d+)$/m.exec(source)?.[1] ?? 1)
-    refuseOlder(await logFormatOf(status), readable, version)
+    refuseOlder(await fetchLogFormat(status), readable, version)
     git('checkout', version, '--')
 
     // Old versions have no `upgrade` command. With those, `restart` is enough to load the checked-out code.
     const command = files.includes(upgrade) ? 'upgrade' : 'restart'
-    return await runProgram(join(root, 'bin/bazaar'), [command, '--data', data])
+    return await runProgram(join(projectRoot, 'bin/bazaar'), [command, '--data', data])
   } catch (error) {
     const { stderr } = error as { stderr?: string }
     throw stderr === undefined ? error : new CommandLineError(stderr.trim())
@@ -106,7 +115,7 @@ async function startAnew(status: SupervisorStatus, mayClose: boolean): Promise<n
   const { pid, data } = status
   const price = 'this closes it for up to half a minute, and there is no way back to that release'
   if (!mayClose) {
-    const way = `copy its orders with "${bazaar} backup", then run: ${commandFor(data, 'upgrade --close')}`
+    const way = `copy its orders with "${bazaarCommand} backup", then run: ${formatShopCommand(data, 'upgrade --close')}`
     throw new ClusterError('OLDER_RELEASE', `a release from before this command started the shop: ${price}; ${way}`)
   }
 
@@ -115,10 +124,10 @@ async function startAnew(status: SupervisorStatus, mayClose: boolean): Promise<n
   const env = Object.fromEntries(start('environ').map(line => /^([^=]*)=(.*)/s.exec(line)?.slice(1) ?? [line, '']))
   console.log(`closing the shop: ${price}`)
 
-  const unit = await stop(status)
+  const unit = await stopShop(status)
   takeNewCode(data)
   if (unit !== null) return runProgram('systemctl', ['start', unit])
 
   const again = [...words.slice(words.indexOf('up')), '--detach']
-  return runProgram(join(root, 'bin/bazaar'), again, { cwd: env.PWD ?? data, env })
+  return runProgram(join(projectRoot, 'bin/bazaar'), again, { cwd: env.PWD ?? data, env })
 }

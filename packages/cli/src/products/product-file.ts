@@ -1,23 +1,23 @@
 import { open } from 'node:fs/promises'
 import { join } from 'node:path'
 import { ClusterError } from '@bazaar/cluster'
-import { readDocument, replaceFile } from '@bazaar/contract'
+import { readJsonFile, writeFileAtomic } from '@bazaar/data-directory'
 import {
-  type ColumnMeaning,
-  columnMeanings,
+  type ColumnOverrides,
+  type ColumnRole,
+  columnRoles,
+  mergeColumnMappings,
   openProductFile,
   type ProductFile,
-  type ReadOptions,
-  type RememberedColumns,
+  type ReadProductsOptions,
   readProducts,
-  type ToldColumns,
-  withTold,
+  type SavedColumnMappings,
 } from '@bazaar/products'
 import { CommandLineError } from '../terminal/command.ts'
 
 const fileBytesMax = 128 * 1024 * 1024
 
-const meanings = Object.keys(columnMeanings) as ColumnMeaning[]
+const meanings = Object.keys(columnRoles) as ColumnRole[]
 
 export const columnOption = {
   type: 'string',
@@ -27,7 +27,7 @@ export const columnOption = {
 } as const
 
 /** Parses the `--column HEADING=MEANING` options, which say what a column of the product file contains. */
-export function columnsOption(texts: readonly string[] = []): ToldColumns {
+export function parseColumnOptions(texts: readonly string[] = []): ColumnOverrides {
   const told = texts.map(text => {
     const [, heading = '', what = ''] = /^(.*)=(.*)$/s.exec(text) ?? []
     const meaning = meanings.find(known => known.toLowerCase() === what.trim().toLowerCase())
@@ -39,18 +39,21 @@ export function columnsOption(texts: readonly string[] = []): ToldColumns {
 }
 
 /** The `--column` options saved by earlier commands for this data folder. */
-export function rememberedColumns(data: string): Promise<RememberedColumns> {
-  return readDocument(join(data, 'columns.json'), []).catch(() => [])
+export function loadColumnMappings(data: string): Promise<SavedColumnMappings> {
+  return readJsonFile(join(data, 'columns.json'), []).catch(() => [])
 }
 
-export async function rememberColumns(data: string, told: ToldColumns): Promise<void> {
+export async function saveColumnMappings(data: string, told: ColumnOverrides): Promise<void> {
   if (told.size > 0) {
-    await replaceFile(join(data, 'columns.json'), JSON.stringify(withTold(await rememberedColumns(data), told)))
+    await writeFileAtomic(
+      join(data, 'columns.json'),
+      JSON.stringify(mergeColumnMappings(await loadColumnMappings(data), told)),
+    )
   }
 }
 
 /** Reads a file of products. If it has mistakes, throws a `ClusterError` (`PRODUCTS_UNREADABLE`) whose message lists them. */
-export async function readProductFile(path: string, options: ReadOptions = {}): Promise<ProductFile> {
+export async function readProductFile(path: string, options: ReadProductsOptions = {}): Promise<ProductFile> {
   try {
     return readProducts(await openProductFile(await bytesOf(path), path, options.decimals), options)
   } catch (error) {

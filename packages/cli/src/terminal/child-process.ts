@@ -1,6 +1,6 @@
 import { type SpawnOptions, spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { exitStatus } from './command.ts'
+import { exitCodes } from './command.ts'
 
 export async function runProgram(
   program: string,
@@ -12,7 +12,7 @@ export async function runProgram(
   process.on('SIGINT', ignore)
   try {
     const [status] = await once(spawn(program, words, { stdio: 'inherit', ...options }), 'exit')
-    return status ?? exitStatus.failed
+    return status ?? exitCodes.failed
   } finally {
     process.off('SIGINT', ignore)
   }

@@ -1,7 +1,7 @@
 import { type ParseArgsOptionsConfig, parseArgs } from 'node:util'
-import { optionName, readSettings, type Setting, type SettingValues, variableName } from '@bazaar/contract'
+import { parseSettings, type Setting, type SettingValues, toEnvVarName, toFlagName } from '@bazaar/contract'
 
-export const exitStatus = { ok: 0, failed: 1, usage: 2 } as const
+export const exitCodes = { ok: 0, failed: 1, usage: 2 } as const
 
 /** A usage error, such as an unknown option or an invalid value. Its message is meant for the user. */
 export class CommandLineError extends Error {
@@ -9,7 +9,7 @@ export class CommandLineError extends Error {
 }
 
 /** An error's message, safe to print. Escapes control characters, with which a server's response could clear the screen. */
-export function errorText(error: unknown): string {
+export function formatErrorForTerminal(error: unknown): string {
   const text = (error instanceof Error && error.message) || String(error)
   return text.replace(/[^\P{Cc}\n\t]/gu, character => `\\x${character.charCodeAt(0).toString(16).padStart(2, '0')}`)
 }
@@ -26,7 +26,7 @@ export type ArgumentDefinition = { description: string } & (
 
 export type ArgumentDefinitions = Readonly<Record<string, ArgumentDefinition>>
 
-export function option<Default extends string | undefined = undefined>(
+export function stringOption<Default extends string | undefined = undefined>(
   valueHint: string,
   description: string,
   usual?: Default,
@@ -34,26 +34,26 @@ export function option<Default extends string | undefined = undefined>(
   return { type: 'string', valueHint, description, default: usual as Default } as const
 }
 
-export const flag = (description: string) => ({ type: 'boolean', default: false, description }) as const
+export const booleanOption = (description: string) => ({ type: 'boolean', default: false, description }) as const
 
-export function settingOptions<Name extends string>(settings: Readonly<Record<Name, Setting<unknown>>>) {
+export function createSettingOptions<Name extends string>(settings: Readonly<Record<Name, Setting<unknown>>>) {
   const options = Object.entries<Setting<unknown>>(settings).map(([name, { hint, help }]) => {
-    return [name, { type: 'string', valueHint: hint, description: help, variable: variableName(name) }]
+    return [name, { type: 'string', valueHint: hint, description: help, variable: toEnvVarName(name) }]
   })
   type Option = { type: 'string'; valueHint: string; description: string; variable: string }
 
   return Object.fromEntries(options) as Record<Name, Option>
 }
 
-export function settingValues<Name extends string, Settings extends Readonly<Record<Name, Setting<unknown>>>>(
+export function parseSettingOptions<Name extends string, Settings extends Readonly<Record<Name, Setting<unknown>>>>(
   settings: Settings,
   given: { readonly [Each in keyof Settings]?: string },
 ): SettingValues<Settings> {
-  return readSettings(
+  return parseSettings(
     settings,
     name => given[name as keyof Settings],
     (name, why) => {
-      throw new CommandLineError(`--${optionName(name)} ${why}`)
+      throw new CommandLineError(`--${toFlagName(name)} ${why}`)
     },
   )
 }
@@ -90,23 +90,23 @@ export async function runCommand<Definitions extends ArgumentDefinitions>(
   words: readonly string[],
 ): Promise<number> {
   if (words.includes('--help') || words.includes('-h')) {
-    console.log(helpOf(command))
-    return exitStatus.ok
+    console.log(formatCommandHelp(command))
+    return exitCodes.ok
   }
 
-  await command.run({ args: readArguments(command.args, words) })
-  return Number(process.exitCode ?? exitStatus.ok)
+  await command.run({ args: parseArguments(command.args, words) })
+  return Number(process.exitCode ?? exitCodes.ok)
 }
 
 /** Parses a command line. Throws a `CommandLineError` for an unknown argument, so that a typo is never silently ignored. */
-export function readArguments<Definitions extends ArgumentDefinitions>(
+export function parseArguments<Definitions extends ArgumentDefinitions>(
   definitions: Definitions,
   words: readonly string[],
 ): ArgumentValues<Definitions> {
   const named = Object.entries(definitions).map(([name, definition]) => ({
     name,
     definition,
-    option: optionName(name),
+    option: toFlagName(name),
   }))
   const options = named.flatMap(({ option, definition }) => (isWord(definition) ? [] : [[option, definition]]))
   const { values, positionals, tokens } = parse(Object.fromEntries(options) as ParseArgsOptionsConfig, words)
@@ -158,7 +158,9 @@ function parse(options: ParseArgsOptionsConfig, words: readonly string[]) {
 /** How many characters a line of help may have. Every terminal shows at least 80. */
 const columns = 80
 
-export function helpOf<Definitions extends ArgumentDefinitions>(command: CommandDefinition<Definitions>): string {
+export function formatCommandHelp<Definitions extends ArgumentDefinitions>(
+  command: CommandDefinition<Definitions>,
+): string {
   const { meta, args } = command
   const all = Object.entries<ArgumentDefinition>(args)
   const [words, options] = [all.filter(([, each]) => isWord(each)), all.filter(([, each]) => !isWord(each))]
@@ -169,11 +171,11 @@ export function helpOf<Definitions extends ArgumentDefinitions>(command: Command
     return [labelOf(name, definition), definition.description + usual] as const
   })
 
-  return `${meta.description}\n\nUsage: ${call}\n\n${helpTable(rows)}`.trimEnd()
+  return `${meta.description}\n\nUsage: ${call}\n\n${formatHelpTable(rows)}`.trimEnd()
 }
 
 /** Lays out help text in two columns, and word-wraps the right column. */
-export function helpTable(rows: readonly (readonly [string, string])[]): string {
+export function formatHelpTable(rows: readonly (readonly [string, string])[]): string {
   const width = Math.max(0, ...rows.map(([left]) => left.length))
   const indent = ' '.repeat(width + 4)
   const line = new RegExp(`\\S.{0,${columns - indent.length - 1}}(?= |$)`, 'g')
@@ -182,6 +184,6 @@ export function helpTable(rows: readonly (readonly [string, string])[]): string 
 
 function labelOf(name: string, definition: ArgumentDefinition): string {
   if (definition.type === 'positional') return name.toUpperCase()
-  if (definition.type === 'string') return `--${optionName(name)} ${definition.valueHint}`
-  return `${definition.short === undefined ? '' : `-${definition.short}, `}--${optionName(name)}`
+  if (definition.type === 'string') return `--${toFlagName(name)} ${definition.valueHint}`
+  return `${definition.short === undefined ? '' : `-${definition.short}, `}--${toFlagName(name)}`
 }

@@ -1,4 +1,4 @@
-import { unfitCharacter } from '@bazaar/contract'
+import { unsafeCharacterPattern } from '@bazaar/contract'
 
 /** Formats milliseconds with at least three digits, such as `0.312`, `4.57` or `1240`. Null becomes a dash. */
 export function formatMs(milliseconds: number | null): string {
@@ -24,7 +24,7 @@ export function formatPercent(ratio: number | null): string {
   return ratio === null ? '–' : `${(ratio * 100).toFixed(0)} %`
 }
 
-export function plural(count: number, noun: string): string {
+export function pluralize(count: number, noun: string): string {
   return `${formatCount(count)} ${noun}${count === 1 ? '' : 's'}`
 }
 
@@ -38,14 +38,14 @@ const wide =
 const unseen = /^[\p{Mn}\p{Me}\p{Cf}]+$/u
 
 /** How many columns of a terminal a text takes. */
-export function textWidth(text: string): number {
+export function getDisplayWidth(text: string): number {
   return [...graphemes.segment(text)].reduce((sum, { segment }) => sum + graphemeWidth(segment), 0)
 }
 
 const graphemeWidth = (grapheme: string): number => (unseen.test(grapheme) ? 0 : wide.test(grapheme) ? 2 : 1)
 
-export function cut(text: string, widthMax: number): string {
-  if (textWidth(text) <= widthMax) return text
+export function truncateToWidth(text: string, widthMax: number): string {
+  if (getDisplayWidth(text) <= widthMax) return text
 
   let kept = ''
   let width = 1
@@ -69,9 +69,9 @@ export function roundDeep<Value>(value: Value): Value {
 /** A table of texts. A column is aligned on the left if its heading begins with `<`, and otherwise on the right. */
 export type Table = readonly [headings: readonly string[], rows: readonly (readonly string[])[]]
 
-const unfit = new RegExp(`${unfitCharacter.source}+`, 'gu')
+const unfit = new RegExp(`${unsafeCharacterPattern.source}+`, 'gu')
 
-export function textTable(...[headings, given]: Table): string {
+export function formatTextTable(...[headings, given]: Table): string {
   const rows = given.map(row => row.map(cell => cell.replace(unfit, ' ')))
   const names = headings.map(heading => heading.replace(/^</, ''))
   const widths = names.map((name, at) => Math.max(name.length, ...rows.map(row => (row[at] ?? '').length)))
@@ -88,7 +88,7 @@ export function textTable(...[headings, given]: Table): string {
   return [line(names), widths.map(width => '─'.repeat(width)).join('──'), ...rows.map(line)].join('\n')
 }
 
-export function markdownTable(...[headings, rows]: Table): string {
+export function formatMarkdownTable(...[headings, rows]: Table): string {
   const line = (cells: readonly string[]): string => `| ${cells.map(cell => cell.replaceAll('|', '\\|')).join(' | ')} |`
   const rule = line(headings.map(heading => (heading.startsWith('<') ? '---' : '---:')))
   return [line(headings.map(heading => heading.replace(/^</, ''))), rule, ...rows.map(line)].join('\n')

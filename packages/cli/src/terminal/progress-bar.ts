@@ -1,11 +1,11 @@
-import { hasBars, isInterrupted } from './interruption.ts'
+import { isInterrupted, supportsProgressBar } from './signals.ts'
 
 export interface ProgressBar {
   /** Begins a part of the work with `total` steps, or with an unknown number of steps (null). */
-  stage(label: string, total: number | null): void
+  startStage(label: string, total: number | null): void
   /** Shows a bar that fills up over `seconds`. */
-  time(label: string, seconds: number): void
-  step(count?: number): void
+  startTimedStage(label: string, seconds: number): void
+  increment(count?: number): void
   clear(): void
 }
 
@@ -13,15 +13,23 @@ const barWidth = 28
 const redrawMs = 100
 const clock = (): number => performance.now()
 
-export const progress = progressOn(process.stderr)
+export const progress = createProgressBar(process.stderr)
 
-export function progressOn(stream: NodeJS.WriteStream, terminal: string | undefined = process.env.TERM): ProgressBar {
-  if (!hasBars(stream, terminal)) return { stage() {}, time() {}, step() {}, clear() {} }
-  return terminalProgress(stream.write.bind(stream), () => stream.columns)
+export function createProgressBar(
+  stream: NodeJS.WriteStream,
+  terminal: string | undefined = process.env.TERM,
+): ProgressBar {
+  if (!supportsProgressBar(stream, terminal))
+    return { startStage() {}, startTimedStage() {}, increment() {}, clear() {} }
+  return createTerminalProgressBar(stream.write.bind(stream), () => stream.columns)
 }
 
 /** A bar that is drawn again and again on the same line of a terminal. `columns` is the width of the terminal. */
-export function terminalProgress(write: (text: string) => void, columns: () => number, now = clock): ProgressBar {
+export function createTerminalProgressBar(
+  write: (text: string) => void,
+  columns: () => number,
+  now = clock,
+): ProgressBar {
   /** The current stage of the work. `startedAt` is set only if progress is measured in seconds rather than steps. */
   let part = { label: '', total: null as number | null, steps: 0, startedAt: null as number | null }
   let drawnAt = Number.NEGATIVE_INFINITY
@@ -33,13 +41,13 @@ export function terminalProgress(write: (text: string) => void, columns: () => n
 
     // Draws nothing after Ctrl-C, because the bar would stay on screen.
     // Cuts the bar to the terminal's width, because a bar that wraps cannot be erased.
-    if (!isInterrupted()) write(`\r\x1b[2K${progressLine(part.label, done, part.total).slice(0, columns() - 1)}`)
+    if (!isInterrupted()) write(`\r\x1b[2K${formatProgressLine(part.label, done, part.total).slice(0, columns() - 1)}`)
   }
 
   return {
-    stage: (label, total) => draw({ label, total, steps: 0, startedAt: null }),
-    time: (label, total) => draw({ label, total, steps: 0, startedAt: now() }),
-    step(count = 1) {
+    startStage: (label, total) => draw({ label, total, steps: 0, startedAt: null }),
+    startTimedStage: (label, total) => draw({ label, total, steps: 0, startedAt: now() }),
+    increment(count = 1) {
       part.steps += count
       if (part.steps === part.total || now() - drawnAt >= redrawMs) draw(part)
     },
@@ -48,7 +56,7 @@ export function terminalProgress(write: (text: string) => void, columns: () => n
 }
 
 /** The text of the bar, such as `copying   50 % ━━━───`. If the total is unknown, it shows only the number of steps. */
-export function progressLine(label: string, done: number, total: number | null): string {
+export function formatProgressLine(label: string, done: number, total: number | null): string {
   if (total === null) return `${label}  ${done > 0 ? done.toLocaleString('en-US') : ''}`.trimEnd()
   const share = total === 0 ? 1 : Math.min(1, done / total)
   const filled = Math.round(share * barWidth)

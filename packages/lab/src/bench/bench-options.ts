@@ -1,14 +1,14 @@
 import {
   type ArgumentValues,
+  booleanOption,
   CommandLineError,
-  choiceOption,
-  flag,
-  integerOption,
-  listOption,
-  numberOption,
-  option,
-  outputOption,
-  refuseMeaningless,
+  parseChoiceOption,
+  parseIntegerOption,
+  parseListOption,
+  parseNumberOption,
+  rejectConflictingOptions,
+  resolveOutputPath,
+  stringOption,
 } from '@bazaar/cli/terminal'
 
 /** Whether the benchmarked shop's cache is on. `deployed` stands for an existing shop (--url), whose setting is unknown. */
@@ -24,7 +24,7 @@ const iterationsMax = 1_000_000
 const secondsMax = 3_600
 const rateMax = 100_000
 const preloadMax = 20_000_000
-export const seedMax = 2 ** 31 - 1
+export const maxSeed = 2 ** 31 - 1
 
 export const benchDefaults = {
   p: '0,0.2,0.4,0.6,0.8',
@@ -38,31 +38,34 @@ export const benchDefaults = {
 
 /** The options of `bazaar bench`. Defaults are applied later, so that the check for conflicts sees only what the user typed. */
 export const benchArguments = {
-  url: option('URL', 'measure the shop at this address, not a new test shop; real goods need --p 0'),
-  p: option('LIST', `probabilities that an order follows a look-up (${benchDefaults.p})`),
-  clients: option('N', `how many clients work at the same time (${benchDefaults.clients})`),
-  iterations: option(
+  url: stringOption('URL', 'measure the shop at this address, not a new test shop; real goods need --p 0'),
+  p: stringOption('LIST', `probabilities that an order follows a look-up (${benchDefaults.p})`),
+  clients: stringOption('N', `how many clients work at the same time (${benchDefaults.clients})`),
+  iterations: stringOption(
     'N',
     `how many look-ups each client makes for each probability, or --replacement in all (${benchDefaults.iterations})`,
   ),
-  seconds: option(
+  seconds: stringOption(
     'N',
     `how long to measure each probability, instead of --iterations; with --limits, --checkout, --against and --evaluation, how long to measure each kind of load (${benchDefaults.seconds})`,
   ),
-  rate: option('N', 'start N look-ups a second, without waiting for earlier answers'),
-  cache: option('on|off|both', `the front-end's cache (${benchDefaults.cache})`),
-  seed: option('N', `the seed of the random choice of products and orders (${benchDefaults.seed})`),
-  preload: option('N', `how many orders are stored before the shop opens (${benchDefaults.preload})`),
-  json: option('FILE', 'write the result as JSON; - means standard output'),
-  csv: option('FILE', 'write a line for each run as CSV; - means standard output'),
-  plot: option('FILE', 'draw a diagram of latency against p, as .svg or .png'),
-  limits: flag(
+  rate: stringOption('N', 'start N look-ups a second, without waiting for earlier answers'),
+  cache: stringOption('on|off|both', `the front-end's cache (${benchDefaults.cache})`),
+  seed: stringOption('N', `the seed of the random choice of products and orders (${benchDefaults.seed})`),
+  preload: stringOption('N', `how many orders are stored before the shop opens (${benchDefaults.preload})`),
+  json: stringOption('FILE', 'write the result as JSON; - means standard output'),
+  csv: stringOption('FILE', 'write a line for each run as CSV; - means standard output'),
+  plot: stringOption('FILE', 'draw a diagram of latency against p, as .svg or .png'),
+  limits: booleanOption(
     'compare the shop with a bare Fastify server and with the speed of the disk; with --preload, also measure the shop with many stored orders',
   ),
-  evaluation: option('FILE.md', 'measure everything and write the results to this document'),
-  checkout: flag('measure orders that are held and then paid, and compare them with plain orders'),
-  against: option('postgres', 'compare the shop with a usual order service on PostgreSQL, which must be installed'),
-  replacement: flag('show which products the cache holds after each look-up'),
+  evaluation: stringOption('FILE.md', 'measure everything and write the results to this document'),
+  checkout: booleanOption('measure orders that are held and then paid, and compare them with plain orders'),
+  against: stringOption(
+    'postgres',
+    'compare the shop with a usual order service on PostgreSQL, which must be installed',
+  ),
+  replacement: booleanOption('show which products the cache holds after each look-up'),
 }
 
 export type BenchArguments = Partial<ArgumentValues<typeof benchArguments>>
@@ -81,37 +84,39 @@ const meaningless: [option: keyof BenchArguments, others: (keyof BenchArguments)
 ]
 
 export function parseBenchOptions(given: BenchArguments) {
-  for (const [option, others] of meaningless) refuseMeaningless(option, others, given)
-  if (given.against !== undefined) choiceOption('against', given.against, ['postgres'])
+  for (const [option, others] of meaningless) rejectConflictingOptions(option, others, given)
+  if (given.against !== undefined) parseChoiceOption('against', given.against, ['postgres'])
   const files = {
-    jsonFile: outputOption('json', given.json),
-    csvFile: outputOption('csv', given.csv),
-    plotFile: outputOption('plot', endingIn(['.svg', '.png'], 'plot', given.plot)),
+    jsonFile: resolveOutputPath('json', given.json),
+    csvFile: resolveOutputPath('csv', given.csv),
+    plotFile: resolveOutputPath('plot', endingIn(['.svg', '.png'], 'plot', given.plot)),
   }
   const written = Object.values(files).filter(file => file !== null)
   const twice = written.find((file, at) => written.indexOf(file) !== at)
   if (twice !== undefined) throw new CommandLineError(`each result needs a file of its own, got ${twice} twice`)
 
   const integer = (name: 'iterations' | 'clients' | 'seed' | 'preload', min: number, max: number): number =>
-    integerOption(name, given[name] ?? String(benchDefaults[name]), min, max)
-  const seconds = given.seconds === undefined ? null : numberOption('seconds', given.seconds, 0.1, secondsMax)
+    parseIntegerOption(name, given[name] ?? String(benchDefaults[name]), min, max)
+  const seconds = given.seconds === undefined ? null : parseNumberOption('seconds', given.seconds, 0.1, secondsMax)
   const iterations = seconds === null ? integer('iterations', 1, iterationsMax) : iterationsMax
-  const cache = choiceOption('cache', given.cache ?? benchDefaults.cache, ['on', 'off', 'both'])
+  const cache = parseChoiceOption('cache', given.cache ?? benchDefaults.cache, ['on', 'off', 'both'])
 
   return {
     /** The address of the shop to measure; null starts a test shop. */
     url: given.url === undefined ? null : urlOption(given.url),
-    probabilities: listOption('p', given.p ?? benchDefaults.p, probabilitiesMax, text => numberOption('p', text, 0, 1)),
+    probabilities: parseListOption('p', given.p ?? benchDefaults.p, probabilitiesMax, text =>
+      parseNumberOption('p', text, 0, 1),
+    ),
     clients: integer('clients', 1, clientsMax),
-    extent: { iterations, seconds: seconds ?? Number.POSITIVE_INFINITY },
+    runLength: { iterations, seconds: seconds ?? Number.POSITIVE_INFINITY },
     /** How long --limits, --checkout, --against and --evaluation measure each kind of load. */
     seconds: seconds ?? benchDefaults.seconds,
-    ratePerSecond: given.rate === undefined ? null : numberOption('rate', given.rate, 0.1, rateMax),
+    ratePerSecond: given.rate === undefined ? null : parseNumberOption('rate', given.rate, 0.1, rateMax),
     cacheModes: (given.url !== undefined ? ['deployed'] : cache === 'both' ? ['on', 'off'] : [cache]) as CacheMode[],
-    seed: integer('seed', 0, seedMax),
+    seed: integer('seed', 0, maxSeed),
     preload: integer('preload', 0, preloadMax),
     ...files,
-    evaluationFile: outputOption('evaluation', endingIn(['.md'], 'evaluation', given.evaluation)),
+    evaluationFile: resolveOutputPath('evaluation', endingIn(['.md'], 'evaluation', given.evaluation)),
   }
 }
 

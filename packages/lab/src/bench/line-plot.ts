@@ -1,4 +1,4 @@
-import { cut } from '@bazaar/cli/terminal'
+import { truncateToWidth } from '@bazaar/cli/terminal'
 import { axisX, axisY, dot, gridY, lineY, plot, ruleX, ruleY } from '@observablehq/plot'
 import { parseHTML } from 'linkedom'
 
@@ -43,7 +43,7 @@ const subtitleCharWidth = 6.6
 const fontFamily = 'Inter, system-ui, sans-serif'
 
 /** Draws the plot in light colors. In a browser, it turns dark if the reader prefers dark pages. */
-export function linePlotSvg(spec: LinePlot): string {
+export function renderLinePlotSvg(spec: LinePlot): string {
   const largestTick = Math.max(0, ...(spec.xTicks ?? []))
   const { document } = parseHTML('<!doctype html><html><body></body></html>')
   const svg = plot({
@@ -110,7 +110,7 @@ function header({ title, subtitle, series }: LinePlot): string {
   const left = 20
   const text = (x: number, y: number, size: number, words: string, look = 'fill="currentColor"') =>
     `<text x="${x}" y="${y}" font-size="${size}" ${look}>${escapeXml(words)}</text>`
-  const shown = cut(subtitle, (width - 2 * left) / subtitleCharWidth)
+  const shown = truncateToWidth(subtitle, (width - 2 * left) / subtitleCharWidth)
   const lines = [text(left, 32, 17, title, 'font-weight="600" fill="currentColor"')]
   lines.push(text(left, 53, 12, shown, `fill="${palette.grey.light}"`))
 

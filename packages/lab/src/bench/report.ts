@@ -1,11 +1,19 @@
 import { fileURLToPath } from 'node:url'
-import { CommandLineError, formatCount, formatMs, isClone, root, textTable, writeOutput } from '@bazaar/cli/terminal'
-import type { Summary } from '../workload/statistics.ts'
+import {
+  CommandLineError,
+  formatCount,
+  formatMs,
+  formatTextTable,
+  isSourceCheckout,
+  projectRoot,
+  writeOutput,
+} from '@bazaar/cli/terminal'
+import type { LatencySummary } from '../workload/statistics.ts'
 import type { LinePlot } from './line-plot.ts'
-import { disturbanceNote } from './machine.ts'
-import type { Measured } from './meter.ts'
+import type { LoadStats } from './load-generator.ts'
+import { formatCpuContentionWarning } from './system-info.ts'
 
-export interface Report {
+export interface LabReport {
   text: string
   json: object
   failures: readonly string[]
@@ -13,18 +21,18 @@ export interface Report {
   plot?: LinePlot
 }
 
-type Findings = Pick<Report, 'json' | 'failures'> & { parts: readonly string[]; disturbance?: number | null }
+type Findings = Pick<LabReport, 'json' | 'failures'> & { sections: readonly string[]; disturbance?: number | null }
 
-export function reportOf({ parts, json, failures, disturbance = null }: Findings): Report {
+export function createLabReport({ sections, json, failures, disturbance = null }: Findings): LabReport {
   const verdict = failures.length === 0 ? 'all well' : [...failures, 'FAILED'].join('\n')
-  const text = [...parts, ...disturbanceNote(disturbance), verdict].join('\n\n')
+  const text = [...sections, ...formatCpuContentionWarning(disturbance), verdict].join('\n\n')
   return { text, json: { ...json, passed: failures.length === 0 }, failures }
 }
 
 /** Where to write a report's files. With the name `-`, the JSON or CSV goes to stdout, and the text report is left out. */
 type Files = Partial<Record<'jsonFile' | 'csvFile' | 'plotFile', string | null>>
 
-export async function tell({ text, json, failures, csv, plot }: Report, files: Files): Promise<boolean> {
+export async function writeLabReport({ text, json, failures, csv, plot }: LabReport, files: Files): Promise<boolean> {
   const { jsonFile, csvFile, plotFile } = files
   if (jsonFile !== '-' && csvFile !== '-') console.log(text)
   if (jsonFile) writeOutput(jsonFile, `${JSON.stringify(json, null, 2)}\n`)
@@ -34,7 +42,7 @@ export async function tell({ text, json, failures, csv, plot }: Report, files: F
   return failures.length === 0
 }
 
-type Times = Summary & Partial<Measured>
+type Times = LatencySummary & Partial<LoadStats>
 
 /** The columns of a latency table: each has a heading and a function that formats its cell. */
 const figures: readonly (readonly [heading: string, cell: (times: Times) => string | null])[] = [
@@ -50,7 +58,7 @@ const figures: readonly (readonly [heading: string, cell: (times: Times) => stri
 ]
 
 /** A table of measured times in ms. `before` and `after` are the headings of the columns on the left and right of the times. */
-export function timesTable(
+export function formatLatencyTable(
   before: string[],
   rows: readonly (readonly (string | Times)[])[],
   after: string[] = [],
@@ -61,7 +69,7 @@ export function timesTable(
     row.flatMap(cell => (typeof cell === 'string' ? cell : shown.map(([, figure]) => figure(cell) ?? '–'))),
   )
 
-  return textTable([...before, ...shown.map(([heading]) => heading), ...after], cells)
+  return formatTextTable([...before, ...shown.map(([heading]) => heading), ...after], cells)
 }
 
 /** The scale factor from SVG to PNG. With 2, the picture is sharp on high-density screens. */
@@ -71,23 +79,23 @@ const zoom = 2
 const fonts = ['400Regular/Inter_400Regular.ttf', '600SemiBold/Inter_600SemiBold.ttf']
 
 export async function writePlot(file: string, spec: LinePlot): Promise<void> {
-  writeOutput(file, (await loadPlotter(file))(spec))
+  writeOutput(file, (await loadPlotRenderer(file))(spec))
 }
 
 const toDraw = ['@observablehq/plot', 'linkedom']
 const forPng = ['@resvg/resvg-js', '@expo-google-fonts/inter']
 
 /** Loads the packages that draw a plot. They are optional, so the error says how to install them. */
-export async function loadPlotter(file: string): Promise<(spec: LinePlot) => string | Buffer> {
+export async function loadPlotRenderer(file: string): Promise<(spec: LinePlot) => string | Buffer> {
   const isPng = /\.png$/i.test(file)
   try {
-    const { linePlotSvg } = await import('./line-plot.ts')
-    if (!isPng) return linePlotSvg
+    const { renderLinePlotSvg } = await import('./line-plot.ts')
+    if (!isPng) return renderLinePlotSvg
     const toPng = await loadPngRenderer()
-    return spec => toPng(linePlotSvg(spec))
+    return spec => toPng(renderLinePlotSvg(spec))
   } catch (cause) {
     const packages = isPng ? [...forPng, ...toDraw] : toDraw
-    const install = isClone ? `"npx pnpm install" in ${root}` : `"npm install ${packages.join(' ')}"`
+    const install = isSourceCheckout ? `"npx pnpm install" in ${projectRoot}` : `"npm install ${packages.join(' ')}"`
     const words = `--plot needs ${packages.join(', ')}, and not all are installed: run ${install}`
     throw new CommandLineError(`${words}${isPng ? ', or name an .svg file' : ''}`, { cause })
   }

@@ -1,19 +1,19 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { BazaarError, type ErrorReason, type OrderChange, type OrderDetails, type Product } from '@bazaar/contract'
-import type { ShopCall, ShopOutcome } from '../histories/shop-call.ts'
-import type { Random } from '../workload/seeded-random.ts'
-import { type CheckoutClient, type CheckoutCommand, nullIf } from '../workload/shopper.ts'
-import type { ChaosRecord, RequestKind } from './chaos-record.ts'
+import type { ShopCall, ShopOutcome } from '../consistency/shop-call.ts'
+import { type CheckoutClient, type CheckoutCommand, nullOnReason } from '../workload/checkout-client.ts'
+import type { SeededRandom } from '../workload/seeded-random.ts'
+import type { ChaosHistory, ChaosRequestKind } from './chaos-history.ts'
 
 export interface ChaosClientOptions {
   checkout: CheckoutClient
   name: string
-  random: Random
+  random: SeededRandom
   products: readonly string[]
   /** False for a client that sends no product look-ups, so that a stalled catalog service never delays its orders. */
-  looksUp: boolean
-  record: ChaosRecord
-  isOver(): boolean
+  shouldSendLookups: boolean
+  record: ChaosHistory
+  shouldStop(): boolean
 }
 
 /** How long a client retries an unanswered request, in ms. Each retry has the same idempotency key. */
@@ -48,12 +48,12 @@ const customers = ['ann', 'bob', 'eve']
 export async function runChaosClient(options: ChaosClientOptions): Promise<void> {
   const { random, products, name } = options
   const orders: OrderDetails[] = []
-  for (let turn = 0; !options.isOver(); turn += 1) {
+  for (let turn = 0; !options.shouldStop(); turn += 1) {
     const key = `${name}-${turn}`
     const product = random.pick(products)
     const kind = random.next()
 
-    if (kind < 0.3 && options.looksUp) {
+    if (kind < 0.3 && options.shouldSendLookups) {
       await lookUp(options, product)
     } else if (kind < 0.45) {
       await query(options)
@@ -74,33 +74,33 @@ export async function runChaosClient(options: ChaosClientOptions): Promise<void>
   }
 }
 
-function plainOrder(random: Random, key: string, name: string): CheckoutCommand {
-  return { type: random.next() < 0.55 ? 'buy' : 'sell', key, name, quantity: 1 + random.below(quantityMax) }
+function plainOrder(random: SeededRandom, key: string, name: string): CheckoutCommand {
+  return { type: random.next() < 0.55 ? 'buy' : 'sell', key, name, quantity: 1 + random.nextInt(quantityMax) }
 }
 
-function basket(random: Random, key: string, products: readonly string[]): CheckoutCommand {
+function basket(random: SeededRandom, key: string, products: readonly string[]): CheckoutCommand {
   const names = new Set([random.pick(products), random.pick(products)])
-  const lines = Array.from(names, name => ({ name, quantity: 1 + random.below(quantityMax) }))
-  return { type: 'order', key, lines, hold: 1 + random.below(holdSecondsMax), customer: random.pick(customers) }
+  const lines = Array.from(names, name => ({ name, quantity: 1 + random.nextInt(quantityMax) }))
+  return { type: 'order', key, lines, hold: 1 + random.nextInt(holdSecondsMax), customer: random.pick(customers) }
 }
 
 /** Picks a random change to an order, such as paying, cancelling or returning it. Some changes are deliberately invalid. */
-function changeOf(random: Random, { state, lines }: OrderDetails, product: string): OrderChange {
+function changeOf(random: SeededRandom, { state, lines }: OrderDetails, product: string): OrderChange {
   const wish = state === 'held' ? random.next() : 0.7 + 0.3 * random.next()
   if (wish < 0.4) return { state: 'placed' }
   if (wish < 0.5) return { state: 'cancelled', ifState: 'held' }
   if (wish < 0.6) {
     const names = new Set([product, ...lines.map(({ name }) => name)])
-    return { lines: Array.from(names, name => ({ name, quantity: random.below(quantityMax + 1) })) }
+    return { lines: Array.from(names, name => ({ name, quantity: random.nextInt(quantityMax + 1) })) }
   }
   if (wish < 0.7) return { hold: 1 }
 
   const restock = random.next() < 0.5
   if (wish < 0.85) return { state: 'cancelled', restock }
-  return { lines: lines.map(({ name, quantity }) => ({ name, returned: random.below(quantity + 1) })), restock }
+  return { lines: lines.map(({ name, quantity }) => ({ name, returned: random.nextInt(quantity + 1) })), restock }
 }
 
-export async function limitProduct(
+export async function setPerCustomerLimit(
   options: ChaosClientOptions,
   { name, price }: Product,
   perCustomer: number,
@@ -121,8 +121,8 @@ async function query(options: ChaosClientOptions): Promise<void> {
   const newest = record.acknowledged.at(-1)?.order.number ?? 0
 
   // Sometimes asks for an order that does not exist yet, so that this answer is checked, too.
-  const number = random.next() < 0.7 ? 1 + random.below(newest + 1) : newest + 1 + random.below(3)
-  const find = async () => ({ order: await checkout.findOrder(number).catch(nullIf('ORDER_NOT_FOUND')) })
+  const number = random.next() < 0.7 ? 1 + random.nextInt(newest + 1) : newest + 1 + random.nextInt(3)
+  const find = async () => ({ order: await checkout.findOrder(number).catch(nullOnReason('ORDER_NOT_FOUND')) })
   await call(options, { number, withKey: true }, find)
 }
 
@@ -153,7 +153,7 @@ function refusalIn(error: unknown): ShopOutcome {
 /** Retries a command or query until the shop answers, and records every attempt for the checks at the end. */
 function call(
   { record, name: client }: ChaosClientOptions,
-  asked: ShopCall['asked'],
+  asked: ShopCall['request'],
   send: () => Promise<ShopOutcome>,
 ) {
   return untilAnswered(record, 'type' in asked ? 'order' : 'query', asked, async attempt => {
@@ -162,15 +162,15 @@ function call(
       outcome = await send()
       return outcome
     } finally {
-      record.calls.push({ ...attempt, client, asked, returned: outcome && performance.now(), outcome })
+      record.calls.push({ ...attempt, client, request: asked, returned: outcome && performance.now(), outcome })
     }
   })
 }
 
 /** Sends a request again and again until the shop answers it, and counts the failures. Returns null if the client gives up. */
 async function untilAnswered<Answer>(
-  record: ChaosRecord,
-  kind: RequestKind,
+  record: ChaosHistory,
+  kind: ChaosRequestKind,
   asked: unknown,
   send: (attempt: Pick<ShopCall, 'invoked' | 'frontend'>) => Promise<Answer>,
 ): Promise<Answer | null> {
@@ -178,9 +178,9 @@ async function untilAnswered<Answer>(
     const invoked = performance.now()
     record.requests += 1
     try {
-      return await send({ invoked, frontend: record.frontend() })
+      return await send({ invoked, frontend: record.getFrontendInstanceId() })
     } catch (error) {
-      record.noteFailure(kind, asked, error, invoked)
+      record.recordFailure(kind, asked, error, invoked)
     }
   }
 

@@ -2,9 +2,9 @@ import { spawn, spawnSync } from 'node:child_process'
 import { once } from 'node:events'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { type Cluster, logFileOf } from '@bazaar/cluster'
-import { untilDone } from '../workload/own-cluster.ts'
-import type { Random } from '../workload/seeded-random.ts'
+import { type Cluster, replicaLogPath } from '@bazaar/cluster'
+import type { SeededRandom } from '../workload/seeded-random.ts'
+import { pollUntilReady } from '../workload/test-cluster.ts'
 
 /**
  * The faults that the chaos test can inject:
@@ -38,7 +38,11 @@ const holdsMs: Record<FaultKind, Bounds> = {
 type PlannedFault = { fault: FaultKind; target: FaultTarget; holdMs: number }
 
 /** An endless list of random faults. Each fault is as likely as any other, and so is each target. */
-export function* faultPlan(faults: readonly FaultKind[], targets: readonly FaultTarget[], random: Random) {
+export function* generateFaultPlan(
+  faults: readonly FaultKind[],
+  targets: readonly FaultTarget[],
+  random: SeededRandom,
+) {
   const between = ([min, max]: Bounds) => (max === 0 ? 0 : Math.round(min + random.next() * (max - min)))
   for (;;) {
     const [fault, target] = [random.pick(faults), random.pick(targets)]
@@ -51,11 +55,11 @@ export interface InjectedFault {
   /** The kind of process that was actually hit, which may differ from the planned kind. */
   target: FaultTarget
   /** The names of the processes that the fault hit. If one was killed and another paused, the killed one comes first. */
-  names: string[]
+  processNames: string[]
   leaderKilled: boolean
-  from: number
+  startedAt: number
   /** When the fault was over and its processes responded again; infinity until then. */
-  to: number
+  endedAt: number
 }
 
 /** How long a process may take to answer again after a fault. */
@@ -67,7 +71,12 @@ const crashPollMs = 5
 const writes = ['write', 'writev', 'pwrite64', 'pwritev']
 
 /** Returns a function that injects a fault, records it, and waits up to 30 s for the affected processes to respond again. */
-export function faultInjector(cluster: Cluster, names: readonly string[], random: Random, fail = failSystemCalls) {
+export function createFaultInjector(
+  cluster: Cluster,
+  names: readonly string[],
+  random: SeededRandom,
+  fail = injectSyscallErrors,
+) {
   const replicas = names.filter(name => name.startsWith('order-'))
   let rolled = 0
 
@@ -91,15 +100,16 @@ export function faultInjector(cluster: Cluster, names: readonly string[], random
   }
 
   const failOn = (name: string, calls: readonly string[], error: 'EIO' | 'ENOSPC') => {
-    const paths = [logFileOf(cluster.data, name), join(cluster.data, name, 'log.ring')]
-    return fail(cluster.pidOf(name), calls, error, paths)
+    const paths = [replicaLogPath(cluster.data, name), join(cluster.data, name, 'log.ring')]
+    return fail(cluster.getPid(name), calls, error, paths)
   }
 
   const failSync = async (name: string): Promise<void> => {
-    const pid = cluster.pidOf(name)
+    const pid = cluster.getPid(name)
     const end = await failOn(name, ['fdatasync'], 'EIO')
-    const alive = async () => (cluster.pidOf(name) === pid ? `${name} still runs, although its fdatasync failed` : null)
-    await untilDone(alive, crashTimeoutMs, crashPollMs)
+    const alive = async () =>
+      cluster.getPid(name) === pid ? `${name} still runs, although its fdatasync failed` : null
+    await pollUntilReady(alive, crashTimeoutMs, crashPollMs)
     await end()
   }
 
@@ -110,7 +120,7 @@ export function faultInjector(cluster: Cluster, names: readonly string[], random
   }
 
   const answersAgain = (name: string): Promise<void> =>
-    untilDone(async () => {
+    pollUntilReady(async () => {
       const process = (await cluster.status()).processes.find(process => process.name === name)
       // `rssMiB` (memory use) comes from the process itself, so a value proves that the process responds.
       return process?.state === 'up' && process.rssMiB !== null ? null : `${name} is ${process?.state ?? 'gone'}`
@@ -128,10 +138,10 @@ export function faultInjector(cluster: Cluster, names: readonly string[], random
     const injected: InjectedFault = {
       fault,
       target,
-      names: fault === 'enospc' ? replicas : [name, ...beside],
+      processNames: fault === 'enospc' ? replicas : [name, ...beside],
       leaderKilled: name === leader && ['kill', 'down', 'both'].includes(fault),
-      from: performance.now(),
-      to: Number.POSITIVE_INFINITY,
+      startedAt: performance.now(),
+      endedAt: Number.POSITIVE_INFINITY,
     }
 
     faults.push(injected)
@@ -145,20 +155,20 @@ export function faultInjector(cluster: Cluster, names: readonly string[], random
     }
 
     await inflict[fault]()
-    for (const victim of injected.names) await answersAgain(victim)
-    injected.to = performance.now()
+    for (const victim of injected.processNames) await answersAgain(victim)
+    injected.endedAt = performance.now()
   }
 }
 
 const attachTimeoutMs = 5_000
 
 /** Whether strace is installed and may attach to our processes. */
-export function canFailSystemCalls(): boolean {
+export function canInjectSyscallErrors(): boolean {
   return spawnSync('strace', ['-o', '/dev/null', 'true'], { stdio: 'ignore' }).status === 0
 }
 
 /** Uses strace to make a process's system calls on the files in `paths` fail with `error`. Returns a function to stop that. */
-export async function failSystemCalls(
+export async function injectSyscallErrors(
   pid: number | null,
   calls: readonly string[],
   error: string,
@@ -175,7 +185,7 @@ export async function failSystemCalls(
   })
 
   const attached = async () => (said.includes(' attached') || child.exitCode !== null ? null : 'it is silent')
-  await untilDone(attached, attachTimeoutMs, crashPollMs).catch(() => child.kill('SIGKILL'))
+  await pollUntilReady(attached, attachTimeoutMs, crashPollMs).catch(() => child.kill('SIGKILL'))
   if (!said.includes(' attached')) throw new Error(`strace cannot attach to process ${pid}: ${said.trim()}`)
 
   return async () => {

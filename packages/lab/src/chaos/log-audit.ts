@@ -1,16 +1,16 @@
 import { hash } from 'node:crypto'
 import { open, readFile } from 'node:fs/promises'
-import { logFileOf } from '@bazaar/cluster'
+import { replicaLogPath } from '@bazaar/cluster'
 import type { LogEntry, OrderDetails, OrderRecord } from '@bazaar/contract'
-import { LoggedShop } from '../histories/logged-shop.ts'
-import type { Acknowledged } from './chaos-record.ts'
+import { ShopModel } from '../consistency/shop-model.ts'
+import type { AcknowledgedOrder } from './chaos-history.ts'
 
-export function hashLogs(data: string, replicas: readonly string[]): Promise<string[]> {
-  return Promise.all(replicas.map(async replica => hash('sha256', await readFile(logFileOf(data, replica)))))
+export function hashReplicaLogs(data: string, replicas: readonly string[]): Promise<string[]> {
+  return Promise.all(replicas.map(async replica => hash('sha256', await readFile(replicaLogPath(data, replica)))))
 }
 
-export async function readLog(data: string, replica: string): Promise<LogEntry[]> {
-  const path = logFileOf(data, replica)
+export async function readReplicaLog(data: string, replica: string): Promise<LogEntry[]> {
+  const path = replicaLogPath(data, replica)
   const entries: LogEntry[] = []
   for await (const line of (await open(path)).readLines()) {
     try {
@@ -26,7 +26,7 @@ export async function readLog(data: string, replica: string): Promise<LogEntry[]
 const examplesMax = 10
 
 /** Checks that a log obeys the shop's rules and has every order that was confirmed to a client. Also returns the stock. */
-export function auditLog(entries: readonly LogEntry[], acknowledged: readonly Acknowledged[]) {
+export function auditLog(entries: readonly LogEntry[], acknowledged: readonly AcknowledgedOrder[]) {
   /**
    * Counts of problems. `lost`: a confirmed order is not in the log. `duplicated`: an idempotency key or order number is reused.
    * `wrong`: a log entry breaks the shop's rules, or differs from the confirmation that the client got.
@@ -39,7 +39,7 @@ export function auditLog(entries: readonly LogEntry[], acknowledged: readonly Ac
     if (examples.length < examplesMax) examples.push(`${kind}: ${text}`)
   }
 
-  const shop = new LoggedShop()
+  const shop = new ShopModel()
   for (const entry of entries) {
     const fault = shop.apply(entry)
     if (fault !== null) complain(fault.kind, fault.text)

@@ -2,18 +2,18 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { progress } from '@bazaar/cli/terminal'
 import type { Cluster } from '@bazaar/cluster'
 import type { Product } from '@bazaar/contract'
-import { checkCalls } from '../histories/check-calls.ts'
-import { checkLookups } from '../histories/check-lookups.ts'
-import { withCleanUp } from '../workload/clean-up.ts'
-import { opened, settle, startOwnCluster } from '../workload/own-cluster.ts'
-import { seededRandom } from '../workload/seeded-random.ts'
-import { httpCheckout } from '../workload/shopper.ts'
+import { checkLinearizability } from '../consistency/check-linearizability.ts'
+import { checkMonotonicReads } from '../consistency/check-monotonic-reads.ts'
+import { createCheckoutClient } from '../workload/checkout-client.ts'
+import { withCleanup } from '../workload/cleanup.ts'
+import { createSeededRandom } from '../workload/seeded-random.ts'
+import { startTestCluster, waitForCartSupport, waitForConvergence } from '../workload/test-cluster.ts'
 import { compareStock, verifyOrders } from '../workload/verification.ts'
-import { limitProduct, runChaosClient } from './chaos-client.ts'
+import { runChaosClient, setPerCustomerLimit } from './chaos-client.ts'
+import { ChaosHistory, computeFailoverTimes, computeMaxLookupLatencies, computeStallTimes } from './chaos-history.ts'
 import type { ChaosOptions } from './chaos-options.ts'
-import { ChaosRecord, failoversOf, slowestLookups, stallsOf } from './chaos-record.ts'
-import { faultInjector, faultPlan } from './fault-injector.ts'
-import { auditLog, hashLogs, readLog } from './log-audit.ts'
+import { createFaultInjector, generateFaultPlan } from './fault-injector.ts'
+import { auditLog, hashReplicaLogs, readReplicaLog } from './log-audit.ts'
 
 export type ChaosResult = Awaited<ReturnType<typeof runChaos>>
 
@@ -29,37 +29,37 @@ const streams = { plan: 0, victim: 1, firstClient: 2 }
 
 /** Runs the chaos test: injects faults while clients shop, waits for the shop to recover, then verifies every response. */
 export function runChaos(options: ChaosOptions) {
-  return withCleanUp(async cleanUp => {
-    const cluster = await startOwnCluster({ stock, database: options.database }, cleanUp)
-    const checker = httpCheckout(cluster.url, cluster.adminToken)
-    await opened(checker)
+  return withCleanup(async cleanUp => {
+    const cluster = await startTestCluster({ stock, database: options.database }, cleanUp)
+    const checker = createCheckoutClient(cluster.url, cluster.adminToken)
+    await waitForCartSupport(checker)
     const startedAt = performance.now()
     const record = await shopUnderFaults(cluster, await checker.products(), options)
     const endedAt = performance.now()
     const { faults, acknowledged, lookups, calls } = record
 
-    progress.stage('waiting until the shop is at rest', null)
-    const { processes, leader } = await settle(cluster, checker)
+    progress.startStage('waiting until the shop is at rest', null)
+    const { processes, leader } = await waitForConvergence(cluster, checker)
     const after = await checker.products()
     const orders = acknowledged.map(({ order }) => order)
     const readBack = await verifyOrders([checker], orders)
 
-    progress.stage('checking the logs and the history', null)
+    progress.startStage('checking the logs and the history', null)
     const replicas = processes.map(({ name }) => name).filter(name => name.startsWith('order-'))
-    const log = await readLog(cluster.data, leader ?? 'order-1')
+    const log = await readReplicaLog(cluster.data, leader ?? 'order-1')
     const audit = auditLog(log, acknowledged)
 
     return {
       record,
-      stallsMs: stallsOf(faults, acknowledged, endedAt),
-      slowestLookupsMs: slowestLookups(faults, lookups),
-      failoversMs: failoversOf(faults, acknowledged),
+      stallsMs: computeStallTimes(faults, acknowledged, endedAt),
+      slowestLookupsMs: computeMaxLookupLatencies(faults, lookups),
+      failoversMs: computeFailoverTimes(faults, acknowledged),
       readBack,
       audit,
       stock: compareStock(audit.stock, after),
-      sha256: await hashLogs(cluster.data, replicas),
-      orders: checkCalls(log, calls),
-      lookups: checkLookups(log, lookups, calls),
+      sha256: await hashReplicaLogs(cluster.data, replicas),
+      orders: checkLinearizability(log, calls),
+      lookups: checkMonotonicReads(log, lookups, calls),
       elapsedMs: endedAt - startedAt,
       options,
     }
@@ -70,20 +70,20 @@ async function shopUnderFaults(
   cluster: Cluster,
   products: readonly Product[],
   options: ChaosOptions,
-): Promise<ChaosRecord> {
-  const record = new ChaosRecord()
+): Promise<ChaosHistory> {
+  const record = new ChaosHistory()
   let over = false
   const clients = Array.from({ length: options.clients }, (_, at) => ({
-    checkout: httpCheckout(cluster.url, cluster.adminToken),
+    checkout: createCheckoutClient(cluster.url, cluster.adminToken),
     name: `client-${at + 1}`,
-    random: seededRandom(options.seed, streams.firstClient + at),
+    random: createSeededRandom(options.seed, streams.firstClient + at),
     products: products.map(({ name }) => name),
-    looksUp: at > 0 || options.clients === 1,
+    shouldSendLookups: at > 0 || options.clients === 1,
     record,
-    isOver: () => over,
+    shouldStop: () => over,
   }))
 
-  await limitProduct(clients[0] as (typeof clients)[number], products.at(-1) as Product, perCustomer)
+  await setPerCustomerLimit(clients[0] as (typeof clients)[number], products.at(-1) as Product, perCustomer)
   const disturbing = injectFaults(cluster, options, record).finally(() => {
     over = true
   })
@@ -94,18 +94,18 @@ async function shopUnderFaults(
   return record
 }
 
-async function injectFaults(cluster: Cluster, options: ChaosOptions, record: ChaosRecord): Promise<void> {
+async function injectFaults(cluster: Cluster, options: ChaosOptions, record: ChaosHistory): Promise<void> {
   const { seconds, failovers, faults, targets, seed } = options
   const names = (await cluster.status()).processes.map(({ name }) => name)
-  const inject = faultInjector(cluster, names, seededRandom(seed, streams.victim))
+  const inject = createFaultInjector(cluster, names, createSeededRandom(seed, streams.victim))
   const endsAt = performance.now() + seconds * 1000
-  progress.stage('causing faults', failovers)
+  progress.startStage('causing faults', failovers)
 
-  for (const planned of faultPlan(faults, targets, seededRandom(seed, streams.plan))) {
+  for (const planned of generateFaultPlan(faults, targets, createSeededRandom(seed, streams.plan))) {
     await sleep(planned.afterMs)
     if (failovers === null ? performance.now() >= endsAt : record.faults.length >= failovers) break
     await inject(planned, record.faults)
-    progress.step()
+    progress.increment()
   }
 
   await sleep(lastWordsMs)

@@ -1,15 +1,15 @@
-import { defineCommand, exitStatus } from '@bazaar/cli/terminal'
-import { againstReport, runAgainst } from '../bench/against/against.ts'
-import { limitsReport, runLimits } from '../bench/baseline/limits.ts'
+import { defineCommand, exitCodes } from '@bazaar/cli/terminal'
+import { buildLimitsReport, runLimitsBenchmark } from '../bench/baseline/limits.ts'
 import { type BenchArguments, type BenchOptions, benchArguments, parseBenchOptions } from '../bench/bench-options.ts'
-import { runCheckout } from '../bench/checkout.ts'
+import { buildCacheReplacementReport, runCacheReplacement } from '../bench/cache-replacement.ts'
+import { runCheckoutBenchmark } from '../bench/checkout.ts'
+import { buildComparisonReport, runComparison } from '../bench/comparison/comparison.ts'
 import { runEvaluation } from '../bench/evaluation.ts'
 import { runBenchmark } from '../bench/experiment/benchmark.ts'
-import { benchmarkCsv, benchmarkReport } from '../bench/experiment/benchmark-report.ts'
-import { runGrowth } from '../bench/growth/growth.ts'
-import { benchmarkPlot } from '../bench/plots.ts'
-import { replacementReport, runReplacement } from '../bench/replacement.ts'
-import { loadPlotter, type Report, tell } from '../bench/report.ts'
+import { buildBenchmarkReport, formatBenchmarkCsv } from '../bench/experiment/benchmark-report.ts'
+import { runGrowthBenchmark } from '../bench/growth/growth.ts'
+import { buildBenchmarkPlot } from '../bench/plots.ts'
+import { type LabReport, loadPlotRenderer, writeLabReport } from '../bench/report.ts'
 
 export const benchCommand = defineCommand({
   meta: {
@@ -22,22 +22,26 @@ export const benchCommand = defineCommand({
     const { evaluationFile, plotFile } = options
 
     // Loads the packages that draw the plot first, so that a missing package is reported before the measurement.
-    if (plotFile !== null) await loadPlotter(plotFile)
+    if (plotFile !== null) await loadPlotRenderer(plotFile)
     const passed =
       evaluationFile === null
-        ? await tell(await measure(args, options), options)
+        ? await writeLabReport(await measure(args, options), options)
         : await runEvaluation(evaluationFile, options)
-    process.exitCode = passed ? exitStatus.ok : exitStatus.failed
+    process.exitCode = passed ? exitCodes.ok : exitCodes.failed
   },
 })
 
-async function measure(args: BenchArguments, options: BenchOptions): Promise<Report> {
+async function measure(args: BenchArguments, options: BenchOptions): Promise<LabReport> {
   const { seconds, preload } = options
-  if (args.checkout) return runCheckout(seconds)
-  if (args.against !== undefined) return againstReport(await runAgainst(seconds))
-  if (args.replacement) return replacementReport(await runReplacement(options))
-  if (args.limits) return limitsReport(await runLimits(options), preload === 0 ? null : await runGrowth(options))
+  if (args.checkout) return runCheckoutBenchmark(seconds)
+  if (args.against !== undefined) return buildComparisonReport(await runComparison(seconds))
+  if (args.replacement) return buildCacheReplacementReport(await runCacheReplacement(options))
+  if (args.limits)
+    return buildLimitsReport(
+      await runLimitsBenchmark(options),
+      preload === 0 ? null : await runGrowthBenchmark(options),
+    )
 
   const result = await runBenchmark(options)
-  return { ...benchmarkReport(result), csv: benchmarkCsv(result), plot: benchmarkPlot(result) }
+  return { ...buildBenchmarkReport(result), csv: formatBenchmarkCsv(result), plot: buildBenchmarkPlot(result) }
 }

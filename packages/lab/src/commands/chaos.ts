@@ -1,7 +1,7 @@
-import { defineCommand, exitStatus } from '@bazaar/cli/terminal'
-import { tell } from '../bench/report.ts'
+import { defineCommand, exitCodes } from '@bazaar/cli/terminal'
+import { writeLabReport } from '../bench/report.ts'
 import { chaosArguments, parseChaosOptions } from '../chaos/chaos-options.ts'
-import { chaosReport } from '../chaos/chaos-report.ts'
+import { buildChaosReport } from '../chaos/chaos-report.ts'
 import { runChaos } from '../chaos/run-chaos.ts'
 
 export const chaosCommand = defineCommand({
@@ -12,7 +12,7 @@ export const chaosCommand = defineCommand({
   args: chaosArguments,
   run: async ({ args }) => {
     const options = parseChaosOptions(args)
-    const passed = await tell(chaosReport(await runChaos(options)), options)
-    process.exitCode = passed ? exitStatus.ok : exitStatus.failed
+    const passed = await writeLabReport(buildChaosReport(await runChaos(options)), options)
+    process.exitCode = passed ? exitCodes.ok : exitCodes.failed
   },
 })

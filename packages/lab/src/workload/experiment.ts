@@ -1,15 +1,15 @@
 import { randomUUID } from 'node:crypto'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { errorText, isInterrupted, progress } from '@bazaar/cli/terminal'
+import { formatErrorForTerminal, isInterrupted, progress } from '@bazaar/cli/terminal'
 import type { Order } from '@bazaar/contract'
-import { type Random, seededRandom } from './seeded-random.ts'
-import { orderOne, type Shopper } from './shopper.ts'
-import { Recorder } from './statistics.ts'
+import { orderOneUnit, type Shopper } from './checkout-client.ts'
+import { createSeededRandom, type SeededRandom } from './seeded-random.ts'
+import { LatencyRecorder } from './statistics.ts'
 
 export interface ExperimentOptions {
   p: number
   /** The run ends when each client has made this many iterations, or after this many seconds. */
-  extent: Extent
+  runLength: RunLength
   /** How many iterations start each second. If null, each client starts its next iteration when the last one is done. */
   ratePerSecond: number | null
   seed: number
@@ -17,10 +17,10 @@ export interface ExperimentOptions {
   /** The orders that the shop confirms are added to this list. */
   orders: Order[]
   /** If no iteration succeeds for this many ms, the run ends. */
-  silenceMaxMs: number
+  stallTimeoutMs: number
 }
 
-export type Extent = { iterations: number; seconds: number }
+export type RunLength = { iterations: number; seconds: number }
 
 /** Waits until the next iteration may start. Returns the start time for measuring its latency, or null when the run is over. */
 type Pace = () => Promise<number | null> | number | null
@@ -38,13 +38,17 @@ const errorPauseMs = 50
  * then iterations go to whichever client is free, so the clients share one sequence.
  */
 export async function runExperiment(shoppers: readonly Shopper[], options: ExperimentOptions) {
-  const { ratePerSecond, extent, seed } = options
+  const { ratePerSecond, runLength, seed } = options
   const run = new Run(options)
   const startedAt = performance.now()
-  const open = ratePerSecond === null ? null : openPace(extent, startedAt, ratePerSecond, shoppers.length)
-  const shared = open && seededRandom(seed)
+  const open = ratePerSecond === null ? null : createOpenLoopPacer(runLength, startedAt, ratePerSecond, shoppers.length)
+  const shared = open && createSeededRandom(seed)
   const clients = shoppers.map((shopper, client) => {
-    return run.runClient(shopper, open?.next ?? closedPace(extent, startedAt), shared ?? seededRandom(seed, client))
+    return run.runClient(
+      shopper,
+      open?.next ?? createClosedLoopPacer(runLength, startedAt),
+      shared ?? createSeededRandom(seed, client),
+    )
   })
   await Promise.all(clients)
   if (isInterrupted()) throw new Error('interrupted')
@@ -77,9 +81,9 @@ export async function runExperiment(shoppers: readonly Shopper[], options: Exper
 }
 
 class Run {
-  readonly lookup = new Recorder()
-  readonly order = new Recorder()
-  readonly lookupAndOrder = new Recorder()
+  readonly lookup = new LatencyRecorder()
+  readonly order = new LatencyRecorder()
+  readonly lookupAndOrder = new LatencyRecorder()
   /** `refused`: orders rejected as out of stock. `soldOut`: orders not sent, because the look-up showed no stock. */
   readonly counts = { iterations: 0, missedStarts: 0, refused: 0, soldOut: 0, errors: 0, givenUp: false }
   readonly cache = { hits: 0, misses: 0 }
@@ -91,7 +95,7 @@ class Run {
     this.#options = options
   }
 
-  async runClient(shopper: Shopper, pace: Pace, random: Random): Promise<void> {
+  async runClient(shopper: Shopper, pace: Pace, random: SeededRandom): Promise<void> {
     for (;;) {
       // Draws both random numbers up front, so that errors and timing cannot change the sequence for a given seed.
       const name = random.pick(this.#options.products)
@@ -108,7 +112,7 @@ class Run {
       }
 
       this.counts.iterations += 1
-      progress.step()
+      progress.increment()
     }
   }
 
@@ -120,7 +124,7 @@ class Run {
     if (wantsIt && product.quantity === 0) this.counts.soldOut += 1
     if (!wantsIt || product.quantity === 0) return this.lookupAndOrder.record(lookedUpAt - startedAt)
 
-    const order = await orderOne(shopper, name, randomUUID())
+    const order = await orderOneUnit(shopper, name, randomUUID())
     if (order === null) {
       this.counts.refused += 1
       return
@@ -133,30 +137,35 @@ class Run {
   }
 
   #noteError(error: unknown): void {
-    const { silenceMaxMs } = this.#options
+    const { stallTimeoutMs } = this.#options
     this.counts.errors += 1
-    if (this.errorMessages.length < errorMessagesMax) this.errorMessages.push(errorText(error))
-    if (this.counts.givenUp || performance.now() - this.#answeredAt < silenceMaxMs) return
+    if (this.errorMessages.length < errorMessagesMax) this.errorMessages.push(formatErrorForTerminal(error))
+    if (this.counts.givenUp || performance.now() - this.#answeredAt < stallTimeoutMs) return
 
     this.counts.givenUp = true
-    this.errorMessages.push(`nothing was answered for ${silenceMaxMs / 1000} s: the rest was not tried`)
+    this.errorMessages.push(`nothing was answered for ${stallTimeoutMs / 1000} s: the rest was not tried`)
   }
 }
 
 /** Closed-loop pacing for one client: its next iteration starts as soon as the previous one is done. */
-export function closedPace({ iterations, seconds }: Extent, startedAt: number): Pace {
+export function createClosedLoopPacer({ iterations, seconds }: RunLength, startedAt: number): Pace {
   let left = iterations
   return () => (left-- > 0 && performance.now() < startedAt + seconds * 1000 ? performance.now() : null)
 }
 
 /** A timer may fire up to this many ms late. That delay is not the shop's fault, so it is left out of the latency. */
-export const timerLatenessMs = 2
+export const maxTimerDelayMs = 2
 
 /**
  * Open-loop pacing: iterations start at a fixed rate, on any free client. If all clients are busy, an iteration starts late, but
  * its latency counts from the planned start. This avoids "coordinated omission" (Gil Tene, wrk2).
  */
-export function openPace({ iterations, seconds }: Extent, startedAt: number, ratePerSecond: number, clients: number) {
+export function createOpenLoopPacer(
+  { iterations, seconds }: RunLength,
+  startedAt: number,
+  ratePerSecond: number,
+  clients: number,
+) {
   const starts = Math.min(iterations * clients, Math.max(1, Math.floor(seconds * ratePerSecond)))
   const intendedAt = (start: number) => startedAt + (start * 1000) / ratePerSecond
   let taken = 0
@@ -176,12 +185,12 @@ export function openPace({ iterations, seconds }: Extent, startedAt: number, rat
 
       const intended = intendedAt(taken++)
       const waitMs = intended - performance.now()
-      if (taken > 1 && -waitMs > timerLatenessMs) late += 1
+      if (taken > 1 && -waitMs > maxTimerDelayMs) late += 1
       if (waitMs <= 0) return intended
 
       await sleep(waitMs)
       const now = performance.now()
-      return now - intended <= timerLatenessMs ? now : intended
+      return now - intended <= maxTimerDelayMs ? now : intended
     },
   }
 }

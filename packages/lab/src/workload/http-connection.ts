@@ -1,6 +1,6 @@
 import { connect, isIP, type Socket } from 'node:net'
 import { connect as connectSecurely } from 'node:tls'
-import { isOwnAddress } from '@bazaar/client'
+import { isLocalMachineAddress } from '@bazaar/client'
 import { ConnectionError } from '@bazaar/contract'
 
 /** A request. `json` must be ASCII, because its length in characters is sent as its length in bytes. */
@@ -12,7 +12,7 @@ export interface HttpRequest {
   token?: string
 }
 
-export interface HttpAnswer {
+export interface HttpResponse {
   status: number
   /** The header `Cache-Status` (RFC 9211), or '' if there is none. */
   cacheStatus: string
@@ -20,7 +20,7 @@ export interface HttpAnswer {
 }
 
 /** The timeout for a whole response, in ms. It is longer than the shop's own timeout for an order. */
-export const answerTimeoutMs = 15_000
+export const httpResponseTimeoutMs = 15_000
 const answerBytesMax = 1024 * 1024
 const headEnd = '\r\n\r\n'
 
@@ -35,19 +35,19 @@ export class HttpConnection {
   readonly #timer: NodeJS.Timeout
   #socket: Socket | null = null
   #received: Buffer | null = null
-  #underWay: (PromiseWithResolvers<HttpAnswer> & { request: HttpRequest }) | null = null
+  #underWay: (PromiseWithResolvers<HttpResponse> & { request: HttpRequest }) | null = null
 
-  constructor(url: string, timeoutMs = answerTimeoutMs) {
+  constructor(url: string, timeoutMs = httpResponseTimeoutMs) {
     this.#url = new URL(url)
     // All requests share one timer, because a new timer for each would take more processor time.
     this.#timer = setTimeout(() => this.#fail(`no answer within ${timeoutMs / 1000} s`), timeoutMs).unref()
   }
 
   /** Sends a request and returns the answer. The promise is rejected with a `ConnectionError` if there is no answer. */
-  send(request: HttpRequest): Promise<HttpAnswer> {
+  send(request: HttpRequest): Promise<HttpResponse> {
     if (this.#underWay !== null) throw new Error(`${this.#url.host}: a request is under way`)
 
-    const underWay = { request, ...Promise.withResolvers<HttpAnswer>() }
+    const underWay = { request, ...Promise.withResolvers<HttpResponse>() }
     this.#underWay = underWay
     this.#timer.refresh()
     const socket = this.#socket ?? this.#connect()
@@ -62,8 +62,8 @@ export class HttpConnection {
   }
 
   #connect(): Socket {
-    const { host, port, isSecure } = addressOf(this.#url)
-    const trust = { servername: isIP(host) === 0 ? host : '', rejectUnauthorized: !isOwnAddress(host) }
+    const { host, port, isSecure } = getConnectionTarget(this.#url)
+    const trust = { servername: isIP(host) === 0 ? host : '', rejectUnauthorized: !isLocalMachineAddress(host) }
     const socket = isSecure ? connectSecurely({ host, port, ...trust }) : connect({ host, port })
     this.#socket = socket.setNoDelay(true)
     socket.on('data', chunk => this.#receive(chunk))
@@ -119,7 +119,11 @@ export class HttpConnection {
 }
 
 /** The host and port that a URL leads to. An IPv6 address has brackets in the URL, but not here. */
-export function addressOf({ protocol, hostname, port }: URL): { host: string; port: number; isSecure: boolean } {
+export function getConnectionTarget({ protocol, hostname, port }: URL): {
+  host: string
+  port: number
+  isSecure: boolean
+} {
   const isSecure = protocol === 'https:'
   return { host: hostname.replace(/^\[(.*)\]$/, '$1'), port: Number(port || (isSecure ? 443 : 80)), isSecure }
 }

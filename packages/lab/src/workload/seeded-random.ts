@@ -1,10 +1,10 @@
-export type Random = ReturnType<typeof seededRandom>
+export type SeededRandom = ReturnType<typeof createSeededRandom>
 
 /**
  * A deterministic random generator for test loads, not for secrets. It works like SplitMix (Steele, Lea & Flood, OOPSLA 2014).
  * Each `stream` gives another sequence for the same seed, for example one for each client.
  */
-export function seededRandom(seed: number, stream = 0) {
+export function createSeededRandom(seed: number, stream = 0) {
   let state = mix((seed | 0) ^ mix(Math.imul(stream + 1, 0x9e3779b9)))
 
   /** The next number in [0, 1). */
@@ -14,15 +14,15 @@ export function seededRandom(seed: number, stream = 0) {
   }
 
   /** The next integer in [0, limit). */
-  const below = (limit: number): number => Math.floor(next() * limit)
+  const nextInt = (limit: number): number => Math.floor(next() * limit)
 
   const pick = <Item>(items: readonly Item[]): Item => {
-    const item = items[below(items.length)]
+    const item = items[nextInt(items.length)]
     if (item === undefined) throw new RangeError(`pick needs at least one item, got ${items.length}`)
     return item
   }
 
-  return { next, below, pick }
+  return { next, nextInt, pick }
 }
 
 /** Mixes the bits of a number: if one bit of the input changes, about half of the output's bits change. */

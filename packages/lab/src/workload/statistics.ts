@@ -1,7 +1,7 @@
 import { createHistogram } from 'node:perf_hooks'
 
 /** Statistics of measured times, in ms. All but `count` are null if nothing was measured. */
-export interface Summary {
+export interface LatencySummary {
   count: number
   mean: number | null
   /** Half the width of the 95 % confidence interval of the mean; null if there are too few times to tell. */
@@ -18,7 +18,7 @@ const ci95CountMin = 30
 const longestNs = 3_600_000_000_000
 
 /** Collects any number of latencies in a histogram of fixed size. Its statistics are accurate to 0.1 %. */
-export class Recorder {
+export class LatencyRecorder {
   readonly #histogram = createHistogram({ figures: 3, highest: longestNs })
 
   get count(): number {
@@ -29,11 +29,11 @@ export class Recorder {
     this.#histogram.record(Math.min(longestNs, Math.max(1, Math.round(milliseconds * 1e6))))
   }
 
-  restart(): void {
+  reset(): void {
     this.#histogram.reset()
   }
 
-  summary(): Summary {
+  summary(): LatencySummary {
     const { count, mean, stddev, max } = this.#histogram
     if (count === 0) return { count, mean: null, ci95: null, p50: null, p99: null, max: null }
     const [p50, p99] = [50, 99].map(percent => this.#histogram.percentile(percent) / 1e6) as [number, number]
@@ -44,8 +44,8 @@ export class Recorder {
 }
 
 /** Computes the mean, percentiles and maximum of a list of times. Nulls are skipped. */
-export function summarize(milliseconds: readonly (number | null)[]): Summary {
-  const recorder = new Recorder()
+export function summarizeLatencies(milliseconds: readonly (number | null)[]): LatencySummary {
+  const recorder = new LatencyRecorder()
   for (const time of milliseconds) {
     if (time !== null) recorder.record(time)
   }

@@ -1,6 +1,6 @@
 import { connect, createServer, type Socket } from 'node:net'
 import type { OrderRequest } from '@bazaar/contract'
-import { announce, bareOrder, onLines, openRing } from './bare-parts.ts'
+import { createBaselineOrder, createRingWriter, onSocketLine, sendAddressToParent } from './helpers.ts'
 
 /**
  * A minimal replica, to measure the bare cost of writing each order to disk in two processes, a leader and a follower.
@@ -10,14 +10,14 @@ import { announce, bareOrder, onLines, openRing } from './bare-parts.ts'
  */
 const [socketPath, file, nextPath] = process.argv.slice(2) as [string, string, string?]
 
-const write = openRing(file)
+const write = createRingWriter(file)
 const follower = nextPath === undefined ? null : connect(nextPath)
 let number = 0
 
 /** Gives each order in a batch (`line`, a JSON array) a number, stores the batch here and on the follower, then responds. */
 function lead(line: string, peer: Socket, follower: Socket): void {
   const requests: OrderRequest[] = JSON.parse(line)
-  const orders = `${JSON.stringify(requests.map(request => bareOrder(request, ++number)))}\n`
+  const orders = `${JSON.stringify(requests.map(request => createBaselineOrder(request, ++number)))}\n`
   follower.once('data', () => peer.write(orders))
   follower.write(orders)
   write(Buffer.from(orders))
@@ -29,7 +29,7 @@ function follow(line: string, peer: Socket): void {
 }
 
 const server = createServer(peer =>
-  onLines(peer, line => (follower === null ? follow(line, peer) : lead(line, peer, follower))),
+  onSocketLine(peer, line => (follower === null ? follow(line, peer) : lead(line, peer, follower))),
 )
 
-server.listen(socketPath, () => announce(socketPath))
+server.listen(socketPath, () => sendAddressToParent(socketPath))

@@ -1,8 +1,8 @@
 import { connect } from 'node:net'
-import { commandsPerRequestMax, Name, OrderRequest } from '@bazaar/contract'
+import { maxCommandsPerRequest, Name, OrderRequest } from '@bazaar/contract'
 import fastify from 'fastify'
 import Type from 'typebox'
-import { announce, type BareOrder, bareOrder, onLines } from './bare-parts.ts'
+import { type BaselineOrder, createBaselineOrder, onSocketLine, sendAddressToParent } from './helpers.ts'
 
 /**
  * A minimal Fastify server, the baseline for `bazaar bench --limits`. It takes the same requests as Bazaar, but stores nothing.
@@ -22,26 +22,26 @@ app.get('/products/:name', { schema: { params: Type.Object({ name: Name }) } }, 
 })
 
 app.post<{ Body: OrderRequest }>('/orders', { schema: { body: OrderRequest } }, async ({ body }) => {
-  return { data: place === null ? bareOrder(body, ++number) : await place(body) }
+  return { data: place === null ? createBaselineOrder(body, ++number) : await place(body) }
 })
 
-announce(await app.listen({ host: '127.0.0.1', port: 0 }))
+sendAddressToParent(await app.listen({ host: '127.0.0.1', port: 0 }))
 
 /** Forwards orders to a replica. Orders that arrive while a batch is in flight form the next batch, as in Bazaar. */
-function relayTo(path: string): (request: OrderRequest) => Promise<BareOrder> {
+function relayTo(path: string): (request: OrderRequest) => Promise<BaselineOrder> {
   const next = connect(path)
-  const waiting: { request: OrderRequest; resolve: (order: BareOrder) => void }[] = []
+  const waiting: { request: OrderRequest; resolve: (order: BaselineOrder) => void }[] = []
   let underWay: typeof waiting = []
 
   const send = (): void => {
     if (underWay.length > 0 || waiting.length === 0) return
-    underWay = waiting.splice(0, commandsPerRequestMax)
+    underWay = waiting.splice(0, maxCommandsPerRequest)
     next.write(`${JSON.stringify(underWay.map(({ request }) => request))}\n`)
   }
 
-  onLines(next, line => {
-    const orders: readonly BareOrder[] = JSON.parse(line)
-    for (const [place, { resolve }] of underWay.splice(0).entries()) resolve(orders[place] as BareOrder)
+  onSocketLine(next, line => {
+    const orders: readonly BaselineOrder[] = JSON.parse(line)
+    for (const [place, { resolve }] of underWay.splice(0).entries()) resolve(orders[place] as BaselineOrder)
     send()
   })
 

@@ -1,29 +1,36 @@
 import { fdatasyncSync, openSync, writeSync } from 'node:fs'
 import { join } from 'node:path'
-import { formatMean, formatMs, formatPercent, roundDeep, textTable } from '@bazaar/cli/terminal'
+import { formatMean, formatMs, formatPercent, formatTextTable, roundDeep } from '@bazaar/cli/terminal'
 import { OrderClient } from '@bazaar/client'
-import { type Command, socketPath } from '@bazaar/contract'
-import { type CleanUp, withCleanUp } from '../../workload/clean-up.ts'
-import { seededRandom } from '../../workload/seeded-random.ts'
-import { httpCheckout, orderOne, productPath } from '../../workload/shopper.ts'
+import type { Command } from '@bazaar/contract'
+import { socketPath } from '@bazaar/data-directory'
+import { buildProductPath, createCheckoutClient, orderOneUnit } from '../../workload/checkout-client.ts'
+import { type CleanupStack, withCleanup } from '../../workload/cleanup.ts'
+import { createSeededRandom } from '../../workload/seeded-random.ts'
 import type { BenchOptions } from '../bench-options.ts'
-import { type GrowthResult, growthFailures, growthFigures, growthParts } from '../growth/growth.ts'
-import { describeMachine, disturbanceNote, isDisturbed, machineLine, watchDisturbance } from '../machine.ts'
+import { evaluateGrowthTargets, formatGrowthSections, type GrowthResult, getGrowthFailures } from '../growth/growth.ts'
 import {
-  bodyOf,
-  type MeasuredServer,
-  type MeasuredShop,
-  Meter,
-  measuredServer,
-  Rounds,
-  startMeasuredShop,
-} from '../meter.ts'
-import { type Report, reportOf, timesTable } from '../report.ts'
-import { openRing } from './bare-parts.ts'
-import { startServer } from './bare-process.ts'
+  createServerUnderTest,
+  fetchResponseBody,
+  InterleavedRunner,
+  LoadGenerator,
+  type ServerUnderTest,
+  type ShopUnderTest,
+  startShopUnderTest,
+} from '../load-generator.ts'
+import { createLabReport, formatLatencyTable, type LabReport } from '../report.ts'
+import {
+  formatCpuContentionWarning,
+  formatSystemInfo,
+  getSystemInfo,
+  hasCpuContention,
+  monitorCpuContention,
+} from '../system-info.ts'
+import { createRingWriter } from './helpers.ts'
+import { startBaselineServer } from './start-server.ts'
 
-export type Limits = Awaited<ReturnType<typeof runLimits>>
-type Load = Limits['loads']['lookups50' | 'order1']
+export type LimitsResult = Awaited<ReturnType<typeof runLimitsBenchmark>>
+type Load = LimitsResult['loads']['lookups50' | 'order1']
 
 /** How many products the look-ups ask for: so few that the cache holds them all. */
 const cachedProducts = 5
@@ -38,24 +45,24 @@ const probability = 0.8
  * Benchmarks Bazaar against two baselines. `bare` is an HTTP server that stores nothing. `chain` passes each order from an
  * HTTP server to a leader and on to a follower, which write it to disk without any shop logic.
  */
-export function runLimits({ seconds, seed }: BenchOptions) {
-  return withCleanUp(async cleanUp => {
-    const bazaar = await startMeasuredShop({}, cleanUp)
-    const bare = await startServer('baseline/bare-server', [], cleanUp)
+export function runLimitsBenchmark({ seconds, seed }: BenchOptions) {
+  return withCleanup(async cleanUp => {
+    const bazaar = await startShopUnderTest({}, cleanUp)
+    const bare = await startBaselineServer('baseline/bare-server', [], cleanUp)
     const chain = await startChain(bazaar.cluster.data, cleanUp)
-    const turns = new Rounds()
-    const paths = bazaar.products.slice(0, cachedProducts).map(productPath)
+    const turns = new InterleavedRunner()
+    const paths = bazaar.products.slice(0, cachedProducts).map(buildProductPath)
     let sent = 0
 
-    const lookups = (server: MeasuredServer) =>
+    const lookups = (server: ServerUnderTest) =>
       turns.add(
-        server.load(50, connection =>
-          bodyOf(connection, { method: 'GET', path: paths[sent++ % paths.length] as string }),
+        server.createLoad(50, connection =>
+          fetchResponseBody(connection, { method: 'GET', path: paths[sent++ % paths.length] as string }),
         ),
       )
 
     const orders = (connections: number) => {
-      const on = (server: MeasuredServer) => turns.add(server.orders(connections, bazaar.products))
+      const on = (server: ServerUnderTest) => turns.add(server.createOrderLoad(connections, bazaar.products))
       return { bazaar: on(bazaar), bare: on(bare), chain: on(chain) }
     }
 
@@ -66,7 +73,7 @@ export function runLimits({ seconds, seed }: BenchOptions) {
       chain: turns.add(mixOn(chain, ['Tux'], seed)),
     }
     const { append, divide } = await probeLeader(bazaar, turns, cleanUp)
-    const disturbance = watchDisturbance()
+    const disturbance = monitorCpuContention()
     await turns.measure(seconds)
 
     return {
@@ -76,7 +83,7 @@ export function runLimits({ seconds, seed }: BenchOptions) {
       append,
       /** `acknowledged`: how many orders the shop confirmed. `counted`: how many its leader has stored. */
       orders: { acknowledged: bazaar.ordered(), counted: await bazaar.countOrders() },
-      machine: describeMachine(),
+      machine: getSystemInfo(),
       disturbance: disturbance(),
       seconds,
     }
@@ -85,26 +92,30 @@ export function runLimits({ seconds, seed }: BenchOptions) {
 
 const median = ({ p50 }: { p50: number | null }): number => p50 ?? Number.NaN
 
-async function startChain(folder: string, cleanUp: CleanUp): Promise<MeasuredServer> {
+async function startChain(folder: string, cleanUp: CleanupStack): Promise<ServerUnderTest> {
   const replica = (name: string, ...next: string[]) =>
-    startServer('baseline/bare-replica', [socketPath(folder, name), join(folder, `${name}.ring`), ...next], cleanUp)
+    startBaselineServer(
+      'baseline/bare-replica',
+      [socketPath(folder, name), join(folder, `${name}.ring`), ...next],
+      cleanUp,
+    )
   const follower = await replica('bare-1')
   const leader = await replica('bare-2', follower.url)
-  const first = await startServer('baseline/bare-server', [leader.url], cleanUp)
+  const first = await startBaselineServer('baseline/bare-server', [leader.url], cleanUp)
 
-  return measuredServer(first.url, [...first.pids, ...leader.pids, ...follower.pids])
+  return createServerUnderTest(first.url, [...first.pids, ...leader.pids, ...follower.pids])
 }
 
-function mixOn({ url, nextKey }: MeasuredServer, products: readonly string[], seed: number): Meter {
-  const random = seededRandom(seed)
-  const clients = Array.from({ length: shoppers }, () => httpCheckout(url))
+function mixOn({ url, nextKey }: ServerUnderTest, products: readonly string[], seed: number): LoadGenerator {
+  const random = createSeededRandom(seed)
+  const clients = Array.from({ length: shoppers }, () => createCheckoutClient(url))
   const workers = clients.map(shopper => async () => {
     const name = random.pick(products)
     await shopper.lookUp(name)
-    if (random.next() < probability) await orderOne(shopper, name, nextKey())
+    if (random.next() < probability) await orderOneUnit(shopper, name, nextKey())
   })
 
-  return new Meter(workers)
+  return new LoadGenerator(workers)
 }
 
 /** The leader's time per order is measured as (time for a batch of 101 - time for a batch of 1) / 100. */
@@ -114,10 +125,14 @@ const repeatedTogether = 101
 const line = Buffer.alloc(200, 'x')
 
 /** Adds benchmarks that call the leader directly or only write to its disk, to find out where an order's time goes. */
-async function probeLeader({ cluster, products, nextKey, ordered }: MeasuredShop, turns: Rounds, cleanUp: CleanUp) {
+async function probeLeader(
+  { cluster, products, nextKey, ordered }: ShopUnderTest,
+  turns: InterleavedRunner,
+  cleanUp: CleanupStack,
+) {
   const leader = new OrderClient(socketPath(cluster.data, await cluster.leader()))
   cleanUp.add(() => leader.close())
-  const probe = (work: () => unknown) => turns.add(new Meter([work]))
+  const probe = (work: () => unknown) => turns.add(new LoadGenerator([work]))
   let last: Command
   const direct = probe(() => {
     last = { type: 'buy', name: products[ordered() % products.length] as string, quantity: 1, key: nextKey() }
@@ -127,7 +142,7 @@ async function probeLeader({ cluster, products, nextKey, ordered }: MeasuredShop
   // Repeats the last order. The leader recognises the idempotency key, so this measures a call without a disk write.
   const known = probe(() => leader.execute([last]))
   const knownMany = probe(() => leader.execute(Array(repeatedTogether).fill(last)))
-  const writeRing = openRing(join(cluster.data, 'probe.ring'))
+  const writeRing = createRingWriter(join(cluster.data, 'probe.ring'))
   const ring = probe(() => writeRing(line))
   const log = openSync(join(cluster.data, 'probe.log'), 'w')
   const append = probe(() => {
@@ -150,38 +165,38 @@ export const baselinesNote =
   'processes, which both sync it: Bazaar’s steps without log, stock, key or election.'
 
 /** The report of `bazaar bench --limits`. It gives ratios to a minimal server, so that different machines can be compared. */
-export function limitsReport(limits: Limits, growth: GrowthResult | null): Report {
+export function buildLimitsReport(limits: LimitsResult, growth: GrowthResult | null): LabReport {
   const { seconds, machine, loads, lookupAndOrder5, disturbance } = limits
   const { acknowledged, counted } = limits.orders
   const { lookups50, ...ofOrders } = loads
-  return reportOf({
-    parts: [
-      `Bazaar bench --limits · ${seconds} s of each kind, in turns · ${machineLine(machine)}`,
+  return createLabReport({
+    sections: [
+      `Bazaar bench --limits · ${seconds} s of each kind, in turns · ${formatSystemInfo(machine)}`,
       `${loadsTable(limits)}\n${baselinesNote.replaceAll('. ', '.\n')}`,
       `Average of look-up plus order at p = 0.8 with five clients (ms): Bazaar ${formatMean(lookupAndOrder5.bazaar)}, ` +
         `bare chain ${formatMean(lookupAndOrder5.chain)}`,
       `Where the time of one client’s order goes (medians)\n\n${partsTable(limits)}`,
-      ...disturbanceNote(disturbance),
-      ...(growth === null ? [] : growthParts(growth)),
+      ...formatCpuContentionWarning(disturbance),
+      ...(growth === null ? [] : formatGrowthSections(growth)),
     ],
     failures: [
       ...(acknowledged === counted ? [] : [`${counted} orders are in the log, ${acknowledged} were acknowledged`]),
-      ...(growth === null ? [] : growthFailures(growth)),
+      ...(growth === null ? [] : getGrowthFailures(growth)),
     ],
     json: roundDeep({
-      ratios: { ...ratiosToBare(limits), ...(growth && growthFigures(growth)) },
+      ratios: { ...ratiosToBare(limits), ...(growth && evaluateGrowthTargets(growth)) },
       ...limits,
       // Earlier releases called `lookups50` and `orders64` by these `lean…` names. Scripts may still read them.
       loads: { ...loads, leanLookups50: lookups50, leanOrders64: loads.orders64 },
       lookupAndOrder5: lookupAndOrder5.bazaar,
       chain: { loads: ofOrders, lookupAndOrder5: lookupAndOrder5.chain },
       growth,
-      judged: !isDisturbed(disturbance) && !isDisturbed(growth?.disturbance ?? null),
+      judged: !hasCpuContention(disturbance) && !hasCpuContention(growth?.disturbance ?? null),
     }),
   })
 }
 
-function loadsTable({ loads, append }: Limits): string {
+function loadsTable({ loads, append }: LimitsResult): string {
   const rowsOf = (name: string, { bazaar, chain, bare }: Load) => {
     return [
       [name, 'Bazaar', bazaar],
@@ -198,10 +213,10 @@ function loadsTable({ loads, append }: Limits): string {
     ['append + fdatasync, 200 bytes', 'the disk', append],
   ]
 
-  return timesTable(['<request', '<server'], rows)
+  return formatLatencyTable(['<request', '<server'], rows)
 }
 
-function partsTable({ parts, loads }: Limits): string {
+function partsTable({ parts, loads }: LimitsResult): string {
   const order = median(loads.order1.bazaar)
   const rows = [
     ['public HTTP', 'a bare Fastify POST', parts.publicHttp],
@@ -214,10 +229,10 @@ function partsTable({ parts, loads }: Limits): string {
   ] as const
 
   const cells = rows.map(([part, how, time]) => [part, how, formatMs(time), formatPercent(time / order)])
-  return textTable(['<part', '<measured as', 'ms', 'share'], cells)
+  return formatTextTable(['<part', '<measured as', 'ms', 'share'], cells)
 }
 
-function ratiosToBare({ loads, lookupAndOrder5, append }: Limits): object {
+function ratiosToBare({ loads, lookupAndOrder5, append }: LimitsResult): object {
   const ratio = (load: Load, figure: 'perSecond' | 'p50' | 'mean' | 'cpuMs', bare = load.bare[figure]) => {
     const [value, chain] = [load.bazaar, load.chain].map(server =>
       server && bare ? Number(server[figure]) / bare : undefined,

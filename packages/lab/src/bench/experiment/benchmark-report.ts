@@ -1,7 +1,7 @@
-import { formatCount, formatMs, formatPercent, plural, roundDeep, textTable } from '@bazaar/cli/terminal'
-import { timerLatenessMs } from '../../workload/experiment.ts'
-import { machineLine } from '../machine.ts'
-import { type Report, reportOf, timesTable } from '../report.ts'
+import { formatCount, formatMs, formatPercent, formatTextTable, pluralize, roundDeep } from '@bazaar/cli/terminal'
+import { maxTimerDelayMs } from '../../workload/experiment.ts'
+import { createLabReport, formatLatencyTable, type LabReport } from '../report.ts'
+import { formatSystemInfo } from '../system-info.ts'
 import type { BenchmarkResult, BenchmarkRun } from './benchmark.ts'
 
 /** Results of Bazaar's 2023 predecessor, for comparison. Maps the probability of ordering to the mean latency in ms. */
@@ -16,7 +16,7 @@ export const originalReportMs: Readonly<Record<number, number>> = {
 /** A benchmark run is left out of comparisons if more than this share of its iterations fail or find the product sold out. */
 const lackMax = 0.01
 
-export function benchmarkReport(result: BenchmarkResult): Report {
+export function buildBenchmarkReport(result: BenchmarkResult): LabReport {
   const { disturbance, ratePerSecond } = result
   // Sorts by p, the probability of an order, so that the runs with and without cache are in adjacent rows.
   const runs = result.runs.toSorted((one, other) => one.p - other.p)
@@ -28,18 +28,18 @@ export function benchmarkReport(result: BenchmarkResult): Report {
     originalReportMs[run.p]?.toFixed(2) ?? '–',
   ])
 
-  const openLoop = `each time is measured from when the iteration should have started, except for delays of a timer up to ${timerLatenessMs} ms`
-  const notes = [...lackNotes(result), ...(ratePerSecond === null ? [] : [openLoop])]
-  return reportOf({
-    parts: [
+  const openLoop = `each time is measured from when the iteration should have started, except for delays of a timer up to ${maxTimerDelayMs} ms`
+  const notes = [...formatUnreliableRunNotes(result), ...(ratePerSecond === null ? [] : [openLoop])]
+  return createLabReport({
+    sections: [
       headLines(result),
       `Average time of a look-up and, with probability p, an order (ms)\n\n` +
-        `${timesTable(['p', '<cache'], sums, ['original, over an ocean'])}\n` +
+        `${formatLatencyTable(['p', '<cache'], sums, ['original, over an ocean'])}\n` +
         'original: the report of 2023, measured from a laptop over the internet, with the shop in us-east-1\n' +
         '± 95 %: for this run alone; another run may differ by more',
       ...(notes.length === 0 ? [] : [notes.join('\n')]),
-      `Look-ups alone (ms)\n\n${timesTable(['p', '<cache'], rowsOf('lookup'))}`,
-      `Orders alone (ms)\n\n${timesTable(['p', '<cache'], rowsOf('order'))}`,
+      `Look-ups alone (ms)\n\n${formatLatencyTable(['p', '<cache'], rowsOf('lookup'))}`,
+      `Orders alone (ms)\n\n${formatLatencyTable(['p', '<cache'], rowsOf('order'))}`,
       `Throughput, cache and failures\n\n${countsTable(runs, ratePerSecond !== null)}`,
       checkLines(result),
     ],
@@ -53,7 +53,7 @@ function failuresOf({ runs, warmUp, verified, stock }: BenchmarkResult): string[
   const errors = [warmUp, ...runs].reduce((sum, run) => sum + run.errors, 0)
   const messages = new Set([warmUp, ...runs].flatMap(({ errorMessages }) => errorMessages))
   return [
-    ...(errors === 0 ? [] : [`${plural(errors, 'request')} failed`]),
+    ...(errors === 0 ? [] : [`${pluralize(errors, 'request')} failed`]),
     ...Array.from(messages, message => `error: ${message}`),
     ...(verified.mismatches + verified.unread === 0 ? [] : ['an order is not as it was acknowledged']),
     ...(stock === null || stock.wrong === 0 ? [] : ['the stock is not as the orders leave it']),
@@ -69,21 +69,21 @@ function countsTable(runs: readonly BenchmarkRun[], isOpen: boolean): string {
     },
   )
 
-  return textTable(
+  return formatTextTable(
     ['p', '<cache', 'requests/s', 'hits', 'refused', 'sold out', 'errors', ...(isOpen ? ['late', 'never'] : [])],
     rows,
   )
 }
 
 /** True if so many iterations failed or found no stock that the run's mean latency is misleading. */
-export const lacksOrders = ({ soldOut, refused, errors, iterations, givenUp }: BenchmarkRun): boolean =>
+export const isUnreliableRun = ({ soldOut, refused, errors, iterations, givenUp }: BenchmarkRun): boolean =>
   givenUp || soldOut + refused + errors > lackMax * iterations
 
-export function lackNotes({ runs }: BenchmarkResult): string[] {
-  return runs.filter(lacksOrders).map(run => {
+export function formatUnreliableRunNotes({ runs }: BenchmarkResult): string[] {
+  return runs.filter(isUnreliableRun).map(run => {
     const lacking = formatCount(run.soldOut + run.refused + run.errors)
     const at = run.cache === 'deployed' ? `p ${run.p}` : `p ${run.p} cache ${run.cache}`
-    return `at ${at}, ${lacking} of ${plural(run.iterations, 'iteration')} were sold out or failed: the average is not compared`
+    return `at ${at}, ${lacking} of ${pluralize(run.iterations, 'iteration')} were sold out or failed: the average is not compared`
   })
 }
 
@@ -92,12 +92,12 @@ const formatRate = (perSecond: number): string => Number(perSecond.toPrecision(4
 function headLines(result: BenchmarkResult): string {
   const { url, runs, ratePerSecond, preload, products, seed, machine, network, warmUp } = result
   const rate = ratePerSecond === null ? '' : ` at ${formatRate(ratePerSecond)} a second (open loop)`
-  const stored = preload === 0 ? '' : `, ${plural(preload, 'order')} stored before`
+  const stored = preload === 0 ? '' : `, ${pluralize(preload, 'order')} stored before`
   return (
-    `Bazaar bench · ${plural(runs[0]?.clients ?? 0, 'client')}${rate} · ${plural(products, 'product')} · seed ${seed}${stored}\n` +
-    `${url === null ? '' : `${url}, from clients on `}${machineLine(machine)}\n` +
+    `Bazaar bench · ${pluralize(runs[0]?.clients ?? 0, 'client')}${rate} · ${pluralize(products, 'product')} · seed ${seed}${stored}\n` +
+    `${url === null ? '' : `${url}, from clients on `}${formatSystemInfo(machine)}\n` +
     `network round trip ${formatMs(network.p50)} ms (p50 of ${network.count} connections); ` +
-    `${plural(warmUp.iterations, 'iteration')} to warm up ${warmUp.iterations === 1 ? 'is' : 'are'} not counted`
+    `${pluralize(warmUp.iterations, 'iteration')} to warm up ${warmUp.iterations === 1 ? 'is' : 'are'} not counted`
   )
 }
 
@@ -105,7 +105,7 @@ function checkLines({ verified: { orders, mismatches, unread, examples }, warmUp
   const before = warmUp.orders === 0 ? '' : `, ${formatCount(warmUp.orders)} of them placed to warm up`
   const untold = unread === 0 ? '' : `, ${formatCount(unread)} could not be read`
   const lines = [
-    `verified: ${plural(orders, 'order')} read back${before}, ${formatCount(mismatches)} differ${untold}`,
+    `verified: ${pluralize(orders, 'order')} read back${before}, ${formatCount(mismatches)} differ${untold}`,
     ...examples.map(example => `  ${example}`),
   ]
   if (stock === null) return lines.join('\n')
@@ -114,7 +114,7 @@ function checkLines({ verified: { orders, mismatches, unread, examples }, warmUp
   const verdict =
     wrong === 0
       ? 'as the orders leave it'
-      : `but ${formatCount(expected)} expected, wrong for ${plural(wrong ?? 0, 'product')}`
+      : `but ${formatCount(expected)} expected, wrong for ${pluralize(wrong ?? 0, 'product')}`
   const units = actual === null ? 'could not be read' : `${formatCount(actual)} units, ${verdict}`
 
   return [...lines, `stock: ${units}`].join('\n')
@@ -127,7 +127,7 @@ function jsonOf(result: BenchmarkResult): object {
     ...rest,
     runs: runs.map(run => {
       const { p, cache, clients, iterations: _, ...measured } = run
-      const original = lacksOrders(run) ? null : (originalReportMs[p] ?? null)
+      const original = isUnreliableRun(run) ? null : (originalReportMs[p] ?? null)
       return { p, cache, clients, iterations: iterationsEach(run), ...roundDeep(measured), originalReportMs: original }
     }),
     ...roundDeep({ networkMs: network, machine, disturbance }),
@@ -138,7 +138,7 @@ function jsonOf(result: BenchmarkResult): object {
 const iterationsEach = ({ iterations, clients }: BenchmarkRun): number =>
   Math.max(Math.min(1, iterations), Math.round(iterations / clients))
 
-export function benchmarkCsv({ runs }: BenchmarkResult): string {
+export function formatBenchmarkCsv({ runs }: BenchmarkResult): string {
   const measures = ['lookup', 'order', 'lookupAndOrder'] as const
   const figures = ['count', 'mean', 'ci95', 'p50', 'p99', 'max'] as const
   const names = measures.flatMap(measure => figures.map(figure => `${measure}_${figure}`))

@@ -1,12 +1,12 @@
-import { errorText, progress } from '@bazaar/cli/terminal'
-import { isOwnAddress } from '@bazaar/client'
+import { formatErrorForTerminal, progress } from '@bazaar/cli/terminal'
+import { isLocalMachineAddress } from '@bazaar/client'
 import { ConnectionError } from '@bazaar/contract'
-import { type CleanUp, withCleanUp } from '../../workload/clean-up.ts'
+import { type CleanupStack, withCleanup } from '../../workload/cleanup.ts'
 import { type ExperimentOptions, runExperiment } from '../../workload/experiment.ts'
-import { compareStock, stockAfter, verifyOrders } from '../../workload/verification.ts'
+import { compareStock, computeExpectedStock, verifyOrders } from '../../workload/verification.ts'
 import type { BenchOptions, CacheMode } from '../bench-options.ts'
-import { describeMachine, watchDisturbance } from '../machine.ts'
-import { borrowStock, openVenue, type Venue } from './venue.ts'
+import { getSystemInfo, monitorCpuContention } from '../system-info.ts'
+import { addTemporaryStock, type BenchmarkTarget, openBenchmarkTarget } from './benchmark-target.ts'
 
 export type BenchmarkResult = Awaited<ReturnType<typeof runBenchmark>>
 export type BenchmarkRun = Awaited<ReturnType<typeof runExperiment>> & { p: number; cache: CacheMode; clients: number }
@@ -25,14 +25,14 @@ const silenceMaxMs = { warmUp: 1_000, run: 30_000 }
  * Runs the benchmark for each order probability, then verifies the orders and the stock. With `--cache both`, it alternates
  * between two shops, so that a slow moment of the machine affects both.
  */
-export function runBenchmark(options: BenchOptions, open = openVenue) {
+export function runBenchmark(options: BenchOptions, open = openBenchmarkTarget) {
   const { url, seed, ratePerSecond, preload, probabilities, cacheModes } = options
-  return withCleanUp(async cleanUp => {
+  return withCleanup(async cleanUp => {
     const visits = []
     for (const cache of cacheModes) visits.push(await visit(await open(cache, options, cleanUp), options, cleanUp))
 
     // Watches for CPU load from other programs. Skipped for a local --url, whose shop would itself count as another program.
-    const watch = url !== null && isOwnAddress(new URL(url).hostname) ? null : watchDisturbance()
+    const watch = url !== null && isLocalMachineAddress(new URL(url).hostname) ? null : monitorCpuContention()
     const runs: BenchmarkRun[] = []
     for (const p of probabilities) {
       for (const { measure } of visits) runs.push(await measure(p))
@@ -41,7 +41,7 @@ export function runBenchmark(options: BenchOptions, open = openVenue) {
     const disturbance = watch?.() ?? null
     const checks = []
     for (const { check } of visits) checks.push(await check())
-    const { network, before } = visits[0] as Venue
+    const { network, initialProducts: before } = visits[0] as BenchmarkTarget
 
     return {
       url,
@@ -52,7 +52,7 @@ export function runBenchmark(options: BenchOptions, open = openVenue) {
       /** The actual and the expected stock. Null with --url, because other customers may have ordered, too. */
       stock: url === null ? addUp(checks.map(({ stock }) => stock)) : null,
       network,
-      machine: describeMachine(),
+      machine: getSystemInfo(),
       disturbance,
       seed,
       ratePerSecond,
@@ -63,38 +63,39 @@ export function runBenchmark(options: BenchOptions, open = openVenue) {
 }
 
 /** Warms a shop up. Returns two functions: `measure` benchmarks the shop, and `check` verifies its orders and stock. */
-async function visit(venue: Venue, options: BenchOptions, cleanUp: CleanUp) {
-  const { cache, shopper, shoppers, before, orders } = venue
-  const { url, probabilities, clients, extent, seed } = options
+async function visit(venue: BenchmarkTarget, options: BenchOptions, cleanUp: CleanupStack) {
+  const { cache, shopper, shoppers, initialProducts: before, orders } = venue
+  const { url, probabilities, clients, runLength, seed } = options
   const isBuying = probabilities.some(p => p > 0)
-  const giveBack = url !== null && isBuying ? await borrowStock(venue, cleanUp) : async () => {}
+  const giveBack = url !== null && isBuying ? await addTemporaryStock(venue, cleanUp) : async () => {}
   if (giveBack === null) {
     const why = 'it takes nothing back, so the benchmark would really buy its products'
     throw new ConnectionError(`${url} is not measured: ${why}. With --p 0, only look-ups are measured`)
   }
 
   const run = (label: string, how: Omit<ExperimentOptions, 'seed' | 'products' | 'orders'>) => {
-    if (how.extent === extent && Number.isFinite(extent.seconds)) progress.time(label, extent.seconds)
-    else progress.stage(label, how.extent.iterations * clients)
+    if (how.runLength === runLength && Number.isFinite(runLength.seconds))
+      progress.startTimedStage(label, runLength.seconds)
+    else progress.startStage(label, how.runLength.iterations * clients)
     return runExperiment(shoppers, { ...how, seed, products: before.map(({ name }) => name), orders })
   }
 
   const warmUpIterations = url === null ? Math.ceil(warmUpIterationsOwn / clients) : warmUpIterationsDeployed
   const { order, givenUp, errors, errorMessages, iterations } = await run('warming up', {
     p: isBuying ? 0.5 : 0,
-    extent: { iterations: warmUpIterations, seconds: warmUpSecondsMax },
+    runLength: { iterations: warmUpIterations, seconds: warmUpSecondsMax },
     ratePerSecond: null,
-    silenceMaxMs: silenceMaxMs.warmUp,
+    stallTimeoutMs: silenceMaxMs.warmUp,
   })
   if (givenUp) throw new ConnectionError(`the shop failed while warming up: ${errorMessages[0]}`)
 
   const measure = async (p: number) => {
     const label = url === null ? `p = ${p}, cache ${cache}` : `p = ${p}`
-    return { p, cache, clients, ...(await run(label, { ...options, p, silenceMaxMs: silenceMaxMs.run })) }
+    return { p, cache, clients, ...(await run(label, { ...options, p, stallTimeoutMs: silenceMaxMs.run })) }
   }
 
   const check = async () => {
-    const trouble = await giveBack().then(() => null, errorText)
+    const trouble = await giveBack().then(() => null, formatErrorForTerminal)
     const verified = await verifyOrders(shoppers, orders)
     if (trouble !== null) {
       verified.mismatches += 1
@@ -103,7 +104,7 @@ async function visit(venue: Venue, options: BenchOptions, cleanUp: CleanUp) {
 
     // A failed request for the final stock is ignored, so that the report still shows the measurements.
     const after = await shopper.products().catch(() => null)
-    const { expected, actual, wrong } = compareStock(stockAfter(before, orders), after ?? [])
+    const { expected, actual, wrong } = compareStock(computeExpectedStock(before, orders), after ?? [])
     return { verified, stock: { expected, actual: after && actual, wrong: after && wrong } }
   }
 

@@ -1,37 +1,37 @@
 import { readFileSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
-import { formatCount, plural, progress, type Table, textTable } from '@bazaar/cli/terminal'
+import { formatCount, formatTextTable, pluralize, progress, type Table } from '@bazaar/cli/terminal'
 import type { Cluster } from '@bazaar/cluster'
-import { withCleanUp } from '../../workload/clean-up.ts'
-import { startOwnCluster, untilDone } from '../../workload/own-cluster.ts'
-import { seededRandom } from '../../workload/seeded-random.ts'
+import { withCleanup } from '../../workload/cleanup.ts'
+import { createSeededRandom } from '../../workload/seeded-random.ts'
+import { pollUntilReady, startTestCluster } from '../../workload/test-cluster.ts'
 import type { BenchOptions } from '../bench-options.ts'
-import { disturbanceNote, isDisturbed, watchDisturbance } from '../machine.ts'
 import {
-  bodyOf,
-  type MeasuredShop,
-  type Meter,
-  measuredServer,
-  Rounds,
-  replicaStatus,
-  startMeasuredShop,
-} from '../meter.ts'
-import { timesTable } from '../report.ts'
+  createServerUnderTest,
+  fetchResponseBody,
+  InterleavedRunner,
+  type LoadGenerator,
+  queryReplicaStatus,
+  type ShopUnderTest,
+  startShopUnderTest,
+} from '../load-generator.ts'
+import { formatLatencyTable } from '../report.ts'
+import { formatCpuContentionWarning, hasCpuContention, monitorCpuContention } from '../system-info.ts'
 
-export type GrowthResult = Awaited<ReturnType<typeof runGrowth>>
-export type LargeResult = Awaited<ReturnType<typeof runLarge>>
+export type GrowthResult = Awaited<ReturnType<typeof runGrowthBenchmark>>
+export type LargeShopResult = Awaited<ReturnType<typeof runLargeShopBenchmark>>
 
 const connections = 5
 const firstOrdersMs = 500
 
 /** Benchmarks a shop with `preload` stored orders against an empty shop. Also times a replica's restart and full resync. */
-export function runGrowth({ preload: stored, seconds, seed }: BenchOptions) {
-  return withCleanUp(async cleanUp => {
-    const many = await startMeasuredShop({ preload: stored }, cleanUp)
-    const none = await startMeasuredShop({}, cleanUp)
-    const disturbance = watchDisturbance()
-    const turns = new Rounds()
-    const orders = (shop: MeasuredShop) => turns.add(shop.orders(connections, shop.products))
+export function runGrowthBenchmark({ preload: stored, seconds, seed }: BenchOptions) {
+  return withCleanup(async cleanUp => {
+    const many = await startShopUnderTest({ preload: stored }, cleanUp)
+    const none = await startShopUnderTest({}, cleanUp)
+    const disturbance = monitorCpuContention()
+    const turns = new InterleavedRunner()
+    const orders = (shop: ShopUnderTest) => turns.add(shop.createOrderLoad(connections, shop.products))
     const order = { none: orders(none), many: orders(many) }
     const query = {
       none: turns.add(await orderReads(none, 0, seed)),
@@ -45,17 +45,17 @@ export function runGrowth({ preload: stored, seconds, seed }: BenchOptions) {
     const catchUp = await measureCatchUp(
       cluster,
       await aFollower(cluster),
-      measuredServer(url, []).orders(connections, products),
+      createServerUnderTest(url, []).createOrderLoad(connections, products),
     )
 
     return { stored, order, query, restartMs, catchUp, memory: await memoryOf(cluster), disturbance: disturbance() }
   })
 }
 
-export function runLarge(stored: number) {
-  return withCleanUp(async cleanUp => {
-    const cluster = await startOwnCluster({ preload: stored }, cleanUp)
-    const disturbance = watchDisturbance()
+export function runLargeShopBenchmark(stored: number) {
+  return withCleanup(async cleanUp => {
+    const cluster = await startTestCluster({ preload: stored }, cleanUp)
+    const disturbance = monitorCpuContention()
 
     // Reads the memory before the restart, because a process that has just started does not report it yet.
     const memory = await memoryOf(cluster)
@@ -68,12 +68,12 @@ export function runLarge(stored: number) {
   })
 }
 
-async function orderReads(shop: MeasuredShop, stored: number, seed: number): Promise<Meter> {
+async function orderReads(shop: ShopUnderTest, stored: number, seed: number): Promise<LoadGenerator> {
   // The benchmark needs many different orders to read, even if none were preloaded. Rereading one would be unfairly fast.
-  await shop.orders(connections, shop.products).slice(firstOrdersMs)
-  const [random, asked] = [seededRandom(seed), Math.max(stored, shop.ordered())]
-  return shop.load(connections, connection =>
-    bodyOf(connection, { method: 'GET', path: `/orders/${1 + random.below(asked)}` }),
+  await shop.createOrderLoad(connections, shop.products).runFor(firstOrdersMs)
+  const [random, asked] = [createSeededRandom(seed), Math.max(stored, shop.ordered())]
+  return shop.createLoad(connections, connection =>
+    fetchResponseBody(connection, { method: 'GET', path: `/orders/${1 + random.nextInt(asked)}` }),
   )
 }
 
@@ -101,36 +101,36 @@ const restartPollMs = 10
 const sliceMs = 50
 
 export async function measureRestart(cluster: Cluster, name: string): Promise<number> {
-  progress.stage('a replica restarts', null)
-  const before = await replicaStatus(cluster, name)
+  progress.startStage('a replica restarts', null)
+  const before = await queryReplicaStatus(cluster, name)
   const startedAt = performance.now()
   await cluster.kill(name)
-  await untilDone(() => missing(cluster, name, before.appliedIndex), restartTimeoutMs, restartPollMs)
+  await pollUntilReady(() => missing(cluster, name, before.appliedIndex), restartTimeoutMs, restartPollMs)
 
   return performance.now() - startedAt
 }
 
 /** Deletes a replica's data. Measures how fast the replica catches up again, and how much this slows the clients down. */
-export async function measureCatchUp(cluster: Cluster, name: string, load: Meter) {
-  progress.stage('an empty replica copies all orders', null)
+export async function measureCatchUp(cluster: Cluster, name: string, load: LoadGenerator) {
+  progress.startStage('an empty replica copies all orders', null)
   await cluster.kill(name, { keepDown: true })
   rmSync(join(cluster.data, name), { recursive: true })
-  const { orders, lastIndex } = await replicaStatus(cluster, await cluster.leader())
+  const { orders, lastIndex } = await queryReplicaStatus(cluster, await cluster.leader())
   const startedAt = performance.now()
   await cluster.start(name)
-  await untilDone(() => load.slice(sliceMs).then(() => missing(cluster, name, lastIndex)), catchUpTimeoutMs, 0)
+  await pollUntilReady(() => load.runFor(sliceMs).then(() => missing(cluster, name, lastIndex)), catchUpTimeoutMs, 0)
 
   const elapsedMs = performance.now() - startedAt
-  const meanwhile = load.measured().perSecond
-  load.restart()
-  await load.slice(elapsedMs)
+  const meanwhile = load.getStats().perSecond
+  load.reset()
+  await load.runFor(elapsedMs)
 
-  const ordersPerSecond = { meanwhile, without: load.measured().perSecond }
+  const ordersPerSecond = { meanwhile, without: load.getStats().perSecond }
   return { orders, elapsedMs, perSecond: (orders * 1000) / elapsedMs, ordersPerSecond }
 }
 
 async function missing(cluster: Cluster, name: string, index: number): Promise<string | null> {
-  const applied = (await replicaStatus(cluster, name).catch(() => null))?.appliedIndex
+  const applied = (await queryReplicaStatus(cluster, name).catch(() => null))?.appliedIndex
   return applied !== undefined && applied >= index
     ? null
     : `the replica is at index ${applied ?? 'unknown'} of ${index}`
@@ -150,7 +150,9 @@ const memoryOrdersMax = 1_000_000
 const catchUpOrdersMin = 100_000
 
 /** Rates each measurement against its performance target. The keys are the field names in the JSON report. */
-export function growthFigures(result: GrowthResult | LargeResult): Record<string, ReturnType<typeof judged>> {
+export function evaluateGrowthTargets(
+  result: GrowthResult | LargeShopResult,
+): Record<string, ReturnType<typeof judged>> {
   const { stored, restartMs, memory } = result
   const ofSize = {
     growthRestart: judged('a replica’s restart, s', restartMs / 1000, 'below', stored > memoryOrdersMax ? 15 : 2.5),
@@ -178,31 +180,31 @@ export function growthFigures(result: GrowthResult | LargeResult): Record<string
   }
 }
 
-export function growthTable(result: GrowthResult): Table {
+export function buildGrowthTable(result: GrowthResult): Table {
   const format = (value: number) => (value >= 1000 ? formatCount(value) : String(Number(value.toFixed(2))))
-  const rows = Object.values(growthFigures(result)).map(({ what, value, goal, better, verdict }) => {
+  const rows = Object.values(evaluateGrowthTargets(result)).map(({ what, value, goal, better, verdict }) => {
     return [what, format(value), `${better === 'above' ? '≥' : '≤'}${format(goal)}, ${verdict}`]
   })
 
-  return [[`<with ${plural(result.stored, 'order')} stored`, 'measured', '<goal'], rows]
+  return [[`<with ${pluralize(result.stored, 'order')} stored`, 'measured', '<goal'], rows]
 }
 
 /** An error message for each measurement that misses its target by far. Empty if other programs disturbed the benchmark. */
-export function growthFailures(result: GrowthResult | LargeResult): string[] {
-  const missed = Object.values(growthFigures(result)).filter(({ verdict }) => verdict === 'MISSED')
+export function getGrowthFailures(result: GrowthResult | LargeShopResult): string[] {
+  const missed = Object.values(evaluateGrowthTargets(result)).filter(({ verdict }) => verdict === 'MISSED')
   const failures = missed.map(
-    ({ what }) => `MISSED, over twice as bad as its goal with ${plural(result.stored, 'order')}: ${what}`,
+    ({ what }) => `MISSED, over twice as bad as its goal with ${pluralize(result.stored, 'order')}: ${what}`,
   )
 
-  return isDisturbed(result.disturbance) ? [] : failures
+  return hasCpuContention(result.disturbance) ? [] : failures
 }
 
-export function sizeNote({ stored, restartMs, memory: { replica, store } }: LargeResult): string {
+export function formatShopSizeNote({ stored, restartMs, memory: { replica, store } }: LargeShopResult): string {
   const restart = `a replica restarts in ${(restartMs / 1000).toFixed(1)} s`
-  return `With ${plural(stored, 'order')}, ${restart} and takes ${formatCount(replica)} MiB, the whole shop ${formatCount(store)} MiB.`
+  return `With ${pluralize(stored, 'order')}, ${restart} and takes ${formatCount(replica)} MiB, the whole shop ${formatCount(store)} MiB.`
 }
 
-export function growthParts(result: GrowthResult): string[] {
+export function formatGrowthSections(result: GrowthResult): string[] {
   const { stored, order, query, catchUp, disturbance } = result
   const rows = Object.entries({ order, 'order query': query }).flatMap(([name, { none, many }]) => [
     [name, '0', none],
@@ -211,9 +213,9 @@ export function growthParts(result: GrowthResult): string[] {
   const seconds = (catchUp.elapsedMs / 1000).toFixed(1)
 
   return [
-    timesTable(['<Growth, 5 connections', 'orders stored'], rows),
-    `An empty replica fetched ${plural(catchUp.orders, 'order')} in ${seconds} s, its start included.\n${sizeNote(result)}`,
-    textTable(...growthTable(result)),
-    ...disturbanceNote(disturbance).map(note => `${note}\nThe goals of growth are not judged.`),
+    formatLatencyTable(['<Growth, 5 connections', 'orders stored'], rows),
+    `An empty replica fetched ${pluralize(catchUp.orders, 'order')} in ${seconds} s, its start included.\n${formatShopSizeNote(result)}`,
+    formatTextTable(...buildGrowthTable(result)),
+    ...formatCpuContentionWarning(disturbance).map(note => `${note}\nThe goals of growth are not judged.`),
   ]
 }

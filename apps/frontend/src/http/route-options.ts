@@ -1,0 +1,48 @@
+import type { FastifySchema, RouteOptions } from 'fastify'
+import type { TSchema } from 'typebox'
+import type { PublicErrorReason } from '../openapi/errors.ts'
+
+/** The permission that a route needs. A `where closed` route is public unless the shop requires a token for ordering. */
+export type AccessRequirement =
+  | 'nothing'
+  | 'orders where closed'
+  | 'orders or stock where closed'
+  | 'orders'
+  | 'stock'
+  | 'read'
+  | 'owner'
+
+interface RouteAccess {
+  readonly requires: AccessRequirement
+  /** If true, an invalid token is ignored instead of causing a 401. */
+  readonly ignoresInvalidToken?: boolean
+}
+
+export interface ApiOperation extends RouteAccess {
+  readonly id: string
+  readonly summary: string
+  readonly description?: string
+  readonly headers?: Readonly<Record<string, TSchema>>
+  /** The body's schema, for the documentation only. Set by routes that validate the body themselves for speed. */
+  readonly body?: TSchema
+  /** Example request bodies for the API docs, keyed by title. */
+  readonly requestExamples?: Readonly<Record<string, unknown>>
+  readonly response: TSchema
+  readonly responseContentType?: string
+  readonly jsonResponse?: TSchema
+  readonly errors?: readonly PublicErrorReason[]
+}
+
+/** Builds a route's Fastify options, with its access rule and documentation. Every public route must use this. */
+export function routeOptions<Schema extends FastifySchema>({
+  schema,
+  ...about
+}: (ApiOperation | RouteAccess) & { schema?: Schema }): { config: object; schema?: Schema } {
+  return { config: { about }, schema }
+}
+
+export function getRouteMetadata({ config, method, url }: RouteOptions): ApiOperation | RouteAccess {
+  const { about } = (config ?? {}) as { about?: ApiOperation | RouteAccess }
+  if (about === undefined) throw new Error(`${method} ${url} does not say who may use it`)
+  return about
+}

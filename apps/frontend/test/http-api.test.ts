@@ -1,0 +1,484 @@
+import { connect } from 'node:net'
+import tap from 'tap'
+import { waitFor } from '../../../test/support/wait.ts'
+import { AccessControl } from '../src/auth/access-control.ts'
+import { readFrontendConfig } from '../src/config.ts'
+import { parseIdempotencyKey } from '../src/http/idempotency-key.ts'
+import { ownerHeaders, ownerToken, setUpFrontend, shortTimeouts, startFrontend } from './fixtures/frontend.ts'
+
+tap.test('clients of every edition of the course run unchanged', async t => {
+  const { get, post } = await setUpFrontend(t)
+  for (const path of ['/stocks/Tux', '/products/Tux']) {
+    const { statusCode, headers, json } = await get(path)
+    t.equal(statusCode, 200)
+    t.match(headers['content-type'], 'application/json')
+    t.same(json(), { data: { name: 'Tux', price: 25.99, quantity: 100 } })
+  }
+
+  for (const path of ['/stocks', '/products']) {
+    t.same((await get(path)).json(), { data: [{ name: 'Tux', price: 25.99, quantity: 100 }] })
+  }
+
+  const bought = await post('/orders', { name: 'Tux', quantity: 2, type: 'buy' })
+  const order = {
+    ...{ number: 1, name: 'Tux', type: 'buy', quantity: 2, price: 25.99 },
+    ...{ state: 'placed', createdAt: '2026-01-01T00:00:00.000Z', expiresAt: null },
+    lines: [{ name: 'Tux', quantity: 2, price: 25.99, returned: 0 }],
+    ...{ paidAt: '2026-01-01T00:00:00.000Z', updatedAt: '2026-01-01T00:00:00.000Z' },
+    ...{ total: 51.98, refund: 0, refunded: 0, currency: null },
+  }
+  t.same(bought.json(), { data: { ...order, order_number: 1, transaction_number: 1 } })
+  t.equal((await post('/orders', { name: 'Tux', quantity: 1, type: 'sell' })).json().data.transaction_number, 2)
+  t.equal((await post('/orders', { name: 'Tux', quantity: 1 })).json().data.order_number, 3)
+  t.same((await get('/orders/1')).json(), { data: order })
+  t.same((await get('/stocks/Tux')).json().data.quantity, 98)
+})
+
+tap.test('look-ups say where they come from, and never show a stock from before an own order', async t => {
+  const { get, post } = await setUpFrontend(t)
+  t.equal((await get('/products/Tux')).headers['cache-status'], 'bazaar; fwd=miss')
+  t.equal((await get('/products/Tux')).headers['cache-status'], 'bazaar; hit')
+  t.equal((await get('/products')).headers['cache-status'], 'bazaar; fwd=miss')
+
+  await post('/orders', { name: 'Tux', quantity: 1 })
+  const after = await get('/products/Tux')
+  t.equal(after.headers['cache-status'], 'bazaar; hit')
+  t.equal(after.json().data.quantity, 99)
+})
+
+tap.test('every mistake of a client has its answer', async t => {
+  const { app, get, post } = await setUpFrontend(t)
+  const order = { name: 'Tux', quantity: 1 }
+  const long = 'x'.repeat(256)
+  const cases: [
+    what: string,
+    answer: ReturnType<typeof get>,
+    status: number,
+    reason: string,
+    message: RegExp | string,
+  ][] = [
+    [
+      'text for a number',
+      post('/orders', { ...order, quantity: '2' }),
+      400,
+      'INVALID',
+      'quantity must be 1..1000000, got "2"',
+    ],
+    ['nothing', post('/orders', { ...order, quantity: 0 }), 400, 'INVALID', 'quantity must be 1..1000000, got 0'],
+    ['too much', post('/orders', { ...order, quantity: 1_000_001 }), 400, 'INVALID', /1\.\.1000000, got 1000001/],
+    [
+      'a fraction',
+      post('/orders', { ...order, quantity: 1.5 }),
+      400,
+      'INVALID',
+      /a whole number 1\.\.1000000, got 1\.5/,
+    ],
+    ['null', post('/orders', { ...order, quantity: null }), 400, 'INVALID', /quantity must be .* got null/],
+    ['a huge number', post('/orders', '{"name":"Tux","quantity":1e999}'), 400, 'INVALID', /quantity must be/],
+    ['no name', post('/orders', { quantity: 1 }), 400, 'INVALID', 'name is missing'],
+    ['an empty name', post('/orders', { ...order, name: '' }), 400, 'INVALID', /name must be 1–255 characters.*got ""/],
+    ['a long name', post('/orders', { ...order, name: long }), 400, 'INVALID', /name must be 1–255 characters/],
+    ['a control character', post('/orders', { ...order, name: 'a\tb' }), 400, 'INVALID', /got "a\\tb"/],
+    ['a control character', post('/orders', { ...order, name: 'a\u0000' }), 400, 'INVALID', /name must be/],
+    ['an unknown field', post('/orders', { ...order, colour: 1 }), 400, 'INVALID', 'colour is not a known field'],
+    ['a mistyped query', get('/products?limt=5'), 400, 'INVALID', 'querystring.limt is not a known field'],
+    [
+      'another type',
+      post('/orders', { ...order, type: 'lend' }),
+      400,
+      'INVALID',
+      'type must be "buy" or "sell", got "lend"',
+    ],
+    ['an array', post('/orders', [order]), 400, 'INVALID', /body must be an object/],
+    ['NaN', post('/orders', '{"name":"Tux","quantity":NaN}'), 400, 'INVALID', 'body must be JSON, and is not'],
+    ['half a body', post('/orders', '{"name":'), 400, 'INVALID', 'body must be JSON, and is not'],
+    ['an empty object', post('/orders', {}), 400, 'INVALID', 'name is missing'],
+    ['a colon in a name', post('/orders', { ...order, name: 'a:"b' }), 404, 'PRODUCT_NOT_FOUND', /a:\\"b/],
+    ['no body', post('/orders', ''), 400, 'INVALID', 'body must be JSON, and is empty'],
+    [
+      'no list',
+      app.inject({ method: 'PUT', url: '/products', headers: ownerHeaders }),
+      400,
+      'INVALID',
+      'body must be ',
+    ],
+    [
+      'a poisoned body',
+      post('/orders', '{"name":"Tux","quantity":1,"__proto__":{}}'),
+      400,
+      'INVALID',
+      '__proto__ is not a known field',
+    ],
+    [
+      'another poison',
+      post('/orders', '{"name":"Tux","quantity":1,"constructor":{"prototype":1}}'),
+      400,
+      'INVALID',
+      'constructor is not a known field',
+    ],
+    [
+      'a field twice',
+      post('/orders', '{"name":"Tux","quantity":1,"quantity":2}'),
+      400,
+      'INVALID',
+      'body must name each field once',
+    ],
+    ['a deep body', post('/orders', '['.repeat(8000) + ']'.repeat(8000)), 400, 'INVALID', /nested too deeply/],
+    [
+      'a deep name',
+      post('/orders', `{"name":${'['.repeat(8000)}${']'.repeat(8000)},"quantity":1}`),
+      400,
+      'INVALID',
+      /^name must be .*nested too deeply/,
+    ],
+    [
+      'a large body',
+      post('/orders', { ...order, name: 'x'.repeat(17_000) }),
+      413,
+      'BODY_TOO_LARGE',
+      /at most 16384 bytes/,
+    ],
+    [
+      'a form',
+      post('/orders', 'a=1', { 'content-type': 'application/x-www-form-urlencoded' }),
+      400,
+      'INVALID',
+      'body must be JSON, and is not',
+    ],
+    [
+      'a packed body',
+      post('/orders', order, { 'content-encoding': 'gzip' }),
+      415,
+      'UNSUPPORTED_MEDIA_TYPE',
+      'body must come without a content-encoding, got "gzip"',
+    ],
+    [
+      'a packed transfer',
+      post('/orders', order, { 'transfer-encoding': 'gzip, chunked' }),
+      501,
+      'NOT_IMPLEMENTED',
+      'transfer-encoding must be chunked, got "gzip, chunked"',
+    ],
+    [
+      'a bad key',
+      post('/orders', order, { 'idempotency-key': 'a b' }),
+      400,
+      'INVALID',
+      /Idempotency-Key must be 1–255 visible/,
+    ],
+    [
+      'too much bought',
+      post('/orders', { ...order, quantity: 101 }),
+      409,
+      'OUT_OF_STOCK',
+      'Tux: 101 asked, 100 in stock',
+    ],
+    ['an unknown product', post('/orders', { ...order, name: 'Yeti' }), 404, 'PRODUCT_NOT_FOUND', /Yeti/],
+    ['an unknown product', get('/products/Yeti'), 404, 'PRODUCT_NOT_FOUND', 'Yeti: no such product'],
+    ['a long name', get(`/products/${long}`), 400, 'INVALID', /name must be 1–255/],
+    ['a very long name', get(`/products/${'y'.repeat(9000)}`), 400, 'INVALID', /name must be 1–255/],
+    ['a bad escape', get('/products/%zz'), 400, 'INVALID', /%zz/],
+    ['order 0', get('/orders/0'), 400, 'INVALID', /number must be a whole number 1\.\.9007199254740991, got "0"/],
+    ['order 01', get('/orders/01'), 400, 'INVALID', /got "01"/],
+    ['order 1.0', get('/orders/1.0'), 400, 'INVALID', /got "1\.0"/],
+    ['order 2^53', get('/orders/9007199254740992'), 400, 'INVALID', /got "9007199254740992"/],
+    ['an unknown order', get('/orders/9007199254740991'), 404, 'ORDER_NOT_FOUND', /9007199254740991: no such order/],
+    ['an unknown route', get('/nowhere?x=1'), 404, 'ROUTE_NOT_FOUND', 'no route for GET /nowhere'],
+    ['metrics without the token', get('/metrics'), 401, 'UNAUTHORIZED', /must be Bearer/],
+    [
+      'another method',
+      app.inject({ method: 'DELETE', url: '/orders/1' }),
+      405,
+      'METHOD_NOT_ALLOWED',
+      /takes GET, HEAD, PATCH, not DELETE/,
+    ],
+  ]
+
+  for (const [what, asked, status, reason, message] of cases) {
+    const answer = await asked
+    t.match(answer.json(), { error: { code: status, reason, message } }, `${what}: ${answer.body.slice(0, 120)}`)
+    t.equal(answer.statusCode, status)
+    t.equal(answer.headers['cache-control'], 'no-store', what)
+  }
+
+  for (const url of ['/orders', '//orders/']) {
+    t.equal((await app.inject({ method: 'PUT', url, payload: {} })).headers.allow, 'GET, HEAD, POST')
+  }
+})
+
+tap.test('a path may have a slash too many, and a name what a path may not', async t => {
+  const { cluster, get, post } = await setUpFrontend(t, {}, 3)
+  const name = 'a?b#c%2F; d'
+  await cluster.shop.execute({ type: 'product', key: 'new', name, price: 1, quantity: 1 })
+
+  for (const path of ['/products/', '//products', '/products//?limit=5']) {
+    const { statusCode, headers, json } = await get(path)
+    t.match({ statusCode, headers }, { statusCode: 200, headers: { 'cache-control': 'no-store' } }, path)
+    t.ok(Array.isArray(json().data), path)
+  }
+
+  t.equal((await post('/orders/', { name: 'Tux', quantity: 1 })).json().data.number, 1)
+  for (const path of ['/orders/1/', '//orders//1']) t.equal((await get(path)).json().data.number, 1, path)
+  const found = await get(`/products//${encodeURIComponent(name)}/`)
+  t.match(found, { statusCode: 200, headers: { 'cache-control': 'no-store' } })
+  t.equal(found.json().data.name, name)
+
+  await cluster.shop.execute({ type: 'product', key: 'slash', name: 'a/b', price: 2, quantity: 1 })
+  t.match((await get('/products/a%2Fb')).json(), { data: { name: 'a/b', price: 2 } })
+  t.match((await get('/products?name=a%2Fb&name=none&name=Tux')).json(), { data: [{ name: 'a/b' }, { name: 'Tux' }] })
+})
+
+tap.test('JSON is read whatever it is called, unless a page of another site sends it', async t => {
+  const { app } = await setUpFrontend(t)
+  await app.listen({ port: 0, host: '127.0.0.1' })
+  const { port } = app.server.address() as { port: number }
+
+  /** Over a socket, since `fetch` and `inject` give every body a type. */
+  const order = async (...headers: string[]): Promise<number> => {
+    const body = '{"name":"Tux","quantity":1}'
+    const socket = connect({ port, host: '127.0.0.1' }).setEncoding('utf8')
+    const head = ['POST /orders HTTP/1.1', `Host: 127.0.0.1:${port}`, `Content-Length: ${body.length}`, ...headers]
+    socket.write(`${head.join('\r\n')}\r\nConnection: close\r\n\r\n${body}`)
+
+    return Number((await socket.toArray()).join('').slice(9, 12))
+  }
+
+  const json = ['application/json', 'application/json; charset=utf8', 'Application/JSON;Charset="latin1"']
+  const simple = ['application/x-www-form-urlencoded', 'text/plain; charset=ISO-8859-1', 'text/plain;application/json']
+  const broken = ['json', '', 'application/json, text/plain']
+  for (const type of [...json, ...simple, ...broken]) t.equal(await order(`Content-Type: ${type}`), 200, type)
+  t.equal(await order(), 200, 'no type')
+
+  const own = `Origin: http://127.0.0.1:${port}`
+  t.equal(await order(own), 200, 'its own page')
+  for (const foreign of ['Origin: https://shop.example', 'Origin: null', 'Origin: http://127.0.0.1:1']) {
+    t.equal(await order(foreign, 'Content-Type: application/json; charset=utf8'), 200, foreign)
+    t.equal(await order(foreign), 415, `${foreign}, no type`)
+    for (const type of [...simple, ...broken]) t.equal(await order(foreign, `Content-Type: ${type}`), 415, type)
+  }
+})
+
+tap.test('a body may say that it is plain, and in pieces', async t => {
+  const { post } = await setUpFrontend(t)
+  for (const headers of [{ 'content-encoding': 'Identity' }, { 'transfer-encoding': 'Chunked' }]) {
+    t.equal((await post('/orders', { name: 'Tux', quantity: 1 }, headers)).statusCode, 200, JSON.stringify(headers))
+  }
+})
+
+tap.test('names in any script are found, and HEAD is answered', async t => {
+  const { cluster, app, get } = await setUpFrontend(t)
+  await cluster.shop.execute({ type: 'product', key: 'new', name: 'Ünïcörn 🦄', price: 1, quantity: 1 })
+  t.equal((await get(`/products/${encodeURIComponent('Ünïcörn 🦄')}`)).json().data.price, 1)
+
+  const head = await app.inject({ method: 'HEAD', url: '/products/Tux' })
+  t.match(head, { statusCode: 200, body: '' })
+})
+
+tap.test('a repeated key gives the same order, in quotes or bare, and another body is refused', async t => {
+  const { post } = await setUpFrontend(t)
+  const order = { name: 'Tux', quantity: 1 }
+  const numbers = []
+
+  for (const key of ['abc', '"abc"', 'abc']) {
+    numbers.push((await post('/orders', order, { 'idempotency-key': key })).json().data.number)
+  }
+
+  t.same(numbers, [1, 1, 1])
+  const other = await post('/orders', { ...order, quantity: 2 }, { 'idempotency-key': 'abc' })
+  t.match(other.json(), { error: { code: 422, reason: 'KEY_REUSED' } })
+})
+
+tap.test('an idempotency key is 1–255 visible characters', async t => {
+  t.equal(parseIdempotencyKey(undefined), null)
+  t.equal(parseIdempotencyKey('a"b'), 'a"b')
+  t.equal(parseIdempotencyKey('"a\\"b\\\\"'), 'a"b\\')
+  t.equal(parseIdempotencyKey('x'.repeat(255)), 'x'.repeat(255))
+
+  for (const bad of ['', '""', '"', '"a', '"a"b', '"a";p=1', 'a b', '"a b"', 'é', 'x'.repeat(256), '"\\a"', 'a, b']) {
+    t.throws(() => parseIdempotencyKey(bad), { name: 'BazaarError', reason: 'INVALID' }, bad)
+  }
+})
+
+tap.test('products are changed by whoever has the token', async t => {
+  const { app, get, post } = await setUpFrontend(t)
+  const put = (headers = {}) => app.inject({ method: 'PUT', url: '/products/Fox', headers, payload: { price: 9.5 } })
+  for (const headers of [{}, { authorization: 'Bearer wrong' }, { authorization: 'Basic secret' }]) {
+    const answer = await put(headers)
+    t.match(answer.json(), { error: { code: 401, reason: 'UNAUTHORIZED' } })
+    t.equal(answer.headers['www-authenticate'], 'Bearer')
+  }
+
+  t.match((await put(ownerHeaders)).json(), { data: { name: 'Fox', price: 9.5, quantity: 0 } })
+  t.equal((await put({ authorization: `bearer ${ownerToken}` })).statusCode, 200, 'RFC 9110, 11.1: in any case')
+  const added = () => post('/stocks/Fox/stock', { quantity: 50 }, { ...ownerHeaders, 'idempotency-key': 'more' })
+  t.match((await added()).json(), { data: { name: 'Fox', quantity: 50 } })
+  t.match((await added()).json(), { data: { quantity: 50 } }, 'the key makes it once')
+  t.equal((await get('/products/Fox')).json().data.quantity, 50)
+
+  for (const reason of ['', 'a\u0000', 'half \ud83d']) {
+    t.match((await post('/products/Fox/stock', { quantity: 1, reason }, ownerHeaders)).json(), {
+      error: { message: /^reason must/ },
+    })
+  }
+
+  for (const quantity of [0, 1.5, -1_000_001, '1']) {
+    t.match((await post('/products/Fox/stock', { quantity }, ownerHeaders)).json(), { error: { reason: 'INVALID' } })
+  }
+
+  for (const body of [{}, { counted: 1 }, { quantity: 1, counted: 1, seen: 1 }]) {
+    t.match((await post('/products/Fox/stock', body, ownerHeaders)).json(), {
+      error: { message: /quantity, or counted and seen/ },
+    })
+  }
+})
+
+tap.test('without a token of the owner nobody changes products', async t => {
+  const { app } = await setUpFrontend(t, { access: new AccessControl(undefined) })
+  const answer = await app.inject({
+    method: 'PUT',
+    url: '/products/Fox',
+    headers: ownerHeaders,
+    payload: { price: 9.5 },
+  })
+  t.match(answer.json(), { error: { code: 401, reason: 'UNAUTHORIZED' } })
+})
+
+tap.test('without the other processes a request is refused in time, with Retry-After', async t => {
+  const { cluster, get, post } = await setUpFrontend(t, shortTimeouts)
+  await get('/products/Tux')
+  for (const name of ['order-1', 'order-2', 'order-3', 'catalog-1']) cluster.peer(name).kill()
+  const answers = await Promise.all([
+    post('/orders', { name: 'Tux', quantity: 1 }),
+    get('/orders/1'),
+    get('/products/Yeti'),
+    get('/products'),
+  ])
+
+  for (const answer of answers) {
+    t.match(answer.json(), { error: { code: 503, reason: 'NO_QUORUM' } })
+    t.equal(answer.headers['retry-after'], '1')
+  }
+
+  t.equal((await get('/health')).statusCode, 200)
+  t.match((await get('/ready')).json(), {
+    error: { code: 503, message: /^no majority .*: order-1 is down, order-2 is down, order-3 is down$/ },
+  })
+
+  const { data } = (await get('/cluster')).json()
+  t.match(data, {
+    leader: null,
+    replicas: Array(3).fill({ role: 'down' }),
+    catalogs: [{ name: 'catalog-1', role: 'down' }],
+  })
+})
+
+tap.test('a store that cannot take an order is not ready, and says why', async t => {
+  const { cluster, get } = await setUpFrontend(t)
+  const why = async () => (await get('/ready')).json().error?.message ?? null
+  cluster.replicasWithFullDisk.add('order-1')
+  t.equal(await why(), null, 'two of three are a majority')
+
+  cluster.replicasWithFullDisk.add('order-2')
+  const none = 'no majority of order replicas takes orders'
+  t.equal(await why(), `${none}: the disk of order-1 is full, the disk of order-2 is full`)
+
+  cluster.replicasWithFullDisk.delete('order-2')
+  cluster.peer('order-2').kill()
+  t.equal(await why(), `${none}: order-2 is down, the disk of order-1 is full`)
+
+  await cluster.peer('order-2').start()
+  cluster.replicasWithFullDisk.clear()
+  cluster.replicasWithFullDisk.add('order-3')
+  t.equal(await why(), 'the disk of order-3, which leads, is full')
+
+  cluster.replicasWithFullDisk.clear()
+  const leader = cluster.leader
+  cluster.leader = null
+  t.equal(await why(), 'no order replica leads')
+
+  cluster.leader = leader
+  t.equal(await why(), null)
+})
+
+tap.test('a front-end that starts while no order can be stored says why it does not open', async t => {
+  const { cluster } = await setUpFrontend(t)
+  cluster.leader = null
+  cluster.replicasWithFullDisk.add('order-1').add('order-2')
+  const later = startFrontend(t, cluster)
+  const why = /^no majority .* takes orders: the disk of order-1 is full, the disk of order-2 is full$/
+  await waitFor('why', async () => why.test((await later.publicApp.inject('/ready')).json().error.message))
+})
+
+tap.test('a look-up recovers when the catalog comes back, and the cache with the feed', async t => {
+  const { cluster, get, feed } = await setUpFrontend(t)
+  await get('/products/Tux')
+  cluster.peer('catalog-1').kill()
+  await waitFor('the end of the feed', async () => (await feed()) === 'down')
+
+  const asked = get('/products/Tux')
+  await cluster.peer('catalog-1').start()
+  t.equal((await asked).headers['cache-status'], 'bazaar; fwd=miss')
+
+  await waitFor('the feed', async () => (await feed()) === 'up')
+  await waitFor('a hit', async () => (await get('/products/Tux')).headers['cache-status'] === 'bazaar; hit')
+})
+
+tap.test('the cluster is shown as it is', async t => {
+  const { get, internalApp } = await setUpFrontend(t)
+  await get('/products/Tux')
+  await get('/products/Tux')
+  t.match((await get('/cluster')).json().data, {
+    leader: 'order-3',
+    term: 1,
+    replicas: [{ name: 'order-1', role: 'follower', lag: 0 }, { name: 'order-2' }, { name: 'order-3', role: 'leader' }],
+    catalogs: [{ name: 'catalog-1', role: 'catalog', lag: 0 }],
+    frontend: {
+      name: 'frontend-1',
+      cache: { entriesMax: 10, entries: 1, hits: 1, misses: 1, hitRatio: 0.5, feed: 'up' },
+    },
+  })
+  t.match((await internalApp.inject('/metrics')).body, /bazaar_cache_hits_total 1\n/)
+})
+
+tap.test('an order that came whole is answered, whatever follows it on its connection', async t => {
+  const { app, post } = await setUpFrontend(t)
+  await app.listen({ port: 0, host: '127.0.0.1' })
+  const { port } = app.server.address() as { port: number }
+  const body = JSON.stringify({ name: 'Tux', quantity: 1 })
+  const whole = `POST /orders HTTP/1.1\r\nhost: a\r\ncontent-type: application/json\r\ncontent-length: ${body.length}\r\n\r\n${body}`
+
+  const answersTo = async (text: string, end = false): Promise<string[]> => {
+    const socket = connect({ port, host: '127.0.0.1', allowHalfOpen: true }).setEncoding('utf8')
+    socket.write(text, 'latin1')
+    if (end) socket.end()
+    const answers = (await socket.toArray()).join('')
+    socket.destroy()
+
+    return [...answers.matchAll(/HTTP\/1\.1 (\d+) /g)].map(([, status]) => status as string)
+  }
+
+  t.same(await answersTo('GET / HTTP/9.9\r\nbroken\r\n\r\n'), ['400'])
+  t.same(await answersTo(`${whole}x`), ['200', '400'], 'a byte more than was said')
+  t.same(await answersTo(`${whole}${whole}GET / HTTP/9.9\r\n\r\n`), ['200', '200', '400'], 'each in its turn')
+  t.same(await answersTo(`${whole.replace('\r\n\r\n', '\r\nconnection: close\r\n\r\n')}x`), ['200'])
+  t.same(await answersTo(whole, true), ['200'], 'the client closes its side')
+
+  const chunked = whole.replace(/content-length: \d+/, 'transfer-encoding: chunked').replace(body, 'no length\r\n')
+  t.same(await answersTo(chunked), ['400'], 'what did not come whole is not waited for')
+  t.same(await answersTo(whole.replace('Tux', 'T\xffx'), true), ['400'], 'a name that is not UTF-8')
+  t.equal((await post('/orders', { name: 'Tux', quantity: 1 })).json().data.number, 6, 'all others were placed')
+})
+
+tap.test('the configuration has defaults and says what is wrong', async t => {
+  // A supervisor of another release starts it during an upgrade, and names what is off.
+  const off = { BAZAAR_RATE_LIMIT: '0', BAZAAR_CORS: '', BAZAAR_TLS_CERT: '' }
+  const environment = { BAZAAR_NAME: 'frontend-1', BAZAAR_DATA: '/data', ...off }
+  const usual = { port: 8080, cache: 10, catalogs: 1, host: '127.0.0.1', rateLimit: 0, keyPair: null }
+  t.match(readFrontendConfig(environment), usual)
+  t.throws(() => readFrontendConfig({ ...environment, BAZAAR_CACHE: 'many' }), {
+    message: /BAZAAR_CACHE must be an integer 0\.\.1000000, got "many"/,
+  })
+  t.throws(() => readFrontendConfig({ ...environment, ADMIN_TOKEN: 'top secret' }), {
+    message: /^ADMIN_TOKEN must be visible ASCII characters$/,
+  })
+})

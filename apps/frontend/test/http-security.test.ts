@@ -1,0 +1,206 @@
+import { once } from 'node:events'
+import { mkdtempSync, renameSync, rmSync, symlinkSync } from 'node:fs'
+import { type IncomingMessage, request, type Server } from 'node:http'
+import { Agent, get as getSecurely } from 'node:https'
+import { type AddressInfo, connect, createServer, type Socket } from 'node:net'
+import { hostname, tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { text } from 'node:stream/consumers'
+import { connect as connectSecurely, type TLSSocket } from 'node:tls'
+import tap, { type Test } from 'tap'
+import { createSelfSignedCertificate, opensslSkipReason } from '../../../test/support/certificate.ts'
+import { waitFor } from '../../../test/support/wait.ts'
+import { createHostValidator } from '../src/http/browser-security.ts'
+import { getClientKey, limitConnections, maxRateLimitClients, RateLimiter } from '../src/http/rate-limit.ts'
+import { ownerHeaders, setUpFrontend } from './fixtures/frontend.ts'
+
+async function openShop(t: Test, guard: object): Promise<{ port: number; server: Server }> {
+  const { app } = await setUpFrontend(t, { http: guard })
+  await app.listen({ port: 0, host: '127.0.0.1' })
+  return { port: (app.server.address() as { port: number }).port, server: app.server }
+}
+
+tap.test('pages of other origins may use the shop where its owner says so, and read every answer', async t => {
+  const { port } = await openShop(t, { cors: ['https://shop.example'] })
+
+  const ask = async (method: string, path: string, headers: object): Promise<IncomingMessage> => {
+    const asked = request({ port, method, path, headers: { ...headers }, agent: false }).end()
+    const [answer] = (await once(asked, 'response')) as [IncomingMessage]
+    answer.destroy()
+    return answer
+  }
+
+  const origin = 'https://shop.example'
+  const paths = ['/products', '/orders/9', '/nowhere', '/products/%zz', '/orders', '/events']
+  for (const path of paths) {
+    const { headers } = await ask('GET', path, { origin })
+    t.match(headers, { 'access-control-allow-origin': origin, vary: 'Origin', 'cache-control': 'no-store' }, path)
+    const other = await ask('GET', path, { origin: 'https://other.example' })
+    t.notMatch(other.headers, { 'access-control-allow-origin': /./ }, path)
+  }
+
+  const first = { 'access-control-request-method': 'PATCH', 'access-control-request-headers': 'authorization' }
+  const allowed = await ask('OPTIONS', '/orders/1', { origin, ...first })
+  t.match(allowed, { statusCode: 204, headers: { 'access-control-allow-methods': /PATCH/ } })
+  t.match(allowed.headers['access-control-allow-headers'], /^Authorization/, 'a star does not stand for it')
+  t.equal((await ask('OPTIONS', '/orders/1', { origin: 'https://other.example', ...first })).statusCode, 405)
+})
+
+tap.test('without it no other page may', async t => {
+  const { app } = await setUpFrontend(t)
+  const headers = { origin: 'https://shop.example', 'access-control-request-method': 'POST' }
+  t.equal((await app.inject({ method: 'OPTIONS', url: '/orders', headers })).statusCode, 405)
+})
+
+tap.test('an address has its share of requests, and the owner as many as it likes', async t => {
+  const { get } = await setUpFrontend(t, { http: { rateLimit: 20, trustProxy: ['127.0.0.0/8'] } })
+  const from = (address: string, headers = {}) => get('/products/Tux', { 'x-forwarded-for': address, ...headers })
+  const answers = await Promise.all(Array.from({ length: 60 }, () => from('6.6.6.6, 2001:db8::1')))
+  const refused = answers.filter(({ statusCode }) => statusCode === 429)
+  t.ok(refused.length >= 30 && refused.length <= 40, `${refused.length} of 60 were refused`)
+  t.match(refused[0]?.headers, { 'retry-after': '1' })
+  t.match(refused[0]?.json(), { error: { reason: 'TOO_MANY_REQUESTS' } })
+  t.equal((await from('2001:db8:0:1::1')).statusCode, 200, 'another network')
+  t.equal((await from('2001:db8::1', ownerHeaders)).statusCode, 200, 'the owner')
+})
+
+tap.test('an address is taken from a proxy that is trusted alone', async t => {
+  const { get } = await setUpFrontend(t, { http: { rateLimit: 1, trustProxy: ['10.0.0.0/8'] } })
+  await get('/products/Tux', { 'x-forwarded-for': '1.1.1.1' })
+  t.equal((await get('/products/Tux', { 'x-forwarded-for': '2.2.2.2' })).statusCode, 429)
+})
+
+tap.test('requests are counted in little memory, whoever comes', async t => {
+  const limit = new RateLimiter(3)
+  const admitted = [0, 0, 0, 0, 200, 340, 340, 2000, 2000, 2000, 2000].map(now => limit.tryAcquire('a', now))
+  t.same(admitted, [true, true, true, false, false, true, false, true, true, true, false])
+
+  for (let at = 0; at < 2 * maxRateLimitClients; at++) limit.tryAcquire(`${at}`, 0)
+  t.equal(limit.clientCount, maxRateLimitClients)
+  const [one, ...others] = ['2001:db8::1', '2001:DB8:0:0:ffff::', '[2001:db8::2]:443'].map(getClientKey)
+  t.same(others, [one, one], 'of IPv6 the network counts')
+  t.not(getClientKey('2001:db8:0:1::1'), one)
+  t.same(['1.2.3.4', '::ffff:1.2.3.4', '1.2.3.4:80'].map(getClientKey), Array(3).fill('1.2.3.4'))
+  t.same(['', 'unknown', undefined].map(getClientKey), ['', '', ''])
+})
+
+tap.test('a new certificate is shown to new clients, and nobody is cut off', { skip: opensslSkipReason }, async t => {
+  const folder = mkdtempSync(join(tmpdir(), 'bazaar-tls-'))
+  t.teardown(() => rmSync(folder, { recursive: true }))
+  const path = (name: string) => join(folder, name)
+
+  /** As certificate tools do: a new link takes the place of the old one. */
+  const link = (name: string, kind: string) => {
+    symlinkSync(`${name}.${kind}`, path('new'))
+    renameSync(path('new'), path(`live.${kind}`))
+  }
+
+  for (const name of ['first', 'second']) createSelfSignedCertificate(folder, name)
+  for (const kind of ['pem', 'key']) link('first', kind)
+  const { port, server } = await openShop(t, { keyPair: { cert: path('live.pem'), key: path('live.key') } })
+
+  const shown = async () => {
+    const socket = connectSecurely({ port, host: '127.0.0.1', rejectUnauthorized: false })
+    await once(socket, 'secureConnect')
+    const { subject } = socket.getPeerCertificate()
+    socket.destroy()
+
+    return subject.CN
+  }
+
+  const agent = new Agent({ keepAlive: true, maxSockets: 1, rejectUnauthorized: false })
+  t.teardown(() => agent.destroy())
+
+  const lookUp = async (): Promise<TLSSocket> => {
+    const [answer] = (await once(
+      getSecurely({ port, host: '127.0.0.1', path: '/products/Tux', agent }),
+      'response',
+    )) as [IncomingMessage]
+    t.match(JSON.parse(await text(answer)), { data: { name: 'Tux' } })
+
+    return answer.socket as TLSSocket
+  }
+
+  const socket = await lookUp()
+  t.equal(await shown(), 'first')
+  link('second', 'pem')
+  t.equal(await shown(), 'first', 'half a pair is none')
+
+  link('second', 'key')
+  await waitFor('the second certificate', async () => (await shown()) === 'second')
+  t.equal(await lookUp(), socket, 'who is connected goes on')
+
+  const plain = connect(port, '127.0.0.1')
+  plain.write('GET / HTTP/1.1\r\nhost: a\r\n\r\n')
+  t.same(await plain.toArray(), [], 'who does not speak TLS is not kept waiting')
+
+  const beganAt = performance.now()
+  const connections = () => new Promise(resolve => server.getConnections((_error, count) => resolve(count)))
+  await waitFor('all have left but one', async () => (await connections()) === 1)
+  t.ok(performance.now() - beganAt < 5000, 'who leaves during the handshake is not waited for')
+})
+
+tap.test('on the machine itself a page of another name is refused, unless its owner allows it', async t => {
+  const answerTo = async (host: string, port: number): Promise<unknown[]> => {
+    const asked = request({ port, path: '/products/Tux', headers: { host }, agent: false }).end()
+    const [answer] = (await once(asked, 'response')) as [IncomingMessage]
+    const body = JSON.parse(await text(answer))
+    return [answer.statusCode, body.error?.reason]
+  }
+
+  const { port } = await openShop(t, { cors: ['http://allowed.example:5173'] })
+  const own = ['127.0.0.1', 'localhost', '[::1]', 'shop', 'shop.test', 'SHOP.local', hostname()]
+  for (const name of own) t.same(await answerTo(`${name}:${port}`, port), [200, undefined], name)
+  t.same(await answerTo(`other.example:${port}`, port), [421, 'WRONG_HOST'])
+
+  for (const host of ['shop.example', 'shop.example:8443', 'allowed.example:5173']) {
+    t.same(await answerTo(host, port), [200, undefined], `${host}, as a proxy names its public port`)
+  }
+})
+
+tap.test('a foreign name is refused on the usual port too, and whoever came by another way before', async t => {
+  const admits = createHostValidator([])
+  const at = (localAddress: string, localPort: number) => ({ localAddress, localPort }) as Socket
+  t.equal(admits('other.example', at('127.0.0.1', 80)), false)
+  t.equal(admits('other.example', at('192.168.1.5', 80)), true, 'from the network')
+  t.equal(admits('other.example', at('127.0.0.1', 80)), false, 'and then from this machine')
+  t.equal(createHostValidator([])('other.example', at('127.0.0.1', 8080)), true, 'a proxy names its own port')
+
+  const secure = Object.assign(at('127.0.0.1', 443), { encrypted: true })
+  t.equal(admits('other.example', secure), false)
+  t.equal(admits('localhost', secure), true)
+})
+
+tap.test('no address takes all connections, unless it is that of a trusted proxy', async t => {
+  const server = createServer()
+  limitConnections(server, 6, ['127.0.0.3'])
+  server.listen(0, '127.0.0.1')
+  await once(server, 'listening')
+  t.teardown(() => server.close())
+
+  const { port } = server.address() as AddressInfo
+  const open = new Set<Socket>()
+
+  const come = async (localAddress: string) => {
+    const socket = connect({ port, host: '127.0.0.1', localAddress })
+    open.add(socket)
+    socket.on('error', () => {}).once('close', () => open.delete(socket))
+    await once(socket, 'connect')
+  }
+
+  for (let at = 0; at < 5; at++) await come('127.0.0.1')
+  await waitFor('the last two are closed', () => open.size === 3)
+  await come('127.0.0.2')
+  for (const socket of open) socket.destroy()
+  await waitFor('all have left', () => open.size === 0)
+  for (let at = 0; at < 7; at++) await come('127.0.0.3')
+  await waitFor('the last is closed', () => open.size === 6)
+  for (const socket of open) socket.destroy()
+})
+
+tap.test('headers that are too long are told the limit', async t => {
+  const { port } = await openShop(t, {})
+  const socket = connect(port, '127.0.0.1')
+  socket.write(`GET /products HTTP/1.1\r\nhost: x\r\nx: ${'x'.repeat(20_000)}\r\n\r\n`)
+  t.match(Buffer.concat(await socket.toArray()).toString(), /^HTTP\/1\.1 431 .*headers must be at most 16384 bytes/s)
+})

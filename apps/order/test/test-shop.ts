@@ -1,0 +1,58 @@
+import type { Command, CommandResult } from '@bazaar/contract'
+import { FakeClock } from '../../../packages/contract/test/fake-clock.ts'
+import type { InternalCommand } from '../src/domain/command-processor.ts'
+import { Ledger } from '../src/domain/ledger.ts'
+import { Sequencer } from '../src/sequencer.ts'
+import { MemoryLog } from './memory-log.ts'
+
+/** What the products of a test cost. */
+export const testPrice = 25.99
+
+/** A shop over a log of one member, with so many units of each product in stock. */
+export async function createTestShop(stock: Readonly<Record<string, number>>, format: 1 | 2 | 3 | 4 | 5 = 2) {
+  const log = new MemoryLog()
+  const reads = { fail: false }
+  const clock = new FakeClock()
+
+  /** What o'clock the leader believes it to be at the clock's 0, in ms since 1970. */
+  const wallTime = { start: Date.UTC(2026, 0, 1) }
+  const wallClock = () => wallTime.start + clock.now()
+  const ledger = new Ledger(index => {
+    if (reads.fail) throw new Error(`log.jsonl is bad at index ${index}`)
+    return log.readLines(index, index)
+  }, 3)
+  const listeners = { onApplied: () => {} }
+
+  /** Formats up to this one may begin when something needs them. */
+  const formatLimit = { maxVersion: format }
+  const formatPolicy = { canUpgradeTo: (version: number) => version <= formatLimit.maxVersion, zone: 'Europe/Berlin' }
+  const sequencer = new Sequencer({
+    log,
+    ledger,
+    onApplied: () => listeners.onApplied(),
+    wallClock,
+    formatPolicy,
+  })
+  log.becomeLeader()
+
+  const products = Object.entries(stock).map(([name, quantity]): Command => {
+    return { type: 'product', key: `seed:${name}`, name, price: testPrice, quantity }
+  })
+  await sequencer.execute(products)
+  if (format > 1) await sequencer.execute([{ type: 'format', version: 2 }])
+  const execute = (...commands: (Command | InternalCommand)[]): Promise<CommandResult[]> => sequencer.execute(commands)
+
+  return {
+    log,
+    formatLimit,
+    formatPolicy,
+    reads,
+    clock,
+    wallTime,
+    wallClock,
+    ledger,
+    sequencer,
+    listeners,
+    execute,
+  }
+}

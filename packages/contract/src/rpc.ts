@@ -1,0 +1,54 @@
+import Type, { type Static } from 'typebox'
+import { Name, strictObject } from './api.ts'
+import { maxCommandsPerRequest } from './commands.ts'
+import type { ErrorBody } from './errors.ts'
+import { splitLines } from './log-line.ts'
+
+/** A product lookup. The answer must reflect the log up to `index`. If `inside` is true, it includes staff-only fields. */
+export const ProductLookup = strictObject({
+  name: Name,
+  index: Type.Integer({ minimum: 0 }),
+  inside: Type.Optional(Type.Literal(true)),
+})
+
+export type ProductLookup = Static<typeof ProductLookup>
+
+export interface ReadResult<T> {
+  index: number
+  data: T
+}
+
+/** A line of a catalog's `GET /changes`. Without a price, the product went off sale. Without a name, the line is a heartbeat. */
+export interface CatalogChange {
+  index: number
+  name?: string
+  title?: string
+  price?: number
+  quantity?: number
+  perCustomer?: number
+}
+
+export function parseCatalogChanges(lines: Buffer): CatalogChange[] {
+  return splitLines(lines).flatMap(line => (line === '' ? [] : [JSON.parse(line) as CatalogChange]))
+}
+
+/** A kind of call between processes: its path, and the protocol for the HTTP upgrade (RFC 9110, 7.8). */
+export interface RpcEndpoint {
+  readonly path: string
+  readonly protocol: string
+}
+
+/** The RPC endpoint that takes a batch of commands for the leader. It returns one result per command, in the same order. */
+export const commandEndpoint: RpcEndpoint = { path: '/commands', protocol: 'bazaar-commands' }
+export const queryEndpoint: RpcEndpoint = { path: '/queries', protocol: 'bazaar-queries' }
+export const lookupEndpoint: RpcEndpoint = { path: '/lookups', protocol: 'bazaar-lookups' }
+
+/** The size limit of an RPC message. A full batch of commands fits, even if every character is escaped. */
+export const maxRpcMessageBytes = (maxCommandsPerRequest + 1) * 4096
+
+export interface RpcRequest<Asked> {
+  id: number
+  call: Asked
+}
+
+export type RpcResponse<Result> = { id: number; result: Result; error?: undefined } | ({ id: number } & ErrorBody)

@@ -1,0 +1,42 @@
+import Type, { type Static } from 'typebox'
+import { Name, Price, Quantity, strictObject } from './api.ts'
+import { quantityMax } from './limits.ts'
+
+/** A product in the file given to `bazaar up --products`. Without `quantity`, it gets the default stock. */
+export const SeedProduct = strictObject({
+  name: Name,
+  price: Price,
+  quantity: Type.Optional(Type.Integer({ minimum: 0, maximum: quantityMax })),
+  title: Type.Optional(Name),
+  sku: Type.Optional(Name),
+  perCustomer: Type.Optional(Quantity),
+})
+
+export type SeedProduct = Static<typeof SeedProduct>
+
+/** What changed when a shop was started with a list of products (`up --products`). */
+export interface SeedChanges {
+  added: string[]
+  repriced: { name: string; from: number; to: number }[]
+  /** Products whose price was changed by hand. They keep that `price`, although the product file says `listed`. */
+  overruled: { name: string; price: number; listed: number }[]
+  /** Products that were removed from the owner's product file. The shop still sells them. */
+  unlisted: string[]
+  /** New products that were refused, because a shop has at most `listedProductsMax` products. Missing if there are none. */
+  refused?: string[]
+}
+
+export const sampleProducts: readonly SeedProduct[] = [
+  { name: 'Tux', price: 25.99 },
+  { name: 'Fox', price: 19.99 },
+  { name: 'Python', price: 21.49 },
+  { name: 'Whale', price: 34.5 },
+  { name: 'Elephant', price: 29.99 },
+  { name: 'Gopher', price: 18.75 },
+  { name: 'Crab', price: 14.99 },
+  { name: 'Dolphin', price: 27.25 },
+  { name: 'Chess', price: 39.9 },
+  { name: 'Marbles', price: 6.49 },
+  { name: 'Kite', price: 12.0 },
+  { name: 'Robot', price: 45.0 },
+]

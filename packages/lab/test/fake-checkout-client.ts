@@ -1,0 +1,111 @@
+import {
+  BazaarError,
+  type Command,
+  createFormatEvent,
+  decodeLogLine,
+  encodeLogEvent,
+  encodeLogLine,
+  LineCursor,
+  type LogEntry,
+  type LoggedOrder,
+  type OrderDetails,
+  type Product,
+  type SimpleOrder,
+} from '@bazaar/contract'
+import { toOrderDetails } from '../../../apps/frontend/src/orders/order-details.ts'
+import { CommandProcessor, type InternalCommand } from '../../../apps/order/src/domain/command-processor.ts'
+import { Ledger } from '../../../apps/order/src/domain/ledger.ts'
+import type { CheckoutClient } from '../src/workload/checkout-client.ts'
+
+/** By how much the clock goes on with each request, in ms: holds of seconds end within a test. */
+const stepMs = 50
+
+/** The shop's own rules without replicas, disks and network, with a switch for what may go wrong. */
+export class FakeCheckoutClient implements CheckoutClient {
+  readonly #lines: Buffer[] = []
+  readonly #ledger = new Ledger(index => this.#lines[index - 1] as Buffer, 1)
+  #now = Date.UTC(2030, 0)
+  /** Fails the next so many requests. */
+  remainingFailures = 0
+
+  constructor(products: readonly Product[]) {
+    for (const product of products) {
+      this.#append(encodeLogEvent({ type: 'product', ...product, key: `seed ${product.name}` }))
+    }
+    this.#append(encodeLogEvent(createFormatEvent(3, { zone: 'Europe/Berlin' })))
+  }
+
+  get log(): LogEntry[] {
+    return this.#lines.map(line => decodeLogLine(line.toString('latin1')))
+  }
+
+  get orderCount(): number {
+    return this.#ledger.orderCount
+  }
+
+  async products(): Promise<Product[]> {
+    return this.#ledger.listActiveProducts()
+  }
+
+  async lookUp(name: string) {
+    this.#travel()
+    const product = this.#ledger.listActiveProducts().find(product => product.name === name)
+    if (product === undefined) throw new BazaarError('PRODUCT_NOT_FOUND', `no product ${name}`)
+    return { product, hit: null }
+  }
+
+  async execute(command: Command): Promise<OrderDetails> {
+    this.#travel()
+    for (const number of this.#ledger.reservations.takeDue(this.#now, 100)) this.#decide({ type: 'expire', number })
+    const { record, order } = this.#decide(command)
+    return toOrderDetails((record ?? order) as LoggedOrder | SimpleOrder, true, '')
+  }
+
+  async setProduct(command: Command & { type: 'product' }): Promise<void> {
+    this.#travel()
+    this.#decide(command)
+  }
+
+  async findOrder(number: number): Promise<OrderDetails> {
+    this.#travel()
+    const order = this.#ledger.order(number)
+    if (order === null) throw new BazaarError('ORDER_NOT_FOUND', `no order ${number}`)
+    return toOrderDetails(order, true, '')
+  }
+
+  async supportsCarts(): Promise<boolean> {
+    return true
+  }
+
+  async hasReservations(): Promise<boolean> {
+    return this.#ledger.units.held > 0
+  }
+
+  close(): void {}
+
+  #decide(command: Command | InternalCommand) {
+    const ruling = new CommandProcessor(this.#ledger, this.#now).process(command)
+    if (ruling.type === 'refuse') throw ruling.error
+    if (ruling.type === 'join') throw new Error('a batch of one command has no other')
+    if (ruling.type === 'confirm') return ruling.result
+
+    if (ruling.formatUpgrade !== null) this.#append(ruling.formatUpgrade)
+    this.#append(ruling.payload)
+    return ruling.result
+  }
+
+  #append(fact: string): void {
+    const line = Buffer.from(encodeLogLine(this.#lines.length + 1, 1, fact))
+    this.#lines.push(line)
+    const cursor = new LineCursor(line)
+    cursor.next()
+    this.#ledger.apply(cursor)
+  }
+
+  #travel(): void {
+    this.#now += stepMs
+    if (this.remainingFailures === 0) return
+    this.remainingFailures -= 1
+    throw new Error('connection reset')
+  }
+}

@@ -1,0 +1,106 @@
+/**
+ * The column headings in the product exports of other shop systems, such as Shopify: one table per system.
+ * A table's first row has Bazaar's field names (`-` for an ignored column). Each other row has the headings in one language.
+ * A file is recognized by a row's first heading. In a heading, `#` matches any number and `…` any text.
+ */
+const exporters = `
+price             | type | sku           | title  | published      | saleStarts                            | saleEnds                              | available     | quantity   | salePrice         | attribute
+Regular price     | Type | SKU           | Name   | Published      | Date sale price starts                | Date sale price ends                  | In stock?     | Stock      | Sale price        | Attribute # value(s)
+Regulärer Preis   | Typ  | Artikelnummer | Name   | Veröffentlicht | Datum, an dem Angebotspreis beginnt   | Datum, an dem Angebotspreis endet     | Vorrätig?     | Lager      | Angebotspreis     | Attribut # Wert(e)
+Precio normal     | Tipo | SKU           | Nombre | Publicado      | Día en que empieza el precio rebajado | Día en que termina el precio rebajado | ¿Existencias? | Inventario | Precio rebajado   | Valor(es) del atributo #
+Tarif régulier    | Type | UGS           | Nom    | Publié         | Date de début de promo                | Date de fin de promo                  | En stock ?    | Stock      | Tarif promo       | Valeur(s) de l’attribut #
+Prezzo di listino | Tipo | SKU           | Nome   | Pubblicato     | Data di partenza del prezzo in saldo  | Data in cui termina l'offerta         | In stock?     | Magazzino  | Prezzo in offerta | Attributo # valuta(e)
+Reguliere prijs   | Type | SKU           | Naam   | Gepubliceerd   | Startdatum actieprijs                 | Einddatum actieprijs                  | Op voorraad?  | Voorraad   | Actieprijs        | Attribuut # waarde(n)
+Preço             | Tipo | SKU           | Nome   | Publicado      | Data de preço promocional começa em   | Data de preço promocional termina em  | Em estoque?   | Estoque    | Preço promocional | Valores do atributo #
+Preço normal      | Tipo | REF           | Nome   | Publicado      | Data de início do preço promocional   | Data de término do preço promocional  | Em stock?     | Stock      | Preço promocional | Atributo # valor(es)
+
+price                | sku         | title  | quantity | enabled
+Price (tax incl.)    | Reference   | Name   | Quantity | Status
+Final price          | Reference   | Name   | Quantity | Status
+Montant TTC          | Référence   | Nom    | Quantité | État
+Precio (imp. incl.)  | Referencia  | Nombre | Cantidad | Estado
+Prezzo (tasse incl.) | Riferimento | Nome   | Quantità | Stato
+
+group      | price         | sku         | title | variant       | published                 | published | available                 | quantity
+Handle     | Variant Price | Variant SKU | Title | Option# Value | Published                 | Status    | Variant Inventory Tracker | Variant Inventory Qty
+URL handle | Price         | SKU         | Title | Option# value | Published on online store | Status    | Inventory tracker         | Inventory quantity
+
+title     | variant        | sku | price | archived | available | quantity
+Item Name | Variation Name | SKU | Price | Archived | Stockable | Current Quantity…
+
+currency      | title | sku | price | quantity | choices
+CURRENCY_CODE | TITLE | SKU | PRICE | QUANTITY | VARIATION # VALUES
+
+-          | sku | title | available    | price | salePrice  | saleStarts
+image link | id  | title | availability | price | sale price | sale price effective date
+`
+
+/** Maps the column headings of one shop program's export, such as Shopify's, to product fields. `-` means "ignore". */
+export type ExportFormat = readonly (readonly [word: string, field: ProductField | '-'])[]
+
+export const exportFormats: readonly ExportFormat[] = exporters
+  .trim()
+  .split(/\n\n/)
+  .flatMap(table => {
+    const [fields = [], ...languages] = table.split('\n').map(line => line.split('|').map(cell => cell.trim()))
+    return languages.map(headings => {
+      const word = (heading: string) => normalizeHeader(heading) + (heading.endsWith('…') ? '…' : '')
+      return fields.map((field, at) => [word(headings[at] ?? ''), field as ProductField] as const)
+    })
+  })
+
+/** Normalises a heading for matching: lower case, no accents, spaces or punctuation except `?`, and `#` for each number. */
+export function normalizeHeader(heading: string): string {
+  const letters = heading.normalize('NFKD').toLowerCase().replaceAll('_', ' ')
+  return letters.replaceAll(/\d+/g, '#').replaceAll(/[^\p{L}#?]/gu, '')
+}
+
+/**
+ * For each product field, the headings that people use in hand-made lists, in seven languages. Earlier entries win.
+ * An entry such as `name+title` matches the column `name`, but only if the file also has a column `title`.
+ */
+export const headerAliases = {
+  choices: [],
+  sku: [
+    'sku variantsku artikelnummer artikelnr itemno itemnumber articleno articlenumber ugs defaultcode',
+    'reference referenz referencia riferimento referentie internalreference internereferenz referenceinterne referenciainterna riferimentointerno',
+    'artnr artno artikelcode ref refinterne refarticle codearticle codart codicearticolo',
+    // If a file has both `name` and `title`, as Bazaar's own exports do, the column `name` holds the SKU.
+    'name+title',
+  ],
+  group: [],
+  type: [],
+  variant: ['variantvalues attributevalues variantenwerte attributwerte'],
+  attribute: [],
+  published: ['published active veroffentlicht publie publicado pubblicato gepubliceerd'],
+  archived: [],
+  enabled: [],
+  currency: ['currencycode currency wahrungscode wahrung'],
+  perCustomer: ['percustomer'],
+  saleStarts: ['datesalepricestarts salestarts salepriceeffectivedate'],
+  saleEnds: ['datesalepriceends saleends'],
+  salePrice: [
+    'saleprice angebotspreis aktionspreis tarifpromo prixpromo preciorebajado prezzoinofferta actieprijs precopromocional',
+  ],
+  price: [
+    'pricetaxincl pricetaxincluded priceinclvat prixttc montantttc preisinklmwst preisinklsteuern bruttopreis precioimpincl precioimpuestosincl prezzotasseincl prijsinclbtw precocomiva precocomimpostos',
+    'vkbrutto bruttovk verkaufspreisbrutto preisbrutto prixdeventettc prixunitairettc pvttc pvp',
+    'regularprice regularerpreis normalerpreis tarifregulier precionormal prezzodilistino reguliereprijs preconormal',
+    'price variantprice unitprice sellingprice salesprice retailprice listprice preis einzelpreis stuckpreis verkaufspreis vk vkpreis prix prixunitaire prixdevente precio preciounitario preciodeventa prezzo prezzounitario prezzodivendita preco precounitario prijs stukprijs verkoopprijs',
+    'pricetaxexcl pricetaxexcluded prixht montantht precioimpexcl prezzotasseescl vknetto prixdeventeht',
+  ],
+  available: ['availability'],
+  quantity: [
+    'quantity qty stock instock onhand stocklevel stockquantity units menge anzahl bestand lager lagerbestand stuck stuckzahl quantite enstock cantidad existencias inventario quantita giacenza magazzino quantidade estoque aantal voorraad variantinventoryqty inventoryquantity quantityonhand qtyavailable quantiteenmain cantidadalamano verfugbaremenge vorhandenemenge',
+    'qte',
+  ],
+  title: [
+    'name productname articlename itemname productnaam artikelnaam produktname artikelname naam nom nomduproduit nombre nome',
+    'title producttitle bezeichnung artikelbezeichnung produktbezeichnung designation libelle titre titel titulo titolo',
+    'product article item produkt artikel produit producto articulo prodotto articolo produto artigo',
+  ],
+} satisfies Record<string, readonly string[]>
+
+/** What a column of a product file can contain, such as `price` or `title`. */
+export type ProductField = keyof typeof headerAliases
+export const productFields = Object.keys(headerAliases) as readonly ProductField[]

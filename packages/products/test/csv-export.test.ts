@@ -1,0 +1,105 @@
+import t from 'tap'
+import { type ExportTarget, exportProductsCsv, openProductFile, planImport, readProducts } from '../src/index.ts'
+
+const shop = [
+  { name: 'TEA-07', title: 'Green tea; 100 g', price: 5.5, quantity: 38, onShelf: 40, perCustomer: 2 },
+  { name: 'Tea 07', title: 'Schwarzer "Tee", süß', price: 12, quantity: 0 },
+  { name: 'Old mug', sku: '4006381333931', price: 1000, quantity: 1 },
+  { name: '=1+1', title: '-10 % lamp', price: 0.1, quantity: 3 },
+  { name: '新しい', price: 3, quantity: 2 },
+]
+
+/** A table as a strict reader of CSV has it: commas, quotes, the first line as its headings. */
+function rowsOf(sheet: string): Record<string, string>[] {
+  const lines = sheet
+    .replace(/^\ufeff/, '')
+    .split('\r\n')
+    .slice(0, -1)
+  const [headings = [], ...rows] = lines.map(line =>
+    Array.from(line.matchAll(/(?:^|,)(?:"((?:[^"]|"")*)"|([^",]*))/g), ([, quoted, plain = '']) =>
+      quoted === undefined ? plain : quoted.replaceAll('""', '"'),
+    ),
+  )
+
+  return rows.map(cells => Object.fromEntries(headings.map((heading, at) => [heading, cells[at] ?? ''])))
+}
+
+t.test('Shopify takes an export as its documents say what it needs', async t => {
+  const rows = rowsOf(exportProductsCsv(shop, 'shopify'))
+  const handles = rows.map(row => row['URL handle'])
+  t.strictSame(handles, ['tea-07', 'tea-07-2', '4006381333931', '1-1', 'product'])
+  t.match(
+    rows[0],
+    { Title: 'Green tea; 100 g', SKU: 'TEA-07', Price: '5.50', 'Inventory quantity': '38' },
+    'without what is sold',
+  )
+  t.match(rows[2], { Title: 'Old mug', SKU: '4006381333931' }, 'a number stays what it is')
+  t.match(rows[3], { Title: '-10 % lamp', SKU: '=1+1' })
+
+  for (const row of rows) {
+    t.match(row, { 'Option1 name': 'Title', 'Option1 value': 'Default Title' }, 'it has one variant')
+    t.match(row, { 'Inventory tracker': 'shopify', 'Continue selling when out of stock': 'DENY', Status: 'Active' })
+    t.match(row.Price, /^\d+\.\d\d$/)
+  }
+})
+
+t.test('WooCommerce takes an export as its documents say what it needs', async t => {
+  const rows = rowsOf(exportProductsCsv(shop, 'woocommerce'))
+  t.match(rows[0], { Type: 'simple', SKU: 'TEA-07', Name: 'Green tea; 100 g', Published: '1', Stock: '38' })
+  t.match(rows[1], { 'In stock?': '0', 'Regular price': '12.00' })
+  t.match(rows[2], { SKU: '4006381333931' })
+  t.match(rows[3], { SKU: "'=1+1", Name: "'-10 % lamp" }, 'as its own exporter writes what could be a formula')
+})
+
+t.test('an export for another shop comes back without a difference', async t => {
+  for (const reader of ['shopify', 'woocommerce', 'spreadsheet'] satisfies ExportTarget[]) {
+    const file = await openProductFile(Buffer.from(exportProductsCsv(shop, reader)), 'export.csv')
+    const { products, isThirdPartyExport } = readProducts(file)
+    t.equal(isThirdPartyExport, reader !== 'spreadsheet', 'an export for another shop is no count of the shelf')
+
+    const { lines } = planImport(products, shop, { counted: !isThirdPartyExport, removeOthers: true })
+    const kept = ['quantities not taken (--counted takes them): "Green tea; 100 g" 40 → 38']
+    t.strictSame(lines, isThirdPartyExport ? kept : [], reader)
+  }
+})
+
+/** How many units a shop sells of a row that it has imported, by the rules in its documents about product files. */
+const importers = {
+  shopify(row: Record<string, string>): number {
+    if (row.Status?.toLowerCase() !== 'active' || row['Published on online store']?.toLowerCase() === 'false') return 0
+    const isLimited =
+      row['Inventory tracker'] === 'shopify' && row['Continue selling when out of stock']?.toLowerCase() !== 'continue'
+    return isLimited ? Number(row['Inventory quantity'] || 0) : Number.POSITIVE_INFINITY
+  },
+  woocommerce(row: Record<string, string>): number {
+    if (row.Published !== '1') return 0
+    // Only a number under Stock makes WooCommerce count the units.
+    if (!/^\d+$/.test(row.Stock ?? '')) return row['In stock?'] === '0' ? 0 : Number.POSITIVE_INFINITY
+    return ['1', 'notify'].includes(row['Backorders allowed?'] ?? '0') ? Number.POSITIVE_INFINITY : Number(row.Stock)
+  },
+}
+
+t.test('another shop sells what is free here, and nothing that is held or paid', async t => {
+  const products = [
+    { name: 'SOME', price: 1.125, quantity: 5, onShelf: 10 },
+    { name: 'ALL-PAID', price: 2, quantity: 0, onShelf: 3 },
+    { name: 'UNTOUCHED', price: 3, quantity: 1200 },
+  ]
+
+  for (const reader of ['shopify', 'woocommerce'] as const) {
+    const sold = rowsOf(exportProductsCsv(products, reader)).map(row => [
+      row.SKU,
+      importers[reader](row),
+      row.Price ?? row['Regular price'],
+    ])
+    t.strictSame(
+      sold,
+      [
+        ['SOME', 5, '1.125'],
+        ['ALL-PAID', 0, '2.00'],
+        ['UNTOUCHED', 1200, '3.00'],
+      ],
+      reader,
+    )
+  }
+})

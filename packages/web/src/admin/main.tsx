@@ -1,0 +1,26 @@
+import { render } from 'preact'
+import { ApiRequestError } from '../shared/api.ts'
+import { installClickGuard } from '../shared/ui/click-guard.ts'
+import { installFocusRecovery } from '../shared/ui/focus.ts'
+import { App } from './app.tsx'
+import { resumeOutbox } from './outbox.ts'
+import { handleFileDrop } from './products/import-view.tsx'
+import { startRouter } from './router.ts'
+import { subscribeToShop } from './shop-state.ts'
+import { restoreSavedLanguage } from './ui/language-select.tsx'
+import { handleKeyboardShortcut } from './ui/split-view.tsx'
+
+// Keeps failed API requests out of the browser's console. The page has its own notice for an unreachable shop.
+addEventListener('unhandledrejection', event => {
+  if (event.reason instanceof ApiRequestError) event.preventDefault()
+})
+
+addEventListener('keydown', handleKeyboardShortcut)
+for (const kind of ['dragover', 'dragleave', 'drop'] as const) addEventListener(kind, handleFileDrop)
+restoreSavedLanguage()
+startRouter()
+installFocusRecovery()
+installClickGuard()
+subscribeToShop()
+resumeOutbox()
+render(<App />, document.body)

@@ -1,0 +1,56 @@
+import { ApiRequestError, sessionRevokedAt } from '../shared/api.ts'
+import { t } from '../shared/i18n.ts'
+import { Button, TextField } from '../shared/ui/components.tsx'
+import { formatDateTime } from './format.ts'
+import {
+  acceptInvitation,
+  isSignedOut,
+  type PendingInvitation,
+  pendingInvitation,
+  signIn,
+  signOut,
+} from './shop-state.ts'
+import { Form, type GetFormField } from './ui/form.tsx'
+
+export function SignInForm({ title }: { title: string }) {
+  const submit = async (field: GetFormField) => {
+    if (!(await signIn(field('token')))) throw new ApiRequestError('UNREACHABLE', t('that is not this shop’s token'))
+  }
+
+  return (
+    <Form class="card sign-in" onSubmit={submit}>
+      <h2>{title}</h2>
+      {isSignedOut.value && (
+        <p>
+          {sessionRevokedAt.value !== null &&
+            t('The owner ended your access at {time}.', { time: formatDateTime(sessionRevokedAt.value) })}{' '}
+          {t('What you did before is saved. What you have typed is still here.')}
+        </p>
+      )}
+      <p class="note">{t('Ask the owner for a link. The owner’s own is what <code>bazaar up</code> prints.')}</p>
+      <TextField label={t('Or type a token')} name="token" type="password" required />
+      <div class="row">
+        <Button class="main" type="submit" label={t('Sign in')} />
+        {isSignedOut.value && <Button onClick={signOut} label={t('Go on without')} />}
+      </div>
+    </Form>
+  )
+}
+
+/** Asks for a click before using a one-time sign-in link, so that e-mail scanners that open links do not use it up. */
+export function AcceptInvitationForm({ invitation }: { invitation: PendingInvitation }) {
+  const goOn = () => {
+    pendingInvitation.value = null
+  }
+
+  return (
+    <Form class="card sign-in" onSubmit={() => acceptInvitation(invitation)}>
+      <h2>{t('Welcome to this shop.')}</h2>
+      <p class="note">{t('This link signs you in once, on this device.')}</p>
+      <div class="row">
+        <Button class="main" type="submit" label={t('Sign in')} />
+        <Button onClick={goOn} label={t('Go on without')} />
+      </div>
+    </Form>
+  )
+}

@@ -1,0 +1,88 @@
+import { signal } from '@preact/signals'
+import { requestWithRetry } from '../shared/api.ts'
+import { t } from '../shared/i18n.ts'
+import { Button, TextField } from '../shared/ui/components.tsx'
+import { useAction } from '../shared/ui/hooks.ts'
+import { checkoutOrder, formatLongDateTime } from './order-status-view.tsx'
+
+type Receipt = Record<'at' | 'name', string> & { number: number; isMailed: boolean }
+
+const receipt = signal<Receipt | null>(null)
+
+const reasons: Readonly<Record<string, string>> = {
+  ORDER_NOT_FOUND: t('No order has this number and this e-mail address.'),
+  WRONG_STATE: t('This order was not paid, so there is no contract.'),
+}
+
+/**
+ * The form to withdraw from a purchase. EU law (Directive 2011/83/EU, Article 11a) requires two steps: an always visible
+ * button that leads here, then a confirmation. The receipt must show the customer's statement, with date and time.
+ */
+export function WithdrawalView({ checkoutSessionId }: { checkoutSessionId: string | null }) {
+  const { run, error: refusal } = useAction()
+  if (receipt.value !== null) {
+    const { number, name, at, isMailed } = receipt.value
+    return (
+      <section role="status">
+        <h1>{t('Your withdrawal has arrived.')}</h1>
+        <p class="text why">
+          {t('I withdraw from the contract of order {number}.', { number })}
+          {`\n${name}\n${formatLongDateTime(at)}`}
+        </p>
+        <p class="note">
+          {isMailed
+            ? t('This receipt is also on its way to your e-mail address.')
+            : t('Please print or save this receipt.')}
+        </p>
+        <Button onClick={() => print()} label={t('Print')} />
+      </section>
+    )
+  }
+
+  const send = async (event: SubmitEvent) => {
+    event.preventDefault()
+    const fields = new FormData(event.currentTarget as HTMLFormElement)
+    const name = String(fields.get('name')).trim()
+    const order =
+      checkoutSessionId === null
+        ? { number: Number(fields.get('number')), email: String(fields.get('email')).trim() }
+        : { page: checkoutSessionId }
+    const { data } = await requestWithRetry<{ data: Omit<Receipt, 'name'> }>('POST', '/withdrawals', {
+      body: { ...order, name },
+      authToken: null,
+    })
+    receipt.value = { ...data, name }
+  }
+
+  return (
+    <form onSubmit={event => run(() => send(event))}>
+      <h1>{t('Withdraw from contract')}</h1>
+      <p class="why">
+        {checkoutOrder.value && t('Order {number}.', { number: checkoutOrder.value.number })}{' '}
+        {t('You need not give a reason.')}
+      </p>
+      <TextField label={t('Your name')} name="name" autocomplete="name" maxLength={200} required />
+      {checkoutSessionId === null && (
+        <>
+          <TextField
+            label={t('Number of the order')}
+            name="number"
+            inputMode="numeric"
+            pattern="[1-9]\d{0,14}"
+            required
+          />
+          <TextField
+            label={t('E-mail address that you gave when you paid')}
+            name="email"
+            type="email"
+            autocomplete="email"
+            maxLength={320}
+            required
+          />
+        </>
+      )}
+      <p role="alert">{refusal && (reasons[refusal.reason] ?? t('The shop does not answer. Please try again.'))}</p>
+      <Button class="main" type="submit" label={t('Confirm withdrawal')} />
+    </form>
+  )
+}

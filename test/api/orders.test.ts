@@ -1,0 +1,4 @@
+import t from 'tap'
+import { runOrderScenarios } from '../support/scenarios/orders.ts'
+
+await runOrderScenarios(t)
