@@ -9,10 +9,10 @@ import { connect as connectTls } from 'node:tls'
 import { parseNodeAddress, pollUntil } from '@bazaar/contract'
 import { socketPath } from '@bazaar/data-directory'
 import t, { type Test } from 'tap'
-import { assertDataDirectoryMatchesNode, createHandshake } from '../src/handshake.ts'
-import { NodeLinks } from '../src/machine-link.ts'
-import { type ClusterNodes, resolveClusterNodes } from '../src/nodes.ts'
-import { type ClusterSettings, defaultSettings } from '../src/topology.ts'
+import { assertDataDirectoryMatchesNode, createHandshake } from '../../src/handshake.ts'
+import { NodeLinks } from '../../src/machine-link.ts'
+import { type ClusterNodes, resolveClusterNodes } from '../../src/nodes.ts'
+import { type ClusterSettings, defaultSettings } from '../../src/topology.ts'
 
 const patienceMs = 20_000
 const root = mkdtempSync(join(tmpdir(), 'bazaar-test-'))

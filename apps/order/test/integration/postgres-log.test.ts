@@ -5,12 +5,12 @@ import { newestFormat } from '@bazaar/client/log-entry'
 import { encodeLogEvent, type LogEvent } from '@bazaar/contract'
 import pg from 'pg'
 import t from 'tap'
-import { postgresSkipReason, ReplicatedPostgresServer } from '../../../test/support/postgres.ts'
-import { waitFor } from '../../../test/support/wait.ts'
-import { minBulkFetchLines } from '../src/postgres-log/log-cache.ts'
-import { openPostgresLog } from '../src/postgres-log/open-postgres-log.ts'
-import { PostgresSession } from '../src/postgres-log/session.ts'
-import { type Harness, type Member, runReplicatedLogSuite } from './replicated-log-suite.ts'
+import { postgresSkipReason, ReplicatedPostgresServer } from '../../../../test/support/postgres.ts'
+import { waitFor } from '../../../../test/support/wait.ts'
+import { minBulkFetchLines } from '../../src/postgres-log/log-cache.ts'
+import { openPostgresLog } from '../../src/postgres-log/open-postgres-log.ts'
+import { PostgresSession } from '../../src/postgres-log/session.ts'
+import { type Harness, type Member, runReplicatedLogSuite } from '../replicated-log-suite.ts'
 
 interface DatabaseMember extends Member {
   readonly warnings: string[]

@@ -1,11 +1,11 @@
 import { spawnSync } from 'node:child_process'
 import { join } from 'node:path'
 import t from 'tap'
-import { startMockStripe } from '../../../test/support/mocks/stripe.ts'
-import { amountOf, fromMinorUnits, toMinorUnits } from '../src/store/amounts.ts'
-import { Stripe } from '../src/store/stripe.ts'
+import { startMockStripe } from '../../../../test/support/mocks/stripe.ts'
+import { amountOf, fromMinorUnits, toMinorUnits } from '../../src/store/amounts.ts'
+import { Stripe } from '../../src/store/stripe.ts'
 
-const root = join(import.meta.dirname, '../../..')
+const root = join(import.meta.dirname, '../../../..')
 
 t.test('Stripe takes what the store sends, and answers with what the store reads, by its own types', async t => {
   const rules = '--noEmit --ignoreConfig --strict --skipLibCheck --module nodenext --target es2024 --types node'

@@ -2,7 +2,7 @@ import { once } from 'node:events'
 import { type AddressInfo, connect, type Socket } from 'node:net'
 import { buildService } from '@bazaar/service'
 import t, { type Test } from 'tap'
-import { waitFor } from '../../../test/support/wait.ts'
+import { waitFor } from '../../../../test/support/wait.ts'
 
 const get = (path: string): string => `GET ${path} HTTP/1.1\r\nhost: x\r\n\r\n`
 const post = (path: string): string => `POST ${path} HTTP/1.1\r\nhost: x\r\ncontent-length: 0\r\n\r\n`

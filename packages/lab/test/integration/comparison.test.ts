@@ -3,8 +3,8 @@ import {
   buildComparisonReport,
   type ComparisonResult,
   startReferenceServices,
-} from '../src/bench/comparison/comparison.ts'
-import { findPostgresBinDirectory, PostgresServer } from '../src/bench/comparison/postgres-server.ts'
+} from '../../src/bench/comparison/comparison.ts'
+import { findPostgresBinDirectory, PostgresServer } from '../../src/bench/comparison/postgres-server.ts'
 
 const measured = (perSecond: number) => {
   const times = { count: 100, mean: 1, ci95: 0.1, p50: 1000 / perSecond, p90: 2, p99: 3, max: 4 }

@@ -8,10 +8,10 @@ import { CatalogClient } from '@bazaar/client'
 import type { CatalogChange } from '@bazaar/contract'
 import { socketPath } from '@bazaar/data-directory'
 import t, { type Test } from 'tap'
-import { waitFor } from '../../../test/support/wait.ts'
-import { FakeCluster } from './fake-cluster.ts'
+import { waitFor } from '../../../../test/support/wait.ts'
+import { FakeCluster } from '../fake-cluster.ts'
 
-const main = fileURLToPath(new URL('../dist/bundle.js', import.meta.url))
+const main = fileURLToPath(new URL('../../dist/bundle.js', import.meta.url))
 
 /** The real process of a catalog, on a folder of its own with a fake cluster of order replicas. */
 async function setUp(t: Test) {

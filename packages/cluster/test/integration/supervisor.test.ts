@@ -24,16 +24,16 @@ import { findHighestTermLeader } from '@bazaar/client'
 import { pollUntil } from '@bazaar/contract'
 import { socketPath } from '@bazaar/data-directory'
 import t, { type Test } from 'tap'
-import { type ClusterControl, createLocalControl } from '../src/control.ts'
-import { connectCluster } from '../src/control-client.ts'
-import { startControlServer } from '../src/control-server.ts'
-import { getOrCreateAdminToken } from '../src/data-directory.ts'
-import { minStableUptimeMs, restartDelayMs, type SupervisorNotice } from '../src/managed-process.ts'
-import { maxLogFileBytes, ProcessOutput } from '../src/process-output.ts'
-import { calculateReadyTimeoutMs } from '../src/startup-timeout.ts'
-import { probeHealth, sendProcessRequest } from '../src/status.ts'
-import { Supervisor } from '../src/supervisor.ts'
-import { buildTopology, defaultSettings, type ProcessSpec } from '../src/topology.ts'
+import { type ClusterControl, createLocalControl } from '../../src/control.ts'
+import { connectCluster } from '../../src/control-client.ts'
+import { startControlServer } from '../../src/control-server.ts'
+import { getOrCreateAdminToken } from '../../src/data-directory.ts'
+import { minStableUptimeMs, restartDelayMs, type SupervisorNotice } from '../../src/managed-process.ts'
+import { maxLogFileBytes, ProcessOutput } from '../../src/process-output.ts'
+import { calculateReadyTimeoutMs } from '../../src/startup-timeout.ts'
+import { probeHealth, sendProcessRequest } from '../../src/status.ts'
+import { Supervisor } from '../../src/supervisor.ts'
+import { buildTopology, defaultSettings, type ProcessSpec } from '../../src/topology.ts'
 
 const stub = fileURLToPath(new URL('stub.mjs', import.meta.url))
 const patienceMs = 10_000
@@ -257,7 +257,7 @@ t.test('a process that cannot be started for a while is started as soon as it ca
 t.test('a supervisor with too many open files goes on, and starts what died once there are fewer', async t => {
   const data = folder(t)
   const script = join(data, 'supervise.ts')
-  const source = (file: string) => JSON.stringify(new URL(`../src/${file}`, import.meta.url).href)
+  const source = (file: string) => JSON.stringify(new URL(`../../src/${file}`, import.meta.url).href)
   writeFileSync(
     script,
     `import { closeSync, openSync } from 'node:fs'
@@ -401,7 +401,7 @@ t.test('the door is closed before what is behind it', async t => {
 t.test('nothing outlives a supervisor that was killed, not even a paused process', async t => {
   const data = folder(t)
   const script = join(data, 'supervise.ts')
-  const source = (file: string) => JSON.stringify(new URL(`../src/${file}`, import.meta.url).href)
+  const source = (file: string) => JSON.stringify(new URL(`../../src/${file}`, import.meta.url).href)
   writeFileSync(
     script,
     `import { Supervisor } from ${source('supervisor.ts')}

@@ -12,16 +12,16 @@ import type { Message } from '@bazaar/raft'
 import { DurableJSONFile } from '@bazaar/service'
 import type { Adapter } from 'lowdb'
 import t, { type Test } from 'tap'
-import { waitFor } from '../../../test/support/wait.ts'
-import { type Disk, type DiskFile, realDisk } from '../src/log/disk.ts'
-import { createLogEntry } from '../src/log/log-file.ts'
-import { checkpointIntervalMs, maxQueuedMessages, RaftLog } from '../src/raft-log/raft-log.ts'
-import { recoverReplica, StateFile, type StoredReplicaState } from '../src/raft-log/recovery.ts'
-import { Ticker } from '../src/raft-log/ticker.ts'
-import { type Transport, UnixTransport } from '../src/raft-log/transport.ts'
-import { VoteHistory } from '../src/raft-log/vote-history.ts'
-import { appendUnlessFull, createFaultyFile, diskFullError } from './faulty-file.ts'
-import { type Harness, type Member, runReplicatedLogSuite } from './replicated-log-suite.ts'
+import { waitFor } from '../../../../test/support/wait.ts'
+import { type Disk, type DiskFile, realDisk } from '../../src/log/disk.ts'
+import { createLogEntry } from '../../src/log/log-file.ts'
+import { checkpointIntervalMs, maxQueuedMessages, RaftLog } from '../../src/raft-log/raft-log.ts'
+import { recoverReplica, StateFile, type StoredReplicaState } from '../../src/raft-log/recovery.ts'
+import { Ticker } from '../../src/raft-log/ticker.ts'
+import { type Transport, UnixTransport } from '../../src/raft-log/transport.ts'
+import { VoteHistory } from '../../src/raft-log/vote-history.ts'
+import { appendUnlessFull, createFaultyFile, diskFullError } from '../faulty-file.ts'
+import { type Harness, type Member, runReplicatedLogSuite } from '../replicated-log-suite.ts'
 
 const members = [1, 2, 3]
 
@@ -811,7 +811,7 @@ t.test('ticks are counted late, all together, and the replica wakes up only for 
 
 t.test('a second process on the folder of a replica ends before it touches anything', async t => {
   const data = mkdtempSync(join(tmpdir(), 'bazaar-claim-'))
-  const main = fileURLToPath(new URL('../src/main.ts', import.meta.url))
+  const main = fileURLToPath(new URL('../../src/main.ts', import.meta.url))
 
   const start = () => {
     const env = { BAZAAR_NAME: 'order-1', BAZAAR_DATA: data, BAZAAR_REPLICAS: '1' }

@@ -7,8 +7,8 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { text } from 'node:stream/consumers'
 import tap, { type Test } from 'tap'
-import { waitFor } from '../../../test/support/wait.ts'
-import { ownerHeaders, setUpFrontend } from './fixtures/frontend.ts'
+import { waitFor } from '../../../../test/support/wait.ts'
+import { ownerHeaders, setUpFrontend } from '../fixtures/frontend.ts'
 
 /** Debian has both in folders that only root has on its path. */
 const env = { ...process.env, PATH: `${process.env.PATH}:/usr/sbin` }

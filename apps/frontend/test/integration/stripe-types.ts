@@ -1,5 +1,5 @@
 import type Stripe from 'stripe'
-import type { Charge, PageRequest, PaymentIntent, PaymentPage } from '../src/store/stripe.ts'
+import type { Charge, PageRequest, PaymentIntent, PaymentPage } from '../../src/store/stripe.ts'
 
 /** Compiles only while Stripe takes what the store sends, and answers with what the store reads: `stripe.test.ts` tries it. */
 type Fits<Given extends Wanted, Wanted> = Given

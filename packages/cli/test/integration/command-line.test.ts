@@ -13,14 +13,14 @@ import { buildTopology, defaultSettings, getOrCreateAdminToken, type SupervisorN
 import { shopSettings, splitPostgresUrl, toFlagName } from '@bazaar/contract'
 import { exportPaymentsCsv } from '@bazaar/products'
 import t, { type Test } from 'tap'
-import { deployCheckCommand } from '../src/commands/deploy.ts'
-import { formatOrdersCsv } from '../src/commands/orders.ts'
-import { formatSupervisorStatus } from '../src/commands/status.ts'
-import { tokenCommand } from '../src/commands/token.ts'
-import { checkEnvironmentVariables, resolveUpOptions, validateTlsOptions } from '../src/commands/up.ts'
-import { columnOption, parseColumnOptions, readProductFile } from '../src/products/product-file.ts'
-import { createEventFormatter } from '../src/startup/banner.ts'
-import { deployUnitsCommand, renderUnitFiles } from '../src/systemd/units.ts'
+import { deployCheckCommand } from '../../src/commands/deploy.ts'
+import { formatOrdersCsv } from '../../src/commands/orders.ts'
+import { formatSupervisorStatus } from '../../src/commands/status.ts'
+import { tokenCommand } from '../../src/commands/token.ts'
+import { checkEnvironmentVariables, resolveUpOptions, validateTlsOptions } from '../../src/commands/up.ts'
+import { columnOption, parseColumnOptions, readProductFile } from '../../src/products/product-file.ts'
+import { createEventFormatter } from '../../src/startup/banner.ts'
+import { deployUnitsCommand, renderUnitFiles } from '../../src/systemd/units.ts'
 import {
   createProgressBar,
   createTerminalProgressBar,
@@ -34,8 +34,8 @@ import {
   parseSettingOptions,
   runCommand,
   writeOutput,
-} from '../src/terminal/index.ts'
-import { runTestFile } from '../src/testing/run-test-file.ts'
+} from '../../src/terminal/index.ts'
+import { runTestFile } from '../../src/testing/run-test-file.ts'
 
 const command = defineCommand({
   meta: { name: 'kill', description: 'Kills a process.' },
@@ -106,7 +106,7 @@ Usage: bazaar up [OPTIONS]
 })
 
 t.test('what was started with nohup goes on without its terminal; what it starts does not', async t => {
-  const interruption = JSON.stringify(new URL('../src/terminal/signals.ts', import.meta.url).href)
+  const interruption = JSON.stringify(new URL('../../src/terminal/signals.ts', import.meta.url).href)
   const source = `import { interruptions } from ${interruption}; console.log(...interruptions, process.env.BAZAAR_NOHUP)`
 
   const said = (nohup: string) => {
@@ -424,7 +424,7 @@ t.test('there is a bar only on a terminal that can take it away again', async t 
 
 t.test('an interruption takes the bar away for good, and waits for all that has to end', async t => {
   const [progress, interruption] = ['progress-bar', 'interruption'].map(name =>
-    JSON.stringify(new URL(`../src/terminal/${name}.ts`, import.meta.url).href),
+    JSON.stringify(new URL(`../../src/terminal/${name}.ts`, import.meta.url).href),
   )
   const source = `
     import { progressOn } from ${progress}
@@ -580,14 +580,14 @@ t.test('a shop that is deployed is waited for, and neither its stock nor its pri
 })
 
 t.test('help needs neither the tools for AWS nor a deployment', async t => {
-  const main = fileURLToPath(new URL('../dist/main.js', import.meta.url))
+  const main = fileURLToPath(new URL('../../dist/main.js', import.meta.url))
   const words = ['deploy', 'bench', '--clients', '9', '-h']
   const { stdout, stderr } = spawnSync(process.execPath, [main, ...words], { encoding: 'utf8' })
   t.match({ stdout, stderr }, { stdout: /^Usage: bazaar deploy /m, stderr: /^$/ })
 })
 
 t.test('the unit of a shop outlives an upgrade of Node, and has the supervisor stop the others', async t => {
-  const main = fileURLToPath(new URL('../dist/main.js', import.meta.url))
+  const main = fileURLToPath(new URL('../../dist/main.js', import.meta.url))
   const words = ['service', 'install', '--print', '--data', '/srv/my shop']
   const { stdout } = spawnSync(process.execPath, [main, ...words], { encoding: 'utf8' })
   t.match(stdout, /\nExecStart="\S+\/node" "\S+" up\n/)
@@ -596,7 +596,7 @@ t.test('the unit of a shop outlives an upgrade of Node, and has the supervisor s
 })
 
 t.test('the help names every command that there is', async t => {
-  const main = fileURLToPath(new URL('../dist/main.js', import.meta.url))
+  const main = fileURLToPath(new URL('../../dist/main.js', import.meta.url))
   const run = (word: string) => spawnSync(process.execPath, [main, word], { encoding: 'utf8' })
   const known = /it is one of (.*)/.exec(run('no-command').stderr)?.[1]?.split(', ')
   t.strictSame(
