@@ -1,6 +1,6 @@
 import type { DiskFile } from '../src/log/disk.ts'
 
-/** The file, with some of its calls replaced, for faults. */
+/** Wraps a file and replaces some of its methods, in order to inject faults. */
 export function createFaultyFile(real: DiskFile, faults: Partial<Omit<DiskFile, 'size'>>): DiskFile {
   return {
     get size() {
@@ -18,12 +18,12 @@ export function createFaultyFile(real: DiskFile, faults: Partial<Omit<DiskFile, 
   }
 }
 
-/** What a call to a full disk throws. */
+/** The error that a write to a full disk throws. */
 export function diskFullError(code = 'ENOSPC'): Error {
   return Object.assign(new Error('no space left on device'), { code })
 }
 
-/** A call to `append` that finds the disk full while `isFull` says so. */
+/** An `append` method that fails with a full disk while `isFull` returns true. */
 export function appendUnlessFull(real: DiskFile, isFull: () => boolean, code?: string): DiskFile['append'] {
   return bytes => {
     if (isFull()) throw diskFullError(code)

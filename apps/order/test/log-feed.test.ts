@@ -11,12 +11,12 @@ import { realDisk } from '../src/log/disk.ts'
 import { LogFeed, logHeartbeatMs } from '../src/log/log-feed.ts'
 import { createLogEntry, LogFile } from '../src/log/log-file.ts'
 
-const folder = mkdtempSync(join(tmpdir(), 'bazaar-feed-'))
-t.teardown(() => rmSync(folder, { recursive: true }))
+const directory = mkdtempSync(join(tmpdir(), 'bazaar-feed-'))
+t.teardown(() => rmSync(directory, { recursive: true }))
 
-/** A log on disk whose memory is short, so that what was read is soon overwritten, and its feed over HTTP. */
+/** Serves a feed over HTTP from a log with a tiny cache, so that buffers it has returned are soon overwritten. */
 async function startFeed(t: Test) {
-  const logFile = new LogFile(await realDisk.open(join(folder, 'log.jsonl')), null, {
+  const logFile = new LogFile(await realDisk.open(join(directory, 'log.jsonl')), null, {
     minLines: 4,
     initialBytes: 1 << 12,
   })
@@ -30,7 +30,7 @@ async function startFeed(t: Test) {
 
   const feed = new LogFeed(log, systemClock)
   const server = createServer((_, response) => feed.subscribe(response, 0))
-  const socketPath = join(folder, 'feed.sock')
+  const socketPath = join(directory, 'feed.sock')
   await new Promise<void>(resolve => server.listen(socketPath, resolve))
   t.teardown(() => {
     feed.close()
@@ -39,17 +39,17 @@ async function startFeed(t: Test) {
     logFile.close()
   })
 
-  const answer = await new Promise<IncomingMessage>((resolve, reject) => {
+  const stream = await new Promise<IncomingMessage>((resolve, reject) => {
     request({ socketPath }, resolve).on('error', reject).end()
     feed.scheduleFlush()
   })
 
-  return { logFile, feed, answer }
+  return { logFile, feed, stream }
 }
 
-t.test('a reader that pauses gets the lines as they were committed, however much is appended meanwhile', async t => {
+t.test('a subscriber that pauses gets the committed lines intact, however much is appended meanwhile', async t => {
   const lines: string[] = []
-  const { logFile, feed, answer } = await startFeed(t)
+  const { logFile, feed, stream } = await startFeed(t)
 
   const append = async (count: number) => {
     const entries = Array.from({ length: count }, () => {
@@ -69,31 +69,31 @@ t.test('a reader that pauses gets the lines as they were committed, however much
   }
 
   let received = ''
-  answer.setEncoding('latin1')
-  answer.on('data', (chunk: string) => {
+  stream.setEncoding('latin1')
+  stream.on('data', (chunk: string) => {
     received += chunk
   })
   await append(10_000)
-  await waitFor('the reader is served', () => received.length > 10_000)
-  answer.pause()
+  await waitFor('the subscriber to receive lines', () => received.length > 10_000)
+  stream.pause()
 
   for (let batch = 0; batch < 60; batch++) {
     await append(400)
     await new Promise(resolve => setImmediate(resolve))
-    if (batch % 20 === 10) answer.resume()
-    if (batch % 20 === 11) answer.pause()
+    if (batch % 20 === 10) stream.resume()
+    if (batch % 20 === 11) stream.pause()
   }
 
-  answer.resume()
+  stream.resume()
   const sent = lines.join('')
 
-  // Between them stand heartbeats: empty lines.
-  const withoutBeats = () => received.split('\n').filter(Boolean).join('\n')
-  await waitFor('all has come', () => withoutBeats().length >= sent.length - 1)
-  t.ok(`${withoutBeats()}\n` === sent, `${lines.length} lines are those of the log`)
+  // Heartbeats appear between the lines as empty lines.
+  const withoutHeartbeats = () => received.split('\n').filter(Boolean).join('\n')
+  await waitFor('all lines to arrive', () => withoutHeartbeats().length >= sent.length - 1)
+  t.ok(`${withoutHeartbeats()}\n` === sent, `all ${lines.length} lines match the log`)
 })
 
-t.test('a reader that takes no more is sent no more, not even a heartbeat, until it does', async t => {
+t.test('a blocked subscriber is sent nothing, not even a heartbeat, until its connection drains', async t => {
   const log = {
     appliedIndex: 1,
     getBatchEnd: (_from: number, to: number) => to,
@@ -101,7 +101,7 @@ t.test('a reader that takes no more is sent no more, not even a heartbeat, until
   }
   const timers: (() => void)[] = []
 
-  const elapse = () => {
+  const fireTimers = () => {
     for (const fire of timers.splice(0)) fire()
   }
 
@@ -109,13 +109,17 @@ t.test('a reader that takes no more is sent no more, not even a heartbeat, until
   const feed = new LogFeed(log, clock)
   const sent: string[] = []
   const response = new EventEmitter()
-  Object.assign(response, { write: (bytes: Buffer | string) => sent.push(String(bytes)) === 0, end: () => {} })
+  const writeAndBlock = (bytes: Buffer | string) => {
+    sent.push(String(bytes))
+    return false
+  }
+  Object.assign(response, { write: writeAndBlock, end: () => {} })
   feed.subscribe(response as ServerResponse, 0)
   t.strictSame(sent, ['1-1\n'])
 
   log.appliedIndex = 3
   feed.scheduleFlush()
-  elapse()
+  fireTimers()
   t.strictSame(sent, ['1-1\n'])
 
   response.emit('drain')
@@ -123,7 +127,7 @@ t.test('a reader that takes no more is sent no more, not even a heartbeat, until
   feed.close()
 })
 
-t.test('the next reader gets new lines, though the last one left while lines were about to be sent', async t => {
+t.test('a new subscriber gets new lines even if the previous one left while a flush was scheduled', async t => {
   const log = {
     appliedIndex: 0,
     getBatchEnd: (_: number, to: number) => to,
@@ -133,7 +137,7 @@ t.test('the next reader gets new lines, though the last one left while lines wer
   const feed = new LogFeed(log, clock)
   const sent: string[] = []
 
-  const join = () => {
+  const subscribe = () => {
     const response = Object.assign(new EventEmitter(), {
       write: (bytes: Buffer) => sent.push(String(bytes)),
       end: () => {},
@@ -143,12 +147,12 @@ t.test('the next reader gets new lines, though the last one left while lines wer
     return response
   }
 
-  const first = join()
+  const first = subscribe()
   await clock.advance(logHeartbeatMs - 0.5)
   feed.scheduleFlush()
   first.emit('close')
   await clock.advance(logHeartbeatMs)
-  join()
+  subscribe()
   log.appliedIndex = 1
   feed.scheduleFlush()
   await clock.advance(100)

@@ -1,18 +1,18 @@
 import type { Member } from './member.ts'
 import { type AppendRequest, assert, type MemberId } from './types.ts'
 
-/** Stores the entries that the leader sends, and confirms them (Raft paper, figure 2, "AppendEntries RPC", receiver). */
+/** Stores and acknowledges the leader's entries (Raft paper, figure 2, "AppendEntries RPC", receiver). */
 export class AppendReceiver {
   readonly #member: Member
   leader: MemberId | null = null
   #ticksSinceLeader = 0
   /** The last index up to which this member's log is known to be equal to the leader's log. */
-  #matched = 0
+  #matchIndex = 0
   /** The last index that this member has acknowledged to the leader. */
-  #told = 0
-  /** The highest `round`, the leader's request counter, seen so far. Responses echo it so that the leader can spot stale ones. */
+  #acknowledgedIndex = 0
+  /** The highest `round` seen so far. Responses echo this request counter so that the leader can spot stale ones. */
   #round = 0
-  /** The highest commit index in requests accepted from the leader. This member may still lack some committed entries. */
+  /** The highest commit index in accepted requests. This member may still lack some committed entries. */
   #leaderCommit = 0
 
   constructor(member: Member) {
@@ -27,9 +27,9 @@ export class AppendReceiver {
   /** Whether this member has on disk all entries that are committed according to the leader's last request. */
   get isCaughtUp(): boolean {
     const { durableIndex, log, term } = this.#member
-    const covered = Math.min(this.#matched, durableIndex) >= this.#leaderCommit
-    // The leader's commit index is reliable only once it points to an entry of the current term (Raft thesis, section 6.4).
-    return covered && log.termAt(this.#leaderCommit) === term
+    const hasCommittedEntries = Math.min(this.#matchIndex, durableIndex) >= this.#leaderCommit
+    // The leader's commit index is only reliable once it points to an entry of the current term (Raft thesis, 6.4).
+    return hasCommittedEntries && log.termAt(this.#leaderCommit) === term
   }
 
   tick(): void {
@@ -40,47 +40,52 @@ export class AppendReceiver {
     this.leader = null
   }
 
-  /** Stores the new entries of a request. The answer is sent when they are on disk. */
+  /** Stores the new entries of a request. The response is sent once they are on disk. */
   handleAppendRequest(request: AppendRequest): void {
     const { from, prevIndex, prevTerm, count, round } = request
     assert(this.leader === null || this.leader === from, `one leader in term ${request.term}: ${this.leader}`, from)
     assert(request.entries.length === count, `an append carries the ${count} entries it says`, request.entries.length)
+
     this.leader = from
     this.#ticksSinceLeader = 0
     this.#round = Math.max(this.#round, round)
     this.#member.recordLeaderCommit(request.commitIndex)
+
     if (this.#member.log.termAt(prevIndex) !== prevTerm) {
-      this.#refuse(request)
+      this.#reject(request)
       return
     }
 
-    if (prevIndex + count > this.#matched) this.#store(request)
+    if (prevIndex + count > this.#matchIndex) this.#store(request)
     this.#leaderCommit = Math.max(this.#leaderCommit, request.commitIndex)
-    this.#member.commit(Math.min(this.#leaderCommit, this.#matched))
-    if (count === 0 || this.#ackable() >= prevIndex + count) this.#respond(from, round)
+    this.#member.commit(Math.min(this.#leaderCommit, this.#matchIndex))
+    if (count === 0 || this.#getDurableMatchIndex() >= prevIndex + count) this.#respond(from, round)
   }
 
-  /** Called when more entries are on disk. Confirms them to the leader. */
+  /** Called when more entries are on disk. Acknowledges them to the leader. */
   onPersisted(): void {
-    if (this.leader !== null && this.#ackable() > this.#told) this.#respond(this.leader, this.#round)
+    if (this.leader !== null && this.#getDurableMatchIndex() > this.#acknowledgedIndex)
+      this.#respond(this.leader, this.#round)
   }
 
-  /** Removes entries that differ from the leader's, then adds new ones (Raft paper, figure 2, AppendEntries, rules 3 and 4). */
+  /** Removes conflicting entries, then adds the new ones (Raft paper, figure 2, AppendEntries, rules 3 and 4). */
   #store({ prevIndex, count, entries }: AppendRequest): void {
     const { log } = this.#member
-    let known = Math.max(this.#matched - prevIndex, 0)
-    while (known < count && log.termAt(prevIndex + known + 1) === entries[known]?.term) known += 1
-
-    if (known < count) {
-      if (prevIndex + known < log.lastIndex) this.#member.truncate(prevIndex + known + 1)
-      this.#member.append(known === 0 ? entries : entries.slice(known))
+    let matchingCount = Math.max(this.#matchIndex - prevIndex, 0)
+    while (matchingCount < count && log.termAt(prevIndex + matchingCount + 1) === entries[matchingCount]?.term) {
+      matchingCount += 1
     }
 
-    this.#matched = prevIndex + count
+    if (matchingCount < count) {
+      if (prevIndex + matchingCount < log.lastIndex) this.#member.truncate(prevIndex + matchingCount + 1)
+      this.#member.append(matchingCount === 0 ? entries : entries.slice(matchingCount))
+    }
+
+    this.#matchIndex = prevIndex + count
   }
 
-  /** Rejects entries that do not connect to this log, and tells the leader the last index that may match (Raft paper, 5.3). */
-  #refuse(request: AppendRequest): void {
+  /** Rejects entries that don't continue this log, and reports the last index that may match (Raft paper, 5.3). */
+  #reject(request: AppendRequest): void {
     const { log, commitIndex } = this.#member
     const { prevIndex, prevTerm } = request
     assert(prevIndex > commitIndex, `what is committed up to ${commitIndex} matches every leader`, prevIndex)
@@ -90,14 +95,14 @@ export class AppendReceiver {
 
   #respond(to: MemberId, round: number): void {
     const { id: from, term } = this.#member
-    this.#told = this.#ackable()
-    const acceptance = { accepted: true, matchIndex: this.#told, conflictIndex: 0, conflictTerm: 0, round }
+    this.#acknowledgedIndex = this.#getDurableMatchIndex()
+    const acceptance = { accepted: true, matchIndex: this.#acknowledgedIndex, conflictIndex: 0, conflictTerm: 0, round }
     this.#member.send({ type: 'appendResponse', from, to, term, ...acceptance })
   }
 
   /** The last index that this member can acknowledge: up to there, its log matches the leader's and is on disk. */
-  #ackable(): number {
-    return Math.min(this.#matched, this.#member.durableIndex)
+  #getDurableMatchIndex(): number {
+    return Math.min(this.#matchIndex, this.#member.durableIndex)
   }
 }
 
@@ -106,9 +111,9 @@ export abstract class PassiveRole {
   protected readonly member: Member
   protected receiver: AppendReceiver
 
-  constructor(member: Member, replication = new AppendReceiver(member)) {
+  constructor(member: Member, receiver = new AppendReceiver(member)) {
     this.member = member
-    this.receiver = replication
+    this.receiver = receiver
   }
 
   get leader(): MemberId | null {
@@ -136,6 +141,6 @@ export abstract class PassiveRole {
 export function rejectAppend(member: Member, request: AppendRequest, conflictIndex: number, round: number): void {
   const { id: from, term, log } = member
   const conflictTerm = log.termAt(conflictIndex) ?? 0
-  const refusal = { accepted: false, matchIndex: 0, conflictIndex, conflictTerm, round }
-  member.send({ type: 'appendResponse', from, to: request.from, term, ...refusal })
+  const rejection = { accepted: false, matchIndex: 0, conflictIndex, conflictTerm, round }
+  member.send({ type: 'appendResponse', from, to: request.from, term, ...rejection })
 }

@@ -5,7 +5,7 @@ export function getElectionRank(options: RaftOptions, ignored: MemberId | null):
   return options.members.filter(member => member > options.id && member !== ignored).length
 }
 
-/** Counts the ticks until this member starts an election (Raft paper, section 5.2). The highest id waits the shortest time. */
+/** Counts the ticks until this member starts an election (Raft paper, 5.2). The highest ID has the shortest wait. */
 export class ElectionTimer {
   readonly #options: RaftOptions
   readonly #baseTicks: number
@@ -17,12 +17,13 @@ export class ElectionTimer {
     this.reset()
   }
 
-  /** Starts a new countdown of random length, so that members seldom start elections together (Raft paper, section 5.2). */
+  /** Restarts the countdown with a random length, so that members rarely start elections at the same time. */
   reset(): void {
     const { jitterTicks, random } = this.#options
     this.remainingTicks = this.#baseTicks + Math.floor(random() * (jitterTicks + 1))
   }
 
+  /** Returns true if the timer has expired. */
   tick(): boolean {
     this.remainingTicks -= 1
     return this.remainingTicks <= 0

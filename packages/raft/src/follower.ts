@@ -3,14 +3,14 @@ import { getElectionRank } from './election-timer.ts'
 import type { Member, RoleHandler, RoleTransitions } from './member.ts'
 import type { MemberId, Message } from './types.ts'
 
-/** Follows the leader, and starts an election when it hears from none (Raft paper, section 5.2; figure 2, "Followers"). */
+/** Follows the leader, and starts an election if there is none (Raft paper, section 5.2; figure 2, "Followers"). */
 export class Follower extends PassiveRole implements RoleHandler {
   readonly #transitions: RoleTransitions
-  /** True if there is probably no leader: its connection has closed, or the cluster is new. Elections are then retried faster. */
-  #hinted = false
+  /** True if the leader's connection has closed or the cluster is new. Elections are then retried faster. */
+  #isLeaderGone = false
 
-  constructor(member: Member, transitions: RoleTransitions, replication?: AppendReceiver) {
-    super(member, replication)
+  constructor(member: Member, transitions: RoleTransitions, receiver?: AppendReceiver) {
+    super(member, receiver)
     this.#transitions = transitions
   }
 
@@ -20,12 +20,12 @@ export class Follower extends PassiveRole implements RoleHandler {
 
   tick(): void {
     this.receiver.tick()
-    if (this.member.timer.tick()) this.#transitions.becomeCandidate(this.#hinted)
+    if (this.member.timer.tick()) this.#transitions.becomeCandidate(this.#isLeaderGone)
   }
 
   receive(message: Message): void {
     if (message.type !== 'appendRequest') return
-    this.#hinted = false
+    this.#isLeaderGone = false
     this.member.timer.reset()
     this.receiver.handleAppendRequest(message)
   }
@@ -35,13 +35,13 @@ export class Follower extends PassiveRole implements RoleHandler {
   }
 
   /**
-   * Schedules an early election, because the leader `gone` has disconnected or the cluster is new (`gone` is null).
-   * The remaining member with the highest id starts at once. Each lower id waits `preferenceTicks` longer.
+   * Schedules an early election, because `formerLeader` has disconnected or, if it's null, the cluster is new.
+   * The remaining member with the highest ID starts immediately. Each lower ID waits `preferenceTicks` longer.
    */
-  scheduleEarlyElection(gone: MemberId | null): void {
-    const rank = getElectionRank(this.member.options, gone)
+  scheduleEarlyElection(formerLeader: MemberId | null): void {
+    const rank = getElectionRank(this.member.options, formerLeader)
     this.receiver.clearLeader()
-    this.#hinted = true
+    this.#isLeaderGone = true
     this.member.timer.remainingTicks = rank * this.member.options.preferenceTicks
     if (rank === 0) this.#transitions.becomeCandidate(true)
   }

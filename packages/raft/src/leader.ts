@@ -16,7 +16,7 @@ export class Leader implements RoleHandler {
   /** A counter that each request carries and each response echoes, so that the leader can recognize stale responses. */
   #round = 1
   #ticks = 0
-  #ticksToHeartbeat: number
+  #ticksUntilHeartbeat: number
   /** The index of the last log entry at the time of the last heartbeat. */
   #heartbeatIndex = 0
 
@@ -24,9 +24,9 @@ export class Leader implements RoleHandler {
     const { options, others, log } = member
     this.#member = member
     this.#transitions = transitions
-    this.#followers = others.map(other => new Progress(other, options, log.lastIndex + 1))
+    this.#followers = others.map(peer => new Progress(peer, options, log.lastIndex + 1))
     this.#reads = new ReadIndexQueue(member)
-    this.#ticksToHeartbeat = options.heartbeatTicks
+    this.#ticksUntilHeartbeat = options.heartbeatTicks
   }
 
   get leader(): MemberId {
@@ -35,18 +35,18 @@ export class Leader implements RoleHandler {
 
   /** The number of ticks until the leader next has work: sending entries, sending a heartbeat, or stepping down. */
   get ticksUntilDue(): number {
-    if (this.#followers.some(follower => this.#countWaiting(follower) > 0 && this.#isUrgent(follower))) return 1
-    return Math.min(this.#ticksToHeartbeat, this.#member.options.electionTicks - this.#ticksUnheard)
+    if (this.#followers.some(follower => this.#countUnsent(follower) > 0 && this.#isUrgent(follower))) return 1
+    return Math.min(this.#ticksUntilHeartbeat, this.#member.options.electionTicks - this.#ticksSinceQuorumContact)
   }
 
   /** For how many ticks the leader has not heard from a majority of the members. */
-  get #ticksUnheard(): number {
+  get #ticksSinceQuorumContact(): number {
     return this.#ticks - quorumValue([this.#ticks, ...this.#followers.map(follower => follower.lastResponseTick)])
   }
 
   /**
-   * Appends an entry without content to the log, and sends it to the followers. Once this entry is committed, the leader knows
-   * which earlier entries are committed, too (Raft paper, section 8; Raft thesis, section 6.4).
+   * Appends an entry without content to the log, and sends it to the followers. Once this entry is committed, the
+   * leader knows which earlier entries are committed, too (Raft paper, section 8; Raft thesis, section 6.4).
    */
   start(): void {
     const { options, log, term } = this.#member
@@ -58,10 +58,10 @@ export class Leader implements RoleHandler {
     if (payloads.length === 0) return
 
     const { options, log, term } = this.#member
-    const first = log.lastIndex + 1
-    this.#member.append(payloads.map((payload, position) => options.createEntry(first + position, term, payload)))
-    this.#ticksToHeartbeat = Math.min(this.#ticksToHeartbeat, options.heartbeatTicks)
-    for (const follower of this.#followers) this.#replicateSoon(follower)
+    const firstIndex = log.lastIndex + 1
+    this.#member.append(payloads.map((payload, position) => options.createEntry(firstIndex + position, term, payload)))
+    this.#ticksUntilHeartbeat = Math.min(this.#ticksUntilHeartbeat, options.heartbeatTicks)
+    for (const follower of this.#followers) this.#replicateIfUrgent(follower)
   }
 
   read(id: number): void {
@@ -76,24 +76,24 @@ export class Leader implements RoleHandler {
 
   tick(): void {
     this.#ticks += 1
-    this.#ticksToHeartbeat -= 1
-    if (this.#ticksUnheard >= this.#member.options.electionTicks) {
+    this.#ticksUntilHeartbeat -= 1
+    if (this.#ticksSinceQuorumContact >= this.#member.options.electionTicks) {
       this.#transitions.becomeFollower()
       return
     }
 
     for (const follower of this.#followers) {
       follower.tick()
-      if (this.#ticksToHeartbeat <= 0) this.#replicate(follower)
-      else this.#replicateSoon(follower)
+      if (this.#ticksUntilHeartbeat <= 0) this.#replicate(follower)
+      else this.#replicateIfUrgent(follower)
     }
 
-    if (this.#ticksToHeartbeat <= 0) this.#heartbeat()
+    if (this.#ticksUntilHeartbeat <= 0) this.#sendHeartbeats()
   }
 
   receive(message: Message): void {
     assert(message.type !== 'appendRequest', `one leader in term ${message.term}`, message.from)
-    if (message.type === 'appendResponse') this.#answered(message)
+    if (message.type === 'appendResponse') this.#handleAppendResponse(message)
   }
 
   onPersisted(): void {
@@ -102,7 +102,7 @@ export class Leader implements RoleHandler {
 
   /** Finds out again which entries a newly connected follower has. It may have missed messages or lost its log. */
   onConnected(member: MemberId): void {
-    const follower = this.#followerOf(member)
+    const follower = this.#getFollower(member)
     this.#round += 1
     follower.rewind(this.#member.log.lastIndex, this.#round)
     follower.matchIndex = 0
@@ -117,53 +117,54 @@ export class Leader implements RoleHandler {
     for (const follower of this.#followers) this.#replicate(follower)
   }
 
-  #answered(response: AppendResponse): void {
-    const follower = this.#followerOf(response.from)
+  #handleAppendResponse(response: AppendResponse): void {
+    const follower = this.#getFollower(response.from)
     assert(response.round <= this.#round, `no round after ${this.#round} was started`, response.round)
     follower.lastResponseTick = this.#ticks
     follower.round = Math.max(follower.round, response.round)
 
     if (follower.isCurrentRound(response.round)) {
-      if (response.accepted) this.#accepted(follower, response.matchIndex)
-      else this.#refused(follower, response)
+      if (response.accepted) this.#handleAcceptance(follower, response.matchIndex)
+      else this.#handleRejection(follower, response)
     }
 
     this.#confirmReads()
   }
 
-  #accepted(follower: Progress, matchIndex: number): void {
+  #handleAcceptance(follower: Progress, matchIndex: number): void {
     assert(matchIndex <= this.#member.log.lastIndex, `no entry after ${this.#member.log.lastIndex} matches`, matchIndex)
     follower.recordMatch(matchIndex)
     this.#commit()
-    this.#replicateSoon(follower)
+    this.#replicateIfUrgent(follower)
   }
 
-  /** Handles a rejected append: backs up to the last entry at which both logs may match, and resends (Raft paper, 5.3). */
-  #refused(follower: Progress, { conflictIndex, conflictTerm }: AppendResponse): void {
+  /** Backs up to the last entry at which both logs may match, and resends from there (Raft paper, section 5.3). */
+  #handleRejection(follower: Progress, { conflictIndex, conflictTerm }: AppendResponse): void {
     this.#round += 1
     follower.rewind(this.#member.log.findConflictByTerm(conflictTerm, conflictIndex), this.#round)
-    this.#send(follower, this.#countFor(follower))
+    this.#send(follower, this.#getBatchSize(follower))
   }
 
   /** Sends entries to the follower now, unless they can wait for the next heartbeat. */
-  #replicateSoon(follower: Progress): void {
+  #replicateIfUrgent(follower: Progress): void {
     if (this.#isUrgent(follower)) this.#replicate(follower)
   }
 
   #isUrgent(follower: Progress): boolean {
-    return this.#isNear(follower) || this.#countWaiting(follower) >= this.#member.options.maxEntriesPerAppend
+    return this.#isNeededForQuorum(follower) || this.#countUnsent(follower) >= this.#member.options.maxEntriesPerAppend
   }
 
   /** How many entries have not been sent to the follower yet. */
-  #countWaiting({ nextIndex }: Progress): number {
+  #countUnsent({ nextIndex }: Progress): number {
     return this.#member.log.lastIndex - nextIndex + 1
   }
 
   /**
-   * Whether this follower gets new entries at once. Only the most up-to-date followers do, just enough to form a majority.
-   * The others get the entries with the next heartbeat, which saves CPU time ("thrifty" mode of Egalitarian Paxos, SOSP '13).
+   * Whether this follower gets new entries at once. Only the most up-to-date followers do, just enough to form a
+   * majority. The others get the entries with the next heartbeat, which saves CPU time ("thrifty" mode of Egalitarian
+   * Paxos, SOSP '13).
    */
-  #isNear({ matchIndex, member }: Progress): boolean {
+  #isNeededForQuorum({ matchIndex, member }: Progress): boolean {
     const ahead = this.#followers.filter(
       other => other.matchIndex > matchIndex || (other.matchIndex === matchIndex && other.member > member),
     )
@@ -171,20 +172,20 @@ export class Leader implements RoleHandler {
   }
 
   #replicate(follower: Progress): void {
-    while (follower.canAppend && this.#countWaiting(follower) > 0) {
-      this.#send(follower, this.#countFor(follower))
+    while (follower.canAppend && this.#countUnsent(follower) > 0) {
+      this.#send(follower, this.#getBatchSize(follower))
     }
   }
 
-  #countFor(follower: Progress): number {
-    return Math.min(this.#countWaiting(follower), this.#member.options.maxEntriesPerAppend, follower.sendBudget)
+  #getBatchSize(follower: Progress): number {
+    return Math.min(this.#countUnsent(follower), this.#member.options.maxEntriesPerAppend, follower.sendBudget)
   }
 
-  /** Sends each follower an empty append request. A follower that has missed entries rejects it, and gets them resent. */
-  #heartbeat(): void {
+  /** Sends each follower an empty append request. A follower that has missed entries rejects it and gets them again. */
+  #sendHeartbeats(): void {
     const { options, log } = this.#member
     const isIdle = log.lastIndex === this.#heartbeatIndex
-    this.#ticksToHeartbeat = isIdle ? options.idleHeartbeatTicks : options.heartbeatTicks
+    this.#ticksUntilHeartbeat = isIdle ? options.idleHeartbeatTicks : options.heartbeatTicks
     this.#heartbeatIndex = log.lastIndex
     for (const follower of this.#followers) this.#send(follower, 0)
   }
@@ -212,20 +213,20 @@ export class Leader implements RoleHandler {
     this.#confirmReads()
   }
 
-  /** Before reads are answered, checks that this member still leads: sends heartbeats, which a majority must answer. */
+  /** Before reads are served, checks that this member is still the leader: a majority must respond to a heartbeat. */
   #confirmReads(): void {
     if (this.#reads.isIdle) return
 
     if (this.#reads.startRound(this.#round + 1)) {
       this.#round += 1
-      this.#heartbeat()
+      this.#sendHeartbeats()
     }
 
-    const echoed = quorumValue([this.#round, ...this.#followers.map(follower => follower.round)])
-    if (this.#reads.confirm(echoed)) this.#confirmReads()
+    const echoedRound = quorumValue([this.#round, ...this.#followers.map(follower => follower.round)])
+    if (this.#reads.confirm(echoedRound)) this.#confirmReads()
   }
 
-  #followerOf(member: MemberId): Progress {
+  #getFollower(member: MemberId): Progress {
     const follower = this.#followers.find(candidate => candidate.member === member)
     assert(follower !== undefined, 'an answer comes from a member', member)
     return follower
@@ -234,7 +235,7 @@ export class Leader implements RoleHandler {
 
 interface Round {
   readonly round: number
-  /** The commit index when this heartbeat round started. The read requests in `ids` must wait until that entry is applied. */
+  /** The commit index when this round started. The reads in `ids` must wait until that entry is applied. */
   readonly index: number
   readonly ids: readonly number[]
 }
@@ -260,7 +261,7 @@ export class ReadIndexQueue {
     this.#waiting.push(id)
   }
 
-  /** Groups the waiting reads, so that one round of heartbeats confirms them all. Returns false if no round was started. */
+  /** Groups the waiting reads so that one round of heartbeats confirms them all. Returns whether a round started. */
   startRound(round: number): boolean {
     const { commitIndex, log, term } = this.#member
     if (this.#current !== null || this.#waiting.length === 0 || log.termAt(commitIndex) !== term) return false
@@ -270,9 +271,9 @@ export class ReadIndexQueue {
     return true
   }
 
-  /** `echoed` is the highest heartbeat round that a majority has answered. Returns true if that confirms the pending reads. */
-  confirm(echoed: number): boolean {
-    if (this.#current === null || echoed < this.#current.round) return false
+  /** `echoedRound` is the highest round that a majority has responded to. Returns true if it confirms the reads. */
+  confirm(echoedRound: number): boolean {
+    if (this.#current === null || echoedRound < this.#current.round) return false
     for (const id of this.#current.ids) this.#member.confirmRead(id, this.#current.index)
     this.#current = null
     return true

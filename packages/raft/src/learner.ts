@@ -4,44 +4,44 @@ import type { MemberId, Message } from './types.ts'
 
 /** Callbacks for the two ways in which a learner (a non-voting member) becomes a voting member. */
 export interface PromotionCallbacks {
-  /** Called when the learner has copied the leader's log. The member then becomes an ordinary follower of the same leader. */
-  onCaughtUp(replication: AppendReceiver): void
+  /** Called when the learner has copied the leader's log. It then becomes an ordinary follower of that leader. */
+  onCaughtUp(receiver: AppendReceiver): void
   /** Called when the learner has found out that the cluster is new, so that there is nothing to copy. */
   onBootstrap(): void
 }
 
 /**
- * A member that may have lost its stored state, for example because its disk was replaced. It stores and acknowledges entries
- * like a follower, but takes no part in elections until it has recovered ("Protocol-Aware Recovery", FAST '18):
+ * A member that may have lost its stored state, for example because its disk was replaced. It stores and acknowledges
+ * entries like a follower, but takes no part in elections until it has recovered ("Protocol-Aware Recovery", FAST '18):
  *
- * 1. If it has lost its term, it asks all other members for theirs and takes the highest. Until then it accepts no entries,
- *    because it could help a deposed leader to commit them (Michael et al., DISC 2017).
+ * 1. If it has lost its term, it asks all other members for theirs and takes the highest. Until then it accepts no
+ *    entries, because it could help a deposed leader to commit them (Michael et al., DISC 2017).
  * 2. It copies all entries that the leader has committed. Then it may vote again.
  *
  * In a new cluster, where all logs are empty and all terms are 0, there is nothing to recover, and it may vote at once.
  */
 export class Learner extends PassiveRole implements RoleHandler {
   readonly #promotion: PromotionCallbacks
-  readonly #census: PeerSurvey
-  #ticksToCensus = 1
+  readonly #survey: PeerSurvey
+  #ticksUntilSurvey = 1
 
   constructor(member: Member, promotion: PromotionCallbacks) {
     super(member)
     this.#promotion = promotion
-    this.#census = new PeerSurvey(member.others)
+    this.#survey = new PeerSurvey(member.others)
   }
 
   get ticksUntilDue(): number {
-    return this.#ticksToCensus
+    return this.#ticksUntilSurvey
   }
 
-  /** Records the sender's term. Returns whether this member knows its own term, which it may have lost with its disk. */
+  /** Records the sender's term. Returns whether this member knows its own term, which it may have lost. */
   recoverTerm(message: Message): boolean {
-    this.#census.record(message)
+    this.#survey.record(message)
     if (this.member.isTermKnown) return true
-    if (!this.#census.isComplete || this.#census.highestTerm === 0) return false
-    this.#recallTerm()
+    if (!this.#survey.isComplete || this.#survey.highestTerm === 0) return false
 
+    this.#adoptHighestTerm()
     return true
   }
 
@@ -52,7 +52,7 @@ export class Learner extends PassiveRole implements RoleHandler {
       this.#startVoting(leader)
       this.#promotion.onCaughtUp(this.receiver)
     } else if (this.#hasNothingToRecover) {
-      this.#recallTerm()
+      this.#adoptHighestTerm()
       this.#startVoting(this.member.id)
       this.#promotion.onBootstrap()
     }
@@ -61,11 +61,11 @@ export class Learner extends PassiveRole implements RoleHandler {
   tick(): void {
     this.receiver.tick()
     if (!this.receiver.hasActiveLeader) this.receiver.clearLeader()
-    this.#ticksToCensus -= 1
+    this.#ticksUntilSurvey -= 1
 
-    if (this.#ticksToCensus <= 0) {
-      this.#ticksToCensus = this.member.options.heartbeatTicks
-      for (const other of this.member.others) this.#ask(other)
+    if (this.#ticksUntilSurvey <= 0) {
+      this.#ticksUntilSurvey = this.member.options.heartbeatTicks
+      for (const peer of this.member.others) this.#surveyPeer(peer)
     }
 
     this.maybePromote()
@@ -81,7 +81,7 @@ export class Learner extends PassiveRole implements RoleHandler {
   }
 
   onConnected(member: MemberId): void {
-    this.#ask(member)
+    this.#surveyPeer(member)
   }
 
   onDisconnected(member: MemberId): void {
@@ -91,18 +91,18 @@ export class Learner extends PassiveRole implements RoleHandler {
   get #hasNothingToRecover(): boolean {
     const { others, log, term } = this.member
     if (log.lastIndex > 0) return others.length === 0
-    return term === 0 && this.#census.highestTerm === 0 && this.#census.areAllLogsEmpty
+    return term === 0 && this.#survey.highestTerm === 0 && this.#survey.areAllLogsEmpty
   }
 
-  /** Switches to the highest known term: the stored term, the last log entry's term, or a term reported by another member. */
-  #recallTerm(): void {
-    const { term: noted, isTermKnown, log } = this.member
-    const term = Math.max(noted, this.#census.highestTerm, log.lastTerm)
-    if (term > (isTermKnown ? noted : 0)) this.member.advanceTerm(term)
+  /** Switches to the highest known term: the stored one, the last log entry's, or one reported by a peer. */
+  #adoptHighestTerm(): void {
+    const { term: storedTerm, isTermKnown, log } = this.member
+    const term = Math.max(storedTerm, this.#survey.highestTerm, log.lastTerm)
+    if (term > (isTermKnown ? storedTerm : 0)) this.member.advanceTerm(term)
   }
 
   /** Sends a pre-vote request only to learn the other member's term and log length from the response. */
-  #ask(to: MemberId): void {
+  #surveyPeer(to: MemberId): void {
     const { id: from, term, isTermKnown, log } = this.member
     if (isTermKnown && log.lastIndex > 0) return
     const { lastIndex, lastTerm } = log
@@ -123,7 +123,7 @@ export class Learner extends PassiveRole implements RoleHandler {
 export class PeerSurvey {
   readonly #others: readonly MemberId[]
   readonly #terms = new Map<MemberId, number>()
-  readonly #empty = new Set<MemberId>()
+  readonly #membersWithEmptyLog = new Set<MemberId>()
 
   constructor(others: readonly MemberId[]) {
     this.#others = others
@@ -140,19 +140,19 @@ export class PeerSurvey {
   }
 
   get areAllLogsEmpty(): boolean {
-    return this.#empty.size === this.#others.length
+    return this.#membersWithEmptyLog.size === this.#others.length
   }
 
   record(message: Message): void {
     const { from, type } = message
     // Pre-vote requests and granted pre-votes carry the sender's term plus 1 (Raft thesis, section 9.6).
-    const ahead = type === 'preVoteRequest' || (type === 'preVoteResponse' && message.granted)
-    this.#terms.set(from, Math.max(this.#terms.get(from) ?? 0, ahead ? message.term - 1 : message.term))
+    const carriesNextTerm = type === 'preVoteRequest' || (type === 'preVoteResponse' && message.granted)
+    this.#terms.set(from, Math.max(this.#terms.get(from) ?? 0, carriesNextTerm ? message.term - 1 : message.term))
 
     // An append response says nothing about whether the sender's log is empty. An append request comes from a leader,
     // whose log is never empty. All other messages carry `lastIndex`.
     if (type === 'appendResponse') return
-    if (type !== 'appendRequest' && message.lastIndex === 0) this.#empty.add(from)
-    else this.#empty.delete(from)
+    if (type !== 'appendRequest' && message.lastIndex === 0) this.#membersWithEmptyLog.add(from)
+    else this.#membersWithEmptyLog.delete(from)
   }
 }

@@ -1,8 +1,8 @@
 import { assert, type Entry, type TermRun } from './types.ts'
 
 /**
- * The log's metadata: the last index, and the index at which each term starts. The entries themselves are stored outside this
- * package. The first entry has index 1; index 0 means "before the log" and has term 0.
+ * The log's metadata: the last index, and the index at which each term starts. The entries themselves are stored
+ * outside this package. The first entry has index 1; index 0 means "before the log" and has term 0.
  */
 export class Log {
   /** 0 when the log is empty. */
@@ -16,9 +16,9 @@ export class Log {
     assert(runs.length > 0 ? runs[0]?.from === 1 : lastIndex === 0, 'the first run of terms starts at index 1', runs[0])
 
     for (const [position, run] of runs.entries()) {
-      const before = runs[position - 1]
+      const previous = runs[position - 1]
       assert(run.from <= lastIndex, `a run of terms starts within the log of ${lastIndex}`, run)
-      assert(run.term > (before?.term ?? 0) && run.from > (before?.from ?? 0), 'runs of terms rise', run)
+      assert(run.term > (previous?.term ?? 0) && run.from > (previous?.from ?? 0), 'runs of terms rise', run)
     }
   }
 
@@ -33,15 +33,15 @@ export class Log {
     return this.#runs.findLast(({ from }) => from <= index)?.term ?? 0
   }
 
-  /** Whether another log, which ends with the given entry, is at least as new as this one (Raft paper, section 5.4.1). */
+  /** Whether a log that ends with the given entry is at least as up-to-date as this one (Raft paper, 5.4.1). */
   isCandidateUpToDate(lastIndex: number, lastTerm: number): boolean {
     return lastTerm > this.lastTerm || (lastTerm === this.lastTerm && lastIndex >= this.lastIndex)
   }
 
   /** Finds the last entry whose term is at most `term` and whose index is at most `limit`. Returns its index, or 0. */
   findConflictByTerm(term: number, limit: number): number {
-    const newer = this.#runs.find(run => run.term > term)
-    return Math.min(newer === undefined ? this.lastIndex : newer.from - 1, limit)
+    const firstNewerRun = this.#runs.find(run => run.term > term)
+    return Math.min(firstNewerRun === undefined ? this.lastIndex : firstNewerRun.from - 1, limit)
   }
 
   append(entry: Pick<Entry, 'index' | 'term'>): void {

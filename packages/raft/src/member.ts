@@ -10,12 +10,12 @@ import {
   unknownVote,
 } from './types.ts'
 
-const nothing: readonly never[] = Object.freeze([])
+const emptyList: readonly never[] = Object.freeze([])
 
 /** Changes a member's role to candidate, leader or follower (Raft paper, figure 4). */
 export interface RoleTransitions {
-  /** Makes the member a candidate. `hinted` is true if the leader's connection closed or the cluster is new. */
-  becomeCandidate(hinted: boolean): void
+  /** `isLeaderGone` is true if the leader's connection closed or the cluster is new. */
+  becomeCandidate(isLeaderGone: boolean): void
   becomeLeader(): void
   /** Makes a leader or candidate a follower in the same term. */
   becomeFollower(): void
@@ -24,7 +24,7 @@ export interface RoleTransitions {
 /** The behavior of one Raft role, such as leader or follower. The caller filters out messages from old terms. */
 export interface RoleHandler {
   readonly leader: MemberId | null
-  /** True while the member knows of a live leader. It then refuses to vote for others (Raft thesis, sections 4.2.3 and 6.2). */
+  /** True while the member knows of a live leader. It then refuses to vote for others (Raft thesis, 4.2.3 and 6.2). */
   readonly hasActiveLeader: boolean
   /** Ticks until this role next has work to do, unless an event comes first. */
   readonly ticksUntilDue: number
@@ -35,7 +35,7 @@ export interface RoleHandler {
   onDisconnected?(member: MemberId): void
 }
 
-/** The state that all roles share (Raft paper, figure 2), and the writes and messages that the current event has caused. */
+/** The state that all roles share (Raft paper, figure 2), and the effects of the event being handled. */
 export class Member {
   readonly options: RaftOptions
   readonly id: MemberId
@@ -46,21 +46,22 @@ export class Member {
   vote: MemberId | null
   voting: boolean
   commitIndex: number
-  #heardCommitIndex = 0
+  #leaderCommitIndex = 0
   /** The last index that is on this member's disk. */
   durableIndex: number
 
   #hardStateChanged = false
   #truncateFrom: number | null = null
-  #append: readonly Entry[] = nothing
+  #append: readonly Entry[] = emptyList
   #send: Message[] = []
   #reads: { id: number; index: number }[] = []
-  #readsRefused: number[] = []
+  #rejectedReads: number[] = []
 
   constructor(options: RaftOptions) {
     const { id, members, hardState, lastIndex } = options
-    const isOneOfAll = members.includes(id) && new Set(members).size === members.length
-    assert(isOneOfAll, `members are distinct, with ${id}`, members)
+    const isValidMembership = members.includes(id) && new Set(members).size === members.length
+    assert(isValidMembership, `members are distinct, with ${id}`, members)
+
     this.options = options
     this.id = id
     this.others = members.filter(member => member !== id)
@@ -72,15 +73,15 @@ export class Member {
     this.commitIndex = Math.min(options.commitIndex, lastIndex)
     this.durableIndex = lastIndex
 
-    // True if the member has lost its stored term. Only then may its log have entries of a newer term than `hardState.term`.
-    const forgetful = !hardState.voting && !this.isTermKnown
+    // Only a member that has lost its stored term may have log entries newer than `hardState.term`.
+    const hasLostTerm = !hardState.voting && !this.isTermKnown
     const { lastTerm } = this.log
-    assert(forgetful || lastTerm <= hardState.term, `no entry is newer than the term ${hardState.term}`, lastTerm)
+    assert(hasLostTerm || lastTerm <= hardState.term, `no entry is newer than the term ${hardState.term}`, lastTerm)
   }
 
-  /** The index of the last entry that this member knows to be committed. This member's own log may not have the entry yet. */
+  /** The index of the last entry known to be committed. This member's own log may not have it yet. */
   get knownCommitIndex(): number {
-    return Math.max(this.commitIndex, this.#heardCommitIndex)
+    return Math.max(this.commitIndex, this.#leaderCommitIndex)
   }
 
   /** False if the member has lost its stored term and has not yet relearned the term from the other members. */
@@ -97,8 +98,8 @@ export class Member {
   }
 
   voteFor(member: MemberId): void {
-    const isFree = this.vote === null || this.vote === member
-    assert(isFree, `one vote a term, ${this.vote} has it in ${this.term}`, member)
+    const isVoteAvailable = this.vote === null || this.vote === member
+    assert(isVoteAvailable, `one vote a term, ${this.vote} has it in ${this.term}`, member)
     this.vote = member
     this.#hardStateChanged = true
   }
@@ -116,7 +117,7 @@ export class Member {
     this.#append = entries
   }
 
-  /** Removes the uncommitted entries from this index on, because they conflict with the leader's log (Raft paper, 5.3). */
+  /** Removes the uncommitted entries from this index on, which conflict with the leader's log (Raft paper, 5.3). */
   truncate(from: number): void {
     assert(from > this.commitIndex, `no entry up to the commit index ${this.commitIndex} is truncated`, from)
     this.log.truncate(from)
@@ -129,14 +130,14 @@ export class Member {
     this.durableIndex = Math.max(this.durableIndex, index)
   }
 
-  /** Notes that all entries up to this index are committed. Ignores a lower index than before: it is from an old message. */
+  /** Marks all entries up to `index` as committed. A lower index than before is from an old message and is ignored. */
   commit(index: number): void {
     assert(index <= this.log.lastIndex, `nothing past the last index ${this.log.lastIndex} is committed`, index)
     this.commitIndex = Math.max(this.commitIndex, index)
   }
 
   recordLeaderCommit(index: number): void {
-    this.#heardCommitIndex = Math.max(this.#heardCommitIndex, index)
+    this.#leaderCommitIndex = Math.max(this.#leaderCommitIndex, index)
   }
 
   send(message: Message): void {
@@ -148,7 +149,7 @@ export class Member {
   }
 
   rejectRead(id: number): void {
-    this.#readsRefused.push(id)
+    this.#rejectedReads.push(id)
   }
 
   takeEffects(): Effects {
@@ -157,18 +158,18 @@ export class Member {
       hardState: this.#hardStateChanged ? { term, vote, voting } : null,
       truncateFrom: this.#truncateFrom,
       append: this.#append,
-      send: this.#send.length > 0 ? this.#send : nothing,
+      send: this.#send.length > 0 ? this.#send : emptyList,
       commitIndex: this.commitIndex,
-      reads: this.#reads.length > 0 ? this.#reads : nothing,
-      rejectedReads: this.#readsRefused.length > 0 ? this.#readsRefused : nothing,
+      reads: this.#reads.length > 0 ? this.#reads : emptyList,
+      rejectedReads: this.#rejectedReads.length > 0 ? this.#rejectedReads : emptyList,
     }
 
     this.#hardStateChanged = false
     this.#truncateFrom = null
-    this.#append = nothing
+    this.#append = emptyList
     if (this.#send.length > 0) this.#send = []
     if (this.#reads.length > 0) this.#reads = []
-    if (this.#readsRefused.length > 0) this.#readsRefused = []
+    if (this.#rejectedReads.length > 0) this.#rejectedReads = []
 
     return effects
   }

@@ -17,8 +17,8 @@ import {
 import { handlePreVoteRequest, handleVoteRequest } from './voting.ts'
 
 /**
- * One member of a Raft cluster with fixed membership, as a state machine without I/O. The caller passes each event to `step`, and
- * performs the returned `Effects` in order. After an exception, the object must not be used again.
+ * One member of a Raft cluster with fixed membership, as a state machine without I/O. The caller passes each event to
+ * `step`, and performs the returned `Effects` in order. After an exception, the object must not be used again.
  */
 export class Raft {
   readonly #member: Member
@@ -26,7 +26,7 @@ export class Raft {
 
   constructor(options: RaftOptions) {
     this.#member = new Member(options)
-    this.#role = options.hardState.voting ? this.#newFollower() : this.#newLearner()
+    this.#role = options.hardState.voting ? this.#createFollower() : this.#createLearner()
   }
 
   get role(): Role {
@@ -40,7 +40,7 @@ export class Raft {
     return this.#role.leader
   }
 
-  /** Ticks until this member next has work, at least 1. The caller may sleep until then and deliver the ticks in a batch. */
+  /** Ticks until this member next has work, at least 1. The caller may sleep and then deliver the ticks in a batch. */
   get ticksUntilDue(): number {
     return Math.max(1, this.#role.ticksUntilDue)
   }
@@ -53,22 +53,22 @@ export class Raft {
     return this.#member.log.lastIndex
   }
 
-  /** Whether the candidate's log is at least as new as this member's log. Only then can the candidate get this member's vote. */
+  /** Whether the candidate's log is at least as up-to-date as this member's, which it must be to get its vote. */
   isCandidateUpToDate({ lastIndex, lastTerm }: Pick<VoteRequest, 'lastIndex' | 'lastTerm'>): boolean {
     return this.#member.log.isCandidateUpToDate(lastIndex, lastTerm)
   }
 
-  /** The index of the last committed entry. A majority has the entry on disk, but this member's own write may be pending. */
+  /** The index of the last committed entry. A majority has it on disk, but this member's write may be pending. */
   get commitIndex(): number {
     return this.#member.commitIndex
   }
 
-  /** The highest commit index that this member has heard of. It is beyond the end of its own log while it is catching up. */
+  /** The highest commit index that this member has heard of. It's beyond the end of the log while catching up. */
   get knownCommitIndex(): number {
     return this.#member.knownCommitIndex
   }
 
-  /** Handles one event and returns the effects to perform. On a non-leader, a `propose` event throws and a `read` is refused. */
+  /** Handles one event and returns its effects. On a non-leader, `propose` throws and `read` is rejected. */
   step(event: RaftEvent): Effects {
     switch (event.type) {
       case 'tick':
@@ -105,37 +105,42 @@ export class Raft {
     assert(message.to === id && others.includes(message.from), `a message goes from a member to ${id}`, message)
     const learner = this.#role instanceof Learner ? this.#role : null
 
-    if (learner === null || learner.recoverTerm(message)) this.#checkTerm(message)
-    // A member without saved state must not vote, but its refusal tells how long its log is.
-    // If all logs turn out to be empty, the cluster is new, and its members may begin to vote.
-    else if (message.type === 'preVoteRequest') handlePreVoteRequest(this.#member, message, true)
+    if (learner === null || learner.recoverTerm(message)) {
+      this.#checkTermAndDispatch(message)
+    } else if (message.type === 'preVoteRequest') {
+      // A member without saved state must not vote, but its rejection reveals how long its log is.
+      // If all logs turn out to be empty, the cluster is new, and its members may start voting.
+      handlePreVoteRequest(this.#member, message, true)
+    }
 
     learner?.maybePromote()
   }
 
-  /** Compares the message's term with this member's (Raft paper, figure 2, "All Servers"), then calls the current role. */
-  #checkTerm(message: Message): void {
+  /** Compares the message's term with this member's (Raft paper, figure 2, "All Servers"), then dispatches it. */
+  #checkTermAndDispatch(message: Message): void {
     const { type, term } = message
     if (type === 'preVoteRequest') {
       handlePreVoteRequest(this.#member, message, this.#role.hasActiveLeader)
       return
     }
 
-    // While a leader is alive, vote requests are ignored (Raft thesis, section 4.2.3). Those of an old term are rejected below.
+    // While a leader is alive, vote requests are ignored (Raft thesis, section 4.2.3). Those of an old term are
+    // rejected below.
     if (type === 'voteRequest' && this.#role.hasActiveLeader && term >= this.#member.term) return
 
     // A granted pre-vote carries only a proposed term, which this member must not adopt.
-    const entered = type !== 'preVoteResponse' || !message.granted
-    if (entered && term > this.#member.term) this.#enterTerm(term)
+    const isActualTerm = type !== 'preVoteResponse' || !message.granted
+    if (isActualTerm && term > this.#member.term) this.#enterTerm(term)
+
     if (type === 'voteRequest') {
       if (!handleVoteRequest(this.#member, message)) return
-      // Gives the candidate time to win the election before this member starts another one (Raft paper, figure 2, "Followers").
+      // Give the candidate time to win before starting another election (Raft paper, figure 2, "Followers").
       this.#member.timer.reset()
-      if (this.#role instanceof Candidate) this.#follow()
+      if (this.#role instanceof Candidate) this.#becomeFollower()
     } else if (type === 'appendRequest' && term < this.#member.term) {
       rejectAppend(this.#member, message, 0, 0)
-    } else if (!entered || term === this.#member.term) {
-      if (type === 'appendRequest' && this.#role instanceof Candidate) this.#follow()
+    } else if (!isActualTerm || term === this.#member.term) {
+      if (type === 'appendRequest' && this.#role instanceof Candidate) this.#becomeFollower()
       this.#role.receive(message)
     }
   }
@@ -143,25 +148,25 @@ export class Raft {
   #enterTerm(term: number): void {
     this.#member.advanceTerm(term)
     if (this.#role instanceof PassiveRole) this.#role.onNewTerm()
-    else this.#follow()
+    else this.#becomeFollower()
   }
 
-  #follow(): void {
+  #becomeFollower(): void {
     if (this.#role instanceof Leader) this.#role.stepDown()
-    this.#role = this.#newFollower()
+    this.#role = this.#createFollower()
   }
 
-  #newFollower(replication?: AppendReceiver): Follower {
-    return new Follower(this.#member, this.#transitions, replication)
+  #createFollower(receiver?: AppendReceiver): Follower {
+    return new Follower(this.#member, this.#transitions, receiver)
   }
 
-  #newLearner(): Learner {
+  #createLearner(): Learner {
     return new Learner(this.#member, {
-      onCaughtUp: replication => {
-        this.#role = this.#newFollower(replication)
+      onCaughtUp: receiver => {
+        this.#role = this.#createFollower(receiver)
       },
       onBootstrap: () => {
-        const follower = this.#newFollower()
+        const follower = this.#createFollower()
         this.#role = follower
         follower.scheduleEarlyElection(null)
       },
@@ -169,8 +174,8 @@ export class Raft {
   }
 
   readonly #transitions = {
-    becomeCandidate: (hinted: boolean): void => {
-      const candidate = new Candidate(this.#member, this.#transitions, hinted)
+    becomeCandidate: (isLeaderGone: boolean): void => {
+      const candidate = new Candidate(this.#member, this.#transitions, isLeaderGone)
       this.#role = candidate
       candidate.start()
     },
@@ -179,6 +184,6 @@ export class Raft {
       this.#role = leader
       leader.start()
     },
-    becomeFollower: (): void => this.#follow(),
+    becomeFollower: (): void => this.#becomeFollower(),
   }
 }

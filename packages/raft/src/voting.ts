@@ -1,11 +1,11 @@
 import type { Member } from './member.ts'
 import type { VoteRequest } from './types.ts'
 
-/** Answers a vote request, and returns whether it is granted (Raft paper, figure 2, "RequestVote RPC"; section 5.4.1). */
+/** Responds to a vote request, and returns whether it's granted (Raft paper, figure 2, "RequestVote RPC"; 5.4.1). */
 export function handleVoteRequest(member: Member, request: VoteRequest): boolean {
   const { id, vote, voting, log, term } = member
-  const free = request.term === term && (vote === null || vote === request.from)
-  const granted = voting && free && log.isCandidateUpToDate(request.lastIndex, request.lastTerm)
+  const isVoteAvailable = request.term === term && (vote === null || vote === request.from)
+  const granted = voting && isVoteAvailable && log.isCandidateUpToDate(request.lastIndex, request.lastTerm)
   if (granted && vote === null) member.voteFor(request.from)
   member.send({ type: 'voteResponse', from: id, to: request.from, term, granted, lastIndex: log.lastIndex })
 
@@ -13,19 +13,19 @@ export function handleVoteRequest(member: Member, request: VoteRequest): boolean
 }
 
 /**
- * Answers a pre-vote: says whether the candidate would get this member's vote, without giving the vote (Raft thesis, 9.6).
- * `settled` forces a no, for example because this member still has a leader.
+ * Tells the candidate whether it would get this member's vote, without casting the vote (Raft thesis, section 9.6).
+ * `mustReject` forces a no, for example because this member still has a leader.
  */
-export function handlePreVoteRequest(member: Member, request: VoteRequest, settled: boolean): void {
+export function handlePreVoteRequest(member: Member, request: VoteRequest, mustReject: boolean): void {
   const { id, voting, log } = member
-  const newer = request.term > member.term
-  const granted = voting && !settled && newer && log.isCandidateUpToDate(request.lastIndex, request.lastTerm)
+  const isNewerTerm = request.term > member.term
+  const granted = voting && !mustReject && isNewerTerm && log.isCandidateUpToDate(request.lastIndex, request.lastTerm)
   const term = granted ? request.term : member.term
   member.send({ type: 'preVoteResponse', from: id, to: request.from, term, granted, lastIndex: log.lastIndex })
 }
 
-export function quorumSize(members: number): number {
-  return Math.floor(members / 2) + 1
+export function quorumSize(memberCount: number): number {
+  return Math.floor(memberCount / 2) + 1
 }
 
 /** The highest value that a majority has reached, given one value per member. For the log indexes [9, 7, 4] it is 7. */
@@ -35,12 +35,12 @@ export function quorumValue(values: readonly number[]): number {
   for (const candidate of values) {
     if (candidate <= best) continue
 
-    let reached = 0
+    let reachedCount = 0
     for (const value of values) {
-      if (value >= candidate) reached += 1
+      if (value >= candidate) reachedCount += 1
     }
 
-    if (reached >= size) best = candidate
+    if (reachedCount >= size) best = candidate
   }
 
   return best

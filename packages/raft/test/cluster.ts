@@ -46,7 +46,7 @@ export const defaultTuning: TuningOptions = {
   jitterTicks: 0,
   maxEntriesPerAppend: 4,
   maxInflightAppends: 2,
-  entriesPerTickMax: 1000,
+  maxEntriesPerTick: 1000,
   random: () => 0,
 }
 
@@ -73,8 +73,8 @@ function termRunsOf(entries: readonly Entry[]): TermRun[] {
 }
 
 /**
- * Members joined by in-memory connections, one each way between any two. It does what a driver does, at once or when told
- * to, and after each step checks what Raft promises (figure 3), throwing an error that names the broken property.
+ * Members joined by in-memory connections, one each way between any two. It does what a driver does, at once or when
+ * told to, and after each step checks what Raft promises (figure 3), throwing an error that names the broken property.
  */
 export class TestCluster {
   readonly members: readonly MemberId[]
@@ -145,7 +145,7 @@ export class TestCluster {
     const replica = this.replica(id)
     replica.raft = null
     if (kept !== null) replica.disk.entries = replica.log.slice(0, kept)
-    for (const other of this.members) this.queues.get(`${other}-${id}`)?.splice(0)
+    for (const peer of this.members) this.queues.get(`${peer}-${id}`)?.splice(0)
   }
 
   /** The folder is gone. */
@@ -212,15 +212,15 @@ export class TestCluster {
 
   /** Delivers in order until nothing is on its way, except to members that are paused. */
   deliverAll(): void {
-    const deliveriesMax = 10_000
-    for (let deliveries = 0; deliveries < deliveriesMax; deliveries += 1) {
+    const maxDeliveries = 10_000
+    for (let deliveries = 0; deliveries < maxDeliveries; deliveries += 1) {
       const waiting = [...this.queues].find(([name, queue]) => queue.length > 0 && !this.#isPaused(name))
       if (waiting === undefined) return
       const [from, to] = waiting[0].split('-').map(Number)
       this.deliver(from ?? 0, to ?? 0)
     }
 
-    throw new Error(`the cluster still talks after ${deliveriesMax} deliveries`)
+    throw new Error(`the cluster still talks after ${maxDeliveries} deliveries`)
   }
 
   /** Ticks before the one that is due may be given late, so they must do nothing. */
@@ -277,9 +277,9 @@ export class TestCluster {
 
   /** Election safety and leader completeness. */
   #checkLeader(replica: Replica, term: number): void {
-    const other = this.#leaders.get(term)
-    if (other !== undefined && other !== replica.id) {
-      throw new Error(`two leaders in term ${term}: ${other}, ${replica.id}`)
+    const existingLeader = this.#leaders.get(term)
+    if (existingLeader !== undefined && existingLeader !== replica.id) {
+      throw new Error(`two leaders in term ${term}: ${existingLeader}, ${replica.id}`)
     }
 
     this.#leaders.set(term, replica.id)
@@ -287,8 +287,8 @@ export class TestCluster {
       // Votes that arrive late may make a leader of a term that is over; it cannot commit anything.
       if ((this.#committedIn[position] ?? 0) >= term) continue
 
-      const own = replica.log[entry.index - 1]
-      if (own?.term !== entry.term || getEntryText(own) !== getEntryText(entry)) {
+      const localEntry = replica.log[entry.index - 1]
+      if (localEntry?.term !== entry.term || getEntryText(localEntry) !== getEntryText(entry)) {
         throw new Error(`leader ${replica.id} of term ${term} lacks the committed entry ${entry.index}`)
       }
     }
@@ -299,15 +299,15 @@ export class TestCluster {
     if (commitIndex < replica.commitIndex) throw new Error(`commit index of ${replica.id} falls to ${commitIndex}`)
 
     for (let index = replica.commitIndex + 1; index <= commitIndex; index += 1) {
-      const own = replica.log[index - 1]
-      if (own === undefined) throw new Error(`${replica.id} commits ${index} without having it`)
+      const localEntry = replica.log[index - 1]
+      if (localEntry === undefined) throw new Error(`${replica.id} commits ${index} without having it`)
 
       const agreed = this.committed[index - 1]
       if (agreed === undefined) {
-        this.committed.push(own)
+        this.committed.push(localEntry)
         this.#committedIn.push(replica.raft?.term ?? 0)
-      } else if (agreed.term !== own.term || getEntryText(agreed) !== getEntryText(own)) {
-        throw new Error(`${replica.id} commits another entry ${index}: ${JSON.stringify([own, agreed])}`)
+      } else if (agreed.term !== localEntry.term || getEntryText(agreed) !== getEntryText(localEntry)) {
+        throw new Error(`${replica.id} commits another entry ${index}: ${JSON.stringify([localEntry, agreed])}`)
       }
     }
 

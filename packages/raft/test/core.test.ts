@@ -105,13 +105,13 @@ function ticksToReplace(lose: (cluster: TestCluster, leader: MemberId, random: (
     }
 
     const ticksUntilLed = (): number => {
-      const ticksMax = 200
-      for (let ticks = 0; ticks < ticksMax; ticks += 1) {
+      const maxTicks = 200
+      for (let ticks = 0; ticks < maxTicks; ticks += 1) {
         if (cluster.members.some(leads)) return ticks
         pass()
       }
 
-      throw new Error(`no leader within ${ticksMax} ticks, seed ${seed}`)
+      throw new Error(`no leader within ${maxTicks} ticks, seed ${seed}`)
     }
 
     // Another first leader than the preferred one, in half of the runs.
@@ -171,8 +171,8 @@ test('a killed leader is replaced within three ticks of its closed connections',
   const ticks = ticksToReplace((cluster, leader, random) => {
     cluster.crash(leader)
     const others = cluster.members.filter(id => id !== leader).sort(() => random() - 0.5)
-    for (const other of others) {
-      cluster.step(other, { type: 'closed', member: leader })
+    for (const peer of others) {
+      cluster.step(peer, { type: 'closed', member: leader })
       cluster.deliverAll()
     }
   })

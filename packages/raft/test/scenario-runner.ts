@@ -9,28 +9,30 @@ import {
 } from './cluster.ts'
 
 /**
- * Scenarios are text: a block is commands, a line `----` and the trace that they cause; blocks are parted by blank lines and
- * play on one cluster, comments start with `#`. In a trace `4/2` is index 4 of term 2 and `3→1` a message from 3 to 1.
+ * Runs a scenario file. Each block consists of commands, a `----` line, and the trace that the commands produce. Blocks
+ * are separated by blank lines and share one cluster. Comments start with `#`. In a trace, `4/2` is index 4 of term 2,
+ * and `3→1` is a message from 3 to 1.
  *
- *   cluster N [key=value…]      N voters with empty logs; keys are those of `Tuning`
- *   new N                       N members that start without a folder
+ *   cluster N [key=value…]      N voters with empty logs; the keys are those of `TuningOptions`
+ *   new N                       N members that start without data
  *   disk M [term= vote= log=1,1,2 voting=no]   restarts M from such a disk; the log is given by its terms
  *   tick M [times] · campaign M (ticks M until it stands for election)
  *   deliver [from to [count]] · drop from to · cut from to · isolate M · heal
  *   propose M line… · read M id · status [M…]
- *   crash M… · start M… (with connections to all that run) · wipe M · rot M (keeps term and vote) · forget M (keeps the log) · lose M (both)
+ *   crash M… · start M… (connected to all running members)
+ *   wipe M · rot M (keeps the term and vote) · forget M (keeps the log) · lose M (loses both)
  *   closed M other · connected M other · pause M · resume M
- *   slow M (its disk: entries are durable only by `persist M [index]`)
- *   receive M type key=value…   hands M a message made by hand; see `handmade`
- *   quietly command             leaves the trace out
+ *   slow M                      M's entries only become durable with `persist M [index]`
+ *   receive M type key=value…   delivers a handcrafted message to M
+ *   quietly command             omits the command's trace
  */
 export class ScenarioRunner {
   #cluster = new TestCluster(0, defaultTuning, () => emptyDisk(true))
   #trace: string[] = []
-  #quiet = false
+  #isQuiet = false
   readonly #states = new Map<MemberId, string>()
 
-  /** Plays the blocks of a file; returns the file with the traces that really came about. */
+  /** Runs the blocks of a file, and returns the file with the actual traces. */
   play(text: string): string {
     const blocks = text.trimEnd().split(/\n\n+/)
     return `${blocks.map(block => this.#playBlock(block)).join('\n\n')}\n`
@@ -38,23 +40,23 @@ export class ScenarioRunner {
 
   #playBlock(block: string): string {
     const lines = block.split('\n')
-    const rule = lines.indexOf('----')
-    const commands = rule < 0 ? lines : lines.slice(0, rule)
+    const separatorIndex = lines.indexOf('----')
+    const commands = separatorIndex < 0 ? lines : lines.slice(0, separatorIndex)
     this.#trace = []
 
     for (const line of commands) {
       if (!line.startsWith('#')) this.#playLine(line.trim())
     }
 
-    if (rule < 0 && this.#trace.length === 0) return block
+    if (separatorIndex < 0 && this.#trace.length === 0) return block
     return [...commands, '----', ...this.#trace].join('\n')
   }
 
   #playLine(line: string): void {
-    const words = line.split(/\s+/)
-    this.#quiet = words[0] === 'quietly'
-    if (this.#quiet) words.shift()
-    const [command = '', ...parameters] = words
+    const tokens = line.split(/\s+/)
+    this.#isQuiet = tokens[0] === 'quietly'
+    if (this.#isQuiet) tokens.shift()
+    const [command = '', ...parameters] = tokens
 
     try {
       this.#run(command, parameters)
@@ -128,13 +130,13 @@ export class ScenarioRunner {
   }
 
   #campaign(id: MemberId): void {
-    const ticksMax = 100
-    for (let tick = 0; tick < ticksMax; tick += 1) {
+    const maxTicks = 100
+    for (let tick = 0; tick < maxTicks; tick += 1) {
       this.#tick(id, 1)
       if (this.#cluster.replica(id).raft?.role !== 'follower') return
     }
 
-    throw new Error(`${id} does not campaign within ${ticksMax} ticks`)
+    throw new Error(`${id} does not campaign within ${maxTicks} ticks`)
   }
 
   #deliver(from: MemberId, to: MemberId, count: number | undefined): void {
@@ -143,9 +145,9 @@ export class ScenarioRunner {
   }
 
   #isolate(id: MemberId): void {
-    for (const other of this.#cluster.members) {
-      this.#cluster.blockedLinks.add(`${id}-${other}`)
-      this.#cluster.blockedLinks.add(`${other}-${id}`)
+    for (const peer of this.#cluster.members) {
+      this.#cluster.blockedLinks.add(`${id}-${peer}`)
+      this.#cluster.blockedLinks.add(`${peer}-${id}`)
     }
   }
 
@@ -157,10 +159,10 @@ export class ScenarioRunner {
     for (const id of ids) {
       this.#cluster.start(id)
       this.#states.set(id, stateOf(this.#cluster.replica(id)))
-      for (const other of this.#cluster.members) {
-        if (other === id) continue
-        this.#cluster.connect(other, id)
-        this.#cluster.connect(id, other)
+      for (const peer of this.#cluster.members) {
+        if (peer === id) continue
+        this.#cluster.connect(peer, id)
+        this.#cluster.connect(id, peer)
       }
     }
   }
@@ -196,7 +198,7 @@ export class ScenarioRunner {
     const state = stateOf(replica)
     const changed = this.#states.get(id) !== state
     this.#states.set(id, state)
-    if (this.#quiet) return
+    if (this.#isQuiet) return
 
     const { hardState, truncateFrom, append, send, commitIndex, reads, rejectedReads } = effects
     const note = (text: string) => this.#trace.push(`${id} ${text}`)
@@ -226,8 +228,8 @@ function stateOf({ raft }: Replica): string {
   return `is ${role}${following} in term ${term}`
 }
 
-function fieldsOf(words: readonly string[]): Record<string, string> {
-  return Object.fromEntries(words.map(word => word.split('=') as [string, string]))
+function fieldsOf(tokens: readonly string[]): Record<string, string> {
+  return Object.fromEntries(tokens.map(word => word.split('=') as [string, string]))
 }
 
 function numbersOf(fields: Record<string, string>): Record<string, number> {
@@ -271,8 +273,8 @@ function handmade(to: MemberId, type: string, fields: Record<string, string>): M
     case 'accepted':
     case 'refused': {
       const [conflictIndex, conflictTerm] = pair(fields.back)
-      const answer = { accepted: type === 'accepted', matchIndex: upTo, conflictIndex, conflictTerm }
-      return { type: 'appendResponse', ...envelope, ...answer, round }
+      const response = { accepted: type === 'accepted', matchIndex: upTo, conflictIndex, conflictTerm }
+      return { type: 'appendResponse', ...envelope, ...response, round }
     }
     default:
       throw new Error(`no message ${type}`)

@@ -98,19 +98,19 @@ export class Simulation {
       }
     }
 
-    const ticksMax = 400
-    for (let tick = 0; tick < ticksMax; tick += 1) {
+    const maxTicks = 400
+    for (let tick = 0; tick < maxTicks; tick += 1) {
       this.#calm()
       if (tick > 50 && this.#leader() !== null && this.#agreed()) break
     }
 
     const leader = this.#leader()
-    if (leader === null) throw new Error(`no leader ${ticksMax} ticks after everything was mended`)
+    if (leader === null) throw new Error(`no leader ${maxTicks} ticks after everything was mended`)
 
     cluster.step(leader, { type: 'propose', payloads: ['last'] })
     cluster.step(leader, { type: 'read', id: ++this.#reads })
     for (let tick = 0; tick < 10; tick += 1) this.#calm()
-    if (!this.#agreed()) throw new Error(`the logs differ ${ticksMax} ticks after everything was mended`)
+    if (!this.#agreed()) throw new Error(`the logs differ ${maxTicks} ticks after everything was mended`)
 
     const last = cluster.committed.at(-1)
     if (last === undefined || getEntryText(last) !== 'last') throw new Error('the last proposal is not committed')
@@ -141,9 +141,10 @@ export class Simulation {
 
   #agreed(): boolean {
     const { committed, replicas } = this.cluster
-    const logOf = (entries: readonly Entry[]) => entries.map(entry => `${entry.term} ${getEntryText(entry)}`).join('\n')
-    const log = logOf(committed)
-    return [...replicas.values()].every(replica => logOf(replica.disk.entries) === log)
+    const formatLog = (entries: readonly Entry[]) =>
+      entries.map(entry => `${entry.term} ${getEntryText(entry)}`).join('\n')
+    const log = formatLog(committed)
+    return [...replicas.values()].every(replica => formatLog(replica.disk.entries) === log)
   }
 
   #leader(): MemberId | null {
@@ -238,8 +239,8 @@ export class Simulation {
 
     // A truncation that was not synced may come undone; a tail that was not synced may survive in part.
     this.cluster.crash(id, truncated && this.#random() < 0.5 ? null : durable + this.#below(log.length - durable + 1))
-    for (const other of this.cluster.members) {
-      if (other !== id && this.#random() < 0.7) this.cluster.step(other, { type: 'closed', member: id })
+    for (const peer of this.cluster.members) {
+      if (peer !== id && this.#random() < 0.7) this.cluster.step(peer, { type: 'closed', member: id })
     }
   }
 
@@ -247,10 +248,10 @@ export class Simulation {
     if (this.cluster.replica(id).raft !== null) return
 
     this.cluster.start(id)
-    for (const other of this.cluster.members) {
-      if (other === id) continue
-      this.cluster.connect(other, id)
-      this.cluster.connect(id, other)
+    for (const peer of this.cluster.members) {
+      if (peer === id) continue
+      this.cluster.connect(peer, id)
+      this.cluster.connect(id, peer)
     }
   }
 
@@ -268,17 +269,17 @@ export class Simulation {
   /** Cuts the member off, in one or both directions. */
   #isolate(id: MemberId): void {
     const directions = this.#oneOf(['in', 'out', 'both'])
-    for (const other of this.cluster.members) {
-      if (other === id) continue
-      if (directions !== 'in') this.cluster.blockedLinks.add(`${id}-${other}`)
-      if (directions !== 'out') this.cluster.blockedLinks.add(`${other}-${id}`)
+    for (const peer of this.cluster.members) {
+      if (peer === id) continue
+      if (directions !== 'in') this.cluster.blockedLinks.add(`${id}-${peer}`)
+      if (directions !== 'out') this.cluster.blockedLinks.add(`${peer}-${id}`)
     }
   }
 
   /** The connections to a member that lives on close. */
   #loseSight(id: MemberId): void {
-    for (const other of this.cluster.members) {
-      if (other !== id) this.cluster.step(other, { type: 'closed', member: id })
+    for (const peer of this.cluster.members) {
+      if (peer !== id) this.cluster.step(peer, { type: 'closed', member: id })
     }
   }
 

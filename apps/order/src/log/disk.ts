@@ -18,21 +18,24 @@ import { Histogram } from '@bazaar/service'
 
 const fdatasyncInThread = promisify(fdatasync)
 
-/** The file operations that the log needs. Simulations pass a disk of their own, which forgets whatever was not synced. */
+/** The file operations that the log needs. The simulator passes its own disk, which loses whatever wasn't synced. */
 export interface Disk {
   /** Opens or creates a file for reading and writing. Also syncs the directory, so that a new file survives a crash. */
   open(path: string): Promise<DiskFile>
   exists(path: string): Promise<boolean>
   /** Resolves once the new name is durable. */
   rename(from: string, to: string): Promise<void>
-  /** The free space on the disk with this path, in bytes. */
+  /** The free space, in bytes, on the disk that holds `path`. */
   getFreeBytes(path: string): Promise<number>
 }
 
 /** An open file. Offsets and lengths are in bytes. */
 export interface DiskFile {
   readonly size: number
-  /** Appends to the page cache; `sync` makes it durable. If the disk is full, throws `ENOSPC` and leaves the file as it was. */
+  /**
+   * Appends to the page cache; `sync` makes it durable. If the disk is full, throws `ENOSPC` and leaves the file as it
+   * was.
+   */
   append(bytes: Uint8Array): void
   /** Writes at `offset`, without fsync. If the disk is full, throws `ENOSPC`, possibly after a partial write. */
   write(offset: number, bytes: Uint8Array): void
@@ -42,30 +45,34 @@ export interface DiskFile {
   sync(): Promise<void> | null
   /** Runs fdatasync in a background thread, so that the event loop is not blocked. */
   syncInBackground(): Promise<void>
-  /** Cuts the file to this size. The cut is durable after the next `sync`. */
+  /** Truncates the file to `size`. The change is durable after the next `sync`. */
   truncate(size: number): void
-  /** Writes all bytes after `offset` again. After a failed sync, Linux may wrongly treat them as already written to disk. */
+  /**
+   * Writes all bytes after `offset` again. After a failed sync, Linux may wrongly treat them as already written to
+   * disk.
+   */
   rewrite(offset: number): void
   close(): void
 }
 
-/** After an fsync this slow, the next fsync runs in a background thread, so that a slow disk does not block the event loop. */
-const syncInPlaceMaxMs = 4
+/** After an fsync this slow, the next one runs in the background, so that a slow disk doesn't block the event loop. */
+const maxBlockingSyncMs = 4
 
-/** An fsync of more bytes than this runs in a background thread, so that a replica can keep receiving entries meanwhile. */
-const syncInPlaceMaxBytes = 1 << 15
+/** Larger syncs run in the background, so that a replica can keep receiving entries in the meantime. */
+const maxBlockingSyncBytes = 32 * 1024
 
-/** How long the syncs of this process took, in seconds. */
+const rewriteChunkBytes = 256 * 1024
+
+/** The duration of this process's fsync calls, in seconds. */
 export const syncDurationHistogram = new Histogram([
   0.0001, 0.0002, 0.0005, 0.001, 0.002, 0.005, 0.01, 0.05, 0.1, 0.5, 1,
 ])
-const rewriteChunkBytes = 1 << 18
 
-/** Opens or creates a file, and syncs its folder so that the file's name survives a power cut. */
-export async function openDiskFile(path: string, Kind = RealFile): Promise<DiskFile> {
+/** Opens or creates a file, and syncs its directory so that the file's name survives a power failure. */
+export async function openDiskFile(path: string, FileClass = RealFile): Promise<DiskFile> {
   const descriptor = openSync(path, constants.O_RDWR | constants.O_CREAT, 0o600)
   await syncDirectory(dirname(path))
-  return new Kind(descriptor)
+  return new FileClass(descriptor)
 }
 
 export const realDisk: Disk = {
@@ -81,11 +88,13 @@ export const realDisk: Disk = {
 class RealFile implements DiskFile {
   readonly #descriptor: number
   #size: number
+  #lastSyncMs = 0
+  #unsyncedBytes = 0
 
-  #syncMs = 0
-  #bytesToSync = 0
-  /** The buffer that every `read` reuses. Allocating a buffer per read would be too slow when a restart reads gigabytes. */
-  #scratch = Buffer.alloc(0)
+  /**
+   * The buffer that every `read` reuses. Allocating a buffer per read would be too slow when a restart reads gigabytes.
+   */
+  #readBuffer = Buffer.alloc(0)
 
   constructor(descriptor: number) {
     this.#descriptor = descriptor
@@ -98,7 +107,7 @@ class RealFile implements DiskFile {
 
   append(bytes: Uint8Array): void {
     try {
-      this.#write(bytes, this.#size)
+      this.#writeFully(bytes, this.#size)
     } catch (error) {
       ftruncateSync(this.#descriptor, this.#size)
       throw error
@@ -108,44 +117,51 @@ class RealFile implements DiskFile {
   }
 
   write(offset: number, bytes: Uint8Array): void {
-    this.#write(bytes, offset)
+    this.#writeFully(bytes, offset)
   }
 
   read(offset: number, length: number): Buffer {
-    if (this.#scratch.length < length) this.#scratch = Buffer.allocUnsafeSlow(length)
-    const wanted = Math.min(length, Math.max(0, this.#size - offset))
-    let done = 0
+    if (this.#readBuffer.length < length) this.#readBuffer = Buffer.allocUnsafeSlow(length)
+    const bytesToRead = Math.min(length, Math.max(0, this.#size - offset))
 
-    while (done < wanted) {
-      const count = readSync(this.#descriptor, this.#scratch, done, wanted - done, offset + done)
-      if (count === 0) break
-      done += count
+    let totalRead = 0
+    while (totalRead < bytesToRead) {
+      const bytesRead = readSync(
+        this.#descriptor,
+        this.#readBuffer,
+        totalRead,
+        bytesToRead - totalRead,
+        offset + totalRead,
+      )
+      if (bytesRead === 0) break
+      totalRead += bytesRead
     }
 
-    return this.#scratch.subarray(0, done)
+    return this.#readBuffer.subarray(0, totalRead)
   }
 
   sync(): Promise<void> | null {
-    if (this.#syncMs >= syncInPlaceMaxMs || this.#bytesToSync > syncInPlaceMaxBytes) return this.syncInBackground()
+    const wouldBlockTooLong = this.#lastSyncMs >= maxBlockingSyncMs || this.#unsyncedBytes > maxBlockingSyncBytes
+    if (wouldBlockTooLong) return this.syncInBackground()
 
     const startedAt = performance.now()
     fdatasyncSync(this.#descriptor)
-    this.#bytesToSync = 0
-    this.#synced(startedAt)
+    this.#unsyncedBytes = 0
+    this.#recordSyncDuration(startedAt)
 
     return null
   }
 
   async syncInBackground(): Promise<void> {
     const startedAt = performance.now()
-    this.#bytesToSync = 0
+    this.#unsyncedBytes = 0
     await fdatasyncInThread(this.#descriptor)
-    this.#synced(startedAt)
+    this.#recordSyncDuration(startedAt)
   }
 
-  #synced(startedAt: number): void {
-    this.#syncMs = performance.now() - startedAt
-    syncDurationHistogram.observe(this.#syncMs / 1000)
+  #recordSyncDuration(startedAt: number): void {
+    this.#lastSyncMs = performance.now() - startedAt
+    syncDurationHistogram.observe(this.#lastSyncMs / 1000)
   }
 
   truncate(size: number): void {
@@ -154,22 +170,26 @@ class RealFile implements DiskFile {
   }
 
   rewrite(offset: number): void {
-    for (let at = offset; at < this.#size; at += rewriteChunkBytes) this.#write(this.read(at, rewriteChunkBytes), at)
+    for (let position = offset; position < this.#size; position += rewriteChunkBytes) {
+      this.#writeFully(this.read(position, rewriteChunkBytes), position)
+    }
   }
 
   close(): void {
     closeSync(this.#descriptor)
   }
 
-  #write(bytes: Uint8Array, offset: number): void {
-    for (let done = 0; done < bytes.length; ) {
-      done += writeSync(this.#descriptor, bytes, done, bytes.length - done, offset + done)
+  #writeFully(bytes: Uint8Array, offset: number): void {
+    let written = 0
+    while (written < bytes.length) {
+      written += writeSync(this.#descriptor, bytes, written, bytes.length - written, offset + written)
     }
-    this.#bytesToSync += bytes.length
+
+    this.#unsyncedBytes += bytes.length
   }
 }
 
-/** A file that skips fsync, so a power cut may lose its data. */
+/** A file that skips fsync, so it may lose data in a power failure. */
 export class UnsyncedFile extends RealFile {
   override sync(): null {
     return null
@@ -178,79 +198,4 @@ export class UnsyncedFile extends RealFile {
   override async syncInBackground(): Promise<void> {}
 
   override rewrite(): void {}
-}
-
-/** A position in the log file: a byte offset, and the index of the last entry before that offset. */
-export interface LogFilePosition {
-  readonly bytes: number
-  readonly index: number
-}
-
-/**
- * Syncs the log file and tracks how much of it is on disk. Only one fsync runs at a time, because Linux reports a failed write to
- * only one of two concurrent fsyncs. Callers that arrive during an fsync share the next fsync.
- */
-export class LogSyncer {
-  readonly #file: DiskFile
-  readonly #written: () => LogFilePosition
-  #synced: LogFilePosition = { bytes: 0, index: 0 }
-  /** The log position that the running fsync will make durable. */
-  #goal: LogFilePosition = { bytes: 0, index: 0 }
-  #underWay: Promise<void> | null = null
-  #next: Promise<void> | null = null
-
-  /** `written` returns the end of the data written to the file so far, synced or not. */
-  constructor(file: DiskFile, written: () => LogFilePosition) {
-    this.#file = file
-    this.#written = written
-  }
-
-  get synced(): LogFilePosition {
-    return this.#synced
-  }
-
-  get isSyncing(): boolean {
-    return this.#underWay !== null
-  }
-
-  /** Runs fsync in a background thread. If it fails, the caller must exit, because a failed fsync cannot be retried safely. */
-  syncInBackground(): Promise<void> {
-    if (this.#underWay === null) return this.#start(() => this.#file.syncInBackground()) as Promise<void>
-
-    this.#next ??= this.#underWay.then(() => {
-      this.#next = null
-      return this.syncInBackground()
-    })
-
-    return this.#next
-  }
-
-  /** Runs fsync on the main thread if the disk is fast and idle, otherwise in the background. Returns null if already done. */
-  sync(): Promise<void> | null {
-    return this.#underWay === null ? this.#start(() => this.#file.sync()) : this.syncInBackground()
-  }
-
-  /** Call this after truncating the log at `point`, so that the dropped bytes no longer count as synced. */
-  markTruncated(point: LogFilePosition): void {
-    this.#synced = earlier(this.#synced, point)
-    this.#goal = earlier(this.#goal, point)
-  }
-
-  #start(sync: () => Promise<void> | null): Promise<void> | null {
-    this.#goal = this.#written()
-    const syncing = sync()
-    if (syncing === null) this.#end()
-    else this.#underWay = syncing.then(() => this.#end())
-
-    return this.#underWay
-  }
-
-  #end(): void {
-    this.#underWay = null
-    if (this.#goal.bytes > this.#synced.bytes) this.#synced = this.#goal
-  }
-}
-
-function earlier(one: LogFilePosition, other: LogFilePosition): LogFilePosition {
-  return one.bytes <= other.bytes ? one : other
 }

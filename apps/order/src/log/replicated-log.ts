@@ -2,13 +2,13 @@ import { getUnsupportedFormatMessage } from '@bazaar/client/log-entry'
 import type { LineCursor, LogEntry, LogTail, OrderStatus, VoteRecord } from '@bazaar/contract'
 import { ConfigError } from '@bazaar/service'
 
-/** The most log lines that are sent, written or applied at a time: about 60 KiB if the lines have the usual length. */
+/** The maximum number of log lines sent, written, or applied at a time: about 60 KiB of typical lines. */
 export const maxLinesPerBatch = 400
 
-/** The most bytes of log lines that are sent, written or applied at a time. A line larger than this is handled on its own. */
+/** The maximum size of the log lines sent, written, or applied at a time. A longer line is handled on its own. */
 export const maxBytesPerBatch = 1 << 20
 
-/** Who leads the replicas, as far as this replica knows. */
+/** Which replica is the leader, as far as this replica knows. */
 export interface Leadership {
   /** True while this replica believes that it is the leader. Another replica may already have taken over. */
   readonly isLeader: boolean
@@ -20,7 +20,7 @@ export interface LogStatus {
   readonly role: OrderStatus['role']
   readonly lastIndex: number
   readonly commitIndex: number
-  /** What is wrong with the database that keeps the log. Absent if nothing is wrong. */
+  /** Describes the problem with the database that stores the log, if there is one. */
   readonly trouble?: string
 }
 
@@ -30,14 +30,16 @@ export interface StateMachine {
   readonly end: LogTail
   /** Applies the next committed line. Each line is passed once, in order. */
   apply(line: LineCursor): void
-  /** Clears the state, because the stored log turned out to be corrupt. The lines are then applied again from the start. */
+  /**
+   * Clears the state, because the stored log turned out to be corrupt. The lines are then applied again from the start.
+   */
   reset(): void
 }
 
 /** Throws a ConfigError if the entry switches the log to a format that only a newer release can read. */
 export function assertSupportedLogFormat(entry: LogEntry): void {
-  const why = getUnsupportedFormatMessage(entry)
-  if (why !== null) throw new ConfigError(why)
+  const message = getUnsupportedFormatMessage(entry)
+  if (message !== null) throw new ConfigError(message)
 }
 
 /** The settings for opening a replica's log. */
@@ -46,7 +48,7 @@ export interface ReplicatedLogOptions {
   readonly name: string
   readonly id: number
   readonly replicaCount: number
-  /** The data folder, an absolute path. */
+  /** The absolute path of the data directory. */
   readonly dataDirectory: string
   /** The PostgreSQL URL, possibly with several hosts; '' if the log is stored in files. */
   readonly databaseUrl: string
@@ -56,14 +58,15 @@ export interface ReplicatedLogOptions {
   readonly onFatalError: (error: Error) => void
 }
 
-/** Opens a log, and replays the stored lines that are known to be committed into `fold`, which builds the shop's state. */
+/** Opens a log, and replays the stored lines that are known to be committed into `stateMachine`. */
 export type LogOpener = (stateMachine: StateMachine) => Promise<ReplicatedLog>
 
 /**
- * The order service's storage: a log that has the same lines, in the same order, on every replica. Each line has an index, a
- * checksum and a "fact": a text that says what has changed in the shop.
- * `raft-log/` implements it with Raft on local files, `postgres-log/` with PostgreSQL. Any other implementation has to pass
- * `test/replicated-log-suite.ts`.
+ * The order service's storage: a log that has the same lines, in the same order, on every replica. Each line has an
+ * index, a checksum, and a payload, which is an encoded event that describes a change in the shop.
+ *
+ * `raft-log/` implements it with Raft on local files, and `postgres-log/` with PostgreSQL. Every implementation must
+ * pass `test/replicated-log-suite.ts`.
  */
 export interface ReplicatedLog {
   /** True if the replicas share the log in a database; false if each replica stores the log in its own files. */
@@ -86,20 +89,21 @@ export interface ReplicatedLog {
   stop(): Promise<void>
 
   /**
-   * Appends `facts` to the log as consecutive entries. Resolves with the first entry's index once all are committed and applied.
-   * Rejects with `NOT_LEADER` if this replica does not lead or steps down meanwhile. The entries may still be committed later.
+   * Appends `payloads` as consecutive entries. Resolves with the first entry's index once all are committed and
+   * applied. Rejects with `NOT_LEADER` if this replica isn't the leader or steps down; the entries may still be
+   * committed later.
    */
   propose(payloads: readonly string[]): Promise<number>
 
   /**
-   * Resolves once this replica is confirmed as the leader and has applied every entry committed before the call, so that a read
-   * is not stale (ReadIndex; Raft thesis, section 6.4). Rejects with `NOT_LEADER` if another replica leads.
+   * Resolves once this replica is confirmed as the leader and has applied every entry committed before the call, so
+   * that a read is not stale (ReadIndex; Raft thesis, section 6.4). Rejects with `NOT_LEADER` if another replica leads.
    */
   readBarrier(): Promise<void>
 
   /**
-   * Called with newly committed lines, each line once and in order. Set this callback before `start`; it must not throw.
-   * The cursor starts before the first line, and its bytes are valid only during the call.
+   * Called with newly committed lines, each line once and in order. Set this callback before `start`; it must not
+   * throw. The cursor starts before the first line, and its bytes are valid only during the call.
    */
   onCommitted: (lines: LineCursor) => void
 
@@ -108,6 +112,6 @@ export interface ReplicatedLog {
   /** Returns the last log index, at most `to`, that fits in one read starting at index `from`. */
   getBatchEnd(from: number, to: number): number
 
-  /** Reads applied entries. Get `to` from `reach()`, or the read may be too large. The next call may reuse the buffer. */
+  /** Reads applied entries. Get `to` from `getBatchEnd` to limit the size. The next call may reuse the buffer. */
   readLines(from: number, to: number): Buffer
 }

@@ -1,42 +1,44 @@
 import { isDiskFull } from '@bazaar/service'
 import type { Disk, DiskFile } from './disk.ts'
 
-/** The size of the write-ahead file `log.ring`: enough for a fraction of a second of orders at full load. */
-export const ringSizeBytes = 1 << 20
+/** The size of `log.ring`: enough for a fraction of a second of orders at full load. */
+export const ringSizeBytes = 1024 * 1024
 
-/** The free disk space needed to create the optional write-ahead file, as a multiple of that file's size. */
-const roomMin = 64
-const prefillChunkBytes = 1 << 16
+/** The ring is optional, so it's only created if the free disk space is at least this many times its size. */
+const minFreeSpaceFactor = 64
+const prefillChunkBytes = 64 * 1024
 
 /**
- * The write-ahead file `log.ring`, a ring buffer of fixed size: byte n of the log is stored at n modulo that size.
- * An order is durable once this file is synced; the log file is synced later. That is faster, because this file never grows.
+ * The write-ahead ring buffer `log.ring`. It has a fixed size, and byte n of the log is stored at n modulo that size.
+ * An order is durable once the ring is synced; the log file is synced later. Syncing the ring is faster because it
+ * never grows, so the file system has no metadata to update.
  */
 export class WriteAheadRing {
-  #bytes: number
+  #sizeBytes: number
   readonly #file: DiskFile
 
-  private constructor(file: DiskFile, bytes: number) {
+  private constructor(file: DiskFile, sizeBytes: number) {
     this.#file = file
-    this.#bytes = bytes
+    this.#sizeBytes = sizeBytes
   }
 
-  /** The size of the ring file; 0 if a full disk has disabled the file until the next restart. */
+  /** The size of the ring, or 0 if a full disk has disabled it until the next restart. */
   get bytes(): number {
-    return this.#bytes
+    return this.#sizeBytes
   }
 
   /** Opens or creates the ring file. Returns null if the disk has too little free space to create it. */
-  static async open(disk: Disk, path: string, bytes = ringSizeBytes): Promise<WriteAheadRing | null> {
+  static async open(disk: Disk, path: string, sizeBytes = ringSizeBytes): Promise<WriteAheadRing | null> {
     const file = await disk.open(path)
-    if (file.size === bytes) return new WriteAheadRing(file, bytes)
+    if (file.size === sizeBytes) return new WriteAheadRing(file, sizeBytes)
 
     file.truncate(0)
     try {
-      if ((await disk.getFreeBytes(path)) >= roomMin * bytes) {
-        while (file.size < bytes) file.append(blank(Math.min(prefillChunkBytes, bytes - file.size)))
+      const freeBytes = await disk.getFreeBytes(path)
+      if (freeBytes >= minFreeSpaceFactor * sizeBytes) {
+        while (file.size < sizeBytes) file.append(createFiller(Math.min(prefillChunkBytes, sizeBytes - file.size)))
         await file.sync()
-        return new WriteAheadRing(file, bytes)
+        return new WriteAheadRing(file, sizeBytes)
       }
     } catch (error) {
       if (!isDiskFull(error)) throw error
@@ -47,12 +49,12 @@ export class WriteAheadRing {
     return null
   }
 
-  /** Writes log lines at their log `offset`, wrapping around at the end of the file. `lines` must not be longer than the file. */
+  /** Writes log lines at their log `offset`, wrapping around at the end. `lines` must not be longer than the ring. */
   write(offset: number, lines: Uint8Array): void {
-    const at = offset % this.bytes
-    const room = this.bytes - at
-    this.#file.write(at, lines.subarray(0, room))
-    if (lines.length > room) this.#file.write(0, lines.subarray(room))
+    const position = offset % this.bytes
+    const bytesUntilWrap = this.bytes - position
+    this.#file.write(position, lines.subarray(0, bytesUntilWrap))
+    if (lines.length > bytesUntilWrap) this.#file.write(0, lines.subarray(bytesUntilWrap))
   }
 
   /** Makes the written lines durable. Returns null if the sync finished synchronously, else a promise. */
@@ -60,23 +62,26 @@ export class WriteAheadRing {
     return this.#file.sync()
   }
 
-  /** Reads the whole ring buffer from this log offset on. It may end in stale lines: check each line's index and checksum. */
+  /**
+   * Reads the whole ring buffer from this log offset on. It may end in stale lines: check each line's index and
+   * checksum.
+   */
   read(offset: number): Buffer {
-    const at = this.bytes === 0 ? 0 : offset % this.bytes
-    const older = Buffer.from(this.#file.read(at, this.bytes - at))
-    return Buffer.concat([older, this.#file.read(0, at)])
+    const position = this.bytes === 0 ? 0 : offset % this.bytes
+    const beforeWrap = Buffer.from(this.#file.read(position, this.bytes - position))
+    return Buffer.concat([beforeWrap, this.#file.read(0, position)])
   }
 
-  /** Erases a byte range of the log from the write-ahead file. If the disk is too full even for that, disables the file. */
-  async erase(from: number, to: number): Promise<void> {
-    const length = Math.min(to - from, this.bytes)
+  /** Erases a byte range of the log from the ring. If the disk is too full even for that, disables the ring. */
+  async erase(startOffset: number, endOffset: number): Promise<void> {
+    const length = Math.min(endOffset - startOffset, this.bytes)
     if (length <= 0) return
 
     try {
-      this.write(from, blank(length))
+      this.write(startOffset, createFiller(length))
     } catch (error) {
       if (!isDiskFull(error)) throw error
-      this.#bytes = 0
+      this.#sizeBytes = 0
       this.#file.truncate(0)
     }
 
@@ -92,7 +97,7 @@ export class WriteAheadRing {
   }
 }
 
-/** Filler of newlines, which recovery never mistakes for log entries. */
-function blank(bytes: number): Uint8Array {
-  return Buffer.alloc(bytes, '\n')
+/** Returns a run of newlines, which recovery never mistakes for log entries. */
+function createFiller(length: number): Uint8Array {
+  return Buffer.alloc(length, '\n')
 }

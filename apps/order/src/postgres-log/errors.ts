@@ -1,57 +1,99 @@
-/** An error of PostgreSQL, whose code is an SQLSTATE such as `23505`, or of the connection, with a code like `ECONNREFUSED`. */
+/** An error from PostgreSQL, with an SQLSTATE code like `23505`, or from the connection, like `ECONNREFUSED`. */
 export type DatabaseError = Error & { readonly code?: string | undefined }
 
-const errorOf = (code: string, message: string): DatabaseError => Object.assign(new Error(message), { code })
+const sqlState = {
+  uniqueViolation: '23505',
+  readOnlyTransaction: '25006',
+  invalidStatementName: '26000',
+  unknownDatabase: '3D000',
+  insufficientPrivilege: '42501',
+  duplicatePreparedStatement: '42P05',
+  diskFull: '53100',
+} as const
 
-export const standbyServerError = errorOf('STANDBY', 'a standby, which takes no writes')
+/** SQLSTATE class 28: the login was rejected. */
+const authorizationErrorPattern = /^28...$/
 
-export const readOnlyDatabaseError = errorOf(
-  '25006',
-  'the database is read-only: its provider may have made it so because its disk is nearly full',
+export const standbyServerError = createDatabaseError('STANDBY', 'this server is a standby and does not accept writes')
+
+export const readOnlyDatabaseError = createDatabaseError(
+  sqlState.readOnlyTransaction,
+  'the database is read-only: your provider may have restricted it because its disk is nearly full',
 )
 
-export const standbyUnavailableError = errorOf(
+export const standbyUnavailableError = createDatabaseError(
   'NO_STANDBY',
-  'the database waits for a standby that does not answer: start the standby, or, to sell with the orders on one server only, ' +
-    "run these two commands in psql: ALTER SYSTEM SET synchronous_standby_names = ''; SELECT pg_reload_conf();",
+  'the database is waiting for a standby that is not responding: start the standby or, to keep selling with orders ' +
+    "stored on only one server, run these two commands in psql: ALTER SYSTEM SET synchronous_standby_names = ''; " +
+    'SELECT pg_reload_conf();',
 )
 
-export const connectionPoolerError = errorOf(
+export const connectionPoolerError = createDatabaseError(
   'POOLER',
-  "the address is that of a pooler, such as PgBouncer, which shares sessions among its clients: use the database's direct address, " +
-    'or, if that has IPv6 only and this machine has not, the pooler in session mode (at Supabase: port 5432, not 6543)',
+  'the database URL points to a connection pooler, such as PgBouncer, that shares sessions between clients: use the ' +
+    "database's direct URL or, if that is IPv6 only and this server has no IPv6, use the pooler in session mode " +
+    '(on Supabase: port 5432, not 6543)',
 )
 
-/** Whether the error says that a row was refused because another row has the same primary key. */
-export const isUniqueViolation = (error: unknown): boolean => codeOf(error) === '23505'
+export function isUniqueViolation(error: unknown): boolean {
+  return getErrorCode(error) === sqlState.uniqueViolation
+}
 
-export const isDatabaseDiskFull = (error: unknown): boolean => codeOf(error) === '53100'
+export function isDatabaseDiskFull(error: unknown): boolean {
+  return getErrorCode(error) === sqlState.diskFull
+}
 
-/** Whether the error reveals a connection pooler such as PgBouncer, which mixes up the state of different sessions. */
-const isPooler = (error: unknown): boolean => /^(POOLER|42P05|26000)$/.test(codeOf(error))
+/** True for errors that no retry can fix: login or permission denied, no such database, or a connection pooler. */
+export function isPermanentDatabaseError(error: unknown): boolean {
+  const code = getErrorCode(error)
+  return (
+    authorizationErrorPattern.test(code) ||
+    code === sqlState.unknownDatabase ||
+    code === sqlState.insufficientPrivilege ||
+    isPoolerError(error)
+  )
+}
 
-/** True for errors that no retry can fix: login or permission denied, no such database, or a connection pooler in between. */
-export const isPermanentDatabaseError = (error: unknown): boolean =>
-  /^(28...|3D000|42501)$/.test(codeOf(error)) || isPooler(error)
-
-/** The message for the shop's owner when the database refuses the shop for good, such as for a wrong password. */
+/** Describes a permanent error, such as a wrong password, for the shop's owner. */
 export function describePermanentError(error: Error): string {
-  if (isPooler(error)) return connectionPoolerError.message
-  if (codeOf(error) !== '42501') return `the database lets nobody in: ${error.message}`
-  return `the database gives the shop's user too few rights: ${error.message}; let the user own the database, or create tables in it`
+  if (isPoolerError(error)) return connectionPoolerError.message
+
+  if (getErrorCode(error) === sqlState.insufficientPrivilege) {
+    const fix = 'make the user the owner of the database, or allow it to create tables'
+    return `the shop's database user lacks permissions: ${error.message}; ${fix}`
+  }
+
+  return `the database rejected the connection: ${error.message}`
 }
 
-/** Says what is wrong with the database, without addresses and names, because everybody may read this text. */
+/** Describes what is wrong with the database. The text is public, so it leaves out hosts and names. */
 export function describeDatabaseError(error: unknown): string {
-  if (isDatabaseDiskFull(error)) return 'the disk of the database is full: it stores nothing until there is room'
-  if (isPooler(error)) return connectionPoolerError.message
-  if (isPermanentDatabaseError(error))
-    return 'the database refuses the user or the name that the shop gives: bazaar logs says why'
-  const known = [readOnlyDatabaseError, standbyUnavailableError].find(({ code }) => code === codeOf(error))
+  if (isDatabaseDiskFull(error)) return 'the database disk is full: nothing can be stored until space is freed'
+  if (isPoolerError(error)) return connectionPoolerError.message
+  if (isPermanentDatabaseError(error)) {
+    return "the database rejected the shop's user or database name: run bazaar logs for details"
+  }
 
-  return known?.message ?? 'the database cannot be reached, or does not answer'
+  const code = getErrorCode(error)
+  if (code === readOnlyDatabaseError.code) return readOnlyDatabaseError.message
+  if (code === standbyUnavailableError.code) return standbyUnavailableError.message
+  return 'the database is unreachable or not responding'
 }
 
-function codeOf(error: unknown): string {
+/** A connection pooler such as PgBouncer gives itself away by mixing up different sessions' prepared statements. */
+function isPoolerError(error: unknown): boolean {
+  const code = getErrorCode(error)
+  return (
+    code === connectionPoolerError.code ||
+    code === sqlState.duplicatePreparedStatement ||
+    code === sqlState.invalidStatementName
+  )
+}
+
+function createDatabaseError(code: string, message: string): DatabaseError {
+  return Object.assign(new Error(message), { code })
+}
+
+function getErrorCode(error: unknown): string {
   return (error as DatabaseError).code ?? ''
 }

@@ -7,66 +7,88 @@ import type { StateMachine } from '../log/replicated-log.ts'
 import { databaseHasEntry } from './log-cache.ts'
 import type { PostgresSession } from './session.ts'
 
-/** If the database loses log entries, this file records the highest order number and event id issued before the loss. */
-const noteName = 'lost.json'
+/**
+ * If the database loses log entries, this file records the highest order number and event id issued before the loss.
+ */
+const highWaterMarksFileName = 'lost.json'
 
 /**
- * Handles entries that the database lost in a failover or through a restored backup. Customers still have those order numbers,
- * so the numbers must not be reused. Only the replicas' local copies of the log still contain them.
+ * Handles entries that the database lost in a failover or a restore. Customers still have those order numbers, so they
+ * must not be reused. Only the replicas' local log caches still contain them.
  */
 export class LostEntryTracker {
-  readonly #folder: string
-  readonly #allFolders: readonly string[]
-  readonly #fold: StateMachine
+  readonly #directory: string
+  readonly #replicaDirectories: readonly string[]
+  readonly #stateMachine: StateMachine
 
-  constructor(folder: string, allFolders: readonly string[], fold: StateMachine) {
-    this.#folder = folder
-    this.#allFolders = allFolders
-    this.#fold = fold
+  constructor(directory: string, replicaDirectories: readonly string[], stateMachine: StateMachine) {
+    this.#directory = directory
+    this.#replicaDirectories = replicaDirectories
+    this.#stateMachine = stateMachine
   }
 
-  /** Moves the entries that the database has lost from the local copy of the log to a `lost-*.jsonl` file. Returns a warning. */
-  async quarantine(session: PostgresSession, copy: LogFile): Promise<string> {
-    await writeFileAtomic(join(this.#folder, noteName), JSON.stringify(await this.#furthest(this.#fold.end)))
-    const { lastIndex } = copy
-    let [kept, lost] = [0, lastIndex]
+  /** Moves the entries that the database lost from the cache to a `lost-*.jsonl` file. Returns a warning to log. */
+  async quarantine(session: PostgresSession, cache: LogFile): Promise<string> {
+    const highWaterMarks = await this.#readHighWaterMarks(this.#stateMachine.end)
+    await writeFileAtomic(join(this.#directory, highWaterMarksFileName), JSON.stringify(highWaterMarks))
 
-    while (lost - kept > 1) {
-      const between = Math.floor((kept + lost) / 2)
-      if (await databaseHasEntry(session, copy, between)) kept = between
-      else lost = between
+    const { lastIndex } = cache
+    const firstLostIndex = await findFirstLostIndex(session, cache)
+    const timestamp = new Date().toISOString().replaceAll(':', '')
+    const path = join(this.#directory, `lost-${timestamp}.jsonl`)
+
+    let batchStart = firstLostIndex
+    while (batchStart <= lastIndex) {
+      const batchEnd = cache.getBatchEnd(batchStart, lastIndex)
+      await appendFile(path, cache.read(batchStart, batchEnd), { mode: 0o600, flush: true })
+      batchStart = batchEnd + 1
     }
 
-    const path = join(this.#folder, `lost-${new Date().toISOString().replaceAll(':', '')}.jsonl`)
-    for (let from = lost; from <= lastIndex; from = copy.getBatchEnd(from, lastIndex) + 1) {
-      await appendFile(path, copy.read(from, copy.getBatchEnd(from, lastIndex)), { mode: 0o600, flush: true })
-    }
-
-    await copy.truncate(lost)
-    return `the database no longer has the entries ${lost} to ${lastIndex}, which are now in ${path}; their order numbers are not used again`
+    await cache.truncate(firstLostIndex)
+    return (
+      `the database no longer has the entries ${firstLostIndex} to ${lastIndex}, which are now in ${path}; ` +
+      'their order numbers will not be reused'
+    )
   }
 
-  /** Returns log entries that move the order counter past the orders that the database has lost. Empty if none were lost. */
+  /**
+   * Returns log entries that move the order counter past the orders that the database has lost. Empty if none were
+   * lost.
+   */
   async getRecoveryPayloads(): Promise<string[]> {
-    const { end } = this.#fold
-    const { lastOrder, position } = await this.#furthest(end)
+    const { end } = this.#stateMachine
+    const { lastOrder, position } = await this.#readHighWaterMarks(end)
     if (lastOrder === end.lastOrder && position === end.position) return []
 
-    // Leaves a gap as a safety margin, because the database may have lost even newer orders that no replica had copied yet.
+    // Leave a gap as a safety margin: the database may have lost even newer orders that no replica had cached yet.
     const nextOrder = lastOrder === end.lastOrder ? lastOrder + 1 : nextOrderNumberAfterDataLoss(lastOrder)
     return createDataLossEvents({ ...end, position }, nextOrder).map(encodeLogEvent)
   }
 
   /** The highest order number and event id ever issued, counting those that the database has lost. */
-  async #furthest({ lastOrder, position }: LogTail): Promise<Omit<LogTail, 'format'>> {
-    for (const folder of this.#allFolders) {
-      const note = await readFile(join(folder, noteName), 'utf8')
+  async #readHighWaterMarks({ lastOrder, position }: LogTail): Promise<Omit<LogTail, 'format'>> {
+    for (const directory of this.#replicaDirectories) {
+      const saved = await readFile(join(directory, highWaterMarksFileName), 'utf8')
         .then(JSON.parse)
         .catch(() => ({}))
-      lastOrder = Math.max(lastOrder, note.lastOrder ?? 0)
-      position = Math.max(position, note.position ?? 0)
+      lastOrder = Math.max(lastOrder, saved.lastOrder ?? 0)
+      position = Math.max(position, saved.position ?? 0)
     }
 
     return { lastOrder, position }
   }
+}
+
+/** Finds the first cached entry that the database lacks by binary search. The last cached entry must be lost. */
+async function findFirstLostIndex(session: PostgresSession, cache: LogFile): Promise<number> {
+  let keptIndex = 0
+  let lostIndex = cache.lastIndex
+
+  while (lostIndex - keptIndex > 1) {
+    const middle = Math.floor((keptIndex + lostIndex) / 2)
+    if (await databaseHasEntry(session, cache, middle)) keptIndex = middle
+    else lostIndex = middle
+  }
+
+  return lostIndex
 }

@@ -12,74 +12,55 @@ import { PostgresSession } from './session.ts'
 import { formatApplicationName } from './statements.ts'
 import { ensureCreatedAtIndex, ensureTables, SqlViewManager } from './views.ts'
 
-/** An ID for this machine and data folder. It includes the boot ID, because cloned machines may have the same host name. */
-function placeOf(data: string): string {
-  const boot = '/proc/sys/kernel/random/boot_id'
-  const started = existsSync(boot) ? ` (${readFileSync(boot, 'latin1').slice(0, 8)})` : ''
-  return `${hostname()}:${data}${started}`
-}
+/** Opens a log that is stored in a database, which replicas on any number of servers can share. */
+export function openPostgresLog(options: ReplicatedLogOptions): LogOpener {
+  const { name, replicaCount, dataDirectory, databaseUrl, warn, onFatalError } = options
+  const members = Array.from({ length: replicaCount }, (_, index) => `order-${index + 1}`)
+  const getDirectory = (member: string): string => join(dataDirectory, member)
+  const getCachePath = (member: string): string => join(dataDirectory, member, 'copy.jsonl')
 
-/** Opens the log that replicas on any number of machines share in a database. */
-export function openPostgresLog({
-  name,
-  replicaCount,
-  dataDirectory,
-  databaseUrl,
-  warn,
-  onFatalError,
-}: ReplicatedLogOptions): LogOpener {
-  return async fold => {
-    const folder = join(dataDirectory, name)
-    await mkdir(folder, { recursive: true, mode: 0o700 })
-    const copyOf = (member: string): string => join(dataDirectory, member, 'copy.jsonl')
-    const copy = await openLogCache(copyOf(name), fold)
+  const openSession = async (): Promise<PostgresSession> => {
+    const session = await PostgresSession.open(databaseUrl, formatApplicationName(name))
+    await ensureTables(session)
+    return session
+  }
 
-    const openSession = async (): Promise<PostgresSession> => {
-      const session = await PostgresSession.open(databaseUrl, formatApplicationName(name))
-      await ensureTables(session)
-      return session
-    }
-
-    const place = placeOf(dataDirectory)
+  return async stateMachine => {
+    await mkdir(getDirectory(name), { recursive: true, mode: 0o700 })
+    const cache = await openLogCache(getCachePath(name), stateMachine)
+    const peerCachePaths = members.filter(member => member !== name).map(getCachePath)
+    const hostId = getHostId(dataDirectory)
     const views = new SqlViewManager(warn)
-    const members = Array.from({ length: replicaCount }, (_, at) => `order-${at + 1}`)
-    const otherCopies = members.filter(member => member !== name).map(copyOf)
 
     try {
       const session = await openSession()
-      await fetchMissingEntries(session, {
-        cache: copy,
-        stateMachine: fold,
-        hostId: place,
-        peerCachePaths: otherCopies,
-      })
+      await fetchMissingEntries(session, { cache, stateMachine, hostId, peerCachePaths })
       await views.ensureViews(session)
 
-      // Opening a second session also tests for a connection pooler that shares sessions, which the shop cannot use:
+      // Opening a second session also detects a connection pooler that shares sessions, which the shop can't use:
       // the call throws if it gets the first session's server connection again.
-      const second = await openSession().finally(() => session.end(new Error('done')))
-      ensureCreatedAtIndex(second).catch(({ message }: Error) =>
-        warn(`the index that sorts orders by time is not made yet: ${message}`),
+      const indexSession = await openSession().finally(() => session.end(new Error('done')))
+      ensureCreatedAtIndex(indexSession).catch(({ message }: Error) =>
+        warn(`could not create the index on order creation time yet: ${message}`),
       )
     } catch (error) {
       if (error instanceof ConfigError) throw error
       if (isPermanentDatabaseError(error)) throw new ConfigError(describePermanentError(error as Error))
-      // The replica starts all the same, and `SessionKeeper` tries again until the database answers.
-      warn(`the database cannot be used now: ${(error as Error).message}`)
+      // The replica starts anyway, and `PostgresSessionManager` retries until the database responds.
+      warn(`the database is unavailable: ${(error as Error).message}`)
     }
 
-    const folders = members.map(member => join(dataDirectory, member))
-    const lost = new LostEntryTracker(folder, folders, fold)
-    return new PostgresLog({
-      name,
-      hostId: place,
-      openSession,
-      cache: copy,
-      stateMachine: fold,
-      lostEntries: lost,
-      views,
-      warn,
-      onFatalError,
-    })
+    const lostEntries = new LostEntryTracker(getDirectory(name), members.map(getDirectory), stateMachine)
+    return new PostgresLog({ name, hostId, openSession, cache, stateMachine, lostEntries, views, warn, onFatalError })
   }
+}
+
+/** Identifies this server and data directory. It includes the boot ID, because cloned servers may share a hostname. */
+function getHostId(dataDirectory: string): string {
+  const hostId = `${hostname()}:${dataDirectory}`
+  const bootIdPath = '/proc/sys/kernel/random/boot_id'
+  if (!existsSync(bootIdPath)) return hostId
+
+  const shortBootId = readFileSync(bootIdPath, 'latin1').slice(0, 8)
+  return `${hostId} (${shortBootId})`
 }

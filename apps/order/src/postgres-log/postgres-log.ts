@@ -10,6 +10,7 @@ import {
   type StateMachine,
 } from '../log/replicated-log.ts'
 import { describeDatabaseError, isDatabaseDiskFull, isUniqueViolation, standbyUnavailableError } from './errors.ts'
+import { readLeaderState } from './leader-state.ts'
 import { databaseHasEntry } from './log-cache.ts'
 import type { LostEntryTracker } from './lost-entries.ts'
 import type { PostgresSession } from './session.ts'
@@ -20,33 +21,42 @@ import type { SqlViewManager } from './views.ts'
 /** How often a replica polls the database for new log lines and for the current leader. */
 export const databasePollIntervalMs = 25
 
-/** After this long without a new log line, polling slows down to `restPollMs`. */
-const restAfterMs = 2000
-const restPollMs = 250
+/** After this long without a new log line, polling slows down to `idlePollIntervalMs`. */
+const idleAfterMs = 2000
+const idlePollIntervalMs = 250
 
 /** The leader's heartbeat interval: it writes to the database at least this often, to show that it is alive. */
 export const leaderHeartbeatIntervalMs = 300
 
-/** The timeout for a leader's write. When it expires, the leader steps down, because another replica may soon take over. */
+/**
+ * The timeout for a leader's write. When it expires, the leader steps down, because another replica may soon take over.
+ */
 export const writeTimeoutMs = 1500
 
 /** How long a leader may write nothing before another replica takes over. */
 export const leaderLeaseMs = 2000
 
 /** How often the leader checks whether the database's full disk has free space again. */
-const fullRetryMs = 500
+const diskFullRetryMs = 500
 
-/** How often the leader checks which log formats the other replicas can read, and whether the database has lost log entries. */
-const askIntervalMs = 500
-const linesReadTogether = 8192
+/**
+ * How often the leader checks which log formats the other replicas can read, and whether the database has lost log
+ * entries.
+ */
+const peerCheckIntervalMs = 500
+
+const maxLinesPerQuery = 8192
 
 export interface PostgresLogOptions {
-  /** The replica's name, such as `order-1`. Replicas on other machines may have the same names. */
+  /** The replica's name, such as `order-1`. Replicas on other servers may have the same name. */
   readonly name: string
-  /** Identifies this machine and data folder. If the leader dies, a replica with the same `place` takes over without delay. */
+  /** Identifies this server and data directory. A replica with a dead leader's `hostId` takes over immediately. */
   readonly hostId: string
   readonly openSession: () => Promise<PostgresSession>
-  /** The local file that caches the database's log. The caller must already have replayed the file into the shop's state. */
+  /**
+   * The local file that caches the database's log. The caller must already have replayed the file into the shop's
+   * state.
+   */
   readonly cache: LogFile
   readonly stateMachine: StateMachine
   readonly lostEntries: LostEntryTracker
@@ -56,49 +66,52 @@ export interface PostgresLogOptions {
   readonly onFatalError: (error: Error) => void
 }
 
-const nobody: Leadership = { isLeader: false, leader: null, term: 0 }
+const noLeader: Leadership = { isLeader: false, leader: null, term: 0 }
 
 /**
  * The log in a PostgreSQL database. Only the leader appends lines, and its writes fail as soon as another replica has
  * begun a later term. The other replicas read the new lines, and one of them takes over if the leader is gone.
  *
- * After a failed write, nobody knows whether the lines were committed. So the leader steps down, and reads the log in a new session.
+ * After a failed write, nobody knows whether the lines were committed. So the leader steps down, and reads the log in a
+ * new session.
  */
 export class PostgresLog implements ReplicatedLog {
   readonly isDatabaseBacked = true
-  readonly #options: PostgresLogOptions
-  readonly #keeper: PostgresSessionManager
-  #ended: Promise<void> = Promise.resolve()
-  /** The highest PostgreSQL timeline that this replica has seen. The number goes up with each failover to a standby. */
-  #timeline = 0
-  leadership = nobody
-  /** The newest log format that all connected replicas can read. Replicas that are offline are not considered. */
-  maxSupportedFormat = 0
-  #askedAtMs = Number.NEGATIVE_INFINITY
-  /** False while this machine's disk is full. */
-  #accepting = true
+  leadership = noLeader
   appliedIndex: number
-  /** The index of the last proposed entry, which may not be committed yet. */
-  #lastIndex: number
-  /** The queued heartbeat that will confirm this replica as leader, or null. Concurrent `barrier` calls share it. */
-  #barrier: Promise<void> | null = null
-  /** When this replica sent its last successful write as the leader. */
-  #confirmedAtMs = Number.NEGATIVE_INFINITY
-  /** The leader's last sign of life, and when it was first seen. After `leaseMs` without a new sign, this replica takes over. */
-  #seen = { mark: '', atMs: 0 }
-  #newLinesAtMs = 0
-  /** Set while the database's disk is full: the message to show, and the time of the last failed write. */
-  #full: { readonly trouble: string; readonly atMs: number } | null = null
+  /** The newest log format that all connected replicas can read. Offline replicas aren't considered. */
+  maxSupportedFormat = 0
   onCommitted: (lines: LineCursor) => void = () => {}
   onLeadershipChange: (leadership: Leadership) => void = () => {}
 
+  readonly #options: PostgresLogOptions
+  readonly #sessionManager: PostgresSessionManager
+  #sessionLoop: Promise<void> = Promise.resolve()
+  /** The highest PostgreSQL timeline that this replica has seen. It goes up with each failover to a standby. */
+  #timeline = 0
+  /** The index of the last proposed entry, which may not be committed yet. */
+  #lastIndex: number
+  /** The queued heartbeat that will confirm this replica as leader. Concurrent `readBarrier` calls share it. */
+  #pendingBarrier: Promise<void> | null = null
+
+  /** When this replica sent its last successful write as the leader. */
+  #leadershipConfirmedAtMs = Number.NEGATIVE_INFINITY
+  #lastPeerCheckAtMs = Number.NEGATIVE_INFINITY
+  #lastAppliedAtMs = 0
+  /** The leader's last sign of life. After `leaderLeaseMs` without a new one, this replica takes over. */
+  #leaderActivity = { fingerprint: '', firstSeenAtMs: 0 }
+
+  #isLocalDiskFull = false
+  /** Set while the database's disk is full. */
+  #databaseDiskFull: { readonly message: string; readonly failedAtMs: number } | null = null
+
   constructor(options: PostgresLogOptions) {
     this.#options = options
-    this.#keeper = new PostgresSessionManager({
+    this.#sessionManager = new PostgresSessionManager({
       ...options,
-      onConnect: session => this.#compare(session),
-      poll: session => this.#turn(session),
-      onDisconnect: () => this.#leave(),
+      onConnect: session => this.#checkForDataLoss(session),
+      poll: session => this.#poll(session),
+      onDisconnect: () => this.#onDisconnect(),
     })
 
     this.appliedIndex = options.cache.lastIndex
@@ -106,56 +119,58 @@ export class PostgresLog implements ReplicatedLog {
   }
 
   async start(): Promise<void> {
-    this.#newLinesAtMs = clock.now()
-    this.#ended = this.#keeper.run().catch(error => this.#options.onFatalError(error as Error))
+    this.#lastAppliedAtMs = clock.now()
+    this.#sessionLoop = this.#sessionManager.run().catch(error => this.#options.onFatalError(error as Error))
   }
 
   async stop(): Promise<void> {
-    const isStopped = this.#keeper.stopSignal.aborted
-    this.#keeper.stop()
-    await this.#ended
-    if (!isStopped) this.#options.cache.close()
+    const wasStopped = this.#sessionManager.stopSignal.aborted
+    this.#sessionManager.stop()
+    await this.#sessionLoop
+    if (!wasStopped) this.#options.cache.close()
   }
 
   get isWritable(): boolean {
-    return this.#accepting && this.#full === null
+    return !this.#isLocalDiskFull && this.#databaseDiskFull === null
   }
 
   get status(): LogStatus {
-    // Report `leader` only after a recent successful write: while this process was frozen, another replica may have taken over.
-    const isLeading = this.leadership.isLeader && clock.now() - this.#confirmedAtMs < leaderLeaseMs
-    const role = isLeading ? 'leader' : 'follower'
-    const trouble = this.#full?.trouble ?? this.#keeper.errorMessage ?? undefined
-    return { role, lastIndex: this.#lastIndex, commitIndex: this.appliedIndex, trouble }
+    // Report `leader` only after a recent successful write: while this process was frozen, another replica may have
+    // taken over.
+    const isConfirmedLeader = this.leadership.isLeader && clock.now() - this.#leadershipConfirmedAtMs < leaderLeaseMs
+    const role = isConfirmedLeader ? 'leader' : 'follower'
+    const errorMessage = this.#databaseDiskFull?.message ?? this.#sessionManager.errorMessage ?? undefined
+    return { role, lastIndex: this.#lastIndex, commitIndex: this.appliedIndex, trouble: errorMessage }
   }
 
-  async propose(facts: readonly string[]): Promise<number> {
+  async propose(payloads: readonly string[]): Promise<number> {
     const { cache } = this.#options
-    const session = this.#leadingSession()
+    const session = this.#requireLeaderSession()
     const { term } = this.leadership
-    const first = this.#lastIndex + 1
-    this.#lastIndex += facts.length
+    const firstIndex = this.#lastIndex + 1
+    this.#lastIndex += payloads.length
 
-    const entries = facts.map((fact, place) => createLogEntry(first + place, term, fact))
-    const count = await this.#write(session, () => this.#append(session, term, entries))
-    if (count !== entries.length) throw this.#deposed(session)
+    const entries = payloads.map((payload, offset) => createLogEntry(firstIndex + offset, term, payload))
+    const count = await this.#writeAsLeader(session, () => this.#append(session, term, entries))
+    if (count !== entries.length) throw this.#stepDown(session)
 
     cache.append(entries)
-    this.#apply()
-    return first
+    this.#applyNewEntries()
+    return firstIndex
   }
 
   /** Confirms with a heartbeat write that this replica is still the leader. Concurrent calls share one write. */
   async readBarrier(): Promise<void> {
-    const session = this.#leadingSession()
+    const session = this.#requireLeaderSession()
     const { term } = this.leadership
-    this.#barrier ??= Promise.resolve().then(async () => {
-      this.#barrier = null
-      const sent = async (): Promise<number> =>
-        (await session.query(statements.heartbeat, [term], writeTimeoutMs)).count
-      if ((await this.#write(session, sent)) !== 1) throw this.#deposed(session)
+
+    // Waiting one microtask lets calls made in the same turn share the heartbeat.
+    this.#pendingBarrier ??= Promise.resolve().then(async () => {
+      this.#pendingBarrier = null
+      const updatedRows = await this.#writeAsLeader(session, () => this.#sendHeartbeat(session, term))
+      if (updatedRows !== 1) throw this.#stepDown(session)
     })
-    await this.#barrier
+    await this.#pendingBarrier
   }
 
   getBatchEnd(from: number, to: number): number {
@@ -166,34 +181,38 @@ export class PostgresLog implements ReplicatedLog {
     try {
       return this.#options.cache.read(from, to)
     } catch (error) {
-      // The local copy of the log is corrupt, so the process exits. On restart it reloads the bad lines from the database.
+      // The cache is corrupt, so exit. On restart, the replica reloads the bad lines from the database.
       this.#options.onFatalError(error as Error)
       throw error
     }
   }
 
-  #leadingSession(): PostgresSession {
-    const { session } = this.#keeper
-    if (!this.leadership.isLeader || session === null) throw this.#notLeader()
+  #requireLeaderSession(): PostgresSession {
+    const { session } = this.#sessionManager
+    if (!this.leadership.isLeader || session === null) throw this.#createNotLeaderError()
     return session
   }
 
-  #notLeader(): BazaarError {
+  #createNotLeaderError(): BazaarError {
     const { isLeader, leader } = this.leadership
-    return new BazaarError('NOT_LEADER', `${this.#options.name} does not lead`, isLeader ? null : leader)
+    return new BazaarError('NOT_LEADER', `${this.#options.name} is not the leader`, isLeader ? null : leader)
   }
 
-  #deposed(session: PostgresSession): BazaarError {
-    session.end(new Error('another member leads'))
-    return this.#notLeader()
+  /** Ends the session, which makes this replica step down, and returns the error to throw. */
+  #stepDown(session: PostgresSession): BazaarError {
+    session.end(new Error('another replica has become the leader'))
+    return this.#createNotLeaderError()
   }
 
-  /** Runs a write as the leader. On any error but a full disk the leader steps down, because the write's outcome is unknown. */
-  async #write(session: PostgresSession, send: () => Promise<number>): Promise<number> {
+  /**
+   * Runs a write as the leader. On any error but a full disk the leader steps down, because the write's outcome is
+   * unknown.
+   */
+  async #writeAsLeader(session: PostgresSession, send: () => Promise<number>): Promise<number> {
     const sentAtMs = clock.now()
     try {
       const count = await send()
-      this.#confirmedAtMs = sentAtMs
+      this.#leadershipConfirmedAtMs = sentAtMs
       return count
     } catch (error) {
       if (session.isOpen && isDatabaseDiskFull(error)) {
@@ -202,208 +221,245 @@ export class PostgresLog implements ReplicatedLog {
       }
 
       session.end(error as Error)
-      throw this.#notLeader()
+      throw this.#createNotLeaderError()
     }
   }
 
+  /** Returns the number of rows updated, which is 0 if a later term has begun. */
+  async #sendHeartbeat(session: PostgresSession, term: number): Promise<number> {
+    const { count } = await session.query(statements.heartbeat, [term], writeTimeoutMs)
+    return count
+  }
+
+  /** Returns the number of entries stored, which is 0 if a later term has begun or the log has moved on. */
   async #append(session: PostgresSession, term: number, entries: readonly Entry[]): Promise<number> {
+    // The database stores each line without its trailing newline.
     const lines = entries.map(({ bytes, start, end }) => (bytes as Buffer).toString('latin1', start, end - 1))
     const values = [entries[0]?.index, term, lines.join('\n')]
-    return (await this.#store(() => session.query(statements.append, values, writeTimeoutMs))).count
+    const { count } = await this.#trackDiskFull(() => session.query(statements.append, values, writeTimeoutMs))
+    return count
   }
 
   /** Runs the write `send`, and records whether it failed because the database's disk is full. */
-  async #store<Result>(send: () => Promise<Result>): Promise<Result> {
+  async #trackDiskFull<Result>(send: () => Promise<Result>): Promise<Result> {
     try {
       const result = await send()
-      this.#full = null
+      this.#databaseDiskFull = null
       return result
     } catch (error) {
-      if (isDatabaseDiskFull(error)) this.#full = { trouble: describeDatabaseError(error), atMs: clock.now() }
+      if (isDatabaseDiskFull(error))
+        this.#databaseDiskFull = { message: describeDatabaseError(error), failedAtMs: clock.now() }
       throw error
     }
   }
 
-  /** While the database's disk is full, tries a test write now and then to see whether there is free space again. */
-  async #lookForRoom(session: PostgresSession): Promise<void> {
-    if (this.#full === null || clock.now() - this.#full.atMs < fullRetryMs) return
-    await this.#store(() => session.query(statements.probeDiskSpace, [], writeTimeoutMs)).catch(error => {
+  /** While the database's disk is full, periodically tries a test write to see whether space has been freed. */
+  async #probeDiskSpace(session: PostgresSession): Promise<void> {
+    if (this.#databaseDiskFull === null || clock.now() - this.#databaseDiskFull.failedAtMs < diskFullRetryMs) return
+
+    await this.#trackDiskFull(() => session.query(statements.probeDiskSpace, [], writeTimeoutMs)).catch(error => {
       if (!isDatabaseDiskFull(error)) throw error
     })
   }
 
-  #leave(): void {
+  #onDisconnect(): void {
     this.#lastIndex = this.appliedIndex
-    this.#lead({ ...nobody, term: this.leadership.term })
+    this.#setLeadership({ ...noLeader, term: this.leadership.term })
   }
 
-  #lead(leadership: Leadership): void {
+  #setLeadership(leadership: Leadership): void {
     const { isLeader, leader, term } = this.leadership
     if (isLeader === leadership.isLeader && leader === leadership.leader && term === leadership.term) return
+
     this.leadership = leadership
     this.onLeadershipChange(leadership)
   }
 
-  /** If the database has lost entries that this replica still has, saves those entries to a file and restarts the process. */
-  async #compare(session: PostgresSession): Promise<void> {
+  /**
+   * If the database has lost entries that this replica still has, saves those entries to a file and restarts the
+   * process.
+   */
+  async #checkForDataLoss(session: PostgresSession): Promise<void> {
     const { cache, lostEntries, warn, onFatalError } = this.#options
-    const isOlder = session.timeline < this.#timeline
+    const isOutdatedServer = session.timeline < this.#timeline
     this.#timeline = Math.max(this.#timeline, session.timeline)
+
     if (await databaseHasEntry(session, cache, cache.lastIndex)) return
-    if (isOlder) {
-      return session.end(new Error(`a standby has replaced this server, which lacks entry ${cache.lastIndex}`))
+    if (isOutdatedServer) {
+      return session.end(new Error(`a standby has replaced this server, which is missing entry ${cache.lastIndex}`))
     }
 
     warn(await lostEntries.quarantine(session, cache))
-    this.#keeper.stop()
-    onFatalError(new Error('the database has lost entries: this member starts again without them'))
+    this.#sessionManager.stop()
+    onFatalError(new Error('the database has lost entries: restarting this replica without them'))
   }
 
-  async #turn(session: PostgresSession): Promise<void> {
-    const { stopSignal } = this.#keeper
-    const { views } = this.#options
-    if (!this.#accepting) this.#saveCopy()
-    await views.ensureViews(session)
-    if (this.leadership.isLeader) {
-      await this.#askOthers(session)
-      await views.installFormatGuard(session, this.#options.stateMachine.end.format)
-      if (clock.now() - this.#confirmedAtMs >= leaderHeartbeatIntervalMs) await this.readBarrier().catch(() => {})
-      await this.#lookForRoom(session)
-      await views.updateStockTable(session, this.appliedIndex, true)
-      await sleep(clock, databasePollIntervalMs, stopSignal)
+  async #poll(session: PostgresSession): Promise<void> {
+    if (this.#isLocalDiskFull) this.#flushCache()
+    await this.#options.views.ensureViews(session)
 
-      return
-    }
-
-    await this.#follow(session)
-    const hasMore = await views.updateStockTable(session, this.appliedIndex, false)
-    const isQuiet = !hasMore && clock.now() - this.#newLinesAtMs > restAfterMs
-    if (!this.leadership.isLeader) await sleep(clock, isQuiet ? restPollMs : databasePollIntervalMs, stopSignal)
+    if (this.leadership.isLeader) await this.#pollAsLeader(session)
+    else await this.#pollAsFollower(session)
   }
 
-  async #askOthers(session: PostgresSession): Promise<void> {
-    if (clock.now() - this.#askedAtMs < askIntervalMs) return
+  async #pollAsLeader(session: PostgresSession): Promise<void> {
+    const { views, stateMachine } = this.#options
+    await this.#checkPeers(session)
+    await views.installFormatGuard(session, stateMachine.end.format)
 
-    this.maxSupportedFormat = Number((await session.query(statements.selectSupportedFormat)).rows[0]?.[0])
-    this.#askedAtMs = clock.now()
+    // A failed heartbeat ends the session by itself, so its error can be ignored here.
+    const isHeartbeatDue = clock.now() - this.#leadershipConfirmedAtMs >= leaderHeartbeatIntervalMs
+    if (isHeartbeatDue) await this.readBarrier().catch(() => {})
 
-    // If the database has lost orders, their order numbers must not be reused. Only a newly elected leader skips them,
-    // so end the database session to force an election.
-    if ((await this.#options.lostEntries.getRecoveryPayloads()).length > 0)
-      session.end(new Error('another member knows of lost entries'))
+    await this.#probeDiskSpace(session)
+    await views.updateStockTable(session, this.appliedIndex, true)
+    await sleep(clock, databasePollIntervalMs, this.#sessionManager.stopSignal)
   }
 
-  async #follow(session: PostgresSession): Promise<void> {
-    const { hostId } = this.#options
-    const { rows } = await session.query(statements.selectLeader)
-    const [term, last] = [Number(rows[0]?.[0]), Number(rows[0]?.[4])]
-    const [, name, leaderPlace, beats, , isGone] = rows[0] as NonNullable<(typeof rows)[0]>
-    await this.#catchUp(session, last)
+  async #pollAsFollower(session: PostgresSession): Promise<void> {
+    await this.#followOrTakeOver(session)
+    const wasStockLagging = await this.#options.views.updateStockTable(session, this.appliedIndex, false)
+    if (this.leadership.isLeader) return
+
+    const isIdle = !wasStockLagging && clock.now() - this.#lastAppliedAtMs > idleAfterMs
+    await sleep(clock, isIdle ? idlePollIntervalMs : databasePollIntervalMs, this.#sessionManager.stopSignal)
+  }
+
+  /** Periodically checks which log formats the other replicas can read, and whether any of them has found data loss. */
+  async #checkPeers(session: PostgresSession): Promise<void> {
+    if (clock.now() - this.#lastPeerCheckAtMs < peerCheckIntervalMs) return
+
+    this.maxSupportedFormat = Number(await session.queryValue(statements.selectSupportedFormat))
+    this.#lastPeerCheckAtMs = clock.now()
+
+    // If the database has lost orders, their numbers must not be reused. Only a newly elected leader skips them, so
+    // end the session to force an election.
+    const recoveryPayloads = await this.#options.lostEntries.getRecoveryPayloads()
+    if (recoveryPayloads.length > 0) session.end(new Error('another replica has reported lost entries'))
+  }
+
+  /** Applies the leader's new entries, and tries to take over if the leader is gone. */
+  async #followOrTakeOver(session: PostgresSession): Promise<void> {
+    const leader = await readLeaderState(session)
+    const { term, lastIndex, isDisconnected } = leader
+    await this.#catchUp(session, lastIndex)
 
     const now = clock.now()
-    const mark = `${term} ${beats} ${last}`
-    if (mark !== this.#seen.mark) this.#seen = { mark, atMs: now }
-    const hasNeverHadLeader = leaderPlace === ''
-    const mayTakeOverAtOnce = isGone === true && (leaderPlace === hostId || hasNeverHadLeader)
-    if (mayTakeOverAtOnce || now - this.#seen.atMs > leaderLeaseMs) return this.#stand(session, term)
+    const fingerprint = `${term} ${leader.heartbeatCount} ${lastIndex}`
+    if (fingerprint !== this.#leaderActivity.fingerprint) this.#leaderActivity = { fingerprint, firstSeenAtMs: now }
 
-    // Forget a "disk full" error from this replica's time as leader: a follower makes no write that would clear the error.
-    this.#full = null
-    const leader = leaderPlace === hostId ? `${name}` : isGone === true ? null : remoteLeaderName
-    this.#lead({ isLeader: false, leader, term })
+    const isLocal = leader.hostId === this.#options.hostId
+    const hasNeverHadLeader = leader.hostId === ''
+    const canTakeOverNow = isDisconnected && (isLocal || hasNeverHadLeader)
+    const hasLeaseExpired = now - this.#leaderActivity.firstSeenAtMs > leaderLeaseMs
+    if (canTakeOverNow || hasLeaseExpired) return this.#tryBecomeLeader(session, term)
+
+    // Forget a full disk from this replica's time as leader, because a follower makes no write that would clear it.
+    this.#databaseDiskFull = null
+
+    const remoteName = isDisconnected ? null : remoteLeaderName
+    this.#setLeadership({ isLeader: false, leader: isLocal ? leader.name : remoteName, term })
   }
 
-  async #catchUp(session: PostgresSession, last: number): Promise<void> {
-    while (this.appliedIndex < last) {
-      const { rows } = await session.query(statements.selectLines, [
-        this.appliedIndex,
-        linesReadTogether,
-        maxBytesPerBatch,
-      ])
-      const lines = Buffer.from(`${rows[0]?.[0] ?? ''}`, 'latin1')
-      if (lines.length === 0) throw new Error(`the database lost the entry ${this.appliedIndex + 1}`)
+  async #catchUp(session: PostgresSession, lastIndex: number): Promise<void> {
+    while (this.appliedIndex < lastIndex) {
+      const limits = [maxLinesPerQuery, maxBytesPerBatch]
+      const text = await session.queryValue(statements.selectLines, [this.appliedIndex, ...limits])
+      const lines = Buffer.from(`${text ?? ''}`, 'latin1')
+      if (lines.length === 0) throw new Error(`the database has lost entry ${this.appliedIndex + 1}`)
+
       this.#options.cache.appendLines(lines, () => {})
-      this.#apply()
+      this.#applyNewEntries()
     }
   }
 
-  /** Tries to become the leader of the next term. `seen` is the current term's number. */
-  async #stand(session: PostgresSession, seen: number): Promise<void> {
-    const { name, hostId, cache, lostEntries } = this.#options
-    const term = seen + 1
-    const { rows } = await session.query(statements.tryLeaderLock, [term])
-    if (rows[0]?.[0] !== true) return this.#checkStandby(session)
+  /** Tries to become the leader of the term after `currentTerm`. */
+  async #tryBecomeLeader(session: PostgresSession, currentTerm: number): Promise<void> {
+    const { name, hostId } = this.#options
+    const term = currentTerm + 1
+    const hasLock = await session.queryValue(statements.tryLeaderLock, [term])
+    if (!hasLock) return this.#assertStandbyResponsive(session)
 
-    if (seen > 0) await session.query(statements.evictLeader, [seen])
-    const taken = await session.query(statements.claimLeadership, [seen, term, name, hostId], writeTimeoutMs)
-    if (taken.count !== 1) {
+    if (currentTerm > 0) await session.query(statements.evictLeader, [currentTerm])
+    const claim = await session.query(statements.claimLeadership, [currentTerm, term, name, hostId], writeTimeoutMs)
+    if (claim.count !== 1) {
       await session.query(statements.releaseLeaderLock, [term])
       return
     }
 
-    // Retry until this term's first entry is stored. That entry takes the log index that the old leader would write next,
+    // Retry until this term's first entry is stored. That entry takes the index that the old leader would write next,
     // so a late write by the old leader fails.
-    for (;;) {
-      const found = (await session.query(statements.selectLeader)).rows[0]
-      if (Number(found?.[0]) !== term) return
+    let hasStartedTerm = false
+    while (!hasStartedTerm) {
+      const latest = await readLeaderState(session)
+      if (latest.term !== term) return
 
-      await this.#catchUp(session, Number(found?.[4]))
-      const facts = [null, ...(await lostEntries.getRecoveryPayloads())]
-      const entries = facts.map((fact, at) => createLogEntry(this.appliedIndex + 1 + at, term, fact))
-      const sentAtMs = clock.now()
-      const count = await this.#append(session, term, entries).catch(async error => {
-        if (isDatabaseDiskFull(error)) {
-          // The database's disk is full. Stepping down would not help, so send a heartbeat and try again later.
-          await session.query(statements.heartbeat, [term], writeTimeoutMs)
-          await sleep(clock, fullRetryMs, this.#keeper.stopSignal)
-        } else if (!isUniqueViolation(error)) {
-          throw error
-        }
-
-        return 0
-      })
-      if (count !== entries.length) continue
-
-      this.#confirmedAtMs = sentAtMs
-      cache.append(entries)
-      this.#apply()
-      await this.#askOthers(session)
-      if (session.isOpen) this.#lead({ isLeader: true, leader: name, term })
-
-      return
+      await this.#catchUp(session, latest.lastIndex)
+      hasStartedTerm = await this.#tryAppendFirstEntries(session, term)
     }
+
+    await this.#checkPeers(session)
+    if (session.isOpen) this.#setLeadership({ isLeader: true, leader: name, term })
+  }
+
+  /** Appends the empty entry that starts a term, plus any entries that skip lost orders. Returns false to retry. */
+  async #tryAppendFirstEntries(session: PostgresSession, term: number): Promise<boolean> {
+    const { cache, lostEntries } = this.#options
+    const payloads = [null, ...(await lostEntries.getRecoveryPayloads())]
+    const entries = payloads.map((payload, offset) => createLogEntry(this.appliedIndex + 1 + offset, term, payload))
+    const sentAtMs = clock.now()
+
+    try {
+      const count = await this.#append(session, term, entries)
+      if (count !== entries.length) return false
+    } catch (error) {
+      if (isUniqueViolation(error)) return false
+      if (!isDatabaseDiskFull(error)) throw error
+
+      // Stepping down wouldn't help with a full disk, so send a heartbeat and try again later.
+      await this.#sendHeartbeat(session, term)
+      await sleep(clock, diskFullRetryMs, this.#sessionManager.stopSignal)
+      return false
+    }
+
+    this.#leadershipConfirmedAtMs = sentAtMs
+    cache.append(entries)
+    this.#applyNewEntries()
+    return true
   }
 
   /** Throws and ends the database session if commits are stuck waiting for PostgreSQL's standby server. */
-  async #checkStandby(session: PostgresSession): Promise<void> {
-    if ((await session.query(statements.isWaitingForStandby)).rows[0]?.[0] !== true) return
+  async #assertStandbyResponsive(session: PostgresSession): Promise<void> {
+    const isWaiting = await session.queryValue(statements.isWaitingForStandby)
+    if (!isWaiting) return
+
     session.end(standbyUnavailableError)
     throw standbyUnavailableError
   }
 
-  /** Writes the new lines to the local copy of the log, and passes them to `onCommitted`. */
-  #apply(): void {
+  /** Writes the new lines to the cache and passes them to `onCommitted`. */
+  #applyNewEntries(): void {
     const { cache } = this.#options
-    this.#saveCopy()
-    this.#newLinesAtMs = clock.now()
+    this.#flushCache()
+    this.#lastAppliedAtMs = clock.now()
     this.#lastIndex = Math.max(this.#lastIndex, cache.lastIndex)
 
     while (this.appliedIndex < cache.lastIndex) {
-      const to = this.getBatchEnd(this.appliedIndex + 1, cache.lastIndex)
-      const lines = this.readLines(this.appliedIndex + 1, to)
-      this.appliedIndex = to
+      const batchEnd = this.getBatchEnd(this.appliedIndex + 1, cache.lastIndex)
+      const lines = this.readLines(this.appliedIndex + 1, batchEnd)
+      this.appliedIndex = batchEnd
       this.onCommitted(new LineCursor(lines))
     }
   }
 
-  /** Writes new lines to the local log file. While the disk is full, they stay in memory, and this replica takes no orders. */
-  #saveCopy(): void {
+  /** Writes new lines to the cache file. While the disk is full, they stay in memory and no orders are accepted. */
+  #flushCache(): void {
     try {
       void this.#options.cache.flush()
-      this.#accepting = true
+      this.#isLocalDiskFull = false
     } catch (error) {
       if (!isDiskFull(error)) throw error
-      this.#accepting = false
+      this.#isLocalDiskFull = true
     }
   }
 }

@@ -5,7 +5,7 @@
  * - `bazaar_stock`: a cache of each product's stock, computed from the log.
  * - `bazaar_counted`: the index of the last log entry that this cache includes.
  */
-const tables = `
+const createTablesSql = `
 CREATE TABLE IF NOT EXISTS bazaar_log (
   index bigint PRIMARY KEY,
   line text COLLATE "C" NOT NULL,
@@ -25,43 +25,53 @@ CREATE TABLE IF NOT EXISTS bazaar_stock (
   name text PRIMARY KEY, price numeric, quantity bigint, on_sale boolean, title text, per_customer bigint
 );`
 
-/** Matches the JSON escapes that PostgreSQL rejects: NUL and unpaired surrogates. Older releases may have stored them. */
-const unreadable = String.raw`\\u0000|\\ud[89ab]..(?!\\ud[c-f])|(?<!\\ud[89ab]..)\\ud[c-f]..`
+/**
+ * Matches the JSON escapes that PostgreSQL rejects: NUL and unpaired surrogates. Older releases may have stored them.
+ */
+const invalidEscapePattern = String.raw`\\u0000|\\ud[89ab]..(?!\\ud[c-f])|(?<!\\ud[89ab]..)\\ud[c-f]..`
 
 /** SQL that parses a log line as JSON. Unicode escapes that PostgreSQL would reject are first replaced with U+FFFD. */
-const jsonOf = (line: string): string =>
-  String.raw`(CASE strpos(${line}, '\u') WHEN 0 THEN ${line} ELSE regexp_replace(${line}, '${unreadable}', '\\ufffd', 'g') END)::json`
-const json = jsonOf('line')
+const parseJson = (line: string): string =>
+  String.raw`(CASE strpos(${line}, '\u') WHEN 0 THEN ${line} ELSE regexp_replace(${line}, '${invalidEscapePattern}', '\\ufffd', 'g') END)::json`
+const lineJson = parseJson('line')
 
 /** SQL for a time that is stored in ms since 1970. A 0 becomes NULL. */
-const time = (ms: string): string => `to_timestamp(nullif(${ms}, 0) / 1000.0)`
+const toTimestamp = (ms: string): string => `to_timestamp(nullif(${ms}, 0) / 1000.0)`
 
 /** SQL that extracts a JSON field from a log line without parsing: the text between `"name":` and the next comma. */
-const member = (name: string): string => `nullif(split_part(split_part(line, '"${name}":', 2), ',', 1), '')`
-const word = (name: string): string => `(trim('"' FROM ${member(name)}) COLLATE "default")`
+const rawField = (name: string): string => `nullif(split_part(split_part(line, '"${name}":', 2), ',', 1), '')`
+
+/** Like `rawField`, but for a string without commas, such as a type or a state. Strips the quotes. */
+const stringField = (name: string): string => `(trim('"' FROM ${rawField(name)}) COLLATE "default")`
 
 /**
  * SQL for an order's creation time in ms. The search includes the timestamp's first digit, 1, so that it cannot match
  * a client's own field such as `"created":"today"`.
  */
-const created = `('1' || nullif(split_part(split_part(line, '"created":1', 2), ',', 1), ''))`
+const createdMs = `('1' || nullif(split_part(split_part(line, '"created":1', 2), ',', 1), ''))`
 
 /** SQL for the column `created_at`. The index `bazaar_log_created` must use the same expression to speed up queries. */
-const createdAt = time(`(CASE ${word('type')} WHEN 'order' THEN ${created} ELSE ${member('at')} END)::bigint`)
+const createdAt = toTimestamp(
+  `(CASE ${stringField('type')} WHEN 'order' THEN ${createdMs} ELSE ${rawField('at')} END)::bigint`,
+)
 
 /** SQL that strips the client's name from a stored idempotency key: `@checkout cart-7` becomes `cart-7`. */
-const bareKey = (key: string): string => `regexp_replace(${key}, '^@[^ ]+ ', '')`
-const callerIn = (key: string): string => `substring(${key} FROM '^@([^ ]+) ')`
+const stripClientName = (key: string): string => `regexp_replace(${key}, '^@[^ ]+ ', '')`
 
-/** SQL for the last log entry of each order. `index = max(index)` would find the same rows, but `>=` gets a faster plan. */
-const latest = `bazaar_log AS latest
+/** SQL for the client's name in a stored idempotency key: `checkout` for `@checkout cart-7`. */
+const extractClientName = (key: string): string => `substring(${key} FROM '^@([^ ]+) ')`
+
+/**
+ * SQL for the last log entry of each order. `index = max(index)` would find the same rows, but `>=` gets a faster plan.
+ */
+const latestOrderEntries = `bazaar_log AS latest
 WHERE number IS NOT NULL AND index >= (SELECT max(index) FROM bazaar_log AS later WHERE later.number = latest.number)`
 
 /**
- * SQL for the new state of each product changed by the log entries from `after + 1` to `last`.
+ * SQL for the new state of each product changed by the log entries from `afterIndex + 1` to `lastIndex`.
  * The caller must join the product's previous row from `bazaar_stock` as `known`.
  */
-const counted = (after: string, last: string): string => `
+const selectChangedStock = (afterIndex: string, lastIndex: string): string => `
 SELECT name, coalesce(new.price, known.price) AS price,
   (coalesce(known.quantity, new.first, 0) + coalesce(new.change, 0))::bigint AS quantity,
   coalesce(new.on_sale, known.on_sale) AS on_sale, nullif(coalesce(new.title, known.title), '') AS title,
@@ -79,10 +89,10 @@ FROM (
       CASE WHEN type = 'product' AND strpos(line, '"title":') > 0 THEN coalesce(title, '') END AS title,
       CASE WHEN type = 'product' AND strpos(line, '"perCustomer":') > 0 THEN coalesce("perCustomer", 0) END AS per_customer,
       CASE type WHEN 'buy' THEN -quantity WHEN 'order' THEN item.stock WHEN 'product' THEN 0 ELSE quantity END AS change
-    FROM generate_series(${after} + 1, ${last}) AS index,
+    FROM generate_series(${afterIndex} + 1, ${lastIndex}) AS index,
       -- Without the limit, PostgreSQL might read the whole log instead of looking up each index.
       LATERAL (SELECT line FROM bazaar_log WHERE bazaar_log.index = index.index LIMIT 1) AS logged,
-      json_to_record(${json}) AS entry (
+      json_to_record(${lineJson}) AS entry (
         type text, name text, quantity bigint, price numeric, lines json, title text, "perCustomer" bigint
       )
       LEFT JOIN LATERAL json_to_recordset(lines) AS item (name text, stock bigint) ON true
@@ -91,15 +101,18 @@ FROM (
   GROUP BY name
 ) AS new`
 
-/** SQL that updates `bazaar_stock` with log entries `$1 + 1` through `$2`. Does nothing if another replica was faster. */
+/**
+ * SQL that updates `bazaar_stock` with log entries `$1 + 1` through `$2`. Does nothing if another replica was faster.
+ */
 export const updateStockSql = `WITH counting AS (UPDATE bazaar_counted SET index = $2 WHERE index = $1 RETURNING index)
-INSERT INTO bazaar_stock ${counted('$1::bigint', '$2::bigint')} LEFT JOIN bazaar_stock AS known USING (name)
+INSERT INTO bazaar_stock ${selectChangedStock('$1::bigint', '$2::bigint')} LEFT JOIN bazaar_stock AS known USING (name)
 WHERE EXISTS (SELECT FROM counting)
 ON CONFLICT (name) DO UPDATE SET (price, quantity, on_sale, title, per_customer) =
   (excluded.price, excluded.quantity, excluded.on_sale, excluded.title, excluded.per_customer)`
 
+/** SQL for the view `stock_history`: one row per change to a product's stock, price, or availability. */
 const stockHistory = `
-SELECT name, ${time('at')} AS at, what, change, quantity, price, number, reason, ${callerIn('key')} AS by, index
+SELECT name, ${toTimestamp('at')} AS at, what, change, quantity, price, number, reason, ${extractClientName('key')} AS by, index
 FROM (
   SELECT index, name, at, number, price, reason, key, change,
     (sum(change) OVER (PARTITION BY name ORDER BY index))::bigint AS quantity,
@@ -116,7 +129,7 @@ FROM (
       CASE type WHEN 'buy' THEN -quantity WHEN 'order' THEN item.stock WHEN 'withdrawn' THEN 0
         WHEN 'product' THEN CASE WHEN row_number() OVER same = 1 THEN coalesce(quantity, 0) ELSE 0 END
         ELSE quantity END AS change
-    FROM bazaar_log, json_to_record(${json}) AS entry (
+    FROM bazaar_log, json_to_record(${lineJson}) AS entry (
         type text, name text, quantity bigint, price numeric, at bigint, key text, reason text, counted bigint, state text, before bigint,
         paid bigint, lines json, change json
       ), LATERAL (
@@ -128,66 +141,84 @@ FROM (
 ) AS changes
 WHERE what IS NOT NULL`
 
-/** SQL for the total price of an order: its products and its extras, such as the delivery. */
-const total = `coalesce(
-    (SELECT sum(quantity * price) FROM json_to_recordset(${json} -> 'lines') AS item (quantity bigint, price numeric)),
-    (${json} ->> 'quantity')::bigint * (${json} ->> 'price')::numeric
-  ) + coalesce((SELECT sum(price) FROM json_to_recordset(${json} -> 'extras') AS extra (price numeric)), 0)`
+/** SQL for the total price of an order: its items plus adjustments, such as shipping. */
+const orderTotal = `coalesce(
+    (SELECT sum(quantity * price) FROM json_to_recordset(${lineJson} -> 'lines') AS item (quantity bigint, price numeric)),
+    (${lineJson} ->> 'quantity')::bigint * (${lineJson} ->> 'price')::numeric
+  ) + coalesce((SELECT sum(price) FROM json_to_recordset(${lineJson} -> 'extras') AS extra (price numeric)), 0)`
 
-const orderKey = `coalesce(${json} ->> 'orderKey', ${json} ->> 'key')`
+const orderKey = `coalesce(${lineJson} ->> 'orderKey', ${lineJson} ->> 'key')`
 
-/** The SQL views that the shop owner's own programs query. Their names and columns are a public interface: keep them stable. */
+/**
+ * The SQL views that the shop owner's own programs query. Their names and columns are a public interface: keep them
+ * stable.
+ */
 const views = {
   orders: `
-SELECT number, coalesce(${word('state')}, 'placed') AS state,
-  CASE ${word('type')} WHEN 'order' THEN ${json} ->> 'plain' ELSE ${word('type')} END AS type,
-  ${bareKey(orderKey)} AS key, ${createdAt} AS created_at, ${time(`${member('until')}::bigint`)} AS expires_at,
-  ${json} ->> 'reference' AS reference, ${json} ->> 'customer' AS customer, ${callerIn(orderKey)} AS by,
-  coalesce(${json} -> 'data', (
-    SELECT ${jsonOf('noted.line')} -> 'data' FROM bazaar_log AS noted WHERE noted.index = (${jsonOf('latest.line')} ->> 'dataAt')::bigint
+SELECT number, coalesce(${stringField('state')}, 'placed') AS state,
+  CASE ${stringField('type')} WHEN 'order' THEN ${lineJson} ->> 'plain' ELSE ${stringField('type')} END AS type,
+  ${stripClientName(orderKey)} AS key, ${createdAt} AS created_at, ${toTimestamp(`${rawField('until')}::bigint`)} AS expires_at,
+  ${lineJson} ->> 'reference' AS reference, ${lineJson} ->> 'customer' AS customer, ${extractClientName(orderKey)} AS by,
+  coalesce(${lineJson} -> 'data', (
+    SELECT ${parseJson('noted.line')} -> 'data' FROM bazaar_log AS noted WHERE noted.index = (${parseJson('latest.line')} ->> 'dataAt')::bigint
   )) AS data,
-  ${time(`${member('at')}::bigint`)} AS updated_at, (${json} ->> 'packed')::boolean AS packed, ${json} -> 'extras' AS extras,
-  ${total} AS total, coalesce((${json} ->> 'refunded')::numeric, 0) AS refunded
-FROM ${latest}`,
+  ${toTimestamp(`${rawField('at')}::bigint`)} AS updated_at, (${lineJson} ->> 'packed')::boolean AS packed, ${lineJson} -> 'extras' AS extras,
+  ${orderTotal} AS total, coalesce((${lineJson} ->> 'refunded')::numeric, 0) AS refunded
+FROM ${latestOrderEntries}`,
   order_lines: `
 SELECT number, coalesce(place, 1) AS line, coalesce(item.name, entry.name) AS name,
   coalesce(item.quantity, entry.quantity) AS quantity, coalesce(item.price, entry.price) AS price,
   coalesce(item.returned, 0) AS returned
-FROM (SELECT number, line FROM ${latest}) AS latest,
-  json_to_record(${json}) AS entry (name text, quantity bigint, price numeric, lines json)
+FROM (SELECT number, line FROM ${latestOrderEntries}) AS latest,
+  json_to_record(${lineJson}) AS entry (name text, quantity bigint, price numeric, lines json)
   LEFT JOIN LATERAL ROWS FROM (
     json_to_recordset(lines) AS (name text, quantity bigint, price numeric, returned bigint)
   ) WITH ORDINALITY AS item (name, quantity, price, returned, place) ON true
 WHERE item.quantity IS DISTINCT FROM 0`,
-  stock: `${counted('(SELECT index FROM bazaar_counted)', '(SELECT max(index) FROM bazaar_log)')}
+  stock: `${selectChangedStock('(SELECT index FROM bazaar_counted)', '(SELECT max(index) FROM bazaar_log)')}
   FULL JOIN bazaar_stock AS known USING (name)`,
   stock_history: stockHistory,
 } as const
 
-/** Raise this version when a view changes. `CREATE OR REPLACE VIEW` can only add columns at the end, so keep the old ones. */
-const version = 3
+/**
+ * Raise this version when a view changes. `CREATE OR REPLACE VIEW` can only add columns at the end, so keep the old
+ * ones.
+ */
+const viewVersion = 3
 
-/** The text for `COMMENT ON VIEW`, by which Bazaar recognizes its own views. Older releases expect exactly this text. */
-const ownComment = 'Bazaar 1'
+/**
+ * The text for `COMMENT ON VIEW`, by which Bazaar recognizes its own views. Older releases expect exactly this text.
+ */
+const bazaarViewComment = 'Bazaar 1'
 
-/** SQL that is true if a view is missing or from an older release. It is false for a user's own view or table of that name. */
-const isOld = (view: string): string => `(to_regclass(${view}) IS NULL
+/**
+ * SQL that is true if a view is missing or from an older release. It is false for a user's own view or table of that
+ * name.
+ */
+const isMissingOrOutdated = (view: string): string => `(to_regclass(${view}) IS NULL
   OR obj_description(to_regclass(${view}), 'pg_class') LIKE 'Bazaar %'
-    AND coalesce(substring(col_description(to_regclass(${view}), 1) FROM '[0-9]+')::int, 1) < ${version})`
+    AND coalesce(substring(col_description(to_regclass(${view}), 1) FROM '[0-9]+')::int, 1) < ${viewVersion})`
 
 export const viewNames = Object.keys(views) as (keyof typeof views)[]
 
-/** How long replacing a view waits for the view's lock. It is short, because new queries of the view are blocked meanwhile. */
+/** How long to wait for the lock when replacing a view. It's short, because the wait blocks new queries of the view. */
 const viewLockTimeout = '20ms'
 
-/** SQL that makes or replaces a view if it is missing or from an older release. It fails if somebody is reading the view. */
+function getFirstColumn(name: keyof typeof views): string | undefined {
+  return /^\s*SELECT (\w+)/.exec(views[name])?.[1]
+}
+
+/**
+ * SQL that creates or replaces a view if it's missing or from an older release. It fails while the view is being read.
+ * The view's version is stored as a comment on its first column.
+ */
 export const buildViewSql = (name: keyof typeof views): string => `DO $$ BEGIN
   SET LOCAL lock_timeout = '${viewLockTimeout}';
   -- Without the lock, another member is making the view.
-  IF ${isOld(`'${name}'`)} AND pg_try_advisory_xact_lock(hashtext('bazaar schema')) THEN
+  IF ${isMissingOrOutdated(`'${name}'`)} AND pg_try_advisory_xact_lock(hashtext('bazaar schema')) THEN
     CREATE OR REPLACE VIEW ${name} AS ${views[name]};
-    COMMENT ON VIEW ${name} IS '${ownComment}';
-    COMMENT ON COLUMN ${name}.${/^\s*SELECT (\w+)/.exec(views[name])?.[1]} IS 'version ${version}';
+    COMMENT ON VIEW ${name} IS '${bazaarViewComment}';
+    COMMENT ON COLUMN ${name}.${getFirstColumn(name)} IS 'version ${viewVersion}';
   END IF;
 END $$`
 
@@ -195,16 +226,18 @@ END $$`
 export const isSchemaIncompleteSql =
   "SELECT to_regclass('bazaar_stock') IS NULL OR to_regclass('bazaar_log_number') IS NULL"
 
-/** SQL that makes the missing tables. A lock lets only one replica do it at a time. */
+/** SQL that creates the missing tables. A lock lets only one replica do it at a time. */
 export const createSchemaSql = `
 SELECT pg_advisory_xact_lock(hashtext('bazaar schema'));
-${tables}
+${createTablesSql}
 CREATE INDEX IF NOT EXISTS bazaar_log_number ON bazaar_log (number, index) WHERE number IS NOT NULL;`
 
 /** SQL that tells whether the index on `created_at` is missing or was never finished. */
 export const isCreatedAtIndexMissingSql = `SELECT coalesce((SELECT NOT indisvalid FROM pg_index WHERE indexrelid = to_regclass('bazaar_log_created')), true)`
 
-/** The statements that build the index on `created_at` without blocking writes. They cannot run inside a transaction. */
+/**
+ * The statements that build the index on `created_at` without blocking writes. They cannot run inside a transaction.
+ */
 export const createdAtIndexStatements = [
   'SET lock_timeout = 0',
   'DROP INDEX CONCURRENTLY IF EXISTS bazaar_log_created',

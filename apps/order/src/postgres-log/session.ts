@@ -3,11 +3,11 @@ import pg from 'pg'
 import { connectionPoolerError, type DatabaseError, readOnlyDatabaseError, standbyServerError } from './errors.ts'
 import { type PreparedStatement, statements } from './statements.ts'
 
-/** The timeout for connecting. It is short, because a failover waits until each server has answered or timed out. */
+/** The timeout for connecting. It's short, because a failover waits until each server responds or times out. */
 const connectTimeoutMs = 1000
 
-/** How long a server may take to answer, unless the caller gives another limit. */
-const answerTimeoutMs = 10_000
+/** The default timeout for a query. */
+const defaultQueryTimeoutMs = 10_000
 
 /** How long a statement may wait for a row that another session has locked. */
 const lockTimeoutMs = 1000
@@ -16,35 +16,51 @@ const lockTimeoutMs = 1000
  * SQL that sets up every database session:
  * - Commits wait until the standby server has the data.
  * - `bazaar.mark` detects a connection pooler: a new connection already has this setting only if it is being reused.
- * - NOTICE messages are turned off, because `Session` would disconnect on receiving one.
+ * - NOTICE messages are turned off, because `PostgresSession` disconnects when it receives one.
  * - With TCP keepalives, the server drops an unreachable client after 5 s and releases its locks.
  * - Server-side timeouts are off, because building an index may take an hour. The client times out each query instead.
  */
-const settings = `SET synchronous_commit = on; SET bazaar.mark = 'set'; SET lock_timeout = ${lockTimeoutMs}; SET client_min_messages = warning;
+const sessionSetupSql = `SET synchronous_commit = on; SET bazaar.mark = 'set'; SET lock_timeout = ${lockTimeoutMs}; SET client_min_messages = warning;
 SET tcp_keepalives_idle = 2; SET tcp_keepalives_interval = 1; SET tcp_keepalives_count = 3;
 SELECT set_config(name, '0', false) FROM pg_settings
 WHERE name IN ('statement_timeout', 'transaction_timeout', 'idle_session_timeout', 'idle_in_transaction_session_timeout')`
 
-/** Each PostgreSQL warning names its C source file. This file's warnings (transaction ID wraparound) do not affect commits. */
-const harmlessSource = 'varsup.c'
+/** Each PostgreSQL warning names its C source file. This one only warns of transaction ID wraparound. */
+const harmlessWarningSource = 'varsup.c'
 
-type Row = readonly (string | boolean | null)[]
+const serverStatusSql =
+  "SELECT pg_is_in_recovery(), current_setting('transaction_read_only'), current_setting('bazaar.mark', true)"
+
+type Value = string | boolean | null
+type Row = readonly Value[]
+
+interface QueryResult {
+  readonly rows: Row[]
+  /** The number of rows that were returned or changed. */
+  readonly count: number
+}
 
 /**
- * A connection to the primary database server. An unexpected error closes it. So does a warning, because PostgreSQL merely
- * warns when it commits rows without waiting for the standby, and a failover would lose those rows.
+ * A connection to the primary database server. An unexpected error closes it. So does a warning, because PostgreSQL
+ * merely warns when it commits rows without waiting for the standby, and a failover would lose those rows.
  */
 export class PostgresSession {
   readonly #client: pg.Client
-  /** The highest PostgreSQL timeline among the servers that answered. The number goes up with each failover to a standby. */
+  /**
+   * The highest PostgreSQL timeline among the servers that responded. The number goes up with each failover to a
+   * standby.
+   */
   timeline: number
-  /** For each query that waits or runs, the function that rejects its promise. */
-  readonly #rejections = new Set<(reason: Error) => void>()
-  /** Resolves when the last query has ended. The next query waits for this, because node-postgres runs one query at a time. */
-  #last: Promise<unknown> = Promise.resolve()
+  /** The reject functions of all queued and running queries. */
+  readonly #pendingRejects = new Set<(reason: Error) => void>()
+  /**
+   * Resolves when the last query has ended. The next query waits for this, because node-postgres runs one query at a
+   * time.
+   */
+  #lastQuery: Promise<unknown> = Promise.resolve()
   /** Why the session ended; null while it is open. */
-  #failure: Error | null = null
-  onEnd: (why: Error) => void = () => {}
+  #endReason: Error | null = null
+  onEnd: (reason: Error) => void = () => {}
 
   private constructor(client: pg.Client, timeline: number) {
     this.#client = client
@@ -52,169 +68,179 @@ export class PostgresSession {
     client.on('error', error => this.end(error))
     client.on('end', () => this.end(new Error('the server closed the connection')))
     client.on('notice', ({ severity, message, file }) => {
-      if (file !== harmlessSource) this.end(new Error(`${severity}: ${message}`))
+      if (file !== harmlessWarningSource) this.end(new Error(`${severity}: ${message}`))
     })
   }
 
   /**
-   * Connects to the primary among the servers in `url`. If several servers accept writes, as when an old primary comes back after
-   * a failover, picks the server with the newest log.
-   * @throws Error that says for each server why it cannot be used
+   * Connects to the primary among the servers in `url`. If several servers accept writes, as when an old primary comes
+   * back after a failover, picks the server with the newest log.
+   * @throws Error that lists why each server is unusable
    */
   static async open(url: string, applicationName: string): Promise<PostgresSession> {
     const servers = splitPostgresUrl(url)
-    const sessions = await Promise.allSettled(servers.map(server => PostgresSession.#connect(server, applicationName)))
-    const open = sessions.flatMap(session => (session.status === 'fulfilled' ? session.value : []))
-    if (open.length > 0) return open.length > 1 ? newestOf(open) : (open[0] as PostgresSession)
+    const results = await Promise.allSettled(servers.map(server => PostgresSession.#connect(server, applicationName)))
 
-    const reasons = sessions.map(session => (session as PromiseRejectedResult).reason as DatabaseError)
-    const text = reasons.map(({ message, code }, at) => `${getPostgresHost(servers[at] as string)}: ${message || code}`)
+    const sessions = results.filter(result => result.status === 'fulfilled').map(result => result.value)
+    if (sessions.length === 1) return sessions[0] as PostgresSession
+    if (sessions.length > 1) return pickNewestSession(sessions)
 
-    // The combined error gets a code only if all servers, apart from standbys, failed with the same code.
-    const codes = new Set(reasons.flatMap(({ code }) => (code === standbyServerError.code ? [] : code)))
-    throw Object.assign(new Error(text.join('; ')), { code: codes.size === 1 ? [...codes][0] : undefined })
+    const errors = results.filter(result => result.status === 'rejected').map(result => result.reason as DatabaseError)
+    throw combineConnectionErrors(servers, errors)
   }
 
   static async #connect(url: string, applicationName: string): Promise<PostgresSession> {
     const client = new pg.Client({
       connectionString: url,
       connectionTimeoutMillis: connectTimeoutMs,
-      query_timeout: answerTimeoutMs,
+      query_timeout: defaultQueryTimeoutMs,
       keepAlive: true,
       application_name: applicationName,
     })
 
-    // Without a listener, an error event would end the process. This listener does nothing, because the query reports the error.
+    // Without a listener, an error event would crash the process. The failing query already reports the error.
     client.on('error', () => {})
     try {
       await client.connect()
-      const text =
-        "SELECT pg_is_in_recovery(), current_setting('transaction_read_only'), current_setting('bazaar.mark', true)"
-      const { rows } = await client.query({ text, rowMode: 'array' })
-      if (rows[0]?.[0] !== false) throw standbyServerError
-      if (rows[0]?.[1] !== 'off') throw readOnlyDatabaseError
-      if (rows[0]?.[2] === 'set') throw connectionPoolerError
 
-      await client.query(settings)
-      return new PostgresSession(client, await timelineOf(client))
+      const { rows } = await client.query({ text: serverStatusSql, rowMode: 'array' })
+      const [isStandby, readOnlySetting, sessionMark] = rows[0] ?? []
+      if (isStandby !== false) throw standbyServerError
+      if (readOnlySetting !== 'off') throw readOnlyDatabaseError
+      if (sessionMark === 'set') throw connectionPoolerError
+
+      await client.query(sessionSetupSql)
+      return new PostgresSession(client, await readTimeline(client))
     } catch (error) {
-      close(client)
+      destroyConnection(client)
       throw error
     }
   }
 
   get isOpen(): boolean {
-    return this.#failure === null
+    return this.#endReason === null
   }
 
   /** Runs several statements in one transaction. */
-  async run(text: string, timeoutMs = answerTimeoutMs): Promise<void> {
+  async run(text: string, timeoutMs = defaultQueryTimeoutMs): Promise<void> {
     await this.#send({ text }, timeoutMs)
   }
 
   /**
-   * Runs a statement. Resolves with the rows and with `count`, the number of rows that were returned or changed.
-   *
-   * @throws DatabaseError, which ends the session unless the statement's `mayFail` matches the error's code
+   * Runs a prepared statement.
+   * @throws DatabaseError, which ends the session unless the statement's `nonFatalCodes` match the error's code
    */
   query(
     statement: PreparedStatement,
     values: readonly unknown[] = [],
-    timeoutMs = answerTimeoutMs,
-  ): Promise<{ rows: Row[]; count: number }> {
+    timeoutMs = defaultQueryTimeoutMs,
+  ): Promise<QueryResult> {
     const { name, text, nonFatalCodes } = statement
     return this.#send({ name, text, values: [...values], rowMode: 'array' }, timeoutMs, nonFatalCodes)
   }
 
-  end(why: Error): void {
-    if (this.#failure !== null) return
+  /** Runs a prepared statement and returns the first column of the first row, or undefined if there are no rows. */
+  async queryValue(statement: PreparedStatement, values: readonly unknown[] = []): Promise<Value | undefined> {
+    const { rows } = await this.query(statement, values)
+    return rows[0]?.[0]
+  }
 
-    this.#failure = why
-    close(this.#client)
-    for (const reject of this.#rejections) reject(why)
-    this.#rejections.clear()
-    this.onEnd(why)
+  end(reason: Error): void {
+    if (this.#endReason !== null) return
+
+    this.#endReason = reason
+    destroyConnection(this.#client)
+    for (const reject of this.#pendingRejects) reject(reason)
+    this.#pendingRejects.clear()
+    this.onEnd(reason)
   }
 
   /**
    * Runs `COPY … TO STDOUT` and calls `onRow` with each row's bytes, which are valid only during the call.
-   * The session ends if `onRow` throws, or if the server sends nothing for `silenceMs`: TCP needs hours to notice a dead server.
+   * The session ends if `onRow` throws, or if the server sends nothing for `idleTimeoutMs`, because TCP takes hours
+   * to detect a dead server.
    */
-  async copy(text: string, onRow: (bytes: Buffer) => void, silenceMs = answerTimeoutMs): Promise<void> {
-    const silence = setTimeout(() => this.end(new Error(`the server sent nothing for ${silenceMs} ms`)), silenceMs)
-    const copied = this.#next(
-      () =>
-        new Promise((resolve, reject) => {
-          const query = new CopyQuery(text, (error, result) => (error ? reject(error) : resolve(result)))
-          query.handleCopyData = ({ chunk }) => {
-            silence.refresh()
-            try {
-              if (this.isOpen) onRow(chunk)
-            } catch (error) {
-              this.end(error as Error)
-            }
-          }
+  async copy(text: string, onRow: (bytes: Buffer) => void, idleTimeoutMs = defaultQueryTimeoutMs): Promise<void> {
+    const onIdle = () => this.end(new Error(`the server sent nothing for ${idleTimeoutMs} ms`))
+    const idleTimer = setTimeout(onIdle, idleTimeoutMs)
 
-          this.#client.query(query)
-        }),
-    )
+    const handleRow = (row: Buffer): void => {
+      idleTimer.refresh()
+      try {
+        if (this.isOpen) onRow(row)
+      } catch (error) {
+        this.end(error as Error)
+      }
+    }
 
-    await copied.finally(() => clearTimeout(silence))
+    try {
+      await this.#enqueue(() => runCopyQuery(this.#client, text, handleRow))
+    } finally {
+      clearTimeout(idleTimer)
+    }
   }
 
   #send(
     config: pg.QueryConfig & { rowMode?: string },
     timeoutMs: number,
-    mayFail?: RegExp,
-  ): Promise<{ rows: Row[]; count: number }> {
-    return this.#next(async () => {
+    nonFatalCodes?: RegExp,
+  ): Promise<QueryResult> {
+    return this.#enqueue(async () => {
       const { rows, rowCount } = await this.#client.query({ ...config, query_timeout: timeoutMs } as pg.QueryConfig)
       return { rows: rows as unknown as Row[], count: rowCount ?? 0 }
-    }, mayFail)
+    }, nonFatalCodes)
   }
 
-  /** Runs a query when the earlier queries are done. An error ends the session, unless `mayFail` matches the error's code. */
-  #next<Result>(query: () => Promise<Result>, mayFail?: RegExp): Promise<Result> {
+  /** Runs a query after the earlier ones. An error ends the session unless `nonFatalCodes` matches its code. */
+  #enqueue<Result>(query: () => Promise<Result>, nonFatalCodes?: RegExp): Promise<Result> {
     return new Promise((resolve, reject) => {
-      if (this.#failure !== null) return reject(this.#failure)
+      if (this.#endReason !== null) return reject(this.#endReason)
 
-      this.#rejections.add(reject)
-      this.#last = this.#last.then(async () => {
-        if (this.#failure !== null) return
+      this.#pendingRejects.add(reject)
+      this.#lastQuery = this.#lastQuery.then(async () => {
+        if (this.#endReason !== null) return
 
         try {
           const result = await query()
-          if (this.#failure === null) resolve(result)
+          if (this.#endReason === null) resolve(result)
         } catch (error) {
-          if (mayFail?.test((error as DatabaseError).code ?? '') !== true) this.end(error as Error)
+          const isNonFatal = nonFatalCodes?.test((error as DatabaseError).code ?? '') ?? false
+          if (!isNonFatal) this.end(error as Error)
           reject(error as Error)
         }
 
-        this.#rejections.delete(reject)
+        this.#pendingRejects.delete(reject)
       })
     })
   }
 }
 
+/** Merges one error per server. The result has a code only if all servers except standbys failed with the same one. */
+function combineConnectionErrors(servers: readonly string[], errors: readonly DatabaseError[]): DatabaseError {
+  const descriptions = errors.map(({ message, code }, index) => {
+    const host = getPostgresHost(servers[index] as string)
+    return `${host}: ${message || code}`
+  })
+
+  const codes = new Set(errors.map(error => error.code))
+  codes.delete(standbyServerError.code)
+  const commonCode = codes.size === 1 ? [...codes][0] : undefined
+
+  return Object.assign(new Error(descriptions.join('; ')), { code: commonCode })
+}
+
 /** Given one session per database server, picks the session whose server has the newest log, and closes the others. */
-async function newestOf(sessions: readonly PostgresSession[]): Promise<PostgresSession> {
+async function pickNewestSession(sessions: readonly PostgresSession[]): Promise<PostgresSession> {
   let newest: PostgresSession | undefined
   try {
-    const ranked = await Promise.all(
-      sessions.map(async session => {
-        const { rows } = await session
-          .query(statements.selectLastEntry)
-          .catch(error => (session.isOpen ? { rows: [] } : Promise.reject(error)))
-        return { session, term: Number(rows[0]?.[0] ?? 0), index: Number(rows[0]?.[1] ?? 0) }
-      }),
-    )
-
+    const ranked = await Promise.all(sessions.map(async session => ({ session, ...(await readLastEntryId(session)) })))
     ranked.sort((a, b) => b.term - a.term || b.index - a.index || b.session.timeline - a.session.timeline)
     newest = ranked[0]?.session as PostgresSession
 
-    // Remembers this server as newer than the others. If it fails later and only an outdated server answers, the replica
-    // then refuses the outdated server instead of giving up the entries that are missing there.
-    newest.timeline = Math.max(...sessions.map(other => other.timeline + (other === newest ? 0 : 1)))
+    // Remember this server as newer than the others. If it fails later and only an outdated server responds, the
+    // replica then rejects that server instead of giving up the entries that are missing there.
+    const otherTimelines = sessions.filter(session => session !== newest).map(session => session.timeline)
+    newest.timeline = Math.max(newest.timeline, Math.max(...otherTimelines) + 1)
     return newest
   } finally {
     for (const session of sessions) {
@@ -223,21 +249,45 @@ async function newestOf(sessions: readonly PostgresSession[]): Promise<PostgresS
   }
 }
 
+async function readLastEntryId(session: PostgresSession): Promise<{ term: number; index: number }> {
+  try {
+    const { rows } = await session.query(statements.selectLastEntry)
+    const [term, index] = rows[0] ?? []
+    return { term: Number(term ?? 0), index: Number(index ?? 0) }
+  } catch (error) {
+    // The only error that leaves the session open is that the log's table doesn't exist yet.
+    if (!session.isOpen) throw error
+    return { term: 0, index: 0 }
+  }
+}
+
+function runCopyQuery(client: pg.Client, text: string, onRow: (row: Buffer) => void): Promise<void> {
+  return new Promise((resolve, reject) => {
+    const query = new CopyQuery(text, error => (error ? reject(error) : resolve()))
+    query.handleCopyData = ({ chunk }) => onRow(chunk)
+    client.query(query)
+  })
+}
+
 /** A query for `COPY`. node-postgres calls its `handleCopyData` with the bytes of each row. */
 class CopyQuery extends pg.Query {
-  /** The largest possible timeout, because a `COPY` may run for long. `Session.copy` has an idle timeout instead. */
+  /** The largest possible timeout, because a `COPY` can take a long time. `copy` has an idle timeout instead. */
   readonly query_timeout = 2 ** 31 - 1
   declare handleCopyData: (message: { chunk: Buffer }) => void
 }
 
-/** The server's timeline number, which goes up with each failover. 0 for PostgreSQL-compatible services without timelines. */
-async function timelineOf(client: pg.Client): Promise<number> {
+/**
+ * The server's timeline number, which goes up with each failover. 0 for PostgreSQL-compatible services without
+ * timelines.
+ */
+async function readTimeline(client: pg.Client): Promise<number> {
   const text = 'SELECT substr(pg_walfile_name(pg_current_wal_lsn()), 1, 8)'
   const { rows } = await client.query({ text, rowMode: 'array' }).catch(() => ({ rows: [] as string[][] }))
   return Number.parseInt(rows[0]?.[0] ?? '0', 16)
 }
 
-/** Closes the connection at once, because the usual way to close it would wait for a server that hangs. */
-function close(client: pg.Client): void {
-  ;(client as unknown as { connection: { stream: { destroy(): void } } }).connection.stream.destroy()
+/** Closes the connection immediately, because a graceful close would wait for a hung server. */
+function destroyConnection(client: pg.Client): void {
+  const { connection } = client as unknown as { connection: { stream: { destroy(): void } } }
+  connection.stream.destroy()
 }

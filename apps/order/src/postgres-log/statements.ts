@@ -1,17 +1,20 @@
 import { newestFormat } from '@bazaar/client/log-entry'
 import { buildViewSql, updateStockSql, viewNames } from './schema.ts'
 
-/** SQL for the OID of the table `bazaar_leader`. It keeps apart the advisory locks of shops that share a database. */
+/** SQL for the OID of `bazaar_leader`, which separates the advisory locks of shops that share a database. */
 const lockClass = `('bazaar_leader'::regclass::oid::bigint % 2147483647)::int`
 
 /** SQL for the two keys of the advisory lock that the leader holds: one for the shop, and one for the term. */
-const lockOf = (term: string): string => `${lockClass}, (${term} % 2147483647)::int`
+const leaderLockKeys = (term: string): string => `${lockClass}, (${term} % 2147483647)::int`
 
-const readsFormat = ' reads format '
-const memberName = (member: string): string => `bazaar ${member}`
+const formatMarker = ' reads format '
+const getBaseApplicationName = (member: string): string => `bazaar ${member}`
 
-/** The `application_name` of a replica's sessions. It tells the leader the newest log format that the replica can read. */
-export const formatApplicationName = (member: string): string => `${memberName(member)}${readsFormat}${newestFormat}`
+/**
+ * The `application_name` of a replica's sessions. It tells the leader the newest log format that the replica can read.
+ */
+export const formatApplicationName = (member: string): string =>
+  `${getBaseApplicationName(member)}${formatMarker}${newestFormat}`
 
 /** A statement that the server prepares once for each connection. */
 export interface PreparedStatement {
@@ -22,20 +25,28 @@ export interface PreparedStatement {
 }
 
 /** The CSV quote character for `COPY`: a control character that no log line contains. */
-const quote = "E'\\x02'"
+const csvQuote = "E'\\x02'"
 
-/** SQL that copies the log lines after index `after`, up to index `last`. A row has up to 500 lines, each with its line feed. */
-export const buildCopySql = (after: number, last: number): string => `COPY (
-  SELECT (SELECT string_agg(line || E'\\n', '' ORDER BY index) FROM bazaar_log WHERE index > first AND index <= least(first + 500, ${last}))
-  FROM generate_series(${after}, ${last - 1}, 500) AS first
-) TO STDOUT (FORMAT csv, DELIMITER E'\\x01', QUOTE ${quote}, ESCAPE ${quote}, FORCE_QUOTE *)`
+/**
+ * SQL that copies the log lines after `afterIndex`, up to `lastIndex`. A row has up to 500 lines, each with its line
+ * feed.
+ */
+export const buildCopySql = (afterIndex: number, lastIndex: number): string => `COPY (
+  SELECT (SELECT string_agg(line || E'\\n', '' ORDER BY index) FROM bazaar_log WHERE index > first AND index <= least(first + 500, ${lastIndex}))
+  FROM generate_series(${afterIndex}, ${lastIndex - 1}, 500) AS first
+) TO STDOUT (FORMAT csv, DELIMITER E'\\x01', QUOTE ${csvQuote}, ESCAPE ${csvQuote}, FORCE_QUOTE *)`
 
-/** SQL that inserts log lines, starting at index `$1`. `lines` names the SQL parameter with the lines, joined by newlines. */
-const insert = (lines: string): string => `INSERT INTO bazaar_log (index, line)
-SELECT $1::bigint + place - 1, line FROM unnest(string_to_array(${lines}::text, E'\\n')) WITH ORDINALITY AS batch (line, place)`
+/**
+ * SQL that inserts log lines, starting at index `$1`. `linesParameter` holds the lines, joined by
+ * newlines.
+ */
+const buildInsertSql = (linesParameter: string): string => `INSERT INTO bazaar_log (index, line)
+SELECT $1::bigint + place - 1, line FROM unnest(string_to_array(${linesParameter}::text, E'\\n')) WITH ORDINALITY AS batch (line, place)`
 
-/** Matches every SQLSTATE error code. Used as `mayFail` for maintenance statements, whose failure must not end the session. */
-const anyState = /^(?!E)[0-9A-Z]{5}$/
+/**
+ * Matches every SQLSTATE, but not Node.js codes like `EPIPE`. A failed maintenance statement must not end the session.
+ */
+const anySqlState = /^(?!E)[0-9A-Z]{5}$/
 
 /**
  * Creates a trigger that keeps a replica from becoming leader if it cannot read this log format.
@@ -48,30 +59,36 @@ export const buildFormatGuardStatement = (format: number): PreparedStatement => 
   IF NOT EXISTS (SELECT FROM pg_trigger WHERE tgrelid = 'bazaar_leader'::regclass AND tgname = 'bazaar_format_${format}') THEN
     CREATE OR REPLACE FUNCTION bazaar_refuse() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN RAISE ''%'', TG_ARGV[0]; END';
     CREATE TRIGGER bazaar_format_${format} BEFORE UPDATE OF term ON bazaar_leader FOR EACH ROW
-    WHEN (current_setting('application_name') ~ '^${memberName('order-')}.(${readsFormat}[0-${format - 1}])?$')
+    WHEN (current_setting('application_name') ~ '^${getBaseApplicationName('order-')}.(${formatMarker}[0-${format - 1}])?$')
     EXECUTE FUNCTION bazaar_refuse('the log has format ${format}, which this release of Bazaar cannot read: install a newer one');
   END IF;
 END $$`,
-  nonFatalCodes: anyState,
+  nonFatalCodes: anySqlState,
 })
 
 export const statements = {
   /**
-   * Appends the lines `$3` for the leader of term `$2`; the first line gets index `$1`. Appends nothing if `$1` is not the next
-   * index, or if a later term has begun. If two leaders write at the same time, the primary key refuses the second one's lines.
+   * Appends the lines `$3` for the leader of term `$2`; the first line gets index `$1`. Appends nothing if `$1` is not
+   * the next index, or if a later term has begun. If two leaders write at the same time, the primary key rejects the
+   * second one's lines.
    */
   append: {
     name: 'append',
-    text: `${insert('$3')}
+    text: `${buildInsertSql('$3')}
 WHERE (SELECT coalesce(max(index), 0) FROM bazaar_log) = $1::bigint - 1
   AND (SELECT term FROM bazaar_leader WHERE id = 1) = $2::bigint`,
     nonFatalCodes: /^(23505|53100)$/,
   },
 
-  /** Inserts the log lines `$2`, starting at index `$1`. Used to restore a backup, so it does not check who is the leader. */
-  bulkInsert: { name: 'fill', text: insert('$2') },
+  /**
+   * Inserts the log lines `$2`, starting at index `$1`. Used to restore a backup, so it does not check who is the
+   * leader.
+   */
+  bulkInsert: { name: 'fill', text: buildInsertSql('$2') },
 
-  /** The leader's heartbeat. It is a write, because after a database failover the old primary may still answer reads. */
+  /**
+   * The leader's heartbeat. It is a write, because after a database failover the old primary may still serve reads.
+   */
   heartbeat: {
     name: 'beat',
     text: 'UPDATE bazaar_leader SET beat = beat + 1 WHERE id = 1 AND term = $1',
@@ -81,7 +98,7 @@ WHERE (SELECT coalesce(max(index), 0) FROM bazaar_log) = $1::bigint - 1
   selectLeader: {
     name: 'look',
     text: `SELECT term, name, place, beat, (SELECT coalesce(max(index), 0) FROM bazaar_log),
-  pg_try_advisory_xact_lock_shared(${lockOf('term')})
+  pg_try_advisory_xact_lock_shared(${leaderLockKeys('term')})
 FROM bazaar_leader WHERE id = 1`,
   },
 
@@ -94,17 +111,22 @@ FROM bazaar_leader WHERE id = 1`,
 ) AS next WHERE before < $3`,
   },
 
-  /** Tries to take the advisory lock named `$1`, for example so that only one replica per machine downloads the log. */
+  /** Tries to take the advisory lock named `$1`, for example so that only one replica per server downloads the log. */
   tryNamedLock: { name: 'reader', text: `SELECT pg_try_advisory_lock(${lockClass}, hashtext($1))` },
 
-  /** Reads the newest log format that all connected replicas support. A replica that announces no format counts as format 2. */
+  /**
+   * Reads the newest log format that all connected replicas support. A replica that announces no format counts as
+   * format 2.
+   */
   selectSupportedFormat: {
     name: 'formats',
-    text: `SELECT min(coalesce(substring(application_name FROM '${readsFormat}([0-9]+)$')::int, 2)) FROM pg_stat_activity
-WHERE datname = current_database() AND application_name LIKE '${memberName('order-')}%'`,
+    text: `SELECT min(coalesce(substring(application_name FROM '${formatMarker}([0-9]+)$')::int, 2)) FROM pg_stat_activity
+WHERE datname = current_database() AND application_name LIKE '${getBaseApplicationName('order-')}%'`,
   },
 
-  /** Tests for a full disk by inserting a row and rolling back. The row is long, because a short row might still fit. */
+  /**
+   * Tests for a full disk by inserting a row and rolling back. The row is long, because a short row might still fit.
+   */
   probeDiskSpace: {
     name: 'room',
     text: `DO $$ BEGIN
@@ -118,14 +140,14 @@ EXCEPTION WHEN SQLSTATE 'BZ000' THEN NULL; END $$`,
   selectStockIndex: { name: 'counted', text: 'SELECT index FROM bazaar_counted' },
 
   /** Brings the table `bazaar_stock` up to date: from the log entry with index `$1` to the entry with index `$2`. */
-  updateStock: { name: 'count', text: updateStockSql, nonFatalCodes: anyState },
+  updateStock: { name: 'count', text: updateStockSql, nonFatalCodes: anySqlState },
 
-  /** For each view, the statement that makes or replaces the view. The statement fails if somebody is reading the view. */
+  /** For each view, the statement that creates or replaces it. The statement fails while the view is being read. */
   ensureView: Object.fromEntries(
-    viewNames.map(name => [name, { name: `renew ${name}`, text: buildViewSql(name), nonFatalCodes: anyState }]),
+    viewNames.map(name => [name, { name: `renew ${name}`, text: buildViewSql(name), nonFatalCodes: anySqlState }]),
   ) as Record<(typeof viewNames)[number], PreparedStatement>,
 
-  /** Names the sessions that are reading the view `$1`, and so keep it from being replaced. */
+  /** Lists the sessions that are reading the view `$1`, which keeps it from being replaced. */
   selectViewReaders: {
     name: 'readers',
     text: `SELECT string_agg(DISTINCT format('%s (%s, process %s)', usename, coalesce(nullif(application_name, ''), 'no name'), pid), ', ')
@@ -144,16 +166,19 @@ WHERE relation = to_regclass($1::text) AND granted AND pid <> pg_backend_pid()`,
   isWaitingForStandby: {
     name: 'standby',
     text: `SELECT count(*) > 0 FROM pg_stat_activity WHERE datname = current_database()
-AND application_name LIKE '${memberName('order-')}%' AND wait_event = 'SyncRep' AND query_start < now() - interval '1 s'`,
+AND application_name LIKE '${getBaseApplicationName('order-')}%' AND wait_event = 'SyncRep' AND query_start < now() - interval '1 s'`,
   },
 
   selectLine: { name: 'line', text: 'SELECT line FROM bazaar_log WHERE index = $1' },
 
-  tryLeaderLock: { name: 'lock', text: `SELECT pg_try_advisory_lock(${lockOf('$1::bigint')})` },
+  tryLeaderLock: { name: 'lock', text: `SELECT pg_try_advisory_lock(${leaderLockKeys('$1::bigint')})` },
 
-  releaseLeaderLock: { name: 'unlock', text: `SELECT pg_advisory_unlock(${lockOf('$1::bigint')})` },
+  releaseLeaderLock: { name: 'unlock', text: `SELECT pg_advisory_unlock(${leaderLockKeys('$1::bigint')})` },
 
-  /** Terminates the session of the old leader of term `$1`. After a network failure, that session could still hold its locks. */
+  /**
+   * Terminates the session of the old leader of term `$1`. After a network failure, that session could still hold its
+   * locks.
+   */
   evictLeader: {
     name: 'evict',
     text: `SELECT pg_terminate_backend(pid) FROM pg_locks JOIN pg_stat_activity USING (pid)
@@ -161,7 +186,9 @@ WHERE usename = current_user AND locktype = 'advisory' AND granted AND mode = 'E
   AND datname = current_database()`,
   },
 
-  /** Makes replica `$3` on machine `$4` the leader of term `$2`. Changes nothing if `$1` is no longer the current term. */
+  /**
+   * Makes replica `$3` with host ID `$4` the leader of term `$2`. Does nothing if `$1` is no longer the current term.
+   */
   claimLeadership: {
     name: 'take',
     text: 'UPDATE bazaar_leader SET term = $2, name = $3, place = $4, beat = 0 WHERE id = 1 AND term = $1',

@@ -6,47 +6,45 @@ import { RaftLog } from './raft-log.ts'
 import { openReplicaFiles } from './recovery.ts'
 import { UnixTransport } from './transport.ts'
 
-/** Opens a log that the replicas agree on with Raft. Each replica keeps its copy in its own files. */
-export function openRaftLog({
-  id,
-  replicaCount,
-  dataDirectory,
-  isMultiNode,
-  warn,
-  onFatalError,
-}: ReplicatedLogOptions): LogOpener {
-  return async fold => {
-    const nameOf = (member: number): string => `order-${member}`
-    const members = Array.from({ length: replicaCount }, (_, place) => place + 1)
+/**
+ * Replicas refuse to vote until they notice that the leader is dead. That takes longer across cluster nodes, so a
+ * candidate repeats its request up to this many times (0.8 s).
+ */
+const multiNodeMaxFastRetries = 40
+
+const getMemberName = (id: number): string => `order-${id}`
+
+/** Opens a log that is replicated with Raft. Each replica stores the log in its own files. */
+export function openRaftLog(options: ReplicatedLogOptions): LogOpener {
+  const { id, replicaCount, dataDirectory, isMultiNode, warn, onFatalError } = options
+
+  return async stateMachine => {
+    const members = Array.from({ length: replicaCount }, (_, index) => index + 1)
     const transport = new UnixTransport({
       id,
       members,
       clock: systemClock,
-      getSocketPath: member => socketPath(dataDirectory, `${nameOf(member)}.peer`),
+      getSocketPath: member => socketPath(dataDirectory, `${getMemberName(member)}.peer`),
     })
 
     await transport.acquireLock()
-    const { logFile, stateFile } = await openReplicaFiles(join(dataDirectory, nameOf(id)), {
+    const { logFile, stateFile } = await openReplicaFiles(join(dataDirectory, getMemberName(id)), {
       replicaCount,
-      stateMachine: fold,
+      stateMachine,
       getTimestamp: () => new Date().toISOString().replaceAll(':', ''),
       warn,
     })
 
-    const { random } = Math
-    // Replicas refuse to vote until they notice that the leader is dead. Across machines that takes longer, so a candidate
-    // repeats its request up to 40 times (0.8 s).
-    const hintRetries = isMultiNode ? 40 : undefined
     return new RaftLog({
       id,
       members,
-      getMemberName: nameOf,
+      getMemberName,
       logFile,
       stateFile,
       transport,
       clock: systemClock,
-      random,
-      hintRetries,
+      random: Math.random,
+      maxFastRetries: isMultiNode ? multiNodeMaxFastRetries : undefined,
       onFatalError,
     })
   }

@@ -1,22 +1,35 @@
 export interface PendingRequest<Result> {
-  readonly resolve: (answer: Result) => void
+  readonly resolve: (result: Result) => void
   readonly reject: (error: Error) => void
 }
 
-/** The pending calls of `propose` and `barrier`. Each call resolves once the log entries that it waits for are applied. */
+interface PendingProposal {
+  readonly request: PendingRequest<number>
+  readonly firstIndex: number
+  readonly lastIndex: number
+}
+
+interface PendingRead {
+  readonly request: PendingRequest<void>
+  /** The entry that must be applied before the read can proceed. Infinity until leadership is confirmed. */
+  index: number
+}
+
+/** The pending calls to `propose` and `readBarrier`. Each resolves once the entries it's waiting for are applied. */
 export class PendingRequests {
-  /** The proposals whose entries are in the leader's log, oldest first, each with the index of its first and its last entry. */
-  readonly #proposals: { caller: PendingRequest<number>; first: number; last: number }[] = []
-  /** Pending reads by id. Each waits until entry `index` is applied; `index` is Infinity until the leader is confirmed. */
-  readonly #reads = new Map<number, { caller: PendingRequest<void>; index: number }>()
+  /** The proposals whose entries are in the leader's log, oldest first. */
+  readonly #proposals: PendingProposal[] = []
+  readonly #reads = new Map<number, PendingRead>()
   #lastReadId = 0
 
-  addProposal(caller: PendingRequest<number>, first: number, last: number): void {
-    this.#proposals.push({ caller, first, last })
+  addProposal(request: PendingRequest<number>, firstIndex: number, lastIndex: number): void {
+    this.#proposals.push({ request, firstIndex, lastIndex })
   }
 
-  addRead(caller: PendingRequest<void>): number {
-    this.#reads.set(++this.#lastReadId, { caller, index: Number.POSITIVE_INFINITY })
+  /** Returns the new read's ID. */
+  addRead(request: PendingRequest<void>): number {
+    this.#lastReadId++
+    this.#reads.set(this.#lastReadId, { request, index: Number.POSITIVE_INFINITY })
     return this.#lastReadId
   }
 
@@ -25,28 +38,33 @@ export class PendingRequests {
     if (read !== undefined) read.index = index
   }
 
-  /** Answers all callers that wait for entries up to this index. This is the moment at which an order is confirmed. */
+  /** Resolves the requests that were waiting for entries up to `appliedIndex`. This is when an order is confirmed. */
   resolveUpTo(appliedIndex: number): void {
-    for (let [next] = this.#proposals; next !== undefined && next.last <= appliedIndex; [next] = this.#proposals) {
+    while (this.#proposals.length > 0) {
+      const oldest = this.#proposals[0] as PendingProposal
+      if (oldest.lastIndex > appliedIndex) break
       this.#proposals.shift()
-      next.caller.resolve(next.first)
+      oldest.request.resolve(oldest.firstIndex)
     }
 
-    for (const [id, { caller, index }] of this.#reads) {
+    for (const [id, { request, index }] of this.#reads) {
       if (index > appliedIndex) continue
       this.#reads.delete(id)
-      caller.resolve()
+      request.resolve()
     }
   }
 
   rejectRead(id: number, error: Error): void {
-    this.#reads.get(id)?.caller.reject(error)
+    this.#reads.get(id)?.request.reject(error)
     this.#reads.delete(id)
   }
 
-  /** Refuses all callers, because this replica no longer leads. The next leader may still commit their entries. */
+  /** Rejects everything because this replica is no longer the leader. The next leader may still commit the entries. */
   rejectAll(error: Error): void {
-    for (const { caller } of [...this.#proposals.splice(0), ...this.#reads.values()]) caller.reject(error)
+    for (const { request } of this.#proposals) request.reject(error)
+    this.#proposals.length = 0
+
+    for (const { request } of this.#reads.values()) request.reject(error)
     this.#reads.clear()
   }
 }

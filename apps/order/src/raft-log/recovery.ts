@@ -14,7 +14,7 @@ export interface RecoveryOptions {
   readonly disk: Disk
   readonly logPath: string
   readonly ringPath: string
-  /** Overrides the default size of the write-ahead file `log.ring`. */
+  /** Overrides the default size of the write-ahead ring. */
   readonly ringSizeBytes?: number
   /** Overrides how much of the log is cached in memory. */
   readonly tailCache?: TailCacheOptions
@@ -29,115 +29,148 @@ export interface RecoveryOptions {
   readonly warn: (message: string) => void
 }
 
+const nonVotingNotice = 'this replica will not vote until it has caught up'
+
+/** The state of a replica that is new, or that has lost its term and its vote. */
+const unknownState: ReplicaState = { term: 0, vote: null, voting: false, syncedBytes: 0, commitIndex: 0 }
+
 /**
- * Opens a replica's log and state file, also after a crash. If a file is missing or corrupt, the replica may have forgotten
- * votes or entries, so it stops voting until it has caught up.
- * @throws Error if the data belong to a shop with another number of replicas
+ * Opens a replica's log and state file, recovering from a crash if necessary. If a file is missing or corrupt, the
+ * replica may have lost votes or entries, so it stops voting until it has caught up.
+ * @throws Error if the data belongs to a shop with a different number of replicas
  */
 export async function recoverReplica(options: RecoveryOptions): Promise<{ logFile: LogFile; stateFile: StateFile }> {
-  const { disk, logPath, warn } = options
+  const { disk, logPath, stateMachine, warn } = options
   const logExists = await disk.exists(logPath)
-  const { file: stateFile, found } = await StateFile.open(options.stateAdapter, options.replicaCount)
-  if (!found && logExists) warn('state.json is missing or damaged: this replica does not vote until it has caught up')
+  const { file: stateFile, hasValidState } = await StateFile.open(options.stateAdapter, options.replicaCount)
 
-  if (found && !logExists) {
-    warn('log.jsonl is gone: starting empty; this replica does not vote until it has caught up')
-    await stateFile.save(lost(stateFile.state))
+  if (logExists && !hasValidState) warn(`state.json is missing or damaged; ${nonVotingNotice}`)
+  if (!logExists && hasValidState) {
+    warn(`log.jsonl is missing: starting with an empty log; ${nonVotingNotice}`)
+    await stateFile.save(getStateAfterLogLoss(stateFile.state))
   }
 
-  const { voting, term, vote } = stateFile.state
+  // If the log file is gone, clear the ring too, so that lines from the lost log don't end up in the new one.
   const ring = await WriteAheadRing.open(disk, options.ringPath, options.ringSizeBytes)
-
-  // If the log file is gone, clears its write-ahead file too, so that lines of the lost log do not get into the new log.
   if (!logExists) await ring?.clear()
-  const { commitIndex, syncedBytes } = stateFile.state
+
+  const savedState = stateFile.state
   const file = await disk.open(logPath)
   let logFile = new LogFile(file, ring, options.tailCache)
 
-  // Whether the state file has a real Raft term and vote. False for a new replica, or after the state file was lost.
-  const knowsTerm = term > 0 && vote !== unknownVote
-  // A term is saved in the state file before it is used. So if the log has a newer term, the state file is outdated.
-  const isOld = () => knowsTerm && logFile.lastTerm > term
-  let index = 0
-  let isSetAside = false
-
   try {
-    const onLine = (line: LineCursor) => {
-      if (++index <= commitIndex) options.stateMachine.apply(line)
-      // Refuse to start if an uncommitted entry switches to a log format that this release cannot read.
-      else if (line.text.includes('"type":"format"')) assertSupportedLogFormat(decodeLogLine(line.text))
-    }
+    await replayLog(logFile, savedState, stateMachine)
 
-    await logFile.recover(knowsTerm ? syncedBytes : null, onLine, term)
+    const wasLostEarlier = logExists && logFile.lastIndex === 0 && !savedState.voting && savedState.term > 0
+    if (wasLostEarlier) warn(`the log was lost before this start: starting with an empty log; ${nonVotingNotice}`)
   } catch (error) {
     if (!(error instanceof LogCorruptionError)) throw error
 
-    const aside = `${logPath}.corrupt-${options.getTimestamp()}`
-    warn(`${error.message}: set aside as ${aside}; starting empty; this replica does not vote until it has caught up`)
-    options.stateMachine.reset()
+    const corruptPath = `${logPath}.corrupt-${options.getTimestamp()}`
+    warn(`${error.message}: set aside as ${corruptPath}; starting with an empty log; ${nonVotingNotice}`)
+    stateMachine.reset()
     file.close()
 
-    const isForgetful = !knowsTerm || isOld()
-    const save = () => stateFile.save(lost(stateFile.state, logFile.lastTerm))
-
-    // Rename before saving, or a crash in between could let the damaged log pass as valid at the next start.
-    // Exception: if only the log has the latest Raft term, save first, or a crash in between would lose that term.
-    if (isForgetful) await save()
-    await disk.rename(logPath, aside)
-    if (!isForgetful) await save()
-    isSetAside = true
+    await setAsideLog(logFile, stateFile, () => disk.rename(logPath, corruptPath))
     await ring?.clear()
     logFile = new LogFile(await disk.open(logPath), ring, options.tailCache)
   }
 
-  if (logExists && !isSetAside && !voting && term > 0 && logFile.lastIndex === 0) {
-    warn('the log was lost before this start: starting empty; this replica does not vote until it has caught up')
-  }
-
-  if (isOld()) {
-    warn('state.json is older than log.jsonl: this replica does not vote until it has caught up')
-    options.stateMachine.reset()
+  if (isOlderThanLog(savedState, logFile)) {
+    warn(`state.json is older than log.jsonl; ${nonVotingNotice}`)
+    stateMachine.reset()
     await stateFile.save(unknownState)
   }
 
-  if (!found) await stateFile.save({})
+  // Create the state file, or replace the damaged one.
+  if (!hasValidState) await stateFile.save({})
   return { logFile, stateFile }
 }
 
+/** Reads the log and applies the entries that are known to be committed. */
+function replayLog(logFile: LogFile, state: ReplicaState, stateMachine: Pick<StateMachine, 'apply'>): Promise<void> {
+  let index = 0
+  const onLine = (line: LineCursor) => {
+    index++
+    if (index <= state.commitIndex) {
+      stateMachine.apply(line)
+    } else if (line.text.includes('"type":"format"')) {
+      // Refuse to start if an uncommitted entry switches to a log format that this release can't read.
+      assertSupportedLogFormat(decodeLogLine(line.text))
+    }
+  }
+
+  const syncedBytes = hasKnownTerm(state) ? state.syncedBytes : null
+  return logFile.recover(syncedBytes, onLine, state.term)
+}
+
+/** Renames a corrupt log and records the loss in the state file, in an order that is safe if the process crashes. */
+async function setAsideLog(logFile: LogFile, stateFile: StateFile, renameLog: () => Promise<void>): Promise<void> {
+  const { state } = stateFile
+  const newState = getStateAfterLogLoss(state, logFile.lastTerm)
+  const onlyLogHasLatestTerm = !hasKnownTerm(state) || isOlderThanLog(state, logFile)
+
+  if (onlyLogHasLatestTerm) {
+    // Save first, or a crash in between would lose that term.
+    await stateFile.save(newState)
+    await renameLog()
+  } else {
+    // Rename first, or a crash in between could let the corrupt log pass as valid at the next start.
+    await renameLog()
+    await stateFile.save(newState)
+  }
+}
+
+/** False for a new replica, and after the state file was lost. */
+function hasKnownTerm({ term, vote }: ReplicaState): boolean {
+  return term > 0 && vote !== unknownVote
+}
+
+/** A term is saved in the state file before it's used, so a newer term in the log means that the state is outdated. */
+function isOlderThanLog(state: ReplicaState, logFile: LogFile): boolean {
+  return hasKnownTerm(state) && logFile.lastTerm > state.term
+}
+
 /**
- * The state to save for a replica whose log was lost: the replica may not vote. `lastLogTerm` is the last term in the lost log.
+ * The state to save for a replica that lost its log and may not vote. `lastLogTerm` is the last term in the lost log.
  * The saved term is never 0, because a replica with term 0 counts as brand new and may start a new cluster.
  */
-function lost({ term }: ReplicaState, lastLogTerm = 0): Partial<ReplicaState> {
-  const nothing = { voting: false, syncedBytes: 0, commitIndex: 0 }
-  return term > 0 && term >= lastLogTerm ? nothing : { ...nothing, term: Math.max(1, lastLogTerm), vote: unknownVote }
+function getStateAfterLogLoss({ term }: ReplicaState, lastLogTerm = 0): Partial<ReplicaState> {
+  const emptyLogState = { voting: false, syncedBytes: 0, commitIndex: 0 }
+  if (term > 0 && term >= lastLogTerm) return emptyLogState
+  return { ...emptyLogState, term: Math.max(1, lastLogTerm), vote: unknownVote }
 }
 
-/** Opens the log and the state in a replica's folder, and makes the folder if it is missing. */
+/** Opens the log and the state file in a replica's directory, creating the directory if necessary. */
 export async function openReplicaFiles(
-  folder: string,
+  directory: string,
   options: Pick<RecoveryOptions, 'replicaCount' | 'stateMachine' | 'getTimestamp' | 'warn'>,
 ) {
-  await mkdir(folder, { recursive: true, mode: 0o700 })
-  await syncDirectory(dirname(folder))
-  const logPath = join(folder, 'log.jsonl')
-  const ringPath = join(folder, 'log.ring')
-  const stateAdapter = new DurableJSONFile<StoredReplicaState | null>(join(folder, 'state.json'))
+  await mkdir(directory, { recursive: true, mode: 0o700 })
+  await syncDirectory(dirname(directory))
 
-  return { logPath, ...(await recoverReplica({ disk: realDisk, logPath, ringPath, stateAdapter, ...options })) }
+  const logPath = join(directory, 'log.jsonl')
+  const ringPath = join(directory, 'log.ring')
+  const stateAdapter = new DurableJSONFile<StoredReplicaState | null>(join(directory, 'state.json'))
+  const files = await recoverReplica({ disk: realDisk, logPath, ringPath, stateAdapter, ...options })
+
+  return { logPath, ...files }
 }
 
 /**
- * The content of `state.json`. `term`, `vote` and `voting` are on disk before the replica sends a message that depends on them.
- * `syncedBytes` and `commitIndex` say how much of the log was synced and committed. Because these two are saved only now and
- * then, they may be too low.
+ * The contents of `state.json`. `term`, `vote`, and `voting` are on disk before the replica sends a message that
+ * depends on them. `syncedBytes` and `commitIndex` say how much of the log was synced and committed. Those two are
+ * only saved periodically, so they may be too low.
  */
 export interface ReplicaState extends HardState {
   readonly syncedBytes: number
   readonly commitIndex: number
 }
 
-/** `state.json` with checksums. The replica count has a separate checksum, so that older releases can still verify `crc`. */
+/**
+ * `state.json` with checksums. The replica count has a separate checksum, so that older releases can still verify
+ * `crc`.
+ */
 export type StoredReplicaState = ReplicaState & {
   readonly crc: string
   readonly replicas?: number
@@ -146,71 +179,76 @@ export type StoredReplicaState = ReplicaState & {
 
 /** The file `state.json`. It has a checksum, because a replica with a damaged vote could vote twice in one term. */
 export class StateFile {
-  readonly #low: Low<StoredReplicaState | null>
-  readonly #replicas: number
+  readonly #db: Low<StoredReplicaState | null>
+  readonly #replicaCount: number
   #state: ReplicaState
-  #written: ReplicaState
+  #savedState: ReplicaState
 
-  private constructor(low: Low<StoredReplicaState | null>, state: ReplicaState, replicas: number) {
-    this.#low = low
-    this.#replicas = replicas
+  private constructor(db: Low<StoredReplicaState | null>, state: ReplicaState, replicaCount: number) {
+    this.#db = db
+    this.#replicaCount = replicaCount
     this.#state = state
-    this.#written = state
+    this.#savedState = state
   }
 
   /**
-   * Opens the file. `found` tells whether the file had an undamaged state. If not, the replica is new or has forgotten its vote.
-   *
-   * @throws Error if the state belongs to a shop with another number of replicas
+   * Opens the file. If `hasValidState` is false, the replica is new or has lost its vote.
+   * @throws Error if the state belongs to a shop with a different number of replicas
    */
   static async open(
     adapter: Adapter<StoredReplicaState | null>,
-    replicas: number,
-  ): Promise<{ file: StateFile; found: boolean }> {
-    const low = new Low<StoredReplicaState | null>(adapter, null)
+    replicaCount: number,
+  ): Promise<{ file: StateFile; hasValidState: boolean }> {
+    const db = new Low<StoredReplicaState | null>(adapter, null)
     try {
-      await low.read()
+      await db.read()
     } catch (error) {
       if (!(error instanceof CorruptFileError)) throw error
-      low.data = null
+      db.data = null
     }
 
-    const found = low.data !== null && low.data.crc === checksum(low.data)
-    const noted = low.data?.replicas ?? replicas
+    const stored = db.data
 
-    // Refuses to change the number of replicas: a majority of the new set might lack orders that were already confirmed.
-    if (noted !== replicas && low.data?.replicasCrc === jsonChecksum(noted)) {
-      throw new Error(`the data belong to a shop with ${noted} replicas, and cannot be used with ${replicas}`)
+    // The number of replicas can't change: a majority of the new set might lack orders that were already confirmed.
+    const storedCount = stored?.replicas ?? replicaCount
+    if (storedCount !== replicaCount && stored?.replicasCrc === jsonChecksum(storedCount)) {
+      throw new Error(`the data belongs to a shop with ${storedCount} replicas and cannot be used with ${replicaCount}`)
     }
 
-    return { file: new StateFile(low, found ? stateOf(low.data as StoredReplicaState) : unknownState, replicas), found }
+    const hasValidState = stored !== null && stored.crc === computeChecksum(stored)
+    const state = hasValidState ? pickStateFields(stored) : unknownState
+    return { file: new StateFile(db, state, replicaCount), hasValidState }
   }
 
   get state(): ReplicaState {
     return this.#state
   }
 
-  /** Whether the current state is on disk. False during a write, and after a write that failed because the disk was full. */
+  /**
+   * Whether the current state is on disk. False during a write, and after a write that failed because the disk was
+   * full.
+   */
   get isSaved(): boolean {
-    return this.#written === this.#state
+    return this.#savedState === this.#state
   }
 
   /** Saves a change and resolves once it is durable. On any error but `ENOSPC` (disk full), the process must crash. */
   async save(change: Partial<ReplicaState>): Promise<void> {
     const state = { ...this.#state, ...change }
-    const replicas = this.#replicas
+    const replicas = this.#replicaCount
     this.#state = state
-    this.#low.data = { ...state, crc: checksum(state), replicas, replicasCrc: jsonChecksum(replicas) }
-    await this.#low.write()
-    this.#written = state
+
+    this.#db.data = { ...state, crc: computeChecksum(state), replicas, replicasCrc: jsonChecksum(replicas) }
+    await this.#db.write()
+    this.#savedState = state
   }
 }
 
-/** The state of a replica that is new, or that has forgotten its term and its vote. */
-const unknownState: ReplicaState = { term: 0, vote: null, voting: false, syncedBytes: 0, commitIndex: 0 }
-
-function stateOf({ term, vote, voting, syncedBytes, commitIndex }: ReplicaState): ReplicaState {
+/** Copies the state's fields in a fixed order, which the checksum depends on. */
+function pickStateFields({ term, vote, voting, syncedBytes, commitIndex }: ReplicaState): ReplicaState {
   return { term, vote, voting, syncedBytes, commitIndex }
 }
 
-const checksum = (state: ReplicaState): string => jsonChecksum(stateOf(state))
+function computeChecksum(state: ReplicaState): string {
+  return jsonChecksum(pickStateFields(state))
+}

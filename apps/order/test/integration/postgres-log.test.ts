@@ -17,15 +17,15 @@ interface DatabaseMember extends Member {
   readonly failures: Error[]
 }
 
-async function startMember(database: string, data: string, id: number): Promise<DatabaseMember> {
+async function startMember(databaseUrl: string, dataDirectory: string, id: number): Promise<DatabaseMember> {
   const applied: string[] = []
   const warnings: string[] = []
   const failures: Error[] = []
   const open = openPostgresLog({
     name: `order-${id}`,
     replicaCount: 3,
-    dataDirectory: data,
-    databaseUrl: database,
+    dataDirectory,
+    databaseUrl: databaseUrl,
     warn: message => warnings.push(message),
     onFatalError: error => failures.push(error),
   })
@@ -46,29 +46,29 @@ async function startMember(database: string, data: string, id: number): Promise<
 t.test('PostgreSQL is a replicated log', { skip: postgresSkipReason }, async t => {
   const server = await ReplicatedPostgresServer.create()
   t.teardown(() => server.destroy())
-  let databases = 0
+  let databaseCount = 0
   await runReplicatedLogSuite(t, async (): Promise<Harness> => {
-    const data = mkdtempSync(join(tmpdir(), 'bazaar-postgres-log-'))
-    const database = `shop${++databases}`
+    const dataDirectory = mkdtempSync(join(tmpdir(), 'bazaar-postgres-log-'))
+    const database = `shop${++databaseCount}`
     server.sql(`CREATE DATABASE ${database}`)
     const running = new Set<DatabaseMember>()
 
     return {
       isDatabaseBacked: true,
       async start(id) {
-        const member = await startMember(server.url.replace(/shop$/, database), data, id)
+        const member = await startMember(server.url.replace(/shop$/, database), dataDirectory, id)
         running.add(member)
         return member
       },
       waitForBootstrap: async () => {},
-      wipe: async id => rmSync(join(data, `order-${id}`), { recursive: true }),
+      wipe: async id => rmSync(join(dataDirectory, `order-${id}`), { recursive: true }),
       async close() {
         for (const { log, failures } of running) {
           await log.stop()
           t.same(failures, [])
         }
 
-        rmSync(data, { recursive: true })
+        rmSync(dataDirectory, { recursive: true })
       },
     }
   })
@@ -77,27 +77,27 @@ t.test('PostgreSQL is a replicated log', { skip: postgresSkipReason }, async t =
 t.test('with a synchronous standby', { skip: postgresSkipReason }, async t => {
   const primary = await ReplicatedPostgresServer.create()
   const standby = await primary.standby()
-  const data = mkdtempSync(join(tmpdir(), 'bazaar-postgres-log-'))
-  const { log, applied, warnings, failures } = await startMember(primary.getMultiHostUrl(standby), data, 1)
+  const dataDirectory = mkdtempSync(join(tmpdir(), 'bazaar-postgres-log-'))
+  const { log, applied, warnings, failures } = await startMember(primary.getMultiHostUrl(standby), dataDirectory, 1)
   t.teardown(async () => {
     await log.stop()
     for (const server of [primary, standby]) server.destroy()
-    rmSync(data, { recursive: true })
+    rmSync(dataDirectory, { recursive: true })
   })
 
-  const leads = () => waitFor('a leader', () => log.leadership.isLeader)
-  const fact = (key: string): string => encodeLogEvent({ type: 'stock', name: 'Tux', quantity: 1, key })
+  const waitForLeadership = () => waitFor('a leader', () => log.leadership.isLeader)
+  const makePayload = (key: string): string => encodeLogEvent({ type: 'stock', name: 'Tux', quantity: 1, key })
   const propose = (key: string) =>
-    waitFor(`${key} is committed`, () => log.propose([fact(key)]).catch((): null => null))
-  const keys = () => applied.flatMap(line => /"key":"([^"]*)"/.exec(line)?.[1] ?? [])
+    waitFor(`${key} is committed`, () => log.propose([makePayload(key)]).catch((): null => null))
+  const getAppliedKeys = () => applied.flatMap(line => /"key":"([^"]*)"/.exec(line)?.[1] ?? [])
 
-  await t.test('what only the primary has counts for nothing, though it reports success', async t => {
-    await leads()
-    await log.propose([fact('kept')])
+  await t.test('a write that only reached the primary is not confirmed, even though it reports success', async t => {
+    await waitForLeadership()
+    await log.propose([makePayload('kept')])
     standby.kill()
-    const proposed = log.propose([fact('alone')])
+    const proposed = log.propose([makePayload('alone')])
     const waiting = "pid FROM pg_stat_activity WHERE wait_event = 'SyncRep'"
-    await waitFor('it waits for the standby', () => primary.sql(`SELECT ${waiting}`) !== '')
+    await waitFor('the write to wait for the standby', () => primary.sql(`SELECT ${waiting}`) !== '')
     primary.sql(`SELECT pg_cancel_backend(pid) FROM (SELECT ${waiting}) AS waiting`)
     await t.rejects(proposed, { reason: 'NOT_LEADER' } as unknown as Error)
     t.match(warnings, [/canceling wait for synchronous replication/])
@@ -105,46 +105,46 @@ t.test('with a synchronous standby', { skip: postgresSkipReason }, async t => {
 
     standby.start()
     await propose('later')
-    t.same(keys().slice(0, 1).concat(keys().slice(-1)), ['kept', 'later'])
+    t.same(getAppliedKeys().slice(0, 1).concat(getAppliedKeys().slice(-1)), ['kept', 'later'])
   })
 
-  await t.test('the standby takes over, and the old primary that comes back is left alone', async t => {
+  await t.test('the standby takes over, and the old primary is ignored when it comes back', async t => {
     primary.kill()
     standby.promote()
     await propose('promoted')
     primary.configure({ synchronous_standby_names: '' })
     primary.start()
 
-    // Its session is gone, as after a fault of the network.
+    // End the replica's session, as a network failure would.
     standby.sql("SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE application_name LIKE 'bazaar order-1%'")
-    await waitFor('it steps down', () => !log.leadership.isLeader)
+    await waitFor('the leader to step down', () => !log.leadership.isLeader)
     await propose('newest')
     t.match(standby.sql('SELECT line FROM bazaar_log ORDER BY index DESC LIMIT 1'), '"key":"newest"')
-    t.same(keys().slice(-2), ['promoted', 'newest'])
+    t.same(getAppliedKeys().slice(-2), ['promoted', 'newest'])
     t.same(failures, [])
   })
 })
 
-t.test('a database as its provider and others leave it', { skip: postgresSkipReason }, async t => {
+t.test('with a database that is managed or shared by others', { skip: postgresSkipReason }, async t => {
   const server = await ReplicatedPostgresServer.create()
-  const data = mkdtempSync(join(tmpdir(), 'bazaar-postgres-log-'))
-  let { log, warnings, failures, crash } = await startMember(server.url, data, 1)
+  const dataDirectory = mkdtempSync(join(tmpdir(), 'bazaar-postgres-log-'))
+  let { log, warnings, failures, crash } = await startMember(server.url, dataDirectory, 1)
   t.teardown(async () => {
     await crash()
     server.destroy()
-    rmSync(data, { recursive: true })
+    rmSync(dataDirectory, { recursive: true })
   })
 
-  const leads = () => waitFor('a leader', () => log.leadership.isLeader)
-  const fact = encodeLogEvent({ type: 'stock', name: 'Tux', quantity: 1, key: 'some' })
+  const waitForLeadership = () => waitFor('a leader', () => log.leadership.isLeader)
+  const payload = encodeLogEvent({ type: 'stock', name: 'Tux', quantity: 1, key: 'some' })
 
-  const setAll = (setting: string) =>
+  const alterDatabase = (setting: string) =>
     server.sql(`ALTER DATABASE shop ${setting};
       SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE application_name LIKE 'bazaar %'`)
 
-  await leads()
+  await waitForLeadership()
 
-  await t.test('it may warn of transaction numbers with every write', async t => {
+  await t.test('transaction ID wraparound warnings do not end the session', async t => {
     server.exhaustTransactionIds()
     const client = new pg.Client({ connectionString: server.url })
     const files: unknown[] = []
@@ -152,16 +152,16 @@ t.test('a database as its provider and others leave it', { skip: postgresSkipRea
     await client.connect()
     await client.query('CREATE TABLE others ()')
     await client.end()
-    t.same(new Set(files), new Set(['varsup.c']), 'it does')
+    t.same(new Set(files), new Set(['varsup.c']), 'the database sends the warnings')
 
-    await waitFor('it leads anew', () => log.propose([fact]).catch((): null => null))
+    await waitFor('the replica to become leader again', () => log.propose([payload]).catch((): null => null))
     const { term } = log.leadership
-    for (let count = 0; count < 10; count++) await log.propose([fact])
+    for (let count = 0; count < 10; count++) await log.propose([payload])
     t.equal(log.leadership.term, term)
   })
 
-  await t.test('what it allows others to take ends no statement of the shop', async t => {
-    setAll('SET statement_timeout = 40')
+  await t.test("the database's statement timeout does not apply to the shop", async t => {
+    alterDatabase('SET statement_timeout = 40')
     const session = await PostgresSession.open(server.url, 'reader')
     await session.run('SELECT pg_sleep(0.2)')
     t.ok(session.isOpen)
@@ -170,121 +170,142 @@ t.test('a database as its provider and others leave it', { skip: postgresSkipRea
     server.sql('ALTER DATABASE shop RESET statement_timeout', 'postgres')
   })
 
-  await t.test('a read-only one is told as such', async t => {
-    setAll('SET default_transaction_read_only = on')
-    const cause = 'the database is read-only: its provider may have made it so because its disk is nearly full'
+  await t.test('a read-only database is reported as such', async t => {
+    alterDatabase('SET default_transaction_read_only = on')
+    const cause = 'the database is read-only: your provider may have restricted it because its disk is nearly full'
     await waitFor('the cause', () => log.status.trouble === cause)
     server.sql('ALTER DATABASE shop RESET default_transaction_read_only', 'postgres')
-    await leads()
+    await waitForLeadership()
     t.equal(log.status.trouble, undefined)
   })
 
-  await t.test('a release with new views sells while somebody reads the old ones, and says who does', async t => {
-    server.sql("COMMENT ON COLUMN orders.number IS 'version 1'")
-    const reader = new pg.Client({ connectionString: server.url, application_name: 'report' })
-    await reader.connect()
-    await reader.query('BEGIN; SELECT count(*) FROM orders')
+  await t.test(
+    'a release with new views keeps selling while the old ones are in use, and names the reader',
+    async t => {
+      server.sql("COMMENT ON COLUMN orders.number IS 'version 1'")
+      const reader = new pg.Client({ connectionString: server.url, application_name: 'report' })
+      await reader.connect()
+      await reader.query('BEGIN; SELECT count(*) FROM orders')
 
-    const restart = async () => {
-      await crash()
-      ;({ log, warnings, failures, crash } = await startMember(server.url, data, 1))
-      await leads()
-      await log.propose([fact])
-    }
+      const restart = async () => {
+        await crash()
+        ;({ log, warnings, failures, crash } = await startMember(server.url, dataDirectory, 1))
+        await waitForLeadership()
+        await log.propose([payload])
+      }
 
-    await restart()
-    t.match(warnings, [/^the view "orders" stays .* in use by bazaar \(report, process \d+\)$/])
-    const version = "SELECT col_description('orders'::regclass, 1)"
-    t.equal(server.sql(version), 'version 1')
-    t.equal(server.sql('SELECT count(*) FROM orders'), '0', 'others read it, too')
+      await restart()
+      t.match(warnings, [/^could not update the view "orders" .* in use by bazaar \(report, process \d+\)$/])
+      const version = "SELECT col_description('orders'::regclass, 1)"
+      t.equal(server.sql(version), 'version 1')
+      t.equal(server.sql('SELECT count(*) FROM orders'), '0', 'other sessions can still read the view')
 
-    await reader.end()
-    await restart()
-    t.not(server.sql(version), 'version 1')
+      await reader.end()
+      await restart()
+      t.not(server.sql(version), 'version 1')
 
-    const line = { name: 'Tea', quantity: 2, price: 4.5, returned: 0, stock: -2 }
-    const numbers = { number: 1, until: 0, at: 1, created: 1, held: 0, expired: 0, returned: 0 }
-    const extras = [{ title: 'Shipping', price: 4.9 }]
-    await log.propose([
-      encodeLogEvent({ type: 'product', name: 'Tea', title: 'Green tea', price: 4.5, quantity: 5, key: 'tea' }),
-      encodeLogEvent({
-        type: 'order',
-        state: 'placed',
-        key: 'o',
-        lines: [line],
-        data: { title: 'Ms' },
-        extras,
-        ...numbers,
-      }),
-    ])
-    t.equal(
-      server.sql("SELECT title, quantity FROM stock WHERE name = 'Tea'"),
-      'Green tea|3',
-      'titles in orders are others',
-    )
-    t.equal(server.sql("SELECT total, extras -> 0 ->> 'title', refunded FROM orders"), '13.9|Shipping|0')
-    t.same([warnings, failures], [[], []])
-  })
+      const line = { name: 'Tea', quantity: 2, price: 4.5, returned: 0, stock: -2 }
+      const numbers = { number: 1, until: 0, at: 1, created: 1, held: 0, expired: 0, returned: 0 }
+      const extras = [{ title: 'Shipping', price: 4.9 }]
+      await log.propose([
+        encodeLogEvent({ type: 'product', name: 'Tea', title: 'Green tea', price: 4.5, quantity: 5, key: 'tea' }),
+        encodeLogEvent({
+          type: 'order',
+          state: 'placed',
+          key: 'o',
+          lines: [line],
+          data: { title: 'Ms' },
+          extras,
+          ...numbers,
+        }),
+      ])
+      t.equal(
+        server.sql("SELECT title, quantity FROM stock WHERE name = 'Tea'"),
+        'Green tea|3',
+        "titles inside an order don't change the product's title",
+      )
+      t.equal(server.sql("SELECT total, extras -> 0 ->> 'title', refunded FROM orders"), '13.9|Shipping|0')
+      t.same([warnings, failures], [[], []])
+    },
+  )
 })
 
-t.test('who starts without a copy has all of it before it counts', { skip: postgresSkipReason }, async t => {
+interface PlanNode {
+  readonly 'Actual Rows': number
+  readonly 'Actual Loops': number
+  readonly 'Rows Removed by Filter'?: number
+  readonly Plans?: readonly PlanNode[]
+}
+
+/** The most rows that any step of an executed query plan processed. */
+function getMaxRowsProcessed(node: PlanNode): number {
+  const rowsPerLoop = node['Actual Rows'] + (node['Rows Removed by Filter'] ?? 0)
+  const children = node.Plans ?? []
+  return Math.max(rowsPerLoop * node['Actual Loops'], ...children.map(getMaxRowsProcessed))
+}
+
+t.test('a replica that starts without a cache downloads the whole log', { skip: postgresSkipReason }, async t => {
   const server = await ReplicatedPostgresServer.create()
-  const data = mkdtempSync(join(tmpdir(), 'bazaar-postgres-log-'))
-  const first = await startMember(server.url, data, 1)
+  const dataDirectory = mkdtempSync(join(tmpdir(), 'bazaar-postgres-log-'))
+  const first = await startMember(server.url, dataDirectory, 1)
   t.teardown(() => {
     server.destroy()
-    rmSync(data, { recursive: true })
+    rmSync(dataDirectory, { recursive: true })
   })
   await waitFor('a leader', () => first.log.leadership.isLeader)
 
   const name = 'Löwe \u{1f981} \\ "'
   const reason = 'older releases took \0 and half an emoji: \ud83e'
-  const facts: LogEvent[] = [
+  const events: LogEvent[] = [
     { type: 'product', name, price: 9.5, quantity: 50_000, key: 'product' },
     { type: 'stock', name, quantity: -1, reason, key: 'stock' },
   ]
-  await first.log.propose(facts.map(encodeLogEvent))
+  await first.log.propose(events.map(encodeLogEvent))
 
   for (let count = 0; count <= minBulkFetchLines; count += 1000) {
-    const fact = (number: number): string =>
+    const makePayload = (number: number): string =>
       encodeLogEvent({ type: 'buy', number, name, quantity: 1, price: 9.5, at: number * 1000, key: `${number}` })
-    await first.log.propose(Array.from({ length: 1000 }, (_, at) => fact(count + at + 1)))
+    await first.log.propose(Array.from({ length: 1000 }, (_, i) => makePayload(count + i + 1)))
   }
 
   const lines = first.applied.join('')
   await first.crash()
-  rmSync(join(data, 'order-1'), { recursive: true })
-  const members = await Promise.all([1, 2, 3].map(id => startMember(server.url, data, id)))
-  const hasAll = ({ applied }: Member) =>
-    waitFor('it has all lines', () => applied.length > minBulkFetchLines && applied.join('').startsWith(lines))
-  await Promise.all(members.map(hasAll))
+  rmSync(join(dataDirectory, 'order-1'), { recursive: true })
+  const members = await Promise.all([1, 2, 3].map(id => startMember(server.url, dataDirectory, id)))
+  const waitForAllLines = ({ applied }: Member) =>
+    waitFor(
+      'the replica to have all lines',
+      () => applied.length > minBulkFetchLines && applied.join('').startsWith(lines),
+    )
+  await Promise.all(members.map(waitForAllLines))
 
-  // Another one has the copies of these to read.
-  rmSync(join(data, 'order-2'), { recursive: true })
+  // This time the replica can read its peers' caches.
+  rmSync(join(dataDirectory, 'order-2'), { recursive: true })
   await members[1]?.crash()
-  const again = await startMember(server.url, data, 2)
-  await hasAll(again)
+  const restarted = await startMember(server.url, dataDirectory, 2)
+  await waitForAllLines(restarted)
 
-  await t.test('a user who may make no tables is told so at once', async t => {
+  await t.test('a user who cannot create tables gets an error immediately', async t => {
     server.sql('CREATE ROLE guest LOGIN; REVOKE CREATE ON SCHEMA public FROM PUBLIC', 'postgres')
     const database = server.url.replace('bazaar@', 'guest@').replace(/shop$/, 'postgres')
-    await t.rejects(startMember(database, data, 4), {
-      message: /too few rights: .*public; let the user own the database/,
+    await t.rejects(startMember(database, dataDirectory, 4), {
+      message: /lacks permissions: .*public; make the user the owner of the database/,
     })
   })
 
   await t.test('a new format waits until no older release is connected', async t => {
-    const formats = () => [first, ...members, again].find(({ log }) => log.leadership.isLeader)?.log.maxSupportedFormat
-    await waitFor('all read the newest', () => formats() === newestFormat)
-    const older = new pg.Client({ connectionString: server.url, application_name: 'bazaar order-1' })
-    await older.connect()
-    await waitFor('one does not', () => formats() === 2)
-    await older.end()
-    await waitFor('it is gone', () => formats() === newestFormat)
+    const getSupportedFormat = () =>
+      [first, ...members, restarted].find(({ log }) => log.leadership.isLeader)?.log.maxSupportedFormat
+    await waitFor('all replicas to support the newest format', () => getSupportedFormat() === newestFormat)
+    const olderRelease = new pg.Client({ connectionString: server.url, application_name: 'bazaar order-1' })
+    await olderRelease.connect()
+    await waitFor('the older release to be noticed', () => getSupportedFormat() === 2)
+    await olderRelease.end()
+    await waitFor('the older release to be gone', () => getSupportedFormat() === newestFormat)
     t.pass()
   })
 
-  await t.test('a server that vanishes while it sends the log is missed', async t => {
+  await t.test('a server that goes silent while sending the log is detected', async t => {
     const session = await PostgresSession.open(server.url, 'reader')
     await t.rejects(
       session.copy('COPY (SELECT pg_sleep(600)) TO STDOUT', () => {}, 100),
@@ -295,27 +316,33 @@ t.test('who starts without a copy has all of it before it counts', { skip: postg
     t.notOk(session.isOpen)
   })
 
-  await t.test('the views answer at once, however many orders there are', async t => {
-    const uncounted = 'SELECT (SELECT max(index) FROM bazaar_log) - index FROM bazaar_counted'
-    await waitFor('the stock is added up', () => Number(server.sql(uncounted)) <= 200)
-    await waitFor('orders are sorted', () => server.sql("SELECT to_regclass('bazaar_log_created')") !== '')
-    const newest = ['number', 'created_at'].map(column => `SELECT number FROM orders ORDER BY ${column} DESC LIMIT 3`)
-    for (const query of newest) t.equal(server.sql(query), '21000\n20999\n20998')
+  await t.test('queries on the views do not scan the whole log', async t => {
+    const stockLagSql = 'SELECT (SELECT max(index) FROM bazaar_log) - index FROM bazaar_counted'
+    await waitFor('the stock table to catch up', () => Number(server.sql(stockLagSql)) <= 200)
+    const isIndexValid = "SELECT indisvalid FROM pg_index WHERE indexrelid = to_regclass('bazaar_log_created')"
+    await waitFor('the index to be built', () => server.sql(isIndexValid) === 't')
+    const newestOrderQueries = ['number', 'created_at'].map(
+      column => `SELECT number FROM orders ORDER BY ${column} DESC LIMIT 3`,
+    )
+    for (const query of newestOrderQueries) t.equal(server.sql(query), '21000\n20999\n20998')
     t.equal(server.sql('SELECT * FROM stock'), `${name}|9.5|28999|t||`)
 
     const history = 'SELECT what, change, quantity, number FROM stock_history ORDER BY index LIMIT 3'
     t.equal(server.sql(history), 'stocked|50000|50000|\nstocked|-1|49999|\nsold|-1|49998|1')
     t.equal(server.sql('SELECT sum(change) FROM stock_history'), '28999')
 
-    for (const query of [...newest, 'SELECT * FROM stock', 'SELECT * FROM order_lines ORDER BY number DESC LIMIT 3']) {
-      const times = Array.from({ length: 5 }, () =>
-        /Execution Time: (\S+)/.exec(server.sql(`EXPLAIN ANALYZE ${query}`)),
-      )
-      t.ok(Math.min(...times.map(time => Number(time?.[1]))) < 50, query)
+    for (const query of [
+      ...newestOrderQueries,
+      'SELECT * FROM stock',
+      'SELECT * FROM order_lines ORDER BY number DESC LIMIT 3',
+    ]) {
+      const [{ Plan: plan, JIT: jit }] = JSON.parse(server.sql(`EXPLAIN (ANALYZE, FORMAT JSON) ${query}`))
+      t.ok(getMaxRowsProcessed(plan) < 1000, `${query} reads only a few of the 21,000 orders`)
+      t.equal(jit, undefined, `${query} spends no time on JIT compilation`)
     }
   })
 
-  for (const { log, failures } of [...members, again]) {
+  for (const { log, failures } of [...members, restarted]) {
     await log.stop()
     t.same(failures, [])
   }

@@ -1,0 +1,30 @@
+import type { PostgresSession } from './session.ts'
+import { statements } from './statements.ts'
+
+/** What the database knows about the current leader and the end of the log. */
+interface LeaderState {
+  readonly term: number
+  readonly name: string
+  /** Identifies the leader's server and data directory. Empty if there has never been a leader. */
+  readonly hostId: string
+  readonly heartbeatCount: number
+  readonly lastIndex: number
+  /** True if the leader's lock is free, which means that its database session has ended. */
+  readonly isDisconnected: boolean
+}
+
+export async function readLeaderState(session: PostgresSession): Promise<LeaderState> {
+  const { rows } = await session.query(statements.selectLeader)
+  const [row] = rows
+  if (row === undefined) throw new Error('the table bazaar_leader is empty')
+
+  const [term, name, hostId, heartbeatCount, lastIndex, isLockFree] = row
+  return {
+    term: Number(term),
+    name: String(name),
+    hostId: String(hostId),
+    heartbeatCount: Number(heartbeatCount),
+    lastIndex: Number(lastIndex),
+    isDisconnected: isLockFree === true,
+  }
+}
