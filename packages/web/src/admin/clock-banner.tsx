@@ -8,90 +8,100 @@ import { sendMutation } from './outbox.ts'
 import { latestFutureTimestampMs, loadClusterStatus, shopTimeZone } from './shop-state.ts'
 import { Form } from './ui/form.tsx'
 
-const differenceMaxMs = 15 * 60_000
+const maxClockSkewMs = 15 * 60_000
 
-const doClocksDiffer = computed(() => Math.abs(serverNow.value - Date.now()) > differenceMaxMs)
-const isChoosing = signal(false)
+const isClockSkewed = computed(() => Math.abs(serverNow.value - Date.now()) > maxClockSkewMs)
+const isTimeZoneFormOpen = signal(false)
 
-async function chooseZone(timeZone: string): Promise<void> {
+async function saveTimeZone(timeZone: string): Promise<void> {
   await sendMutation(t('Time zone {zone}', { zone: timeZone }), 'PUT', '/clock', { timeZone })
   await loadClusterStatus()
-  isChoosing.value = false
+  isTimeZoneFormOpen.value = false
 }
 
-/** Asks the shop to fix timestamps written while its clock was ahead. Sends today's date, to check that clock first. */
-async function setRight(): Promise<void> {
+/** Corrects timestamps written while the server's clock was ahead. Sends today's date so the server can check it. */
+async function correctFutureDates(): Promise<void> {
   await sendMutation(t('Dates set right'), 'PUT', '/clock', { today: toLocalDate(Date.now(), shopTimeZone.value) })
   location.reload()
 }
 
 export function TimeZoneButton() {
-  const open = () => {
-    isChoosing.value = true
+  const openForm = () => {
+    isTimeZoneFormOpen.value = true
     scrollTo(0, 0)
   }
 
   return (
-    <Button class="bare" onClick={open} label={t('Time zone {zone}', { zone: getTimeZoneName(shopTimeZone.value) })} />
+    <Button
+      class="bare"
+      onClick={openForm}
+      label={t('Time zone {zone}', { zone: getTimeZoneName(shopTimeZone.value) })}
+    />
   )
 }
 
-/** Warns the owner if the shop's clock is wrong, or else offers this device's time zone if none is chosen yet. */
+/** Warns the owner if the shop's clock is wrong. Otherwise, suggests this device's time zone if none is chosen yet. */
 export function ClockBanner() {
-  const dateOf = (ms: number): string =>
-    `${formatLongDate(toLocalDate(ms, shopTimeZone.value))}, ${formatTimeOfDay(new Date(ms).toISOString())}`
-  if (doClocksDiffer.value) {
-    const time = dateOf(serverNow.value)
-    return (
-      <p class="card" role="status">
-        {t('The clock of the shop or of this device is wrong. The shop’s says: {time}.', { time })}
+  if (isClockSkewed.value) return <ClockSkewWarning />
+  if (latestFutureTimestampMs.value !== undefined) return <FutureDatesForm latestMs={latestFutureTimestampMs.value} />
+
+  const shopZone = getTimeZoneName(shopTimeZone.value)
+  const deviceZone = getSystemTimeZone()
+  const shouldSuggestZone = typeof shopTimeZone.value === 'string' && shopZone !== deviceZone
+  if (!isTimeZoneFormOpen.value && !shouldSuggestZone) return null
+
+  return <TimeZoneForm shopZone={shopZone} deviceZone={deviceZone} />
+}
+
+const formatDateAndTime = (ms: number): string =>
+  `${formatLongDate(toLocalDate(ms, shopTimeZone.value))}, ${formatTimeOfDay(new Date(ms).toISOString())}`
+
+function ClockSkewWarning() {
+  const time = formatDateAndTime(serverNow.value)
+  return (
+    <p class="card" role="status">
+      {t('The clock of the shop or of this device is wrong. The shop’s says: {time}.', { time })}
+    </p>
+  )
+}
+
+function FutureDatesForm({ latestMs }: { latestMs: number }) {
+  const time = formatDateAndTime(latestMs)
+  return (
+    <Form class="card row between" aria-label={t('Set the dates right')} onSubmit={correctFutureDates}>
+      <p>
+        <b>{t('The shop’s clock was ahead: new sales count for {time}.', { time })}</b>{' '}
+        {t('If the clock is right now, these sales and all holds can be moved back. This cannot be undone.')}
       </p>
-    )
-  }
-  if (latestFutureTimestampMs.value !== undefined) {
-    return (
-      <Form class="card row between" aria-label={t('Set the dates right')} onSubmit={setRight}>
-        <p>
-          <b>
-            {t('The shop’s clock was ahead: new sales count for {time}.', {
-              time: dateOf(latestFutureTimestampMs.value),
-            })}
-          </b>{' '}
-          {t('If the clock is right now, these sales and all holds can be moved back. This cannot be undone.')}
-        </p>
-        <Button type="submit" class="main" label={t('Set the dates right')} />
-      </Form>
-    )
-  }
+      <Button type="submit" class="main" label={t('Set the dates right')} />
+    </Form>
+  )
+}
 
-  const [shops, own] = [getTimeZoneName(shopTimeZone.value), getSystemTimeZone()]
-  if (isChoosing.value || (typeof shopTimeZone.value === 'string' && shops !== own)) {
-    return (
-      <Form
-        class="card"
-        aria-label={t('Time zone {zone}', { zone: shops })}
-        onSubmit={field => chooseZone(field('zone'))}
-      >
-        <b>{t('The days of the shop begin at midnight in {zone}. Where is the shop?', { zone: shops })}</b>
-        <TextField
-          label={t('Days that are over stay as they are.')}
-          name="zone"
-          list="zones"
-          defaultValue={own}
-          required
-        />
-        <datalist id="zones">
-          {Intl.supportedValuesOf('timeZone').map(name => (
-            <option key={name} value={name} />
-          ))}
-        </datalist>
-        <div class="row">
-          <Button type="submit" class="main" label={t('Use this time zone')} />
-          <Button onClick={() => chooseZone(shops)} label={t('Keep {zone}', { zone: shops })} />
-        </div>
-      </Form>
-    )
-  }
-
-  return null
+function TimeZoneForm({ shopZone, deviceZone }: { shopZone: string; deviceZone: string }) {
+  return (
+    <Form
+      class="card"
+      aria-label={t('Time zone {zone}', { zone: shopZone })}
+      onSubmit={getField => saveTimeZone(getField('zone'))}
+    >
+      <b>{t('The days of the shop begin at midnight in {zone}. Where is the shop?', { zone: shopZone })}</b>
+      <TextField
+        label={t('Days that are over stay as they are.')}
+        name="zone"
+        list="zones"
+        defaultValue={deviceZone}
+        required
+      />
+      <datalist id="zones">
+        {Intl.supportedValuesOf('timeZone').map(name => (
+          <option key={name} value={name} />
+        ))}
+      </datalist>
+      <div class="row">
+        <Button type="submit" class="main" label={t('Use this time zone')} />
+        <Button onClick={() => saveTimeZone(shopZone)} label={t('Keep {zone}', { zone: shopZone })} />
+      </div>
+    </Form>
+  )
 }

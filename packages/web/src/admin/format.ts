@@ -7,83 +7,94 @@ import { shopInfo, shopTimeZone, today } from './shop-state.ts'
 
 export { formatCountdown, formatInteger } from '../shared/format.ts'
 
-function inShop(options: Intl.DateTimeFormatOptions): (at: number) => string {
-  const writer = computed(() => createTimeFormatter(shopTimeZone.value, dateLocale, options))
-  return at => writer.value(at)
+/** Returns a function that formats timestamps in the shop's time zone, even after that zone changes. */
+function createTimestampFormatter(options: Intl.DateTimeFormatOptions): (timestampMs: number) => string {
+  const formatter = computed(() => createTimeFormatter(shopTimeZone.value, dateLocale, options))
+  return timestampMs => formatter.value(timestampMs)
 }
 
-const times = inShop({ timeStyle: 'medium' })
-const dates = inShop({ day: 'numeric', month: 'short', hour: '2-digit', minute: '2-digit' })
-const clocks = inShop({ timeStyle: 'short' })
+const formatTimeWithSeconds = createTimestampFormatter({ timeStyle: 'medium' })
+const formatDateAndTime = createTimestampFormatter({
+  day: 'numeric',
+  month: 'short',
+  hour: '2-digit',
+  minute: '2-digit',
+})
+const formatShortTime = createTimestampFormatter({ timeStyle: 'short' })
 
 /** Returns a formatter for dates such as `2026-12-21`. It uses UTC, because `Date` parses such dates as UTC. */
-const inWords = (options: Intl.DateTimeFormatOptions) => {
-  const format = new Intl.DateTimeFormat(dateLocale, { ...options, timeZone: 'UTC' })
-  return (day: string) => format.format(new Date(day))
+const createDateFormatter = (options: Intl.DateTimeFormatOptions) => {
+  const formatter = new Intl.DateTimeFormat(dateLocale, { ...options, timeZone: 'UTC' })
+  return (date: string) => formatter.format(new Date(date))
 }
 
-const weekdays = inWords({ weekday: 'long' })
-const days = inWords({ day: 'numeric', month: 'long' })
-const shortDays = inWords({ weekday: 'short', day: 'numeric', month: 'short' })
-const daysOfYears = inWords({ dateStyle: 'long' })
-export const formatMonthName = inWords({ month: 'long' })
+const formatWeekday = createDateFormatter({ weekday: 'long' })
+const formatDayAndMonth = createDateFormatter({ day: 'numeric', month: 'long' })
+const formatAbbreviatedDate = createDateFormatter({ weekday: 'short', day: 'numeric', month: 'short' })
+const formatDateWithYear = createDateFormatter({ dateStyle: 'long' })
+export const formatMonthName = createDateFormatter({ month: 'long' })
 
 export const capitalize = (text: string): string => text.slice(0, 1).toUpperCase() + text.slice(1)
 
-const shopFormat = (): Intl.NumberFormat => getCurrencyFormatter(shopInfo.value?.currency ?? '')
-const withMinus = (number: string): string => number.replace('-', '−')
+const getShopCurrencyFormatter = (): Intl.NumberFormat => getCurrencyFormatter(shopInfo.value?.currency ?? '')
+const withMinusSign = (number: string): string => number.replace('-', '−')
 
-/** Writes a sum in the shop's currency, or as a plain number if the shop has none. */
-export const formatCurrency = (sum: number): string => withMinus(shopFormat().format(sum || 0))
+/** Formats an amount in the shop's currency, or as a plain number if the shop has none. */
+export const formatCurrency = (amount: number): string => withMinusSign(getShopCurrencyFormatter().format(amount || 0))
 
 /** Formats an amount of money without the currency symbol, for table columns and input fields. */
-export function formatPlainAmount(sum: number): string {
-  const parts = shopFormat().formatToParts(sum)
-  return withMinus(parts.map(({ type, value }) => (type === 'currency' || type === 'literal' ? '' : value)).join(''))
+export function formatPlainAmount(amount: number): string {
+  const parts = getShopCurrencyFormatter().formatToParts(amount)
+  const numericParts = parts.filter(({ type }) => type !== 'currency' && type !== 'literal')
+  return withMinusSign(numericParts.map(({ value }) => value).join(''))
 }
 
-export const getShopDecimals = (): number => shopFormat().resolvedOptions().maximumFractionDigits ?? 2
+export const getShopDecimals = (): number => getShopCurrencyFormatter().resolvedOptions().maximumFractionDigits ?? 2
 
 export const decimalSeparator = getCurrencyFormatter('').format(0.5).at(1) as '.' | ','
 
 export const formatSignedInteger = (number: number): string =>
-  `${number > 0 ? '+' : ''}${withMinus(formatInteger(number))}`
+  `${number > 0 ? '+' : ''}${withMinusSign(formatInteger(number))}`
 
-/** Writes the time of day, with the date if that is not today. */
-export function formatDateTime(date: string | number | null): string {
-  if (date === null) return ''
-  const at = new Date(date).getTime()
-  return (toLocalDate(at, shopTimeZone.value) === today.value ? times : dates)(at)
+/** Formats the time of day, and adds the date unless it's today. */
+export function formatDateTime(timestamp: string | number | null): string {
+  if (timestamp === null) return ''
+
+  const timestampMs = new Date(timestamp).getTime()
+  const isToday = toLocalDate(timestampMs, shopTimeZone.value) === today.value
+  return isToday ? formatTimeWithSeconds(timestampMs) : formatDateAndTime(timestampMs)
 }
 
-export const formatTimeOfDay = (date: string | number | null): string =>
-  date === null ? '' : clocks(new Date(date).getTime())
+export const formatTimeOfDay = (timestamp: string | number | null): string =>
+  timestamp === null ? '' : formatShortTime(new Date(timestamp).getTime())
 
-/** The day of a moment in the shop's time zone, as `2026-12-21`; empty if the moment is unknown */
-export const toShopDate = (date: string | null): string =>
-  date === null ? '' : toLocalDate(Date.parse(date), shopTimeZone.value)
+/** Returns a timestamp's date in the shop's time zone, such as `2026-12-21`, or '' if the timestamp is unknown. */
+export const toShopDate = (timestamp: string | null): string =>
+  timestamp === null ? '' : toLocalDate(Date.parse(timestamp), shopTimeZone.value)
 
-export function formatShortDate(day: string): string {
-  if (day === today.value) return t('today')
-  return day === '' ? '' : shortDays(day).replace(',', '')
+export function formatShortDate(date: string): string {
+  if (date === today.value) return t('today')
+  return date === '' ? '' : formatAbbreviatedDate(date).replace(',', '')
 }
 
-/** Writes a day as people say it: `Yesterday, 20 December`. */
-export function formatLongDate(day: string): string {
-  if (day === '') return t('Before days were noted')
-  const daysAgo = (Date.parse(today.value) - Date.parse(day)) / dayMs
-  const near = [t('Today'), t('Yesterday')][daysAgo] ?? weekdays(day)
-  return `${near}, ${(day.slice(0, 4) === today.value.slice(0, 4) ? days : daysOfYears)(day)}`
+/** Formats a date such as `Yesterday, 20 December`. Dates in other years include the year. */
+export function formatLongDate(date: string): string {
+  if (date === '') return t('Before days were noted')
+
+  const daysAgo = (Date.parse(today.value) - Date.parse(date)) / dayMs
+  const dayName = [t('Today'), t('Yesterday')][daysAgo] ?? formatWeekday(date)
+  const isThisYear = date.slice(0, 4) === today.value.slice(0, 4)
+  return `${dayName}, ${isThisYear ? formatDayAndMonth(date) : formatDateWithYear(date)}`
 }
 
-/** Writes a duration as `0.11 s`, or in ms if it is shorter than 100 ms. */
+/** Formats a duration such as `0.11 s`. Durations below 100 ms are given in milliseconds. */
 export function formatElapsedTime(ms: number): string {
   if (ms < 100) return `${ms < 10 ? ms.toFixed(1) : Math.round(ms)} ms`
   return `${(ms / 1000).toFixed(ms < 10_000 ? 2 : 1)} s`
 }
 
-export function downloadCsv(name: string, csv: string): void {
-  const address = URL.createObjectURL(new Blob([csv], { type: 'text/csv' }))
-  Object.assign(document.createElement('a'), { href: address, download: name }).click()
-  URL.revokeObjectURL(address)
+export function downloadCsv(fileName: string, csv: string): void {
+  const url = URL.createObjectURL(new Blob([csv], { type: 'text/csv' }))
+  Object.assign(document.createElement('a'), { href: url, download: fileName }).click()
+  URL.revokeObjectURL(url)
 }

@@ -10,17 +10,19 @@ import { subscribeToShop } from './shop-state.ts'
 import { restoreSavedLanguage } from './ui/language-select.tsx'
 import { handleKeyboardShortcut } from './ui/split-view.tsx'
 
-// Keeps failed API requests out of the browser's console. The page has its own notice for an unreachable shop.
+// Keep failed API requests out of the browser console. The admin shows its own notice when the shop is unreachable.
 addEventListener('unhandledrejection', event => {
   if (event.reason instanceof ApiRequestError) event.preventDefault()
 })
 
 addEventListener('keydown', handleKeyboardShortcut)
-for (const kind of ['dragover', 'dragleave', 'drop'] as const) addEventListener(kind, handleFileDrop)
+for (const eventType of ['dragover', 'dragleave', 'drop'] as const) addEventListener(eventType, handleFileDrop)
+
 restoreSavedLanguage()
 startRouter()
 installFocusRecovery()
 installClickGuard()
 subscribeToShop()
 resumeOutbox()
+
 render(<App />, document.body)

@@ -1,3 +1,7 @@
+/**
+ * Sends the admin's write requests. Each one is retried under a single idempotency key until its outcome is known,
+ * even across a reload, so a lost response never causes a duplicate order or stock change.
+ */
 import type { OrderDetails } from '@bazaar/contract'
 import { effect, signal } from '@preact/signals'
 import { ApiRequestError, delay, generateIdempotencyKey, isRetryableApiError, requestOnce } from '../shared/api.ts'
@@ -7,43 +11,49 @@ import { shopInfo } from './shop-state.ts'
 
 const storageKey = getStorageKey('outbox')
 
-/** After how many ms the page says that it still waits for an answer */
-const slowMs = 1000
+/** After this long without a response, the user is told that the request is still pending. */
+const slowAfterMs = 1000
 
-/** After how many ms the page says that the shop does not answer */
-const silentMs = 30_000
+/** After this long without a response, the user is told that the shop isn't responding. */
+const unresponsiveAfterMs = 30_000
 
-/** How long a write request is retried, in ms. Later, the user may no longer want the request to be carried out. */
-const sentAgainMs = 10 * 60_000
+/** How long a request is resent. After that, the user may no longer want it, so its outcome is only looked up. */
+const resendWindowMs = 10 * 60_000
 
-/** How long the server remembers a write request's idempotency key, in ms. After that, the outcome cannot be looked up. */
-const rememberedMs = 24 * 60 * 60_000
+/** How long the server remembers an idempotency key. After that, the outcome can't be looked up. */
+const idempotencyKeyTtlMs = 24 * 60 * 60_000
 
-/** How long the page retries a write request that the server rejects unprocessed, for example when overloaded, in ms */
-const patienceMs = 12_000
-const firstPauseMs = 50
-const pauseMaxMs = 2000
+/** How long a request is retried while the server turns it away unprocessed, for example under overload. */
+const retryTimeoutMs = 12_000
+const initialBackoffMs = 50
+const maxBackoffMs = 2000
 
-/** How many messages about finished changes the page keeps. Older ones disappear by themselves. */
-const knownNotesMax = 3
+/** These errors mean that the server didn't process the attempt, so it can't have changed anything. */
+const unprocessedReasons = ['TOO_MANY_REQUESTS', 'UPGRADING', 'STANDBY']
 
+/** How many notices about finished requests are kept. Older ones disappear automatically. */
+const maxSettledNotices = 3
+
+/** A write request, in the form in which it's saved to session storage. */
 export interface OutboxRequest {
-  /** The idempotency key. Every repeat has the same key, so that the shop makes the change only once. */
+  /** The idempotency key. Every retry sends the same key, so the server applies the write only once. */
   key: string
   method: 'POST' | 'PUT' | 'PATCH' | 'DELETE'
   path: string
   body?: unknown
   ifMatch?: string | undefined
   token: string | null
+  /** The name of the user who made the request, or null for the owner. */
   by: string | null
-  /** The change in words, such as `3 Kite removed` */
+  /** A description for the user, such as `3 Kite removed`. */
   what: string
+  /** When the request was first sent. */
   sinceMs: number
-  /** True once an attempt got no answer. Nobody knows then whether the shop has made the change. */
+  /** True once an attempt has gone unanswered, which leaves it unknown whether the server applied the write. */
   isInDoubt: boolean
 }
 
-/** A notification about the status of a write request. The notification is hidden while `state` is `sent`. */
+/** The status of a write request, as shown to the user. The notice is hidden while `state` is `sent`. */
 export interface OutboxNotice {
   request: OutboxRequest
   state: 'sent' | 'slow' | 'doubt' | 'silent' | 'signed out' | 'done' | 'refused' | 'too late'
@@ -51,132 +61,159 @@ export interface OutboxNotice {
   error?: ApiRequestError
 }
 
-/** The notifications that tell the user the status of write requests, newest last */
+/** The current notices, oldest first. */
 export const outboxNotices = signal<readonly OutboxNotice[]>([])
 
-/** Functions to call with the outcome of each change, even after a reload of the page. `answer` is null after a refusal. */
-export const settledListeners: ((change: OutboxRequest, answer: unknown) => void)[] = []
+/** Called with the outcome of each request, even after a reload. `response` is null if the request was rejected. */
+export const settledListeners: ((request: OutboxRequest, response: unknown) => void)[] = []
 
 export const isNoticePending = ({ state }: OutboxNotice): boolean => !['done', 'refused', 'too late'].includes(state)
 
-/** True while a change that was sent to this path, or to a path below it, has no outcome yet */
+/** Returns whether a request to this path, or to a path below it, is still waiting for its outcome. */
 export const hasPendingRequest = (path: string): boolean =>
   outboxNotices.value.some(
-    note => isNoticePending(note) && (note.request.path === path || note.request.path.startsWith(`${path}/`)),
+    notice => isNoticePending(notice) && (notice.request.path === path || notice.request.path.startsWith(`${path}/`)),
   )
 
-/** Sends a write request, and retries it under one idempotency key so that it is applied at most once. @throws ApiRequestError */
+/**
+ * Sends a write request and retries it under one idempotency key, so it's applied at most once.
+ * @throws ApiRequestError
+ */
 export function sendMutation<T>(
-  what: string,
+  description: string,
   method: OutboxRequest['method'],
   path: string,
   body?: unknown,
   ifMatch?: string,
 ): Promise<T> {
-  const known = {
+  return sendWithNotices<T>({
+    method,
+    path,
+    body,
+    ifMatch,
+    what: description,
     key: generateIdempotencyKey(),
     token: accessToken.value,
-    by: nameNow(),
+    by: getCurrentUserName(),
     sinceMs: Date.now(),
     isInDoubt: false,
-  }
-  return follow<T>({ method, path, body, ifMatch, what, ...known })
+  })
 }
 
-/** Resends the write requests that a page reload interrupted. From then on, saves pending requests in sessionStorage. */
+/** Resends the requests that a reload interrupted, and starts saving pending requests to session storage. */
 export function resumeOutbox(): void {
-  const changes: OutboxRequest[] = JSON.parse(safeSessionStorage.getItem(storageKey) ?? '[]')
+  const interrupted: OutboxRequest[] = JSON.parse(safeSessionStorage.getItem(storageKey) ?? '[]')
+
   effect(() => {
-    safeSessionStorage.setItem(
-      storageKey,
-      JSON.stringify(outboxNotices.value.filter(isNoticePending).map(({ request }) => request)),
-    )
+    const pending = outboxNotices.value.filter(isNoticePending).map(({ request }) => request)
+    safeSessionStorage.setItem(storageKey, JSON.stringify(pending))
   })
-  for (const change of changes) void follow({ ...change, isInDoubt: true }).catch(() => {})
+
+  // A failure is reported through the request's notice.
+  for (const request of interrupted) void sendWithNotices({ ...request, isInDoubt: true }).catch(() => {})
 }
 
 export function dismissNotice({ request: { key } }: OutboxNotice): void {
   outboxNotices.value = outboxNotices.value.filter(({ request }) => request.key !== key)
 }
 
-async function follow<T>(change: OutboxRequest): Promise<T> {
-  note({ request: change, state: change.isInDoubt ? 'doubt' : 'sent' })
-  const slow = setTimeout(() => note({ request: change, state: change.isInDoubt ? 'doubt' : 'slow' }), slowMs)
+/** Sends a request and keeps its notice up to date. */
+async function sendWithNotices<T>(request: OutboxRequest): Promise<T> {
+  showNotice({ request: request, state: request.isInDoubt ? 'doubt' : 'sent' })
+  const slowTimer = setTimeout(
+    () => showNotice({ request: request, state: request.isInDoubt ? 'doubt' : 'slow' }),
+    slowAfterMs,
+  )
+
   try {
-    const answer = await outcomeOf<T>(change)
-    const order = (answer as { data?: Partial<OrderDetails> } | null)?.data?.number
-    settle({ request: change, state: 'done', orderNumber: order }, answer)
-    return answer
+    const response = await retryUntilSettled<T>(request)
+    const orderNumber = (response as { data?: Partial<OrderDetails> } | null)?.data?.number
+    settle({ request: request, state: 'done', orderNumber: orderNumber }, response)
+    return response
   } catch (error) {
     if (!(error instanceof ApiRequestError)) throw error
-    settle({ request: change, state: error.reason === 'TOO_LATE' ? 'too late' : 'refused', error: error }, null)
+
+    settle({ request: request, state: error.reason === 'TOO_LATE' ? 'too late' : 'refused', error }, null)
     throw error
   } finally {
-    clearTimeout(slow)
+    clearTimeout(slowTimer)
   }
 }
 
-async function outcomeOf<T>(change: OutboxRequest): Promise<T> {
-  const { method, path, body, key, ifMatch, sinceMs } = change
-  for (let pause = firstPauseMs; ; pause = Math.min(pauseMaxMs, pause * 2)) {
-    const ageMs = Date.now() - sinceMs
-    const isLookedUp = ageMs > sentAgainMs
+async function retryUntilSettled<T>(request: OutboxRequest): Promise<T> {
+  for (let backoffMs = initialBackoffMs; ; backoffMs = Math.min(maxBackoffMs, backoffMs * 2)) {
+    const ageMs = Date.now() - request.sinceMs
+    const result = await resendOrLookUp<T>(request, ageMs)
+    if (!(result instanceof ApiRequestError)) return result
 
-    // Gives up if the server cannot tell whether an earlier attempt worked. It forgets idempotency keys after a day,
-    // and stores none for bulk updates of products.
-    if (ageMs > rememberedMs || (isLookedUp && path === '/products')) throw new ApiRequestError('TOO_LATE', '')
+    const isRetryable = isRetryableApiError(result)
+    if (isRetryable && !unprocessedReasons.includes(result.reason)) request.isInDoubt = true
 
-    const answer = isLookedUp
-      ? await lookUp<T>(change)
-      : await requestOnce<T>(method, path, { body, idempotencyKey: key, ifMatch, authToken: change.token })
-    if (!(answer instanceof ApiRequestError)) return answer
+    // An authorization error doesn't reveal whether an earlier attempt succeeded, so keep trying.
+    const isSignedOut = request.isInDoubt && (result.status === 401 || result.status === 403)
+    if (!isRetryable && !isSignedOut) throw result
+    if (!request.isInDoubt && ageMs > retryTimeoutMs) throw result
 
-    const { reason, status } = answer
-    // These error codes mean that the server did not process this attempt, so the attempt certainly changed nothing.
-    const isUnheard = ['TOO_MANY_REQUESTS', 'UPGRADING', 'STANDBY'].includes(reason)
-    if (isRetryableApiError(answer) && !isUnheard) change.isInDoubt = true
-    const isSignedOut = change.isInDoubt && (status === 401 || status === 403)
-    if (!isRetryableApiError(answer) && !isSignedOut) throw answer
-    if (!change.isInDoubt && ageMs > patienceMs) throw answer
+    if (isSignedOut) {
+      // Switch to the current token only if it belongs to the user who made the request.
+      if (getCurrentUserName() === request.by) request.token = accessToken.value
+      showNotice({ request, state: 'signed out' })
+    } else if (request.isInDoubt) {
+      showNotice({ request, state: ageMs > unresponsiveAfterMs ? 'silent' : 'doubt' })
+    }
 
-    if (isSignedOut && nameNow() === change.by) change.token = accessToken.value
-    if (change.isInDoubt)
-      note({ request: change, state: isSignedOut ? 'signed out' : ageMs > silentMs ? 'silent' : 'doubt' })
-    await delay(pause)
+    await delay(backoffMs)
   }
 }
 
-const nameNow = (): string | null => shopInfo.value?.by ?? null
+function resendOrLookUp<T>(request: OutboxRequest, ageMs: number): Promise<T | ApiRequestError> {
+  const { method, path, body, key, ifMatch, token } = request
+  const isTooOldToResend = ageMs > resendWindowMs
+
+  // Give up if the server can't tell whether an earlier attempt succeeded. It forgets idempotency keys after a day,
+  // and stores none for bulk product updates.
+  if (ageMs > idempotencyKeyTtlMs || (isTooOldToResend && path === '/products')) {
+    throw new ApiRequestError('TOO_LATE', '')
+  }
+
+  if (isTooOldToResend) return lookUpOutcome<T>(request)
+  return requestOnce<T>(method, path, { body, idempotencyKey: key, ifMatch, authToken: token })
+}
+
+const getCurrentUserName = (): string | null => shopInfo.value?.by ?? null
 
 /**
- * Asks whether the server has applied a write request, by reusing its idempotency key: the error `KEY_REUSED` means yes.
- * The probe names a product that does not exist, so that the probe itself can never change anything.
+ * Finds out whether the server applied a request by reusing its idempotency key: a `KEY_REUSED` error means it did.
+ * The probe names a product that doesn't exist, so the probe itself can never change anything.
  */
-async function lookUp<T>({ path, key, token }: OutboxRequest): Promise<T | ApiRequestError> {
-  const [where, body] = path.startsWith('/orders')
-    ? ['/orders', { name: key, quantity: 1 }]
-    : [`/products/${key}/stock`, { quantity: 1 }]
-  const answer = await requestOnce<T>('POST', where, { body, idempotencyKey: key, authToken: token })
-  if (!(answer instanceof ApiRequestError)) return answer
-  if (answer.reason === 'PRODUCT_NOT_FOUND')
+async function lookUpOutcome<T>({ path, key, token }: OutboxRequest): Promise<T | ApiRequestError> {
+  const probe = path.startsWith('/orders')
+    ? { path: '/orders', body: { name: key, quantity: 1 } }
+    : { path: `/products/${key}/stock`, body: { quantity: 1 } }
+
+  const result = await requestOnce<T>('POST', probe.path, { body: probe.body, idempotencyKey: key, authToken: token })
+  if (!(result instanceof ApiRequestError)) return result
+  if (result.reason === 'PRODUCT_NOT_FOUND') {
     return new ApiRequestError('NOT_THERE', t('The shop never got the request.'))
-  if (answer.reason !== 'KEY_REUSED') return answer
+  }
+  if (result.reason !== 'KEY_REUSED') return result
 
-  const found = await requestOnce<{ data: unknown[] }>('GET', `/orders?key=${key}`, { authToken: token })
-  return { data: found instanceof ApiRequestError ? {} : (found.data[0] ?? {}) } as T
+  const orders = await requestOnce<{ data: unknown[] }>('GET', `/orders?key=${key}`, { authToken: token })
+  return { data: orders instanceof ApiRequestError ? {} : (orders.data[0] ?? {}) } as T
 }
 
-/** Tells the listeners a write request's outcome. Also notifies the user, if the page had shown the outcome as uncertain. */
-function settle(known: OutboxNotice, answer: unknown): void {
-  for (const listener of settledListeners) listener(known.request, answer)
-  if (known.request.isInDoubt) note(known)
-  else dismissNotice(known)
+/** Reports a request's outcome to the listeners, and to the user if it was shown as unknown before. */
+function settle(notice: OutboxNotice, response: unknown): void {
+  for (const listener of settledListeners) listener(notice.request, response)
+  if (notice.request.isInDoubt) showNotice(notice)
+  else dismissNotice(notice)
 }
 
-/** Shows a notification, replacing any earlier notification about the same request. */
-function note(next: OutboxNotice): void {
-  const at = outboxNotices.value.findIndex(({ request }) => request.key === next.request.key)
-  const all = at < 0 ? [...outboxNotices.value, next] : outboxNotices.value.with(at, next)
-  const known = all.filter(each => !isNoticePending(each)).slice(-knownNotesMax)
-  outboxNotices.value = all.filter(each => isNoticePending(each) || known.includes(each))
+/** Shows a notice, replacing any earlier notice about the same request. */
+function showNotice(notice: OutboxNotice): void {
+  const index = outboxNotices.value.findIndex(({ request }) => request.key === notice.request.key)
+  const notices = index < 0 ? [...outboxNotices.value, notice] : outboxNotices.value.with(index, notice)
+
+  const recentlySettled = notices.filter(item => !isNoticePending(item)).slice(-maxSettledNotices)
+  outboxNotices.value = notices.filter(item => isNoticePending(item) || recentlySettled.includes(item))
 }

@@ -23,17 +23,17 @@ import {
   tokenStorageKey,
 } from '../shared/storage.ts'
 
-/** The shop's settings and the user's permissions, from `GET /page/shop`. The page loads them before it shows anything. */
+/** The shop's settings and the user's permissions, from `GET /page/shop`. They load before any view is shown. */
 interface ShopInfo {
   currency: string
   address: string
   ordersNeedToken: boolean
-  /** True if the shop has an online store for customers. Then `/` is the store, and this page is at `/shop`. */
+  /** True if the shop has an online store. The storefront is then served at `/`, and the admin at `/shop`. */
   hasStore: boolean
   isOwner: boolean
-  /** The name of the token that this page uses. The owner's token has no name. */
+  /** The name of this tab's access token. The owner's token has no name. */
   by?: string
-  /** The id of this browser's session, if it signed in with a link */
+  /** The ID of this browser's session, if the user signed in with a link. */
   session?: string
   may: readonly TokenPermission[]
   hasControl: boolean
@@ -43,53 +43,58 @@ interface ShopInfo {
 
 export const products = signal<ReadonlyMap<string, Product>>(new Map())
 
-/** True once the page has read the products. Before that, an empty list does not mean that the shop is empty. */
+/** Until the products have loaded, an empty list doesn't mean that the shop is empty. */
 export const areProductsLoaded = signal(false)
 const cluster = signal<ClusterStatus | null>(null)
 export const shopInfo = signal<ShopInfo | null>(null)
 const isConnected = signal(false)
 
-const replica = computed(() => {
-  const up = cluster.value?.replicas.filter(each => each.role !== 'down') ?? []
-  return up.find(({ role }) => role === 'leader') ?? up[0]
+/** The replica whose status is the most current: the leader, or else any replica that is up. */
+const preferredReplica = computed(() => {
+  const liveReplicas = cluster.value?.replicas.filter(replica => replica.role !== 'down') ?? []
+  return liveReplicas.find(({ role }) => role === 'leader') ?? liveReplicas[0]
 })
 
-/** The time zone as a JSON string, so that an equal zone in a new status object does not cause a re-render. */
-const zoneText = computed(() => JSON.stringify(replica.value?.chosenZone ?? replica.value?.zone ?? getSystemTimeZone()))
+/** The time zone as JSON, so an equal zone in a new status object doesn't cause a re-render. */
+const timeZoneJson = computed(() =>
+  JSON.stringify(preferredReplica.value?.chosenZone ?? preferredReplica.value?.zone ?? getSystemTimeZone()),
+)
 
 /** The shop's time zone, which decides when a day begins. Until it has loaded, this is the browser's time zone. */
-export const shopTimeZone = computed<ShopTimeZone>(() => JSON.parse(zoneText.value))
+export const shopTimeZone = computed<ShopTimeZone>(() => JSON.parse(timeZoneJson.value))
 
-/** If the shop's clock once ran ahead, records may be dated in the future. This is the latest such date, in ms since 1970. */
-export const latestFutureTimestampMs = computed(() => replica.value?.datedUntil)
+/** If the shop's clock once ran ahead, records may be dated in the future. This is the latest such timestamp. */
+export const latestFutureTimestampMs = computed(() => preferredReplica.value?.datedUntil)
 export const today = computed(() => toLocalDate(serverNow.value, shopTimeZone.value))
 
-/** The demo products that a new shop starts with. Leaves out any that the owner has renamed by setting a title. */
+/** The sample products that a new shop starts with, except for any that the owner has given a title. */
 export const remainingSampleProducts = computed(() =>
   [...products.value.values()].filter(
     ({ name, title }) => title === undefined && shopInfo.value?.samples.includes(name),
   ),
 )
 
-/** True if all products are samples, which means that the shop is not in real use yet */
+/** True if every product is a sample, which means that the shop isn't in real use yet. */
 export const hasOnlySampleProducts = computed(
   () => areProductsLoaded.value && remainingSampleProducts.value.length === products.value.size,
 )
 
-export const baseUrl = new URL('../../../page/src', location.href).href
-const isOwnHost = (url: string): boolean => /^https?:\/\/(localhost|127\.|\[::1\])/.test(url)
+export const baseUrl = new URL('.', location.href).href
+const isLoopbackUrl = (url: string): boolean => /^https?:\/\/(localhost|127\.|\[::1\])/.test(url)
 
-/** The shop's address for other devices; null if only this computer reaches the shop */
-export const externalUrl = computed(() => [baseUrl, `${shopInfo.value?.address}/`].find(url => !isOwnHost(url)) ?? null)
+/** The URL at which other devices can reach the shop, or null if it's only reachable from this computer. */
+export const externalUrl = computed(
+  () => [baseUrl, `${shopInfo.value?.address}/`].find(url => !isLoopbackUrl(url)) ?? null,
+)
 
 export const isOwner = computed(() => shopInfo.value?.isOwner === true)
-export const userCan = (right: TokenPermission): boolean => shopInfo.value?.may.includes(right) === true
+export const userCan = (permission: TokenPermission): boolean => shopInfo.value?.may.includes(permission) === true
 
-/** True if this page's token is no longer valid. Open panels stay until the user signs in or continues as a visitor. */
+/** True if this tab's token is no longer valid. Open panels stay until the user signs in or continues as a guest. */
 export const isSignedOut = signal(false)
 
-/** The minimum time between redraws of the stock. Without it, ten open pages would use half of a two-core machine. */
-const drawMs = 600
+/** The minimum time between stock re-renders. Without it, ten open tabs would use half of a two-core machine. */
+const minRenderIntervalMs = 600
 
 export function subscribeToShop(): void {
   // If another tab signs in or out, this tab does the same, unless it has a token of its own.
@@ -98,14 +103,15 @@ export function subscribeToShop(): void {
     accessToken.value = newValue
     void loadShopInfo().catch(() => {})
   })
+
   subscribeToEvents('/events', {
     async onOpen() {
-      await Promise.all([readProducts(), loadClusterStatus(), loadShopInfo()])
+      await Promise.all([loadProducts(), loadClusterStatus(), loadShopInfo()])
       isConnected.value = true
     },
     onEvent({ event, data }) {
       if (event === 'cluster') cluster.value = JSON.parse(data)
-      if (event === 'product') changed(JSON.parse(data))
+      if (event === 'product') queueProductChange(JSON.parse(data))
     },
     onClose() {
       isConnected.value = false
@@ -113,7 +119,7 @@ export function subscribeToShop(): void {
   })
 }
 
-async function readProducts(): Promise<void> {
+async function loadProducts(): Promise<void> {
   const { data } = await apiGet<{ data: Product[] }>('/products')
   products.value = indexByName(data)
   areProductsLoaded.value = true
@@ -126,47 +132,54 @@ export async function loadClusterStatus(): Promise<void> {
 /** The code from a one-time sign-in link. `key` is an idempotency key, so that retries start only one session. */
 export type PendingInvitation = { code: string; key: string }
 
-/** A sign-in link that waits for the user's confirmation, so that e-mail scanners that open links do not use it up. */
+/** A sign-in link that awaits the user's confirmation, so email scanners that open links don't use it up. */
 export const pendingInvitation = persistedSignal<PendingInvitation | null>('invitation', null)
 
-/** Reads a token or sign-in code from the URL, and removes it from the URL so that nobody shares it by accident. */
+/** Takes a token or sign-in code from the URL, and removes it there so nobody shares it by accident. */
 export function consumeUrlCredentials(): void {
   const [, kind, encoded] = /^#(code|token)=(.+)$/.exec(location.hash) ?? []
   if (encoded === undefined) return
 
   history.replaceState(null, '', location.pathname)
-  const text = decodeURIComponent(encoded)
+  const credential = decodeURIComponent(encoded)
   if (kind === 'code') {
-    pendingInvitation.value = { code: text, key: generateIdempotencyKey() }
+    pendingInvitation.value = { code: credential, key: generateIdempotencyKey() }
   } else {
-    saveAccessToken(text)
-    if (shopInfo.peek() !== null) void signIn(text)
+    saveAccessToken(credential)
+    if (shopInfo.peek() !== null) void signIn(credential)
   }
 }
 
-export async function acceptInvitation({ code, key: idempotencyKey }: PendingInvitation): Promise<void> {
-  const { userAgent } = navigator
-  const device = /iPad|Tablet/.test(userAgent) ? 'a tablet' : /Mobi/.test(userAgent) ? 'a phone' : 'a computer'
-  const sent = { idempotencyKey, body: { code, device }, authToken: null }
-  const enter = () => requestWithRetry<{ data: { token: string } }>('POST', '/sessions', sent)
-  const refusal = await catchApiError(async () => saveAccessToken((await enter()).data.token, true))
+/** Guesses the type of this device, which the owner sees in the list of sessions. */
+function detectDeviceType(): string {
+  if (/iPad|Tablet/.test(navigator.userAgent)) return 'a tablet'
+  return /Mobi/.test(navigator.userAgent) ? 'a phone' : 'a computer'
+}
 
-  // A sign-in link works only once. A user who is already signed in may open it again, so the shop's refusal is then ignored.
-  if (refusal && (refusal.reason === 'UNREACHABLE' || accessToken.peek() === null)) {
-    throw refusal.status === 401
+export async function acceptInvitation({ code, key: idempotencyKey }: PendingInvitation): Promise<void> {
+  const options = { idempotencyKey, body: { code, device: detectDeviceType() }, authToken: null }
+  const error = await catchApiError(async () => {
+    const { data } = await requestWithRetry<{ data: { token: string } }>('POST', '/sessions', options)
+    saveAccessToken(data.token, true)
+  })
+
+  // A sign-in link works only once. If a user who is already signed in opens it again, ignore the rejection.
+  if (error && (error.reason === 'UNREACHABLE' || accessToken.peek() === null)) {
+    throw error.status === 401
       ? new ApiRequestError('UNREACHABLE', t('This link was used already, or is too old.'))
-      : refusal
+      : error
   }
 
   pendingInvitation.value = null
   await loadShopInfo()
 }
 
-export async function signIn(given: string): Promise<boolean> {
-  const { data } = await requestWithRetry<{ data: ShopInfo }>('GET', '/page/shop', { authToken: given })
+export async function signIn(token: string): Promise<boolean> {
+  const { data } = await requestWithRetry<{ data: ShopInfo }>('GET', '/page/shop', { authToken: token })
   if (data.may.length === 0) return false
-  saveAccessToken(given)
-  take(data)
+
+  saveAccessToken(token)
+  applyShopInfo(data)
 
   return true
 }
@@ -179,19 +192,21 @@ export async function signOut(): Promise<void> {
 
 export async function loadShopInfo(): Promise<void> {
   const { data } = await apiGet<{ data: ShopInfo }>('/page/shop')
-  const isRefused = accessToken.value !== null && data.may.length === 0
-  if (isRefused && (shopInfo.value?.may.length ?? 0) > 0) {
+  const isTokenRejected = accessToken.value !== null && data.may.length === 0
+  const wasSignedIn = (shopInfo.value?.may.length ?? 0) > 0
+  if (isTokenRejected && wasSignedIn) {
     isSignedOut.value = true
-  } else {
-    if (isRefused) saveAccessToken(null)
-    take(data)
+    return
   }
+
+  if (isTokenRejected) saveAccessToken(null)
+  applyShopInfo(data)
 }
 
-function take(data: ShopInfo): void {
-  syncServerClock(data.now)
-  shopInfo.value = data
-  if (data.hasStore && location.pathname.endsWith('/')) history.replaceState(history.state, '', `shop${location.hash}`)
+function applyShopInfo(info: ShopInfo): void {
+  syncServerClock(info.now)
+  shopInfo.value = info
+  if (info.hasStore && location.pathname.endsWith('/')) history.replaceState(history.state, '', `shop${location.hash}`)
   isSignedOut.value = false
 }
 
@@ -199,103 +214,116 @@ effect(() => {
   if (unauthorizedCount.value > 0) void loadShopInfo().catch(() => {})
 })
 
-const changes: CatalogChange[] = []
-let shownAtMs = 0
+const queuedChanges: CatalogChange[] = []
+let lastRenderAtMs = 0
 
-/** Shows a product change, throttled: changes within `drawMs` of the last redraw are shown together. */
-function changed(change: CatalogChange): void {
-  if (changes.push(change) > 1) return
+/** Applies a product change, throttled: changes within `minRenderIntervalMs` of the last render are batched. */
+function queueProductChange(change: CatalogChange): void {
+  const isFlushScheduled = queuedChanges.length > 0
+  queuedChanges.push(change)
+  if (isFlushScheduled) return
 
-  const show = () => {
-    shownAtMs = performance.now()
-    applyProductChanges(changes.splice(0))
+  const flush = () => {
+    lastRenderAtMs = performance.now()
+    applyProductChanges(queuedChanges.splice(0))
   }
 
-  setTimeout(show, Math.max(0, shownAtMs + drawMs - performance.now()))
+  setTimeout(flush, Math.max(0, lastRenderAtMs + minRenderIntervalMs - performance.now()))
 }
 
-/** Merges changed products into the page's list. A product without a price is no longer on sale. */
-export function applyProductChanges(seen: readonly Partial<CatalogChange>[]): void {
-  const next = new Map(products.value)
-  for (const { index: _, name, price, quantity, ...more } of seen) {
+/** Merges changed products into `products`. A product without a price is inactive and is removed. */
+export function applyProductChanges(productChanges: readonly Partial<CatalogChange>[]): void {
+  const updated = new Map(products.value)
+  for (const { index: _, name, price, quantity, ...otherFields } of productChanges) {
     if (name === undefined) continue
     if (price === undefined || quantity === undefined) {
-      next.delete(name)
+      updated.delete(name)
     } else {
-      next.set(name, { name, price, quantity, onShelf: quantity + getCommittedUnits(next.get(name)), ...more })
-      stale.add(name)
+      updated.set(name, {
+        name,
+        price,
+        quantity,
+        onShelf: quantity + getCommittedUnits(updated.get(name)),
+        ...otherFields,
+      })
+      staleProductNames.add(name)
     }
   }
 
-  products.value = next
+  products.value = updated
 }
 
-export const indexByName = <Named extends { name: string }>(list: readonly Named[]): Map<string, Named> =>
-  new Map(list.map(each => [each.name, each]))
+export const indexByName = <Item extends { name: string }>(list: readonly Item[]): Map<string, Item> =>
+  new Map(list.map(item => [item.name, item]))
 
 export const getProductTitle = (name: string): string => products.value.get(name)?.title ?? name
 
-/** Units that are still on the shelf but already sold or reserved. 0 for visitors, who do not get this data. */
+/** Returns the units that are on hand but already sold or reserved. Guests don't get this data, so they see 0. */
 export const getCommittedUnits = (product: Product | undefined): number =>
   product?.onShelf === undefined ? 0 : product.onShelf - product.quantity
 
-/** The names of changed products to fetch again, because change events never include the physical stock count (`onShelf`). */
-const stale = new Set<string>()
+/** The changed products that must be refetched, because change events don't include the stock on hand. */
+const staleProductNames = new Set<string>()
 
-/** The most product names that the shop accepts in one request */
-const askedTogetherMax = 100
+/** The most product names that the server accepts in one request. */
+const maxNamesPerRequest = 100
 
-/** How often changed products are fetched again: often enough for somebody who is counting stock */
-const askedEveryMs = 1000
+/** Short enough that the numbers stay current for someone who is counting stock. */
+const stockPollIntervalMs = 1000
 
-/** Polls the physical stock count (`onShelf`) of products that changed. Returns a function that stops the polling. */
+/** Polls the stock on hand (`onShelf`) of products that have changed. Returns a function that stops the polling. */
 export const pollOnHandStock = (): (() => void) =>
-  startPolling(askedEveryMs, async () => {
-    const names = [...stale].slice(0, askedTogetherMax)
+  startPolling(stockPollIntervalMs, async () => {
+    const names = [...staleProductNames].slice(0, maxNamesPerRequest)
     if (names.length === 0) return
 
-    for (const name of names) stale.delete(name)
+    for (const name of names) staleProductNames.delete(name)
     const query = names.map(name => `name=${encodeURIComponent(name)}`).join('&')
     const { data } = await apiGet<{ data: Product[] }>(`/products?${query}`)
     products.value = indexByName([...products.value.values(), ...data])
   })
 
-/** The state of the shop in words for its owner. If the shop cannot sell, `stop` says why, and what to do. */
+/** The shop's status, worded for the owner. If the shop can't sell, `outage` says why and what to do. */
 type ShopHealth = { label: string; outage?: { title: string; advice: string } }
 
 export const shopHealth = computed<ShopHealth>(() => {
-  const seen = cluster.value
-  if (seen === null) return { label: t('Connecting…') }
-  if (!isConnected.value) {
-    const cure = t('Look whether this computer is online. What you type is kept here, and sent later.')
-    return { label: t('Not connected'), outage: { title: t('This page does not reach the shop.'), advice: cure } }
+  if (cluster.value === null) return { label: t('Connecting…') }
+  if (isConnected.value) return describeClusterHealth(cluster.value)
+
+  const advice = t('Look whether this computer is online. What you type is kept here, and sent later.')
+  return { label: t('Not connected'), outage: { title: t('This page does not reach the shop.'), advice } }
+})
+
+function describeClusterHealth({ leader, replicas, catalogs }: ClusterStatus): ShopHealth {
+  const liveReplicas = replicas.filter(replica => replica.role !== 'down')
+  const downCount = replicas.length - liveReplicas.length
+  const leavesNoMajority = (failedCount: number) => failedCount * 2 >= replicas.length
+
+  const problem = liveReplicas.find(replica => replica.trouble !== undefined)?.trouble
+  if (leader === null && problem !== undefined)
+    return describeOutage(problem, t('Selling goes on by itself after that.'))
+
+  const diskFullCount = liveReplicas.filter(replica => replica.diskFull).length
+  if (diskFullCount > 0 && leavesNoMajority(diskFullCount)) {
+    const advice = t('Delete something that you do not need from the shop’s computer. Selling goes on by itself.')
+    return describeOutage(t('the disk is full'), advice)
   }
 
-  const up = seen.replicas.filter(replica => replica.role !== 'down')
-  const [copies, down] = [seen.replicas.length, seen.replicas.length - up.length]
-  const full = up.filter(({ diskFull }) => diskFull).length
-  const trouble = up.find(({ trouble }) => trouble !== undefined)?.trouble
-
-  const stopped = (why: string, cure: string): ShopHealth => ({
-    label: t('Cannot sell'),
-    outage: { title: t('The shop cannot sell: {why}.', { why }), advice: cure },
-  })
-
-  if (seen.leader === null && trouble !== undefined) {
-    return stopped(trouble, t('Selling goes on by itself after that.'))
+  const downSummary = t('{down} of {copies} copies are off', { down: downCount, copies: replicas.length })
+  if (leader === null && leavesNoMajority(downCount)) {
+    return describeOutage(downSummary, t('Start them again. No order is lost.'))
   }
-
-  const makeRoom = t('Delete something that you do not need from the shop’s computer. Selling goes on by itself.')
-  if (full * 2 >= copies && full > 0) return stopped(t('the disk is full'), makeRoom)
-
-  const off = t('{down} of {copies} copies are off', { down, copies })
-  if (seen.leader === null && down * 2 >= copies) return stopped(off, t('Start them again. No order is lost.'))
-  if (seen.leader === null) return { label: t('Orders wait for a moment') }
-  if (seen.catalogs.every(({ role }) => role === 'down')) {
+  if (leader === null) return { label: t('Orders wait for a moment') }
+  if (catalogs.every(({ role }) => role === 'down')) {
     return { label: t('Selling. The list of products is starting again') }
   }
 
-  return { label: down > 0 ? t('Selling. {off}', { off }) : t('All is well') }
+  return { label: downCount > 0 ? t('Selling. {off}', { off: downSummary }) : t('All is well') }
+}
+
+const describeOutage = (cause: string, advice: string): ShopHealth => ({
+  label: t('Cannot sell'),
+  outage: { title: t('The shop cannot sell: {why}.', { why: cause }), advice },
 })
 
 export const isStockLive = computed(

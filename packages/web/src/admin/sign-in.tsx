@@ -13,8 +13,9 @@ import {
 import { Form, type GetFormField } from './ui/form.tsx'
 
 export function SignInForm({ title }: { title: string }) {
-  const submit = async (field: GetFormField) => {
-    if (!(await signIn(field('token')))) throw new ApiRequestError('UNREACHABLE', t('that is not this shop’s token'))
+  const submit = async (getField: GetFormField) => {
+    const isValid = await signIn(getField('token'))
+    if (!isValid) throw new ApiRequestError('UNREACHABLE', t('that is not this shop’s token'))
   }
 
   return (
@@ -37,9 +38,9 @@ export function SignInForm({ title }: { title: string }) {
   )
 }
 
-/** Asks for a click before using a one-time sign-in link, so that e-mail scanners that open links do not use it up. */
+/** Requires a click before it uses a one-time sign-in link, so email scanners that open links don't use it up. */
 export function AcceptInvitationForm({ invitation }: { invitation: PendingInvitation }) {
-  const goOn = () => {
+  const dismiss = () => {
     pendingInvitation.value = null
   }
 
@@ -49,7 +50,7 @@ export function AcceptInvitationForm({ invitation }: { invitation: PendingInvita
       <p class="note">{t('This link signs you in once, on this device.')}</p>
       <div class="row">
         <Button class="main" type="submit" label={t('Sign in')} />
-        <Button onClick={goOn} label={t('Go on without')} />
+        <Button onClick={dismiss} label={t('Go on without')} />
       </div>
     </Form>
   )

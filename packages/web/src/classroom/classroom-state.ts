@@ -11,30 +11,30 @@ export const isClassroomConnected = signal(false)
 
 /**
  * Follows the classroom demo's events for as long as the page is open.
- * Calls `onDoubt` after each killed or paused process and each reconnect, so the caller can check for lost orders.
+ * Calls `onDisruption` after each fault and each reconnect, so the caller can check for lost orders.
  */
-export function subscribeToClassroom(onDoubt: () => void = () => {}): void {
+export function subscribeToClassroom(onDisruption: () => void = () => {}): void {
   subscribeToEvents('/events?after=0', {
     async onOpen() {
       isClassroomConnected.value = true
-      onDoubt()
+      onDisruption()
     },
     onEvent({ event, data }) {
       if (event === 'product') {
         const product: Product = JSON.parse(data)
-        // A product without a price is off sale.
+        // A product without a price is inactive.
         setMapEntry(classroomProducts, product.name, product.price === undefined ? null : product)
       }
 
       if (event !== 'class') return
 
-      const before = classroomState.value
+      const previousState = classroomState.value
       classroomState.value = JSON.parse(data) as ClassroomState
-      if (classroomState.value.faults[0]?.id === before?.faults[0]?.id) return
+      if (classroomState.value.faults[0]?.id === previousState?.faults[0]?.id) return
 
-      onDoubt()
-      // Makes the phone vibrate, if it can, so that the whole class notices that a process was killed or paused.
-      if (before !== null && 'vibrate' in navigator) navigator.vibrate(300)
+      onDisruption()
+      // Vibrate the phone, if it can, so the whole class notices that a process was killed or paused.
+      if (previousState !== null && 'vibrate' in navigator) navigator.vibrate(300)
     },
     onClose() {
       isClassroomConnected.value = false
@@ -42,56 +42,59 @@ export function subscribeToClassroom(onDoubt: () => void = () => {}): void {
   })
 }
 
-/** The letter by which the class calls a replica: `order-1` is A. */
-export const getReplicaLetter = (name: string): string => 'ABCDEFGHI'[Number(name.split('-')[1]) - 1] ?? name
+/** Returns the letter that the class knows a replica by: `order-1` is A. */
+export function getReplicaLetter(name: string): string {
+  const replicaNumber = Number(name.split('-')[1])
+  return 'ABCDEFGHI'[replicaNumber - 1] ?? name
+}
 
-/** Which replica was killed or paused last, as a sentence without a full stop: "A was killed". Null if there was none. */
+/** Describes the last fault, without a final period: "A was killed". Returns null if there hasn't been one. */
 export function describeLastFault(state: ClassroomState | null): string | null {
   const fault = state?.faults[0]
   return fault === undefined ? null : `${getReplicaLetter(fault.name)} was ${fault.how}`
 }
 
-/** An order that the shop has confirmed. `receipt` is the shop's signature, which proves that the order is real. */
+/** A confirmed order. `receipt` is the server's signature, which proves that the order was confirmed. */
 type Purchase = { number: number; name: string; key: string; receipt: string; isLost?: boolean }
 
-/** What this phone remembers, even if the page is loaded again. */
+/** What a student's phone keeps across reloads. */
 interface StudentState {
   customer: number
   pass: string
-  /** The orders that the shop has confirmed, the newest first. */
+  /** The confirmed orders, newest first. */
   orders: readonly Purchase[]
-  /** The order that the shop has not answered yet. The phone sends it again, with the same key, until the shop answers. */
+  /** The order that is still unanswered. It's resent under the same idempotency key until the server responds. */
   pending: { name: string; key: string } | null
 }
 
 const storageKey = 'bazaar-phone'
-const askedTogether = 500
+const checkBatchSize = 500
 
-const nobody: StudentState = { customer: 0, pass: '', orders: [], pending: null }
-const remembered = (): StudentState => JSON.parse(safeLocalStorage.getItem(storageKey) ?? 'null') ?? nobody
-export const studentState = signal<StudentState>(remembered())
+const initialState: StudentState = { customer: 0, pass: '', orders: [], pending: null }
+const loadStudentState = (): StudentState => JSON.parse(safeLocalStorage.getItem(storageKey) ?? 'null') ?? initialState
+export const studentState = signal<StudentState>(loadStudentState())
 export const rejectedPurchase = signal<{ name: string; isSoldOut: boolean } | null>(null)
 
-/** The latest check for lost orders. `fault` tells the last replica outage before the check, such as “A was killed”. */
+/** The latest check for lost orders. `fault` describes the last fault before the check, such as "A was killed". */
 export const lastVerification = signal<{ newest: number; atMs: number; fault: string | null } | null>(null)
 export const isVerifyingOrders = signal(false)
 
-/** Updates the pupil's state in localStorage. Rereads the state first, because another tab may have bought something. */
-function remember(change: (known: StudentState) => Partial<StudentState>): void {
-  const known = remembered()
-  studentState.value = { ...known, ...change(known) }
+/** Updates the student's state in local storage. Rereads it first, because another tab may have bought something. */
+function updateStudentState(getUpdate: (state: StudentState) => Partial<StudentState>): void {
+  const state = loadStudentState()
+  studentState.value = { ...state, ...getUpdate(state) }
   safeLocalStorage.setItem(storageKey, JSON.stringify(studentState.value))
 }
 
 addEventListener('storage', ({ key }) => {
-  if (key === storageKey) studentState.value = remembered()
+  if (key === storageKey) studentState.value = loadStudentState()
 })
 
 /** Joins the classroom demo and gets this phone's customer number. Forgets any orders from an earlier class. */
 export async function joinClassroom(): Promise<void> {
   accessToken.value = studentState.value.pass
-  const { customer, pass, isNew } = await patiently<StudentState & { isNew: boolean }>('/class/customers', {})
-  remember(known => ({ ...(isNew ? nobody : known), customer, pass }))
+  const { customer, pass, isNew } = await postUntilAnswered<StudentState & { isNew: boolean }>('/class/customers', {})
+  updateStudentState(state => ({ ...(isNew ? initialState : state), customer, pass }))
   accessToken.value = pass
 
   const { pending } = studentState.value
@@ -100,48 +103,61 @@ export async function joinClassroom(): Promise<void> {
 
 export async function buyOne(name: string, key = generateIdempotencyKey()): Promise<void> {
   rejectedPurchase.value = null
-  remember(() => ({ pending: { name, key } }))
-  const answered = ({ pending }: StudentState) => ({ pending: pending?.key === key ? null : pending })
-  const refusal = await catchApiError(async () => {
-    const order = await patiently<Purchase>('/class/orders', { name }, key)
-    remember(known => ({ ...answered(known), orders: [order, ...known.orders] }))
-  })
-  if (refusal === null) return
+  updateStudentState(() => ({ pending: { name, key } }))
 
-  remember(answered)
-  rejectedPurchase.value = { name, isSoldOut: refusal.reason === 'OUT_OF_STOCK' }
+  const clearPending = ({ pending }: StudentState) => ({ pending: pending?.key === key ? null : pending })
+  const error = await catchApiError(async () => {
+    const order = await postUntilAnswered<Purchase>('/class/orders', { name }, key)
+    updateStudentState(state => ({ ...clearPending(state), orders: [order, ...state.orders] }))
+  })
+
+  if (error === null) return
+
+  updateStudentState(clearPending)
+  rejectedPurchase.value = { name, isSoldOut: error.reason === 'OUT_OF_STOCK' }
 }
 
-let isInDoubt = false
+/** Set when a disruption happens during a check, which must then be repeated. */
+let needsVerification = false
 
 /** Checks that the shop still has every order that the student placed from this browser. */
 export async function verifyStudentOrders(): Promise<void> {
-  isInDoubt = true
+  needsVerification = true
   if (isVerifyingOrders.value) return
 
   isVerifyingOrders.value = true
-  while (isInDoubt) {
-    isInDoubt = false
+  while (needsVerification) {
+    needsVerification = false
     const fault = describeLastFault(classroomState.value)
     const { orders } = studentState.value
-    const lost = new Set<number>()
+    const lost = await findLostOrders(orders)
 
-    for (let at = 0; at < orders.length; at += askedTogether) {
-      const asked = orders.slice(at, at + askedTogether).map(({ number, key, receipt }) => ({ number, key, receipt }))
-      const answer = await patiently<{ lost: number[] }>('/class/checks', { orders: asked })
-      for (const number of answer.lost) lost.add(number)
-    }
-
-    const mark = (order: Purchase) => (lost.has(order.number) ? { ...order, isLost: true } : order)
-    remember(known => ({ orders: known.orders.map(mark) }))
+    const markIfLost = (order: Purchase) => (lost.has(order.number) ? { ...order, isLost: true } : order)
+    updateStudentState(state => ({ orders: state.orders.map(markIfLost) }))
     lastVerification.value = { newest: orders[0]?.number ?? 0, atMs: Date.now(), fault }
   }
 
   isVerifyingOrders.value = false
 }
 
-/** Repeats a request until the shop accepts or refuses it. Throws a ApiRequestError if the shop refuses it. */
-async function patiently<T>(path: string, body: unknown, key = generateIdempotencyKey()): Promise<T> {
-  return (await requestWithRetry<{ data: T }>('POST', path, { body, idempotencyKey: key, retryTimeoutMs: Infinity }))
-    .data
+async function findLostOrders(orders: readonly Purchase[]): Promise<Set<number>> {
+  const lost = new Set<number>()
+  for (let offset = 0; offset < orders.length; offset += checkBatchSize) {
+    const batch = orders.slice(offset, offset + checkBatchSize)
+    const receipts = batch.map(({ number, key, receipt }) => ({ number, key, receipt }))
+    const response = await postUntilAnswered<{ lost: number[] }>('/class/checks', { orders: receipts })
+    for (const number of response.lost) lost.add(number)
+  }
+
+  return lost
+}
+
+/** Retries a POST until the server accepts or rejects it. A rejection throws an `ApiRequestError`. */
+async function postUntilAnswered<T>(
+  path: string,
+  body: unknown,
+  idempotencyKey = generateIdempotencyKey(),
+): Promise<T> {
+  const { data } = await requestWithRetry<{ data: T }>('POST', path, { body, idempotencyKey, retryTimeoutMs: Infinity })
+  return data
 }

@@ -3,11 +3,11 @@ import { joinClassroom, subscribeToClassroom, verifyStudentOrders } from './clas
 import { ProjectorView, signInProjector } from './projector-view.tsx'
 import { StudentView } from './student-view.tsx'
 
-const isWall = location.pathname.endsWith('/class')
+const isProjector = location.pathname.endsWith('/class')
 
-render(isWall ? <ProjectorView /> : <StudentView />, document.body)
+render(isProjector ? <ProjectorView /> : <StudentView />, document.body)
 
-if (isWall) {
+if (isProjector) {
   await signInProjector()
   subscribeToClassroom()
 } else {

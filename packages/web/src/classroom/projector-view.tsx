@@ -1,4 +1,4 @@
-import type { ClassroomFault, ClassroomState } from '@bazaar/contract'
+import type { ClassroomFault, ClassroomReplica, ClassroomState } from '@bazaar/contract'
 import { signal } from '@preact/signals'
 import { useEffect, useState } from 'preact/hooks'
 import { generateIdempotencyKey, requestOnce, requestWithRetry } from '../shared/api.ts'
@@ -16,24 +16,25 @@ import {
   showProjectorDetail,
 } from './replica-views.tsx'
 
-/** When a replica fails, the page reports how long orders were delayed. Delays below this many ms are normal and left out. */
-const noticedMs = 50
-const killsTold = 2
+/** Delays shorter than this are normal, so they aren't reported after a fault. */
+const minReportedWaitMs = 50
+const maxListedFaults = 2
 
 /** The page that the teacher projects. Its text has to be readable from the last row of the classroom. */
 export function ProjectorView() {
   const state = classroomState.value
   const leader = state?.leader ?? null
 
-  /** The page shows a report when a replica is killed. This is the id of the last report dismissed with “Go on”. */
-  const [closed, close] = useState(0)
+  // The ID of the last fault whose report the teacher has dismissed.
+  const [dismissedFaultId, setDismissedFaultId] = useState(0)
   useEffect(() => {
     if (leader !== null && classroomState.value !== null) void loadLastElection(classroomState.value)
   }, [leader])
+
   if (state === null) return <main class="wall">{!isClassroomConnected.value && <h1>The shop is opening.</h1>}</main>
 
   const [fault] = state.faults
-  const told = state.challenge === null && fault !== undefined && fault.id !== closed ? fault : null
+  const reportedFault = state.challenge === null && fault !== undefined && fault.id !== dismissedFaultId ? fault : null
   if (projectorDetail.value !== 'nothing') {
     return (
       <main class="wall">
@@ -49,98 +50,109 @@ export function ProjectorView() {
   return (
     <main class="wall">
       <h1 aria-live="polite">
-        {headline(state, told).map(part => (
+        {getHeadlineParts(state, reportedFault).map(part => (
           <span key={part}>{part}</span>
         ))}
-        <Lost state={state} fault={fault} isLong={told !== null || state.challenge !== null} />
+        <LostOrderCount state={state} fault={fault} isAboutFault={reportedFault !== null || state.challenge !== null} />
       </h1>
       <figure class="join">
         <QrCode text={state.url} label="QR code of the address below" />
         <figcaption>{state.url.replace(/^http:\/\//, '')}</figcaption>
       </figure>
       <ReplicaCards replicas={state.replicas} leader={leader}>
-        {({ name, isUp, orders }) => {
-          const how = state.faults.find(fault => fault.name === name && !fault.isOver)?.how ?? 'down'
-          return isUp ? `has ${formatWithUnit(orders, 'order')}` : how === 'killed' ? 'killed, starts again' : how
-        }}
+        {replica => describeReplica(replica, state.faults)}
       </ReplicaCards>
-      {state.challenge === null ? <p class="news">{news(state, told)}</p> : <Kills faults={state.faults} />}
-      <Buttons state={state} onGoOn={told && (() => close(told.id))} />
+      {state.challenge === null ? (
+        <p class="news">{describeLatestEvent(state, reportedFault)}</p>
+      ) : (
+        <RecentFaults faults={state.faults} />
+      )}
+      <TeacherControls state={state} onDismiss={reportedFault && (() => setDismissedFaultId(reportedFault.id))} />
     </main>
   )
 }
 
-function headline(state: ClassroomState, fault: ClassroomFault | null): string[] {
+function describeReplica({ name, isUp, orders }: ClassroomReplica, faults: readonly ClassroomFault[]): string {
+  if (isUp) return `has ${formatWithUnit(orders, 'order')}`
+
+  const cause = faults.find(fault => fault.name === name && !fault.isOver)?.how ?? 'down'
+  return cause === 'killed' ? 'killed, starts again' : cause
+}
+
+function getHeadlineParts(state: ClassroomState, fault: ClassroomFault | null): string[] {
   const { customers, orders, challenge, leader, replicas, isInDatabase } = state
   if (challenge !== null) return ['Try to lose one.', `${formatWithUnit(challenge.kills, 'kill')},`]
   if (fault === null) return [`${formatWithUnit(customers, 'customer')},`, `${formatWithUnit(orders, 'order')},`]
 
-  const killed = `${getReplicaLetter(fault.name)} was ${fault.how}.`
-  if (leader !== null) return [killed, `${getReplicaLetter(leader)} leads${fault.wasLeader ? '' : ' on'}.`]
+  const faultText = `${getReplicaLetter(fault.name)} was ${fault.how}.`
+  if (leader !== null) return [faultText, `${getReplicaLetter(leader)} leads${fault.wasLeader ? '' : ' on'}.`]
 
-  const isMajority = replicas.filter(({ isUp }) => isUp).length > replicas.length / 2
-  return [killed, isMajority && !isInDatabase ? 'The others vote.' : 'Orders wait.']
+  const hasMajority = replicas.filter(({ isUp }) => isUp).length > replicas.length / 2
+  return [faultText, hasMajority && !isInDatabase ? 'The others vote.' : 'Orders wait.']
 }
 
-function Lost({ state, fault, isLong }: { state: ClassroomState; fault: ClassroomFault | undefined; isLong: boolean }) {
+type LostOrderCountProps = { state: ClassroomState; fault: ClassroomFault | undefined; isAboutFault: boolean }
+
+function LostOrderCount({ state, fault, isAboutFault }: LostOrderCountProps) {
   if (state.lost > 0) return <span class="lost">{formatWithUnit(state.lost, 'order')} lost.</span>
-  // After a replica fault, the phones check that their orders still exist. Until then, the page cannot claim "0 lost".
-  if (isLong && fault !== undefined && fault.checked === 0 && state.customers > 0) return <span>Any order lost?</span>
-  return <span class="safe">{isLong ? '0 orders lost.' : '0 lost.'}</span>
+
+  // After a fault, the phones check that their orders still exist. Until they have, the page can't claim "0 lost".
+  const isAwaitingChecks = fault?.checked === 0 && state.customers > 0
+  if (isAboutFault && isAwaitingChecks) return <span>Any order lost?</span>
+
+  return <span class="safe">{isAboutFault ? '0 orders lost.' : '0 lost.'}</span>
 }
 
-function news({ last, lost, isInDatabase }: ClassroomState, fault: ClassroomFault | null): string {
+function describeLatestEvent({ last, lost, isInDatabase }: ClassroomState, fault: ClassroomFault | null): string {
   if (fault !== null && fault.checked > 0) {
     const result = lost === 0 ? 'all are there' : `${formatInteger(lost)} are gone`
-    const wait = fault.waitMs === null ? '' : ` Longest wait: ${seconds(fault.waitMs)}.`
+    const wait = fault.waitMs === null ? '' : ` Longest wait: ${formatSeconds(fault.waitMs)}.`
     return `Phones asked for ${formatWithUnit(fault.checked, 'order')} again: ${result}.${wait}`
   }
   if (last === null) return 'Take your phone, and buy something. One tap is enough.'
 
-  return `Customer ${last.customer} bought one ${last.name}. Order ${last.number} is safe: ${isInDatabase ? 'the database has it' : 'two of three have it on disk'}.`
+  const proof = isInDatabase ? 'the database has it' : 'two of three have it on disk'
+  return `Customer ${last.customer} bought one ${last.name}. Order ${last.number} is safe: ${proof}.`
 }
 
-const Kills = ({ faults }: { faults: readonly ClassroomFault[] }) => (
+const RecentFaults = ({ faults }: { faults: readonly ClassroomFault[] }) => (
   <ol class="news">
-    {faults.slice(0, killsTold).map(({ id, by, name, how, waitMs }) => (
+    {faults.slice(0, maxListedFaults).map(({ id, by, name, how, waitMs }) => (
       <li key={id}>
         <span>
           {typeof by === 'number'
             ? `Customer ${by} ${how} ${getReplicaLetter(name)}`
             : `${getReplicaLetter(name)} was ${how}`}
         </span>
-        <span>{waitMs === null || waitMs < noticedMs ? 'no wait' : `${seconds(waitMs)} wait`}</span>
+        <span>{waitMs === null || waitMs < minReportedWaitMs ? 'no wait' : `${formatSeconds(waitMs)} wait`}</span>
       </li>
     ))}
   </ol>
 )
 
-function Buttons({
-  state: { leader, challenge, isInDatabase },
-  onGoOn,
-}: {
-  state: ClassroomState
-  onGoOn: (() => void) | null
-}) {
-  if (right.value !== 'kill') {
-    return <p class="row">{right.value === 'used' && 'This wall only watches: its link was used already.'}</p>
+function TeacherControls({ state, onDismiss }: { state: ClassroomState; onDismiss: (() => void) | null }) {
+  const { leader, challenge, isInDatabase } = state
+  if (accessLevel.value !== 'control') {
+    return (
+      <p class="row">{accessLevel.value === 'link used' && 'This wall only watches: its link was used already.'}</p>
+    )
   }
 
-  const challengeTo = (isOn: boolean) => void requestOnce('PUT', '/class/challenge', { body: { isOn } })
+  const setChallenge = (isOn: boolean) => void requestOnce('PUT', '/class/challenge', { body: { isOn } })
   return (
     <div class="row">
       {challenge !== null ? (
-        <Button onClick={() => challengeTo(false)} label="End the challenge" />
+        <Button onClick={() => setChallenge(false)} label="End the challenge" />
       ) : (
         <>
-          {onGoOn && <Button onClick={onGoOn} label="Go on" />}
+          {onDismiss && <Button onClick={onDismiss} label="Go on" />}
           <Button
             disabled={leader === null}
             onClick={() => void requestOnce('POST', '/class/kills', { body: { name: leader } })}
           >
             Kill {leader !== null && `${getReplicaLetter(leader)}, `}the leader
           </Button>
-          <Button onClick={() => challengeTo(true)} label="Try to lose one" />
+          <Button onClick={() => setChallenge(true)} label="Try to lose one" />
         </>
       )}
       {!isInDatabase && <Button onClick={() => showProjectorDetail('orders')} label="Look inside" />}
@@ -148,33 +160,33 @@ function Buttons({
   )
 }
 
-const seconds = (ms: number): string => `${(ms / 1000).toFixed(2)} s`
+const formatSeconds = (ms: number): string => `${(ms / 1000).toFixed(2)} s`
 
 const storageKey = 'bazaar-wall'
 
-/** 'kill': this page may kill replicas. 'used': it may not, because the one-time link that opened it was already used. */
-const right = signal<'none' | 'kill' | 'used'>('none')
+/** With `control`, this page can kill replicas. With `link used`, it can't, because its one-time link was spent. */
+const accessLevel = signal<'none' | 'control' | 'link used'>('none')
 
-/** Signs in with the one-time code in the URL. Removes the code from the address bar, because students can see the screen. */
+/** Signs in with the one-time code in the URL, and removes it from the address bar, which students can see. */
 export async function signInProjector(): Promise<void> {
   const code = /^#code=(.+)$/.exec(location.hash)?.[1]
-  let pass = safeLocalStorage.getItem(storageKey)
+  let token = safeLocalStorage.getItem(storageKey)
   if (code !== undefined) {
     history.replaceState(null, '', location.pathname)
-    const entered = requestWithRetry<{ data: { pass: string } }>('POST', '/class/wall', {
+    const request = requestWithRetry<{ data: { pass: string } }>('POST', '/class/wall', {
       body: { code },
       idempotencyKey: generateIdempotencyKey(),
       authToken: null,
     })
-    // A one-time code is traded for an access token (`pass`). If that fails, as on a second visit, keep the stored token.
-    pass = (await entered.catch(() => null))?.data.pass ?? pass
+    // Exchange the code for an access token. If that fails, as on a second visit, keep the stored token.
+    token = (await request.catch(() => null))?.data.pass ?? token
   }
 
-  if (pass === null) {
-    right.value = code === undefined ? 'none' : 'used'
+  if (token === null) {
+    accessLevel.value = code === undefined ? 'none' : 'link used'
   } else {
-    safeLocalStorage.setItem(storageKey, pass)
-    accessToken.value = pass
-    right.value = 'kill'
+    safeLocalStorage.setItem(storageKey, token)
+    accessToken.value = token
+    accessLevel.value = 'control'
   }
 }

@@ -5,20 +5,22 @@ import { ApiRequestError, requestOnce } from '../shared/api.ts'
 import { Button } from '../shared/ui/components.tsx'
 import { getDisplayTitle, getReplicaLetter } from './classroom-state.ts'
 
-/** Which detail view the classroom demo shows on the projector. A number is a step in the replay of the last leader election. */
+/** The detail view that the projector shows. A number is a step in the replay of the last leader election. */
 export const projectorDetail = signal<'nothing' | 'orders' | number>('nothing')
 
-type ReplicasProps = Pick<ClassroomState, 'replicas' | 'leader'> & {
+type ReplicaCardsProps = Pick<ClassroomState, 'replicas' | 'leader'> & {
   children: (replica: ClassroomReplica) => ComponentChildren
 }
 
-export const ReplicaCards = ({ replicas, leader, children }: ReplicasProps) => (
+export const ReplicaCards = ({ replicas, leader, children }: ReplicaCardsProps) => (
   <ol class="replicas">
     {replicas.map(replica => {
-      const leads = replica.name === leader
+      const isLeader = replica.name === leader
+      const letter = getReplicaLetter(replica.name)
+      const upClass = isLeader ? 'leads' : ''
       return (
-        <li key={replica.name} class={replica.isUp ? (leads ? 'leads' : '') : 'down'}>
-          <b>{leads ? `${getReplicaLetter(replica.name)} leads` : getReplicaLetter(replica.name)}</b>
+        <li key={replica.name} class={replica.isUp ? upClass : 'down'}>
+          <b>{isLeader ? `${letter} leads` : letter}</b>
           {children(replica)}
         </li>
       )
@@ -26,9 +28,12 @@ export const ReplicaCards = ({ replicas, leader, children }: ReplicasProps) => (
   </ol>
 )
 
-/** Shows the last orders of each replica. Orders that only the leader has are pale, because they are not safe yet. */
+/** Shows each replica's latest orders. Those that only the leader has are dimmed, because they aren't committed yet. */
 export function ReplicaLogs({ state: { leader, replicas, recent } }: { state: ClassroomState }) {
-  const [, safe = 0] = replicas.map(({ orders }) => orders).sort((one, other) => other - one)
+  // An order is committed once two of the three replicas have it, so the second-highest count is the committed one.
+  const orderCounts = replicas.map(({ orders }) => orders).sort((a, b) => b - a)
+  const committedCount = orderCounts[1] ?? 0
+
   return (
     <>
       <h1>{replicas.length === 3 ? 'Three' : replicas.length} lists, all the same.</h1>
@@ -38,7 +43,7 @@ export function ReplicaLogs({ state: { leader, replicas, recent } }: { state: Cl
             {recent
               .filter(({ number }) => number <= orders)
               .map(({ number, name }) => (
-                <li key={number} class={number > safe ? 'written' : ''}>
+                <li key={number} class={number > committedCount ? 'written' : ''}>
                   {number} · {getDisplayTitle(name)}
                 </li>
               ))}
@@ -47,85 +52,105 @@ export function ReplicaLogs({ state: { leader, replicas, recent } }: { state: Cl
       </ReplicaCards>
       <p>Pale: only the leader has it yet. Full: it is safe, two of three have it.</p>
       <div class="row">
-        {steps.value.length > 0 && <Button onClick={() => showProjectorDetail(0)} label="The last election" />}
+        {electionSteps.value.length > 0 && <Button onClick={() => showProjectorDetail(0)} label="The last election" />}
         <Button onClick={() => showProjectorDetail('nothing')} label="Back" />
       </div>
     </>
   )
 }
 
-export function showProjectorDetail(what: typeof projectorDetail.value): void {
-  projectorDetail.value = what
+export function showProjectorDetail(detail: typeof projectorDetail.value): void {
+  projectorDetail.value = detail
 }
 
-/** One displayed step of a leader election. `said` maps a replica's name to its caption, such as “votes for A”. */
-type Step = { head: string; why: string; said: Readonly<Record<string, string>>; leader?: string }
+/** One step in the replay of an election. `captions` holds each replica's caption, such as "votes for A". */
+type ElectionStep = { title: string; subtitle: string; captions: Readonly<Record<string, string>>; leader?: string }
 
-const steps = signal<readonly Step[]>([])
+const electionSteps = signal<readonly ElectionStep[]>([])
 
-/** Reads how the replicas voted in the last election. A shop that keeps its orders in a database has no votes. */
+/** Loads how the replicas voted in the last election. A shop that stores its orders in a database has no votes. */
 export async function loadLastElection(state: ClassroomState): Promise<void> {
-  const answer = await requestOnce<{ data: Record<string, VoteRecord[]> }>('GET', '/page/votes')
-  steps.value = answer instanceof ApiRequestError ? [] : stepsOf(answer.data, state)
+  const result = await requestOnce<{ data: Record<string, VoteRecord[]> }>('GET', '/page/votes')
+  electionSteps.value = result instanceof ApiRequestError ? [] : buildElectionSteps(result.data, state)
 }
 
-/** Describes the last leader election step by step, for students. Returns no steps unless the current leader won it. */
-function stepsOf(
-  ballots: Readonly<Record<string, readonly VoteRecord[]>>,
+type Ballot = VoteRecord & { voter: string }
+
+/** Describes the last leader election step by step. Returns no steps unless the current leader won it. */
+function buildElectionSteps(
+  votesByReplica: Readonly<Record<string, readonly VoteRecord[]>>,
   { leader, replicas, faults }: ClassroomState,
-): Step[] {
-  const all = Object.entries(ballots).flatMap(([voter, list]) => list.map(ballot => ({ voter, ...ballot })))
-  const votes = all.filter(({ granted, isFirstRound }) => granted && !isFirstRound)
-  const term = Math.max(0, ...votes.map(({ term }) => term))
-  const given = votes.filter(ballot => ballot.term === term)
-  const [{ candidate = '' } = {}] = given
-  if (candidate === '' || candidate !== leader) return []
+): ElectionStep[] {
+  const ballots = Object.entries(votesByReplica).flatMap(([voter, votes]) => votes.map(vote => ({ voter, ...vote })))
+  const granted = ballots.filter(ballot => ballot.granted && !ballot.isFirstRound)
+  const lastTerm = Math.max(0, ...granted.map(({ term }) => term))
+  const winningVotes = granted.filter(({ term }) => term === lastTerm)
 
-  const refused = all.filter(ballot => ballot.term === term && ballot.isFirstRound && ballot.why === 'lacks entries')
-  const dead = faults.find(fault => fault.wasLeader)?.name
+  const winner = winningVotes[0]?.candidate
+  if (!winner || winner !== leader) return []
 
-  const asks = (who: string, voters: readonly { voter: string }[], word: string) => ({
-    [who]: `votes for ${getReplicaLetter(who)}`,
-    ...Object.fromEntries(voters.map(({ voter }) => [voter, word])),
-  })
+  const oldLeader = faults.find(fault => fault.wasLeader)?.name
+  const rejections = ballots.filter(
+    ballot => ballot.term === lastTerm && ballot.isFirstRound && ballot.why === 'lacks entries',
+  )
+  const letter = getReplicaLetter(winner)
 
-  const winner = getReplicaLetter(candidate)
   return [
-    ...(dead
-      ? [{ head: `${getReplicaLetter(dead)} was killed.`, why: 'Nobody leads, so new orders wait.', said: {} }]
-      : []),
-    ...refused.map(ballot => ({
-      head: `${getReplicaLetter(ballot.candidate)} asks: “Vote for me?” ${getReplicaLetter(ballot.voter)} says no.`,
-      why: `${getReplicaLetter(ballot.candidate)} does not have all that ${getReplicaLetter(ballot.voter)} has: an order could get lost.`,
-      said: asks(ballot.candidate, [ballot], 'no vote'),
-    })),
+    ...(oldLeader ? [describeLeaderLoss(oldLeader)] : []),
+    ...rejections.map(describeRejection),
     {
-      head: `${winner} asks: “Vote for me?”`,
-      why: `${winner} has all that the others have.`,
-      said: asks(candidate, given, `votes for ${winner}`),
+      title: `${letter} asks: “Vote for me?”`,
+      subtitle: `${letter} has all that the others have.`,
+      captions: buildCaptions(winner, winningVotes, `votes for ${letter}`),
     },
     {
-      head: `${winner} leads, with ${given.length + 1} of ${replicas.length} votes.`,
-      why: 'New orders go on. Nothing is lost.',
-      said: {},
-      leader: candidate,
+      title: `${letter} leads, with ${winningVotes.length + 1} of ${replicas.length} votes.`,
+      subtitle: 'New orders go on. Nothing is lost.',
+      captions: {},
+      leader: winner,
     },
   ]
 }
 
+const describeLeaderLoss = (oldLeader: string): ElectionStep => ({
+  title: `${getReplicaLetter(oldLeader)} was killed.`,
+  subtitle: 'Nobody leads, so new orders wait.',
+  captions: {},
+})
+
+function describeRejection(ballot: Ballot): ElectionStep {
+  const candidate = getReplicaLetter(ballot.candidate)
+  const voter = getReplicaLetter(ballot.voter)
+  return {
+    title: `${candidate} asks: “Vote for me?” ${voter} says no.`,
+    subtitle: `${candidate} does not have all that ${voter} has: an order could get lost.`,
+    captions: buildCaptions(ballot.candidate, [ballot], 'no vote'),
+  }
+}
+
+/** A candidate always votes for itself. Every other voter gets `voterCaption`. */
+const buildCaptions = (
+  candidate: string,
+  ballots: readonly Ballot[],
+  voterCaption: string,
+): ElectionStep['captions'] => ({
+  [candidate]: `votes for ${getReplicaLetter(candidate)}`,
+  ...Object.fromEntries(ballots.map(({ voter }) => [voter, voterCaption])),
+})
+
 export function ElectionReplay({ state: { replicas }, stepIndex }: { state: ClassroomState; stepIndex: number }) {
-  const step = steps.value[stepIndex]
+  const step = electionSteps.value[stepIndex]
   if (step === undefined) return null
 
-  const isLast = stepIndex === steps.value.length - 1
+  const isLast = stepIndex === electionSteps.value.length - 1
   return (
     <>
       <div aria-live="polite">
-        <h1>{step.head}</h1>
-        <p>{step.why}</p>
+        <h1>{step.title}</h1>
+        <p>{step.subtitle}</p>
       </div>
       <ReplicaCards replicas={replicas} leader={step.leader ?? null}>
-        {({ name }) => step.said[name] ?? ''}
+        {({ name }) => step.captions[name] ?? ''}
       </ReplicaCards>
       <div class="row">
         <Button disabled={stepIndex === 0} onClick={() => showProjectorDetail(stepIndex - 1)} label="Back" />
@@ -135,7 +160,7 @@ export function ElectionReplay({ state: { replicas }, stepIndex }: { state: Clas
           label={isLast ? 'Done' : 'Next'}
         />
         <span>
-          {stepIndex + 1} of {steps.value.length}
+          {stepIndex + 1} of {electionSteps.value.length}
         </span>
       </div>
     </>

@@ -16,47 +16,48 @@ import {
 } from './classroom-state.ts'
 
 const showOutcomeUnknownAfterMs = 700
-const listedMax = 4
+const maxListedOrders = 4
 
-const times = new Intl.DateTimeFormat('en-GB', { timeStyle: 'medium' })
+const timeFormatter = new Intl.DateTimeFormat('en-GB', { timeStyle: 'medium' })
 
-/** The page that students see on their phones in the classroom demo */
+/** The page that students see on their phones during the classroom demo. */
 export function StudentView() {
   const { customer, orders, pending } = studentState.value
-  // When the customer has bought something, the phone shows the order until he wants to choose another product.
+  // After a purchase, the phone shows the order until the student asks to choose another product.
   const [isChoosing, setChoosing] = useState(false)
   useEffect(() => setChoosing(false), [pending?.key])
-  const lost = orders.find(({ isLost }) => isLost)
-  const isTurn = customer > 0 && classroomState.value?.challenge?.turn === customer
+
+  const lostOrder = orders.find(({ isLost }) => isLost)
+  const isMyTurn = customer > 0 && classroomState.value?.challenge?.turn === customer
+
+  const renderScreen = () => {
+    if (lostOrder) return <LostOrder number={lostOrder.number} />
+    if (pending) return <PendingOrder key={pending.key} name={pending.name} />
+    if (isMyTurn) return <ChallengeTurn />
+    if (rejectedPurchase.value) return <RejectedOrder {...rejectedPurchase.value} />
+    if (orders.length > 0 && !isChoosing) return <ConfirmedOrders onChoose={() => setChoosing(true)} />
+
+    return (
+      <>
+        <h1>Buy something.</h1>
+        <p class="quiet">You are customer {customer || '…'}. One tap buys one, and costs nothing.</p>
+        <ProductButtons />
+      </>
+    )
+  }
 
   return (
-    <main class={lost ? 'phone lost' : 'phone'} aria-live="polite">
-      {lost ? (
-        <Lost number={lost.number} />
-      ) : pending ? (
-        <Asking key={pending.key} name={pending.name} />
-      ) : isTurn ? (
-        <Turn />
-      ) : rejectedPurchase.value ? (
-        <Refused {...rejectedPurchase.value} />
-      ) : orders.length > 0 && !isChoosing ? (
-        <Safe onChoose={() => setChoosing(true)} />
-      ) : (
-        <>
-          <h1>Buy something.</h1>
-          <p class="quiet">You are customer {customer || '…'}. One tap buys one, and costs nothing.</p>
-          <Shelf />
-        </>
-      )}
+    <main class={lostOrder ? 'phone lost' : 'phone'} aria-live="polite">
+      {renderScreen()}
     </main>
   )
 }
 
-function Shelf({ without }: { without?: string }) {
+function ProductButtons({ exclude }: { exclude?: string }) {
   return (
     <div class="shelf">
       {[...classroomProducts.value.values()]
-        .filter(({ name }) => name !== without)
+        .filter(({ name }) => name !== exclude)
         .map(({ name, quantity }) => (
           <Button key={name} disabled={quantity === 0} onClick={() => buyOne(name)}>
             {getDisplayTitle(name)} <span>{quantity} left</span>
@@ -66,13 +67,14 @@ function Shelf({ without }: { without?: string }) {
   )
 }
 
-function Asking({ name }: { name: string }) {
-  const [isLong, setLong] = useState(false)
+function PendingOrder({ name }: { name: string }) {
+  const [isSlow, setSlow] = useState(false)
   useEffect(() => {
-    const timer = setTimeout(() => setLong(true), showOutcomeUnknownAfterMs)
+    const timer = setTimeout(() => setSlow(true), showOutcomeUnknownAfterMs)
     return () => clearTimeout(timer)
   }, [])
-  if (!isLong) return <h1>One {getDisplayTitle(name)}…</h1>
+
+  if (!isSlow) return <h1>One {getDisplayTitle(name)}…</h1>
 
   return (
     <>
@@ -83,16 +85,16 @@ function Asking({ name }: { name: string }) {
   )
 }
 
-function Safe({ onChoose }: { onChoose: () => void }) {
+function ConfirmedOrders({ onChoose }: { onChoose: () => void }) {
   const { orders } = studentState.value
-  const [last] = orders
-  if (last === undefined) return null
+  const [latestOrder] = orders
+  if (latestOrder === undefined) return null
 
-  const { name, number } = last
+  const { name, number } = latestOrder
   const fault = describeLastFault(classroomState.value)
-  const left = classroomProducts.value.get(name)?.quantity ?? 0
-  const others = orders.length - listedMax
-  const state = <span class="safe">{isVerifyingOrders.value ? '…' : 'safe'}</span>
+  const available = classroomProducts.value.get(name)?.quantity ?? 0
+  const hiddenCount = orders.length - maxListedOrders
+  const statusBadge = <span class="safe">{isVerifyingOrders.value ? '…' : 'safe'}</span>
 
   return (
     <>
@@ -105,23 +107,23 @@ function Safe({ onChoose }: { onChoose: () => void }) {
         <>
           <h1 class="safe">Order {number} is safe.</h1>
           <p>
-            One {getDisplayTitle(name)}. {proofOf(number)}
+            One {getDisplayTitle(name)}. {explainDurability(number)}
           </p>
         </>
       )}
-      <Button class="main" disabled={left === 0} onClick={() => void buyOne(name)}>
-        Buy another {getDisplayTitle(name)} <span>{left} left</span>
+      <Button class="main" disabled={available === 0} onClick={() => void buyOne(name)}>
+        Buy another {getDisplayTitle(name)} <span>{available} left</span>
       </Button>
       <Button onClick={onChoose} label="Buy something else" />
       <ul>
-        {orders.slice(0, listedMax).map(order => (
+        {orders.slice(0, maxListedOrders).map(order => (
           <li key={order.number}>
-            Order {order.number}, {getDisplayTitle(order.name)} {state}
+            Order {order.number}, {getDisplayTitle(order.name)} {statusBadge}
           </li>
         ))}
-        {others > 0 && (
+        {hiddenCount > 0 && (
           <li>
-            {others} more {state}
+            {hiddenCount} more {statusBadge}
           </li>
         )}
       </ul>
@@ -129,24 +131,24 @@ function Safe({ onChoose }: { onChoose: () => void }) {
   )
 }
 
-function proofOf(number: number): string {
+function explainDurability(number: number): string {
   if (!isClassroomConnected.value) return 'The shop is out of sight, and will be asked again.'
 
   const { newest = 0, atMs = 0, fault = null } = lastVerification.value ?? {}
   if (fault !== null && number <= newest) {
-    return `The shop was asked again at ${times.format(atMs)}, after ${fault}, and has it.`
+    return `The shop was asked again at ${timeFormatter.format(atMs)}, after ${fault}, and has it.`
   }
 
   return `${classroomState.value?.isInDatabase ? 'The database has' : 'Two of three replicas have'} it on disk.`
 }
 
-function Turn() {
+function ChallengeTurn() {
   const { leader, replicas = [] } = classroomState.value ?? {}
   const [isSent, setSent] = useState(false)
 
   const kill = async (name: string) => {
     setSent(true)
-    // The response is ignored: the event stream reports which replica was killed, even if another student was faster.
+    // Ignore the response: the event stream reports which replica was killed, even if another student was faster.
     await requestOnce('POST', '/class/kills', { body: { name } })
   }
 
@@ -163,15 +165,15 @@ function Turn() {
   )
 }
 
-const Refused = ({ name, isSoldOut }: { name: string; isSoldOut: boolean }) => (
+const RejectedOrder = ({ name, isSoldOut }: { name: string; isSoldOut: boolean }) => (
   <>
     <h1>{isSoldOut ? `The last ${getDisplayTitle(name)} is sold.` : 'The shop said no.'}</h1>
     <p>{isSoldOut && 'Somebody was faster. '}Nothing was ordered for you.</p>
-    <Shelf without={name} />
+    <ProductButtons exclude={name} />
   </>
 )
 
-const Lost = ({ number }: { number: number }) => (
+const LostOrder = ({ number }: { number: number }) => (
   <div role="alert">
     <h1>Order {number} is lost.</h1>
     <p>The shop said that it was safe. Now the shop does not know it.</p>

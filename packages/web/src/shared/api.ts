@@ -3,46 +3,46 @@ import { signal } from '@preact/signals'
 import { t } from './i18n.ts'
 import { accessToken } from './storage.ts'
 
-/** How long a request is repeated before the user sees an error, in ms. Elections and restarts take less time. */
-const usualPatienceMs = 12_000
-const firstPauseMs = 50
-const usualPauseMaxMs = 800
+/** How long a request is retried before the user sees an error. Elections and restarts finish well within this time. */
+const defaultRetryTimeoutMs = 12_000
+const initialBackoffMs = 50
+const defaultMaxBackoffMs = 800
 
-/** How long one attempt waits for its answer, in ms. The shop answers within 10 s, even if it only reports a failure. */
-const answerMaxMs = 15_000
+/** How long one attempt waits for a response. The server responds within 10 seconds, if only to report a failure. */
+const requestTimeoutMs = 15_000
 
-/** After how many ms without any answer the page says that it waits for the shop */
-const silentMs = 2000
+/** How long the server may stay silent before the UI shows that it's waiting. */
+const unresponsiveAfterMs = 2000
 
 export const isServerUnresponsive = signal(false)
-let silence: ReturnType<typeof setTimeout> | undefined
+let unresponsiveTimer: ReturnType<typeof setTimeout> | undefined
 
-/** Detects that the server has stopped answering. Call this whenever a request is sent or an answer arrives. */
-export function trackServerActivity(isAnswer: boolean): void {
-  if (!isAnswer) {
-    silence ??= setTimeout(() => {
-      isServerUnresponsive.value = true
-    }, silentMs)
-    return
-  }
+/** Marks the server as unresponsive unless `trackServerActivity` is called soon. */
+function expectServerActivity(): void {
+  unresponsiveTimer ??= setTimeout(() => {
+    isServerUnresponsive.value = true
+  }, unresponsiveAfterMs)
+}
 
-  clearTimeout(silence)
-  silence = undefined
+/** Records that the server is alive. Call it whenever a response or an event arrives. */
+export function trackServerActivity(): void {
+  clearTimeout(unresponsiveTimer)
+  unresponsiveTimer = undefined
   isServerUnresponsive.value = false
 }
 
-/** How many times the shop has answered that the token of this page is not valid */
+/** How many times the server has rejected this tab's access token. */
 export const unauthorizedCount = signal(0)
 
-/** The time at which the shop's owner revoked this browser's session; null if it was not revoked. */
+/** When the owner revoked this browser's session, or null if it hasn't been revoked. */
 export const sessionRevokedAt = signal<string | null>(null)
 
-/** A failed API request. `reason` is the shop's error code, or `UNREACHABLE` if no answer came. */
+/** A failed API request. `reason` is the server's error code, or `UNREACHABLE` if there was no response. */
 export class ApiRequestError extends Error {
   override readonly name = 'ApiRequestError'
   readonly reason: string
   readonly details: ErrorDetails
-  /** The HTTP status; 0 if no answer came */
+  /** The HTTP status, or 0 if there was no response. */
   readonly status: number
 
   constructor(reason: string, message: string, details: ErrorDetails = {}, status = 0) {
@@ -53,9 +53,10 @@ export class ApiRequestError extends Error {
   }
 }
 
-export async function catchApiError(ask: () => Promise<unknown>): Promise<ApiRequestError | null> {
+/** Runs `action` and returns the API error that it throws, or null if it succeeds. Other errors are rethrown. */
+export async function catchApiError(action: () => Promise<unknown>): Promise<ApiRequestError | null> {
   try {
-    await ask()
+    await action()
     return null
   } catch (error) {
     if (error instanceof ApiRequestError) return error
@@ -67,62 +68,75 @@ export const delay = (ms: number): Promise<void> => new Promise(resolve => setTi
 
 export const apiGet = <T>(path: string): Promise<T> => requestWithRetry('GET', path)
 
-/** One page of a paginated list. `next` is the cursor for the following page; null on the last page. */
-export type PaginatedResponse<Item, Place = number | string> = { data: Item[]; next: Place | null }
+/** One page of a paginated list. `next` is the cursor for the following page, or null on the last page. */
+export type PaginatedResponse<Item, Cursor = number | string> = { data: Item[]; next: Cursor | null }
 
-export async function apiGetAll<T>(path: string, from: string | number = ''): Promise<T[]> {
-  const all: T[] = []
-  for (let after: string | number | null = from; after !== null; ) {
-    const page: PaginatedResponse<T> = await apiGet(path + (after === '' ? '' : `&after=${encodeURIComponent(after)}`))
-    all.push(...page.data)
-    after = page.next
+/** Fetches every page of a list. `path` must already have a query string. */
+export async function apiGetAll<T>(path: string, startAfter: string | number = ''): Promise<T[]> {
+  const items: T[] = []
+  let cursor: string | number | null = startAfter
+
+  while (cursor !== null) {
+    const pagePath: string = cursor === '' ? path : `${path}&after=${encodeURIComponent(cursor)}`
+    const page = await apiGet<PaginatedResponse<T>>(pagePath)
+    items.push(...page.data)
+    cursor = page.next
   }
 
-  return all
+  return items
 }
 
-/** Calls `read` now and every `everyMs`, but not while the tab is hidden. Returns a function that stops the polling. */
-export function startPolling(everyMs: number, read: () => unknown): () => void {
-  let isOver = false
+/** Calls `poll` now and then every `intervalMs`, except while the tab is hidden. Returns a function that stops it. */
+export function startPolling(intervalMs: number, poll: () => unknown): () => void {
+  let isStopped = false
 
-  const repeat = async () => {
-    while (!isOver) await Promise.allSettled([document.hidden || read(), delay(everyMs)])
+  const loop = async () => {
+    while (!isStopped) {
+      const polling = document.hidden ? undefined : poll()
+      await Promise.allSettled([polling, delay(intervalMs)])
+    }
   }
 
-  void repeat()
+  void loop()
   return () => {
-    isOver = true
+    isStopped = true
   }
 }
 
-type AskOptions = AttemptOptions & { retryTimeoutMs?: number; maxBackoffMs?: number }
+type RetryOptions = RequestOptions & { retryTimeoutMs?: number; maxBackoffMs?: number }
 
-/** Retries a request until the shop answers or `patienceMs` has passed. Throws a `ApiRequestError` if the request fails. */
-export async function requestWithRetry<T>(method: string, path: string, options: AskOptions = {}): Promise<T> {
-  const { retryTimeoutMs = usualPatienceMs, maxBackoffMs = usualPauseMaxMs } = options
+/**
+ * Retries a request with exponential backoff until it succeeds, fails for good, or `retryTimeoutMs` has passed.
+ * @throws ApiRequestError
+ */
+export async function requestWithRetry<T>(method: string, path: string, options: RetryOptions = {}): Promise<T> {
+  const { retryTimeoutMs = defaultRetryTimeoutMs, maxBackoffMs = defaultMaxBackoffMs } = options
   const deadline = performance.now() + retryTimeoutMs
-  for (let pause = firstPauseMs; ; pause *= 2) {
-    const answer = await requestOnce<T>(method, path, options)
-    if (!(answer instanceof ApiRequestError)) return answer
-    if (!isRetryableApiError(answer) || performance.now() > deadline) throw answer
-    await delay(Math.min(pause, maxBackoffMs))
+
+  for (let backoffMs = initialBackoffMs; ; backoffMs *= 2) {
+    const result = await requestOnce<T>(method, path, options)
+    if (!(result instanceof ApiRequestError)) return result
+    if (!isRetryableApiError(result) || performance.now() > deadline) throw result
+
+    await delay(Math.min(backoffMs, maxBackoffMs))
   }
 }
 
-interface AttemptOptions {
+interface RequestOptions {
   body?: unknown
-  /** The idempotency key of a change. Every repeat has the same key, so that the shop makes the change once. */
+  /** Every retry of a write sends the same key, so the server applies the write only once. */
   idempotencyKey?: string
-  /** The version of the order that the user saw. The shop refuses the change if the order has changed since then. */
+  /** The version of the order that the user saw. The server rejects the update if the order has changed since. */
   ifMatch?: string | undefined
-  /** The token to send instead of the token of this page. With null, the request has no token. */
+  /** Overrides this tab's access token. Pass null to send no token. */
   authToken?: string | null
 }
 
+/** Sends a single request. A failure is returned as an `ApiRequestError`, not thrown. */
 export async function requestOnce<T>(
   method: string,
   path: string,
-  options: AttemptOptions = {},
+  options: RequestOptions = {},
 ): Promise<T | ApiRequestError> {
   const { body, idempotencyKey, ifMatch, authToken = accessToken.value } = options
   const headers = {
@@ -132,33 +146,32 @@ export async function requestOnce<T>(
     ...(body !== undefined && { 'content-type': body instanceof Blob ? body.type : 'application/json' }),
   }
 
-  trackServerActivity(false)
+  expectServerActivity()
   try {
     const response = await fetch(toRelativeUrl(path), {
       method,
       headers,
-      signal: AbortSignal.timeout(answerMaxMs),
+      signal: AbortSignal.timeout(requestTimeoutMs),
       ...(body !== undefined && { body: body instanceof Blob ? body : JSON.stringify(body) }),
     })
 
-    const answer = await response.json()
-    trackServerActivity(true)
-    if (response.ok) return answer as T
+    const responseBody = await response.json()
+    trackServerActivity()
+    if (response.ok) return responseBody as T
 
-    const {
-      reason = 'UNREACHABLE',
-      message,
-      ...details
-    } = (answer as { error?: Partial<ErrorBody['error']> }).error ?? {}
+    const error: Partial<ErrorBody['error']> = responseBody.error ?? {}
+    const { reason = 'UNREACHABLE', message, ...details } = error
 
     if (response.status === 401 && authToken === accessToken.value) {
       sessionRevokedAt.value = details.ended ?? null
       unauthorizedCount.value++
     }
 
-    // The token is no longer valid. So this reads again without a token, and the user still sees what everybody may see.
-    if (response.status === 401 && authToken !== null && method === 'GET')
+    // The token is no longer valid. Retry the read without it, so the user still sees the public data.
+    if (response.status === 401 && authToken !== null && method === 'GET') {
       return requestOnce<T>(method, path, { authToken: null })
+    }
+
     return new ApiRequestError(reason, message ?? `the shop answered ${response.status}`, details, response.status)
   } catch {
     return new ApiRequestError('UNREACHABLE', t('The shop does not answer.'))
@@ -168,30 +181,30 @@ export async function requestOnce<T>(
 /** Makes a path relative to this page, because a proxy may serve the shop under a prefix such as `/shop/`. */
 export const toRelativeUrl = (path: string): string => `.${path}`
 
-export const getAuthHeaders = (as: string | null = accessToken.value): Record<string, string> =>
-  as === null ? {} : { authorization: `Bearer ${as}` }
+export const getAuthHeaders = (token: string | null = accessToken.value): Record<string, string> =>
+  token === null ? {} : { authorization: `Bearer ${token}` }
 
-/** Makes an idempotency key. Does not use `crypto.randomUUID`, because browsers offer it only on pages with HTTPS. */
+/** Doesn't use `crypto.randomUUID`, because browsers only provide it over HTTPS. */
 export function generateIdempotencyKey(prefix = 'page'): string {
-  const digits = Array.from(crypto.getRandomValues(new Uint8Array(12)), byte => byte.toString(16).padStart(2, '0'))
-  return `${prefix}-${digits.join('')}`
+  const hexBytes = Array.from(crypto.getRandomValues(new Uint8Array(12)), byte => byte.toString(16).padStart(2, '0'))
+  return `${prefix}-${hexBytes.join('')}`
 }
 
 export const isRetryableApiError = ({ reason, status }: ApiRequestError): boolean =>
   reason === 'UNREACHABLE' || status >= 500 || reason === 'TOO_MANY_REQUESTS'
 
-/** The most parallel requests in a batch. Browsers allow only six connections per host, and other tabs need some too. */
-const togetherMax = 4
+/** Browsers allow only six connections per host, and other tabs need some of them. */
+const maxConcurrentRequests = 4
 
 export async function forEachConcurrently<Item>(
   items: readonly Item[],
   action: (item: Item) => Promise<unknown>,
 ): Promise<void> {
-  const left = [...items]
+  const queue = [...items]
 
-  const worker = async () => {
-    for (let item = left.shift(); item !== undefined; item = left.shift()) await action(item)
+  const runWorker = async () => {
+    for (let item = queue.shift(); item !== undefined; item = queue.shift()) await action(item)
   }
 
-  await Promise.all(Array.from({ length: togetherMax }, worker))
+  await Promise.all(Array.from({ length: maxConcurrentRequests }, runWorker))
 }

@@ -2,15 +2,15 @@ import { signal } from '@preact/signals'
 
 export const dayMs = 86_400_000
 
-/** The current time on the server's clock, in ms since 1970. Payment deadlines go by that clock, not the browser's. */
+/** The server's current time, in ms since the epoch. Payment deadlines follow the server's clock, not the browser's. */
 export const serverNow = signal(Date.now())
-let aheadMs = 0
+let clockOffsetMs = 0
 
-export function syncServerClock(shopMs: number): void {
-  aheadMs = shopMs - Date.now()
-  serverNow.value = shopMs
+export function syncServerClock(serverTimeMs: number): void {
+  clockOffsetMs = serverTimeMs - Date.now()
+  serverNow.value = serverTimeMs
 }
 
 setInterval(() => {
-  serverNow.value = Date.now() + aheadMs
+  serverNow.value = Date.now() + clockOffsetMs
 }, 1000)

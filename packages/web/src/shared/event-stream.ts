@@ -1,78 +1,81 @@
 import { type EventSourceMessage, EventSourceParserStream } from 'eventsource-parser/stream'
 import { delay, getAuthHeaders, toRelativeUrl, trackServerActivity } from './api.ts'
 
-/** How long a stream may be silent before it counts as dead, in ms: the front-end sends something every 10 s. */
-const silenceMaxMs = 25_000
-const firstPauseMs = 100
-const pauseMaxMs = 2000
+/** A stream that stays silent for this long is considered dead. The frontend sends a heartbeat every 10 seconds. */
+const idleTimeoutMs = 25_000
+const initialBackoffMs = 100
+const maxBackoffMs = 2000
 
 interface EventStreamHandlers {
-  /** Called for each new connection, to read the current state: events tell only what happens from now on. */
+  /** Called on every connect to load the current state, because events only report later changes. */
   onOpen: () => Promise<void>
   onEvent: (event: EventSourceMessage) => void
   onClose?: () => void
 }
 
 /**
- * Follows server-sent events, reconnecting as needed, until the returned function is called.
+ * Subscribes to server-sent events, reconnecting as needed, until the returned function is called.
  * A hidden tab disconnects, because browsers allow only six connections per host.
- * The browser's own `EventSource` is not used, because it cannot send a token.
+ * This doesn't use the browser's `EventSource`, which can't send a token.
  */
-export function subscribeToEvents(path: string, follower: EventStreamHandlers): () => void {
-  let running = new AbortController()
+export function subscribeToEvents(path: string, handlers: EventStreamHandlers): () => void {
+  let subscription = new AbortController()
 
-  const look = () => {
-    running.abort()
-    running = new AbortController()
-    if (!document.hidden) void follow(path, follower, running.signal)
+  const restart = () => {
+    subscription.abort()
+    subscription = new AbortController()
+    if (!document.hidden) void streamEvents(path, handlers, subscription.signal)
   }
 
-  document.addEventListener('visibilitychange', look)
-  look()
+  document.addEventListener('visibilitychange', restart)
+  restart()
+
   return () => {
-    document.removeEventListener('visibilitychange', look)
-    running.abort()
+    document.removeEventListener('visibilitychange', restart)
+    subscription.abort()
   }
 }
 
-async function follow(path: string, follower: EventStreamHandlers, stopped: AbortSignal): Promise<void> {
-  for (let pause = firstPauseMs; !stopped.aborted; pause = Math.min(pauseMaxMs, pause * 2)) {
+async function streamEvents(path: string, handlers: EventStreamHandlers, stopSignal: AbortSignal): Promise<void> {
+  for (let backoffMs = initialBackoffMs; !stopSignal.aborted; backoffMs = Math.min(maxBackoffMs, backoffMs * 2)) {
     const connection = new AbortController()
     const close = () => connection.abort()
-    stopped.onabort = close
-    let silence = setTimeout(close, silenceMaxMs)
+    stopSignal.onabort = close
+    let idleTimer = setTimeout(close, idleTimeoutMs)
 
-    const heard = () => {
-      trackServerActivity(true)
-      clearTimeout(silence)
-      silence = setTimeout(close, silenceMaxMs)
+    const onActivity = () => {
+      trackServerActivity()
+      clearTimeout(idleTimer)
+      idleTimer = setTimeout(close, idleTimeoutMs)
     }
 
     try {
-      const events = await connect(path, connection.signal, heard)
-      await follower.onOpen()
-      pause = firstPauseMs
+      const reader = await connect(path, connection.signal, onActivity)
+      await handlers.onOpen()
+      backoffMs = initialBackoffMs
 
-      for (let next = await events.read(); !next.done; next = await events.read()) {
-        heard()
-        follower.onEvent(next.value)
+      for (let result = await reader.read(); !result.done; result = await reader.read()) {
+        onActivity()
+        handlers.onEvent(result.value)
       }
     } catch {
-      // The error does not matter: the page connects again, and `onOpen` then reads the current state.
+      // Every error is handled the same way: reconnect, and let `onOpen` load the current state.
     }
 
-    clearTimeout(silence)
+    clearTimeout(idleTimer)
     close()
-    if (!stopped.aborted) follower.onClose?.()
-    await delay(pause)
+    if (!stopSignal.aborted) handlers.onClose?.()
+    await delay(backoffMs)
   }
 }
 
 async function connect(path: string, signal: AbortSignal, onComment: () => void) {
-  const first = await fetch(toRelativeUrl(path), { headers: getAuthHeaders(), signal })
-  // If the token is no longer valid, connects again without a token. The next API request reports the sign-out to the user.
-  const { ok, status, body } = first.status === 401 ? await fetch(toRelativeUrl(path), { signal }) : first
-  if (!ok || body === null) throw new Error(`answered ${status}`)
+  let response = await fetch(toRelativeUrl(path), { headers: getAuthHeaders(), signal })
+  // If the token is no longer valid, connect without it. The next API request tells the user that they're signed out.
+  if (response.status === 401) response = await fetch(toRelativeUrl(path), { signal })
+
+  const { ok, status, body } = response
+  if (!ok || body === null) throw new Error(`the event stream failed with status ${status}`)
 
   const text = body.pipeThrough(new TextDecoderStream() as ReadableWritablePair<string, Uint8Array<ArrayBuffer>>)
   return text.pipeThrough(new EventSourceParserStream({ onComment })).getReader()

@@ -1,28 +1,28 @@
 import { language } from './i18n.ts'
 
-const counts = new Intl.NumberFormat(language)
+const integerFormatter = new Intl.NumberFormat(language)
 
-export const formatInteger = (number: number): string => counts.format(Math.round(number))
+export const formatInteger = (number: number): string => integerFormatter.format(Math.round(number))
 
-export const formatWithUnit = (number: number, one: string, many = `${one}s`): string =>
-  `${formatInteger(number)} ${number === 1 ? one : many}`
+export const formatWithUnit = (number: number, singular: string, plural = `${singular}s`): string =>
+  `${formatInteger(number)} ${number === 1 ? singular : plural}`
 
-/** A cache of number formats by currency, because the page formats thousands of amounts */
-const formats = new Map<string, Intl.NumberFormat>()
+/** Formatters are cached by currency, because creating one is slow and a page can format thousands of amounts. */
+const currencyFormatters = new Map<string, Intl.NumberFormat>()
 
-/** The format for sums of money: plain numbers if the shop has no currency */
+/** Returns the formatter for amounts of money. If the shop has no currency, it formats plain numbers. */
 export function getCurrencyFormatter(currency: string): Intl.NumberFormat {
-  const known = formats.get(currency)
-  if (known !== undefined) return known
+  const cached = currencyFormatters.get(currency)
+  if (cached !== undefined) return cached
 
-  const two = { minimumFractionDigits: 2, maximumFractionDigits: 2 }
-  const format = new Intl.NumberFormat(language, currency === '' ? two : { style: 'currency', currency })
-  formats.set(currency, format)
-  return format
+  const twoDecimals = { minimumFractionDigits: 2, maximumFractionDigits: 2 }
+  const formatter = new Intl.NumberFormat(language, currency === '' ? twoDecimals : { style: 'currency', currency })
+  currencyFormatters.set(currency, formatter)
+  return formatter
 }
 
-/** Writes a remaining time, such as `14:30` for 14 minutes and 30 seconds. */
+/** Formats the time remaining, such as `14:30` for 14 minutes and 30 seconds. */
 export function formatCountdown(ms: number): string {
-  const clock = new Date(Math.max(0, ms || 0)).toISOString().slice(11, 19)
-  return clock.replace(/^00:0?/, '')
+  const hoursMinutesSeconds = new Date(Math.max(0, ms || 0)).toISOString().slice(11, 19)
+  return hoursMinutesSeconds.replace(/^00:0?/, '')
 }

@@ -4,53 +4,70 @@ import { type ComponentChildren, h } from 'preact'
 export const language = document.documentElement.lang
 export const supportedLanguages = (document.documentElement.dataset.languages ?? '').split(' ')
 
-/** The language for dates and times. English is British, because `en` alone would write 6:00 PM, and 12/24 for Christmas. */
+/** The locale for dates and times. English uses `en-GB` for its 24-hour clock and day-first dates. */
 export const dateLocale = language === 'en' ? 'en-GB' : language
 
-type Names<
+/** The names that appear between `Open` and `Close` in `Text`, such as `count` in `{count} orders`. */
+type NamesBetween<
   Text,
   Open extends string,
   Close extends string,
-> = Text extends `${string}${Open}${infer Name}${Close}${infer Rest}` ? Name | Names<Rest, Open, Close> : never
+> = Text extends `${string}${Open}${infer Name}${Close}${infer Rest}` ? Name | NamesBetween<Rest, Open, Close> : never
 
-type Element = (words: ComponentChildren) => ComponentChildren
-type Values<Text> = Record<Names<Text, '{', '}'>, string | number> & Partial<Record<Names<Text, '</', '>'>, Element>>
-type Rest<Text> = [Names<Text, '{', '}'>] extends [never] ? [values?: Values<Text>] : [values: Values<Text>]
-type Said<Text> = Text extends `${string}</${string}` ? ComponentChildren : string
+type TagRenderer = (children: ComponentChildren) => ComponentChildren
+type ValueMap = Record<string, string | number | TagRenderer>
 
-const plurals = new Intl.PluralRules(language)
-const numbers = new Intl.NumberFormat(language)
+/** The values that a sentence takes: one for each placeholder, and optionally a renderer for each tag. */
+type Values<Text> = Record<NamesBetween<Text, '{', '}'>, string | number> &
+  Partial<Record<NamesBetween<Text, '</', '>'>, TagRenderer>>
+
+/** Makes the `values` argument required only if the sentence has placeholders. */
+type ValuesArg<Text> = [NamesBetween<Text, '{', '}'>] extends [never] ? [values?: Values<Text>] : [values: Values<Text>]
+
+/** A sentence with tags translates to JSX, and any other sentence to a string. */
+type Translation<Text> = Text extends `${string}</${string}` ? ComponentChildren : string
+
+const pluralRules = new Intl.PluralRules(language)
+const numberFormatter = new Intl.NumberFormat(language)
 
 /**
  * Translates and fills in a sentence. `sentence` must be a string literal, because the build swaps in the translation.
  * `{name}` inserts `values.name`, and `{count}` also selects singular or plural.
  * `<a>words</a>` inserts `values.a(words)`, or an HTML `a` element if there is no such function.
  */
-export function t<const Text extends string>(sentence: Text, ...[values]: Rest<Text>): Said<Text> {
-  // If a sentence has a plural, the build passes an object with all its forms, such as `one` and `other`.
-  const forms = sentence as string | Record<string, string>
-  const given: Record<string, string | number | Element> = values ?? {}
-  const text = typeof forms === 'string' ? forms : (forms[plurals.select(Number(given.count))] ?? forms.other ?? '')
-  const parts = fill(text, given)
+export function t<const Text extends string>(sentence: Text, ...[values]: ValuesArg<Text>): Translation<Text> {
+  const valueMap: ValueMap = values ?? {}
+  const template = selectPluralForm(sentence, Number(valueMap.count))
+  const parts = interpolate(template, valueMap)
 
-  return (parts.every(part => typeof part === 'string') ? parts.join('') : parts) as Said<Text>
+  const isPlainText = parts.every(part => typeof part === 'string')
+  return (isPlainText ? parts.join('') : parts) as Translation<Text>
 }
 
-function fill(text: string, values: Record<string, string | number | Element>): ComponentChildren[] {
-  const found = /\{(\w+)\}|<(\w+)>(.*?)<\/\2>/.exec(text)
-  if (found === null) return [text]
+/** If a sentence has a plural, the build replaces it with an object that holds its forms, such as `one` and `other`. */
+function selectPluralForm(forms: string | Record<string, string>, count: number): string {
+  if (typeof forms === 'string') return forms
+  return forms[pluralRules.select(count)] ?? forms.other ?? ''
+}
 
-  const [mark, name = '', tag = '', words = ''] = found
-  const { [name || tag]: value } = values
-  const inside = () => fill(words, values)
-  const part =
-    tag !== ''
-      ? typeof value === 'function'
-        ? value(inside())
-        : h(tag, null, inside())
-      : name === 'count'
-        ? numbers.format(Number(value))
-        : String(value)
+function interpolate(template: string, values: ValueMap): ComponentChildren[] {
+  const match = /\{(\w+)\}|<(\w+)>(.*?)<\/\2>/.exec(template)
+  if (match === null) return [template]
 
-  return [text.slice(0, found.index), part, ...fill(text.slice(found.index + mark.length), values)]
+  const [matchedText, placeholder = '', tag = '', tagContent = ''] = match
+  const before = template.slice(0, match.index)
+  const after = template.slice(match.index + matchedText.length)
+  const replacement = tag === '' ? formatPlaceholder(placeholder, values) : renderTag(tag, tagContent, values)
+
+  return [before, replacement, ...interpolate(after, values)]
+}
+
+function formatPlaceholder(name: string, values: ValueMap): string {
+  return name === 'count' ? numberFormatter.format(Number(values.count)) : String(values[name])
+}
+
+function renderTag(tag: string, content: string, values: ValueMap): ComponentChildren {
+  const render = values[tag]
+  const children = interpolate(content, values)
+  return typeof render === 'function' ? render(children) : h(tag, null, children)
 }

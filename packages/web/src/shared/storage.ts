@@ -1,76 +1,82 @@
 import { type Signal, signal } from '@preact/signals'
 
-type Kept = Pick<Storage, 'getItem' | 'setItem' | 'removeItem'>
+type KeyValueStorage = Pick<Storage, 'getItem' | 'setItem' | 'removeItem'>
 
-export const safeSessionStorage = keptIn('sessionStorage')
-export const safeLocalStorage = keptIn('localStorage')
+export const safeSessionStorage = openStorage('sessionStorage')
+export const safeLocalStorage = openStorage('localStorage')
 
-/** Opens a storage of the browser. If the browser forbids this, values are kept only until the page is closed. */
-function keptIn(area: 'localStorage' | 'sessionStorage'): Kept {
+/** Opens a browser storage area. If the browser blocks access, falls back to memory, which lasts until a reload. */
+function openStorage(area: 'localStorage' | 'sessionStorage'): KeyValueStorage {
   try {
     const storage = window[area]
     storage.getItem('')
     return storage
   } catch {
-    const texts = new Map<string, string>()
+    const items = new Map<string, string>()
     return {
-      getItem: key => texts.get(key) ?? null,
-      setItem: (key, text) => void texts.set(key, text),
-      removeItem: key => void texts.delete(key),
+      getItem: key => items.get(key) ?? null,
+      setItem: (key, text) => void items.set(key, text),
+      removeItem: key => void items.delete(key),
     }
   }
 }
 
-/** The storage key for a value of this shop. Its path is part of the key, because `/north/` and `/south/` may be two shops. */
-export const getStorageKey = (what: string): string =>
-  `bazaar-${what} ${new URL('../../../page/src', location.href).pathname}`
+/** Storage keys include the shop's URL path, because `/north/` and `/south/` may be two shops on the same origin. */
+export const getStorageKey = (name: string): string => `bazaar-${name} ${new URL('.', location.href).pathname}`
+
 export const tokenStorageKey = getStorageKey('token')
 
-/** A signal that keeps its value when the page is loaded again. The value is a map, a set, or anything that JSON can write. */
-export function persistedSignal<Value>(what: string, first: Value, area = safeSessionStorage): Signal<Value> {
-  const key = getStorageKey(what)
-  const isGroup = first instanceof Map || first instanceof Set
-  const Kind = (first as object | null)?.constructor as new (items: unknown) => Value
-  const write = (value: Value): string => JSON.stringify(isGroup ? [...(value as Iterable<unknown>)] : value)
+/** Creates a signal whose value survives a reload. The value can be a map, a set, or anything JSON-serializable. */
+export function persistedSignal<Value>(name: string, initialValue: Value, storage = safeSessionStorage): Signal<Value> {
+  const key = getStorageKey(name)
+  const isCollection = initialValue instanceof Map || initialValue instanceof Set
+  const Collection = (initialValue as object | null)?.constructor as new (items: unknown) => Value
+  const serialize = (value: Value): string => JSON.stringify(isCollection ? [...(value as Iterable<unknown>)] : value)
 
-  const read = (): Value => {
-    const stored = JSON.parse(area.getItem(key) ?? write(first))
-    return isGroup ? new Kind(stored) : stored
+  const load = (): Value => {
+    const stored = JSON.parse(storage.getItem(key) ?? serialize(initialValue))
+    return isCollection ? new Collection(stored) : stored
   }
 
-  const kept = signal(read())
-  /** The last stored text. An unchanged value is not written again, because that could overwrite another tab's change. */
-  let known = write(kept.peek())
-  kept.subscribe(value => {
-    const text = write(value)
-    if (text !== known) area.setItem(key, text)
-    known = text
+  const state = signal(load())
+
+  // The text that was stored last. Writing an unchanged value again could overwrite another tab's change.
+  let lastSaved = serialize(state.peek())
+  state.subscribe(value => {
+    const text = serialize(value)
+    if (text !== lastSaved) storage.setItem(key, text)
+    lastSaved = text
   })
+
   addEventListener('storage', event => {
-    if (event.storageArea !== area || event.key !== key) return
-    const value = read()
-    known = write(value)
-    kept.value = value
+    if (event.storageArea !== storage || event.key !== key) return
+    const value = load()
+    lastSaved = serialize(value)
+    state.value = value
   })
 
-  return kept
+  return state
 }
 
+/** Sets an entry of a map that is held in a signal. A null value deletes the entry. */
 export function setMapEntry<Key, Value>(map: Signal<ReadonlyMap<Key, Value>>, key: Key, value: Value | null): void {
-  const next = new Map(map.peek())
-  if (value === null) next.delete(key)
-  else next.set(key, value)
-  map.value = next
+  const updated = new Map(map.peek())
+  if (value === null) updated.delete(key)
+  else updated.set(key, value)
+  map.value = updated
 }
 
-/** The token for API requests. A token entered by hand is kept per browser tab; one from a sign-in link is shared by all tabs. */
+/** The token for API requests. A typed-in token is stored per tab; one from a sign-in link is shared by all tabs. */
 export const accessToken = signal<string | null>(
   safeSessionStorage.getItem(tokenStorageKey) ?? safeLocalStorage.getItem(tokenStorageKey),
 )
 
-export function saveAccessToken(given: string | null, isSession = false): void {
+export function saveAccessToken(token: string | null, isSession = false): void {
   safeSessionStorage.removeItem(tokenStorageKey)
-  if (given === null) safeLocalStorage.removeItem(tokenStorageKey)
-  else (isSession ? safeLocalStorage : safeSessionStorage).setItem(tokenStorageKey, given)
-  accessToken.value = given
+
+  if (token === null) safeLocalStorage.removeItem(tokenStorageKey)
+  else if (isSession) safeLocalStorage.setItem(tokenStorageKey, token)
+  else safeSessionStorage.setItem(tokenStorageKey, token)
+
+  accessToken.value = token
 }

@@ -1,4 +1,5 @@
 import { t } from '../shared/i18n.ts'
+import type { StorefrontProduct } from '../shared/store-types.ts'
 import { Button, Link } from '../shared/ui/components.tsx'
 import {
   beginCheckout,
@@ -12,40 +13,41 @@ import {
   understockedLines,
   updateCartQuantities,
 } from './cart.ts'
-import { formatStorePrice, getDisplayName, productGroups, type StorefrontProduct, storeInfo } from './catalog.ts'
+import { formatStorePrice, getDisplayName, productGroups, storeInfo } from './catalog.ts'
 import { CartQuantityStepper, LineItemRow, SummaryRow } from './components.tsx'
 
 export function CartView() {
   const lines = cartLines.value
-  const short = understockedLines.value
-  const { delivery = [], hasVAT = true, payMinutes = 15 } = storeInfo.value ?? {}
+  const shortages = understockedLines.value
+  const { delivery: shippingMethods = [], hasVAT = true, payMinutes = 15 } = storeInfo.value ?? {}
   if (lines.length === 0) return <h1>{t('Your basket is empty.')}</h1>
 
-  const send = (event: Event) => {
+  const submit = (event: Event) => {
     event.preventDefault()
     void beginCheckout()
   }
 
-  const goOn = () =>
-    updateCartQuantities(Object.fromEntries(short.map(({ piece, quantity }) => [piece.name, quantity])))
-  const sum = formatStorePrice(cartTotal.value)
-  const words = {
-    none: t('Order and pay {sum}', { sum }),
+  const reduceToAvailable = () =>
+    updateCartQuantities(Object.fromEntries(shortages.map(({ product, quantity }) => [product.name, quantity])))
+
+  const total = formatStorePrice(cartTotal.value)
+  const submitLabels = {
+    none: t('Order and pay {sum}', { sum: total }),
     asking: t('One moment…'),
     waiting: t('It is your turn soon…'),
   }
 
   return (
-    <form onSubmit={send}>
+    <form onSubmit={submit}>
       <h1>{t('Your basket')}</h1>
       <div role="alert">
-        {short.length > 0 && (
+        {shortages.length > 0 && (
           <p class="tell">
-            {short.map(({ piece, quantity: count }) => (
-              <b key={piece.name}>
-                {count > 0
-                  ? t('Only {count} of “{title}” are left.', { count, title: getDisplayName(piece) })
-                  : t('The last “{title}” has just been sold.', { title: getDisplayName(piece) })}{' '}
+            {shortages.map(({ product, quantity }) => (
+              <b key={product.name}>
+                {quantity > 0
+                  ? t('Only {count} of “{title}” are left.', { count: quantity, title: getDisplayName(product) })
+                  : t('The last “{title}” has just been sold.', { title: getDisplayName(product) })}{' '}
               </b>
             ))}
             {t('You have not paid anything.')}
@@ -54,31 +56,31 @@ export function CartView() {
         {checkoutError.value && <p class="tell">{checkoutError.value}</p>}
       </div>
       <ul class="pieces">
-        {lines.map(({ piece, quantity }) => (
+        {lines.map(({ product, quantity }) => (
           <LineItemRow
-            key={piece.name}
-            imageSrc={piece.picture}
-            title={getDisplayName(piece)}
-            sum={quantity > 0 ? formatStorePrice(quantity * piece.price) : t('Sold out')}
+            key={product.name}
+            imageSrc={product.picture}
+            title={getDisplayName(product)}
+            amount={quantity > 0 ? formatStorePrice(quantity * product.price) : t('Sold out')}
           >
-            {quantity > 0 ? <CartQuantityStepper product={piece} /> : <Instead of={piece} />}
+            {quantity > 0 ? <CartQuantityStepper product={product} /> : <AlternativeSizeButton soldOut={product} />}
           </LineItemRow>
         ))}
       </ul>
       <fieldset class="ways" aria-label={t('Delivery')}>
-        {delivery.map(each => (
-          <label key={each.title}>
+        {shippingMethods.map(method => (
+          <label key={method.title}>
             <input
               type="radio"
               name="way"
-              checked={each === selectedShippingMethod.value}
-              onChange={() => selectShippingMethod(each)}
+              checked={method === selectedShippingMethod.value}
+              onChange={() => selectShippingMethod(method)}
             />
             <span>
-              {each.title}
-              <small>{each.text}</small>
+              {method.title}
+              <small>{method.text}</small>
             </span>
-            <span>{each.price > 0 ? formatStorePrice(each.price) : t('free')}</span>
+            <span>{method.price > 0 ? formatStorePrice(method.price) : t('free')}</span>
           </label>
         ))}
       </fieldset>
@@ -91,16 +93,21 @@ export function CartView() {
       </p>
       <div class="bar">
         <Link to="#all" label={t('Back')} />
-        {short.length > 0 ? (
-          // The `key` stops Preact from reusing this button as the submit button below, which would submit the form mid-click.
-          <Button key="go on" class="main" onClick={goOn} label={t('Go on with the rest, {sum}', { sum })} />
+        {shortages.length > 0 ? (
+          // Without distinct keys, Preact would turn this into the submit button mid-click and submit the form.
+          <Button
+            key="go on"
+            class="main"
+            onClick={reduceToAvailable}
+            label={t('Go on with the rest, {sum}', { sum: total })}
+          />
         ) : (
           <Button
             key="order"
             class="main"
             type="submit"
             disabled={checkoutStatus.value !== 'none'}
-            label={words[checkoutStatus.value]}
+            label={submitLabels[checkoutStatus.value]}
           />
         )}
       </div>
@@ -109,21 +116,20 @@ export function CartView() {
 }
 
 /** Offers another size of a product that is sold out. */
-function Instead({ of: gone }: { of: StorefrontProduct }) {
-  const { variants = [] } =
-    productGroups.value.find(({ variants }) => variants.some(({ product }) => product.name === gone.name)) ?? {}
-  const at = variants.findIndex(({ product }) => product.name === gone.name)
+function AlternativeSizeButton({ soldOut }: { soldOut: StorefrontProduct }) {
+  const isSoldOutVariant = ({ product }: { product: StorefrontProduct }) => product.name === soldOut.name
+  const variants = productGroups.value.find(group => group.variants.some(isSoldOutVariant))?.variants ?? []
+  const index = variants.findIndex(isSoldOutVariant)
 
-  // The next larger size, or else the next smaller one.
-  const next = [...variants.slice(at + 1), ...variants.slice(0, at).reverse()].find(
-    ({ product }) => getAvailableQuantity(product) > 0,
-  )
-  if (next === undefined) return null
+  // Prefer the next larger size, and fall back to the next smaller one.
+  const candidates = [...variants.slice(index + 1), ...variants.slice(0, index).reverse()]
+  const alternative = candidates.find(({ product }) => getAvailableQuantity(product) > 0)
+  if (alternative === undefined) return null
 
-  const { size, product } = next
+  const { size, product } = alternative
   return (
     <Button
-      onClick={() => updateCartQuantities({ [gone.name]: 0, [product.name]: 1 })}
+      onClick={() => updateCartQuantities({ [soldOut.name]: 0, [product.name]: 1 })}
       label={t('Take {size} instead', { size })}
     />
   )

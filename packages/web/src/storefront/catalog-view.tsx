@@ -2,45 +2,40 @@ import { useState } from 'preact/hooks'
 import { dayMs, serverNow } from '../shared/clock.ts'
 import { formatCountdown } from '../shared/format.ts'
 import { dateLocale, t } from '../shared/i18n.ts'
+import type { StorefrontProduct } from '../shared/store-types.ts'
 import { Button, Link } from '../shared/ui/components.tsx'
 import { cart, cartLines, cartSubtotal, getAvailableQuantity, updateCartQuantities } from './cart.ts'
-import {
-  formatStorePrice,
-  type ProductGroup,
-  productGroups,
-  type StorefrontProduct,
-  storeInfo,
-  storeState,
-} from './catalog.ts'
+import { formatStorePrice, type ProductGroup, productGroups, storeInfo, storeState } from './catalog.ts'
 import { CartQuantityStepper, ProductImage } from './components.tsx'
 
-/** With this many units or more, the page does not say how many are left. */
-const manyUnits = 10
+/** The remaining stock is shown only when it's below this number. */
+const lowStockThreshold = 10
 
 export function CatalogView() {
   const { name = '', text = '', hasVAT = true } = storeInfo.value ?? {}
   const state = storeState.value
-  const count = cartLines.value.reduce((sum, { quantity }) => sum + quantity, 0)
+  const cartUnits = cartLines.value.reduce((sum, { quantity }) => sum + quantity, 0)
+
   return (
     <>
       <div class="intro">
         <h1>{name}</h1>
-        {state === 'soon' && <Opening at={new Date(storeInfo.value?.opens ?? '')} />}
+        {state === 'soon' && <LaunchCountdown opensAt={new Date(storeInfo.value?.opens ?? '')} />}
         <p class="text">{text}</p>
         {state === 'closed' && <p class="tell">{t('The shop is closed right now.')}</p>}
         {state === 'down' && <p class="tell">{t('The shop cannot take money right now. Here you see when it can.')}</p>}
       </div>
       <ul class="goods">
-        {productGroups.value.map(card => (
-          <Item key={card.title} {...card} />
+        {productGroups.value.map(group => (
+          <ProductCard key={group.title} {...group} />
         ))}
       </ul>
       <p class="small quiet">
         {hasVAT ? t('All prices with VAT, plus delivery.') : t('Plus delivery. A small business charges no VAT.')}
       </p>
-      {state !== 'soon' && count > 0 && (
+      {state !== 'soon' && cartUnits > 0 && (
         <aside class="bar" aria-label={t('Your basket')}>
-          <span>{t('{count} pieces', { count })}</span>
+          <span>{t('{count} pieces', { count: cartUnits })}</span>
           <b class="large">{formatStorePrice(cartSubtotal.value)}</b>
           <Link class="link main" to="#basket" label={t('Check out')} />
         </aside>
@@ -49,16 +44,18 @@ export function CatalogView() {
   )
 }
 
-function Opening({ at }: { at: Date }) {
-  const left = at.getTime() - serverNow.value
-  const time = at.toLocaleTimeString(dateLocale, { timeStyle: 'short' })
-  const date = at.toLocaleDateString(dateLocale, { weekday: 'long', day: 'numeric', month: 'long' })
-  const isToday = at.toDateString() === new Date(serverNow.value).toDateString()
+function LaunchCountdown({ opensAt }: { opensAt: Date }) {
+  const remainingMs = opensAt.getTime() - serverNow.value
+  const time = opensAt.toLocaleTimeString(dateLocale, { timeStyle: 'short' })
+  const date = opensAt.toLocaleDateString(dateLocale, { weekday: 'long', day: 'numeric', month: 'long' })
+  const isToday = opensAt.toDateString() === new Date(serverNow.value).toDateString()
 
   return (
     <>
       <p class="clock" role="timer">
-        {left > dayMs ? t('{count} days', { count: Math.floor(left / dayMs) }) : formatCountdown(left)}
+        {remainingMs > dayMs
+          ? t('{count} days', { count: Math.floor(remainingMs / dayMs) })
+          : formatCountdown(remainingMs)}
       </p>
       <p>
         {isToday ? t('Opens today at {time}.', { time }) : t('Opens on {date} at {time}.', { date, time })}{' '}
@@ -68,32 +65,38 @@ function Opening({ at }: { at: Date }) {
   )
 }
 
-function Item({ title, variants }: ProductGroup) {
-  const [chosen, choose] = useState('')
-  const all = variants.map(({ product }) => product)
-  const piece = all.find(({ name }) => all.length === 1 || name === chosen)
-  const lowest = Math.min(...all.map(({ price }) => price))
-  const isRange = piece === undefined && all.some(({ price }) => price > lowest)
-  const isOut = all.every(each => getAvailableQuantity(each) === 0)
-  const text = (piece ?? all[0])?.text
+function ProductCard({ title, variants }: ProductGroup) {
+  const [selectedName, setSelectedName] = useState('')
+  const products = variants.map(({ product }) => product)
+  const selected = products.length === 1 ? products[0] : products.find(({ name }) => name === selectedName)
+  const description = (selected ?? products[0])?.text
 
-  const add = (event: Event) => {
+  const lowestPrice = Math.min(...products.map(({ price }) => price))
+  const hasPriceRange = selected === undefined && products.some(({ price }) => price > lowestPrice)
+
+  const isSoldOut = products.every(product => getAvailableQuantity(product) === 0)
+  const canOrder = storeState.value === 'open' && !isSoldOut
+  const isInCart = selected !== undefined && Boolean(cart.value.units[selected.name])
+
+  const addToCart = (event: Event) => {
     event.preventDefault()
-    if (piece !== undefined) updateCartQuantities({ [piece.name]: 1 })
+    if (selected !== undefined) updateCartQuantities({ [selected.name]: 1 })
   }
 
   return (
-    <li class={isOut ? 'out' : ''}>
-      <ProductImage src={piece?.picture ?? all.find(({ picture }) => picture)?.picture} title={title} />
+    <li class={isSoldOut ? 'out' : ''}>
+      <ProductImage src={selected?.picture ?? products.find(({ picture }) => picture)?.picture} title={title} />
       <div class="line">
         <h2>{title}</h2>
         <span>
-          {isRange ? t('from {price}', { price: formatStorePrice(lowest) }) : formatStorePrice(piece?.price ?? lowest)}
+          {hasPriceRange
+            ? t('from {price}', { price: formatStorePrice(lowestPrice) })
+            : formatStorePrice(selected?.price ?? lowestPrice)}
         </span>
       </div>
-      {text && <p class="text small quiet">{text}</p>}
-      <form onSubmit={add}>
-        {all.length > 1 && (
+      {description && <p class="text small quiet">{description}</p>}
+      <form onSubmit={addToCart}>
+        {products.length > 1 && (
           <fieldset class="sizes" aria-label={title}>
             {variants.map(({ size, product }) => (
               <label key={product.name}>
@@ -102,38 +105,36 @@ function Item({ title, variants }: ProductGroup) {
                   name="size"
                   required
                   disabled={getAvailableQuantity(product) === 0}
-                  onChange={() => choose(product.name)}
+                  onChange={() => setSelectedName(product.name)}
                 />
                 <span>{size}</span>
               </label>
             ))}
           </fieldset>
         )}
-        {storeState.value !== 'open' || isOut ? null : piece !== undefined && cart.value.units[piece.name] ? (
-          <CartQuantityStepper product={piece} />
-        ) : (
-          <Button type="submit" aria-label={t('Add {title}', { title })} label={t('Add')} />
-        )}
-        <Left pieces={piece === undefined ? all : [piece]} />
+        {canOrder && isInCart && <CartQuantityStepper product={selected} />}
+        {canOrder && !isInCart && <Button type="submit" aria-label={t('Add {title}', { title })} label={t('Add')} />}
+        <StockHint products={selected === undefined ? products : [selected]} />
         {variants.map(({ size, product }) => (
-          <SoldOut key={size} size={size} piece={product} />
+          <SoldOutNotice key={size} size={size} product={product} />
         ))}
       </form>
     </li>
   )
 }
 
-function Left({ pieces }: { pieces: readonly StorefrontProduct[] }) {
-  const count = pieces.reduce((sum, piece) => sum + getAvailableQuantity(piece), 0)
+function StockHint({ products }: { products: readonly StorefrontProduct[] }) {
+  const count = products.reduce((sum, product) => sum + getAvailableQuantity(product), 0)
   if (count === 0) return null
   if (storeState.value === 'soon') return <small>{t('{count} pieces', { count })}</small>
-  return count < manyUnits ? <small class="safe">{t('{count} left', { count })}</small> : null
+  return count < lowStockThreshold ? <small class="safe">{t('{count} left', { count })}</small> : null
 }
 
-/** The "Sold out" notice for a product or one of its sizes. Mentions units in unpaid baskets, which may become available. */
-function SoldOut({ size, piece }: { size: string; piece: StorefrontProduct }) {
-  const { inBaskets: count } = piece
-  if (getAvailableQuantity(piece) > 0 || (size !== '' && count === 0)) return null
+/** Says that a product or size is sold out, and mentions units in unpaid carts, which may become available again. */
+function SoldOutNotice({ size, product }: { size: string; product: StorefrontProduct }) {
+  const count = product.inBaskets
+  if (getAvailableQuantity(product) > 0 || (size !== '' && count === 0)) return null
+
   return (
     <p class="small quiet">
       <b>{size === '' ? t('Sold out.') : t('{size} is sold out.', { size })}</b>{' '}

@@ -1,39 +1,30 @@
-import type { Product } from '@bazaar/contract'
 import { computed, signal } from '@preact/signals'
-import type { StoreSettingsResponse } from '../admin/settings/online-store/store-settings.ts'
 import { catchApiError, requestWithRetry } from '../shared/api.ts'
 import { serverNow, syncServerClock } from '../shared/clock.ts'
 import { getCurrencyFormatter } from '../shared/format.ts'
 import { language } from '../shared/i18n.ts'
+import type { StorefrontProduct, StoreSettingsResponse } from '../shared/store-types.ts'
 
-/** How often the page reads how many units are left, in ms: in an open store, in a closed store, and in a hidden page */
-const pauses = { open: 4_000, closed: 15_000, hidden: 60_000 }
+/** How often the stock is polled in an open store, in a closed store, and in a hidden tab. */
+const pollIntervalsMs = { open: 4_000, closed: 15_000, hidden: 60_000 }
 
 type StoreInfo = Omit<StoreSettingsResponse, 'stripe' | 'mail' | 'isCopy'> & { now: number }
 export type StorefrontShippingMethod = StoreInfo['delivery'][number]
 
-export interface StorefrontProduct extends Product {
-  /** Units in baskets that are not paid yet. */
-  inBaskets: number
-  text?: string
-  /** The path of the picture, relative to the page */
-  picture?: string
-}
-
 export const storeInfo = signal<StoreInfo | null>(null)
 export const storefrontProducts = signal<ReadonlyMap<string, StorefrontProduct>>(new Map())
 
-/** The store's state. It switches to `open` locally at opening time, so that thousands of browsers need not ask at once. */
+/** The store's state. It switches to `open` locally at launch, so thousands of browsers don't all ask at once. */
 export const storeState = computed(() => {
   const { state, opens } = storeInfo.value ?? { state: 'none', opens: null }
   return state === 'soon' && serverNow.value >= Date.parse(opens ?? '') ? 'open' : state
 })
 
-export const formatStorePrice = (sum: number): string =>
-  getCurrencyFormatter(storeInfo.value?.currency ?? '').format(sum)
+export const formatStorePrice = (amount: number): string =>
+  getCurrencyFormatter(storeInfo.value?.currency ?? '').format(amount)
 export const getDisplayName = ({ name, title = name }: StorefrontProduct): string => title
 
-/** Sends a GET without a token, so that the owner, too, sees what customers see. */
+/** Sends a GET without a token, so even the owner sees what customers see. */
 export const getAnonymously = <T>(path: string): Promise<T> => requestWithRetry('GET', path, { authToken: null })
 
 export async function loadStoreInfo(): Promise<void> {
@@ -44,53 +35,69 @@ export async function loadStoreInfo(): Promise<void> {
 
 export async function loadStorefrontProducts(): Promise<void> {
   const { data, state } = await getAnonymously<{ data: StorefrontProduct[]; state: string }>('/store/products')
-  storefrontProducts.value = new Map(data.map(piece => [piece.name, piece]))
+  storefrontProducts.value = new Map(data.map(product => [product.name, product]))
   if (state !== storeState.value) await loadStoreInfo()
 }
 
+/** Polls the products for as long as the page is open, and immediately when the tab becomes visible again. */
 export async function pollStorefrontProducts(): Promise<void> {
   let wake = () => {}
-  document.addEventListener('visibilitychange', () => document.hidden || wake())
-  for (;;) {
-    // Errors are ignored: the page keeps its old data until the next poll.
+  document.addEventListener('visibilitychange', () => {
+    if (!document.hidden) wake()
+  })
+
+  while (true) {
+    // After an error, the page keeps its old data until the next poll.
     await catchApiError(loadStorefrontProducts)
-    const pause = pauses[document.hidden ? 'hidden' : storeState.value === 'open' ? 'open' : 'closed']
+
     await new Promise<void>(resolve => {
       wake = resolve
-      // The pause is random. Otherwise 2,000 pages that were opened together would always ask together.
-      setTimeout(resolve, pause * (0.5 + Math.random()))
+      // Without jitter, 2,000 pages that were opened together would always poll together.
+      setTimeout(resolve, getPollIntervalMs() * (0.5 + Math.random()))
     })
   }
 }
 
-/** One product card: the sizes of one article, such as `Tour shirt, red, M` and `Tour shirt, red, L`. */
+function getPollIntervalMs(): number {
+  if (document.hidden) return pollIntervalsMs.hidden
+  return storeState.value === 'open' ? pollIntervalsMs.open : pollIntervalsMs.closed
+}
+
+/** The products on one card: the sizes of one item, such as `Tour shirt, red, M` and `Tour shirt, red, L`. */
 export type ProductGroup = { title: string; variants: { size: string; product: StorefrontProduct }[] }
 
 export const productGroups = computed((): ProductGroup[] => {
   const groups = new Map<string, ProductGroup['variants']>()
-  for (const piece of storefrontProducts.value.values()) {
-    // A product without a size gets a card of its own. Its group key starts with a line break, which no real title has.
-    const [, title = `\n${piece.name}`, size = ''] = /^(.+)(?: - |, )(.+)$/.exec(getDisplayName(piece)) ?? []
-    groups.set(title, [...(groups.get(title) ?? []), { size, product: piece }])
+  for (const product of storefrontProducts.value.values()) {
+    // A product without a size gets its own card. Its key starts with a line break, which no real title has.
+    const [, title = `\n${product.name}`, size = ''] = /^(.+)(?: - |, )(.+)$/.exec(getDisplayName(product)) ?? []
+    groups.set(title, [...(groups.get(title) ?? []), { size, product: product }])
   }
 
-  return [...groups].map(([title, sizes]) =>
-    sizes.length > 1
-      ? { title, variants: sizes.sort((one, other) => compareSizes(one.size, other.size)) }
-      : {
-          title: sizes.map(({ product }) => getDisplayName(product)).join(),
-          variants: sizes.map(each => ({ ...each, size: '' })),
-        },
-  )
+  return Array.from(groups, ([title, variants]) => toProductGroup(title, variants))
 })
 
-const inOrder = new Intl.Collator(language, { numeric: true })
+function toProductGroup(title: string, variants: ProductGroup['variants']): ProductGroup {
+  const [first] = variants
+  if (first !== undefined && variants.length === 1) {
+    // With only one variant there is nothing to choose, so what looked like a size is just part of the title.
+    return { title: getDisplayName(first.product), variants: [{ ...first, size: '' }] }
+  }
 
-/** Sorts sizes as XS, S, M, L, XL, 2XL, and other texts as in a dictionary, with 9 before 10. */
-const compareSizes = (one: string, other: string): number => rankOf(one) - rankOf(other) || inOrder.compare(one, other)
+  return { title, variants: variants.sort((a, b) => compareSizes(a.size, b.size)) }
+}
 
-function rankOf(size: string): number {
-  const [, times, more = '', letter] = /^(\d?)(X*)([SML])$/i.exec(size) ?? []
-  const far = 1 + (Number(times) || more.length)
-  return letter === undefined ? Number.NaN : ({ S: -far, M: 0, L: far }[letter.toUpperCase()] ?? 0)
+const collator = new Intl.Collator(language, { numeric: true })
+
+/** Sorts clothing sizes as XS, S, M, L, XL, 2XL, and anything else alphabetically, with 9 before 10. */
+const compareSizes = (a: string, b: string): number => getSizeRank(a) - getSizeRank(b) || collator.compare(a, b)
+
+/** Returns how many steps a size is from M: -2 for XS, 1 for L, 3 for 2XL. Returns NaN if it isn't a clothing size. */
+function getSizeRank(size: string): number {
+  const [, multiplier, xPrefix = '', letter] = /^(\d?)(X*)([SML])$/.exec(size.toUpperCase()) ?? []
+  if (letter === undefined) return Number.NaN
+  if (letter === 'M') return 0
+
+  const steps = 1 + (Number(multiplier) || xPrefix.length)
+  return letter === 'S' ? -steps : steps
 }

@@ -1,7 +1,8 @@
 import { t } from '../shared/i18n.ts'
+import type { StorefrontProduct } from '../shared/store-types.ts'
 import { QuantityStepper, type Slots } from '../shared/ui/components.tsx'
 import { cart, getAvailableQuantity, updateCartQuantities } from './cart.ts'
-import { formatStorePrice, getDisplayName, type StorefrontProduct } from './catalog.ts'
+import { formatStorePrice, getDisplayName } from './catalog.ts'
 
 export const ProductImage = ({ src, title = '' }: { src: string | undefined; title?: string }) => (
   <div class="picture" aria-hidden="true">
@@ -9,28 +10,22 @@ export const ProductImage = ({ src, title = '' }: { src: string | undefined; tit
   </div>
 )
 
-type BoughtProps = Slots<'title' | 'sum' | 'children'> & { imageSrc: string | undefined }
+type LineItemRowProps = Slots<'title' | 'amount' | 'children'> & { imageSrc: string | undefined }
 
-export const LineItemRow = ({ imageSrc, title, sum, children }: BoughtProps) => (
+export const LineItemRow = ({ imageSrc, title, amount, children }: LineItemRowProps) => (
   <li>
     <ProductImage src={imageSrc} />
     <span>
       <b>{title}</b>
       {children}
     </span>
-    <span>{sum}</span>
+    <span>{amount}</span>
   </li>
 )
 
-export const SummaryRow = ({
-  label,
-  amount,
-  isTotal = false,
-}: {
-  label: string
-  amount: number
-  isTotal?: boolean
-}) => (
+type SummaryRowProps = { label: string; amount: number; isTotal?: boolean }
+
+export const SummaryRow = ({ label, amount, isTotal = false }: SummaryRowProps) => (
   <p class={isTotal ? 'line large total' : 'line'}>
     <span>{label}</span>
     <span>{amount === 0 ? t('free') : formatStorePrice(amount)}</span>
@@ -39,14 +34,16 @@ export const SummaryRow = ({
 
 export function CartQuantityStepper({ product }: { product: StorefrontProduct }) {
   const { name, perCustomer = Infinity } = product
-  const [units, max] = [cart.value.units[name] ?? 0, Math.min(getAvailableQuantity(product), perCustomer)]
+  const quantity = cart.value.units[name] ?? 0
+  const max = Math.min(getAvailableQuantity(product), perCustomer)
+
   return (
     <QuantityStepper
       class="steps"
       productTitle={getDisplayName(product)}
-      quantity={units}
+      quantity={quantity}
       max={max}
-      onChange={units => updateCartQuantities({ [name]: units })}
+      onChange={quantity => updateCartQuantities({ [name]: quantity })}
     />
   )
 }

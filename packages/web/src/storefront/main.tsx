@@ -11,27 +11,27 @@ import { CatalogView } from './catalog-view.tsx'
 import { checkPreviousCheckout, OrderStatusView, pollCheckoutOrder } from './order-status-view.tsx'
 import { WithdrawalView } from './withdrawal-view.tsx'
 
-/** The owner's page used to be at the storefront's URL. Old links with these hashes are redirected to it. */
-const ofOwner = /^#(shop|pack|orders|day|products|online|access|people|cluster|state|start)\b|^#(code|token)=/
+/** A shop without an online store serves the admin at this URL, so saved admin links are redirected to it. */
+const adminHashPattern = /^#(shop|pack|orders|day|products|online|access|people|cluster|state|start)\b|^#(code|token)=/
 
-/** The URL's hash: `basket`, `withdraw` or `page/Imprint`. Any other value shows the products. */
-const place = signal('')
-const paid = new URLSearchParams(location.search).get('paid')
+/** The URL's hash: `basket`, `withdraw`, or a policy such as `page/Imprint`. Any other value shows the products. */
+const currentHash = signal('')
+const checkoutSessionId = new URLSearchParams(location.search).get('paid')
 
-function read(): void {
-  if (ofOwner.test(location.hash)) location.replace(`shop${location.hash}`)
-  place.value = location.hash.slice(1)
+function syncHash(): void {
+  if (adminHashPattern.test(location.hash)) location.replace(`shop${location.hash}`)
+  currentHash.value = location.hash.slice(1)
 }
 
-function Store() {
+function Storefront() {
   if (storeInfo.value === null) {
     return (
       <main>{isServerUnresponsive.value && <h1>{t('The shop does not answer. This page keeps trying.')}</h1>}</main>
     )
   }
 
-  const { name, pages, isTest } = storeInfo.value
-  const view = viewAt(place.value)
+  const { name, pages: policies, isTest } = storeInfo.value
+  const view = renderView(currentHash.value)
   return (
     <>
       <header>
@@ -44,57 +44,58 @@ function Store() {
       </header>
       <main class={view === null ? 'wide' : ''}>{view ?? <CatalogView />}</main>
       <nav class="small quiet" aria-label={t('More about this shop')}>
-        {pages.map(({ title }) => (
+        {policies.map(({ title }) => (
           <Link key={title} class="" to={`#page/${encodeURIComponent(title)}`} label={title} />
         ))}
         <a href="#withdraw">{t('Withdraw from contract here')}</a>
-        {supportedLanguages.filter(each => each !== language).map(linkTo)}
+        {supportedLanguages.filter(code => code !== language).map(renderLanguageLink)}
       </nav>
     </>
   )
 }
 
-function viewAt(at: string) {
-  if (at === 'basket') return <CartView />
-  if (at === 'withdraw') return <WithdrawalView checkoutSessionId={paid} />
-  if (at === '' && paid !== null) return <OrderStatusView />
+/** Returns the view for a hash, or null for the product catalog. */
+function renderView(hash: string) {
+  if (hash === 'basket') return <CartView />
+  if (hash === 'withdraw') return <WithdrawalView checkoutSessionId={checkoutSessionId} />
+  if (hash === '' && checkoutSessionId !== null) return <OrderStatusView />
 
-  const page = storeInfo.value?.pages.find(({ title }) => at === `page/${encodeURIComponent(title)}`)
-  if (page === undefined) return null
+  const policy = storeInfo.value?.pages.find(({ title }) => hash === `page/${encodeURIComponent(title)}`)
+  if (policy === undefined) return null
   return (
     <>
-      <h1>{page.title}</h1>
-      <p class="text why">{page.text}</p>
+      <h1>{policy.title}</h1>
+      <p class="text why">{policy.text}</p>
     </>
   )
 }
 
-function linkTo(other: string) {
+function renderLanguageLink(code: string) {
   const url = new URL(location.href)
-  url.searchParams.set('lang', other)
+  url.searchParams.set('lang', code)
   return (
-    <a key={other} href={url.href} lang={other}>
-      {new Intl.DisplayNames(other, { type: 'language' }).of(other)}
+    <a key={code} href={url.href} lang={code}>
+      {new Intl.DisplayNames(code, { type: 'language' }).of(code)}
     </a>
   )
 }
 
-read()
+syncHash()
 
-// After a click on a link, the page scrolls to the top. After “Back”, the browser scrolls to where the customer was.
-let isLink = false
+// Scroll to the top after a click on a link. After Back, let the browser restore the scroll position.
+let wasLinkClicked = false
 
 addEventListener('click', ({ target }) => {
-  isLink = (target as Element).closest('a') !== null
+  wasLinkClicked = (target as Element).closest('a') !== null
 })
 
 addEventListener('hashchange', () => {
-  read()
-  if (isLink) scrollTo(0, 0)
-  isLink = false
+  syncHash()
+  if (wasLinkClicked) scrollTo(0, 0)
+  wasLinkClicked = false
 })
 
-// After “Back”, the browser may show the page as it was hours ago. So the page loads itself again.
+// After Back, the browser may restore the page as it was hours ago, so reload it.
 addEventListener('pageshow', ({ persisted }) => {
   if (persisted) location.reload()
 })
@@ -105,6 +106,6 @@ effect(() => {
 
 installFocusRecovery()
 installClickGuard()
-render(<Store />, document.body)
+render(<Storefront />, document.body)
 void pollStorefrontProducts()
-void (paid === null ? checkPreviousCheckout() : pollCheckoutOrder(paid))
+void (checkoutSessionId === null ? checkPreviousCheckout() : pollCheckoutOrder(checkoutSessionId))

@@ -2,17 +2,18 @@ import type { Extra, OrderDetails } from '@bazaar/contract'
 import { signal } from '@preact/signals'
 import { catchApiError, delay } from '../shared/api.ts'
 import { dateLocale, t } from '../shared/i18n.ts'
+import type { StorefrontProduct } from '../shared/store-types.ts'
 import { Link } from '../shared/ui/components.tsx'
 import { cart, clearCheckoutSession, getStorefrontUrl } from './cart.ts'
-import { formatStorePrice, getAnonymously, type StorefrontProduct, storefrontProducts } from './catalog.ts'
+import { formatStorePrice, getAnonymously, storefrontProducts } from './catalog.ts'
 import { LineItemRow, SummaryRow } from './components.tsx'
 
-/** How often the page asks about an order, in ms: while the payment is being confirmed, and after that */
-const pauses = { unpaid: 2_000, later: 60_000 }
+/** How often an order is polled while its payment is being confirmed, and afterward. */
+const pollIntervalsMs = { confirming: 2_000, settled: 60_000 }
 
 interface CheckoutOrder extends Pick<OrderDetails, 'number' | 'total'> {
   state: 'unpaid' | 'paid' | 'packed' | 'refunded' | 'ended'
-  /** The customer pays by a bank debit, which takes some days. */
+  /** True if the customer pays by bank debit, which takes a few days. */
   isSlow: boolean
   lines: readonly Pick<StorefrontProduct, 'name' | 'title' | 'quantity' | 'price'>[]
   extras: readonly Extra[]
@@ -21,54 +22,61 @@ interface CheckoutOrder extends Pick<OrderDetails, 'number' | 'total'> {
 }
 
 export const checkoutOrder = signal<CheckoutOrder | null>(null)
-const isUnknown = signal(false)
+const isNotFound = signal(false)
 
-/** True if the customer paid so late that the goods had gone to somebody else, and got his money back. */
-const isLate = signal(false)
+/** True if the payment arrived after the items had gone to someone else, so it was refunded. */
+const wasPaidTooLate = signal(false)
 
-const readOrder = async (page: string): Promise<CheckoutOrder> =>
-  (await getAnonymously<{ data: CheckoutOrder }>(`/checkout/${page}`)).data
+const fetchOrder = async (sessionId: string): Promise<CheckoutOrder> =>
+  (await getAnonymously<{ data: CheckoutOrder }>(`/checkout/${sessionId}`)).data
 
-export async function pollCheckoutOrder(page: string): Promise<void> {
-  const read = async () => {
-    const order = await readOrder(page)
-    if ((order.isSlow || order.state !== 'unpaid') && page === cart.value.page) {
-      isLate.value = order.state === 'refunded'
+/** Returns whether the customer is done with Stripe Checkout, even if a bank debit is still on its way. */
+const isCheckoutOver = (order: CheckoutOrder): boolean => order.isSlow || order.state !== 'unpaid'
+
+export async function pollCheckoutOrder(sessionId: string): Promise<void> {
+  const refresh = async () => {
+    const order = await fetchOrder(sessionId)
+    if (isCheckoutOver(order) && sessionId === cart.value.page) {
+      wasPaidTooLate.value = order.state === 'refunded'
       cart.value = { units: {} }
     }
 
     checkoutOrder.value = order
   }
 
-  while (!isUnknown.value) {
-    isUnknown.value = !document.hidden && (await catchApiError(read))?.reason === 'ORDER_NOT_FOUND'
-    const isWaiting =
-      checkoutOrder.value === null || (checkoutOrder.value.state === 'unpaid' && !checkoutOrder.value.isSlow)
-    await delay(isWaiting ? pauses.unpaid : pauses.later)
+  while (!isNotFound.value) {
+    if (!document.hidden) {
+      const error = await catchApiError(refresh)
+      isNotFound.value = error?.reason === 'ORDER_NOT_FOUND'
+    }
+
+    const isConfirming = checkoutOrder.value === null || !isCheckoutOver(checkoutOrder.value)
+    await delay(isConfirming ? pollIntervalsMs.confirming : pollIntervalsMs.settled)
   }
 }
 
-/** Checks the Stripe checkout that the customer last left. If he did pay there, redirects to the order confirmation. */
+/** Checks the Checkout Session that the customer last left. If they did pay, redirects to the order confirmation. */
 export async function checkPreviousCheckout(): Promise<void> {
-  const { page } = cart.value
-  if (page === undefined) return
-  const order = await readOrder(page).catch(() => null)
+  const { page: sessionId } = cart.value
+  if (sessionId === undefined) return
+
+  const order = await fetchOrder(sessionId).catch(() => null)
   if (order?.state === 'ended') clearCheckoutSession()
-  else if (order !== null && (order.state !== 'unpaid' || order.isSlow)) location.replace(getStorefrontUrl(page))
+  else if (order !== null && isCheckoutOver(order)) location.replace(getStorefrontUrl(sessionId))
 }
 
 export function OrderStatusView() {
   const order = checkoutOrder.value
-  if (isUnknown.value) return <h1>{t('This shop has no such order.')}</h1>
+  if (isNotFound.value) return <h1>{t('This shop has no such order.')}</h1>
   if (order === null) return <h1>{t('One moment…')}</h1>
 
   const { lines, extras, total, refunded, withdrawnAt, state } = order
-  const [head, more] = wordsFor(order)
+  const [heading, detail] = describeOrderStatus(order)
   return (
     <section>
       <div role="status">
-        <h1>{head}</h1>
-        <p class="why">{more}</p>
+        <h1>{heading}</h1>
+        <p class="why">{detail}</p>
       </div>
       {withdrawnAt && (
         <p class="tell">
@@ -81,7 +89,7 @@ export function OrderStatusView() {
             key={name}
             imageSrc={storefrontProducts.value.get(name)?.picture}
             title={title}
-            sum={formatStorePrice(quantity * price)}
+            amount={formatStorePrice(quantity * price)}
           >
             {quantity > 1 && t('{count} pieces', { count: quantity })}
           </LineItemRow>
@@ -100,14 +108,21 @@ export function OrderStatusView() {
   )
 }
 
-export const formatLongDateTime = (at: string): string =>
-  new Intl.DateTimeFormat(dateLocale, { dateStyle: 'long', timeStyle: 'medium' }).format(new Date(at))
+export const formatLongDateTime = (timestamp: string): string =>
+  new Intl.DateTimeFormat(dateLocale, { dateStyle: 'long', timeStyle: 'medium' }).format(new Date(timestamp))
 
-function wordsFor({ number, state, isSlow, total, refunded }: CheckoutOrder): readonly [string, string] {
+function describeOrderStatus({
+  number,
+  state,
+  isSlow,
+  total,
+  refunded,
+}: CheckoutOrder): readonly [title: string, detail: string] {
   const sum = formatStorePrice(refunded || total)
-  const late = isLate.value ? t('Your payment came too late, and others have bought the pieces.') : ''
-  const back = t('{sum} are on their way back to you. Banks need up to ten days.', { sum })
-  const words = {
+  const lateNote = wasPaidTooLate.value ? t('Your payment came too late, and others have bought the pieces.') : ''
+  const refundNote = t('{sum} are on their way back to you. Banks need up to ten days.', { sum })
+
+  const messages = {
     unpaid: [t('One moment…'), t('Your payment is being confirmed.')],
     slow: [
       t('Thank you, we have order {number}.', { number }),
@@ -118,9 +133,9 @@ function wordsFor({ number, state, isSlow, total, refunded }: CheckoutOrder): re
       t('Keep this link. It shows when your order is packed.'),
     ],
     packed: [t('Order {number} is packed.', { number }), t('It is on its way, or ready for you.')],
-    refunded: [t('You get your money back.'), `${late} ${back}`],
+    refunded: [t('You get your money back.'), `${lateNote} ${refundNote}`],
     ended: [t('Order {number} has ended.', { number }), t('You have not paid anything.')],
   } as const
 
-  return words[isSlow && state === 'unpaid' ? 'slow' : state]
+  return messages[isSlow && state === 'unpaid' ? 'slow' : state]
 }

@@ -5,57 +5,41 @@ import { Button, TextField } from '../shared/ui/components.tsx'
 import { useAction } from '../shared/ui/hooks.ts'
 import { checkoutOrder, formatLongDateTime } from './order-status-view.tsx'
 
-type Receipt = Record<'at' | 'name', string> & { number: number; isMailed: boolean }
+type Receipt = { number: number; name: string; at: string; isMailed: boolean }
 
 const receipt = signal<Receipt | null>(null)
 
-const reasons: Readonly<Record<string, string>> = {
+const messagesByReason: Readonly<Record<string, string>> = {
   ORDER_NOT_FOUND: t('No order has this number and this e-mail address.'),
   WRONG_STATE: t('This order was not paid, so there is no contract.'),
 }
 
 /**
- * The form to withdraw from a purchase. EU law (Directive 2011/83/EU, Article 11a) requires two steps: an always visible
- * button that leads here, then a confirmation. The receipt must show the customer's statement, with date and time.
+ * The form for withdrawing from a purchase. EU law (Directive 2011/83/EU, Article 11a) requires two steps: a button
+ * that is always visible and leads here, then a confirmation. The receipt must show the statement, date, and time.
  */
 export function WithdrawalView({ checkoutSessionId }: { checkoutSessionId: string | null }) {
-  const { run, error: refusal } = useAction()
-  if (receipt.value !== null) {
-    const { number, name, at, isMailed } = receipt.value
-    return (
-      <section role="status">
-        <h1>{t('Your withdrawal has arrived.')}</h1>
-        <p class="text why">
-          {t('I withdraw from the contract of order {number}.', { number })}
-          {`\n${name}\n${formatLongDateTime(at)}`}
-        </p>
-        <p class="note">
-          {isMailed
-            ? t('This receipt is also on its way to your e-mail address.')
-            : t('Please print or save this receipt.')}
-        </p>
-        <Button onClick={() => print()} label={t('Print')} />
-      </section>
-    )
-  }
+  const { run, error } = useAction()
+  if (receipt.value !== null) return <WithdrawalReceipt {...receipt.value} />
 
-  const send = async (event: SubmitEvent) => {
+  const submit = async (event: SubmitEvent) => {
     event.preventDefault()
     const fields = new FormData(event.currentTarget as HTMLFormElement)
     const name = String(fields.get('name')).trim()
-    const order =
+    const orderReference =
       checkoutSessionId === null
         ? { number: Number(fields.get('number')), email: String(fields.get('email')).trim() }
         : { page: checkoutSessionId }
+
     const { data } = await requestWithRetry<{ data: Omit<Receipt, 'name'> }>('POST', '/withdrawals', {
-      body: { ...order, name },
+      body: { ...orderReference, name },
       authToken: null,
     })
     receipt.value = { ...data, name }
   }
 
   return (
-    <form onSubmit={event => run(() => send(event))}>
+    <form onSubmit={event => run(() => submit(event))}>
       <h1>{t('Withdraw from contract')}</h1>
       <p class="why">
         {checkoutOrder.value && t('Order {number}.', { number: checkoutOrder.value.number })}{' '}
@@ -81,8 +65,26 @@ export function WithdrawalView({ checkoutSessionId }: { checkoutSessionId: strin
           />
         </>
       )}
-      <p role="alert">{refusal && (reasons[refusal.reason] ?? t('The shop does not answer. Please try again.'))}</p>
+      <p role="alert">
+        {error && (messagesByReason[error.reason] ?? t('The shop does not answer. Please try again.'))}
+      </p>
       <Button class="main" type="submit" label={t('Confirm withdrawal')} />
     </form>
   )
 }
+
+const WithdrawalReceipt = ({ number, name, at, isMailed }: Receipt) => (
+  <section role="status">
+    <h1>{t('Your withdrawal has arrived.')}</h1>
+    <p class="text why">
+      {t('I withdraw from the contract of order {number}.', { number })}
+      {`\n${name}\n${formatLongDateTime(at)}`}
+    </p>
+    <p class="note">
+      {isMailed
+        ? t('This receipt is also on its way to your e-mail address.')
+        : t('Please print or save this receipt.')}
+    </p>
+    <Button onClick={() => print()} label={t('Print')} />
+  </section>
+)

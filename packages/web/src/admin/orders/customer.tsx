@@ -7,61 +7,72 @@ import { formatCurrency, formatLongDate, toShopDate } from '../format.ts'
 import { formatCountries } from '../settings/online-store/countries.ts'
 import { isOnlineStoreOrder } from './order-helpers.ts'
 
-/** What Stripe knows about a customer of the online store. `address` is null if the customer picks up the goods. */
-interface Customer {
+/** What Stripe knows about a customer of the online store. `address` is null for a pickup order. */
+export interface Customer {
   name: string
   email: string
   phone?: string
   address: Partial<Record<'line1' | 'line2' | 'postal_code' | 'city' | 'state' | 'country', string | null>> | null
 }
 
-/** How many customers are fetched between two renders. Re-rendering all packing sheets for each customer would be slow. */
-const drawnTogether = 20
+/** How many customers are fetched between renders. Re-rendering every packing slip per customer would be slow. */
+const batchSize = 20
 
 /**
  * Fetches the customers of these orders from Stripe, because the shop itself stores no addresses.
- * The result's `missing` is the number of customers that are not fetched yet, or could not be fetched.
+ * `missingCount` is the number of customers that haven't been fetched yet or couldn't be fetched.
  */
 export function useCustomers(orders: readonly OrderDetails[]) {
   const [customers, setCustomers] = useState<ReadonlyMap<number, Customer>>(new Map())
-  const [isLoading, setReading] = useState(true)
-  const numbers = orders.filter(isOnlineStoreOrder).map(({ number }) => number)
-  const unread = numbers.filter(number => !customers.has(number))
-  useEffect(() => {
-    let isOpen = true
-    setReading(unread.length > 0)
+  const [isLoading, setLoading] = useState(true)
+  const orderNumbers = orders.filter(isOnlineStoreOrder).map(({ number }) => number)
+  const missingNumbers = orderNumbers.filter(number => !customers.has(number))
 
-    const read = async () => {
-      for (let at = 0; at < unread.length && isOpen; at += drawnTogether) {
-        const found = new Map<number, Customer>()
-        const readOne = async (number: number) =>
-          found.set(number, (await apiGet<{ data: Customer }>(`/orders/${number}/address`)).data)
-        await forEachConcurrently(unread.slice(at, at + drawnTogether), number => catchApiError(() => readOne(number)))
-        if (isOpen) setCustomers(known => new Map([...known, ...found]))
+  useEffect(() => {
+    let isCurrent = true
+    setLoading(missingNumbers.length > 0)
+
+    const loadMissing = async () => {
+      for (let offset = 0; offset < missingNumbers.length && isCurrent; offset += batchSize) {
+        const batch = await fetchCustomers(missingNumbers.slice(offset, offset + batchSize))
+        if (isCurrent) setCustomers(previous => new Map([...previous, ...batch]))
       }
 
-      if (isOpen) setReading(false)
+      if (isCurrent) setLoading(false)
     }
 
-    void read()
+    void loadMissing()
     return () => {
-      isOpen = false
+      isCurrent = false
     }
-  }, [numbers.join(' ')])
+  }, [orderNumbers.join(' ')])
 
-  return { customers, missingCount: unread.length, isLoading }
+  return { customers, missingCount: missingNumbers.length, isLoading }
 }
 
-/** Countries whose addresses have the town before the postal code */
-const townFirst = ['AU', 'CA', 'GB', 'IE', 'IN', 'NZ', 'SG', 'US']
+/** Fetches customers by order number, and skips those that fail to load. */
+async function fetchCustomers(orderNumbers: readonly number[]): Promise<Map<number, Customer>> {
+  const customers = new Map<number, Customer>()
+  await forEachConcurrently(orderNumbers, number =>
+    catchApiError(async () => {
+      const { data } = await apiGet<{ data: Customer }>(`/orders/${number}/address`)
+      customers.set(number, data)
+    }),
+  )
+
+  return customers
+}
+
+/** The countries whose addresses put the city before the postal code. */
+const cityFirstCountries = ['AU', 'CA', 'GB', 'IE', 'IN', 'NZ', 'SG', 'US']
 
 export function ShippingAddress({ customer }: { customer: Customer | undefined }) {
   if (customer === undefined) return null
 
   const { name, address } = customer
-  const { line1, line2, postal_code: code, city, state, country } = address ?? {}
-  const town = townFirst.includes(country ?? '') ? [city, state, code] : [code, city, state]
-  const lines = [line1, line2, town.filter(Boolean).join(' '), country && formatCountries([country])]
+  const { line1, line2, postal_code: postalCode, city, state, country } = address ?? {}
+  const locality = cityFirstCountries.includes(country ?? '') ? [city, state, postalCode] : [postalCode, city, state]
+  const lines = [line1, line2, locality.filter(Boolean).join(' '), country && formatCountries([country])]
 
   return (
     <address>
@@ -74,12 +85,12 @@ export function ShippingAddress({ customer }: { customer: Customer | undefined }
   )
 }
 
-/** Shows an order's customer and any alerts for the staff, such as the customer's request to cancel the purchase. */
+/** Shows an order's customer and any alerts for staff, such as a withdrawal from the contract or a dispute. */
 export function CustomerDetails({ order }: { order: OrderDetails }) {
   const { customers, missingCount } = useCustomers([order])
   const customer = customers.get(order.number)
-  const { withdrawn, dispute, took, mail = 'sent' } = order.data ?? {}
-  const afterWithdrawal = order.packed
+  const { withdrawn: withdrawnAt, dispute, took: chargedAmount, mail: emailStatus = 'sent' } = order.data ?? {}
+  const withdrawalAdvice = order.packed
     ? t('Pay everything back within 14 days, as soon as the goods are here.')
     : t('Do not send it. Cancel the order and pay everything back.')
 
@@ -93,30 +104,33 @@ export function CustomerDetails({ order }: { order: OrderDetails }) {
           <p class="note">{t('From Stripe. The shop does not keep it, so that it can be deleted.')}</p>
         </>
       )}
-      {withdrawn !== undefined && order.state !== 'cancelled' && (
+      {withdrawnAt !== undefined && order.state !== 'cancelled' && (
         <Banner
-          head={t('The customer has withdrawn from the contract: {day}.', {
-            day: formatLongDate(toShopDate(withdrawn)),
+          title={t('The customer has withdrawn from the contract: {day}.', {
+            day: formatLongDate(toShopDate(withdrawnAt)),
           })}
-          more={afterWithdrawal}
+          detail={withdrawalAdvice}
         />
       )}
       {dispute !== undefined && (
         <Banner
-          head={t('The customer’s bank takes the money back: {reason}.', { reason: dispute })}
-          more={t('Answer at Stripe, and send nothing until that is settled.')}
+          title={t('The customer’s bank takes the money back: {reason}.', { reason: dispute })}
+          detail={t('Answer at Stripe, and send nothing until that is settled.')}
         />
       )}
-      {took !== undefined && (
+      {chargedAmount !== undefined && (
         <Banner
-          head={t('Stripe took {took}, and the order costs {total}.', { took, total: formatCurrency(order.total) })}
-          more={t('Compare the payment at Stripe, and give back what is too much.')}
+          title={t('Stripe took {took}, and the order costs {total}.', {
+            took: chargedAmount,
+            total: formatCurrency(order.total),
+          })}
+          detail={t('Compare the payment at Stripe, and give back what is too much.')}
         />
       )}
-      {mail !== 'sent' && (
+      {emailStatus !== 'sent' && (
         <Banner
-          head={t('The customer has no confirmation: {why}.', { why: mail })}
-          more={t('Write to him yourself, and look at the account for e-mails in Online.')}
+          title={t('The customer has no confirmation: {why}.', { why: emailStatus })}
+          detail={t('Write to him yourself, and look at the account for e-mails in Online.')}
         />
       )}
     </>

@@ -15,97 +15,114 @@ import {
   getOutstandingRefund,
   getVersionNumber,
   type OrderDisplayStatus,
-  parseOrderSearch,
 } from './order-helpers.ts'
+import { parseOrderSearch } from './order-search.ts'
 
-const asked = { unpaid: 'held', paid: 'placed', packed: 'placed', cancelled: 'cancelled', late: 'expired' } as const
+/** The API's order state for each display status. */
+const apiStates = { unpaid: 'held', paid: 'placed', packed: 'placed', cancelled: 'cancelled', late: 'expired' } as const
 
-const pageLength = 50
+const pageSize = 50
 
-/** How long the page waits after the last typed letter before it searches, in ms */
-const pauseMs = 200
+/** How long after the last keystroke a search is sent to the server. */
+const searchDebounceMs = 200
 
-/** How many orders the shop gives in one answer at most */
-const togetherMax = 1000
+/** The most orders that the server returns in one response. */
+const maxPageSize = 1000
 
-/** How often the page shows changed orders, in ms. In a busy shop, a thousand orders change in a second. */
-const drawnEveryMs = 250
-const end = Number.MAX_SAFE_INTEGER
+/** Order events are applied in batches, because a busy shop changes a thousand orders per second. */
+const eventFlushIntervalMs = 250
 
-/** How many orders the page keeps before it forgets those that no view shows */
-const knownMax = 10_000
+/** A `before` cursor above every order number, which selects the newest orders. */
+const newestCursor = Number.MAX_SAFE_INTEGER
+
+/** Beyond this size, the cache drops the orders that no view shows. */
+const maxCachedOrders = 10_000
 
 export const cachedOrders = signal<ReadonlyMap<number, OrderDetails>>(new Map())
-const isToPack = (order: OrderDetails): boolean =>
+
+const needsShipping = (order: OrderDetails): boolean =>
   order.state === 'placed' && order.packed === false && countUnreturnedUnits(order) > 0
 const isUnpaid = ({ state }: OrderDetails): boolean => state === 'held'
-const isOwed = (order: OrderDetails): boolean => getOutstandingRefund(order) > 0
+const needsRefund = (order: OrderDetails): boolean => getOutstandingRefund(order) > 0
 
-/** Whether somebody still has to act on an order. The page keeps all such orders up to date. */
-const isOpen = (order: OrderDetails): boolean => isToPack(order) || isUnpaid(order) || isOwed(order)
-const those = (isMeant: (order: OrderDetails) => boolean) =>
-  computed(() => [...cachedOrders.value.values()].filter(isMeant).sort((one, other) => one.number - other.number))
+/** Orders that someone still has to act on are always cached and kept up to date. */
+const needsAction = (order: OrderDetails): boolean => needsShipping(order) || isUnpaid(order) || needsRefund(order)
 
-/** The paid orders that still have to be packed, the oldest first */
-export const ordersToShip = those(isToPack)
-export const unpaidOrders = those(isUnpaid)
+const selectOrders = (predicate: (order: OrderDetails) => boolean) =>
+  computed(() => [...cachedOrders.value.values()].filter(predicate).sort((a, b) => a.number - b.number))
 
-/** The orders whose customers should still get money back */
-export const ordersAwaitingRefund = those(isOwed)
+/** The paid orders that still have to be shipped, oldest first. */
+export const ordersToShip = selectOrders(needsShipping)
+export const unpaidOrders = selectOrders(isUnpaid)
 
-type Query = { text: string; state: OrderDisplayStatus | 'all' }
-export const orderSearchQuery = signal<Query>({ text: '', state: 'all' })
+/** The orders whose customers are still owed a refund. */
+export const ordersAwaitingRefund = selectOrders(needsRefund)
 
-/** Numbers of the orders in the list, the newest first; null before the first answer. New orders wait in `newer`. */
+type OrderQuery = { text: string; state: OrderDisplayStatus | 'all' }
+export const orderSearchQuery = signal<OrderQuery>({ text: '', state: 'all' })
+
+/** The numbers of the listed orders, newest first, or null until they load. See also `newOrderNumbers`. */
 export const orderSearchResults = signal<readonly number[] | null>(null)
 export const isSearchingOrders = signal(false)
 
 /** The cursor for loading older orders: those with a number below this one. Null if there are no older orders. */
 export const nextOrderCursor = signal<number | null>(null)
 
-/** Numbers of new orders that match the search. They join the list only when the user clicks, so that rows do not jump. */
+/** New orders that match the search. They join the list only on a click, so rows don't jump. */
 export const newOrderNumbers = signal<ReadonlySet<number>>(new Set())
 
-export function subscribeToOrders(read = readAll): () => void {
-  const changed: OrderDetails[] = []
-  const timer = setInterval(() => changed.length > 0 && hear(changed.splice(0)), drawnEveryMs)
+/** Keeps the cache current until the returned function is called. `load` runs at once and after each reconnect. */
+export function subscribeToOrders(load = loadAllLists): () => void {
+  const changedOrders: OrderDetails[] = []
+  const timer = setInterval(() => {
+    if (changedOrders.length > 0) applyOrderEvents(changedOrders.splice(0))
+  }, eventFlushIntervalMs)
 
-  // Loads the orders right away, without waiting for the event stream to connect.
-  void read()
-  const stop = subscribeToEvents('/events?orders', {
-    onOpen: read,
-    onEvent: ({ event, data }) => event === 'order' && changed.push(JSON.parse(data)),
+  // Don't wait for the event stream to connect.
+  void load()
+  const unsubscribe = subscribeToEvents('/events?orders', {
+    onOpen: load,
+    onEvent({ event, data }) {
+      if (event === 'order') changedOrders.push(JSON.parse(data))
+    },
   })
 
   return () => {
     clearInterval(timer)
-    stop()
+    unsubscribe()
   }
 }
 
-async function readAll(): Promise<void> {
-  const length = Math.min(togetherMax, Math.max(pageLength, orderSearchResults.value?.length ?? 0))
-  await Promise.all([loadOrderResults(end, length), loadOrdersToShip(), readUnpaid()])
+async function loadAllLists(): Promise<void> {
+  const limit = Math.min(maxPageSize, Math.max(pageSize, orderSearchResults.value?.length ?? 0))
+  await Promise.all([loadOrderResults(newestCursor, limit), loadOrdersToShip(), loadUnpaidOrders()])
 }
 
-const readWith = (filter: string): Promise<OrderDetails[]> => apiGetAll(`/orders?${filter}&limit=${togetherMax}`)
-export const loadOrdersToShip = (): Promise<void> =>
-  readWith('packed=false').then(told => refresh(ordersToShip.peek(), told))
-export const loadOrdersAwaitingRefund = (): Promise<void> =>
-  readWith('owed=true').then(told => refresh(ordersAwaitingRefund.peek(), told))
+const fetchAllOrders = (filter: string): Promise<OrderDetails[]> => apiGetAll(`/orders?${filter}&limit=${maxPageSize}`)
 
-/** Fetches the newest unpaid orders, as many as fit in one response. */
-const readUnpaid = (): Promise<void> =>
-  apiGet<Page>(`/orders?state=held&before=${end}&limit=${togetherMax}`).then(({ data }) =>
-    refresh(unpaidOrders.peek(), data),
-  )
+export async function loadOrdersToShip(): Promise<void> {
+  const orders = await fetchAllOrders('packed=false')
+  await refreshList(ordersToShip.peek(), orders)
+}
 
-/** Caches the `fresh` version of an order list. Orders that dropped out of the list are refetched to learn their new state. */
-async function refresh(known: readonly OrderDetails[], fresh: readonly OrderDetails[]): Promise<void> {
-  const kept = new Set(fresh.map(({ number }) => number))
+export async function loadOrdersAwaitingRefund(): Promise<void> {
+  const orders = await fetchAllOrders('owed=true')
+  await refreshList(ordersAwaitingRefund.peek(), orders)
+}
+
+/** Loads the newest unpaid orders, as many as fit in one response. */
+async function loadUnpaidOrders(): Promise<void> {
+  const { data } = await apiGet<OrderPage>(`/orders?state=held&before=${newestCursor}&limit=${maxPageSize}`)
+  await refreshList(unpaidOrders.peek(), data)
+}
+
+/** Caches the fresh version of an order list, and refetches the orders that dropped out to learn their new state. */
+async function refreshList(previous: readonly OrderDetails[], fresh: readonly OrderDetails[]): Promise<void> {
   cacheOrders(fresh)
-  const others = known.filter(({ number }) => !kept.has(number))
-  await forEachConcurrently(others, ({ number }) => loadOrder(number))
+
+  const freshNumbers = new Set(fresh.map(({ number }) => number))
+  const dropped = previous.filter(({ number }) => !freshNumbers.has(number))
+  await forEachConcurrently(dropped, ({ number }) => loadOrder(number))
 }
 
 export async function loadOrder(number: number): Promise<OrderDetails> {
@@ -114,95 +131,115 @@ export async function loadOrder(number: number): Promise<OrderDetails> {
   return data
 }
 
-/** Adds orders to the page's cache, unless the cache already has a newer version of them. */
-export function cacheOrders(told: readonly OrderDetails[]): void {
-  const all = new Map(cachedOrders.peek())
-  for (const order of told) {
-    const before = all.get(order.number)
-    if (before === undefined || getVersionNumber(order) >= getVersionNumber(before)) all.set(order.number, order)
+/** Adds orders to the cache, unless it already has a newer version of them. */
+export function cacheOrders(orders: readonly OrderDetails[]): void {
+  const cache = new Map(cachedOrders.peek())
+  for (const order of orders) {
+    const cached = cache.get(order.number)
+    if (cached === undefined || getVersionNumber(order) >= getVersionNumber(cached)) cache.set(order.number, order)
   }
 
-  if (all.size > knownMax) {
-    const shown = new Set(orderSearchResults.peek())
-    for (const [number, order] of all) {
-      if (!shown.has(number) && !isOpen(order)) all.delete(number)
+  if (cache.size > maxCachedOrders) {
+    const listedNumbers = new Set(orderSearchResults.peek())
+    for (const [number, order] of cache) {
+      if (!listedNumbers.has(number) && !needsAction(order)) cache.delete(number)
     }
   }
 
-  cachedOrders.value = all
+  cachedOrders.value = cache
 }
 
-function hear(changed: readonly OrderDetails[]): void {
-  const top = orderSearchResults.peek()?.[0] ?? 0
-  const fits = fitting(orderSearchQuery.peek())
-  const fresh = changed.filter(order => order.number > top && fits(order)).map(({ number }) => number)
-  if (fresh.length > 0 && orderSearchResults.peek() !== null)
-    newOrderNumbers.value = new Set([...newOrderNumbers.peek(), ...fresh])
-  cacheOrders(changed.filter(order => cachedOrders.peek().has(order.number) || isOpen(order)))
+function applyOrderEvents(changedOrders: readonly OrderDetails[]): void {
+  const newestListed = orderSearchResults.peek()?.[0] ?? 0
+  const matchesQuery = createQueryMatcher(orderSearchQuery.peek())
+  const newNumbers = changedOrders
+    .filter(order => order.number > newestListed && matchesQuery(order))
+    .map(({ number }) => number)
+  if (newNumbers.length > 0 && orderSearchResults.peek() !== null) {
+    newOrderNumbers.value = new Set([...newOrderNumbers.peek(), ...newNumbers])
+  }
+
+  cacheOrders(changedOrders.filter(order => cachedOrders.peek().has(order.number) || needsAction(order)))
 }
 
-function fitting({ text, state }: Query): (order: OrderDetails) => boolean {
-  const { fits } = parseOrderSearch(text)
-  return order => (state === 'all' || getDisplayStatus(order) === state) && fits(order)
+function createQueryMatcher({ text, state }: OrderQuery): (order: OrderDetails) => boolean {
+  const { matches } = parseOrderSearch(text)
+  return order => hasStatus(order, state) && matches(order)
 }
+
+const hasStatus = (order: OrderDetails, status: OrderQuery['state']): boolean =>
+  status === 'all' || getDisplayStatus(order) === status
 
 /** Searches the cached orders immediately, then queries the server once the user stops typing. */
-export async function updateOrderSearch(change: Partial<Query>, isTyping = false): Promise<void> {
-  const wanted = { ...orderSearchQuery.peek(), ...change }
-  orderSearchQuery.value = wanted
+export async function updateOrderSearch(change: Partial<OrderQuery>, isTyping = false): Promise<void> {
+  const query = { ...orderSearchQuery.peek(), ...change }
+  orderSearchQuery.value = query
   isSearchingOrders.value = true
-  orderSearchResults.value = numbersOf([...cachedOrders.peek().values()].filter(fitting(wanted))).slice(0, pageLength)
-  if (isTyping) await delay(pauseMs)
-  if (wanted === orderSearchQuery.peek()) await loadOrderResults()
+
+  const cachedMatches = [...cachedOrders.peek().values()].filter(createQueryMatcher(query))
+  orderSearchResults.value = toNumbersNewestFirst(cachedMatches).slice(0, pageSize)
+
+  if (isTyping) await delay(searchDebounceMs)
+  if (query === orderSearchQuery.peek()) await loadOrderResults()
 }
 
 /** Loads the first page of search results or, given an order number as `before`, appends the page of older orders. */
-export async function loadOrderResults(before = end, length = pageLength): Promise<void> {
-  const wanted = orderSearchQuery.peek()
-  let page = await readPage(wanted, before, length)
-  while (page.data.length === 0 && page.next !== null && wanted === orderSearchQuery.peek()) {
-    page = await readPage(wanted, page.next, togetherMax)
+export async function loadOrderResults(before = newestCursor, limit = pageSize): Promise<void> {
+  const query = orderSearchQuery.peek()
+  let page = await fetchResultPage(query, before, limit)
+
+  // Some filtering happens in the browser, so a page can be empty even though older orders match.
+  while (page.data.length === 0 && page.next !== null && query === orderSearchQuery.peek()) {
+    page = await fetchResultPage(query, page.next, maxPageSize)
   }
 
-  if (wanted !== orderSearchQuery.peek()) return
+  // Discard the results if the user has started another search.
+  if (query !== orderSearchQuery.peek()) return
 
   isSearchingOrders.value = false
   cacheOrders(page.data)
-  const kept = before === end ? [] : (orderSearchResults.peek() ?? [])
-  orderSearchResults.value = [...new Set([...kept, ...numbersOf(page.data)])]
+  const alreadyListed = before === newestCursor ? [] : (orderSearchResults.peek() ?? [])
+  orderSearchResults.value = [...new Set([...alreadyListed, ...toNumbersNewestFirst(page.data)])]
   nextOrderCursor.value = page.next
-  if (before === end) newOrderNumbers.value = new Set()
+  if (before === newestCursor) newOrderNumbers.value = new Set()
 }
 
-const numbersOf = (list: readonly OrderDetails[]): readonly number[] =>
-  list.map(({ number }) => number).sort((one, other) => other - one)
+const toNumbersNewestFirst = (orders: readonly OrderDetails[]): readonly number[] =>
+  orders.map(({ number }) => number).sort((a, b) => b - a)
 
-type Page = PaginatedResponse<OrderDetails, number>
+type OrderPage = PaginatedResponse<OrderDetails, number>
 
-/** Fetches one page of search results. A search text may need several API queries, whose results are merged here. */
-async function readPage({ text, state }: Query, before: number, length: number): Promise<Page> {
-  const { number, searches } = parseOrderSearch(text)
-  const isFirst = before === end
+const emptyPage: OrderPage = { data: [], next: null }
 
-  const read = async (search: string): Promise<Page> => {
-    if (search.startsWith('key=')) return isFirst ? apiGet(`/orders?${search}`) : { data: [], next: null }
-    const rest = [search, state !== 'all' && `state=${asked[state]}`, `before=${before}`, `limit=${length}`]
-    return apiGet(`/orders?${rest.filter(Boolean).join('&')}`)
+/** Fetches one page of search results. A search may need several API queries, whose results are merged here. */
+async function fetchResultPage({ text, state }: OrderQuery, before: number, limit: number): Promise<OrderPage> {
+  const { number, filters } = parseOrderSearch(text)
+  const isFirstPage = before === newestCursor
+
+  const fetchFiltered = async (filter: string): Promise<OrderPage> => {
+    // An idempotency key matches at most one order, so there is nothing to paginate.
+    if (filter.startsWith('key=')) return isFirstPage ? apiGet(`/orders?${filter}`) : emptyPage
+
+    const params = [filter, state !== 'all' && `state=${apiStates[state]}`, `before=${before}`, `limit=${limit}`]
+    return apiGet(`/orders?${params.filter(Boolean).join('&')}`)
   }
 
-  const one = async (): Promise<Page> => {
-    const page: Page = { data: [], next: null }
-    if (number === null || !isFirst) return page
-    const refusal = await catchApiError(async () => page.data.push(await loadOrder(number)))
-    if (refusal !== null && refusal.reason !== 'ORDER_NOT_FOUND') throw refusal
+  const exactMatch = number !== null && isFirstPage ? fetchByNumber(number) : emptyPage
+  const pages = await Promise.all([exactMatch, ...filters.map(fetchFiltered)])
 
-    return page
-  }
+  // The merged list is only complete down to the highest cursor. Older orders are left for the next page.
+  const cursor = Math.max(0, ...pages.map(page => page.next ?? 0))
+  const orders = pages
+    .flatMap(page => page.data)
+    .filter(order => (order.number >= cursor || order.number === number) && hasStatus(order, state))
 
-  const pages = await Promise.all([one(), ...searches.map(read)])
-  const next = Math.max(0, ...pages.map(page => page.next ?? 0))
-  const isMeant = (order: OrderDetails) =>
-    (order.number >= next || order.number === number) && (state === 'all' || getDisplayStatus(order) === state)
+  return { data: orders, next: cursor === 0 ? null : cursor }
+}
 
-  return { data: pages.flatMap(({ data }) => data).filter(isMeant), next: next === 0 ? null : next }
+async function fetchByNumber(number: number): Promise<OrderPage> {
+  const orders: OrderDetails[] = []
+  const error = await catchApiError(async () => orders.push(await loadOrder(number)))
+  if (error !== null && error.reason !== 'ORDER_NOT_FOUND') throw error
+
+  return { data: orders, next: null }
 }

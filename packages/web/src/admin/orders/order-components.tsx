@@ -17,74 +17,82 @@ import {
   parsePackerName,
 } from './order-helpers.ts'
 
-const newsMs = 60_000
-const openedMs = Date.now()
+/** An order that changed after the page was opened is labeled "just now" for this long. */
+const recentChangeMs = 60_000
+const pageOpenedAtMs = Date.now()
 
 export function OrderStatusBadge({ order }: { order: OrderDetails }) {
   const { expiresAt, createdAt, updatedAt } = order
-  const state = getDisplayStatus(order)
-  const left = state === 'unpaid' && expiresAt !== null ? `, ${timeUntil(expiresAt)}` : ''
-  const updatedMs = Date.parse(updatedAt ?? '')
-  const isNews = updatedAt !== createdAt && updatedMs > openedMs && serverNow.value - updatedMs < newsMs
+  const status = getDisplayStatus(order)
+  const timeLeftSuffix = status === 'unpaid' && expiresAt !== null ? `, ${formatTimeLeft(expiresAt)}` : ''
+  const updatedAtMs = Date.parse(updatedAt ?? '')
+  const isRecentlyChanged =
+    updatedAt !== createdAt && updatedAtMs > pageOpenedAtMs && serverNow.value - updatedAtMs < recentChangeMs
 
   return (
     <>
-      <span class={`pill ${state}`}>{orderStatusLabels[state] + left}</span>
-      {isNews && <small class="now">{t('just now')}</small>}
+      <span class={`pill ${status}`}>{orderStatusLabels[status] + timeLeftSuffix}</span>
+      {isRecentlyChanged && <small class="now">{t('just now')}</small>}
     </>
   )
 }
 
-function timeUntil(end: string): string {
-  const minutes = Math.max(0, Math.ceil((Date.parse(end) - serverNow.value) / 60_000))
+function formatTimeLeft(deadline: string): string {
+  const minutes = Math.max(0, Math.ceil((Date.parse(deadline) - serverNow.value) / 60_000))
   const hours = Math.round(minutes / 60)
   if (hours >= 48) return t('{days} days left', { days: Math.round(hours / 24) })
   return minutes < 120 ? t('{minutes} min left', { minutes }) : t('{count} hours left', { count: hours })
 }
 
+/** Lists everything that has happened to an order, with the time and the user. */
 export function OrderTimeline({ order }: { order: OrderDetails }) {
-  const read = () => apiGet<{ data: OrderHistoryEntry[] }>(`/page/orders/${order.number}/history`)
-  const { data: moments } = useAsyncData(read, [order]) ?? { data: [] }
+  const fetchHistory = () => apiGet<{ data: OrderHistoryEntry[] }>(`/page/orders/${order.number}/history`)
+  const { data: entries } = useAsyncData(fetchHistory, [order]) ?? { data: [] }
   return (
     <section class="cut">
       <h2>{t('History')}</h2>
       <SummaryTable
         class="why"
-        rows={moments.map(moment => [
-          <span class="quiet">{moment.at > 0 && formatDateTime(moment.at)}</span>,
-          wordsFor(moment, order),
-          <span class="quiet">{moment.by}</span>,
+        rows={entries.map(entry => [
+          <span class="quiet">{entry.at > 0 && formatDateTime(entry.at)}</span>,
+          describeHistoryEntry(entry, order),
+          <span class="quiet">{entry.by}</span>,
         ])}
       />
     </section>
   )
 }
 
-function wordsFor({ state, hold, change }: OrderHistoryEntry, { type, data: carried }: OrderDetails): string {
-  const unitsOf = (lines: readonly { name: string; quantity?: number; returned?: number }[]) =>
-    lines
-      .map(({ name, quantity = 0, returned = quantity }) => `${formatInteger(returned)} ${getProductTitle(name)}`)
-      .join(', ')
-  if (change === undefined) {
-    if (state === 'expired') return t('Not paid in time; for sale again')
-    // The deadline would mislead for an online order, because its Stripe payment page closes before the reservation ends.
-    if (hold !== undefined && carried?.page !== undefined) return t('Ordered in the store')
-    if (hold !== undefined) return t('Ordered, to be paid within {time}', { time: span(hold) })
-    return type === 'sell' ? t('Given back') : t('Ordered and paid')
-  }
+function describeHistoryEntry(entry: OrderHistoryEntry, order: OrderDetails): string {
+  if (entry.change !== undefined) return describeChange(entry.change)
+  if (entry.state === 'expired') return t('Not paid in time; for sale again')
+  if (entry.hold === undefined) return order.type === 'sell' ? t('Given back') : t('Ordered and paid')
 
-  const { lines, data, packed, refunded, extras } = change
-  const where = change.restock === false ? t('not for sale again') : t('for sale again')
-  if (change.state === 'placed') return t('Paid')
-  if (change.state === 'cancelled') return `${t('Cancelled')}; ${where}`
-  if (change.hold !== undefined) return t('Another {time} to pay', { time: span(change.hold) })
+  // The deadline of an online order would mislead, because Stripe Checkout closes before the reservation expires.
+  if (order.data?.page !== undefined) return t('Ordered in the store')
+  return t('Ordered, to be paid within {time}', { time: formatDuration(entry.hold) })
+}
+
+type RecordedChange = NonNullable<OrderHistoryEntry['change']>
+
+function describeChange({ state, hold, lines, data, packed, refunded, extras, restock }: RecordedChange): string {
+  const restockNote = restock === false ? t('not for sale again') : t('for sale again')
+
+  if (state === 'placed') return t('Paid')
+  if (state === 'cancelled') return `${t('Cancelled')}; ${restockNote}`
+  if (hold !== undefined) return t('Another {time} to pay', { time: formatDuration(hold) })
   if (packed !== undefined) return packed ? t('Packed') : t('To pack')
   if (refunded !== undefined) return t('{sum} given back in all', { sum: formatCurrency(refunded) })
   if (lines?.some(({ returned }) => returned !== undefined)) {
-    return `${t('{units} came back in all', { units: unitsOf(lines) })}, ${where}`
+    return `${t('{units} came back in all', { units: formatLines(lines) })}, ${restockNote}`
   }
-  if (lines !== undefined) return t('Changed to {units}', { units: unitsOf(lines) })
+  if (lines !== undefined) return t('Changed to {units}', { units: formatLines(lines) })
   if (extras !== undefined) return t('Discounts or shipping changed')
+
+  return describeDataChange(data)
+}
+
+function describeDataChange(data: RecordedChange['data']): string {
   if (data?.page) return t('Went to pay at Stripe')
   if (data?.withdrawn) return t('Withdrawn from the contract by the customer')
   if (data?.missing !== undefined) return data.missing ? t('A product is missing') : t('It is there again')
@@ -96,7 +104,12 @@ function wordsFor({ state, hold, change }: OrderHistoryEntry, { type, data: carr
   return notes.length === 0 ? t('Changed') : t('Noted: {notes}', { notes: notes.join(', ') })
 }
 
-function span(seconds: number): string {
+const formatLines = (lines: readonly { name: string; quantity?: number; returned?: number }[]): string =>
+  lines
+    .map(({ name, quantity, returned }) => `${formatInteger(returned ?? quantity ?? 0)} ${getProductTitle(name)}`)
+    .join(', ')
+
+function formatDuration(seconds: number): string {
   if (seconds % 86_400 === 0) return t('{count} days', { count: seconds / 86_400 })
   return seconds % 60 === 0 ? t('{count} minutes', { count: seconds / 60 }) : t('{count} seconds', { count: seconds })
 }
@@ -111,15 +124,16 @@ type ReturnFormProps = {
 }
 
 export function ReturnForm({ order, isBusy, onSave, onBack }: ReturnFormProps) {
-  const [back, setBack] = useState<ReadonlyMap<string, number>>(new Map())
+  const [returnQuantities, setReturnQuantities] = useState<ReadonlyMap<string, number>>(new Map())
   const [restock, setRestock] = useState(true)
-  const unitsOf = ({ name }: { name: string }) => back.get(name) ?? 0
-  const price = sumLineItems(order.lines, unitsOf)
+  const getReturnQuantity = ({ name }: { name: string }) => returnQuantities.get(name) ?? 0
+  const returnValue = sumLineItems(order.lines, getReturnQuantity)
 
-  // Sends the total of returned units, not the increase, so that a retry does not count a return twice.
+  // Send the total number of returned units rather than the increase, so a retry can't count a return twice.
   const lines = order.lines
-    .filter(line => unitsOf(line) > 0)
-    .map(line => ({ name: line.name, returned: line.returned + unitsOf(line) }))
+    .filter(line => getReturnQuantity(line) > 0)
+    .map(line => ({ name: line.name, returned: line.returned + getReturnQuantity(line) }))
+
   return (
     <Form class="cut" onSubmit={() => onSave({ lines, restock })}>
       <h2>{t('What came back?')}</h2>
@@ -133,8 +147,10 @@ export function ReturnForm({ order, isBusy, onSave, onBack }: ReturnFormProps) {
               aria-label={t('{product} that came back', { product: getProductTitle(name) })}
               min="0"
               max={quantity - returned}
-              value={back.get(name) ?? 0}
-              onInput={event => setBack(new Map(back).set(name, event.currentTarget.valueAsNumber || 0))}
+              value={returnQuantities.get(name) ?? 0}
+              onInput={event =>
+                setReturnQuantities(new Map(returnQuantities).set(name, event.currentTarget.valueAsNumber || 0))
+              }
             />
             {t('of {all}', { all: formatInteger(quantity - returned) })}
           </>,
@@ -142,7 +158,7 @@ export function ReturnForm({ order, isBusy, onSave, onBack }: ReturnFormProps) {
       />
       <Checkbox checked={restock} onChange={() => setRestock(!restock)} label={t('Put it back into stock')} />
       <p class="note" role="status">
-        {t('Refund {sum}.', { sum: formatCurrency(getOutstandingRefund(order, price)) })}{' '}
+        {t('Refund {sum}.', { sum: formatCurrency(getOutstandingRefund(order, returnValue)) })}{' '}
         {!isOnlineStoreOrder(order) && manualRefundHint}
       </p>
       <div class="row">

@@ -6,17 +6,23 @@ import { sendMutation } from '../outbox.ts'
 import { cacheOrders, loadOrder } from './order-cache.ts'
 import { getDisplayStatus, orderStatusLabels } from './order-helpers.ts'
 
-/** Changes an order, unless somebody else has changed it since the user saw it: then the shop refuses with `CHANGED`. */
+/** Updates an order. If someone else has changed it since the user saw it, the server rejects this with `CHANGED`. */
 export const updateOrderIfUnchanged = async (order: OrderDetails, change: OrderChange): Promise<void> =>
   cacheOrders([await sendOrderUpdate(order, change)])
 
 export async function sendOrderUpdate({ number, version }: OrderDetails, change: OrderChange): Promise<OrderDetails> {
-  return (
-    await sendMutation<{ data: OrderDetails }>(wordsFor(change, number), 'PATCH', `/orders/${number}`, change, version)
-  ).data
+  const description = describeOrderChange(change, number)
+  const { data } = await sendMutation<{ data: OrderDetails }>(
+    description,
+    'PATCH',
+    `/orders/${number}`,
+    change,
+    version,
+  )
+  return data
 }
 
-function wordsFor({ state, packed, lines, refunded }: OrderChange, number: number): string {
+function describeOrderChange({ state, packed, lines, refunded }: OrderChange, number: number): string {
   if (state) {
     return state === 'placed' ? t('Order {number} paid', { number }) : t('Order {number} cancelled', { number })
   }
@@ -32,13 +38,16 @@ export async function refundViaStripe(
   { number, version }: OrderDetails,
   body: { total: number; cancel: boolean },
 ): Promise<void> {
-  if ((await loadOrder(number)).version !== version) throw new ApiRequestError('CHANGED', '')
-  // Needs no idempotency key: `total` is cumulative, so a retry cannot refund twice.
-  cacheOrders([(await requestWithRetry<{ data: OrderDetails }>('POST', `/orders/${number}/refund`, { body })).data])
+  const latest = await loadOrder(number)
+  if (latest.version !== version) throw new ApiRequestError('CHANGED', '')
+
+  // This needs no idempotency key: `total` is cumulative, so a retry can't refund twice.
+  const { data } = await requestWithRetry<{ data: OrderDetails }>('POST', `/orders/${number}/refund`, { body })
+  cacheOrders([data])
 }
 
-/** For each order state, the words that fill the gap in “Order 7 was … just now.” */
-const made = {
+/** For each status, the words that complete "Order 7 was … just now." */
+const transitionLabels = {
   unpaid: t('held again'),
   paid: t('paid'),
   packed: t('packed'),
@@ -46,28 +55,35 @@ const made = {
   late: t('given up'),
 }
 
-/** Says what somebody else has done to an order since the user saw it. */
+/** Describes what someone else has done to an order since the user saw it. */
 export function describeOrderConflict(before: OrderDetails, after: OrderDetails): string {
-  const [was, is] = [getDisplayStatus(before), getDisplayStatus(after)]
+  const oldStatus = getDisplayStatus(before)
+  const newStatus = getDisplayStatus(after)
   const { number } = after
-  const ago = agoOf(after)
-  if (was === is) return t('Order {number} was changed {ago}. Look at it again.', { number, ago })
+  const ago = formatTimeSinceUpdate(after)
+  if (oldStatus === newStatus) return t('Order {number} was changed {ago}. Look at it again.', { number, ago })
 
-  const done = was === 'packed' && is === 'paid' ? t('unpacked') : made[is]
-  const state = orderStatusLabels[was].toLowerCase()
-  return t('Order {number} was {done} {ago}. It was {state} when you opened it.', { number, done, ago, state })
+  const transition = oldStatus === 'packed' && newStatus === 'paid' ? t('unpacked') : transitionLabels[newStatus]
+  const oldLabel = orderStatusLabels[oldStatus].toLowerCase()
+  return t('Order {number} was {done} {ago}. It was {state} when you opened it.', {
+    number,
+    done: transition,
+    ago,
+    state: oldLabel,
+  })
 }
 
-function agoOf({ updatedAt }: OrderDetails): string {
+function formatTimeSinceUpdate({ updatedAt }: OrderDetails): string {
   const seconds = Math.max(0, Math.round((serverNow.value - Date.parse(updatedAt ?? '')) / 1000))
   if (seconds < 2) return t('just now')
   if (seconds < 120) return t('{count} seconds ago', { count: seconds })
-  return seconds < 7200 ? t('{count} minutes ago', { count: Math.round(seconds / 60) }) : t('some time ago')
+  if (seconds < 2 * 60 * 60) return t('{count} minutes ago', { count: Math.round(seconds / 60) })
+  return t('some time ago')
 }
 
-/** Says why an order is not to be packed any more. */
+/** Explains why an order no longer needs to be shipped. */
 export function describeClosedOrder(order: OrderDetails): string {
-  const ago = agoOf(order)
+  const ago = formatTimeSinceUpdate(order)
   return getDisplayStatus(order) === 'packed'
     ? t('Packed {ago}.', { ago })
     : t('Cancelled {ago}. Do not pack it.', { ago })

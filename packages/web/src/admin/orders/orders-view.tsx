@@ -32,7 +32,7 @@ import { OrderStatusBadge } from './order-components.tsx'
 import { getDisplayStatus, type OrderDisplayStatus, orderStatusLabels } from './order-helpers.ts'
 import { OrderPanel } from './order-panel.tsx'
 
-const filters = ['all', ...Object.keys(orderStatusLabels)] as (OrderDisplayStatus | 'all')[]
+const statusFilters = ['all', ...Object.keys(orderStatusLabels)] as (OrderDisplayStatus | 'all')[]
 
 const columns = [
   [t('No.'), 60],
@@ -43,32 +43,40 @@ const columns = [
   [t('Total'), 96, 'num'],
 ] as const
 
-const linesNamed = 3
+/** How many of an order's products are named in its row. */
+const maxLinesInSummary = 3
 
 export function OrdersView() {
   useEffect(subscribeToOrders, [])
-  const rows = (orderSearchResults.value ?? []).flatMap(number => cachedOrders.value.get(number) ?? [])
-  const days = Map.groupBy(rows, ({ createdAt }) => toShopDate(createdAt))
-  useSalesReports(
-    [...new Set([today.value, ...days.keys()])].filter(day => day !== '').map((day): ReportDateRange => [day, day]),
-  )
 
-  const books = getCachedSalesReport([today.value, today.value])
-  const waiting = { unpaid: formatInteger(unpaidOrders.value.length), packs: formatInteger(ordersToShip.value.length) }
-  const open = /^[1-9]\d{0,15}$/.test(route.value.itemId ?? '') ? Number(route.value.itemId) : null
+  const orders = (orderSearchResults.value ?? []).flatMap(number => cachedOrders.value.get(number) ?? [])
+  const ordersByDate = Map.groupBy(orders, ({ createdAt }) => toShopDate(createdAt))
+  const dates = [...new Set([today.value, ...ordersByDate.keys()])].filter(date => date !== '')
+  useSalesReports(dates.map((date): ReportDateRange => [date, date]))
+
+  const todayReport = getCachedSalesReport([today.value, today.value])
+  const openCounts = {
+    unpaid: formatInteger(unpaidOrders.value.length),
+    packs: formatInteger(ordersToShip.value.length),
+  }
+  const { itemId } = route.value
+  const openOrderNumber = /^[1-9]\d{0,15}$/.test(itemId ?? '') ? Number(itemId) : null
+
   return (
     <>
       <PageHeader
-        head={
-          orderSearchResults.value === null ? t('Reading the orders…') : t('{unpaid} unpaid, {packs} to pack.', waiting)
+        title={
+          orderSearchResults.value === null
+            ? t('Reading the orders…')
+            : t('{unpaid} unpaid, {packs} to pack.', openCounts)
         }
-        why={books !== null && t('{money} today.', { money: formatCurrency(getNetSales(books)) })}
+        subtitle={todayReport !== null && t('{money} today.', { money: formatCurrency(getNetSales(todayReport)) })}
       >
         <Link to={buildHref('shop')} label={t('Sell at the counter')} />
       </PageHeader>
       <SplitView
         label={t('Order')}
-        panel={open !== null && <OrderPanel key={open} number={open} />}
+        panel={openOrderNumber !== null && <OrderPanel key={openOrderNumber} number={openOrderNumber} />}
         hint={
           <>
             <p>{t('Search for anything that you remember: a number, a reference, a product, a day.')}</p>
@@ -82,10 +90,10 @@ export function OrdersView() {
           placeholder={t('#217, K-1012, mug, yesterday…')}
           defaultValue={orderSearchQuery.peek().text}
           onValueChange={text => updateOrderSearch({ text: text.trim() }, true)}
-          onKeyDown={({ key }) => key === 'Enter' && openTheOnlyOne()}
+          onKeyDown={({ key }) => key === 'Enter' && openSingleResult()}
         >
           <fieldset class="row" aria-label={t('State')}>
-            {filters.map(state => (
+            {statusFilters.map(state => (
               <Button
                 key={state}
                 class="bare"
@@ -104,12 +112,12 @@ export function OrdersView() {
           />
         )}
         <DataTable class="by-day" columns={columns}>
-          {[...days].map(([day, those]) => (
-            <Day key={day} day={day} orders={those} />
+          {[...ordersByDate].map(([day, ordersOnDate]) => (
+            <DateGroup key={day} day={day} orders={ordersOnDate} />
           ))}
         </DataTable>
         <p class="note found" role="status">
-          {orderSearchResults.value?.length === 0 && (isSearchingOrders.value ? t('Looking…') : nothing())}
+          {orderSearchResults.value?.length === 0 && (isSearchingOrders.value ? t('Looking…') : getEmptyMessage())}
         </p>
         {nextOrderCursor.value !== null && (
           <Button onClick={() => loadOrderResults(nextOrderCursor.peek() ?? 0)} label={t('Show older orders')} />
@@ -119,69 +127,71 @@ export function OrdersView() {
   )
 }
 
-/** The orders of one day. Shows the income of the day, too, unless a search hides some of its orders. */
-function Day({ day, orders }: { day: string; orders: readonly OrderDetails[] }) {
-  const books = getCachedSalesReport([day, day])
-  const isWhole = orderSearchQuery.value.text === '' && orderSearchQuery.value.state === 'all' && day !== ''
+/** The orders of one date, with that date's net sales unless a search hides some of them. */
+function DateGroup({ day, orders }: { day: string; orders: readonly OrderDetails[] }) {
+  const report = getCachedSalesReport([day, day])
+  const isUnfiltered = orderSearchQuery.value.text === '' && orderSearchQuery.value.state === 'all' && day !== ''
   return (
     <tbody>
       <tr class="day">
         <th colSpan={5} scope="rowgroup">
           {formatLongDate(day)}
         </th>
-        <td class="num">{isWhole && books && formatCurrency(getNetSales(books))}</td>
+        <td class="num">{isUnfiltered && report && formatCurrency(getNetSales(report))}</td>
       </tr>
       {orders.map(order => (
-        <Row key={order.number} order={order} />
+        <OrderRow key={order.number} order={order} />
       ))}
     </tbody>
   )
 }
 
-function nothing(): string {
+function getEmptyMessage(): string {
   const { text, state } = orderSearchQuery.value
   if (state === 'all') {
     return text === '' ? t('Nobody has ordered yet.') : t('No order has all of this: {text}.', { text })
   }
 
-  const given = { state: orderStatusLabels[state], text }
+  const values = { state: orderStatusLabels[state], text }
   return text === ''
-    ? t('No order is in the state “{state}”.', given)
-    : t('No order in the state “{state}” has all of this: {text}.', given)
+    ? t('No order is in the state “{state}”.', values)
+    : t('No order in the state “{state}” has all of this: {text}.', values)
 }
 
-function Row({ order }: { order: OrderDetails }) {
+function OrderRow({ order }: { order: OrderDetails }) {
   const { number, createdAt, customer, reference, lines, type, total } = order
-  const at = String(number)
-  const state = getDisplayStatus(order)
-  const more = lines.length - linesNamed
-  const named = lines
-    .slice(0, linesNamed)
+  const itemId = String(number)
+  const status = getDisplayStatus(order)
+  const hiddenLineCount = lines.length - maxLinesInSummary
+  const lineLabels = lines
+    .slice(0, maxLinesInSummary)
     .map(({ quantity, name }) => `${formatInteger(quantity)} ${getProductTitle(name)}`)
-  const what = named.join('; ') + (more > 0 ? ` ${t('and {more} more', { more })}` : '')
+  const summary =
+    lineLabels.join('; ') + (hiddenLineCount > 0 ? ` ${t('and {more} more', { more: hiddenLineCount })}` : '')
 
   return (
-    <tr class={at === route.value.itemId ? 'open' : ''} onClick={event => handleRowClick(event, at)}>
+    <tr class={itemId === route.value.itemId ? 'open' : ''} onClick={event => handleRowClick(event, itemId)}>
       <td class="number">
-        <RowLink itemId={at}>{number}</RowLink>
+        <RowLink itemId={itemId}>{number}</RowLink>
       </td>
       <td class="time quiet">{formatTimeOfDay(createdAt)}</td>
       <td class="customer">
         {reference ?? customer ?? <span class="quiet">{isLoadTestOrder(order) ? t('demonstration') : ''}</span>}
       </td>
-      <td class="what">{type === 'sell' ? `${t('Back:')} ${what}` : what}</td>
+      <td class="what">{type === 'sell' ? `${t('Back:')} ${summary}` : summary}</td>
       <td class="state">
         <OrderStatusBadge order={order} />
       </td>
-      <td class={`num total ${state === 'cancelled' || state === 'late' ? 'quiet' : ''}`}>
+      <td class={`num total ${status === 'cancelled' || status === 'late' ? 'quiet' : ''}`}>
         {formatPlainAmount(type === 'sell' ? -total : total)}
       </td>
     </tr>
   )
 }
 
-async function openTheOnlyOne(): Promise<void> {
+async function openSingleResult(): Promise<void> {
   await updateOrderSearch({})
-  const [first, other] = orderSearchResults.value ?? []
-  if (first !== undefined && other === undefined) openAndFocusPanel(String(first))
+
+  const results = orderSearchResults.value ?? []
+  if (results.length === 1) openAndFocusPanel(String(results[0]))
 }

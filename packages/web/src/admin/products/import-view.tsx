@@ -27,46 +27,39 @@ import { sendMutation } from '../outbox.ts'
 import { buildHref, navigate, route } from '../router.ts'
 import { hasOnlySampleProducts, products, remainingSampleProducts, today, userCan } from '../shop-state.ts'
 import { Checkbox, ErrorAlert, Form, type GetFormField } from '../ui/form.tsx'
-import {
-  getProductPath,
-  getStockCorrections,
-  parsePriceInput,
-  parseQuantityInput,
-  requireValidNumber,
-  saveStockCount,
-} from './inline-edit.tsx'
+import { parsePriceInput, parseQuantityInput, requireValidNumber } from './number-input.ts'
+import { getProductPath, getStockCorrections, saveStockCount } from './product-api.ts'
 import { ProductTitle } from './product-search.tsx'
 
-/** How many products the page sends in one request. The shop takes at most 1 MiB. */
-const togetherMax = 300
-const rowsShown = 10
+/** How many products are sent per request. The server accepts bodies of up to 1 MiB. */
+const batchSize = 300
+const previewRowCount = 10
 
-type Change = ImportPlan['changes'][number]
+type PlannedChange = ImportPlan['changes'][number]
 
-/** A product file, with the meanings that the user has chosen for its columns */
-type Brought = { fileName: string; opened: OpenedFile | Error; told: ColumnOverrides }
-const brought = signal<Brought | null>(null)
-const remembered = persistedSignal<SavedColumnMappings>('columns', [], safeLocalStorage)
+/** An uploaded product file, with the column roles that the user has chosen for it. */
+type Upload = { fileName: string; contents: OpenedFile | Error; overrides: ColumnOverrides }
 
-async function bring(files: FileList | null | undefined): Promise<void> {
+const currentUpload = signal<Upload | null>(null)
+const savedMappings = persistedSignal<SavedColumnMappings>('columns', [], safeLocalStorage)
+
+async function openUpload(files: FileList | null | undefined): Promise<void> {
   const file = files?.[0]
   if (file === undefined) return
-  const open = async () => openProductFile(new Uint8Array(await file.arrayBuffer()), file.name, getShopDecimals())
-  brought.value = { fileName: file.name, opened: await open().catch(error => error), told: new Map() }
+
+  const openFile = async () => openProductFile(new Uint8Array(await file.arrayBuffer()), file.name, getShopDecimals())
+  const contents = await openFile().catch(error => error)
+  currentUpload.value = { fileName: file.name, contents, overrides: new Map() }
   navigate(buildHref('start', 'file'))
 }
 
-/** Parses a product file. Rows with mistakes are skipped, described in `remarks`, and counted in `unreadable`. */
-function read({ opened, told }: Brought) {
+/** Parses a product file. Invalid rows are skipped, described in `notes`, and counted in `skippedRowCount`. */
+function parseUpload({ contents, overrides }: Upload) {
   try {
-    if (opened instanceof Error) throw opened
-    const options = {
-      overrides: told,
-      savedMappings: remembered.peek(),
-      today: today.peek(),
-      decimals: getShopDecimals(),
-    }
-    return { ...readProducts(opened, options), unreadable: 0 }
+    if (contents instanceof Error) throw contents
+
+    const options = { overrides, savedMappings: savedMappings.peek(), today: today.peek(), decimals: getShopDecimals() }
+    return { ...readProducts(contents, options), skippedRowCount: 0 }
   } catch (error) {
     const {
       message,
@@ -74,50 +67,56 @@ function read({ opened, told }: Brought) {
       validProducts = [],
       invalidRowCount = 0,
     } = error as Error & Partial<ProductFileError>
-    const [remarks, unreadable] = [message.split(/\n\s*/), validProducts.length > 0 ? invalidRowCount : 0]
+
     return {
       products: validProducts,
       columns,
-      notes: remarks,
-      unreadable,
+      notes: message.split(/\n\s*/),
+      skippedRowCount: validProducts.length > 0 ? invalidRowCount : 0,
       isPriceList: false,
       isThirdPartyExport: false,
     }
   }
 }
 
-/** Opens a file that is dropped on any view. */
+/** Starts an import when a file is dropped on any view. */
 export function handleFileDrop(event: DragEvent): void {
   if (!userCan('stock')) return
+
   event.preventDefault()
   document.body.classList.toggle('over', event.type === 'dragover')
-  if (event.type === 'drop') void bring(event.dataTransfer?.files)
+  if (event.type === 'drop') void openUpload(event.dataTransfer?.files)
 }
 
-/** The view for adding products, by importing a file or by typing them in */
+/** Adds products, either from a file or typed in. */
 export function ImportView() {
   const { itemId } = route.value
-  if (itemId === 'open') {
-    const all = { count: products.value.size }
-    const why =
-      remainingSampleProducts.value.length === 0
-        ? t('{count} products, and the samples are gone.', all)
-        : t('{count} products.', all)
+  if (itemId === 'open') return <ImportComplete />
+  if (itemId === 'file' && currentUpload.value !== null) return <ImportPreview upload={currentUpload.value} />
+  return <ImportStart />
+}
 
-    return (
-      <PageHeader head={t('The shop is open.')} why={why}>
-        <Link class="link main" to={buildHref('shop')} label={t('Sell something')} />
-        <Link to={buildHref('access', 'invite')} label={t('Invite somebody')} />
-      </PageHeader>
-    )
-  }
-  if (itemId === 'file' && brought.value !== null) return <FileView file={brought.value} />
+function ImportComplete() {
+  const count = products.value.size
+  const subtitle =
+    remainingSampleProducts.value.length === 0
+      ? t('{count} products, and the samples are gone.', { count })
+      : t('{count} products.', { count })
 
+  return (
+    <PageHeader title={t('The shop is open.')} subtitle={subtitle}>
+      <Link class="link main" to={buildHref('shop')} label={t('Sell something')} />
+      <Link to={buildHref('access', 'invite')} label={t('Invite somebody')} />
+    </PageHeader>
+  )
+}
+
+function ImportStart() {
   return (
     <>
       <PageHeader
-        head={t('Bring your products.')}
-        why={t(
+        title={t('Bring your products.')}
+        subtitle={t(
           'Any list will do: from a spreadsheet, or from the shop that you have now. A product that is here already gets what is new.',
         )}
       />
@@ -131,11 +130,11 @@ export function ImportView() {
               type="file"
               aria-label={t('Choose a file')}
               accept=".csv,.xlsx,.json,.tsv,.txt"
-              onChange={event => bring(event.currentTarget.files)}
+              onChange={event => openUpload(event.currentTarget.files)}
             />
           </span>
         </label>
-        <TypeThree />
+        <QuickAddForm />
       </div>
       {remainingSampleProducts.value.length > 0 && (
         <p class="note">
@@ -147,40 +146,45 @@ export function ImportView() {
   )
 }
 
-async function removeSamples(kept: ReadonlySet<string> = new Set()): Promise<void> {
-  const gone = remainingSampleProducts.peek().filter(({ name }) => !kept.has(name))
-  await forEachConcurrently(gone, ({ name }) =>
+async function removeSamples(namesToKeep: ReadonlySet<string> = new Set()): Promise<void> {
+  const samples = remainingSampleProducts.peek().filter(({ name }) => !namesToKeep.has(name))
+  await forEachConcurrently(samples, ({ name }) =>
     sendMutation(t('{product} taken off sale', { product: name }), 'DELETE', getProductPath(name)),
   )
 }
 
-const fieldsOf = (row: number) => [
+const quickAddRows = [1, 2, 3]
+
+const getRowInputs = (row: number) => [
   { name: `title ${row}`, 'aria-label': t('Title {row}', { row }), required: row === 1 },
   { name: `price ${row}`, 'aria-label': t('Price {row}', { row }), inputMode: 'decimal' as const },
   { name: `stock ${row}`, 'aria-label': t('Stock {row}', { row }), inputMode: 'numeric' as const },
 ]
 
-function TypeThree() {
-  const open = async (field: GetFormField) => {
-    const rows = [1, 2, 3].filter(row => field(`title ${row}`) !== '')
-    const listed = rows.map(row => ({
-      name: field(`title ${row}`),
-      price: requireValidNumber(parsePriceInput(field(`price ${row}`))),
-      ...(field(`stock ${row}`) !== '' && { quantity: requireValidNumber(parseQuantityInput(field(`stock ${row}`))) }),
+function QuickAddForm() {
+  const submit = async (getField: GetFormField) => {
+    const rows = quickAddRows.filter(row => getField(`title ${row}`) !== '')
+    const newProducts = rows.map(row => ({
+      name: getField(`title ${row}`),
+      price: requireValidNumber(parsePriceInput(getField(`price ${row}`))),
+      ...(getField(`stock ${row}`) !== '' && {
+        quantity: requireValidNumber(parseQuantityInput(getField(`stock ${row}`))),
+      }),
     }))
-    const [problem] = await openWith(t('what you typed'), listed, hasOnlySampleProducts.peek())
+
+    const [problem] = await importProducts(t('what you typed'), newProducts, hasOnlySampleProducts.peek())
     if (problem !== undefined) throw new ApiRequestError('INVALID', problem)
   }
 
   return (
-    <Form class="card" draftKey="three products" onSubmit={open}>
+    <Form class="card" draftKey="three products" onSubmit={submit}>
       <h2>{t('Or type three')}</h2>
       <div class="three">
         <small>{t('Title')}</small>
         <small>{t('Price')}</small>
         <small>{t('Stock')}</small>
-        {[1, 2, 3].flatMap(fieldsOf).map(field => (
-          <input key={field.name} {...field} />
+        {quickAddRows.flatMap(getRowInputs).map(inputProps => (
+          <input key={inputProps.name} {...inputProps} />
         ))}
       </div>
       <Button type="submit" class="main" label={hasOnlySampleProducts.value ? t('Open the shop') : t('Put on sale')} />
@@ -188,94 +192,99 @@ function TypeThree() {
   )
 }
 
-/** Puts products on sale, and optionally removes the demo products. Returns an error message for each rejected product. */
-async function openWith(source: string, changes: readonly Change[], isWithoutSamples: boolean): Promise<string[]> {
+/** Saves products and optionally removes the samples. Returns an error message for each rejected product. */
+async function importProducts(
+  source: string,
+  changes: readonly PlannedChange[],
+  shouldRemoveSamples: boolean,
+): Promise<string[]> {
   // A new product with the same name as a removed sample product must not inherit the sample's stock.
-  const none = new Set(isWithoutSamples ? remainingSampleProducts.peek().map(({ name }) => name) : [])
-  const counts = await getStockCorrections(changes.map(each => (none.has(each.name) ? { quantity: 0, ...each } : each)))
-  const problems = await carryOut(source, changes)
+  const sampleNames = new Set(shouldRemoveSamples ? remainingSampleProducts.peek().map(({ name }) => name) : [])
+  const withStock = changes.map(change => (sampleNames.has(change.name) ? { quantity: 0, ...change } : change))
+  const stockCorrections = await getStockCorrections(withStock)
+
+  const problems = await sendInBatches(source, changes)
   if (problems.length > 0) return problems
 
-  await forEachConcurrently(counts, saveStockCount)
-  if (isWithoutSamples) await removeSamples(new Set(changes.map(({ name }) => name)))
+  await forEachConcurrently(stockCorrections, saveStockCount)
+  if (shouldRemoveSamples) await removeSamples(new Set(changes.map(({ name }) => name)))
   navigate(buildHref('start', 'open'))
   return []
 }
 
-function FileView({ file }: { file: Brought }) {
-  const { fileName, told } = file
-  const {
-    products: listed,
-    columns,
-    unreadable,
-    notes,
-    isPriceList,
-    isThirdPartyExport,
-  } = useMemo(() => read(file), [file])
+function ImportPreview({ upload }: { upload: Upload }) {
+  const { fileName, overrides } = upload
+  const parsed = useMemo(() => parseUpload(upload), [upload])
+  const { columns, skippedRowCount, notes, isPriceList, isThirdPartyExport } = parsed
 
   const [problems, setProblems] = useState<readonly string[]>([])
-  const { run, isBusy, error: refusal } = useAction()
-  const [isCounted, setCounted] = useState(false)
+  const { run, isBusy, error } = useAction()
+  const [shouldImportStock, setImportStock] = useState(false)
   const isNewShop = hasOnlySampleProducts.value
-  const [isWithoutSamples, setWithoutSamples] = useState(isNewShop)
-  const shop = isNewShop && isWithoutSamples ? [] : [...products.value.values()]
-  const { changes, counts } = planImport(listed, shop, { counted: !isThirdPartyExport, isPriceList })
-  const saved = changes.length + (isCounted ? counts.length : 0)
+  const [shouldRemoveSamples, setRemoveSamples] = useState(isNewShop)
 
-  const start = () =>
+  const existingProducts = isNewShop && shouldRemoveSamples ? [] : [...products.value.values()]
+  const { changes, counts: stockCorrections } = planImport(parsed.products, existingProducts, {
+    counted: !isThirdPartyExport,
+    isPriceList,
+  })
+  const changeCount = changes.length + (shouldImportStock ? stockCorrections.length : 0)
+
+  const runImport = () =>
     run(async () => {
-      remembered.value = mergeColumnMappings(remembered.value, told)
-      if (isCounted) await forEachConcurrently(counts, saveStockCount)
-      setProblems(await openWith(fileName, changes, isWithoutSamples))
+      savedMappings.value = mergeColumnMappings(savedMappings.value, overrides)
+      if (shouldImportStock) await forEachConcurrently(stockCorrections, saveStockCount)
+      setProblems(await importProducts(fileName, changes, shouldRemoveSamples))
     })
 
-  const head = () => {
-    if (listed.length === 0) return t('This file cannot be read yet.')
-    if (changes.length + counts.length === 0) return t('There is nothing to change.')
+  const getSummary = () => {
+    if (parsed.products.length === 0) return t('This file cannot be read yet.')
+    if (changes.length + stockCorrections.length === 0) return t('There is nothing to change.')
     if (isNewShop) return t('{count} products in this file.', { count: changes.length })
 
-    const known = changes.filter(({ name }) => products.value.has(name))
-    const priced = known.filter(({ price }) => price !== undefined).length
-    return `${t('{count} new products', { count: changes.length - known.length })}, ${t('{count} new prices.', { count: priced })}`
+    const updates = changes.filter(({ name }) => products.value.has(name))
+    const priceChangeCount = updates.filter(({ price }) => price !== undefined).length
+    const newProducts = t('{count} new products', { count: changes.length - updates.length })
+    return `${newProducts}, ${t('{count} new prices.', { count: priceChangeCount })}`
   }
 
   return (
     <>
       <PageHeader
-        head={`${head()} ${unreadable > 0 ? t('{count} rows cannot be read.', { count: unreadable }) : ''}`}
-        why={t('Nothing has changed yet. This is what <b>{file}</b> would do.', { file: fileName })}
+        title={`${getSummary()} ${skippedRowCount > 0 ? t('{count} rows cannot be read.', { count: skippedRowCount }) : ''}`}
+        subtitle={t('Nothing has changed yet. This is what <b>{file}</b> would do.', { file: fileName })}
       >
-        {saved > 0 && (
-          <Button class="main" disabled={isBusy} onClick={start}>
-            {isNewShop ? t('Open the shop') : t('Save {count} changes', { count: saved })}
+        {changeCount > 0 && (
+          <Button class="main" disabled={isBusy} onClick={runImport}>
+            {isNewShop ? t('Open the shop') : t('Save {count} changes', { count: changeCount })}
           </Button>
         )}
         <Link to={buildHref('start')} label={t('Another file')} />
       </PageHeader>
-      <ErrorAlert error={refusal} />
-      {unreadable > 0 && (
+      <ErrorAlert error={error} />
+      {skippedRowCount > 0 && (
         <p>
           {t('These rows are left out. Correct them in the file, and drop it here again. Nothing is then done twice.')}
         </p>
       )}
       {[...problems, ...notes].map(problem => (
-        <Banner key={problem} more={problem} />
+        <Banner key={problem} detail={problem} />
       ))}
-      <ColumnsTold columns={columns} file={file} />
-      {changes.length > 0 && <Changes changes={changes} />}
-      {counts.length > 0 && (
+      <ColumnMapping columns={columns} upload={upload} />
+      {changes.length > 0 && <ChangeTable changes={changes} />}
+      {stockCorrections.length > 0 && (
         <Checkbox
-          checked={isCounted}
-          onChange={() => setCounted(!isCounted)}
+          checked={shouldImportStock}
+          onChange={() => setImportStock(!shouldImportStock)}
           label={t('Take the stock from the file, too: {count} products have another number there', {
-            count: counts.length,
+            count: stockCorrections.length,
           })}
         />
       )}
       {remainingSampleProducts.value.length > 0 && (
         <Checkbox
-          checked={isWithoutSamples}
-          onChange={() => setWithoutSamples(!isWithoutSamples)}
+          checked={shouldRemoveSamples}
+          onChange={() => setRemoveSamples(!shouldRemoveSamples)}
           label={t('Remove the {count} samples', { count: remainingSampleProducts.value.length })}
         />
       )}
@@ -283,9 +292,9 @@ function FileView({ file }: { file: Brought }) {
   )
 }
 
-function ColumnsTold({ columns, file }: { columns: readonly FileColumn[]; file: Brought }) {
-  const tell = (heading: string, meaning: ColumnRole) => {
-    brought.value = { ...file, told: new Map(file.told).set(heading, meaning) }
+function ColumnMapping({ columns, upload }: { columns: readonly FileColumn[]; upload: Upload }) {
+  const setRole = (heading: string, role: ColumnRole) => {
+    currentUpload.value = { ...upload, overrides: new Map(upload.overrides).set(heading, role) }
   }
 
   return (
@@ -293,10 +302,10 @@ function ColumnsTold({ columns, file }: { columns: readonly FileColumn[]; file: 
       {columns.map(({ heading, role, example }) => (
         <label key={heading}>
           {heading}
-          <select value={role} onChange={event => tell(heading, event.currentTarget.value as ColumnRole)}>
+          <select value={role} onChange={event => setRole(heading, event.currentTarget.value as ColumnRole)}>
             {role === 'understood' && <option value={role}>{t('understood')}</option>}
-            {Object.entries(columnRoles).map(([each, field]) => (
-              <option key={each} value={each}>
+            {Object.entries(columnRoles).map(([option, field]) => (
+              <option key={option} value={option}>
                 {getFieldLabel(field)}
               </option>
             ))}
@@ -308,49 +317,57 @@ function ColumnsTold({ columns, file }: { columns: readonly FileColumn[]; file: 
   )
 }
 
-/** What the file would change: the largest change of a price first, and new products last */
-function Changes({ changes }: { changes: readonly Change[] }) {
-  const [shown, setShown] = useState(rowsShown)
-  const all = products.value
+/** Lists what the file would change, starting with the largest relative price change. */
+function ChangeTable({ changes }: { changes: readonly PlannedChange[] }) {
+  const [limit, setLimit] = useState(previewRowCount)
+  const currentProducts = products.value
 
-  const jumpOf = ({ name, price }: Change) => {
-    const before = all.get(name)?.price
-    return before === undefined || price === undefined ? 0 : (price - before) / (before || 1)
+  const getRelativePriceChange = ({ name, price }: PlannedChange) => {
+    const oldPrice = currentProducts.get(name)?.price
+    return oldPrice === undefined || price === undefined ? 0 : (price - oldPrice) / (oldPrice || 1)
   }
 
-  const sorted = [...changes].sort((one, other) => Math.abs(jumpOf(other)) - Math.abs(jumpOf(one)))
+  const sorted = [...changes].sort((a, b) => Math.abs(getRelativePriceChange(b)) - Math.abs(getRelativePriceChange(a)))
   return (
     <>
       <SummaryTable
         class="differences"
         headers={[t('Product'), t('Price now'), t('Then'), t('First stock')]}
-        rows={sorted.slice(0, shown).map(change => {
+        rows={sorted.slice(0, limit).map(change => {
           const { name, price, quantity } = change
-          const before = all.get(name)
-          const jump = Math.round(jumpOf(change) * 100)
+          const existing = currentProducts.get(name)
+          const percentChange = Math.round(getRelativePriceChange(change) * 100)
+          const percentPrefix = percentChange === 0 ? '' : `${formatSignedInteger(percentChange)}%, `
+          const newPrice = price === undefined ? '' : formatPlainAmount(price)
+
           return [
-            <ProductTitle product={{ name, title: change.title ?? before?.title }} />,
-            before ? formatPlainAmount(before.price) : t('new'),
-            `${jump === 0 ? '' : `${formatSignedInteger(jump)}%, `}${price === undefined ? '' : formatPlainAmount(price)}`,
+            <ProductTitle product={{ name, title: change.title ?? existing?.title }} />,
+            existing ? formatPlainAmount(existing.price) : t('new'),
+            percentPrefix + newPrice,
             quantity === undefined ? '' : formatInteger(quantity),
           ]
         })}
       />
-      {sorted.length > shown && (
-        <Button onClick={() => setShown(sorted.length)} label={t('Show all {count}', { count: sorted.length })} />
+      {sorted.length > limit && (
+        <Button onClick={() => setLimit(sorted.length)} label={t('Show all {count}', { count: sorted.length })} />
       )}
     </>
   )
 }
 
-/** Sends product changes in batches that are safe to retry. Returns messages about the changes that the shop refused. */
-async function carryOut(source: string, changes: readonly Change[]): Promise<string[]> {
+/** Sends product changes in batches that are safe to retry. Returns a message for each rejected change. */
+async function sendInBatches(source: string, changes: readonly PlannedChange[]): Promise<string[]> {
   const problems: string[] = []
-  for (let from = 0; from < changes.length; from += togetherMax) {
-    const part = changes.slice(from, from + togetherMax)
-    const rows = { first: formatInteger(from + 1), last: formatInteger(from + part.length), source }
-    const what = t('Rows {first} to {last} of {source}', rows)
-    const { data } = await sendMutation<{ data: { name: string; error?: Error }[] }>(what, 'PUT', '/products', part)
+  for (let offset = 0; offset < changes.length; offset += batchSize) {
+    const batch = changes.slice(offset, offset + batchSize)
+    const range = { first: formatInteger(offset + 1), last: formatInteger(offset + batch.length), source }
+    const description = t('Rows {first} to {last} of {source}', range)
+    const { data } = await sendMutation<{ data: { name: string; error?: Error }[] }>(
+      description,
+      'PUT',
+      '/products',
+      batch,
+    )
 
     for (const { name, error } of data) {
       if (error !== undefined) problems.push(`${name}: ${error.message}.`)

@@ -22,113 +22,123 @@ import { buildHref, navigate } from '../router.ts'
 import { getProductTitle, pollOnHandStock, products } from '../shop-state.ts'
 import { useBarcodeScanner } from '../ui/barcode-scanner.ts'
 import { getErrorMessages } from '../ui/form.tsx'
-import { focusNextRow, getProductPath, parseQuantityInput, saveStockCount } from './inline-edit.tsx'
+import { focusNextRow } from './inline-edit.tsx'
+import { parseQuantityInput } from './number-input.ts'
+import { getProductPath, saveStockCount } from './product-api.ts'
 import { ProductTitle, productSearchProps, useProductSearch } from './product-search.tsx'
 
-interface Count {
+interface StockCount {
   text: string
-  /** How many units the shop expected at the moment of the count. Units that are sold later do not count as missing. */
+  /** How many units the shop expected at the time of the count. Units sold later don't count as missing. */
   seen: number
-  /** The time at which `seen` was valid. Used to find stocktakes of this product that others have saved since. */
+  /** When `seen` was current. It's used to find the counts that others have saved for this product since then. */
   since: string
 }
 
-/** The counts that are not saved yet, by product */
-const counted = persistedSignal<ReadonlyMap<string, Count>>('counted', new Map(), safeLocalStorage)
+/** The counts that aren't saved yet, by product name. */
+const draftCounts = persistedSignal<ReadonlyMap<string, StockCount>>('counted', new Map(), safeLocalStorage)
 
-/** Removes a stocktake figure from browser storage once the server has saved it, even if the page was reloaded in between. */
-settledListeners.push(({ path, body }, answer) => {
-  const name = [...counted.peek().keys()].find(name => path === `${getProductPath(name)}/stock`)
-  if (answer !== null && name !== undefined && 'counted' in (body as object)) note(name, null)
+// Remove a count from browser storage once the server has saved it, even if the page was reloaded in between.
+settledListeners.push(({ path, body }, response) => {
+  const name = [...draftCounts.peek().keys()].find(name => path === `${getProductPath(name)}/stock`)
+  if (response !== null && name !== undefined && 'counted' in (body as object)) setDraftCount(name, null)
 })
 
-/** How many more units were counted than expected; below 0 if units are missing, and null if the text is no whole number */
-function differenceOf({ text, seen }: Count): number | null {
-  const typed = parseQuantityInput(text)
-  return typeof typed === 'number' && typed >= 0 ? typed - seen : null
+/** Returns the counted units minus the expected units, or null if the input isn't a whole number. */
+function getDiscrepancy({ text, seen }: StockCount): number | null {
+  const parsed = parseQuantityInput(text)
+  return typeof parsed === 'number' && parsed >= 0 ? parsed - seen : null
 }
 
-const note = (name: string, next: Count | null): void => setMapEntry(counted, name, next)
+const setDraftCount = (name: string, count: StockCount | null): void => setMapEntry(draftCounts, name, count)
 
-/** How many units stocktakes have added to this product's stock after the time `since`; negative if they removed units */
-async function countedSince(name: string, since: string): Promise<number> {
+/** Returns the net stock change from all counts of this product that were saved after `since`. */
+async function sumCorrectionsSince(name: string, since: string): Promise<number> {
   let sum = 0
-  for (let before = ''; ; ) {
-    const { data, next } = await apiGet<PaginatedResponse<ProductChange>>(`${getProductPath(name)}/history${before}`)
-    const later = data.filter(({ at }) => (at ?? '') > since)
-    for (const { what, change } of later) {
+  let cursorQuery = ''
+
+  while (true) {
+    const { data, next } = await apiGet<PaginatedResponse<ProductChange>>(
+      `${getProductPath(name)}/history${cursorQuery}`,
+    )
+    const newerChanges = data.filter(({ at }) => (at ?? '') > since)
+    for (const { what, change } of newerChanges) {
       if (what === 'counted') sum += change
     }
 
-    if (next === null || later.length < data.length) return sum
-    before = `?before=${next}`
+    if (next === null || newerChanges.length < data.length) return sum
+    cursorQuery = `?before=${next}`
   }
 }
 
-/** The stocktaking view. It hides the expected number until a count is typed, so that the user cannot just copy it. */
+/** The inventory count. It hides the expected quantity until a count is typed, so the user can't just copy it. */
 export function InventoryCountView() {
   useEffect(pollOnHandStock, [])
-  const [sought, setSought] = useState('')
-  const [shown, more] = useShowMore(useProductSearch(products.value, sought))
-  const [wanted, setWanted] = useState<string | null>(null)
+  const [query, setQuery] = useState('')
+  const [visibleProducts, showMoreButton] = useShowMore(useProductSearch(products.value, query))
+  const [scannedName, setScannedName] = useState<string | null>(null)
+
   useBarcodeScanner((name, code) => {
-    setSought(name ?? code)
-    setWanted(name ?? null)
+    setQuery(name ?? code)
+    setScannedName(name ?? null)
   })
   useEffect(() => {
-    if (wanted !== null) document.querySelector<HTMLInputElement>(`[data-key="${CSS.escape(wanted)}"]`)?.select()
-    setWanted(null)
-  }, [wanted])
+    if (scannedName !== null)
+      document.querySelector<HTMLInputElement>(`[data-key="${CSS.escape(scannedName)}"]`)?.select()
+    setScannedName(null)
+  }, [scannedName])
 
   return (
     <>
       <PageHeader
-        head={t('Count what lies on the shelf.')}
-        why={t('Everything that lies there counts, also what is sold and not yet packed. The shop goes on selling.')}
+        title={t('Count what lies on the shelf.')}
+        subtitle={t(
+          'Everything that lies there counts, also what is sold and not yet packed. The shop goes on selling.',
+        )}
       >
         <Link
           class="link main"
           to={buildHref('products', 'differences')}
-          label={t('Finish, {count} counted', { count: counted.value.size })}
+          label={t('Finish, {count} counted', { count: draftCounts.value.size })}
         />
         <Link to={buildHref('products')} label={t('Later')} />
       </PageHeader>
-      <SearchBar key={wanted} {...productSearchProps} defaultValue={sought} onValueChange={setSought} />
+      <SearchBar key={scannedName} {...productSearchProps} defaultValue={query} onValueChange={setQuery} />
       <DataTable class="typed counting" columns={[[t('Product')], [t('Counted'), 112, 'num'], ['', 280]]}>
         <tbody>
-          {shown.map(product => (
-            <Row key={product.name} product={product} />
+          {visibleProducts.map(product => (
+            <CountRow key={product.name} product={product} />
           ))}
         </tbody>
       </DataTable>
-      {more}
+      {showMoreButton}
     </>
   )
 }
 
-function Row({ product }: { product: Product }) {
+function CountRow({ product }: { product: Product }) {
   const { name, quantity, onShelf = quantity } = product
-  const known = counted.value.get(name)
+  const count = draftCounts.value.get(name)
   const [isTyping, setTyping] = useState(false)
 
-  /** Stores the entered stock quantity on every keystroke, because a phone may reload the page at any time. */
-  const type = (text: string) => {
+  // Store the count on every keystroke, because a phone may reload the page at any time.
+  const handleInput = (text: string) => {
     setTyping(true)
-    note(name, text === '' ? null : { text, seen: onShelf, since: new Date(serverNow.peek()).toISOString() })
+    setDraftCount(name, text === '' ? null : { text, seen: onShelf, since: new Date(serverNow.peek()).toISOString() })
   }
 
-  const leave = async () => {
+  const handleBlur = async () => {
     setTyping(false)
-    if (!isTyping || known === undefined) return
+    if (!isTyping || count === undefined) return
 
-    const { text } = known
-    // Asks the shop for the exact stock, because this page hears of a sale up to a second later.
+    const { text } = count
+    // Fetch the exact stock, because the event for a sale can arrive up to a second late.
     const [{ data }, { data: changes }] = await Promise.all([
       apiGet<{ data: Product }>(getProductPath(name)),
       apiGet<{ data: ProductChange[] }>(`${getProductPath(name)}/history?limit=1`),
     ])
-    const exact = { text, seen: data.onShelf ?? data.quantity, since: changes[0]?.at ?? '' }
-    if (counted.peek().get(name)?.text === text) note(name, exact)
+    const exactCount = { text, seen: data.onShelf ?? data.quantity, since: changes[0]?.at ?? '' }
+    if (draftCounts.peek().get(name)?.text === text) setDraftCount(name, exactCount)
   }
 
   return (
@@ -142,25 +152,25 @@ function Row({ product }: { product: Product }) {
           aria-label={t('Count of {product}', { product: product.title ?? name })}
           data-field="counted"
           data-key={name}
-          value={known?.text ?? ''}
-          onValueChange={type}
-          onBlur={leave}
+          value={count?.text ?? ''}
+          onValueChange={handleInput}
+          onBlur={handleBlur}
           onKeyDown={event => event.key === 'Enter' && focusNextRow(event.currentTarget)}
         />
       </td>
       <td class="says" role="status">
-        {known && !isTyping && <Told counted={known} />}
+        {count && !isTyping && <CountResult count={count} />}
       </td>
     </tr>
   )
 }
 
-function Told({ counted }: { counted: Count }) {
-  const difference = differenceOf(counted)
-  const typed = parseQuantityInput(counted.text)
-  if (difference === null) return <b>{typeof typed === 'string' ? typed : t('Type a whole number.')}</b>
+function CountResult({ count }: { count: StockCount }) {
+  const difference = getDiscrepancy(count)
+  const parsed = parseQuantityInput(count.text)
+  if (difference === null) return <b>{typeof parsed === 'string' ? parsed : t('Type a whole number.')}</b>
 
-  const expected = t('{units} expected', { units: formatInteger(counted.seen) })
+  const expected = t('{units} expected', { units: formatInteger(count.seen) })
   const units = formatInteger(Math.abs(difference))
   if (difference === 0) return <span class="safe">{expected}</span>
 
@@ -170,58 +180,65 @@ function Told({ counted }: { counted: Count }) {
 export function DiscrepanciesView() {
   const [problems, setProblems] = useState<readonly string[]>([])
   const { run, isBusy } = useAction()
-  const readable = [...counted.value].flatMap(([name, each]) => {
-    const difference = differenceOf(each)
-    return difference === null ? [] : { ...each, name, difference }
+
+  const validCounts = [...draftCounts.value].flatMap(([name, count]) => {
+    const difference = getDiscrepancy(count)
+    return difference === null ? [] : { ...count, name, difference }
   })
-  const wrong = readable.filter(({ difference }) => difference !== 0)
+  const discrepancies = validCounts.filter(({ difference }) => difference !== 0)
 
   const save = async () => {
-    const refused: string[] = []
-    await forEachConcurrently(readable, async ({ name, seen, since, difference }) => {
-      if (difference === 0) return note(name, null)
+    const failures: string[] = []
+    await forEachConcurrently(validCounts, async ({ name, seen, since, difference }) => {
+      if (difference === 0) return setDraftCount(name, null)
 
-      const send = async () =>
-        saveStockCount({ name, counted: seen + difference, seen: seen + (await countedSince(name, since)) })
-      const refusal = await catchApiError(send)
-      if (refusal?.reason === 'PRODUCT_NOT_FOUND') note(name, null)
-      if (refusal !== null) refused.push(`${getProductTitle(name)}: ${getErrorMessages(refusal).join(' ')}`)
+      const error = await catchApiError(async () => {
+        // If someone else has counted this product meanwhile, their correction must not be applied twice.
+        const alreadyCorrected = await sumCorrectionsSince(name, since)
+        await saveStockCount({ name, counted: seen + difference, seen: seen + alreadyCorrected })
+      })
+      if (error?.reason === 'PRODUCT_NOT_FOUND') setDraftCount(name, null)
+      if (error !== null) failures.push(`${getProductTitle(name)}: ${getErrorMessages(error).join(' ')}`)
     })
 
-    setProblems(refused)
-    if (refused.length === 0) navigate(buildHref('products'))
+    setProblems(failures)
+    if (failures.length === 0) navigate(buildHref('products'))
   }
+
+  const countedSummary = t('{count} products counted', { count: validCounts.length })
+  const discrepancySummary =
+    discrepancies.length === 0 ? t('none differs.') : t('{count} differ.', { count: discrepancies.length })
 
   return (
     <>
       <PageHeader
-        head={`${t('{count} products counted', { count: readable.length })}, ${wrong.length === 0 ? t('none differs.') : t('{count} differ.', { count: wrong.length })}`}
-        why={t('Nothing has changed yet. What you did not count stays as it is.')}
+        title={`${countedSummary}, ${discrepancySummary}`}
+        subtitle={t('Nothing has changed yet. What you did not count stays as it is.')}
       >
         <Button
           class="main"
-          disabled={isBusy || hasPendingRequest('/products') || readable.length === 0}
+          disabled={isBusy || hasPendingRequest('/products') || validCounts.length === 0}
           onClick={() => run(save)}
-          label={t('Save {count} counts', { count: readable.length })}
+          label={t('Save {count} counts', { count: validCounts.length })}
         />
         <Link to={buildHref('products', 'count')} label={t('Go on counting')} />
       </PageHeader>
       {problems.map(problem => (
-        <Banner key={problem} isAlert head={t('Not saved.')} more={problem} />
+        <Banner key={problem} isAlert title={t('Not saved.')} detail={problem} />
       ))}
-      {wrong.length > 0 && (
+      {discrepancies.length > 0 && (
         <SummaryTable
           class="differences"
           headers={[t('Product'), t('Expected'), t('Counted'), t('Difference'), t('At its price')]}
-          rows={wrong.map(({ name, seen, difference }) => {
+          rows={discrepancies.map(({ name, seen, difference }) => {
             const product = products.value.get(name) ?? { name, price: 0 }
-            const worth = formatPlainAmount(difference * product.price)
+            const retailValue = formatPlainAmount(difference * product.price)
             return [
               <ProductTitle product={product} />,
               formatInteger(seen),
               formatInteger(seen + difference),
               <b>{formatSignedInteger(difference)}</b>,
-              worth,
+              retailValue,
             ]
           })}
         />

@@ -9,34 +9,29 @@ import { buildHref, closePanel } from '../router.ts'
 import { getCommittedUnits, products } from '../shop-state.ts'
 import { Form, type GetFormField } from '../ui/form.tsx'
 import { DetailPanel, openAndFocusPanel } from '../ui/split-view.tsx'
-import {
-  getProductPath,
-  getStockCorrections,
-  InlineEditField,
-  parsePriceInput,
-  parseQuantityInput,
-  requireValidNumber,
-  SaveStatus,
-  saveStockCount,
-} from './inline-edit.tsx'
+import { InlineEditField, SaveStatus } from './inline-edit.tsx'
+import { parsePriceInput, parseQuantityInput, requireValidNumber } from './number-input.ts'
+import { getProductPath, getStockCorrections, saveStockCount } from './product-api.ts'
 import { StoreListingEditor } from './store-listing.tsx'
 
 export function ProductPanel({ product }: { product: Product }) {
   const { name, title = name, quantity } = product
 
-  const change = async (field: GetFormField) => {
-    const [units, reason] = [requireValidNumber(parseQuantityInput(field('units'))), field('reason')]
-    const given = { units: formatInteger(Math.abs(units)), product: title }
-    const what = units < 0 ? t('{units} {product} removed', given) : t('{units} {product} added', given)
-    await sendMutation(what, 'POST', `${getProductPath(name)}/stock`, {
+  const adjustStock = async (getField: GetFormField) => {
+    const units = requireValidNumber(parseQuantityInput(getField('units')))
+    const reason = getField('reason')
+
+    const values = { units: formatInteger(Math.abs(units)), product: title }
+    const description = units < 0 ? t('{units} {product} removed', values) : t('{units} {product} added', values)
+    await sendMutation(description, 'POST', `${getProductPath(name)}/stock`, {
       quantity: units,
       ...(reason !== '' && { reason }),
     })
   }
 
-  const units = { free: formatInteger(quantity), held: formatInteger(getCommittedUnits(product)) }
+  const stockValues = { free: formatInteger(quantity), held: formatInteger(getCommittedUnits(product)) }
 
-  const withdraw = async () => {
+  const deactivate = async () => {
     await sendMutation(t('{product} taken off sale', { product: title }), 'DELETE', getProductPath(name))
     closePanel()
   }
@@ -45,7 +40,7 @@ export function ProductPanel({ product }: { product: Product }) {
     <DetailPanel title={title}>
       <small>
         {name !== title && `${name}. `}
-        {t('{free} to sell, {held} ordered and still here.', units)}
+        {t('{free} to sell, {held} ordered and still here.', stockValues)}
       </small>
       <div class="fields">
         <InlineEditField product={product} field="title" />
@@ -54,7 +49,7 @@ export function ProductPanel({ product }: { product: Product }) {
       <p>
         <SaveStatus name={name} fields={['title', 'perCustomer']} />
       </p>
-      <Form class="fields cut" draftKey={`stock ${name}`} onSubmit={change} shouldKeepValues={false}>
+      <Form class="fields cut" draftKey={`stock ${name}`} onSubmit={adjustStock} shouldKeepValues={false}>
         <TextField
           label={t('Units that came or went')}
           name="units"
@@ -67,7 +62,7 @@ export function ProductPanel({ product }: { product: Product }) {
       </Form>
       <StoreListingEditor product={product} />
       <ProductHistory path={`${getProductPath(name)}/history`} quantity={quantity} />
-      <Form class="cut" onSubmit={withdraw}>
+      <Form class="cut" onSubmit={deactivate}>
         <Button type="submit" label={t('Take off sale')} />
       </Form>
     </DetailPanel>
@@ -75,18 +70,20 @@ export function ProductPanel({ product }: { product: Product }) {
 }
 
 export function NewProductPanel() {
-  const create = async (field: GetFormField) => {
-    const [name, title] = [field('name') || field('title'), field('title')]
+  const create = async (getField: GetFormField) => {
+    const title = getField('title')
+    const name = getField('name') || title
     if (products.peek().has(name)) throw new ApiRequestError('INVALID', t('{name} is on sale already', { name }))
 
-    const wanted = {
-      price: requireValidNumber(parsePriceInput(field('price'))),
-      quantity: requireValidNumber(parseQuantityInput(field('quantity'))),
+    const fields = {
+      price: requireValidNumber(parsePriceInput(getField('price'))),
+      quantity: requireValidNumber(parseQuantityInput(getField('quantity'))),
       ...(title !== name && { title }),
     }
-    const counts = await getStockCorrections([{ name, quantity: wanted.quantity }])
-    await sendMutation(t('{product} put on sale', { product: title }), 'PUT', getProductPath(name), wanted)
-    await forEachConcurrently(counts, saveStockCount)
+
+    const stockCorrections = await getStockCorrections([{ name, quantity: fields.quantity }])
+    await sendMutation(t('{product} put on sale', { product: title }), 'PUT', getProductPath(name), fields)
+    await forEachConcurrently(stockCorrections, saveStockCount)
     openAndFocusPanel(name)
   }
 
@@ -95,7 +92,7 @@ export function NewProductPanel() {
       <Form class="fields" draftKey="new product" onSubmit={create}>
         <TextField label={t('Title')} class="all" name="title" required maxLength={255} />
         <TextField label={t('SKU, if it has one')} class="all" name="name" maxLength={255} />
-        <Price />
+        <PriceField />
         <TextField label={t('Units')} name="quantity" inputMode="numeric" defaultValue="0" required />
         <Button type="submit" class="main" label={t('Put on sale')} />
       </Form>
@@ -103,13 +100,14 @@ export function NewProductPanel() {
   )
 }
 
-function Price() {
-  const [typed, setTyped] = useState('')
-  const price = parsePriceInput(typed)
+/** A price input whose label shows how the typed text will be understood. */
+function PriceField() {
+  const [input, setInput] = useState('')
+  const price = parsePriceInput(input)
   const label = [
     t('Price'),
     ' ',
-    typed.trim() !== '' && <span role="status">{typeof price === 'number' ? formatCurrency(price) : price}</span>,
+    input.trim() !== '' && <span role="status">{typeof price === 'number' ? formatCurrency(price) : price}</span>,
   ]
 
   return (
@@ -118,7 +116,7 @@ function Price() {
       name="price"
       inputMode="decimal"
       placeholder={formatCurrency(12.5)}
-      onValueChange={setTyped}
+      onValueChange={setInput}
       required
     />
   )
@@ -128,32 +126,33 @@ function ProductHistory({ path, quantity }: { path: string; quantity: number }) 
   const [page, setPage] = useState<PaginatedResponse<ProductChange> | null>(null)
   useEffect(() => void apiGet<PaginatedResponse<ProductChange>>(path).then(setPage), [path, quantity])
 
-  const readOlder = async () => {
+  const loadOlder = async () => {
     const older = await apiGet<PaginatedResponse<ProductChange>>(`${path}?before=${page?.next}`)
     setPage({ data: [...(page?.data ?? []), ...older.data], next: older.next })
   }
 
   if (page === null) return null
+
   return (
     <section class="cut">
       <h2>{t('Why there are {units}', { units: formatInteger(quantity) })}</h2>
       <SummaryTable
         class="why"
         headers={[t('Time'), t('What'), t('Who'), t('Units'), t('To sell')]}
-        rows={page.data.map(moment => [
-          formatDateTime(moment.at),
-          wordsFor(moment),
-          moment.by,
-          moment.change === 0 ? '' : formatSignedInteger(moment.change),
-          formatInteger(moment.quantity),
+        rows={page.data.map(entry => [
+          formatDateTime(entry.at),
+          describeProductChange(entry),
+          entry.by,
+          entry.change === 0 ? '' : formatSignedInteger(entry.change),
+          formatInteger(entry.quantity),
         ])}
       />
-      {page.next !== null && <Button class="bare" onClick={readOlder} label={t('Show older changes')} />}
+      {page.next !== null && <Button class="bare" onClick={loadOlder} label={t('Show older changes')} />}
     </section>
   )
 }
 
-const happened: Readonly<Record<ProductChange['what'], string>> = {
+const changeLabels: Readonly<Record<ProductChange['what'], string>> = {
   stocked: t('Stocked'),
   counted: t('Counted'),
   held: t('Held'),
@@ -166,12 +165,12 @@ const happened: Readonly<Record<ProductChange['what'], string>> = {
   'on sale': t('Put on sale'),
 }
 
-function wordsFor({ what, reason, order, price }: ProductChange) {
-  const words = happened[what]
+function describeProductChange({ what: kind, reason, order, price }: ProductChange) {
+  const label = changeLabels[kind]
   if (order !== undefined) {
-    return [`${words}, `, <a href={buildHref('orders', order)}>{t('order {order}', { order })}</a>]
+    return [`${label}, `, <a href={buildHref('orders', order)}>{t('order {order}', { order })}</a>]
   }
   if (reason !== undefined) return `“${reason}”`
 
-  return price === undefined ? words : `${words}: ${formatCurrency(price)}`
+  return price === undefined ? label : `${label}: ${formatCurrency(price)}`
 }

@@ -5,73 +5,82 @@ import { t } from '../../shared/i18n.ts'
 import { products } from '../shop-state.ts'
 import { RowLink } from '../ui/split-view.tsx'
 
-type Named = Pick<Product, 'name' | 'title'>
+type NamedProduct = Pick<Product, 'name' | 'title'>
 
-export const getSearchText = ({ name, title = '' }: Named): string => `${title} ${name}`
+export const getSearchText = ({ name, title = '' }: NamedProduct): string => `${title} ${name}`
 
-/** A cache of texts without accents and capitals, because every keystroke searches thousands of texts. */
-const known = new Map<string, string>()
+/** Normalized texts are cached, because every keystroke searches thousands of them. */
+const normalizedTexts = new Map<string, string>()
 
 /** Returns a function that tests whether a text contains all the search words, in any order. */
-export function createSearchMatcher(sought: string): (text: string) => boolean {
-  const words = normalizeForSearch(sought).match(/[\p{L}\p{N}]+/gu) ?? []
+export function createSearchMatcher(query: string): (text: string) => boolean {
+  const words = normalizeForSearch(query).match(/[\p{L}\p{N}]+/gu) ?? []
   return text => {
-    const index = known.get(text) ?? normalizeForSearch(text)
-    known.set(text, index)
-    return words.every(word => index.includes(word))
+    const normalized = normalizedTexts.get(text) ?? normalizeForSearch(text)
+    normalizedTexts.set(text, normalized)
+    return words.every(word => normalized.includes(word))
   }
 }
 
+/** Returns the name of the product with this barcode or SKU, if there is one. */
 export function findProductByCode(code: string): string | undefined {
   if (products.peek().has(code)) return code
-  const sought = normalizeForSearch(code)
-  return [...products.peek().values()].find(
-    ({ name, sku = name }) => normalizeForSearch(sku) === sought || normalizeForSearch(name) === sought,
-  )?.name
+
+  const normalizedCode = normalizeForSearch(code)
+  const match = [...products.peek().values()].find(
+    ({ name, sku = name }) => normalizeForSearch(sku) === normalizedCode || normalizeForSearch(name) === normalizedCode,
+  )
+  return match?.name
 }
 
-const sizes = ['XXS', 'XS', 'S', 'M', 'L', 'XL', 'XXL', '2XL', 'XXXL', '3XL', '4XL', '5XL']
+const clothingSizes = ['XXS', 'XS', 'S', 'M', 'L', 'XL', 'XXL', '2XL', 'XXXL', '3XL', '4XL', '5XL']
 
-/** Splits the clothing size off a title: `Fox shirt, green, M` gives `['Fox shirt, green', 'M']`. The size may be ''. */
-function sizeOf({ name, title = name }: Named): readonly [what: string, size: string] {
-  const [, what = title, size = ''] = /^(.*\S)(?:,| -| \/|:) ?([\dX]{0,3}[SML])$/i.exec(title) ?? []
-  return sizes.includes(size.toUpperCase()) ? [what, size] : [title, '']
+/** Splits a clothing size, if any, off a title: `Fox shirt, green, M` gives `Fox shirt, green` and `M`. */
+function splitSize({ name, title = name }: NamedProduct): readonly [baseTitle: string, size: string] {
+  const [, baseTitle = title, size = ''] = /^(.*\S)(?:,| -| \/|:) ?([\dX]{0,3}[SML])$/i.exec(title) ?? []
+  return clothingSizes.includes(size.toUpperCase()) ? [baseTitle, size] : [title, '']
 }
 
-const titles = new Intl.Collator('en', { numeric: true })
+const titleCollator = new Intl.Collator('en', { numeric: true })
 
-/** Product names, sorted by title and then by clothing size (S, M, L) */
-function inOrder(products: Iterable<Named>): string[] {
-  const keyed = Array.from(products, product => {
-    const [what, size] = sizeOf(product)
-    return { name: product.name, what, size: sizes.indexOf(size.toUpperCase()) }
+/** Returns the products' names, sorted by title and then by clothing size (S, M, L). */
+function sortNamesByTitle(products: Iterable<NamedProduct>): string[] {
+  const sortKeys = Array.from(products, product => {
+    const [baseTitle, size] = splitSize(product)
+    return { name: product.name, baseTitle: baseTitle, sizeRank: clothingSizes.indexOf(size.toUpperCase()) }
   })
 
-  return keyed
-    .sort((one, other) => titles.compare(one.what, other.what) || one.size - other.size)
+  return sortKeys
+    .sort((a, b) => titleCollator.compare(a.baseTitle, b.baseTitle) || a.sizeRank - b.sizeRank)
     .map(({ name }) => name)
 }
 
-export function useProductSearch<Item extends Named>(all: ReadonlyMap<string, Item>, sought: string): readonly Item[] {
-  const sorted = useMemo(() => inOrder(all.values()), [Array.from(all.values(), getSearchText).join('\n')])
-  const isSought = createSearchMatcher(sought)
-  const names = useMemo(
-    () => sorted.filter(name => isSought(getSearchText(all.get(name) ?? { name }))),
-    [sorted, sought],
+export function useProductSearch<Item extends NamedProduct>(
+  productsByName: ReadonlyMap<string, Item>,
+  query: string,
+): readonly Item[] {
+  // Sorting is slow, so it's repeated only when a name or title changes, not on every stock change.
+  const titlesKey = Array.from(productsByName.values(), getSearchText).join('\n')
+  const sortedNames = useMemo(() => sortNamesByTitle(productsByName.values()), [titlesKey])
+
+  const matchesQuery = createSearchMatcher(query)
+  const matchingNames = useMemo(
+    () => sortedNames.filter(name => matchesQuery(getSearchText(productsByName.get(name) ?? { name }))),
+    [sortedNames, query],
   )
-  return names.flatMap(name => all.get(name) ?? [])
+  return matchingNames.flatMap(name => productsByName.get(name) ?? [])
 }
 
 export const productSearchProps = { label: t('Search products'), placeholder: t('Search title or SKU') }
 
-/** The title of a product in a row. The size is in bold, because people look for it. */
-export function ProductTitle({ product, isLink }: { product: Named; isLink?: boolean }) {
+/** A product's title in a table row. The size is bold, because that's what people scan for. */
+export function ProductTitle({ product, isLink }: { product: NamedProduct; isLink?: boolean }) {
   const { name } = product
-  const [what, size] = sizeOf(product)
-  const words = [what, ' ', size !== '' && <b>{size}</b>]
+  const [baseTitle, size] = splitSize(product)
+  const label = [baseTitle, ' ', size !== '' && <b>{size}</b>]
   return (
     <>
-      {isLink ? <RowLink itemId={name}>{words}</RowLink> : words} {product.title !== undefined && <small>{name}</small>}
+      {isLink ? <RowLink itemId={name}>{label}</RowLink> : label} {product.title !== undefined && <small>{name}</small>}
     </>
   )
 }

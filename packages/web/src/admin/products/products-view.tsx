@@ -12,69 +12,83 @@ import { sendMutation } from '../outbox.ts'
 import { buildHref, newProductId, route } from '../router.ts'
 import { indexByName, pollOnHandStock, products, shopTimeZone } from '../shop-state.ts'
 import { openAndFocusPanel, SplitView } from '../ui/split-view.tsx'
-import {
-  fetchInactiveProducts,
-  getProductPath,
-  InlineEditField,
-  resetSaveStatuses,
-  SaveStatus,
-} from './inline-edit.tsx'
+import { InlineEditField, resetSaveStatuses, SaveStatus } from './inline-edit.tsx'
 import { DiscrepanciesView, InventoryCountView } from './inventory-count-view.tsx'
+import { fetchInactiveProducts, getProductPath } from './product-api.ts'
 import { NewProductPanel, ProductPanel } from './product-panel.tsx'
 import { ProductTitle, productSearchProps, useProductSearch } from './product-search.tsx'
 
-/** A product's expected sell-out date is shown only if it is within this many days. */
-const toldDays = 10
+/** A product counts as low on stock if it's expected to sell out within this many days. */
+const lowStockDays = 10
 
 export function ProductsView() {
   const { itemId } = route.value
   if (itemId === 'count') return <InventoryCountView />
   if (itemId === 'differences') return <DiscrepanciesView />
-  return <ProductList at={itemId} />
+  return <ProductList openItemId={itemId} />
 }
 
-function ProductList({ at }: { at: string | null }) {
+function ProductList({ openItemId }: { openItemId: string | null }) {
   useEffect(pollOnHandStock, [])
   useEffect(resetSaveStatuses, [])
-  const sold = useAsyncData(readSold, []) ?? new Map()
-  const [sought, setSought] = useState('')
-  const [isOffSale, setOffSale] = useState(false)
-  const onSale = products.value
-  const offSale = indexByName(useAsyncData(fetchInactiveProducts, [onSale.size, isOffSale]) ?? [])
-  const all = isOffSale ? offSale : onSale
-  const found = useProductSearch(all, sought)
-  const [shown, more] = useShowMore(found, sought)
-  const open = at === null ? undefined : onSale.get(at)
-  const days = (product: Product) => estimateDaysOfStock(product, sold.get(product.name))
-  const save = () => downloadCsv('products.csv', exportProductsCsv(found, 'spreadsheet', decimalSeparator))
-  const low = [...onSale.values()].filter(product => days(product) <= toldDays && product.quantity > 0).length
-  const given = { count: onSale.size, low: formatInteger(low) }
+  const unitsSold = useAsyncData(fetchUnitsSold, []) ?? new Map()
+  const [query, setQuery] = useState('')
+  const [isShowingInactive, setShowingInactive] = useState(false)
+
+  const activeProducts = products.value
+  const inactiveProducts = indexByName(
+    useAsyncData(fetchInactiveProducts, [activeProducts.size, isShowingInactive]) ?? [],
+  )
+  const listedProducts = isShowingInactive ? inactiveProducts : activeProducts
+  const matches = useProductSearch(listedProducts, query)
+  const [visibleProducts, showMoreButton] = useShowMore(matches, query)
+  const openProduct = openItemId === null ? undefined : activeProducts.get(openItemId)
+
+  const getDaysOfStock = (product: Product) => estimateDaysOfStock(product, unitsSold.get(product.name))
+
+  const exportCsv = () => downloadCsv('products.csv', exportProductsCsv(matches, 'spreadsheet', decimalSeparator))
+  const lowStockCount = [...activeProducts.values()].filter(
+    product => getDaysOfStock(product) <= lowStockDays && product.quantity > 0,
+  ).length
+  const counts = { count: activeProducts.size, low: formatInteger(lowStockCount) }
 
   return (
     <>
       <PageHeader
-        head={
-          low === 0
-            ? t('{count} products, none nearly sold out.', given)
-            : t('{count} products, {low} nearly sold out.', given)
+        title={
+          lowStockCount === 0
+            ? t('{count} products, none nearly sold out.', counts)
+            : t('{count} products, {low} nearly sold out.', counts)
         }
-        why={t('Type a price or a number in its row. It is saved when you leave the field.')}
+        subtitle={t('Type a price or a number in its row. It is saved when you leave the field.')}
       >
         <Link to={buildHref('products', 'count')} label={t('Count')} />
         <Link to={buildHref('start')} label={t('Bring a file')} />
-        <Button onClick={save}>
-          {found.length === all.size ? t('Save as a file') : t('Save these {count}', { count: found.length })}
+        <Button onClick={exportCsv}>
+          {matches.length === listedProducts.size
+            ? t('Save as a file')
+            : t('Save these {count}', { count: matches.length })}
         </Button>
         <Button onClick={() => openAndFocusPanel(newProductId)} label={t('New product')} />
       </PageHeader>
       <SplitView
         label={t('Product')}
-        panel={at === newProductId ? <NewProductPanel /> : open && <ProductPanel key={at} product={open} />}
+        panel={
+          openItemId === newProductId ? (
+            <NewProductPanel />
+          ) : (
+            openProduct && <ProductPanel key={openItemId} product={openProduct} />
+          )
+        }
       >
-        <SearchBar {...productSearchProps} onValueChange={setSought}>
-          {(offSale.size > 0 || isOffSale) && (
-            <Button class="bare" aria-pressed={isOffSale} onClick={() => setOffSale(!isOffSale)}>
-              {t('Off sale {count}', { count: offSale.size })}
+        <SearchBar {...productSearchProps} onValueChange={setQuery}>
+          {(inactiveProducts.size > 0 || isShowingInactive) && (
+            <Button
+              class="bare"
+              aria-pressed={isShowingInactive}
+              onClick={() => setShowingInactive(!isShowingInactive)}
+            >
+              {t('Off sale {count}', { count: inactiveProducts.size })}
             </Button>
           )}
         </SearchBar>
@@ -89,50 +103,51 @@ function ProductList({ at }: { at: string | null }) {
           ]}
         >
           <tbody>
-            {shown.map(product => (
-              <Row key={product.name} product={product} days={days(product)} />
+            {visibleProducts.map(product => (
+              <ProductRow key={product.name} product={product} daysOfStock={getDaysOfStock(product)} />
             ))}
           </tbody>
         </DataTable>
         <p class="note" role="status">
-          {found.length === 0 &&
-            (sought === '' ? t('There is none.') : t('No product has all of this: {sought}', { sought }))}
+          {matches.length === 0 &&
+            (query === '' ? t('There is none.') : t('No product has all of this: {sought}', { sought: query }))}
         </p>
-        {more}
+        {showMoreButton}
       </SplitView>
     </>
   )
 }
 
-function Row({ product, days }: { product: Product; days: number }) {
+function ProductRow({ product, daysOfStock }: { product: Product; daysOfStock: number }) {
   const { name, title = name, price, quantity, onShelf = quantity } = product
-  const isOffSale = !products.value.has(name)
-  const soon = days <= toldDays ? t('Sells out in about {count} days', { count: Math.max(1, days) }) : ''
-  const putBack = () =>
+  const isInactive = !products.value.has(name)
+  const lowStockNote =
+    daysOfStock <= lowStockDays ? t('Sells out in about {count} days', { count: Math.max(1, daysOfStock) }) : ''
+  const reactivate = () =>
     sendMutation(t('{product} put back on sale', { product: title }), 'PUT', getProductPath(name), { price })
 
   return (
-    <tr class={!isOffSale && name === route.value.itemId ? 'open' : ''}>
+    <tr class={!isInactive && name === route.value.itemId ? 'open' : ''}>
       <td>
-        <ProductTitle product={product} isLink={!isOffSale} />
+        <ProductTitle product={product} isLink={!isInactive} />
       </td>
-      <td class="num field" data-of={isOffSale ? undefined : t('Price')}>
-        {isOffSale ? formatPlainAmount(price) : <InlineEditField product={product} field="price" />}
+      <td class="num field" data-of={isInactive ? undefined : t('Price')}>
+        {isInactive ? formatPlainAmount(price) : <InlineEditField product={product} field="price" />}
       </td>
-      <td class="num field" data-of={isOffSale ? undefined : t('On the shelf')}>
-        {isOffSale ? onShelf : <InlineEditField product={product} field="onShelf" />}
+      <td class="num field" data-of={isInactive ? undefined : t('On the shelf')}>
+        {isInactive ? onShelf : <InlineEditField product={product} field="onShelf" />}
       </td>
       <td class="num free">{formatInteger(quantity)}</td>
       <td class="says">
-        {isOffSale ? (
+        {isInactive ? (
           <Button
-            onClick={putBack}
+            onClick={reactivate}
             aria-label={t('Put {product} back on sale', { product: title })}
             label={t('Put back on sale')}
           />
         ) : (
           <SaveStatus name={name} fields={['price', 'onShelf']}>
-            {quantity === 0 ? t('Sold out') : soon}
+            {quantity === 0 ? t('Sold out') : lowStockNote}
           </SaveStatus>
         )}
       </td>
@@ -140,9 +155,9 @@ function Row({ product, days }: { product: Product; days: number }) {
   )
 }
 
-async function readSold(): Promise<ReadonlyMap<string, number>> {
+async function fetchUnitsSold(): Promise<ReadonlyMap<string, number>> {
   const from = toLocalDate(serverNow.peek() - salesLookbackDays * dayMs, shopTimeZone.peek())
-  const path = `/sales?from=${from}&to=${toLocalDate(serverNow.peek(), shopTimeZone.peek())}`
-  const { data } = await apiGet<{ data: { name: string; sold: number }[] }>(path)
+  const to = toLocalDate(serverNow.peek(), shopTimeZone.peek())
+  const { data } = await apiGet<{ data: { name: string; sold: number }[] }>(`/sales?from=${from}&to=${to}`)
   return new Map(data.map(({ name, sold }) => [name, sold]))
 }

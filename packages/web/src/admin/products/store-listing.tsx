@@ -2,43 +2,46 @@ import type { Product } from '@bazaar/contract'
 import { useEffect, useState } from 'preact/hooks'
 import { ApiRequestError, apiGet, requestWithRetry, toRelativeUrl } from '../../shared/api.ts'
 import { t } from '../../shared/i18n.ts'
+import type { StorefrontProduct } from '../../shared/store-types.ts'
 import { Button } from '../../shared/ui/components.tsx'
 import { useAction } from '../../shared/ui/hooks.ts'
-import type { StorefrontProduct } from '../../storefront/catalog.ts'
 import { ErrorAlert, Form } from '../ui/form.tsx'
-import { getProductPath } from './inline-edit.tsx'
+import { getProductPath } from './product-api.ts'
 
-const sideMax = 1200
+const maxImageSidePx = 1200
 
-type Shown = Pick<StorefrontProduct, 'name' | 'text' | 'picture'>
+type Listing = Pick<StorefrontProduct, 'name' | 'text' | 'picture'>
 
-/** Edits a product's description and picture for the online store. */
+/** Edits a product's description and image in the online store. */
 export function StoreListingEditor({ product: { name, title = name } }: { product: Product }) {
-  const [shown, setShown] = useState<Shown | null>(null)
-  const { run, error: refusal } = useAction()
-  useEffect(() => {
-    // `at` bypasses the browser's cache, because the owner may just have changed the product.
-    const list = apiGet<{ data: Shown[] }>(`/store/products?at=${Date.now()}`)
-    void list.then(({ data }) => setShown(data.find(each => each.name === name) ?? { name }))
-  }, [])
-  if (shown === null) return null
+  const [listing, setListing] = useState<Listing | null>(null)
+  const { run, error } = useAction()
 
-  const put = async (what: 'text' | 'picture', body: unknown, next: Partial<Shown>) => {
-    await requestWithRetry(body === undefined ? 'DELETE' : 'PUT', `${getProductPath(name)}/${what}`, { body })
-    setShown({ ...shown, ...next })
+  useEffect(() => {
+    // The `at` parameter bypasses the browser's cache, because the owner may have just changed the product.
+    const request = apiGet<{ data: Listing[] }>(`/store/products?at=${Date.now()}`)
+    void request.then(({ data }) => setListing(data.find(product => product.name === name) ?? { name }))
+  }, [])
+
+  if (listing === null) return null
+
+  const saveField = async (fieldName: 'text' | 'picture', body: unknown, update: Partial<Listing>) => {
+    await requestWithRetry(body === undefined ? 'DELETE' : 'PUT', `${getProductPath(name)}/${fieldName}`, { body })
+    setListing({ ...listing, ...update })
   }
 
-  const show = async (file?: File) => {
+  // Without a file, this removes the image.
+  const saveImage = async (file?: File) => {
     const picture = file && `${getProductPath(name)}/picture?v=${Date.now()}`.slice(1)
-    await run(async () => put('picture', file && (await smaller(file)), { picture }))
+    await run(async () => saveField('picture', file && (await downscaleImage(file)), { picture }))
   }
 
   return (
     <section class="cut">
       <h2>{t('In the store')}</h2>
       <label class="picture">
-        {shown.picture ? (
-          <img src={toRelativeUrl(`/${shown.picture}`)} alt={t('Picture of {title}', { title })} />
+        {listing.picture ? (
+          <img src={toRelativeUrl(`/${listing.picture}`)} alt={t('Picture of {title}', { title })} />
         ) : (
           t('Choose a picture, or drop it here')
         )}
@@ -46,18 +49,21 @@ export function StoreListingEditor({ product: { name, title = name } }: { produc
           type="file"
           accept="image/*"
           aria-label={t('Another picture')}
-          // Stops the drop here, or the page would try to import the picture as a product file.
+          // Stop the drop here, or the admin would try to import the image as a product file.
           onDragOver={event => event.stopPropagation()}
           onDrop={event => event.stopPropagation()}
-          onChange={event => show(event.currentTarget.files?.[0])}
+          onChange={event => saveImage(event.currentTarget.files?.[0])}
         />
       </label>
-      <ErrorAlert error={refusal} />
-      {shown.picture && <Button onClick={() => show()} label={t('Take the picture away')} />}
-      <Form draftKey={`text ${name}`} onSubmit={field => put('text', { text: field('text') }, { text: field('text') })}>
+      <ErrorAlert error={error} />
+      {listing.picture && <Button onClick={() => saveImage()} label={t('Take the picture away')} />}
+      <Form
+        draftKey={`text ${name}`}
+        onSubmit={getField => saveField('text', { text: getField('text') }, { text: getField('text') })}
+      >
         <label>
           {t('Text')}
-          <textarea name="text" maxLength={2000} defaultValue={shown.text} />
+          <textarea name="text" maxLength={2000} defaultValue={listing.text} />
         </label>
         <Button type="submit" label={t('Save')} />
       </Form>
@@ -65,21 +71,23 @@ export function StoreListingEditor({ product: { name, title = name } }: { produc
   )
 }
 
-/** Scales a picture down. This also removes camera metadata such as the location. */
-async function smaller(file: File): Promise<Blob> {
-  const picture = await createImageBitmap(file).catch(() => {
+/** Scales an image down. Re-encoding it also removes camera metadata, such as the location. */
+async function downscaleImage(file: File): Promise<Blob> {
+  const image = await createImageBitmap(file).catch(() => {
     throw new ApiRequestError('INVALID', t('this browser cannot read {name} as a picture', { name: file.name }))
   })
-  const scale = Math.min(1, sideMax / Math.max(picture.width, picture.height))
-  const [width, height] = [Math.ceil(picture.width * scale), Math.ceil(picture.height * scale)]
+
+  const scale = Math.min(1, maxImageSidePx / Math.max(image.width, image.height))
+  const width = Math.ceil(image.width * scale)
+  const height = Math.ceil(image.height * scale)
   const canvas = new OffscreenCanvas(width, height)
   const context = canvas.getContext('2d') as OffscreenCanvasRenderingContext2D
 
-  // JPEG has no transparency, and would show transparent parts in black.
+  // JPEG has no transparency, so transparent areas would turn black.
   context.fillStyle = 'white'
   context.fillRect(0, 0, width, height)
   context.imageSmoothingQuality = 'high'
-  context.drawImage(picture, 0, 0, width, height)
+  context.drawImage(image, 0, 0, width, height)
 
   return canvas.convertToBlob({ type: 'image/jpeg', quality: 0.85 })
 }

@@ -6,63 +6,71 @@ import { t } from '../../shared/i18n.ts'
 import { Button, QuantityStepper, SummaryTable, TextField } from '../../shared/ui/components.tsx'
 import { formatCountdown, formatCurrency, formatInteger, formatPlainAmount } from '../format.ts'
 import { OrderLineItems } from '../orders/order-panel.tsx'
-import { parsePriceInput } from '../products/inline-edit.tsx'
+import { parsePriceInput } from '../products/number-input.ts'
 import { getProductTitle, products, userCan } from '../shop-state.ts'
 import { ErrorAlert, Form, type GetFormField } from '../ui/form.tsx'
-import * as counter from './cart.ts'
-
-const {
-  registerCart: basket,
-  registerReservations: holds,
-  registerReservationSeconds: holdSeconds,
-  isRegisterBusy: isBusy,
-  registerError: refusal,
-} = counter
+import {
+  buyAsGuest,
+  cancelReservation,
+  completeSale,
+  createPayLaterOrder,
+  dismissReservation,
+  isRegisterBusy,
+  payReservation,
+  reduceCartToAvailable,
+  registerCart,
+  registerError,
+  registerReservationSeconds,
+  registerReservations,
+  renewReservation,
+  reserveCart,
+  setCartQuantity,
+} from './cart.ts'
 
 export const CartPanel = () => (
   <>
     <div class="holds">
-      {holds.value.map(order => (
-        <Hold key={order.number} order={order} />
+      {registerReservations.value.map(order => (
+        <ReservationCard key={order.number} order={order} />
       ))}
     </div>
-    <Basket />
+    <Cart />
   </>
 )
 
-function Hold({ order }: { order: OrderDetails }) {
-  const left = Date.parse(order.expiresAt ?? '') - serverNow.value
+function ReservationCard({ order }: { order: OrderDetails }) {
+  const remainingMs = Date.parse(order.expiresAt ?? '') - serverNow.value
   const { number } = order
-  const payWords = t('Pay {total}', { total: formatCurrency(order.total) })
-  const isOver = order.state === 'expired' || left <= 0
+  const payLabel = t('Pay {total}', { total: formatCurrency(order.total) })
+  const isExpired = order.state === 'expired' || remainingMs <= 0
 
   return (
     <section class="card" aria-label={t('Order {number}', { number })}>
       <small>
-        {isOver
+        {isExpired
           ? t('Order {number} was not paid in time', { number })
           : t('Order {number} is held for you', { number })}
       </small>
       <p class="clock" role="timer">
-        {formatCountdown(left)}
+        {formatCountdown(remainingMs)}
       </p>
       <OrderLineItems order={order} />
-      {isOver && <p class="note">{t('Its units went back into stock.')}</p>}
+      {isExpired && <p class="note">{t('Its units went back into stock.')}</p>}
       <div class="row">
-        {isOver ? (
+        {isExpired ? (
           <>
-            <Button class="main" onClick={() => counter.renewReservation(order)} label={t('Hold again')} />
-            <Button onClick={() => counter.dismissReservation(order)} label={t('Done')} />
+            <Button class="main" onClick={() => renewReservation(order)} label={t('Hold again')} />
+            <Button onClick={() => dismissReservation(order)} label={t('Done')} />
           </>
         ) : (
           <>
             <Button
               class="main"
-              disabled={isBusy.value}
-              onClick={() => counter.payReservation(order)}
-              label={payWords}
+              disabled={isRegisterBusy.value}
+              onClick={() => payReservation(order)}
+              label={payLabel}
             />
-            <Button disabled={isBusy.value} onClick={() => counter.cancelReservation(order)} label={t('Release')} />
+            <Button disabled={isRegisterBusy.value} onClick={() => cancelReservation(order)} label={t('Release')} />
           </>
         )}
       </div>
@@ -70,17 +78,17 @@ function Hold({ order }: { order: OrderDetails }) {
   )
 }
 
-function Basket() {
-  const lines = Array.from(basket.value, ([name, units]) => {
-    const { price = 0, quantity: left = 0 } = products.value.get(name) ?? {}
-    return { name, units, left, price }
+function Cart() {
+  const lines = Array.from(registerCart.value, ([name, units]) => {
+    const { price = 0, quantity: available = 0 } = products.value.get(name) ?? {}
+    return { name, units, available: available, price }
   })
   const total = sumLineItems(lines, ({ units }) => units)
 
   return (
     <section id="basket" class="plain">
       <h2>{t('Basket')}</h2>
-      {lines.length === 0 && !refusal.value && (
+      {lines.length === 0 && !registerError.value && (
         <p class="note">
           {t('Nothing yet. Add a product to begin.')}{' '}
           {!userCan('orders') && t('Without the shop’s token an order has one product.')}
@@ -88,38 +96,39 @@ function Basket() {
       )}
       {lines.length > 0 && (
         <SummaryTable
-          rows={lines.map(({ name, units, left, price }) => [
+          rows={lines.map(({ name, units, available, price }) => [
             [
               getProductTitle(name),
-              left < units && <small> {t('only {left} left', { left: formatInteger(left) })}</small>,
+              available < units && <small> {t('only {left} left', { left: formatInteger(available) })}</small>,
             ],
             <QuantityStepper
               class="step"
               productTitle={getProductTitle(name)}
               quantity={units}
-              onChange={units => counter.setCartQuantity(name, units)}
+              onChange={units => setCartQuantity(name, units)}
             />,
             formatPlainAmount(price * units),
           ])}
           footerRows={[[t('Total'), '', formatCurrency(total)]]}
         />
       )}
-      <ErrorAlert error={refusal.value} />
-      {lines.length > 0 && <Next total={total} />}
+      <ErrorAlert error={registerError.value} />
+      {lines.length > 0 && <CartActions total={total} />}
     </section>
   )
 }
 
-/** The choices for how long the shop keeps an unpaid order, in days */
-const keptDays = [1, 7, 14, 30]
+/** The choices for how long an unpaid order stays reserved. */
+const payLaterDayOptions = [1, 7, 14, 30]
+const defaultPayLaterDays = 7
 
-/** The basket's action buttons. If there is too little stock, they offer to order only the remaining units. */
-function Next({ total }: { total: number }) {
-  const short = refusal.value?.details.short ?? []
-  const [first] = short
-  if (first !== undefined) {
-    const { name, stock } = first
-    const one =
+/** The cart's buttons. If there isn't enough stock, they offer to order only the available units. */
+function CartActions({ total }: { total: number }) {
+  const shortages = registerError.value?.details.short ?? []
+  const [firstShortage] = shortages
+  if (firstShortage !== undefined) {
+    const { name, stock } = firstShortage
+    const singleShortageLabel =
       stock > 0
         ? t('Take {left} instead', { left: formatInteger(stock) })
         : t('Go on without {product}', { product: getProductTitle(name) })
@@ -127,53 +136,62 @@ function Next({ total }: { total: number }) {
     return (
       <Button
         class="main"
-        onClick={counter.reduceCartToAvailable}
-        label={short.length === 1 ? one : t('Take what is there')}
+        onClick={reduceCartToAvailable}
+        label={shortages.length === 1 ? singleShortageLabel : t('Take what is there')}
       />
     )
   }
 
-  const keep = (field: GetFormField) =>
-    counter.createPayLaterOrder(field('reference'), field('note'), Number(field('days')))
-  if (!userCan('orders'))
-    return <Button class="main" disabled={isBusy.value} onClick={counter.buyAsGuest} label={t('Buy')} />
+  if (!userCan('orders')) {
+    return <Button class="main" disabled={isRegisterBusy.value} onClick={buyAsGuest} label={t('Buy')} />
+  }
+
   return (
     <>
-      <Till total={total} />
+      <PaymentControls total={total} />
       <Button
-        disabled={isBusy.value}
-        onClick={counter.reserveCart}
-        label={t('Hold for {count} minutes', { count: holdSeconds / 60 })}
+        disabled={isRegisterBusy.value}
+        onClick={reserveCart}
+        label={t('Hold for {count} minutes', { count: registerReservationSeconds / 60 })}
       />
-      <details class="later">
-        <summary>{t('Pay later')}</summary>
-        <Form draftKey="telephone" shouldKeepValues={false} onSubmit={keep}>
-          <TextField label={t('Name or number, which stays noted for good')} name="reference" maxLength={255} />
-          <TextField label={t('Note to the packer')} name="note" maxLength={255} />
-          <label>
-            {t('Kept for')}
-            <select name="days">
-              {keptDays.map(days => (
-                <option key={days} value={days} selected={days === 7}>
-                  {t('{count} days', { count: days })}
-                </option>
-              ))}
-            </select>
-          </label>
-          <Button type="submit" label={t('Keep the order')} />
-        </Form>
-      </details>
+      <PayLaterForm />
     </>
   )
 }
 
-/** Payment at the counter. Calculates the change from the amount that the customer hands over. */
-function Till({ total }: { total: number }) {
-  const [typed, setTyped] = useState('')
-  const given = typed.trim() === '' ? total : parsePriceInput(typed)
-  const change = typeof given === 'number' ? given - total : 0
-  const isEnough = typeof given === 'number' && given >= total
-  const words =
+function PayLaterForm() {
+  const submit = (getField: GetFormField) =>
+    createPayLaterOrder(getField('reference'), getField('note'), Number(getField('days')))
+
+  return (
+    <details class="later">
+      <summary>{t('Pay later')}</summary>
+      <Form draftKey="telephone" shouldKeepValues={false} onSubmit={submit}>
+        <TextField label={t('Name or number, which stays noted for good')} name="reference" maxLength={255} />
+        <TextField label={t('Note to the packer')} name="note" maxLength={255} />
+        <label>
+          {t('Kept for')}
+          <select name="days">
+            {payLaterDayOptions.map(days => (
+              <option key={days} value={days} selected={days === defaultPayLaterDays}>
+                {t('{count} days', { count: days })}
+              </option>
+            ))}
+          </select>
+        </label>
+        <Button type="submit" label={t('Keep the order')} />
+      </Form>
+    </details>
+  )
+}
+
+/** Takes an in-person payment, and calculates the change from the amount that the customer hands over. */
+function PaymentControls({ total }: { total: number }) {
+  const [input, setInput] = useState('')
+  const tendered = input.trim() === '' ? total : parsePriceInput(input)
+  const change = typeof tendered === 'number' ? tendered - total : 0
+  const isEnough = typeof tendered === 'number' && tendered >= total
+  const changeMessage =
     change < 0
       ? t('{money} are missing', { money: formatCurrency(-change) })
       : t('Give back {change}.', { change: formatCurrency(change) })
@@ -184,25 +202,25 @@ function Till({ total }: { total: number }) {
         label={t('Money given')}
         inputMode="decimal"
         data-field="given"
-        value={typed}
-        onValueChange={setTyped}
+        value={input}
+        onValueChange={setInput}
       />
-      {typed.trim() !== '' && (
+      {input.trim() !== '' && (
         <p class="large" role="status">
-          {typeof given === 'number' ? words : given}
+          {typeof tendered === 'number' ? changeMessage : tendered}
         </p>
       )}
       <div class="row pay">
         <Button
           class="main"
-          disabled={isBusy.value || !isEnough}
-          onClick={() => counter.completeSale('cash', change)}
+          disabled={isRegisterBusy.value || !isEnough}
+          onClick={() => completeSale('cash', change)}
           label={t('Paid in cash')}
         />
         <Button
           class="main"
-          disabled={isBusy.value}
-          onClick={() => counter.completeSale('card')}
+          disabled={isRegisterBusy.value}
+          onClick={() => completeSale('card')}
           label={t('Paid by card')}
         />
       </div>

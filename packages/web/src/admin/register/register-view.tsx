@@ -11,23 +11,26 @@ import { useBarcodeScanner } from '../ui/barcode-scanner.ts'
 import { getCartQuantity, loadReservations, registerCart, registerMessage, setCartQuantity } from './cart.ts'
 import { CartPanel } from './cart-panel.tsx'
 
-/** Below this number of units the page says how many are left. */
-const lowBelow = 10
-const searchFrom = 20
+/** A product with fewer units than this is shown as low on stock. */
+const lowStockThreshold = 10
+const minProductsForSearch = 20
 
 export function RegisterView() {
-  const [sought, setSought] = useState('')
-  useEffect(() => void (userCan('orders') && loadReservations()), [userCan('orders')])
+  const [query, setQuery] = useState('')
+
+  useEffect(() => {
+    if (userCan('orders')) void loadReservations()
+  }, [userCan('orders')])
   useBarcodeScanner((name, code) => {
     if (name !== undefined) return setCartQuantity(name, getCartQuantity(name) + 1)
-    registerMessage.value = { head: t('No product has the code {code}.', { code }), why: '' }
+    registerMessage.value = { title: t('No product has the code {code}.', { code }), subtitle: '' }
   })
 
-  const all = [...products.value.values()]
-  const [shown, more] = useShowMore(useProductSearch(products.value, sought))
-  const mayBuy = userCan('orders') || shopInfo.value?.ordersNeedToken === false
-  const units = [...registerCart.value.values()].reduce((sum, quantity) => sum + quantity, 0)
-  const state = isStockLive.value
+  const allProducts = [...products.value.values()]
+  const [visibleProducts, showMoreButton] = useShowMore(useProductSearch(products.value, query))
+  const canBuy = userCan('orders') || shopInfo.value?.ordersNeedToken === false
+  const cartUnits = [...registerCart.value.values()].reduce((sum, quantity) => sum + quantity, 0)
+  const connectionNote = isStockLive.value
     ? t('Stock is live.')
     : t('The shop does not answer; this is how it was. The page goes on by itself.')
 
@@ -35,8 +38,8 @@ export function RegisterView() {
     <>
       <PageHeader
         isLiveRegion
-        head={registerMessage.value?.head ?? headline(all)}
-        why={registerMessage.value?.why ?? state}
+        title={registerMessage.value?.title ?? summarizeStock(allProducts)}
+        subtitle={registerMessage.value?.subtitle ?? connectionNote}
       >
         {hasOnlySampleProducts.value && userCan('stock') && (
           <Link to={buildHref('start')} label={t('Bring your products')} />
@@ -44,32 +47,38 @@ export function RegisterView() {
       </PageHeader>
       <div class="split">
         <div>
-          {all.length >= searchFrom && <SearchBar label={t('Find a product')} onValueChange={setSought} />}
+          {allProducts.length >= minProductsForSearch && (
+            <SearchBar label={t('Find a product')} onValueChange={setQuery} />
+          )}
           <ul class="goods">
-            {shown.map(product => (
-              <Row key={product.name} product={product} mayBuy={mayBuy} />
+            {visibleProducts.map(product => (
+              <ProductRow key={product.name} product={product} canBuy={canBuy} />
             ))}
           </ul>
-          {more}
-          {units > 0 && (
-            <Button class="bar main" onClick={showBasket} label={t('Basket, {count} units', { count: units })} />
+          {showMoreButton}
+          {cartUnits > 0 && (
+            <Button class="bar main" onClick={scrollToCart} label={t('Basket, {count} units', { count: cartUnits })} />
           )}
         </div>
         <aside aria-label={t('Basket')}>
-          {mayBuy ? <CartPanel /> : <SignInForm title={t('Orders need the shop’s token.')} />}
+          {canBuy ? <CartPanel /> : <SignInForm title={t('Orders need the shop’s token.')} />}
         </aside>
       </div>
     </>
   )
 }
 
-const showBasket = (): void => document.querySelector('#basket')?.scrollIntoView()
+const scrollToCart = (): void => document.querySelector('#basket')?.scrollIntoView()
 
-function Row({ product, mayBuy }: { product: Product; mayBuy: boolean }) {
+function getStockClass(quantity: number): string {
+  if (quantity === 0) return 'out'
+  return quantity < lowStockThreshold ? 'few' : ''
+}
+
+function ProductRow({ product, canBuy }: { product: Product; canBuy: boolean }) {
   const { name, title = name, price, quantity } = product
-  const state = quantity === 0 ? 'out' : quantity < lowBelow ? 'few' : ''
   return (
-    <li class={state}>
+    <li class={getStockClass(quantity)}>
       <h2>
         {title}{' '}
         {getCartQuantity(name) > 0 && (
@@ -78,10 +87,10 @@ function Row({ product, mayBuy }: { product: Product; mayBuy: boolean }) {
       </h2>
       <span class="num price">{formatCurrency(price)}</span>
       <span class="num stock">
-        <b>{formatInteger(quantity)}</b> <span>{quantity < lowBelow ? t('left') : t('in stock')}</span>
+        <b>{formatInteger(quantity)}</b> <span>{quantity < lowStockThreshold ? t('left') : t('in stock')}</span>
       </span>
       <span class="num act">
-        {mayBuy && quantity > 0 && (
+        {canBuy && quantity > 0 && (
           <Button
             aria-label={t('Add {product}', { product: title })}
             onClick={() => setCartQuantity(name, getCartQuantity(name) + 1)}
@@ -93,11 +102,13 @@ function Row({ product, mayBuy }: { product: Product; mayBuy: boolean }) {
   )
 }
 
-function headline(all: readonly Product[]): string {
-  const out = all.filter(({ quantity }) => quantity === 0).length
+function summarizeStock(allProducts: readonly Product[]): string {
   if (!areProductsLoaded.value) return t('Nobody can say yet what is on sale.')
-  if (all.length === 0) return t('Nothing is on sale yet.')
-  const given = { count: all.length, out: formatInteger(out) }
+  if (allProducts.length === 0) return t('Nothing is on sale yet.')
 
-  return out === 0 ? t('{count} products, all in stock.', given) : t('{count} products, {out} out of stock.', given)
+  const soldOutCount = allProducts.filter(({ quantity }) => quantity === 0).length
+  const counts = { count: allProducts.length, out: formatInteger(soldOutCount) }
+  return soldOutCount === 0
+    ? t('{count} products, all in stock.', counts)
+    : t('{count} products, {out} out of stock.', counts)
 }

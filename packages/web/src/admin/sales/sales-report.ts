@@ -7,35 +7,46 @@ import { setMapEntry } from '../../shared/storage.ts'
 import { cachedOrders } from '../orders/order-cache.ts'
 import { today } from '../shop-state.ts'
 
-/** The sales figures for a range of days. `isFinal` is true if the range was over when they were fetched. */
+/** The sales figures for a date range. `isFinal` is true if the range had ended when they were fetched. */
 export type CachedSalesReport = Sales & { isFinal: boolean }
 
-/** A range of days, both ends included, each written as `2026-12-21` */
+/** An inclusive range of dates, each in the form `2026-12-21`. */
 export type ReportDateRange = readonly [from: string, to: string]
 
-/** How often the sales figures are polled, in ms: `busy` while orders are changing, `quiet` otherwise */
-const pauses = { busy: 2000, quiet: 60_000 }
+/** Reports are refreshed at the `busy` interval while orders are changing, and at the `quiet` one otherwise. */
+const refreshIntervalsMs = { busy: 2000, quiet: 60_000 }
+const checkIntervalMs = 500
 
-const known = signal<ReadonlyMap<string, CachedSalesReport>>(new Map())
-const pathOf = ([from, to]: ReportDateRange, more: string): string => `/sales?from=${from}&to=${to}${more}`
+const reportsByPath = signal<ReadonlyMap<string, CachedSalesReport>>(new Map())
+const getReportPath = ([from, to]: ReportDateRange, extraQuery: string): string =>
+  `/sales?from=${from}&to=${to}${extraQuery}`
 
 export const getNetSales = ({ charged, refunded }: CachedSalesReport): number => sumAmounts([charged, -refunded])
-export const getCachedSalesReport = (span: ReportDateRange, more = ''): CachedSalesReport | null =>
-  known.value.get(pathOf(span, more)) ?? null
+export const getCachedSalesReport = (range: ReportDateRange, extraQuery = ''): CachedSalesReport | null =>
+  reportsByPath.value.get(getReportPath(range, extraQuery)) ?? null
 
-export function useSalesReports(spans: readonly ReportDateRange[], more: '' | '&payments' = ''): void {
-  const read = async (span: ReportDateRange) => {
-    const [path, isFinal] = [pathOf(span, more), span[1] < today.peek()]
-    if (!getCachedSalesReport(span, more)?.isFinal)
-      setMapEntry(known, path, { ...(await apiGet<Sales>(path)), isFinal })
-  }
-
+/** Keeps the reports for these ranges in the cache, and up to date, while the component is mounted. */
+export function useSalesReports(ranges: readonly ReportDateRange[], extraQuery: '' | '&payments' = ''): void {
   useEffect(() => {
-    let last = { orders: cachedOrders.peek(), atMs: -Infinity }
-    return startPolling(pauses.busy / 4, async () => {
-      if (performance.now() - last.atMs < (cachedOrders.peek() === last.orders ? pauses.quiet : pauses.busy)) return
-      last = { orders: cachedOrders.peek(), atMs: performance.now() }
-      await forEachConcurrently(spans, read)
+    let lastRefresh = { orders: cachedOrders.peek(), atMs: -Infinity }
+
+    return startPolling(checkIntervalMs, async () => {
+      const haveOrdersChanged = cachedOrders.peek() !== lastRefresh.orders
+      const intervalMs = haveOrdersChanged ? refreshIntervalsMs.busy : refreshIntervalsMs.quiet
+      if (performance.now() - lastRefresh.atMs < intervalMs) return
+
+      lastRefresh = { orders: cachedOrders.peek(), atMs: performance.now() }
+      await forEachConcurrently(ranges, range => loadReport(range, extraQuery))
     })
-  }, [spans.join(' ')])
+  }, [ranges.join(' ')])
+}
+
+async function loadReport(range: ReportDateRange, extraQuery: string): Promise<void> {
+  if (getCachedSalesReport(range, extraQuery)?.isFinal) return
+
+  const [, lastDate] = range
+  const isFinal = lastDate < today.peek()
+  const path = getReportPath(range, extraQuery)
+  const sales = await apiGet<Sales>(path)
+  setMapEntry(reportsByPath, path, { ...sales, isFinal })
 }

@@ -27,98 +27,47 @@ import {
   useSalesReports,
 } from './sales-report.ts'
 
-/** The hours that the sales chart always shows. Other hours appear only if something was sold in them. */
-const usualHours = { from: 6, to: 22 }
+/** The hours that the chart always shows. Other hours appear only if they had sales. */
+const businessHours = { from: 6, to: 22 }
 
-const dayAfter = (day: string, days = 1): string => new Date(Date.parse(day) + days * dayMs).toISOString().slice(0, 10)
+const addDays = (date: string, days = 1): string => new Date(Date.parse(date) + days * dayMs).toISOString().slice(0, 10)
 
-const sumOf = (payments: readonly Payment[], isMeant: (payment: Payment) => boolean = () => true): number =>
-  payments.reduce((sum, payment) => (isMeant(payment) ? sum + payment.amount : sum), 0)
+const sumPayments = (payments: readonly Payment[]): number => payments.reduce((sum, { amount }) => sum + amount, 0)
+
+const getDayOfMonth = (date: string): number => Number(date.slice(8))
 
 export function SalesView() {
   useEffect(() => subscribeToOrders(loadOrdersAwaitingRefund), [])
+
   const { itemId } = route.value
-  const yesterday = dayAfter(today.value, -1)
-  const day =
-    itemId === 'yesterday' ? yesterday : /^\d{4}-\d\d-\d\d$/.test(itemId ?? '') ? (itemId as string) : today.value
+  const date = getSelectedDate(itemId)
   const month = itemId === 'month' ? today.value.slice(0, 7) : null
-  const last = month === null ? day : today.value
-  const span: ReportDateRange = [month === null ? day : `${month}-01`, last]
-  const before: ReportDateRange = [dayAfter(day, -1), dayAfter(day, -1)]
-  useSalesReports(month === null ? [span, before] : [span], '&payments')
+  const range: ReportDateRange = [month === null ? date : `${month}-01`, date]
+  const previousRange: ReportDateRange = [addDays(date, -1), addDays(date, -1)]
+  useSalesReports(month === null ? [range, previousRange] : [range], '&payments')
 
-  const books = getCachedSalesReport(span, '&payments')
-  const earlier = month === null ? getCachedSalesReport(before, '&payments') : null
-  const sum = formatCurrency(books ? getNetSales(books) : 0)
-  const head = month
-    ? t('{money} in {month}.', { money: sum, month: formatMonthName(month) })
-    : day === today.value
-      ? t('{money} today.', { money: sum })
-      : day === yesterday
-        ? t('{money} yesterday.', { money: sum })
-        : t('{money} on {day}.', { money: sum, day: formatLongDate(day) })
-
-  const payments = books?.payments ?? []
-  const file = `${month ?? day}.csv`
-  const save = () => downloadCsv(file, exportPaymentsCsv(payments, shopTimeZone.value, decimalSeparator))
-  const perDay = books && t('{money} a day.', { money: formatCurrency(getNetSales(books) / Number(last.slice(8))) })
-  const links = [
-    ['today', t('Today'), month === null && day === today.value],
-    ['yesterday', t('Yesterday'), month === null && day === yesterday],
-    ['month', formatMonthName(today.value.slice(0, 7)), month !== null],
-  ] as const
+  const report = getCachedSalesReport(range, '&payments')
+  const previousReport = month === null ? getCachedSalesReport(previousRange, '&payments') : null
+  const payments = report?.payments ?? []
 
   return (
     <>
       <PageHeader
-        head={books === null ? t('Reading the books…') : head}
-        why={books && (month ? perDay : compared(books, earlier, day))}
+        title={report === null ? t('Reading the books…') : describeNetSales(report, date, month)}
+        subtitle={
+          report && (month ? describeDailyAverage(report) : compareWithPreviousDay(report, previousReport, date))
+        }
       />
-      <div class="row days">
-        {links.map(([to, label, isThis]) => (
-          <a key={to} class="close" href={buildHref('day', to)} aria-current={isThis ? 'page' : undefined}>
-            {label}
-          </a>
-        ))}
-        <input
-          type="date"
-          aria-label={t('Another day')}
-          value={day}
-          max={today.value}
-          onChange={({ currentTarget: { value } }) => value !== '' && navigate(buildHref('day', value))}
-        />
-      </div>
-      {books && (
+      <PeriodPicker date={date} isMonth={month !== null} />
+      {report && (
         <div class="split">
           <div>
-            <Bars payments={payments} dayBefore={month === null ? (earlier?.payments ?? []) : undefined} />
-            <Parts books={books} />
+            <SalesChart payments={payments} dayBefore={month === null ? (previousReport?.payments ?? []) : undefined} />
+            <SalesBreakdown report={report} />
           </div>
           <aside>
-            <section class="card">
-              <SummaryTable
-                rows={[
-                  [t('Charged'), formatCurrency(books.charged)],
-                  [t('Refunded'), formatCurrency(-books.refunded)],
-                ]}
-                footerRows={[[t('Left'), formatCurrency(getNetSales(books))]]}
-              />
-              <Ways payments={payments} />
-              <div class="cut">
-                <h2>{t('For the bookkeeper')}</h2>
-                <p class="note">
-                  {t(
-                    '{count} lines, one for each payment and refund: time, order, reference, products, extras, amount.',
-                    {
-                      count: payments.length,
-                    },
-                  )}{' '}
-                  {last === today.value && t('Today is not over yet.')}
-                </p>
-                <Button class="main" onClick={save} label={t('Save {file}', { file })} />
-              </div>
-            </section>
-            <Owed />
+            <TotalsCard report={report} fileName={`${month ?? date}.csv`} includesToday={date === today.value} />
+            <RefundsDue />
           </aside>
         </div>
       )}
@@ -126,82 +75,172 @@ export function SalesView() {
   )
 }
 
-/** Compares the income with the day before. For today, it counts yesterday's income only up to the same time of day. */
-function compared(books: CachedSalesReport, before: CachedSalesReport | null, day: string): string {
-  if (before === null) return ''
+/** Returns the date that the route selects. The default is today, which is also where the month's report ends. */
+function getSelectedDate(itemId: string | null): string {
+  if (itemId === 'yesterday') return addDays(today.value, -1)
+  return itemId !== null && /^\d{4}-\d\d-\d\d$/.test(itemId) ? itemId : today.value
+}
 
-  const isToday = day === today.value
-  const clock = formatTimeOfDay(serverNow.value)
-  const then = isToday ? sumOf(before.payments ?? [], ({ at }) => formatTimeOfDay(at) <= clock) : getNetSales(before)
-  const more = getNetSales(books) - then
+function describeNetSales(report: CachedSalesReport, date: string, month: string | null): string {
+  const money = formatCurrency(getNetSales(report))
+  if (month !== null) return t('{money} in {month}.', { money, month: formatMonthName(month) })
+  if (date === today.value) return t('{money} today.', { money })
+  if (date === addDays(today.value, -1)) return t('{money} yesterday.', { money })
+  return t('{money} on {day}.', { money, day: formatLongDate(date) })
+}
+
+const describeDailyAverage = (monthReport: CachedSalesReport): string =>
+  t('{money} a day.', { money: formatCurrency(getNetSales(monthReport) / getDayOfMonth(today.value)) })
+
+/** Compares net sales with the day before. For today, yesterday counts only up to the current time of day. */
+function compareWithPreviousDay(
+  report: CachedSalesReport,
+  previousReport: CachedSalesReport | null,
+  date: string,
+): string {
+  if (previousReport === null) return ''
+
+  const isToday = date === today.value
+  const currentTime = formatTimeOfDay(serverNow.value)
+  const paymentsUntilNow = (previousReport.payments ?? []).filter(payment => formatTimeOfDay(payment.at) <= currentTime)
+  const previousSales = isToday ? sumPayments(paymentsUntilNow) : getNetSales(previousReport)
+  const difference = getNetSales(report) - previousSales
+
   const when = isToday ? t('yesterday at this time') : t('on the day before')
-  const difference = { when, money: formatCurrency(Math.abs(more)) }
-  if (Math.abs(more) < 0.005) return t('As much as {when}.', { when })
+  const values = { when, money: formatCurrency(Math.abs(difference)) }
+  if (Math.abs(difference) < 0.005) return t('As much as {when}.', { when })
 
-  return more < 0 ? t('{money} less than {when}.', difference) : t('{money} more than {when}.', difference)
+  return difference < 0 ? t('{money} less than {when}.', values) : t('{money} more than {when}.', values)
 }
 
-function Ways({ payments }: { payments: readonly Payment[] }) {
-  const wayOf = ({ payment = '' }: Payment) =>
-    paymentMethodLabels.get(payment) ?? (payment.startsWith('pi_') ? t('In the store') : t('In another way'))
-  const ways = Map.groupBy(payments, wayOf)
-  if (ways.size < 2) return null
+function PeriodPicker({ date, isMonth }: { date: string; isMonth: boolean }) {
+  const links = [
+    { itemId: 'today', label: t('Today'), isCurrent: !isMonth && date === today.value },
+    { itemId: 'yesterday', label: t('Yesterday'), isCurrent: !isMonth && date === addDays(today.value, -1) },
+    { itemId: 'month', label: formatMonthName(today.value.slice(0, 7)), isCurrent: isMonth },
+  ]
 
-  return <SummaryTable class="cut" rows={Array.from(ways, ([way, those]) => [way, formatCurrency(sumOf(those))])} />
+  return (
+    <div class="row days">
+      {links.map(({ itemId, label, isCurrent }) => (
+        <a key={itemId} class="close" href={buildHref('day', itemId)} aria-current={isCurrent ? 'page' : undefined}>
+          {label}
+        </a>
+      ))}
+      <input
+        type="date"
+        aria-label={t('Another day')}
+        value={date}
+        max={today.value}
+        onChange={({ currentTarget: { value } }) => value !== '' && navigate(buildHref('day', value))}
+      />
+    </div>
+  )
 }
 
-function Owed() {
-  const orders = ordersAwaitingRefund.value.toReversed()
-  const [shown, more] = useShowMore(orders)
-  if (orders.length === 0) return null
+type TotalsCardProps = { report: CachedSalesReport; fileName: string; includesToday: boolean }
+
+function TotalsCard({ report, fileName, includesToday }: TotalsCardProps) {
+  const payments = report.payments ?? []
+  const count = payments.length
+  const exportCsv = () => downloadCsv(fileName, exportPaymentsCsv(payments, shopTimeZone.value, decimalSeparator))
 
   return (
     <section class="card">
-      <h2>
-        {t('Give back {sum}.', {
-          sum: formatCurrency(orders.reduce((sum, order) => sum + getOutstandingRefund(order), 0)),
-        })}
-      </h2>
       <SummaryTable
-        rows={shown.map(order => [
-          <a href={buildHref('orders', order.number)}>{t('Order {number}', { number: order.number })}</a>,
-          formatCurrency(getOutstandingRefund(order)),
-        ])}
+        rows={[
+          [t('Charged'), formatCurrency(report.charged)],
+          [t('Refunded'), formatCurrency(-report.refunded)],
+        ]}
+        footerRows={[[t('Left'), formatCurrency(getNetSales(report))]]}
       />
-      {more}
+      <PaymentMethodTotals payments={payments} />
+      <div class="cut">
+        <h2>{t('For the bookkeeper')}</h2>
+        <p class="note">
+          {t('{count} lines, one for each payment and refund: time, order, reference, products, extras, amount.', {
+            count,
+          })}{' '}
+          {includesToday && t('Today is not over yet.')}
+        </p>
+        <Button class="main" onClick={exportCsv} label={t('Save {file}', { file: fileName })} />
+      </div>
     </section>
   )
 }
 
-/** A bar chart of income: per hour for a day, or per day for a month. `dayBefore` is undefined for a month. */
-function Bars({ payments, dayBefore }: { payments: readonly Payment[]; dayBefore: readonly Payment[] | undefined }) {
-  const isMonth = dayBefore === undefined
-  const placeOf = ({ at }: Payment) => Number(isMonth ? toShopDate(at).slice(8) : formatTimeOfDay(at).slice(0, 2))
-  const charged = (list: readonly Payment[], place: number) =>
-    sumOf(list, payment => payment.amount > 0 && placeOf(payment) === place)
-  const bars = Array.from({ length: isMonth ? Number(today.value.slice(8)) : 24 }, (_, at) => {
-    const place = isMonth ? at + 1 : at
-    return { place, now: charged(payments, place), earlier: charged(dayBefore ?? [], place) }
-  }).filter(
-    ({ place, now, earlier }) => isMonth || now + earlier > 0 || (place >= usualHours.from && place <= usualHours.to),
-  )
+function PaymentMethodTotals({ payments }: { payments: readonly Payment[] }) {
+  const getMethodLabel = ({ payment = '' }: Payment) =>
+    paymentMethodLabels.get(payment) ?? (payment.startsWith('pi_') ? t('In the store') : t('In another way'))
+  const paymentsByMethod = Map.groupBy(payments, getMethodLabel)
+  if (paymentsByMethod.size < 2) return null
 
-  const most = Math.max(1, ...bars.flatMap(({ now, earlier }) => [now, earlier]))
-  const nameOf = (place: number) => (isMonth ? String(place) : `${place}:00`)
+  const rows = Array.from(paymentsByMethod, ([method, group]) => [method, formatCurrency(sumPayments(group))])
+  return <SummaryTable class="cut" rows={rows} />
+}
+
+function RefundsDue() {
+  const orders = ordersAwaitingRefund.value.toReversed()
+  const [visibleOrders, showMoreButton] = useShowMore(orders)
+  if (orders.length === 0) return null
+
+  const totalDue = orders.reduce((sum, order) => sum + getOutstandingRefund(order), 0)
+  return (
+    <section class="card">
+      <h2>{t('Give back {sum}.', { sum: formatCurrency(totalDue) })}</h2>
+      <SummaryTable
+        rows={visibleOrders.map(order => [
+          <a href={buildHref('orders', order.number)}>{t('Order {number}', { number: order.number })}</a>,
+          formatCurrency(getOutstandingRefund(order)),
+        ])}
+      />
+      {showMoreButton}
+    </section>
+  )
+}
+
+/** A bar chart of charges: per hour for a day, or per day for a month. `dayBefore` is undefined for a month. */
+function SalesChart({
+  payments,
+  dayBefore,
+}: {
+  payments: readonly Payment[]
+  dayBefore: readonly Payment[] | undefined
+}) {
+  const isMonth = dayBefore === undefined
+
+  // A bucket is a day of the month or an hour of the day.
+  const buckets = isMonth
+    ? Array.from({ length: getDayOfMonth(today.value) }, (_, index) => index + 1)
+    : Array.from({ length: 24 }, (_, hour) => hour)
+  const getBucket = ({ at }: Payment) =>
+    isMonth ? getDayOfMonth(toShopDate(at)) : Number(formatTimeOfDay(at).slice(0, 2))
+  const formatBucket = (bucket: number) => (isMonth ? String(bucket) : `${bucket}:00`)
+  const sumCharges = (list: readonly Payment[], bucket: number) =>
+    sumPayments(list.filter(payment => payment.amount > 0 && getBucket(payment) === bucket))
+
+  const isAlwaysShown = (bucket: number) => isMonth || (bucket >= businessHours.from && bucket <= businessHours.to)
+  const bars = buckets
+    .map(bucket => ({ bucket, current: sumCharges(payments, bucket), previous: sumCharges(dayBefore ?? [], bucket) }))
+    .filter(({ bucket, current, previous }) => isAlwaysShown(bucket) || current + previous > 0)
+
+  const maxAmount = Math.max(1, ...bars.flatMap(({ current, previous }) => [current, previous]))
+  const labelInterval = isMonth ? 5 : 3
   const title = isMonth ? t('Charged by day') : t('Charged by hour')
+
   return (
     <>
       <ol class="bars" aria-label={title}>
-        {bars.map(({ place, now, earlier }) => (
-          <li key={place} title={`${nameOf(place)}: ${formatCurrency(now)}`}>
-            {!isMonth && <s style={{ height: `${(earlier / most) * 100}%` }} />}
-            <i style={{ height: `${(now / most) * 100}%` }} />
+        {bars.map(({ bucket, current, previous }) => (
+          <li key={bucket} title={`${formatBucket(bucket)}: ${formatCurrency(current)}`}>
+            {!isMonth && <s style={{ height: `${(previous / maxAmount) * 100}%` }} />}
+            <i style={{ height: `${(current / maxAmount) * 100}%` }} />
           </li>
         ))}
       </ol>
       <ol class="hours" aria-hidden="true">
-        {bars.map(({ place }) => (
-          <li key={place}>{place % (isMonth ? 5 : 3) === 0 && nameOf(place)}</li>
+        {bars.map(({ bucket }) => (
+          <li key={bucket}>{bucket % labelInterval === 0 && formatBucket(bucket)}</li>
         ))}
       </ol>
       <p class="note">
@@ -211,30 +250,31 @@ function Bars({ payments, dayBefore }: { payments: readonly Payment[]; dayBefore
   )
 }
 
-function Parts({ books: { data, extras, otherExtras } }: { books: CachedSalesReport }) {
-  const sold = data.filter(({ total }) => total > 0).sort((one, other) => other.total - one.total)
-  const all = otherExtras === 0 ? extras : [...extras, { title: t('All others'), total: otherExtras }]
-  const together = (list: readonly { total: number }[]) =>
+function SalesBreakdown({ report: { data, extras, otherExtras } }: { report: CachedSalesReport }) {
+  const productSales = data.filter(({ total }) => total > 0).sort((a, b) => b.total - a.total)
+  const adjustments = otherExtras === 0 ? extras : [...extras, { title: t('All others'), total: otherExtras }]
+  const formatTotal = (list: readonly { total: number }[]) =>
     formatCurrency(list.reduce((sum, { total }) => sum + total, 0))
+
   return (
     <div class="two">
       <section>
         <h2>{t('Products')}</h2>
         <SummaryTable
-          rows={sold.map(({ name, title = name, sold, total }) => [
+          rows={productSales.map(({ name, title = name, sold, total }) => [
             title,
             formatInteger(sold),
             formatPlainAmount(total),
           ])}
-          footerRows={[[t('Together'), '', together(sold)]]}
+          footerRows={[[t('Together'), '', formatTotal(productSales)]]}
         />
       </section>
       {extras.length > 0 && (
         <section>
           <h2>{t('Discounts and shipping')}</h2>
           <SummaryTable
-            rows={all.map(({ title, total }) => [title, formatPlainAmount(total)])}
-            footerRows={[[t('Together'), together(all)]]}
+            rows={adjustments.map(({ title, total }) => [title, formatPlainAmount(total)])}
+            footerRows={[[t('Together'), formatTotal(adjustments)]]}
           />
         </section>
       )}

@@ -17,52 +17,75 @@ import { buildHref } from '../router.ts'
 import { getProductTitle } from '../shop-state.ts'
 import { useBarcodeScanner } from '../ui/barcode-scanner.ts'
 import { ErrorAlert } from '../ui/form.tsx'
-import * as packing from './packing.ts'
+import {
+  activeOrderNumber,
+  advanceToNextOrder,
+  checkedUnits,
+  claimNextOrder,
+  conflictingOrderNumbers,
+  getMissingProducts,
+  getOtherPacker,
+  markProductFound,
+  missingProducts,
+  packableOrders,
+  postponeOrder,
+  previousPacker,
+  recentlyShipped,
+  releaseOrderClaim,
+  renewOrderClaim,
+  reportMissingProduct,
+  setOrdersShipped,
+  toggleInSet,
+} from './packing.ts'
 
-const {
-  previousPacker: before,
-  activeOrderNumber: begun,
-  conflictingOrderNumbers: changed,
-  checkedUnits: done,
-  packableOrders: free,
-  missingProducts: missing,
-  recentlyShipped: packed,
-} = packing
+/** Up to this many units of a product get a checkbox each. Beyond that, one checkbox covers them all. */
+const maxCheckboxes = 12
 
-/** Up to this many units of a product have a checkbox each. If there are more, one checkbox stands for all. */
-const ticksMax = 12
+/** Up to this many units of a product are scanned one by one. Beyond that, one scan covers them all. */
+const maxScansPerLine = 100
 
-/** Up to this many units of a product are scanned one by one. If there are more, one scan counts for all. */
-const scannedMax = 100
+/** A product to pack. `unitIds` has one entry for each unit that must be checked off. */
+type PackingLine = { name: string; units: number; unitIds: readonly string[] }
 
-/** The products to pack for an order. `ticks` holds one checkbox id per unit. */
-const ticksOf = (order: OrderDetails) =>
+const getPackingLines = (order: OrderDetails): PackingLine[] =>
   getUnreturnedLines(order).map(({ name, units }) => ({
     name,
     units,
-    ticks: Array.from({ length: units > scannedMax ? 1 : units }, (_, at) => `${order.number}/${at} ${name}`),
+    unitIds: Array.from(
+      { length: units > maxScansPerLine ? 1 : units },
+      (_, index) => `${order.number}/${index} ${name}`,
+    ),
   }))
 
-function leaveUntouched(): void {
-  const order = cachedOrders.peek().get(begun.peek() ?? 0)
-  if (order && ticksOf(order).every(({ ticks }) => !ticks.some(tick => done.peek().has(tick)))) {
-    void packing.releaseOrderClaim(order)
-  }
+/** Releases the current order to other packers, unless this packer has already checked off part of it. */
+function releaseIfNotStarted(): void {
+  const order = cachedOrders.peek().get(activeOrderNumber.peek() ?? 0)
+  if (order === undefined) return
+
+  const unitIds = getPackingLines(order).flatMap(line => line.unitIds)
+  const hasStarted = unitIds.some(id => checkedUnits.peek().has(id))
+  if (!hasStarted) void releaseOrderClaim(order)
 }
 
+/** Walks a packer through the orders, one at a time. */
 export function GuidedPacking() {
-  const order = begun.value === null ? undefined : cachedOrders.value.get(begun.value)
-  const last = packed.value.at(-1)
+  const order = activeOrderNumber.value === null ? undefined : cachedOrders.value.get(activeOrderNumber.value)
+  const lastShipped = recentlyShipped.value.at(-1)
+
   useSignalEffect(() => {
-    if (begun.value === null && free.value.length > 0) void packing.claimNextOrder()
-    // The current order may have been packed or cancelled meanwhile. A page reload then does not load it with the others.
-    else if (begun.value !== null && !cachedOrders.value.has(begun.value)) void loadOrder(begun.value)
+    const number = activeOrderNumber.value
+    if (number === null) {
+      if (packableOrders.value.length > 0) void claimNextOrder()
+    } else if (!cachedOrders.value.has(number)) {
+      // After a reload, an order that has since been shipped or canceled doesn't load with the others.
+      void loadOrder(number)
+    }
   })
-  useEffect(() => leaveUntouched, [])
+  useEffect(() => releaseIfNotStarted, [])
 
   const undo = async () => {
-    await packing.setOrdersShipped(packed.value, false)
-    begun.value = last ?? null
+    await setOrdersShipped(recentlyShipped.value, false)
+    activeOrderNumber.value = lastShipped ?? null
   }
 
   return (
@@ -72,11 +95,13 @@ export function GuidedPacking() {
         <Link class="close" to={buildHref('pack', 'all')} label={t('All')} />
       </div>
       <ShipConflictBanner />
-      {last !== undefined && <UndoBanner onUndo={undo}>{t('Order {number} is packed.', { number: last })}</UndoBanner>}
-      {order && <Packing key={order.number} order={order} />}
-      {!order && free.value.length === 0 && (
+      {lastShipped !== undefined && (
+        <UndoBanner onUndo={undo}>{t('Order {number} is packed.', { number: lastShipped })}</UndoBanner>
+      )}
+      {order && <PackingChecklist key={order.number} order={order} />}
+      {!order && packableOrders.value.length === 0 && (
         <>
-          <h1>{missing.value.size > 0 ? t('The rest has to wait.') : t('Others pack the rest.')}</h1>
+          <h1>{missingProducts.value.size > 0 ? t('The rest has to wait.') : t('Others pack the rest.')}</h1>
           <MissingProductBanners />
         </>
       )}
@@ -85,19 +110,21 @@ export function GuidedPacking() {
 }
 
 export const MissingProductBanners = () =>
-  [...missing.value].map(name => {
-    const found = <Button class="bare" onClick={() => packing.markProductFound(name)} label={t('It is there again')} />
-    return <Banner key={name} head={t('{product} is missing.', { product: getProductTitle(name) })} more={found} />
+  [...missingProducts.value].map(name => {
+    const foundButton = <Button class="bare" onClick={() => markProductFound(name)} label={t('It is there again')} />
+    return (
+      <Banner key={name} title={t('{product} is missing.', { product: getProductTitle(name) })} detail={foundButton} />
+    )
   })
 
 export function PackingWarnings({ order }: { order: OrderDetails }) {
-  const back = order.lines.filter(({ returned }) => returned > 0)
+  const returnedLines = order.lines.filter(({ returned }) => returned > 0)
   const warnings = [
     getDoNotShipWarning(order),
-    ...back.map(({ name, returned }) =>
+    ...returnedLines.map(({ name, returned }) =>
       t('Leave out {units} {product}.', { units: formatInteger(returned), product: getProductTitle(name) }),
     ),
-    ...packing.getMissingProducts(order).map(name => t('{product} is missing.', { product: getProductTitle(name) })),
+    ...getMissingProducts(order).map(name => t('{product} is missing.', { product: getProductTitle(name) })),
   ]
 
   return warnings.filter(Boolean).map(warning => (
@@ -108,34 +135,35 @@ export function PackingWarnings({ order }: { order: OrderDetails }) {
 }
 
 export function ShipConflictBanner() {
-  const given = { count: changed.value.length, numbers: changed.value.join(', ') }
-  const head = t('{count} orders were not marked: {numbers}.', given)
-  return given.count > 0 && <Banner isAlert head={head} more={t('Look at them again.')} />
+  const conflicts = { count: conflictingOrderNumbers.value.length, numbers: conflictingOrderNumbers.value.join(', ') }
+  const title = t('{count} orders were not marked: {numbers}.', conflicts)
+  return conflicts.count > 0 && <Banner isAlert title={title} detail={t('Look at them again.')} />
 }
 
-function Packing({ order }: { order: OrderDetails }) {
+function PackingChecklist({ order }: { order: OrderDetails }) {
   const { number, reference, data = {} } = order
-  const { run, isBusy, error: refusal } = useAction()
-  const [wrong, setWrong] = useState('')
-  const lines = ticksOf(order)
-  const left = lines.flatMap(({ ticks }) => ticks).filter(tick => !done.value.has(tick)).length
-  const other = packing.getOtherPacker(order)
-  const isOver = getDisplayStatus(order) !== 'paid' || other !== undefined
+  const { run, isBusy, error } = useAction()
+  const [scanError, setScanError] = useState('')
+  const lines = getPackingLines(order)
+  const uncheckedCount = lines.flatMap(line => line.unitIds).filter(id => !checkedUnits.value.has(id)).length
+  const otherPacker = getOtherPacker(order)
+  const isUnavailable = getDisplayStatus(order) !== 'paid' || otherPacker !== undefined
 
-  const tick = (ticks: readonly string[], isOn: boolean) => {
-    setWrong('')
-    done.value = ticks.reduce((all, tick) => packing.toggleInSet(all, tick, isOn), done.value)
-    void run(() => packing.renewOrderClaim(order))
+  const setChecked = (unitIds: readonly string[], isChecked: boolean) => {
+    setScanError('')
+    checkedUnits.value = unitIds.reduce((checked, id) => toggleInSet(checked, id, isChecked), checkedUnits.value)
+    void run(() => renewOrderClaim(order))
   }
 
   useBarcodeScanner((name, code) => {
+    if (isUnavailable) return
+
     const line = lines.find(line => line.name === name)
-    const next = line?.ticks.find(tick => !done.value.has(tick))
-    if (isOver) return
-    if (next !== undefined) return tick([next], true)
+    const nextUnitId = line?.unitIds.find(id => !checkedUnits.value.has(id))
+    if (nextUnitId !== undefined) return setChecked([nextUnitId], true)
 
     const product = name === undefined ? code : getProductTitle(name)
-    setWrong(
+    setScanError(
       line === undefined
         ? t('{product} does not belong in order {number}.', { product, number })
         : t('Enough of {product}: put this one back.', { product }),
@@ -143,26 +171,28 @@ function Packing({ order }: { order: OrderDetails }) {
   })
 
   const finish = async () => {
-    await packing.setOrdersShipped([number], true)
-    if (changed.peek().length === 0) packing.advanceToNextOrder()
+    await setOrdersShipped([number], true)
+    if (conflictingOrderNumbers.peek().length === 0) advanceToNextOrder()
   }
 
-  const head = (
+  const header = (
     <>
       <h1>{t('Order {number}', { number })}</h1>
       {reference && <p class="quiet">{reference}</p>}
       <p class="quiet">{formatAdjustmentTitles(order)}</p>
     </>
   )
-  if (isOver) {
+  if (isUnavailable) {
     return (
       <>
-        {head}
+        {header}
         <p class="tell large">
-          {other === undefined ? describeClosedOrder(order) : t('{name} has gone on with this order.', { name: other })}
+          {otherPacker === undefined
+            ? describeClosedOrder(order)
+            : t('{name} has gone on with this order.', { name: otherPacker })}
         </p>
         <div class="row next">
-          <Button class="main" onClick={packing.advanceToNextOrder} label={t('Next order')} />
+          <Button class="main" onClick={advanceToNextOrder} label={t('Next order')} />
         </div>
       </>
     )
@@ -170,22 +200,22 @@ function Packing({ order }: { order: OrderDetails }) {
 
   return (
     <>
-      {head}
-      {before.value && (
+      {header}
+      {previousPacker.value && (
         <p class="tell">
-          {t('{name} began with this order. Look for what is packed already.', { name: before.value })}
+          {t('{name} began with this order. Look for what is packed already.', { name: previousPacker.value })}
         </p>
       )}
       {data.note && <p class="tell large">{data.note}</p>}
       <PackingWarnings order={order} />
-      <ErrorAlert error={refusal} />
-      {wrong && (
+      <ErrorAlert error={error} />
+      {scanError && (
         <p class="tell large" role="alert">
-          {wrong}
+          {scanError}
         </p>
       )}
       <ul>
-        {lines.map(({ name, units, ticks }) => (
+        {lines.map(({ name, units, unitIds }) => (
           <li key={name}>
             <p class="row between">
               <b class="large">
@@ -196,35 +226,44 @@ function Packing({ order }: { order: OrderDetails }) {
                 class="bare"
                 disabled={isBusy}
                 aria-label={t('{product} is missing', { product: getProductTitle(name) })}
-                onClick={() => run(() => packing.reportMissingProduct(order, name))}
+                onClick={() => run(() => reportMissingProduct(order, name))}
                 label={t('Missing')}
               />
             </p>
             {getProductTitle(name) !== name && <small>{name}</small>}
-            <div class="row ticks">
-              {(ticks.length > ticksMax ? [ticks] : ticks.map(tick => [tick])).map((those, at, all) => (
-                <input
-                  key={at}
-                  type="checkbox"
-                  aria-label={t('{product}, {at} of {all}', {
-                    product: getProductTitle(name),
-                    at: at + 1,
-                    all: all.length,
-                  })}
-                  checked={those.every(tick => done.value.has(tick))}
-                  onChange={event => tick(those, event.currentTarget.checked)}
-                />
-              ))}
-            </div>
+            <UnitCheckboxes name={name} unitIds={unitIds} onChange={setChecked} />
           </li>
         ))}
       </ul>
       <div class="row next">
-        <Button disabled={isBusy} onClick={() => run(() => packing.postponeOrder(order))} label={t('Later')} />
-        <Button class="main" disabled={left > 0 || isBusy} onClick={() => run(finish)}>
-          {left > 0 ? t('{count} units to tick', { count: left }) : t('Packed, next order')}
+        <Button disabled={isBusy} onClick={() => run(() => postponeOrder(order))} label={t('Later')} />
+        <Button class="main" disabled={uncheckedCount > 0 || isBusy} onClick={() => run(finish)}>
+          {uncheckedCount > 0 ? t('{count} units to tick', { count: uncheckedCount }) : t('Packed, next order')}
         </Button>
       </div>
     </>
+  )
+}
+
+interface UnitCheckboxesProps extends Pick<PackingLine, 'name' | 'unitIds'> {
+  onChange: (unitIds: readonly string[], isChecked: boolean) => void
+}
+
+function UnitCheckboxes({ name, unitIds, onChange }: UnitCheckboxesProps) {
+  const product = getProductTitle(name)
+  const groups = unitIds.length > maxCheckboxes ? [unitIds] : unitIds.map(id => [id])
+
+  return (
+    <div class="row ticks">
+      {groups.map((group, index) => (
+        <input
+          key={index}
+          type="checkbox"
+          aria-label={t('{product}, {at} of {all}', { product, at: index + 1, all: groups.length })}
+          checked={group.every(id => checkedUnits.value.has(id))}
+          onChange={event => onChange(group, event.currentTarget.checked)}
+        />
+      ))}
+    </div>
   )
 }

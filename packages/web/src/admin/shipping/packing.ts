@@ -9,159 +9,175 @@ import { getUnreturnedLines, parsePackerName } from '../orders/order-helpers.ts'
 import { sendOrderUpdate, updateOrderIfUnchanged } from '../orders/order-updates.ts'
 import { shopInfo } from '../shop-state.ts'
 
-/** If an employee's browser has not renewed its claim on an order for this long, other employees may pack the order. */
-const silentMs = 10 * 60_000
+/** If a packer's browser hasn't renewed its claim on an order for this long, others can take the order. */
+const claimTimeoutMs = 10 * 60_000
 
-/** The minimum time between renewals of a claim (“I am still packing this order”). Each renewal costs a log entry. */
-const renewEveryMs = 3 * 60_000
+/** The minimum time between renewals of a claim. Each renewal costs an entry in the order log. */
+const claimRenewalIntervalMs = 3 * 60_000
 
-export const toggleInSet = <Thing>(things: ReadonlySet<Thing>, thing: Thing, isOn: boolean): ReadonlySet<Thing> =>
-  isOn ? new Set([...things, thing]) : new Set([...things].filter(each => each !== thing))
+export const toggleInSet = <Item>(items: ReadonlySet<Item>, item: Item, isIncluded: boolean): ReadonlySet<Item> =>
+  isIncluded ? new Set([...items, item]) : new Set([...items].filter(existing => existing !== item))
 
 export const selectedOrderNumbers = persistedSignal<ReadonlySet<number>>('chosen', new Set())
 
-/** Numbers of the orders that the user has just marked as packed, so that he can undo it */
+/** The numbers of the orders that the user just marked as shipped, kept for Undo. */
 export const recentlyShipped = signal<readonly number[]>([])
 
 /**
- * The orders that this user has marked as packed. They leave the packing list at once.
- * Orders that others have packed stay until the list is reopened, so that rows do not move unexpectedly.
+ * The orders that this user has marked as shipped. They leave the list immediately, whereas orders that others have
+ * shipped stay until the list is reopened, so rows don't move unexpectedly.
  */
 export const locallyShippedOrders = new Set<number>()
 
-/** Numbers of the orders that could not be marked as packed, mostly because somebody else had changed them */
+/** The numbers of the orders that couldn't be marked as shipped, usually because someone else had changed them. */
 export const conflictingOrderNumbers = signal<readonly number[]>([])
 
-/** Marks orders as packed or, if `isPacked` is false, as not packed. Leaves out orders that somebody else has changed. */
-export async function setOrdersShipped(numbers: readonly number[], isPacked: boolean): Promise<void> {
-  // The page is updated once, at the end. Redrawing for each of 500 orders would take half a minute.
-  const done: OrderDetails[] = []
-  const others: number[] = []
+/** Marks orders as shipped or not shipped. Skips the orders that someone else has changed. */
+export async function setOrdersShipped(numbers: readonly number[], isShipped: boolean): Promise<void> {
+  // Update the cache once, at the end. Re-rendering for each of 500 orders would take half a minute.
+  const updated: OrderDetails[] = []
+  const conflicts: number[] = []
   await forEachConcurrently(numbers, async number => {
     const order = cachedOrders.peek().get(number)
     if (order === undefined) return
 
-    const refusal = await catchApiError(async () => done.push(await sendOrderUpdate(order, { packed: isPacked })))
-    if (refusal === null) return locallyShippedOrders.add(number)
-
-    others.push(number)
-    return catchApiError(() => loadOrder(number))
+    const error = await catchApiError(async () => updated.push(await sendOrderUpdate(order, { packed: isShipped })))
+    if (error === null) {
+      locallyShippedOrders.add(number)
+    } else {
+      conflicts.push(number)
+      await catchApiError(() => loadOrder(number))
+    }
   })
 
-  cacheOrders(done)
-  const marked = done.map(({ number }) => number)
-  recentlyShipped.value = isPacked ? marked : []
-  conflictingOrderNumbers.value = others
-  selectedOrderNumbers.value = new Set(isPacked ? [] : marked)
+  cacheOrders(updated)
+  const updatedNumbers = updated.map(({ number }) => number)
+  recentlyShipped.value = isShipped ? updatedNumbers : []
+  conflictingOrderNumbers.value = conflicts
+  selectedOrderNumbers.value = new Set(isShipped ? [] : updatedNumbers)
 }
 
-/** The number of the order being packed in this browser. It stays set even if the order is cancelled during packing. */
+/** The number of the order being packed in this browser. It stays set even if the order is canceled meanwhile. */
 export const activeOrderNumber = persistedSignal<number | null>('begun', null, safeLocalStorage)
 
-/** The units that the packer has ticked, such as `214/0 Kite` for the first Kite of order 214 */
+/** The units that the packer has checked off, such as `214/0 Kite` for the first Kite in order 214. */
 export const checkedUnits = persistedSignal<ReadonlySet<string>>('ticks', new Set(), safeLocalStorage)
 
-/** The orders that this packer has postponed. They are offered last. */
-const later = persistedSignal<readonly number[]>('later', [])
+/** The orders that this packer has postponed. They're offered last. */
+const postponedOrderNumbers = persistedSignal<readonly number[]>('later', [])
 
-/** The name of the packer who started the current order earlier and left it unfinished, if any */
+/** The name of the packer who started the current order and left it unfinished, if any. */
 export const previousPacker = signal<string | undefined>(undefined)
 
-/** A random id for this browser. It tells apart two packers who are signed in under the same name. */
-const browser = persistedSignal('browser', '', safeLocalStorage)
-browser.value ||= generateIdempotencyKey().slice(-4)
-const ownName = (): string => `${shopInfo.value?.by ?? 'owner'} ${browser.value}`
-const isOurs = ({ data }: OrderDetails): boolean => data?.packer?.startsWith(`${ownName()} `) === true
-const ageOf = ({ updatedAt }: OrderDetails): number => serverNow.value - Date.parse(updatedAt ?? '')
+/** A random ID that tells apart two packers who are signed in under the same name. */
+const browserId = persistedSignal('browser', '', safeLocalStorage)
+browserId.value ||= generateIdempotencyKey().slice(-4)
 
-/** The name of another packer who is working on this order, if any */
+const getPackerId = (): string => `${shopInfo.value?.by ?? 'owner'} ${browserId.value}`
+const isClaimedHere = ({ data }: OrderDetails): boolean => data?.packer?.startsWith(`${getPackerId()} `) === true
+const getMsSinceUpdate = ({ updatedAt }: OrderDetails): number => serverNow.value - Date.parse(updatedAt ?? '')
+
+/** Returns the name of another packer who is working on this order, if any. */
 export const getOtherPacker = (order: OrderDetails): string | undefined =>
-  isOurs(order) || ageOf(order) > silentMs ? undefined : parsePackerName(order.data)
+  isClaimedHere(order) || getMsSinceUpdate(order) > claimTimeoutMs ? undefined : parsePackerName(order.data)
 
-/** Marks the order as being packed here, or returns false if another packer was faster. */
-async function claim(order: OrderDetails): Promise<boolean> {
-  if (isOurs(order) && ageOf(order) < renewEveryMs) return true
+/** Claims the order for this packer. Returns false if another packer was faster. */
+async function claimOrder(order: OrderDetails): Promise<boolean> {
+  if (isClaimedHere(order) && getMsSinceUpdate(order) < claimRenewalIntervalMs) return true
 
-  const packer = `${ownName()} ${formatTimeOfDay(serverNow.value)}`
-  const refusal = await catchApiError(() => updateOrderIfUnchanged(order, { data: { packer } }))
-  if (refusal === null) return true
-  if (refusal.reason !== 'CHANGED' && refusal.reason !== 'WRONG_STATE') throw refusal
+  const packer = `${getPackerId()} ${formatTimeOfDay(serverNow.value)}`
+  const error = await catchApiError(() => updateOrderIfUnchanged(order, { data: { packer } }))
+  if (error === null) return true
+  if (error.reason !== 'CHANGED' && error.reason !== 'WRONG_STATE') throw error
 
   await loadOrder(order.number)
   return false
 }
 
-/** Products that a packer did not find, until somebody says that they are there again */
-export const missingProducts = computed(() => new Set(ordersToShip.value.flatMap(missingIn)))
-const missingIn = ({ data }: OrderDetails): string[] => data?.missing?.split('\n') ?? []
+/** The products that a packer couldn't find, until someone reports them as found. */
+export const missingProducts = computed(() => new Set(ordersToShip.value.flatMap(getReportedMissing)))
+const getReportedMissing = ({ data }: OrderDetails): string[] => data?.missing?.split('\n') ?? []
 export const getMissingProducts = (order: OrderDetails): string[] =>
   getUnreturnedLines(order).flatMap(({ name }) => (missingProducts.value.has(name) ? [name] : []))
 
-/** The orders that this packer can take: those already started in this browser come first, postponed ones last. */
-export const packableOrders = computed(() => {
-  const placeOf = (order: OrderDetails) => later.value.indexOf(order.number) + 1 || (isOurs(order) ? -1 : 0)
-  return ordersToShip.value
+/** Orders already claimed in this browser come first. Postponed orders come last, in the order they were postponed. */
+function getQueueRank(order: OrderDetails): number {
+  const postponedIndex = postponedOrderNumbers.value.indexOf(order.number)
+  if (postponedIndex >= 0) return postponedIndex + 1
+  return isClaimedHere(order) ? -1 : 0
+}
+
+/** The orders that this packer can take, in the order in which they're offered. */
+export const packableOrders = computed(() =>
+  ordersToShip.value
     .filter(order => getOtherPacker(order) === undefined && getMissingProducts(order).length === 0)
-    .sort((one, other) => placeOf(one) - placeOf(other) || one.number - other.number)
-})
+    .sort((a, b) => getQueueRank(a) - getQueueRank(b) || a.number - b.number),
+)
 
-let isTaking = false
+let isClaiming = false
 
-/** Starts packing the next available order, once the shop confirms that no other packer has claimed it. */
+/** Starts packing the next available order, once the server confirms that no other packer has claimed it. */
 export async function claimNextOrder(): Promise<void> {
-  if (isTaking) return
+  if (isClaiming) return
 
-  isTaking = true
+  isClaiming = true
   try {
-    for (
-      let [order] = packableOrders.peek();
-      order !== undefined && activeOrderNumber.peek() === null;
-      [order] = packableOrders.peek()
-    ) {
-      const [name, isNew] = [parsePackerName(order.data), !isOurs(order)]
-      if (!(await claim(order))) continue
-      previousPacker.value = isNew ? name : undefined
+    while (activeOrderNumber.peek() === null) {
+      const [order] = packableOrders.peek()
+      if (order === undefined) return
+
+      const lastPacker = isClaimedHere(order) ? undefined : parsePackerName(order.data)
+      const isClaimed = await claimOrder(order)
+      if (!isClaimed) continue
+
+      previousPacker.value = lastPacker
       activeOrderNumber.value = order.number
     }
   } finally {
-    isTaking = false
+    isClaiming = false
   }
 }
 
 /** Sends a heartbeat, which tells other packers that this order is still being packed. */
 export async function renewOrderClaim(order: OrderDetails): Promise<void> {
-  if (getOtherPacker(order) === undefined) await claim(order)
+  if (getOtherPacker(order) === undefined) await claimOrder(order)
 }
 
 export function advanceToNextOrder(): void {
   activeOrderNumber.value = null
-  // Keeps the ticked checkboxes of the orders that were just packed, because Undo shows them again.
-  const kept = new Set([...ordersToShip.peek().map(({ number }) => number), ...recentlyShipped.peek()])
-  checkedUnits.value = new Set([...checkedUnits.peek()].filter(tick => kept.has(Number.parseInt(tick, 10))))
+
+  // Keep the checked units of the orders that were just shipped, because Undo shows them again.
+  const numbersToKeep = new Set([...ordersToShip.peek().map(({ number }) => number), ...recentlyShipped.peek()])
+  checkedUnits.value = new Set(
+    [...checkedUnits.peek()].filter(unitId => numbersToKeep.has(Number.parseInt(unitId, 10))),
+  )
 }
 
-/** Stops packing an order, so that other packers can take it. */
+/** Stops packing an order, so other packers can take it. */
 export async function releaseOrderClaim(order: OrderDetails): Promise<void> {
   advanceToNextOrder()
-  if (isOurs(order)) await updateOrderIfUnchanged(order, { data: { packer: null } })
+  if (isClaimedHere(order)) await updateOrderIfUnchanged(order, { data: { packer: null } })
 }
 
 export function postponeOrder(order: OrderDetails): Promise<void> {
-  later.value = [...later.peek().filter(number => number !== order.number), order.number]
+  postponedOrderNumbers.value = [
+    ...postponedOrderNumbers.peek().filter(number => number !== order.number),
+    order.number,
+  ]
   return releaseOrderClaim(order)
 }
 
-/** Tells all packers that this product is not on the shelf. */
+/** Tells all packers that this product isn't on the shelf. */
 export async function reportMissingProduct(order: OrderDetails, name: string): Promise<void> {
-  const names = [...new Set([...missingIn(order), name])]
+  const names = [...new Set([...getReportedMissing(order), name])]
   await updateOrderIfUnchanged(order, { data: { packer: null, missing: names.join('\n') } })
   advanceToNextOrder()
 }
 
 export async function markProductFound(name: string): Promise<void> {
-  const lacking = ordersToShip.peek().filter(order => missingIn(order).includes(name))
-  await forEachConcurrently(lacking, order => {
-    const left = missingIn(order).filter(other => other !== name)
-    return updateOrderIfUnchanged(order, { data: { missing: left.join('\n') || null } })
+  const affectedOrders = ordersToShip.peek().filter(order => getReportedMissing(order).includes(name))
+  await forEachConcurrently(affectedOrders, order => {
+    const stillMissing = getReportedMissing(order).filter(missingName => missingName !== name)
+    return updateOrderIfUnchanged(order, { data: { missing: stillMissing.join('\n') || null } })
   })
 }

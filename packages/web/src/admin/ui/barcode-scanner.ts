@@ -1,50 +1,56 @@
 import { useLayoutEffect, useRef } from 'preact/hooks'
 import { findProductByCode } from '../products/product-search.tsx'
 
-/** Input counts as a barcode scan if it has at least this many characters, typed less than `strokeMs` apart, then Enter. */
-const codeLengthMin = 3
-const strokeMs = 50
+// A scanner acts as a keyboard that types very fast and then presses Enter.
+const minCodeLength = 3
+const maxKeystrokeGapMs = 50
 
-/** Calls `onScan` for each scanned barcode, with the matching product's name, if any. Scans do not end up in input fields. */
+/** Calls `onScan` for each scanned barcode, with the matching product's name, if any. Keeps scans out of inputs. */
 export function useBarcodeScanner(onScan: (name: string | undefined, code: string) => void): void {
-  const told = useRef(onScan)
-  told.current = onScan
+  const onScanRef = useRef(onScan)
+  onScanRef.current = onScan
 
-  // Not `useEffect`: it would add the key listener only after painting, and so could miss a scan.
+  // `useEffect` would add the listener only after painting, so it could miss a scan.
   useLayoutEffect(() => {
-    let [code, before, lastMs] = ['', '', 0]
+    let code = ''
+    let valueBeforeScan = ''
+    let lastKeystrokeMs = 0
 
-    const listen = (event: KeyboardEvent) => {
+    const handleKeyDown = (event: KeyboardEvent) => {
       const { key, timeStamp, target } = event
-      const field = target instanceof HTMLInputElement ? target : null
-      const isFast = timeStamp - lastMs < strokeMs
-      lastMs = timeStamp
+      const input = target instanceof HTMLInputElement ? target : null
+      const isFast = timeStamp - lastKeystrokeMs < maxKeystrokeGapMs
+      lastKeystrokeMs = timeStamp
 
       if (key.length === 1) {
-        if (!isFast) [code, before] = ['', field?.value ?? '']
+        if (!isFast) {
+          code = ''
+          valueBeforeScan = input?.value ?? ''
+        }
         code += key
       }
 
-      if (key !== 'Enter' || !isFast || code.length < codeLengthMin) return
+      if (key !== 'Enter' || !isFast || code.length < minCodeLength) return
 
+      // An unknown code may be meant for the focused input, unless that input is a number field (`data-field`).
       const name = findProductByCode(code)
-      if (name === undefined && field !== null && field.dataset.field === undefined) return
+      if (name === undefined && input !== null && input.dataset.field === undefined) return
 
       event.preventDefault()
       event.stopImmediatePropagation()
-      if (field !== null) {
-        field.value = before
-        field.dispatchEvent(new InputEvent('input', { bubbles: true }))
+      if (input !== null) {
+        input.value = valueBeforeScan
+        input.dispatchEvent(new InputEvent('input', { bubbles: true }))
       }
 
-      told.current(name, code)
+      onScanRef.current(name, code)
       code = ''
 
-      // Fast keystrokes are grouped into one barcode. Resetting the time makes the next keystroke start a new barcode.
-      lastMs = 0
+      // Make the next keystroke start a new barcode, however soon it arrives.
+      lastKeystrokeMs = 0
     }
 
-    addEventListener('keydown', listen, true)
-    return () => removeEventListener('keydown', listen, true)
+    addEventListener('keydown', handleKeyDown, true)
+    return () => removeEventListener('keydown', handleKeyDown, true)
   }, [])
 }

@@ -9,79 +9,93 @@ import { getProductTitle } from '../shop-state.ts'
 
 interface FormProps {
   class?: string
-  /** Sends the typed texts. If it throws a `ApiRequestError`, the form shows the refusal and keeps the texts. */
-  onSubmit: (fields: GetFormField) => Promise<unknown>
+  /** If this throws an `ApiRequestError`, the form shows the error and keeps its input. */
+  onSubmit: (getField: GetFormField) => Promise<unknown>
   shouldKeepValues?: boolean
-  /** A storage key that is unique to this form. If given, unsent input is saved under the key and survives a page reload. */
+  /** A key that is unique to this form. If it's set, unsubmitted input is saved and survives a reload. */
   draftKey?: string
   children: ComponentChildren
 }
 
-/** Returns the text of the field with this name, without blanks around it. */
+/** Returns the trimmed value of the field with this name. */
 export type GetFormField = (name: string) => string
 
-type ChoiceProps = Pick<ComponentProps<'input'>, 'name' | 'checked' | 'defaultChecked' | 'onChange'> & { label: string }
+type CheckboxProps = Pick<ComponentProps<'input'>, 'name' | 'checked' | 'defaultChecked' | 'onChange'> & {
+  label: string
+}
 
-export const Checkbox = ({ label, ...input }: ChoiceProps) => (
+export const Checkbox = ({ label, ...inputProps }: CheckboxProps) => (
   <label class="choice">
-    <input {...input} type="checkbox" /> {label}
+    <input {...inputProps} type="checkbox" /> {label}
   </label>
 )
 
-/** A form that cannot be sent again before the last request is answered */
+/** A form that shows API errors and can't be resubmitted while a submission is pending. */
 export function Form({ onSubmit, shouldKeepValues = true, draftKey, children, ...rest }: FormProps) {
-  const place = useRef<HTMLFormElement>(null)
-  const key = draftKey && getStorageKey(`typed ${draftKey}`)
-  useEffect(() => {
-    for (const [name, text] of JSON.parse((key && safeSessionStorage.getItem(key)) || '[]')) {
-      const field = place.current?.elements.namedItem(name) as HTMLInputElement | HTMLSelectElement | null
-      if (field === null || field.type === 'checkbox') continue
-      field.value = text
-      field.dispatchEvent(new InputEvent('input', { bubbles: true }))
-    }
-  }, [key])
+  const formRef = useRef<HTMLFormElement>(null)
+  const { run, isBusy, error } = useAction()
+  const storageKey = draftKey && getStorageKey(`typed ${draftKey}`)
 
-  const { run, isBusy, error: refusal } = useAction()
-  const keep = () =>
-    key && safeSessionStorage.setItem(key, JSON.stringify([...new FormData(place.current ?? undefined)]))
+  useEffect(() => {
+    if (storageKey && formRef.current) restoreDraft(formRef.current, storageKey)
+  }, [storageKey])
+
+  const saveDraft = () => {
+    if (!storageKey) return
+    const entries = [...new FormData(formRef.current ?? undefined)]
+    safeSessionStorage.setItem(storageKey, JSON.stringify(entries))
+  }
 
   const submit = async (event: SubmitEvent) => {
     event.preventDefault()
     if (isBusy) return
 
     const form = event.currentTarget as HTMLFormElement
-    const data = new FormData(form)
-    const isDone = await run(() => onSubmit(name => String(data.get(name) ?? '').trim()))
-    if (isDone && !shouldKeepValues) form.reset()
-    if (isDone && key) safeSessionStorage.removeItem(key)
+    const formData = new FormData(form)
+    const succeeded = await run(() => onSubmit(name => String(formData.get(name) ?? '').trim()))
+    if (!succeeded) return
+
+    if (!shouldKeepValues) form.reset()
+    if (storageKey) safeSessionStorage.removeItem(storageKey)
   }
 
   return (
-    <form {...rest} ref={place} onInput={keep} onSubmit={submit} aria-busy={isBusy}>
+    <form {...rest} ref={formRef} onInput={saveDraft} onSubmit={submit} aria-busy={isBusy}>
       {children}
-      <ErrorAlert error={refusal} />
+      <ErrorAlert error={error} />
     </form>
   )
+}
+
+function restoreDraft(form: HTMLFormElement, storageKey: string): void {
+  const entries: [name: string, value: string][] = JSON.parse(safeSessionStorage.getItem(storageKey) || '[]')
+  for (const [name, value] of entries) {
+    const field = form.elements.namedItem(name) as HTMLInputElement | HTMLSelectElement | null
+    if (field === null || field.type === 'checkbox') continue
+
+    field.value = value
+    field.dispatchEvent(new InputEvent('input', { bubbles: true }))
+  }
 }
 
 export function ErrorAlert({ error }: { error: ApiRequestError | null }) {
   if (error === null) return null
 
-  const { short, prices } = error.details
-  const unchanged = error.reason === 'CHANGED' ? t('You have changed nothing yet.') : t('Nothing has changed.')
-  const outcome = short || prices ? t('Nothing was taken from stock.') : unchanged
+  const { short: shortages, prices: priceChanges } = error.details
+  const unchangedNote = error.reason === 'CHANGED' ? t('You have changed nothing yet.') : t('Nothing has changed.')
+  const outcome = shortages || priceChanges ? t('Nothing was taken from stock.') : unchangedNote
   return (
     <div class="refused" role="alert">
-      {getErrorMessages(error).map(reason => (
-        <b key={reason}>{reason}</b>
+      {getErrorMessages(error).map(message => (
+        <b key={message}>{message}</b>
       ))}
       {error.reason !== 'UNREACHABLE' && <span class="quiet">{outcome}</span>}
     </div>
   )
 }
 
-/** User-friendly messages for the API's error codes */
-const words: Readonly<Record<string, string>> = {
+/** User-friendly messages for the API's error codes. */
+const messagesByReason: Readonly<Record<string, string>> = {
   UNAUTHORIZED: t('You are signed out.'),
   FORBIDDEN: t('You may not do this. Ask the owner.'),
   PRODUCT_NOT_FOUND: t('This product is not on sale any more.'),
@@ -93,33 +107,39 @@ const words: Readonly<Record<string, string>> = {
   TOO_MANY_REQUESTS: t('Too much was asked at once. Try it again in a moment.'),
 }
 
-export function getErrorMessages({ reason, status, message, details }: ApiRequestError): readonly string[] {
-  const { short = [], prices = [], left, name = '' } = details
-  const reasons = [
-    ...short.map(({ name, stock }) =>
-      stock === 0
-        ? t('{product}: none left.', { product: getProductTitle(name) })
-        : t('{product}: only {left} left.', { product: getProductTitle(name), left: formatInteger(stock) }),
-    ),
-    ...prices.map(({ name, price }) =>
-      t('{product} costs {price} now.', { product: getProductTitle(name), price: formatCurrency(price) }),
-    ),
-  ]
-  if (reasons.length > 0) return reasons
-  if (left !== undefined) {
-    return [
-      t('This customer may have {left} more of {product}.', {
-        left: formatInteger(left),
-        product: getProductTitle(name),
-      }),
-    ]
+/** Explains an API error in one or more sentences. */
+export function getErrorMessages(error: ApiRequestError): readonly string[] {
+  const { short: shortages = [], prices: priceChanges = [], left: remainingLimit, name = '' } = error.details
+
+  const productMessages = [...shortages.map(describeShortage), ...priceChanges.map(describePriceChange)]
+  if (productMessages.length > 0) return productMessages
+
+  if (remainingLimit !== undefined) {
+    const values = { left: formatInteger(remainingLimit), product: getProductTitle(name) }
+    return [t('This customer may have {left} more of {product}.', values)]
   }
 
-  const other =
+  return [toSentence(describeError(error))]
+}
+
+function describeShortage({ name, stock }: { name: string; stock: number }): string {
+  const product = getProductTitle(name)
+  if (stock === 0) return t('{product}: none left.', { product })
+  return t('{product}: only {left} left.', { product, left: formatInteger(stock) })
+}
+
+const describePriceChange = ({ name, price }: { name: string; price: number }): string =>
+  t('{product} costs {price} now.', { product: getProductTitle(name), price: formatCurrency(price) })
+
+function describeError({ reason, status, message }: ApiRequestError): string {
+  // An error without a status was created in the browser, so its message is already translated.
+  if (status === 0) return message
+
+  const fallback =
     status >= 500
       ? t('The shop cannot take this at the moment. Try it again.')
       : t('The shop does not take this: {reason}', { reason: message })
-  const told = status === 0 ? message : (words[reason] ?? other)
-
-  return [`${capitalize(told)}${/[.!?]$/.test(told) ? '' : '.'}`]
+  return messagesByReason[reason] ?? fallback
 }
+
+const toSentence = (text: string): string => capitalize(/[.!?]$/.test(text) ? text : `${text}.`)

@@ -1,21 +1,21 @@
 import { language, supportedLanguages, t } from '../../shared/i18n.ts'
 import { getStorageKey, safeLocalStorage } from '../../shared/storage.ts'
 
-const key = getStorageKey('language')
+const storageKey = getStorageKey('language')
 
-function speak(chosen: string): void {
-  safeLocalStorage.setItem(key, chosen)
-  location.search = `lang=${chosen}`
+function switchLanguage(code: string): void {
+  safeLocalStorage.setItem(storageKey, code)
+  location.search = `lang=${code}`
 }
 
-/** Loads the page again if it is not in the language that the user has chosen on an earlier visit. */
+/** Reloads the page if it isn't in the language that the user chose on an earlier visit. */
 export function restoreSavedLanguage(): void {
-  const chosen = safeLocalStorage.getItem(key)
-  if (chosen !== null && chosen !== language && location.search === '') speak(chosen)
+  const savedLanguage = safeLocalStorage.getItem(storageKey)
+  if (savedLanguage !== null && savedLanguage !== language && location.search === '') switchLanguage(savedLanguage)
 }
 
 export const LanguageSelect = () => (
-  <select aria-label={t('Language')} value={language} onChange={event => speak(event.currentTarget.value)}>
+  <select aria-label={t('Language')} value={language} onChange={event => switchLanguage(event.currentTarget.value)}>
     {supportedLanguages.map(code => (
       <option key={code} value={code}>
         {new Intl.DisplayNames(code, { type: 'language' }).of(code)}

@@ -4,23 +4,25 @@ import { t } from '../../shared/i18n.ts'
 import { Button, type Slots } from '../../shared/ui/components.tsx'
 import { buildHref, closePanel, openPanel, route } from '../router.ts'
 
-/** Whether to focus the side panel when it next opens: true after a click or Enter, false when browsing with arrow keys. */
-let isEntering = false
+/** Whether the next panel to open takes the focus: yes after a click or Enter, no while browsing with arrow keys. */
+let shouldFocusPanel = false
 
 /** A list with a side panel. The panel shows the selected row's details or, if no row is selected, an optional hint. */
 export function SplitView({ label, hint, panel, children }: { label: string } & Slots<'hint' | 'panel' | 'children'>) {
-  const place = useRef<HTMLDivElement>(null)
+  const containerRef = useRef<HTMLDivElement>(null)
   const { itemId } = route.value
-  const before = useRef(itemId)
+  const previousItemId = useRef(itemId)
+
+  // When the panel closes, return the focus to the row that opened it.
   useEffect(() => {
-    if (itemId === null && before.current !== null) {
-      place.current?.querySelector<HTMLElement>(`a[data-at="${CSS.escape(before.current)}"]`)?.focus()
+    if (itemId === null && previousItemId.current !== null) {
+      containerRef.current?.querySelector<HTMLElement>(`a[data-at="${CSS.escape(previousItemId.current)}"]`)?.focus()
     }
-    before.current = itemId
+    previousItemId.current = itemId
   }, [itemId])
 
   return (
-    <div class={panel || hint ? 'split work' : 'work'} ref={place}>
+    <div class={panel || hint ? 'split work' : 'work'} ref={containerRef}>
       <div>{children}</div>
       {(panel || hint) && (
         <aside aria-label={label} class={panel ? 'panel' : ''}>
@@ -31,18 +33,18 @@ export function SplitView({ label, hint, panel, children }: { label: string } & 
   )
 }
 
-/** The detail panel for the selected table row. Its title takes the focus, so that Tab leads to the panel's buttons. */
+/** The details of the selected row. The heading takes the focus, so Tab leads to the panel's buttons. */
 export function DetailPanel({ title, state, children }: { title: string } & Slots<'state' | 'children'>) {
-  const heading = useRef<HTMLHeadingElement>(null)
+  const headingRef = useRef<HTMLHeadingElement>(null)
   useEffect(() => {
-    if (isEntering) heading.current?.focus({ preventScroll: true })
-    isEntering = false
+    if (shouldFocusPanel) headingRef.current?.focus({ preventScroll: true })
+    shouldFocusPanel = false
   }, [title])
 
   return (
     <section class="card">
       <div class="row between head">
-        <h2 ref={heading} tabIndex={-1}>
+        <h2 ref={headingRef} tabIndex={-1}>
           {title}
         </h2>
         <span>
@@ -55,14 +57,14 @@ export function DetailPanel({ title, state, children }: { title: string } & Slot
   )
 }
 
-/** The link in a row that opens it with the keyboard. With a mouse, a click anywhere in the row does the same. */
+/** The link that lets keyboard users open a row. Mouse users can click anywhere in the row. */
 export function RowLink({ itemId, children }: { itemId: string; children: ComponentChildren }) {
-  const { view, itemId: open } = route.value
+  const { view, itemId: openItemId } = route.value
   return (
     <a
       href={buildHref(view, itemId)}
       data-at={itemId}
-      aria-current={itemId === open ? 'true' : undefined}
+      aria-current={itemId === openItemId ? 'true' : undefined}
       onClick={event => handleRowClick(event, itemId)}
     >
       {children}
@@ -70,56 +72,63 @@ export function RowLink({ itemId, children }: { itemId: string; children: Compon
   )
 }
 
-export function handleRowClick(event: MouseEvent, at: string): void {
+export function handleRowClick(event: MouseEvent, itemId: string): void {
   if (event.defaultPrevented) return
 
   const isLink = (event.target as Element).closest('a') !== null
   if (isLink && (event.ctrlKey || event.metaKey || event.shiftKey)) return
 
   event.preventDefault()
-  // Somebody who selects text in a row does not want to open it.
+  // A user who is selecting text in a row doesn't want to open it.
   if (!isLink && getSelection()?.isCollapsed === false) return
-  openAndFocusPanel(at)
+  openAndFocusPanel(itemId)
 }
 
-export function openAndFocusPanel(at: string): void {
-  isEntering = true
-  openPanel(at)
+export function openAndFocusPanel(itemId: string): void {
+  shouldFocusPanel = true
+  openPanel(itemId)
 }
 
-/** The elements that the arrow keys move between, one in each row */
-const places = ':is(tbody a[data-at], .goods .act button, .parcels .tick)'
+/** Matches the one element in each row that the arrow keys move between. */
+const rowFocusSelector = ':is(tbody a[data-at], .goods .act button, .parcels .tick)'
 
+/** Handles `/` (search), Escape (close the panel), and the up and down arrows (move between rows). */
 export function handleKeyboardShortcut(event: KeyboardEvent): void {
   const { key } = event
   const target = event.target as HTMLElement
   const isTyping = target.matches('input:not([type=checkbox]), textarea, select')
-  const search = document.querySelector<HTMLInputElement>('main [type=search]')
+  const searchInput = document.querySelector<HTMLInputElement>('main [type=search]')
 
-  if (key === '/' && !isTyping && search !== null) {
+  if (key === '/' && !isTyping && searchInput !== null) {
     event.preventDefault()
-    search.select()
+    searchInput.select()
   }
 
-  if (key === 'Escape' && document.querySelector('.panel') !== null && !isChanged(target)) {
+  if (key === 'Escape' && document.querySelector('.panel') !== null && !hasUnsavedInput(target)) {
     event.preventDefault()
     closePanel()
   }
 
-  if (key !== 'ArrowDown' && key !== 'ArrowUp') return
+  if (key === 'ArrowDown' || key === 'ArrowUp') moveRowFocus(event, searchInput)
+}
 
-  const all = [...document.querySelectorAll<HTMLElement>(places)]
-  const from = target === search ? -1 : all.indexOf(target)
-  if (from < 0 && target !== search) return
+/** Moves the focus up or down one row. The search field counts as the row above the first one. */
+function moveRowFocus(event: KeyboardEvent, searchInput: HTMLInputElement | null): void {
+  const target = event.target as HTMLElement
+  const rows = [...document.querySelectorAll<HTMLElement>(rowFocusSelector)]
+  const index = rows.indexOf(target)
+  if (index < 0 && target !== searchInput) return
 
   event.preventDefault()
-  const next = all[from + (key === 'ArrowDown' ? 1 : -1)] ?? (key === 'ArrowUp' ? search : target)
+  const next = event.key === 'ArrowDown' ? (rows[index + 1] ?? target) : (rows[index - 1] ?? searchInput)
   next?.focus()
+
+  // An open panel follows the focus.
   if (next?.dataset.at !== undefined && route.value.itemId !== null) openPanel(next.dataset.at)
 }
 
-/** Whether the user has typed into this field, so that Escape must not close the panel */
-const isChanged = (target: HTMLElement): boolean =>
+/** Escape must not close the panel while the focused field holds unsaved input. */
+const hasUnsavedInput = (target: HTMLElement): boolean =>
   target instanceof HTMLInputElement &&
   target.type !== 'search' &&
   target.dataset.field === undefined &&

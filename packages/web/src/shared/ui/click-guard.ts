@@ -1,55 +1,56 @@
-/** How long a button ignores clicks after it appears under the pointer, in ms. */
-const newMs = 600
+/** How long a button ignores clicks after it appears under the pointer. */
+const guardDurationMs = 600
 
-/** How far the pointer may move and still count as resting, in pixels. A hand moves a little between two quick clicks. */
-const restPx = 12
+/** How far the pointer may drift and still count as resting. A hand moves a little between two quick clicks. */
+const maxDriftPx = 12
 
-/** Ignores clicks on a button that has just appeared under a resting pointer, such as the second half of a double click. */
+/** Ignores clicks on a button that just appeared under a resting pointer, such as the second half of a double click. */
 export function installClickGuard(): void {
-  let [x, y] = [-1, -1]
-  let was: Element | null = null
+  let pointer = { x: -1, y: -1 }
+  let lastButton: Element | null = null
   let lastLabel = ''
 
-  const look = (isMoved: boolean) => {
-    const button = document.elementFromPoint(x, y)?.closest('button, .link') ?? null
+  const guardButtonUnderPointer = (hasMoved: boolean) => {
+    const button = document.elementFromPoint(pointer.x, pointer.y)?.closest('button, .link') ?? null
+    // A count or a price that changes within the label doesn't make it a different button.
     const labelWithoutDigits = (button?.ariaLabel ?? button?.textContent ?? '').replaceAll(/\d/g, '')
-    const isOther = button !== was || labelWithoutDigits !== lastLabel
-    was = button
+    const isNewButton = button !== lastButton || labelWithoutDigits !== lastLabel
+    lastButton = button
     lastLabel = labelWithoutDigits
-    if (button === null || isMoved || !isOther) return
+    if (button === null || hasMoved || !isNewButton) return
 
     button.ariaDisabled = 'true'
     setTimeout(() => {
       button.ariaDisabled = null
-    }, newMs)
+    }, guardDurationMs)
   }
 
-  const point = (event: PointerEvent) => {
-    const isMoved = Math.hypot(event.clientX - x, event.clientY - y) > restPx
-    if (isMoved) [x, y] = [event.clientX, event.clientY]
-    look(isMoved)
+  const trackPointer = (event: PointerEvent) => {
+    const hasMoved = Math.hypot(event.clientX - pointer.x, event.clientY - pointer.y) > maxDriftPx
+    if (hasMoved) pointer = { x: event.clientX, y: event.clientY }
+    guardButtonUnderPointer(hasMoved)
   }
 
-  addEventListener('pointermove', point, true)
-  addEventListener('pointerdown', point, true)
+  addEventListener('pointermove', trackPointer, true)
+  addEventListener('pointerdown', trackPointer, true)
 
-  // After DOM changes, checks which button is under the pointer. The check is slow, so it runs at most once per frame.
-  let isDrawn = true
+  // A DOM change can put another button under the pointer. The check is slow, so it runs at most once per frame.
+  let isCheckScheduled = false
   new MutationObserver(() => {
-    if (!isDrawn) return
+    if (isCheckScheduled) return
 
-    isDrawn = false
+    isCheckScheduled = true
     requestAnimationFrame(() => {
-      isDrawn = true
-      look(false)
+      isCheckScheduled = false
+      guardButtonUnderPointer(false)
     })
   }).observe(document, { subtree: true, childList: true, characterData: true })
 
-  const stop = (event: Event) => {
+  const blockGuardedClick = (event: Event) => {
     if ((event.target as Element).closest('[aria-disabled=true]') === null) return
     event.preventDefault()
     event.stopImmediatePropagation()
   }
 
-  addEventListener('click', stop, true)
+  addEventListener('click', blockGuardedClick, true)
 }

@@ -5,65 +5,68 @@ import { t } from '../i18n.ts'
 
 type ButtonProps = ComponentProps<'button'> & { label?: string | number }
 
-/** A button that sends the form around it only if its `type` is `submit` */
+/** Unlike a native button, this one submits its form only if its `type` is `submit`. */
 export const Button = ({ label, children, ...props }: ButtonProps) => (
   <button type="button" {...props}>
     {label ?? children}
   </button>
 )
 
-export const Link = ({ to, label, class: kind = 'link' }: { to: string; label: string; class?: string }) => (
-  <a class={kind} href={to}>
+export const Link = ({ to, label, class: className = 'link' }: { to: string; label: string; class?: string }) => (
+  <a class={className} href={to}>
     {label}
   </a>
 )
 
 export type InputProps = ComponentProps<'input'> & { onValueChange?: (text: string) => void }
 
-export const Input = ({ onValueChange, ...input }: InputProps) => (
-  <input autocomplete="off" onInput={event => onValueChange?.(event.currentTarget.value)} {...input} />
+export const Input = ({ onValueChange, ...inputProps }: InputProps) => (
+  <input autocomplete="off" onInput={event => onValueChange?.(event.currentTarget.value)} {...inputProps} />
 )
 
-export const TextField = ({ label, class: place, ...input }: InputProps & Slots<'label'>) => (
-  <label class={place}>
+export const TextField = ({ label, class: className, ...inputProps }: InputProps & Slots<'label'>) => (
+  <label class={className}>
     {label}
-    <Input {...input} />
+    <Input {...inputProps} />
   </label>
 )
 
+/** Optional props that each take any renderable content. */
 export type Slots<Name extends string> = Partial<Record<Name, ComponentChildren>>
-type TopProps = Slots<'head' | 'why' | 'children'> & { isLiveRegion?: boolean }
+type PageHeaderProps = Slots<'title' | 'subtitle' | 'children'> & { isLiveRegion?: boolean }
 
-/** The heading of a view. With `isNews`, screen readers read it aloud whenever it changes. */
-export const PageHeader = ({ head, why, isLiveRegion = false, children }: TopProps) => (
+/** The heading of a view. With `isLiveRegion`, screen readers announce it whenever it changes. */
+export const PageHeader = ({ title, subtitle, isLiveRegion = false, children }: PageHeaderProps) => (
   <div class="top">
     <div aria-live={isLiveRegion ? 'polite' : undefined}>
-      <h1>{head}</h1>
-      <p>{why}</p>
+      <h1>{title}</h1>
+      <p>{subtitle}</p>
     </div>
     {children && <div class="row">{children}</div>}
   </div>
 )
 
-/** Something that the user has to act on. Screen readers read an alert aloud as soon as it appears. */
-export const Banner = ({ head, more, isAlert }: Slots<'head' | 'more'> & { isAlert?: boolean }) => (
+/** A message that needs the user's attention. With `isAlert`, screen readers announce it as soon as it appears. */
+export const Banner = ({ title, detail, isAlert }: Slots<'title' | 'detail'> & { isAlert?: boolean }) => (
   <p class="refused" role={isAlert ? 'alert' : undefined}>
-    {head && <b>{head}</b>} {more}
+    {title && <b>{title}</b>} {detail}
   </p>
 )
 
-/** How many rows a list shows at first, and how many `Show more` adds */
-const pageLength = 100
+/** How many rows a list shows at first, and how many more each click on "Show more" adds. */
+const pageSize = 100
 
-/** Returns the first rows of a long list, and a "Show more" button. The list collapses again when `search` changes. */
-export function useShowMore<Row>(rows: readonly Row[], search = ''): [shown: readonly Row[], more: ComponentChildren] {
-  const [shown, setShown] = useState(pageLength)
-  useEffect(() => setShown(pageLength), [search])
-  const label = t('Show {more} more of {all}', { more: pageLength, all: formatInteger(rows.length) })
-  return [
-    rows.slice(0, shown),
-    rows.length > shown && <Button onClick={() => setShown(shown + pageLength)} label={label} />,
-  ]
+/** Returns the first rows of a long list and a "Show more" button. The list collapses again when `search` changes. */
+export function useShowMore<Row>(
+  rows: readonly Row[],
+  search = '',
+): [visibleRows: readonly Row[], showMoreButton: ComponentChildren] {
+  const [limit, setLimit] = useState(pageSize)
+  useEffect(() => setLimit(pageSize), [search])
+
+  const label = t('Show {more} more of {all}', { more: pageSize, all: formatInteger(rows.length) })
+  const showMoreButton = rows.length > limit && <Button onClick={() => setLimit(limit + pageSize)} label={label} />
+  return [rows.slice(0, limit), showMoreButton]
 }
 
 export const UndoBanner = ({ onUndo, children }: { onUndo: () => unknown; children: ComponentChildren }) => (
@@ -72,28 +75,34 @@ export const UndoBanner = ({ onUndo, children }: { onUndo: () => unknown; childr
   </p>
 )
 
-type SearchProps = Pick<InputProps, 'placeholder' | 'defaultValue' | 'onValueChange' | 'onKeyDown' | 'children'> & {
+type SearchBarProps = Pick<InputProps, 'placeholder' | 'defaultValue' | 'onValueChange' | 'onKeyDown' | 'children'> & {
   label: string
 }
 
-/** The row above a list, with a search field. `children` are further tools beside the field. */
-export const SearchBar = ({ label, children, ...input }: SearchProps) => (
+/** The toolbar above a list: a search field, followed by any other controls in `children`. */
+export const SearchBar = ({ label, children, ...inputProps }: SearchBarProps) => (
   <div class="row tools">
-    <Input type="search" aria-label={label} placeholder={label} {...input} />
+    <Input type="search" aria-label={label} placeholder={label} {...inputProps} />
     {children}
   </div>
 )
 
-type StepperProps = {
+type QuantityStepperProps = {
   class: string
   productTitle: string
   quantity: number
   max?: number
-  onChange: (units: number) => void
+  onChange: (quantity: number) => void
 }
 
-export const QuantityStepper = ({ class: kind, productTitle, quantity, max = Infinity, onChange }: StepperProps) => (
-  <span class={kind}>
+export const QuantityStepper = ({
+  class: className,
+  productTitle,
+  quantity,
+  max = Infinity,
+  onChange,
+}: QuantityStepperProps) => (
+  <span class={className}>
     <Button
       aria-label={t('One {product} less', { product: productTitle })}
       onClick={() => onChange(quantity - 1)}
@@ -110,52 +119,52 @@ export const QuantityStepper = ({ class: kind, productTitle, quantity, max = Inf
 )
 
 type Cells = readonly ComponentChildren[]
-type LinesProps = { class?: string; headers?: Cells; rows: readonly Cells[]; footerRows?: readonly Cells[] }
+type SummaryTableProps = { class?: string; headers?: Cells; rows: readonly Cells[]; footerRows?: readonly Cells[] }
 
-/** A table with a name in the first column of each row, and numbers in the others */
-export const SummaryTable = ({ class: kind = '', headers, rows, footerRows = [] }: LinesProps) => (
-  <table class={`lines ${kind}`}>
+/** A table with a label in the first column and numbers in the others. */
+export const SummaryTable = ({ class: className = '', headers, rows, footerRows = [] }: SummaryTableProps) => (
+  <table class={`lines ${className}`}>
     {headers && (
       <thead>
         <tr>
-          {headers.map((cell, at) => (
-            <th key={at} class={at > 0 ? 'num' : ''}>
+          {headers.map((cell, index) => (
+            <th key={index} class={index > 0 ? 'num' : ''}>
               {cell}
             </th>
           ))}
         </tr>
       </thead>
     )}
-    <tbody>{rows.map(rowOf)}</tbody>
-    {footerRows.length > 0 && <tfoot>{footerRows.map(rowOf)}</tfoot>}
+    <tbody>{rows.map(renderSummaryRow)}</tbody>
+    {footerRows.length > 0 && <tfoot>{footerRows.map(renderSummaryRow)}</tfoot>}
   </table>
 )
 
-const rowOf = ([what, ...cells]: Cells, at: number) => (
-  <tr key={at}>
-    <th scope="row">{what}</th>
-    {cells.map((cell, at) => (
-      <td key={at} class="num">
+const renderSummaryRow = ([label, ...cells]: Cells, index: number) => (
+  <tr key={index}>
+    <th scope="row">{label}</th>
+    {cells.map((cell, index) => (
+      <td key={index} class="num">
         {cell}
       </td>
     ))}
   </tr>
 )
 
-/** The heading of a column, its width in pixels, and `num` if it has numbers */
-type Column = readonly [name: string, width?: number, kind?: 'num']
-type WorkTableProps = Slots<'children'> & { class: string; columns: readonly Column[] }
+/** A column's heading, its width in pixels, and the class `num` if it holds numbers. */
+type Column = readonly [heading: string, width?: number, className?: 'num']
+type DataTableProps = Slots<'children'> & { class: string; columns: readonly Column[] }
 
-/** The large table of a view, such as the list of orders. Below 700 px, the style sheet arranges each row as a small grid. */
-export const DataTable = ({ class: kind, columns, children }: WorkTableProps) => (
-  <table class={`orders ${kind}`}>
+/** The main table of a view, such as the order list. Below 700 px, the stylesheet lays out each row as a small grid. */
+export const DataTable = ({ class: className, columns, children }: DataTableProps) => (
+  <table class={`orders ${className}`}>
     <thead>
       <tr>
-        {columns.map(([name, width, kind]) => {
-          const Cell = name === '' ? 'td' : 'th'
+        {columns.map(([heading, width, columnClass]) => {
+          const Cell = heading === '' ? 'td' : 'th'
           return (
-            <Cell key={name} class={kind} style={{ width: width && `${width}px` }}>
-              {name}
+            <Cell key={heading} class={columnClass} style={{ width: width && `${width}px` }}>
+              {heading}
             </Cell>
           )
         })}

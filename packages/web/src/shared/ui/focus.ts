@@ -1,33 +1,38 @@
-/** The containers that get the keyboard focus when a focused button inside them disappears */
-const places = 'section, aside, form, main'
+/** The containers that receive the keyboard focus when a focused button inside them disappears. */
+const containerSelector = 'section, aside, form, main'
 
-/** Keeps the focus near a button that goes away or is disabled. The browser would move the focus to the top of the page. */
+/** Keeps the focus near a button that is removed or disabled. Browsers would move it to the top of the page. */
 export function installFocusRecovery(): void {
-  /** The element that had the focus last, and then its ancestors */
-  let path: readonly HTMLElement[] = []
+  // The most recently focused element, followed by its ancestors.
+  let focusPath: readonly HTMLElement[] = []
   addEventListener('focusin', event => {
-    path = event.composedPath().filter(each => each instanceof HTMLElement)
+    focusPath = event.composedPath().filter(target => target instanceof HTMLElement)
   })
 
-  // A click clears the remembered element, so that the focus is not pulled back from where the user clicked.
+  // A click forgets that element, so the focus isn't pulled away from where the user clicked.
   addEventListener('pointerdown', () => {
-    path = []
+    focusPath = []
   })
 
-  const look = () => {
-    const [last] = path
-    if (document.activeElement !== document.body || last === undefined) return
-    if (last.isConnected) {
-      if (!last.matches(':disabled')) last.focus({ preventScroll: true })
+  const restoreFocus = () => {
+    const [lastFocused] = focusPath
+    if (document.activeElement !== document.body || lastFocused === undefined) return
+
+    if (lastFocused.isConnected) {
+      if (!lastFocused.matches(':disabled')) lastFocused.focus({ preventScroll: true })
       return
     }
 
-    const place = path.find(element => element.isConnected && element.matches(places))
-    if (place === undefined) return
+    const container = focusPath.find(element => element.isConnected && element.matches(containerSelector))
+    if (container === undefined) return
 
-    place.tabIndex = -1
-    place.focus({ preventScroll: true })
+    container.tabIndex = -1
+    container.focus({ preventScroll: true })
   }
 
-  new MutationObserver(look).observe(document, { subtree: true, childList: true, attributeFilter: ['disabled'] })
+  new MutationObserver(restoreFocus).observe(document, {
+    subtree: true,
+    childList: true,
+    attributeFilter: ['disabled'],
+  })
 }

@@ -1,32 +1,37 @@
 import { useEffect, useState } from 'preact/hooks'
 import { type ApiRequestError, catchApiError } from '../api.ts'
 
-/** Returns the latest result of `read`, or null at first. Calls `read` again when a dependency in `changes` changes. */
-export function useAsyncData<Answer>(read: () => Promise<Answer>, changes: readonly unknown[]): Answer | null {
-  const [answer, setAnswer] = useState<Answer | null>(null)
+/** Returns the latest result of `load`, or null until there is one. Loads again whenever `deps` change. */
+export function useAsyncData<Data>(load: () => Promise<Data>, deps: readonly unknown[]): Data | null {
+  const [data, setData] = useState<Data | null>(null)
+
   useEffect(() => {
     let isLatest = true
-    void read().then(answer => isLatest && setAnswer(() => answer))
+    void load().then(result => {
+      if (isLatest) setData(() => result)
+    })
+
     return () => {
       isLatest = false
     }
-  }, changes)
+  }, deps)
 
-  return answer
+  return data
 }
 
-/** Runs actions for a component. `isBusy` is true while an action runs, and `refusal` is why the shop refused the last one. */
+/** Runs a component's actions. `run` resolves to whether the action succeeded, and `error` holds the last failure. */
 export function useAction() {
-  const [error, setRefusal] = useState<ApiRequestError | null>(null)
+  const [error, setError] = useState<ApiRequestError | null>(null)
   const [isBusy, setBusy] = useState(false)
 
   const run = async (action: () => Promise<unknown>): Promise<boolean> => {
-    setRefusal(null)
+    setError(null)
     setBusy(true)
-    const refusal = await catchApiError(action).finally(() => setBusy(false))
-    setRefusal(refusal)
 
-    return refusal === null
+    const failure = await catchApiError(action).finally(() => setBusy(false))
+    setError(failure)
+
+    return failure === null
   }
 
   return { run, isBusy, error }

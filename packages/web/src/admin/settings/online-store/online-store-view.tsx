@@ -1,12 +1,13 @@
 import { useEffect, useState } from 'preact/hooks'
 import { dateLocale, t } from '../../../shared/i18n.ts'
+import type { StoreSettingsResponse } from '../../../shared/store-types.ts'
 import { Button, Input, PageHeader, TextField } from '../../../shared/ui/components.tsx'
-import { parsePriceInput } from '../../products/inline-edit.tsx'
+import { parsePriceInput } from '../../products/number-input.ts'
 import { externalUrl } from '../../shop-state.ts'
 import { Checkbox, Form } from '../../ui/form.tsx'
 import { formatCountries, parseCountries } from './countries.ts'
 import { EmailCard, EmbedCard, PaymentsCard, RestoredShopCard, StoreStatusCard } from './settings-cards.tsx'
-import type { PolicyDraft, ShippingMethodDraft, StoreSettingsResponse } from './store-settings.ts'
+import type { PolicyDraft, ShippingMethodDraft } from './store-settings.ts'
 import {
   getStoreFormValues,
   isRowFilled,
@@ -21,21 +22,21 @@ import {
 
 export function OnlineStoreView() {
   useEffect(pollStoreSettings, [])
-  const there = storeSettings.value
-  if (there === null) return <PageHeader head={t('Looking at the store…')} />
+  const store = storeSettings.value
+  if (store === null) return <PageHeader title={t('Looking at the store…')} />
 
   return (
     <>
-      <PageHeader {...headOf(there)} />
+      <PageHeader {...describeStoreState(store)} />
       <div class="split online">
-        <Fields there={there} />
+        <StoreSettingsForm store={store} />
         <aside>
-          {there.isCopy && <RestoredShopCard />}
-          <PaymentsCard store={there} />
-          {there.stripe && (
+          {store.isCopy && <RestoredShopCard />}
+          <PaymentsCard store={store} />
+          {store.stripe && (
             <>
-              <EmailCard store={there} />
-              <StoreStatusCard store={there} />
+              <EmailCard store={store} />
+              <StoreStatusCard store={store} />
               <EmbedCard />
             </>
           )}
@@ -45,36 +46,41 @@ export function OnlineStoreView() {
   )
 }
 
-/** Formats the online store's launch date in the browser's time zone, because the owner entered it in that zone. */
-const launchFormat = new Intl.DateTimeFormat(dateLocale, { dateStyle: 'full', timeStyle: 'short' })
+/** The launch date is shown in the browser's time zone, because the owner entered it in that zone. */
+const launchDateFormatter = new Intl.DateTimeFormat(dateLocale, { dateStyle: 'full', timeStyle: 'short' })
 
-function headOf({ state, opens, stripe, isTest }: StoreSettingsResponse): { head: string; why: string } {
-  const test = isTest ? t('This is a test: nobody pays. Type the real key to sell.') : ''
+function describeStoreState({ state, opens, stripe, isTest }: StoreSettingsResponse): {
+  title: string
+  subtitle: string
+} {
+  const testModeNote = isTest ? t('This is a test: nobody pays. Type the real key to sell.') : ''
   const host = externalUrl.value?.replace(/^https?:\/\/|\/$/g, '') ?? t('this computer')
-  const time = launchFormat.format(new Date(opens ?? 0))
-  return {
-    none: { head: t('Sell online.'), why: t('Fill this in, and customers can order and pay.') },
-    closed: { head: t('The store is closed.'), why: t('Customers see it, and nobody can order.') },
-    soon: { head: t('The store opens on {time}.', { time }), why: test },
-    open: { head: t('Customers can buy at {host}.', { host }), why: test },
-    down: { head: t('Customers cannot pay right now.'), why: stripe?.trouble ?? t('Stripe does not answer.') },
-  }[state]
+  const time = launchDateFormatter.format(new Date(opens ?? 0))
+
+  const headers = {
+    none: { title: t('Sell online.'), subtitle: t('Fill this in, and customers can order and pay.') },
+    closed: { title: t('The store is closed.'), subtitle: t('Customers see it, and nobody can order.') },
+    soon: { title: t('The store opens on {time}.', { time }), subtitle: testModeNote },
+    open: { title: t('Customers can buy at {host}.', { host }), subtitle: testModeNote },
+    down: { title: t('Customers cannot pay right now.'), subtitle: stripe?.trouble ?? t('Stripe does not answer.') },
+  }
+  return headers[state]
 }
 
-function Fields({ there }: { there: StoreSettingsResponse }) {
+function StoreSettingsForm({ store }: { store: StoreSettingsResponse }) {
   const [isSaved, setSaved] = useState(false)
-  const typed = getStoreFormValues(there)
-  const isChanged = Object.keys(storeDrafts.value).length > 0
+  const values = getStoreFormValues(store)
+  const hasChanges = Object.keys(storeDrafts.value).length > 0
   const save = () => saveStoreDrafts().then(() => setSaved(true))
 
-  const undo = () => {
+  const discardChanges = () => {
     storeDrafts.value = {}
   }
 
-  const field = (name: 'name' | 'text' | 'payMinutes' | 'currency', maxLength: number) => (
+  const renderField = (name: 'name' | 'text' | 'payMinutes' | 'currency', maxLength: number) => (
     <TextField
       label={storeFieldLabels[name]}
-      value={typed[name]}
+      value={values[name]}
       onValueChange={text => setStoreDraft(name, text)}
       maxLength={maxLength}
     />
@@ -82,26 +88,26 @@ function Fields({ there }: { there: StoreSettingsResponse }) {
 
   return (
     <Form onSubmit={save}>
-      {field('name', 100)}
-      {field('text', 500)}
+      {renderField('name', 100)}
+      {renderField('text', 500)}
       <fieldset>
         <legend>{storeFieldLabels.delivery}</legend>
-        {[...typed.delivery, noWay].map((way, at, all) => (
-          <Delivery
-            key={at}
-            way={way}
-            onType={way => setStoreDraft('delivery', trimTrailingEmptyRows(all.with(at, way)))}
+        {[...values.delivery, emptyShippingMethod].map((method, index, rows) => (
+          <ShippingMethodFields
+            key={index}
+            method={method}
+            onChange={edited => setStoreDraft('delivery', trimTrailingEmptyRows(rows.with(index, edited)))}
           />
         ))}
       </fieldset>
       <fieldset>
         <legend>{storeFieldLabels.pages}</legend>
-        {[...typed.pages, noPage].map((page, at, all) => (
-          <Text
-            key={at}
-            page={page}
-            usual={usualPages[at]}
-            onType={page => setStoreDraft('pages', trimTrailingEmptyRows(all.with(at, page)))}
+        {[...values.pages, emptyPolicy].map((policy, index, rows) => (
+          <PolicyFields
+            key={index}
+            policy={policy}
+            suggestedTitle={suggestedPolicyTitles[index]}
+            onChange={edited => setStoreDraft('pages', trimTrailingEmptyRows(rows.with(index, edited)))}
           />
         ))}
       </fieldset>
@@ -109,21 +115,21 @@ function Fields({ there }: { there: StoreSettingsResponse }) {
         <TextField
           label={storeFieldLabels.opens}
           type="datetime-local"
-          value={typed.opens}
+          value={values.opens}
           onValueChange={text => setStoreDraft('opens', text)}
         />
-        {field('payMinutes', 2)}
-        {there.currency === '' && field('currency', 3)}
+        {renderField('payMinutes', 2)}
+        {store.currency === '' && renderField('currency', 3)}
       </div>
       <Checkbox
         label={storeFieldLabels.hasVAT}
-        checked={typed.hasVAT}
-        onChange={() => setStoreDraft('hasVAT', !typed.hasVAT)}
+        checked={values.hasVAT}
+        onChange={() => setStoreDraft('hasVAT', !values.hasVAT)}
       />
-      {isChanged ? (
+      {hasChanges ? (
         <div class="row next">
-          <Button type="submit" class={there.stripe ? 'main' : ''} label={t('Save')} />
-          <Button onClick={undo} label={t('Undo')} />
+          <Button type="submit" class={store.stripe ? 'main' : ''} label={t('Save')} />
+          <Button onClick={discardChanges} label={t('Undo')} />
         </div>
       ) : (
         <p class="safe" role="status">
@@ -134,67 +140,63 @@ function Fields({ there }: { there: StoreSettingsResponse }) {
   )
 }
 
-const noWay: ShippingMethodDraft = { title: '', countries: '', text: '', price: '' }
+const emptyShippingMethod: ShippingMethodDraft = { title: '', countries: '', text: '', price: '' }
 
-/** The form fields for one delivery method. Below them are the recognized countries, or an error. */
-function Delivery({ way, onType }: { way: ShippingMethodDraft; onType: (way: ShippingMethodDraft) => void }) {
-  const field = (name: keyof ShippingMethodDraft, label: string, placeholder: string) => (
+type ShippingMethodFieldsProps = { method: ShippingMethodDraft; onChange: (method: ShippingMethodDraft) => void }
+
+/** The inputs for one shipping method. Below them are the recognized countries, or an error. */
+function ShippingMethodFields({ method, onChange }: ShippingMethodFieldsProps) {
+  const renderField = (name: keyof ShippingMethodDraft, label: string, placeholder: string) => (
     <TextField
       label={label}
       placeholder={placeholder}
-      value={way[name]}
-      onValueChange={text => onType({ ...way, [name]: text })}
+      value={method[name]}
+      onValueChange={text => onChange({ ...method, [name]: text })}
     />
   )
 
   return (
     <div class="way">
-      {field('title', t('What customers choose'), t('such as: To Germany'))}
-      {field('countries', t('Countries'), t('none: pick up'))}
-      {field('text', t('Takes'), t('2 to 3 days'))}
-      {field('price', t('Price'), t('free'))}
-      <small role="status">{isRowFilled(way) && wordsFor(way)}</small>
+      {renderField('title', t('What customers choose'), t('such as: To Germany'))}
+      {renderField('countries', t('Countries'), t('none: pick up'))}
+      {renderField('text', t('Takes'), t('2 to 3 days'))}
+      {renderField('price', t('Price'), t('free'))}
+      <small role="status">{isRowFilled(method) && getShippingMethodHint(method)}</small>
     </div>
   )
 }
 
-function wordsFor({ countries, price }: ShippingMethodDraft): string {
+function getShippingMethodHint({ countries, price }: ShippingMethodDraft): string {
   const { codes, unknown } = parseCountries(countries)
   if (unknown !== undefined) return `${t('“{unknown}” is no country that Stripe knows', { unknown })}.`
 
-  const cost = parsePriceInput(price)
-  if (price !== '' && typeof cost === 'string') return cost
+  const parsedPrice = parsePriceInput(price)
+  if (price !== '' && typeof parsedPrice === 'string') return parsedPrice
   if (codes.length === 0) return t('Customers pick it up: they give no address.')
 
   const names = formatCountries(codes)
   return names === countries ? '' : t('Customers give an address in: {names}.', { names })
 }
 
-const noPage: PolicyDraft = { title: '', text: '' }
-const usualPages = [t('Imprint'), t('Terms'), t('Privacy'), t('Right to withdraw')]
+const emptyPolicy: PolicyDraft = { title: '', text: '' }
+const suggestedPolicyTitles = [t('Imprint'), t('Terms'), t('Privacy'), t('Right to withdraw')]
 
-const Text = ({
-  page,
-  usual = '',
-  onType,
-}: {
-  page: PolicyDraft
-  usual?: string
-  onType: (page: PolicyDraft) => void
-}) => (
+type PolicyFieldsProps = { policy: PolicyDraft; suggestedTitle?: string; onChange: (policy: PolicyDraft) => void }
+
+const PolicyFields = ({ policy, suggestedTitle = '', onChange }: PolicyFieldsProps) => (
   <div class="page">
     <Input
       aria-label={t('Name of the page')}
-      placeholder={usual}
+      placeholder={suggestedTitle}
       maxLength={100}
-      value={page.title}
-      onValueChange={title => onType({ ...page, title })}
+      value={policy.title}
+      onValueChange={title => onChange({ ...policy, title })}
     />
     <textarea
-      aria-label={t('Text of {page}', { page: page.title || usual })}
+      aria-label={t('Text of {page}', { page: policy.title || suggestedTitle })}
       maxLength={50_000}
-      value={page.text}
-      onInput={({ currentTarget: { value: text } }) => onType({ title: page.title || usual, text })}
+      value={policy.text}
+      onInput={event => onChange({ title: policy.title || suggestedTitle, text: event.currentTarget.value })}
     />
   </div>
 )

@@ -16,59 +16,63 @@ export interface TokenListItem {
   name: string
   may: readonly TokenPermission[]
   lastUsed: string | null
-  /** True for a person, who signs in with a link. False for a program, which has a secret. */
+  /** True for a staff member, who signs in with a link. False for an integration, which uses a secret. */
   isPerson: boolean
 }
 
-/** A device that somebody is signed in on. `name` is null for the owner. */
+/** A device that someone is signed in on. `name` is null for the owner. */
 type Session = { id: string; name: string | null; since: string; device?: string; isWall?: boolean }
-type Sessions = { data: Session[]; invitations: { name: string | null }[] }
+type SessionsResponse = { data: Session[]; invitations: { name: string | null }[] }
 
-export const staffAccess = signal<{ tokens: readonly TokenListItem[]; sessions: Sessions } | null>(null)
+export const staffAccess = signal<{ tokens: readonly TokenListItem[]; sessions: SessionsResponse } | null>(null)
 
 export async function loadStaffAccess(): Promise<void> {
   const [{ data: tokens }, sessions] = await Promise.all([
     apiGet<{ data: TokenListItem[] }>('/tokens'),
-    apiGet<Sessions>('/sessions'),
+    apiGet<SessionsResponse>('/sessions'),
   ])
   staffAccess.value = { tokens, sessions }
 }
 
-/** Deletes a token or session. The error code `gone` is ignored, because it only means that it is already deleted. */
-export async function revokeAccess(path: string, gone: string): Promise<void> {
-  const answer = await requestOnce('DELETE', path)
-  if (answer instanceof ApiRequestError && answer.reason !== gone) throw answer
+/** Deletes a token or session. An error with `notFoundReason` is ignored, because it's already deleted then. */
+export async function revokeAccess(path: string, notFoundReason: string): Promise<void> {
+  const result = await requestOnce('DELETE', path)
+  if (result instanceof ApiRequestError && result.reason !== notFoundReason) throw result
   await loadStaffAccess()
 }
 
-/** How long the old secret of a program stays valid after a renewal, in seconds */
-const changeOverSeconds = 24 * 60 * 60
+/** How long an integration's old secret stays valid after it's rotated. */
+const rotationGraceSeconds = 24 * 60 * 60
 
-/** A credential to hand out: a one-time sign-in link for a person, or a secret for a program */
-type Key = { name: string | null; text: string; isLink: boolean }
+/** A one-time sign-in link for a staff member, or a secret for an integration. */
+type IssuedCredential = { name: string | null; text: string; isLink: boolean }
 
-/** Makes a link or a secret. The request is not repeated, because each request would make another link or secret. */
-async function make(path: string, body: unknown): Promise<Key> {
-  const answer = await requestOnce<{ data: { name: string | null; code?: string; token?: string } }>('POST', path, {
-    body,
-  })
-  if (!(answer instanceof ApiRequestError)) {
-    const { name, code, token } = answer.data
-    void loadStaffAccess()
-    return { name, text: token ?? `${externalUrl.value ?? baseUrl}shop#code=${code}`, isLink: token === undefined }
+type CredentialResponse = { data: { name: string | null; code?: string; token?: string } }
+
+/** Creates a link or a secret. The request isn't retried, because each attempt would create another one. */
+async function createCredential(path: string, body: unknown): Promise<IssuedCredential> {
+  const result = await requestOnce<CredentialResponse>('POST', path, { body })
+  if (result instanceof ApiRequestError) {
+    const wasRejected = result.status > 0 && result.status < 500
+    if (wasRejected) throw result
+
+    const message = t('we do not know whether it was made. If the name is in the list now, make a new one there')
+    throw new ApiRequestError('UNREACHABLE', message)
   }
-  if (answer.status > 0 && answer.status < 500) throw answer
 
-  const cure = t('we do not know whether it was made. If the name is in the list now, make a new one there')
-  throw new ApiRequestError('UNREACHABLE', cure)
+  void loadStaffAccess()
+
+  const { name, code, token } = result.data
+  if (token !== undefined) return { name, text: token, isLink: false }
+  return { name, text: `${externalUrl.value ?? baseUrl}shop#code=${code}`, isLink: true }
 }
 
 export function GrantAccessPanel({ isPerson }: { isPerson: boolean }) {
-  const [key, setKey] = useState<Key | null>(null)
+  const [credential, setCredential] = useState<IssuedCredential | null>(null)
 
-  const letIn = async (field: GetFormField) => {
-    const may = ['orders', 'stock'].filter(right => field(right) !== '')
-    const name = field('name')
+  const grantAccess = async (getField: GetFormField) => {
+    const permissions = ['orders', 'stock'].filter(permission => getField(permission) !== '')
+    const name = getField('name')
     if (!tokenNamePattern.test(name)) {
       throw new ApiRequestError('INVALID', t('A name has only the letters a to z, digits, dots and dashes.'))
     }
@@ -76,14 +80,14 @@ export function GrantAccessPanel({ isPerson }: { isPerson: boolean }) {
       throw new ApiRequestError('INVALID', t('{name} is in the list already.', { name }))
     }
 
-    const body = { name, may: may.length === 0 ? ['read'] : may }
-    setKey(await make(isPerson ? '/invitations' : '/tokens', body))
+    const body = { name, may: permissions.length === 0 ? ['read'] : permissions }
+    setCredential(await createCredential(isPerson ? '/invitations' : '/tokens', body))
   }
 
-  if (key !== null) return <ShownOnce {...key} />
+  if (credential !== null) return <CredentialPanel {...credential} />
   return (
     <DetailPanel title={isPerson ? t('Invite somebody') : t('Connect a program')}>
-      <Form onSubmit={letIn}>
+      <Form onSubmit={grantAccess}>
         <TextField label={t('Name')} name="name" maxLength={32} required />
         <Checkbox name="orders" defaultChecked label={t('Orders: sell, pack, cancel')} />
         <Checkbox name="stock" defaultChecked={isPerson} label={t('Products: prices and counts')} />
@@ -94,10 +98,10 @@ export function GrantAccessPanel({ isPerson }: { isPerson: boolean }) {
   )
 }
 
-/** A text with a Copy button. The button is hidden on plain HTTP (except localhost), where browsers offer no clipboard. */
+/** Text with a Copy button. The button is hidden over plain HTTP, where browsers provide no clipboard API. */
 export function CopyableText({ text, children }: { text: string; children?: ComponentChildren }) {
-  const [copied, setCopied] = useState('')
-  const copy = () => navigator.clipboard.writeText(text).then(() => setCopied(text))
+  const [copiedText, setCopiedText] = useState('')
+  const copy = () => navigator.clipboard.writeText(text).then(() => setCopiedText(text))
   return (
     <>
       <p class="once" tabIndex={text.includes('\n') ? 0 : undefined}>
@@ -105,7 +109,7 @@ export function CopyableText({ text, children }: { text: string; children?: Comp
       </p>
       <div class="row">
         {navigator.clipboard !== undefined && (
-          <Button class={children ? 'main' : ''} onClick={copy} label={copied === text ? t('Copied') : t('Copy')} />
+          <Button class={children ? 'main' : ''} onClick={copy} label={copiedText === text ? t('Copied') : t('Copy')} />
         )}
         {children}
       </div>
@@ -115,14 +119,17 @@ export function CopyableText({ text, children }: { text: string; children?: Comp
 
 export const LocalOnlyBanner = () => (
   <Banner
-    more={t('Only this computer reaches the shop. Start it with <code>--host 0.0.0.0</code>, and others do, too.')}
+    detail={t('Only this computer reaches the shop. Start it with <code>--host 0.0.0.0</code>, and others do, too.')}
   />
 )
 
-function ShownOnce({ name, text, isLink }: Key) {
-  const who = name ?? t('yourself')
+/** Shows a new credential. The server stores only its hash, so it can't be shown again. */
+function CredentialPanel({ name, text, isLink }: IssuedCredential) {
+  const recipient = name ?? t('yourself')
   return (
-    <DetailPanel title={isLink ? t('Invite {who}', { who }) : t('This is the secret of {who}.', { who })}>
+    <DetailPanel
+      title={isLink ? t('Invite {who}', { who: recipient }) : t('This is the secret of {who}.', { who: recipient })}
+    >
       {isLink && externalUrl.value === null && <LocalOnlyBanner />}
       {isLink && externalUrl.value !== null && (
         <>
@@ -143,19 +150,21 @@ function ShownOnce({ name, text, isLink }: Key) {
 }
 
 export function TokenPanel({ token: { name, lastUsed, isPerson } }: { token: TokenListItem }) {
-  const [key, setKey] = useState<Key | null>(null)
-  const [isRemoving, setRemoving] = useState(false)
+  const [credential, setCredential] = useState<IssuedCredential | null>(null)
+  const [isConfirmingRemoval, setConfirmingRemoval] = useState(false)
   const path = `/tokens/${encodeURIComponent(name)}`
 
-  const renew = async (field: GetFormField) => {
-    const keepOldFor = field('keep') === '' ? 0 : changeOverSeconds
-    setKey(await (isPerson ? make('/invitations', { name }) : make(`${path}/renew`, { keepOldFor })))
+  const renew = async (getField: GetFormField) => {
+    const keepOldFor = getField('keep') === '' ? 0 : rotationGraceSeconds
+    setCredential(
+      await (isPerson ? createCredential('/invitations', { name }) : createCredential(`${path}/renew`, { keepOldFor })),
+    )
   }
 
-  if (key !== null) return <ShownOnce {...key} />
+  if (credential !== null) return <CredentialPanel {...credential} />
 
-  const refused = lastUsed === null ? '' : t('From now on, whatever it sends is refused.')
-  const outcome = `${refused} ${t('What it did stays in the history.')}`
+  const inUseWarning = lastUsed === null ? '' : t('From now on, whatever it sends is refused.')
+  const consequences = `${inUseWarning} ${t('What it did stays in the history.')}`
   return (
     <DetailPanel title={name}>
       <Form onSubmit={renew}>
@@ -167,16 +176,16 @@ export function TokenPanel({ token: { name, lastUsed, isPerson } }: { token: Tok
         <Button type="submit" label={isPerson ? t('New link') : t('New secret')} />
       </Form>
       <Form class="cut" onSubmit={() => revokeAccess(path, 'TOKEN_NOT_FOUND').then(closePanel)}>
-        {isRemoving ? (
+        {isConfirmingRemoval ? (
           <>
-            <Banner head={t('Remove {name}?', { name })} more={<span class="quiet">{outcome}</span>} />
+            <Banner title={t('Remove {name}?', { name })} detail={<span class="quiet">{consequences}</span>} />
             <div class="row">
               <Button type="submit" class="main" label={t('Remove {name}', { name })} />
-              <Button onClick={() => setRemoving(false)} label={t('Keep it')} />
+              <Button onClick={() => setConfirmingRemoval(false)} label={t('Keep it')} />
             </div>
           </>
         ) : (
-          <Button onClick={() => setRemoving(true)} label={t('Remove')} />
+          <Button onClick={() => setConfirmingRemoval(true)} label={t('Remove')} />
         )}
       </Form>
     </DetailPanel>

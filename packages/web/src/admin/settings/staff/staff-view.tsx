@@ -1,3 +1,4 @@
+import type { ComponentChildren } from 'preact'
 import { useEffect } from 'preact/hooks'
 import { dayMs, serverNow } from '../../../shared/clock.ts'
 import { t } from '../../../shared/i18n.ts'
@@ -15,38 +16,44 @@ import {
   TokenPanel,
 } from './staff-panels.tsx'
 
-/** If a program has not used its token for this many days, the date of its last use is shown in bold. */
-const unusedDays = 60
+/** If an integration hasn't used its token for this many days, its last use is shown in bold. */
+const staleTokenDays = 60
 
 export function StaffView() {
   useEffect(() => void loadStaffAccess(), [])
+
   const { itemId } = route.value
   const tokens = staffAccess.value?.tokens ?? []
-  const [people, programs] = [tokens.filter(({ isPerson }) => isPerson), tokens.filter(({ isPerson }) => !isPerson)]
-  const open = tokens.find(({ name }) => name === itemId)
-  const isNew = itemId === 'invite' || itemId === 'program'
-  const panel = isNew ? (
+  const staff = tokens.filter(({ isPerson }) => isPerson)
+  const integrations = tokens.filter(({ isPerson }) => !isPerson)
+
+  const openToken = tokens.find(({ name }) => name === itemId)
+  const isGrantingAccess = itemId === 'invite' || itemId === 'program'
+  const panel = isGrantingAccess ? (
     <GrantAccessPanel key={itemId} isPerson={itemId === 'invite'} />
   ) : (
-    open && <TokenPanel key={itemId} token={open} />
+    openToken && <TokenPanel key={itemId} token={openToken} />
   )
-  const counted = `${t('{count} people', { count: people.length + 1 })}, ${t('{count} programs', { count: programs.length })}.`
 
-  const rowOf = ({ name, may }: TokenListItem, used: preact.ComponentChildren) => (
+  // The owner has no named token, but counts as a person too.
+  const peopleSummary = t('{count} people', { count: staff.length + 1 })
+  const summary = `${peopleSummary}, ${t('{count} programs', { count: integrations.length })}.`
+
+  const renderRow = ({ name, may }: TokenListItem, activity: ComponentChildren) => (
     <tr key={name} class={name === itemId ? 'open' : ''}>
       <td>
         <RowLink itemId={name}>{name}</RowLink>
       </td>
-      <td>{rightsOf(may)}</td>
-      <td class="used quiet">{used}</td>
+      <td>{describePermissions(may)}</td>
+      <td class="used quiet">{activity}</td>
     </tr>
   )
 
   return (
     <>
       <PageHeader
-        head={staffAccess.value === null ? t('Reading who may use the shop…') : counted}
-        why={t('Every change in the shop says who made it.')}
+        title={staffAccess.value === null ? t('Reading who may use the shop…') : summary}
+        subtitle={t('Every change in the shop says who made it.')}
       >
         <Link class="link main" to={buildHref('access', 'invite')} label={t('Invite somebody')} />
         <Link to={buildHref('access', 'program')} label={t('Connect a program')} />
@@ -69,15 +76,15 @@ export function StaffView() {
               </td>
               <td>{t('Everything')}</td>
               <td class="used quiet">
-                {shopInfo.value?.session === undefined && t('Here')} <Devices name={null} />
+                {shopInfo.value?.session === undefined && t('Here')} <SessionList name={null} />
               </td>
             </tr>
-            {people.map(token => rowOf(token, <Devices name={token.name} />))}
+            {staff.map(token => renderRow(token, <SessionList name={token.name} />))}
           </tbody>
         </DataTable>
-        {programs.length > 0 && (
+        {integrations.length > 0 && (
           <DataTable class="access" columns={[[t('Programs')], [t('May')], [t('Last seen'), 280]]}>
-            <tbody>{programs.map(token => rowOf(token, <LastSeen day={token.lastUsed} />))}</tbody>
+            <tbody>{integrations.map(token => renderRow(token, <LastSeen day={token.lastUsed} />))}</tbody>
           </DataTable>
         )}
       </SplitView>
@@ -85,31 +92,35 @@ export function StaffView() {
   )
 }
 
-function rightsOf(may: TokenListItem['may']): string {
-  const [orders, stock] = [may.includes('orders'), may.includes('stock')]
-  if (orders && stock) return t('Orders and products')
-  return orders ? t('Orders') : stock ? t('Products') : t('Reading only')
+function describePermissions(permissions: TokenListItem['may']): string {
+  const hasOrders = permissions.includes('orders')
+  const hasStock = permissions.includes('stock')
+
+  if (hasOrders && hasStock) return t('Orders and products')
+  if (hasOrders) return t('Orders')
+  return hasStock ? t('Products') : t('Reading only')
 }
 
 function LastSeen({ day }: { day: string | null }) {
   if (day === null) return t('never')
-  const days = Math.round((Date.parse(today.value) - Date.parse(day)) / dayMs)
-  return days >= unusedDays ? <b>{t('{count} days ago', { count: days })}</b> : formatLongDate(day)
+  const daysAgo = Math.round((Date.parse(today.value) - Date.parse(day)) / dayMs)
+  return daysAgo >= staleTokenDays ? <b>{t('{count} days ago', { count: daysAgo })}</b> : formatLongDate(day)
 }
 
-const devices: Readonly<Record<string, string>> = {
+const deviceLabels: Readonly<Record<string, string>> = {
   'a phone': t('A phone'),
   'a tablet': t('A tablet'),
   'a computer': t('A computer'),
   '': t('A browser'),
 }
 
-function Devices({ name }: { name: string | null }) {
-  const { data: all = [], invitations = [] } = staffAccess.value?.sessions ?? {}
-  const sessions = all.filter(session => session.name === name && !session.isWall)
-  const sinceOf = (since: string) =>
+function SessionList({ name }: { name: string | null }) {
+  const { data: allSessions = [], invitations = [] } = staffAccess.value?.sessions ?? {}
+  const sessions = allSessions.filter(session => session.name === name && !session.isWall)
+  const formatSignInTime = (since: string) =>
     serverNow.value - Date.parse(since) < dayMs ? formatTimeOfDay(since) : formatShortDate(toShopDate(since))
-  if (sessions.length === 0) return invitations.some(link => link.name === name) ? t('Invited, not here yet') : null
+  if (sessions.length === 0)
+    return invitations.some(invitation => invitation.name === name) ? t('Invited, not here yet') : null
 
   return (
     <ul>
@@ -117,7 +128,7 @@ function Devices({ name }: { name: string | null }) {
         <li key={id}>
           {id === shopInfo.value?.session
             ? t('Here')
-            : t('{device}, since {time}', { device: devices[device] ?? device, time: sinceOf(since) })}
+            : t('{device}, since {time}', { device: deviceLabels[device] ?? device, time: formatSignInTime(since) })}
           {id !== shopInfo.value?.session && (
             <Button class="bare" onClick={() => revokeAccess(`/sessions/${id}`, 'INVALID')} label={t('Sign out')} />
           )}

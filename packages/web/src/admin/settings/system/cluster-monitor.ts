@@ -4,48 +4,51 @@ import { getAuthHeaders, startPolling, toRelativeUrl } from '../../../shared/api
 import { shopInfo } from '../../shop-state.ts'
 import { loadTestTotals } from './load-test.ts'
 
-const lookMs = 200
-const sampleMs = 500
-const answerTimeoutMs = 2000
+const statusIntervalMs = 200
+const sampleIntervalMs = 500
+const processStatesIntervalMs = 1000
+const requestTimeoutMs = 2000
+
 export const clusterStatus = signal<ClusterStatus | null>(null)
 
-/** True while the front-end process responds, so that the shop is reachable. */
+/** True while the frontend process responds. */
 export const isFrontendReachable = signal(true)
 
-/** The state of each process: `up`, `paused`, `down` or `starting`. The supervisor, which starts the processes, reports it. */
+/** The state of each process, as reported by the supervisor: `up`, `paused`, `down`, or `starting`. */
 export const processStates = signal<ReadonlyMap<string, string>>(new Map())
 
-/** The load test's totals as displayed. They are updated at intervals, not for each order. */
+/** The load test's totals as displayed. They're sampled at intervals rather than updated for each order. */
 export const loadTestStats = signal({ ...loadTestTotals, perSecond: 0 })
 
 export function startClusterMonitor(): () => void {
-  const stops = [
-    startPolling(lookMs, lookAtShop),
-    startPolling(sampleMs, sample),
-    startPolling(1000, loadProcessStates),
+  const stopFunctions = [
+    startPolling(statusIntervalMs, refreshClusterStatus),
+    startPolling(sampleIntervalMs, sampleLoadTest),
+    startPolling(processStatesIntervalMs, loadProcessStates),
   ]
   return () => {
-    for (const stop of stops) stop()
+    for (const stop of stopFunctions) stop()
   }
 }
 
 export async function loadProcessStates(): Promise<void> {
   if (shopInfo.value?.hasControl !== true) return
-  const processes = await read<{ name: string; state: string }[]>('/page/processes')
+  const processes = await tryFetch<{ name: string; state: string }[]>('/page/processes')
   if (processes !== null) processStates.value = new Map(processes.map(({ name, state }) => [name, state]))
 }
 
-async function lookAtShop(): Promise<void> {
-  const status = await read<ClusterStatus>('/page/cluster')
+async function refreshClusterStatus(): Promise<void> {
+  const status = await tryFetch<ClusterStatus>('/page/cluster')
   isFrontendReachable.value = status !== null
   if (status !== null) clusterStatus.value = status
 }
 
-async function read<T>(path: string): Promise<T | null> {
+/** Fetches with a short timeout and no retries, so an outage shows up right away. Returns null on any failure. */
+async function tryFetch<T>(path: string): Promise<T | null> {
   try {
     const response = await fetch(toRelativeUrl(path), {
       headers: getAuthHeaders(),
-      signal: AbortSignal.timeout(answerTimeoutMs),
+      signal: AbortSignal.timeout(requestTimeoutMs),
     })
 
     return response.ok ? (await response.json()).data : null
@@ -56,9 +59,9 @@ async function read<T>(path: string): Promise<T | null> {
 
 let sampledAtMs = performance.now()
 
-function sample(): void {
-  const atMs = performance.now()
-  const answered = loadTestTotals.acknowledged - loadTestStats.peek().acknowledged
-  loadTestStats.value = { ...loadTestTotals, perSecond: (1000 * answered) / (atMs - sampledAtMs) }
-  sampledAtMs = atMs
+function sampleLoadTest(): void {
+  const nowMs = performance.now()
+  const newOrders = loadTestTotals.acknowledged - loadTestStats.peek().acknowledged
+  loadTestStats.value = { ...loadTestTotals, perSecond: (1000 * newOrders) / (nowMs - sampledAtMs) }
+  sampledAtMs = nowMs
 }

@@ -5,85 +5,107 @@ import { shopInfo } from '../../shop-state.ts'
 import { isFrontendReachable, processStates } from './cluster-monitor.ts'
 import { type ProcessControlAction, runProcessAction } from './fault-injection.ts'
 
-/** A process is shown as lagging once it lacks this many log entries. A smaller lag is normal. */
-const behindFrom = 50
+/** A process is shown as lagging once it's this many log entries behind. A smaller lag is normal. */
+const minReportedLag = 50
 
 export function ProcessList({ status: { frontend, leader, replicas, catalogs } }: { status: ClusterStatus }) {
-  const door = isFrontendReachable.value
-    ? leader
-      ? t('Sends orders to {leader}', { leader })
-      : t('Lets clients wait')
-    : t('Starting')
-
   return (
     <ul class="processes">
-      <Row name={frontend.name} role={door} kind={isFrontendReachable.value ? '' : 'down'} />
-      {replicas.map(replica => {
-        const kind = replica.role === 'down' ? 'down' : replica.role === 'leader' ? 'leads' : ''
-        return <Row key={replica.name} name={replica.name} role={roleOf(replica)} kind={kind} />
-      })}
+      <ProcessRow
+        name={frontend.name}
+        description={describeFrontend(leader)}
+        class={isFrontendReachable.value ? '' : 'down'}
+      />
+      {replicas.map(replica => (
+        <ProcessRow
+          key={replica.name}
+          name={replica.name}
+          description={describeReplica(replica)}
+          class={roleClasses[replica.role]}
+        />
+      ))}
       {catalogs.map(({ name, ...catalog }) => {
         const isDown = catalog.role === 'down'
-        const role = isDown ? downRole(name) : t('Answers look-ups') + behind(catalog.lag)
-        return <Row key={name} name={name} role={role} kind={isDown ? 'down' : ''} />
+        const description = isDown ? describeDownProcess(name) : t('Answers look-ups') + formatLagSuffix(catalog.lag)
+        return <ProcessRow key={name} name={name} description={description} class={isDown ? 'down' : ''} />
       })}
     </ul>
   )
 }
 
-function roleOf(replica: ClusterStatus['replicas'][number]): string {
-  if (replica.role === 'down') return downRole(replica.name)
+const roleClasses: Readonly<Record<string, string>> = { down: 'down', leader: 'leads' }
+
+function describeFrontend(leader: string | null): string {
+  if (!isFrontendReachable.value) return t('Starting')
+  return leader ? t('Sends orders to {leader}', { leader }) : t('Lets clients wait')
+}
+
+function describeReplica(replica: ClusterStatus['replicas'][number]): string {
+  if (replica.role === 'down') return describeDownProcess(replica.name)
 
   const { role, term, lag, orders } = replica
-  const words = {
+  const label = {
     leader: t('Leader, term {term}', { term }),
     candidate: t('Asks for votes, term {term}', { term }),
-    follower: t('Follower') + behind(lag),
+    follower: t('Follower') + formatLagSuffix(lag),
     learner: t('Learns, without a vote'),
   }[role]
 
-  return orders === undefined ? words : `${words}, ${t('{count} orders', { count: orders })}`
+  return orders === undefined ? label : `${label}, ${t('{count} orders', { count: orders })}`
 }
 
-const behind = (lag: number): string => (lag >= behindFrom ? `, ${t('{count} entries behind', { count: lag })}` : '')
+const formatLagSuffix = (lag: number): string =>
+  lag >= minReportedLag ? `, ${t('{count} entries behind', { count: lag })}` : ''
 
-function downRole(name: string): string {
+function describeDownProcess(name: string): string {
   const state = processStates.value.get(name)
-  return state === 'paused' ? t('Paused') : state === 'starting' ? t('Starting') : t('Down')
+  if (state === 'paused') return t('Paused')
+  return state === 'starting' ? t('Starting') : t('Down')
 }
 
-const Row = ({ name, role, kind = '' }: { name: string; role: string; kind?: string }) => (
-  <li class={kind}>
+const ProcessRow = ({
+  name,
+  description,
+  class: className = '',
+}: {
+  name: string
+  description: string
+  class?: string
+}) => (
+  <li class={className}>
     <b>{name}</b>
-    <span class="quiet">{role}</span>
-    {shopInfo.value?.hasControl && <Actions name={name} />}
+    <span class="quiet">{description}</span>
+    {shopInfo.value?.hasControl && <ProcessActions name={name} />}
   </li>
 )
 
-const labels: Record<ProcessControlAction, string> = {
+const actionLabels: Record<ProcessControlAction, string> = {
   kill: t('Kill'),
   pause: t('Pause'),
   resume: t('Resume'),
   start: t('Start'),
 }
 
-function Actions({ name }: { name: string }) {
-  const state = processStates.value.get(name)
-  let actions: ProcessControlAction[] = ['kill', 'pause']
-  if (name.startsWith('frontend')) actions = ['kill']
-  else if (state === 'down') actions = ['start']
-  else if (state === 'paused') actions = ['kill', 'resume']
+function getAvailableActions(name: string): ProcessControlAction[] {
+  // A paused frontend couldn't receive the request to resume.
+  if (name.startsWith('frontend')) return ['kill']
 
+  const state = processStates.value.get(name)
+  if (state === 'down') return ['start']
+  return state === 'paused' ? ['kill', 'resume'] : ['kill', 'pause']
+}
+
+function ProcessActions({ name }: { name: string }) {
   return (
     <span class="row">
-      {actions.map(action => (
+      {getAvailableActions(name).map(action => (
         <Button
           key={action}
           class="bare"
-          aria-label={`${labels[action]} ${name}`}
+          aria-label={`${actionLabels[action]} ${name}`}
           onClick={() => runProcessAction(name, action)}
         >
-          {labels[action]}
+          {actionLabels[action]}
         </Button>
       ))}
     </span>

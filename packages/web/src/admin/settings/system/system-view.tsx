@@ -12,20 +12,24 @@ import { ProcessList } from './process-list.tsx'
 export function SystemView() {
   useEffect(startClusterMonitor, [])
   const hasControl = shopInfo.value?.hasControl === true
-  const seen = clusterStatus.value
-  if (seen === null) return <h1>{t('Looking at the processes…')}</h1>
+  const status = clusterStatus.value
+  if (status === null) return <h1>{t('Looking at the processes…')}</h1>
 
-  // The load test's many orders stay in the order history for ever, so it is offered only in a shop without real products.
-  const mayLoad = hasControl && hasOnlySampleProducts.value
-  const load = isLoadTestRunning.value
+  // The load test's orders stay in the history forever, so it's offered only in a shop without real products.
+  const canRunLoadTest = hasControl && hasOnlySampleProducts.value
+  const loadTestButtonProps = isLoadTestRunning.value
     ? { onClick: stopLoadTest, label: t('Stop the load') }
     : { onClick: startLoadTest, label: t('Start a load'), class: 'main' }
-  const { head, safe, why } = storyOf(seen, mayLoad)
+  const { title, highlight, subtitle } = describeCluster(status, canRunLoadTest)
 
   return (
     <>
-      <PageHeader isLiveRegion head={[head, ' ', safe && <span class="safe">{safe}</span>]} why={why}>
-        {mayLoad && <Button {...load} />}
+      <PageHeader
+        isLiveRegion
+        title={[title, ' ', highlight && <span class="safe">{highlight}</span>]}
+        subtitle={subtitle}
+      >
+        {canRunLoadTest && <Button {...loadTestButtonProps} />}
       </PageHeader>
       {isOwner.value && !hasControl && (
         <p class="note">
@@ -34,19 +38,20 @@ export function SystemView() {
           )}
         </p>
       )}
-      {processActionError.value && <Banner isAlert more={processActionError.value} />}
-      <ProcessList status={seen} />
-      {hasOnlySampleProducts.value && <Figures />}
+      {processActionError.value && <Banner isAlert detail={processActionError.value} />}
+      <ProcessList status={status} />
+      {hasOnlySampleProducts.value && <LoadTestStats />}
     </>
   )
 }
 
-function Figures() {
+function LoadTestStats() {
   const { perSecond, acknowledged, readBack, lost } = loadTestStats.value
-  const toRead =
+  const unverifiedNote =
     acknowledged === 0
       ? t('nothing bought here yet')
       : t('{orders} to read back', { orders: formatInteger(acknowledged) })
+
   return (
     <section aria-label={t('Figures')} class="figures">
       <p>
@@ -56,76 +61,91 @@ function Figures() {
       <p>
         <small>{t('Orders lost')}</small>
         <b class="big safe">{readBack === 0 ? '–' : formatInteger(lost)}</b>
-        <small>{readBack === 0 ? toRead : t('of {orders} read back', { orders: formatInteger(readBack) })}</small>
+        <small>
+          {readBack === 0 ? unverifiedNote : t('of {orders} read back', { orders: formatInteger(readBack) })}
+        </small>
       </p>
     </section>
   )
 }
 
-/** How long the page reports the last fault, in ms. A fault is a process that was killed or paused here. */
-const toldMs = 30_000
+/** How long the header keeps reporting a process that was killed or paused from this view. */
+const faultReportMs = 30_000
 
-/** A status message. `head` is the headline, `safe` is good news such as “0 orders lost.”, and `why` is the explanation. */
-type Story = { head: string; safe?: string; why: string }
+/** The text of the view's header. `highlight` is good news, such as "0 orders lost." */
+type StatusMessage = { title: string; highlight?: string; subtitle: string }
 
-function storyOf({ leader, replicas, catalogs }: ClusterStatus, mayLoad: boolean): Story {
-  const last = lastFault.value
-  const fault = last !== null && (!last.isRecovered || performance.now() - last.atMs < toldMs) ? last : null
+function getRecentFault(): ObservedFault | null {
+  const fault = lastFault.value
+  if (fault === null) return null
+  return !fault.isRecovered || performance.now() - fault.atMs < faultReportMs ? fault : null
+}
+
+function describeCluster({ leader, replicas, catalogs }: ClusterStatus, canRunLoadTest: boolean): StatusMessage {
+  const fault = getRecentFault()
   if (!isFrontendReachable.value) {
-    const isDoor = fault?.process.startsWith('frontend') === true
+    const wasFrontendKilled = fault?.process.startsWith('frontend') === true
     return {
-      head: isDoor ? `${doneIn(fault)} ${t('Clients wait.')}` : t('The shop does not answer.'),
-      why: t('What was acknowledged is on disk. The page goes on by itself once there is an answer.'),
+      title: wasFrontendKilled ? `${describeFault(fault)} ${t('Clients wait.')}` : t('The shop does not answer.'),
+      subtitle: t('What was acknowledged is on disk. The page goes on by itself once there is an answer.'),
     }
   }
 
-  const down = replicas.filter(({ role }) => role === 'down').map(({ name }) => name)
+  const downNames = replicas.filter(({ role }) => role === 'down').map(({ name }) => name)
   const quorum = Math.floor(replicas.length / 2) + 1
-  const given = { quorum: formatInteger(quorum), all: formatInteger(replicas.length) }
-  if (leader === null && replicas.length - down.length < quorum) {
-    const why = t(
-      'Those that are left may not decide alone. Start or resume another; what was acknowledged is on disk.',
-    )
-    return { head: t('{count} replicas are down. Orders wait.', { count: down.length }), why }
+  if (leader === null && replicas.length - downNames.length < quorum) {
+    return {
+      title: t('{count} replicas are down. Orders wait.', { count: downNames.length }),
+      subtitle: t(
+        'Those that are left may not decide alone. Start or resume another; what was acknowledged is on disk.',
+      ),
+    }
   }
   if (leader === null) {
-    return { head: t('Nobody leads. Orders wait.'), why: t('The replicas vote: as a rule that is quick.') }
+    return { title: t('Nobody leads. Orders wait.'), subtitle: t('The replicas vote: as a rule that is quick.') }
   }
+  if (fault !== null) return describeRecovery(fault, leader)
 
-  const leads = t('{leader} leads.', { leader })
-  if (fault !== null) return told(fault, leader)
-  if (down.length > 0) {
-    const why = t('{quorum} of {all} are enough for an order. When it is back, it catches up.', given)
-    return { head: `${leads} ${t('Down: {names}.', { names: down.join(', ') })}`, why }
+  const counts = { quorum: formatInteger(quorum), all: formatInteger(replicas.length) }
+  if (downNames.length > 0) {
+    return {
+      title: `${t('{leader} leads.', { leader })} ${t('Down: {names}.', { names: downNames.join(', ') })}`,
+      subtitle: t('{quorum} of {all} are enough for an order. When it is back, it catches up.', counts),
+    }
   }
   if (catalogs.every(({ role }) => role === 'down')) {
-    return { head: t('The catalog is down. Orders do not need it.'), why: t('Look-ups wait until it is back.') }
+    return { title: t('The catalog is down. Orders do not need it.'), subtitle: t('Look-ups wait until it is back.') }
   }
 
-  const kill = mayLoad ? t('Then any one may die: start a load, kill {leader}, and see.', { leader }) : ''
-  const why = `${t('An order counts once {quorum} of {all} replicas have written it.', given)} ${kill}`
-  return { head: t('{leader} leads, {count} follow.', { leader, count: replicas.length - 1 }), why }
+  const suggestion = canRunLoadTest ? t('Then any one may die: start a load, kill {leader}, and see.', { leader }) : ''
+  return {
+    title: t('{leader} leads, {count} follow.', { leader, count: replicas.length - 1 }),
+    subtitle: `${t('An order counts once {quorum} of {all} replicas have written it.', counts)} ${suggestion}`,
+  }
 }
 
-const doneIn = ({ process, kind }: ObservedFault): string =>
+const describeFault = ({ process, kind }: ObservedFault): string =>
   kind === 'killed' ? t('{process} was killed.', { process }) : t('{process} was paused.', { process })
 
-function told(fault: ObservedFault, leader: string): Story {
+function describeRecovery(fault: ObservedFault, leader: string): StatusMessage {
   const { process, wasLeader, isRecovered, clientImpact } = fault
-  const was = doneIn(fault)
+  const faultText = describeFault(fault)
 
-  // During recovery the message omits who leads, because `leader` may be stale.
+  // Don't name the leader during recovery, because `leader` may be stale.
   if (!isRecovered) {
-    return { head: was, why: t('It is watched how long clients wait until all of them are answered again.') }
+    return {
+      title: faultText,
+      subtitle: t('It is watched how long clients wait until all of them are answered again.'),
+    }
   }
 
-  const leads = leader === process ? t('It leads again.') : t('{leader} leads.', { leader })
-  const next = wasLeader && leader !== process ? t('{leader} leads now.', { leader }) : `${was} ${leads}`
-  if (clientImpact === null) return { head: next, why: `${was} ${t('With a load you see what clients notice.')}` }
+  const leaderText = leader === process ? t('It leads again.') : t('{leader} leads.', { leader })
+  const title = wasLeader && leader !== process ? t('{leader} leads now.', { leader }) : `${faultText} ${leaderText}`
+  if (clientImpact === null) return { title, subtitle: `${faultText} ${t('With a load you see what clients notice.')}` }
 
   const { lost, longestWaitMs } = clientImpact
-  const waited = `${was} ${t('Clients waited {time} at most.', { time: formatElapsedTime(longestWaitMs) })}`
-  if (lost === null) return { head: next, why: `${waited} ${t('Every acknowledged order is being read back.')}` }
+  const waitText = `${faultText} ${t('Clients waited {time} at most.', { time: formatElapsedTime(longestWaitMs) })}`
+  if (lost === null) return { title, subtitle: `${waitText} ${t('Every acknowledged order is being read back.')}` }
 
-  return { head: next, safe: t('{lost} orders lost.', { lost }), why: waited }
+  return { title, highlight: t('{lost} orders lost.', { lost }), subtitle: waitText }
 }

@@ -1,0 +1,30 @@
+/** The online store's API responses that both the admin and the storefront read. */
+import type { Product } from '@bazaar/contract'
+
+/** The settings and state of the online store, as the owner receives them. Customers receive only some of them. */
+export interface StoreSettingsResponse {
+  name: string
+  text: string
+  delivery: readonly { title: string; text?: string; countries: readonly string[]; price: number }[]
+  /** The store's policies, such as its terms and legal notice. */
+  pages: readonly { title: string; text: string }[]
+  opens: string | null
+  hasVAT: boolean
+  payMinutes: number
+  currency: string
+  state: 'none' | 'closed' | 'soon' | 'open' | 'down'
+  isTest: boolean
+  stripe: { account: string | null; since: string; trouble: string | null } | null
+  mail: { host: string; port: number; user: string; from: string; trouble: string | null } | null
+  /** True if the shop was restored from a backup and the original may still be running. */
+  isCopy: boolean
+}
+
+export interface StorefrontProduct extends Product {
+  /** The units that are reserved for checkouts that aren't paid yet. */
+  inBaskets: number
+  /** The product's description. */
+  text?: string
+  /** The path of the product's image, relative to the page. */
+  picture?: string
+}
