@@ -21,17 +21,27 @@ import { maxFeedSubscribers } from './change-feed.ts'
 import type { LogFollower } from './log-follower.ts'
 import type { ProductListSync } from './seed.ts'
 
-export function buildCatalogApp(parts: CatalogAppDeps): Service {
-  const { name, catalog } = parts
+export interface CatalogAppDeps {
+  name: string
+  catalog: Catalog
+  follower: Pick<LogFollower, 'following'>
+  /** The import of the owner's product list, or null if the shop has only the sample products. */
+  list?: Pick<ProductListSync, 'changes'> | null
+}
+
+export function buildCatalogApp(deps: CatalogAppDeps): Service {
+  const { name, catalog } = deps
   const app = buildService({ name })
-  lookupRoutes(app, catalog)
-  statusRoutes(app, parts)
+  registerLookupRoutes(app, catalog)
+  registerChangeRoutes(app, catalog)
+  registerStatusRoutes(app, deps)
+  registerCatalogMetrics(app, catalog)
   app.addHook('preClose', async () => catalog.stop())
 
   return app
 }
 
-const checkLookup = createValidator(ProductLookup, 'the look-up')
+const validateLookup = createValidator(ProductLookup, 'the lookup')
 const LogIndex = Type.String({ pattern: '^(0|[1-9][0-9]{0,14})$', description: 'a log index' })
 
 const ListQuery = strictObject({
@@ -44,23 +54,29 @@ const ListQuery = strictObject({
 
 const SinceQuery = strictObject({ since: LogIndex })
 
-/** The routes for front-ends: `/lookups` for one product, `/products` for many, and `/changes` to hear which products change. */
-function lookupRoutes(app: Service, catalog: Catalog): void {
-  const { feed, products } = catalog
-  const served = [{ kind: lookupEndpoint, execute: async (asked: unknown) => catalog.lookup(checkLookup(asked)) }]
-  const server = new CallServer(app.server, served, error => app.log.error(error))
+/** The routes through which frontends read products: `/lookups` for one, and `/products` for many. */
+function registerLookupRoutes(app: Service, catalog: Catalog): void {
+  const endpoints = [{ kind: lookupEndpoint, execute: async (body: unknown) => catalog.lookup(validateLookup(body)) }]
+  const server = new CallServer(app.server, endpoints, error => app.log.error(error))
   app.addHook('preClose', async () => server.stop())
 
   app.get('/products', { schema: { querystring: ListQuery } }, async (request, reply) => {
-    const { index: least = '0', after, limit } = request.query
-    const inside = request.query.inside === 'true'
-    const offSale = request.query.offSale === 'true'
-    if (limit !== undefined) return catalog.page(Number(least), after, Number(limit), inside, offSale)
+    const { after, limit } = request.query
+    const minIndex = Number(request.query.index ?? 0)
+    const forStaff = request.query.inside === 'true'
+    const inactiveOnly = request.query.offSale === 'true'
+    if (limit !== undefined) return catalog.page(minIndex, after, Number(limit), forStaff, inactiveOnly)
 
-    const { index, data } = await catalog.list(Number(least), inside)
+    // The full list is cached as JSON, so it is spliced into the response as it is.
+    const { index, data } = await catalog.list(minIndex, forStaff)
     reply.header('content-type', 'application/json; charset=utf-8')
     return `{"index":${index},"data":${data}}`
   })
+}
+
+/** The routes through which frontends learn of changes: `/changed` for past ones, and `/changes` for a live stream. */
+function registerChangeRoutes(app: Service, catalog: Catalog): void {
+  const { feed, products } = catalog
 
   app.get('/changed', { schema: { querystring: SinceQuery } }, request => {
     if (!catalog.isReady) throw new BazaarError('NO_QUORUM', 'the catalog is still catching up with the log')
@@ -68,9 +84,10 @@ function lookupRoutes(app: Service, catalog: Catalog): void {
   })
 
   app.get('/changes', { exposeHeadRoute: false }, (_request, reply) => {
-    if (feed.isFull) throw new BazaarError('OVERLOADED', `${maxFeedSubscribers} front-ends follow the changes already`)
-    // The feed tells front-ends the catalog's log index. During startup that index may be ahead of the log (say, the log
-    // was restored from a backup), and a front-end would wait forever for the log to reach it.
+    if (feed.isFull) throw new BazaarError('OVERLOADED', `${maxFeedSubscribers} frontends are already subscribed`)
+
+    // The feed tells frontends the catalog's log index. During startup that index may be ahead of the log (say, the log
+    // was restored from a backup), and a frontend would wait forever for the log to reach it.
     if (!catalog.isReady) throw new BazaarError('NO_QUORUM', 'the catalog is still catching up with the log')
 
     reply.hijack()
@@ -82,43 +99,41 @@ function lookupRoutes(app: Service, catalog: Catalog): void {
   })
 }
 
-export interface CatalogAppDeps {
-  name: string
-  catalog: Catalog
-  follower: Pick<LogFollower, 'following'>
-  /** The list with the owner's own products; null if the shop has only the twelve sample products. */
-  list?: Pick<ProductListSync, 'changes'> | null
-}
+function registerStatusRoutes(app: Service, { name, catalog, follower, list = null }: CatalogAppDeps): void {
+  const { products } = catalog
+  const isImportDone = () => products.isSeeded && (list === null || list.changes !== null)
+  const importingError = () => new BazaarError('NO_QUORUM', `${name} is still importing products`)
 
-function statusRoutes(app: Service, { name, catalog, follower, list = null }: CatalogAppDeps): void {
-  const { products, feed } = catalog
-  const hasList = () => products.isSeeded && (list === null || list.changes !== null)
   registerHealthRoute(app)
 
   app.get('/ready', () => {
     if (!catalog.isReady) throw new BazaarError('NO_QUORUM', `${name} is still catching up with the log`)
-    if (!hasList()) throw new BazaarError('NO_QUORUM', `${name} is still putting products into the log`)
+    if (!isImportDone()) throw importingError()
     return { status: 'ok' }
   })
 
   app.get('/status', (): CatalogStatus => {
     const { appliedIndex, size, units } = products
-    const ready = catalog.isReady && hasList()
+    const ready = catalog.isReady && isImportDone()
     const { following } = follower
     return { name, appliedIndex, products: size, units: { ...units }, ready, following, rssMiB: getRssMiB() }
   })
 
   if (list !== null) {
     app.get('/list-changes', (): SeedChanges => {
-      if (list.changes === null) throw new BazaarError('NO_QUORUM', `${name} is still putting products into the log`)
+      if (list.changes === null) throw importingError()
       return list.changes
     })
   }
+}
 
+function registerCatalogMetrics(app: Service, catalog: Catalog): void {
+  const { products, feed } = catalog
   const { gauge } = registerMetricsRoute(app)
-  gauge('bazaar_catalog_applied_index', 'Index of the last log entry applied.', () => products.appliedIndex)
-  gauge('bazaar_catalog_products', 'Products known.', () => products.size)
-  gauge('bazaar_catalog_units_held', 'Units held, up to the last entry applied.', () => products.units.held)
-  gauge('bazaar_catalog_waiting_lookups', 'Look-ups that wait for the log.', () => catalog.waitingLookupCount)
-  gauge('bazaar_catalog_subscribers', 'Front-ends that subscribe to changes.', () => feed.size)
+
+  gauge('bazaar_catalog_applied_index', 'Index of the last applied log entry.', () => products.appliedIndex)
+  gauge('bazaar_catalog_products', 'Products in the catalog.', () => products.size)
+  gauge('bazaar_catalog_units_held', 'Units reserved as of the last applied entry.', () => products.units.held)
+  gauge('bazaar_catalog_waiting_lookups', 'Lookups waiting for the log.', () => catalog.waitingLookupCount)
+  gauge('bazaar_catalog_subscribers', 'Frontends subscribed to changes.', () => feed.size)
 }

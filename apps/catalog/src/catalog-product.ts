@@ -1,11 +1,14 @@
 import { type LogEntry, normalizeProductName, type Product, sampleProducts, TitleIndex } from '@bazaar/contract'
 
-/** A product with its stock in units. `index` is the log index of its last change. */
+/** A product as the catalog stores it. The field names are part of the `catalog.json` format. */
 export interface CatalogProduct extends Product {
   /** How many products were added to the shop before this one. */
   readonly place: number
+  /** The log index of the product's last change. */
   index: number
+  /** The units reserved for customers who have not paid yet. */
   held: number
+  /** The units that are sold but not shipped yet. */
   toPack?: number
   /** The price and title from the last import of a product list. Null if the product was only ever entered by hand. */
   listed: ImportedListing | null
@@ -13,17 +16,20 @@ export interface CatalogProduct extends Product {
 }
 
 /**
- * Returns a product as the API shows it; `inside` adds the fields that only staff may see.
- * Products that were removed from sale are hidden (null). With `offSale`, all the other products are hidden instead.
+ * Returns a product as the API shows it. `forStaff` adds the fields that only staff may see.
+ * Returns null for an inactive product, or, with `inactiveOnly`, for an active one.
  */
-export function toApiProduct(product: CatalogProduct, inside: boolean, offSale = false): Product | null {
+export function toApiProduct(product: CatalogProduct, forStaff: boolean, inactiveOnly = false): Product | null {
   const { name, title, price, quantity, perCustomer, held, toPack = 0, sku, isOffSale = false } = product
-  if (isOffSale !== offSale) return null
-  const shown = { name, title, price, quantity, perCustomer }
-  return inside ? { ...shown, onShelf: quantity + held + toPack, sku } : shown
+  if (isOffSale !== inactiveOnly) return null
+
+  const publicFields = { name, title, price, quantity, perCustomer }
+  return forStaff ? { ...publicFields, onShelf: quantity + held + toPack, sku } : publicFields
 }
 
-/** The price and title that a product last got from an imported product list. `index` is the log index of that import. */
+/**
+ * The price and title that a product last got from an imported product list. `index` is the log index of that import.
+ */
 export interface ImportedListing {
   price: number
   title?: string
@@ -32,44 +38,55 @@ export interface ImportedListing {
   byOwner: boolean
 }
 
-/** The idempotency key prefix of commands that add the sample products. Early releases also used it for the owner's products. */
+/**
+ * The idempotency key prefix of commands that add the sample products. Early releases also used it for the owner's
+ * products.
+ */
 export const seedKeyPrefix = 'seed'
 
 /**
  * The idempotency key prefix for importing a price from the owner's product file, such as `list:42`.
- * 42 is the log index of the product's previous import, so that a new import is not mistaken for a retry of that import.
+ * 42 is the log index of the product's previous import, so that a new import is not mistaken for a retry of that
+ * import.
  */
-export function priceImportKeyPrefix(before: ImportedListing | null): string {
-  return `list:${before?.index ?? 0}`
+export function priceImportKeyPrefix(previous: ImportedListing | null): string {
+  return `list:${previous?.index ?? 0}`
 }
 
-export function titleImportKeyPrefix(before: ImportedListing): string {
-  return `title:${before.index}`
+export function titleImportKeyPrefix(previous: ImportedListing): string {
+  return `title:${previous.index}`
 }
 
-/** Applies a log entry to a product's `Listing`. The entry's idempotency key shows whether it is an import or a manual edit. */
+/**
+ * Applies a log entry to a product's `ImportedListing`. The entry's idempotency key shows whether it is an import or a
+ * manual edit.
+ */
 export function updateListing(
   entry: LogEntry & { type: 'product' },
-  before: ImportedListing | null,
+  previous: ImportedListing | null,
 ): ImportedListing | null {
   const { index, price, key } = entry
-  const title = entry.title ?? before?.title
-  if (before !== null && /^title:\d+ /.test(key)) return { ...before, title, index }
-  const byOwner = /^list:\d+ /.test(key)
+  const title = entry.title ?? previous?.title
 
-  return byOwner || key.startsWith(`${seedKeyPrefix} `) ? { price, title, index, byOwner } : before
+  const isTitleImport = /^title:\d+ /.test(key)
+  if (isTitleImport && previous !== null) return { ...previous, title, index }
+
+  const isPriceImport = /^list:\d+ /.test(key)
+  const isSeed = key.startsWith(`${seedKeyPrefix} `)
+  return isPriceImport || isSeed ? { price, title, index, byOwner: isPriceImport } : previous
 }
 
 export function isSampleCatalog(products: Pick<ReadonlyMap<string, Product>, 'size' | 'get'>): boolean {
-  const isThere = ({ name, price }: { name: string; price: number }) => products.get(name)?.price === price
-  return products.size === sampleProducts.length && sampleProducts.every(isThere)
+  const isUnchanged = ({ name, price }: { name: string; price: number }) => products.get(name)?.price === price
+  return products.size === sampleProducts.length && sampleProducts.every(isUnchanged)
 }
 
+/** Products in the order in which they were added, with lookup by name or title. */
 export class ProductIndex<Item extends { readonly name: string; readonly place: number; readonly title?: string }> {
   readonly #items: Item[] = []
   readonly #byName = new Map<string, Item>()
-  /** Finds items whose stored name is not normalized. The key is the normalized name (see `productName`). */
-  readonly #byUsualName = new Map<string, Item>()
+  /** Items whose stored name is not normalized, by their normalized name (see `normalizeProductName`). */
+  readonly #byNormalizedName = new Map<string, Item>()
   readonly titles = new TitleIndex<Item>()
 
   get size(): number {
@@ -80,10 +97,14 @@ export class ProductIndex<Item extends { readonly name: string; readonly place: 
     this.#items.push(item)
     this.#byName.set(item.name, item)
     this.titles.invalidate()
-    const usual = normalizeProductName(item.name)
 
-    if (usual !== item.name && !this.#byName.has(usual) && !this.#byUsualName.has(usual)) {
-      this.#byUsualName.set(usual, item)
+    const normalizedName = normalizeProductName(item.name)
+    if (
+      normalizedName !== item.name &&
+      !this.#byName.has(normalizedName) &&
+      !this.#byNormalizedName.has(normalizedName)
+    ) {
+      this.#byNormalizedName.set(normalizedName, item)
     }
   }
 
@@ -91,16 +112,21 @@ export class ProductIndex<Item extends { readonly name: string; readonly place: 
     return this.#byName.get(name)
   }
 
-  /** Finds the item that somebody means: by its exact name, by another spelling of the name, or by its title. */
-  find(typed: string): Item | undefined {
-    const exact = this.get(typed)
-    if (exact !== undefined) return exact
-    const usual = normalizeProductName(typed)
-    return this.#byUsualName.get(usual) ?? this.get(usual) ?? this.titles.find(typed, () => this.values())
+  /** Finds an item by its exact name, by another spelling of its name, or by its title. */
+  find(input: string): Item | undefined {
+    const exactMatch = this.get(input)
+    if (exactMatch !== undefined) return exactMatch
+
+    const normalizedName = normalizeProductName(input)
+    return (
+      this.#byNormalizedName.get(normalizedName) ??
+      this.get(normalizedName) ??
+      this.titles.find(input, () => this.values())
+    )
   }
 
-  at(place: number): Item {
-    return this.#items[place] as Item
+  at(position: number): Item {
+    return this.#items[position] as Item
   }
 
   values(): IterableIterator<Item> {
@@ -110,7 +136,7 @@ export class ProductIndex<Item extends { readonly name: string; readonly place: 
   clear(): void {
     this.#items.length = 0
     this.#byName.clear()
-    this.#byUsualName.clear()
+    this.#byNormalizedName.clear()
     this.titles.invalidate()
   }
 }

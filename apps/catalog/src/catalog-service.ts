@@ -23,47 +23,54 @@ export interface CatalogServiceOptions {
   hasCustomProducts: boolean
   /** The initial stock of each product that has no quantity in the product list. */
   defaultStock: number
-  /** How often all sold-out products are restocked. If undefined, only the sample products are restocked, every 10 s. */
+  /**
+   * How often all sold-out products are restocked. If undefined, only the sample products are restocked, every 10 s.
+   */
   restockIntervalMs: number | undefined
 }
 
-export async function buildCatalogService(parts: CatalogServiceOptions) {
-  const { name, dataDirectory, replicas, clock, hasCustomProducts, defaultStock, restockIntervalMs } = parts
-  const initial = parts.products.map(each => ({ quantity: defaultStock, ...each }))
+export async function buildCatalogService(options: CatalogServiceOptions) {
+  const { name, dataDirectory, replicas, clock, hasCustomProducts, defaultStock, restockIntervalMs } = options
+  const initialProducts = options.products.map(product => ({ quantity: defaultStock, ...product }))
+
   const catalog = new Catalog(new ProductStore(), new ChangeFeed(clock), clock)
   const warn = (message: string) => app.log.warn(message)
   const follower = new LogFollower(replicas, catalog, clock, warn)
   const commands = new CatalogCommandSender(replicas, clock)
-  const purpose = hasCustomProducts ? priceImportKeyPrefix(null) : seedKeyPrefix
-  const listParts = { catalog, commands, clock, products: initial, keyPrefix: purpose }
-  const list = hasCustomProducts ? new ProductListSync(listParts) : null
-  const app = buildCatalogApp({ name, catalog, follower, list })
 
-  const folder = join(dataDirectory, name)
-  await mkdir(folder, { recursive: true, mode: 0o700 })
-  const snapshotFile = await SnapshotFile.open({ directory: folder, products: catalog.products, clock, warn })
-
-  const seed = new ProductSeeder(listParts)
-  const intervalMs = restockIntervalMs ?? defaultRestockIntervalMs
-  const levelOf =
-    restockIntervalMs === undefined ? restockSamplesPolicy(defaultStock) : restockAllPolicy(initial, defaultStock)
-  let stopRestocking = () => {}
+  const keyPrefix = hasCustomProducts ? priceImportKeyPrefix(null) : seedKeyPrefix
+  const importDeps = { catalog, commands, clock, products: initialProducts, keyPrefix: keyPrefix }
+  const seeder = new ProductSeeder(importDeps)
+  const listSync = hasCustomProducts ? new ProductListSync(importDeps) : null
   catalog.onReady = () => {
-    void seed.run()
-    void list?.run()
+    void seeder.run()
+    void listSync?.run()
   }
+
+  const app = buildCatalogApp({ name, catalog, follower, list: listSync })
+
+  const directory = join(dataDirectory, name)
+  await mkdir(directory, { recursive: true, mode: 0o700 })
+  const snapshotFile = await SnapshotFile.open({ directory: directory, products: catalog.products, clock, warn })
+
+  const intervalMs = restockIntervalMs ?? defaultRestockIntervalMs
+  const policy =
+    restockIntervalMs === undefined
+      ? restockSamplesPolicy(defaultStock)
+      : restockAllPolicy(initialProducts, defaultStock)
+  let stopRestocking = () => {}
 
   return {
     app,
-    /** Reads the log until `stop`. Throws only if there is a bug. */
+    /** Follows the log until `stop` is called. Throws only if there is a bug. */
     run() {
       snapshotFile.start()
-      if (intervalMs > 0) stopRestocking = startRestocking({ catalog, commands, clock, intervalMs, policy: levelOf })
+      if (intervalMs > 0) stopRestocking = startRestocking({ catalog, commands, clock, intervalMs, policy: policy })
       return follower.run()
     },
     async stop() {
       stopRestocking()
-      for (const part of [follower, seed, list, snapshotFile]) part?.stop()
+      for (const component of [follower, seeder, listSync, snapshotFile]) component?.stop()
       await snapshotFile.save()
     },
   }

@@ -12,15 +12,17 @@ import type { ChangeFeed } from './change-feed.ts'
 import type { ProductPage, ProductStore } from './product-store.ts'
 
 /**
- * Answers look-ups of products. Each look-up names a log index, and waits until the catalog has applied the log up to this index.
- * After a start, all look-ups wait until the catalog has caught up with the log.
+ * Serves product lookups. Each lookup names a log index, and waits until the catalog has applied the log up to that
+ * index. After startup, all lookups wait until the catalog has caught up with the log.
  */
 export class Catalog {
   readonly products: ProductStore
   readonly feed: ChangeFeed
   readonly #waiters: IndexWaiters
-  /** The log position that the catalog must reach after startup before it answers look-ups. Null if unknown or reached. */
-  #catchUp: LogEntryId | null = null
+  /**
+   * The log position that the catalog must reach after startup before it serves lookups. Null if unknown or reached.
+   */
+  #catchUpTarget: LogEntryId | null = null
   isReady = false
   onReady: () => void = () => {}
 
@@ -35,62 +37,73 @@ export class Catalog {
   }
 
   /** Waits until the catalog has applied the log up to `index`. Throws `NO_QUORUM` on timeout. */
-  async #reached(index: number): Promise<void> {
+  async #waitForIndex(index: number): Promise<void> {
     if (this.isReady && this.products.appliedIndex >= index) return
     if (await this.#waiters.wait(index)) return
+
     const state = this.isReady ? `has applied index ${this.products.appliedIndex}` : 'is still catching up with the log'
-    throw new BazaarError('NO_QUORUM', `the catalog ${state}; a look-up needs index ${index}`)
+    throw new BazaarError('NO_QUORUM', `the catalog ${state}; the lookup needs index ${index}`)
   }
 
-  /** Returns a product, or null if it is not on sale. First waits for the log to reach `index`; throws `NO_QUORUM` on timeout. */
+  /**
+   * Returns a product, or null if it is unknown or inactive. First waits for the log to reach `index`; throws
+   * `NO_QUORUM` on timeout.
+   */
   async lookup({ name, index, inside }: ProductLookup): Promise<ReadResult<Product | null>> {
-    await this.#reached(index)
+    await this.#waitForIndex(index)
     return { index: this.products.appliedIndex, data: this.products.product(name, inside) }
   }
 
   /** Returns all products as JSON text. First waits for the log to reach `index`; throws `NO_QUORUM` on timeout. */
-  async list(index: number, inside = false): Promise<ReadResult<string>> {
-    await this.#reached(index)
-    return { index: this.products.appliedIndex, data: this.products.serializeList(inside) }
+  async list(index: number, forStaff = false): Promise<ReadResult<string>> {
+    await this.#waitForIndex(index)
+    return { index: this.products.appliedIndex, data: this.products.serializeList(forStaff) }
   }
 
-  /** Waits until the log is applied up to `index`, then returns a page of products. Throws `NO_QUORUM` if the wait times out. */
-  async page(index: number, ...asked: Parameters<ProductStore['page']>): Promise<{ index: number } & ProductPage> {
-    await this.#reached(index)
-    const page = this.products.page(...asked)
-    if (page !== null) return { index: this.products.appliedIndex, ...page }
-    throw new BazaarError('INVALID', `after must be the name of a product, got ${JSON.stringify(asked[0])}`)
+  /** Returns a page of products. First waits for the log to reach `index`; throws `NO_QUORUM` on timeout. */
+  async page(
+    index: number,
+    after: string | undefined,
+    limit: number,
+    forStaff = false,
+    inactiveOnly = false,
+  ): Promise<{ index: number } & ProductPage> {
+    await this.#waitForIndex(index)
+
+    const page = this.products.page(after, limit, forStaff, inactiveOnly)
+    if (page === null)
+      throw new BazaarError('INVALID', `after must be the name of a product, got ${JSON.stringify(after)}`)
+    return { index: this.products.appliedIndex, ...page }
   }
 
   /** Applies log lines to the products, skipping empty lines (heartbeats). Throws at the first corrupt line. */
   apply(lines: Buffer): void {
-    const changed = new Set<string>()
+    const changedNames = new Set<string>()
     const line = new LineCursor(lines)
     try {
       while (line.next()) {
         if (line.isEmpty) continue
-        for (const name of this.products.apply(line)) changed.add(name)
+        for (const name of this.products.apply(line)) changedNames.add(name)
       }
     } finally {
-      this.feed.publish(changed, this.products)
-      this.#advance()
+      this.feed.publish(changedNames, this.products)
+      this.#releaseWaiters()
     }
   }
 
-  /** Sets the log position that the catalog must reach before it answers look-ups. Later calls are ignored. */
-  catchUpTo(goal: LogEntryId): void {
-    if (this.isReady || this.#catchUp !== null) return
-    this.#catchUp = goal
-    this.#advance()
+  /** Sets the log position that the catalog must reach before it serves lookups. Later calls are ignored. */
+  catchUpTo(target: LogEntryId): void {
+    if (this.isReady || this.#catchUpTarget !== null) return
+    this.#catchUpTarget = target
+    this.#releaseWaiters()
   }
 
-  #advance(): void {
+  #releaseWaiters(): void {
     const { appliedIndex, appliedTerm } = this.products
-    const goal = this.#catchUp
-    const caughtUp = goal !== null && appliedIndex >= goal.index && appliedTerm >= goal.term
-    if (caughtUp) this.#catchUp = null
-
-    if (caughtUp && !this.isReady) {
+    const target = this.#catchUpTarget
+    const isCaughtUp = target !== null && appliedIndex >= target.index && appliedTerm >= target.term
+    if (isCaughtUp) {
+      this.#catchUpTarget = null
       this.isReady = true
       this.onReady()
     }
@@ -101,7 +114,7 @@ export class Catalog {
   reset(): void {
     this.products.reset()
     this.isReady = false
-    this.#catchUp = null
+    this.#catchUpTarget = null
     this.feed.closeAll()
   }
 
@@ -111,10 +124,10 @@ export class Catalog {
   }
 }
 
-/** How long a look-up may wait for the log. Shorter than the front-end's timeout, so that the front-end gets the error. */
+/** How long a lookup may wait for the log. Shorter than the frontend's timeout, so that the frontend gets the error. */
 export const lookupWaitTimeoutMs = 400
 
-/** How many look-ups may wait for the log at once. This equals a front-end's limit on pending look-ups. */
+/** How many lookups may wait for the log at once. This equals a frontend's limit on pending lookups. */
 export const maxWaitingLookups = 4096
 
 interface Waiter {
@@ -125,39 +138,44 @@ interface Waiter {
 
 export class IndexWaiters {
   readonly #clock: Clock
-  readonly #waiting = new Set<Waiter>()
+  readonly #waiters = new Set<Waiter>()
 
   constructor(clock: Clock) {
     this.#clock = clock
   }
 
   get size(): number {
-    return this.#waiting.size
+    return this.#waiters.size
   }
 
-  /** Resolves to true when the log is applied up to `index`, to false after `waitMaxMs`. Throws `OVERLOADED` if too many wait. */
+  /**
+   * Resolves to true once the log is applied up to `index`, or to false on timeout. Throws `OVERLOADED` if too many are
+   * waiting.
+   */
   wait(index: number): Promise<boolean> {
-    if (this.#waiting.size >= maxWaitingLookups)
-      throw new BazaarError('OVERLOADED', `${maxWaitingLookups} look-ups wait already`)
+    if (this.#waiters.size >= maxWaitingLookups) {
+      throw new BazaarError('OVERLOADED', `${maxWaitingLookups} lookups are already waiting`)
+    }
+
     return new Promise(resolve => {
       const timer = this.#clock.setTimer(() => this.#settle(waiter, false), lookupWaitTimeoutMs)
       const waiter: Waiter = { index, timer, resolve }
-      this.#waiting.add(waiter)
+      this.#waiters.add(waiter)
     })
   }
 
   advance(appliedIndex: number): void {
-    for (const waiter of this.#waiting) {
+    for (const waiter of this.#waiters) {
       if (waiter.index <= appliedIndex) this.#settle(waiter, true)
     }
   }
 
   cancelAll(): void {
-    for (const waiter of this.#waiting) this.#settle(waiter, false)
+    for (const waiter of this.#waiters) this.#settle(waiter, false)
   }
 
   #settle(waiter: Waiter, reached: boolean): void {
-    this.#waiting.delete(waiter)
+    this.#waiters.delete(waiter)
     this.#clock.clearTimer(waiter.timer)
     waiter.resolve(reached)
   }

@@ -6,6 +6,7 @@ import {
   type Command,
   type CommandResult,
   keyLengthMax,
+  maxCommandsPerRequest,
   rethrowUnexpected,
 } from '@bazaar/contract'
 
@@ -16,44 +17,52 @@ export const leaderSearchTimeoutMs = 2_000
 const attemptTimeoutMs = 2_000
 
 /** How many times `execute` tries to send the commands before it throws. Its callers try again later anyway. */
-const attemptsMax = 3
+const maxAttempts = 3
 
 export class CatalogCommandSender {
   readonly #replicas: ReplicaClients<'execute' | 'status'>
   readonly #clock: Clock
-  readonly #leader: LeaderTracker
+  readonly #leaderTracker: LeaderTracker
 
   constructor(replicas: ReplicaClients<'execute' | 'status'>, clock: Clock) {
     this.#replicas = replicas
     this.#clock = clock
-    this.#leader = new LeaderTracker(replicas, clock)
+    this.#leaderTracker = new LeaderTracker(replicas, clock)
   }
 
   /** Sends commands to the leader, with retries. Retrying is safe, because each command has an idempotency key. */
   async execute(commands: readonly Command[]): Promise<CommandResult[]> {
     for (let attempt = 1; ; attempt++) {
-      const name = await this.#leader.find(this.#clock.now() + leaderSearchTimeoutMs)
-      const replica = name === null ? undefined : this.#replicas.get(name)
-      if (name === null || replica === undefined) {
-        throw new BazaarError('NO_QUORUM', `no order replica led within ${leaderSearchTimeoutMs} ms`)
+      const leaderName = await this.#leaderTracker.find(this.#clock.now() + leaderSearchTimeoutMs)
+      const replica = leaderName === null ? undefined : this.#replicas.get(leaderName)
+      if (leaderName === null || replica === undefined) {
+        throw new BazaarError('NO_QUORUM', `no order replica became the leader within ${leaderSearchTimeoutMs} ms`)
       }
 
       try {
         return await replica.execute(commands, { timeoutMs: attemptTimeoutMs })
       } catch (error) {
         rethrowUnexpected(error)
-        this.#leader.reportFailure(name, error)
-        if (attempt === attemptsMax) throw error
+        this.#leaderTracker.reportFailure(leaderName, error)
+        if (attempt === maxAttempts) throw error
       }
     }
   }
 }
 
 /**
- * Builds the idempotency key for a command of a catalog. All catalogs build the same key, so the command takes effect once. The
- * key contains a space, which clients' keys may not, so the two never collide.
+ * Builds the idempotency key for a catalog's command. All catalogs build the same key, so the command takes effect
+ * once. The key contains a space, which clients' keys may not, so the two never collide.
  */
-export function buildCommandKey(purpose: string, name: string): string {
-  const key = `${purpose} ${encodeURIComponent(name)}`
-  return key.length <= keyLengthMax ? key : `${purpose} ${createHash('sha256').update(name).digest('hex')}`
+export function buildCommandKey(prefix: string, name: string): string {
+  const key = `${prefix} ${encodeURIComponent(name)}`
+  if (key.length <= keyLengthMax) return key
+  return `${prefix} ${createHash('sha256').update(name).digest('hex')}`
+}
+
+/** Splits commands into batches that each fit into one request. */
+export function* splitIntoRequests(commands: readonly Command[]): Generator<readonly Command[]> {
+  for (let start = 0; start < commands.length; start += maxCommandsPerRequest) {
+    yield commands.slice(start, start + maxCommandsPerRequest)
+  }
 }

@@ -8,14 +8,19 @@ import { readProductList } from './seed.ts'
 
 await runMain(async () => {
   const config = readCatalogConfig()
-  const { BAZAAR_NAME: name, BAZAAR_DATA: data } = config
-  const replicas = Array.from({ length: config.BAZAAR_REPLICAS }, (_, at) => `order-${at + 1}`)
+  const { BAZAAR_NAME: name, BAZAAR_DATA: dataDirectory } = config
+  const isMultiNode = config.BAZAAR_ON_MACHINES === 1
+
+  const replicas = new Map<string, OrderClient>()
+  for (let id = 1; id <= config.BAZAAR_REPLICAS; id++) {
+    const replicaName = `order-${id}`
+    replicas.set(replicaName, new OrderClient(socketPath(dataDirectory, replicaName), isMultiNode))
+  }
+
   const catalog = await buildCatalogService({
     name,
-    dataDirectory: data,
-    replicas: new Map(
-      replicas.map(each => [each, new OrderClient(socketPath(data, each), config.BAZAAR_ON_MACHINES === 1)]),
-    ),
+    dataDirectory: dataDirectory,
+    replicas,
     clock: systemClock,
     products: await readProductList(config.BAZAAR_PRODUCTS),
     hasCustomProducts: config.BAZAAR_PRODUCTS !== undefined,
@@ -24,7 +29,7 @@ await runMain(async () => {
   })
 
   await startService({
-    listeners: [{ app: catalog.app, listen: { socket: socketPath(data, name) } }],
+    listeners: [{ app: catalog.app, listen: { socket: socketPath(dataDirectory, name) } }],
     isSupervised: config.BAZAAR_SUPERVISED === 1,
     onStop: () => catalog.stop(),
   })

@@ -14,10 +14,13 @@ import { type CatalogProduct, isSampleCatalog, ProductIndex, toApiProduct, updat
 
 type Units = OrderStatus['units']
 
-/** The format version of `catalog.json`. A file with another version is ignored, and the products are rebuilt from the log. */
+/**
+ * The format version of `catalog.json`. A file with another version is ignored, and the products are rebuilt from the
+ * log.
+ */
 const snapshotFormat = 3
 
-const newState = () => ({
+const createInitialState = () => ({
   appliedIndex: 0,
   appliedTerm: 0,
   appliedCrc: 0,
@@ -25,16 +28,18 @@ const newState = () => ({
   units: { held: 0, expired: 0, returned: 0 },
 })
 
-type State = ReturnType<typeof newState>
+type State = ReturnType<typeof createInitialState>
 
-/** The content of `catalog.json`: the products at one log index. `crc` is the CRC-32 of the JSON of all other fields. */
+/**
+ * The content of `catalog.json`: the products at one log index. `crc` is the CRC-32 of the JSON of all other fields.
+ */
 export interface CatalogSnapshot extends State {
   format: number
   products: readonly CatalogProduct[]
   crc: number
 }
 
-/** Thrown if a line of the log was damaged, on the disk of the replica or on its way to the catalog. */
+/** Thrown if a log line was corrupted, either on the replica's disk or on its way to the catalog. */
 export class CorruptLineError extends Error {
   override readonly name = 'CorruptLineError'
 }
@@ -47,14 +52,15 @@ export class LogMismatchError extends Error {
 /** One page of products. Pass `next` as `after` to get the following page; `next` is null on the last page. */
 export type ProductPage = { data: Product[]; next: string | null }
 
-const nothing: readonly string[] = []
+const noChanges: readonly string[] = []
 
-/** The products, prices and stock that result from the committed log. They depend on no clock, disk or network. */
+/** The products, prices and stock that result from the committed log. The store uses no clock, disk or network. */
 export class ProductStore {
   readonly #products = new ProductIndex<CatalogProduct>()
-  #state = newState()
-  /** The cached JSON of the product list: `outside` for the public, `inside` with extra fields for staff. */
-  readonly #texts = { outside: new ListText(), inside: new ListText() }
+  #state = createInitialState()
+  readonly #publicList = new ProductListCache()
+  /** Like `#publicList`, but with the fields that only staff may see. */
+  readonly #staffList = new ProductListCache()
 
   get appliedIndex(): number {
     return this.#state.appliedIndex
@@ -76,60 +82,69 @@ export class ProductStore {
     return this.#state.units
   }
 
-  /** Applies one log line, and returns the names of the changed products. Throws if the line is corrupt or out of sequence. */
+  /**
+   * Applies one log line, and returns the names of the changed products. Throws if the line is corrupt or out of
+   * sequence.
+   */
   apply(line: LineCursor): readonly string[] {
     if (!line.verify()) {
-      const shown = line.text.slice(0, 200).trimEnd()
-      throw new CorruptLineError(`the checksum of this line of the log does not fit: ${shown}`)
+      const excerpt = line.text.slice(0, 200).trimEnd()
+      throw new CorruptLineError(`checksum mismatch in log line: ${excerpt}`)
     }
 
     const { index, term, crc } = line
     if (index === this.#state.appliedIndex && crc !== this.#state.appliedCrc) {
-      throw new LogMismatchError(`the entry at index ${index} is not the one that was applied`)
+      throw new LogMismatchError(`the entry at index ${index} differs from the one that was applied`)
     }
-    if (index <= this.#state.appliedIndex) return nothing
+    if (index <= this.#state.appliedIndex) return noChanges
 
-    assert.equal(index, this.#state.appliedIndex + 1, 'the stream of the log has a gap')
-    const changed = this.#applyEntry(decodeLogLine(line.text))
+    assert.equal(index, this.#state.appliedIndex + 1, 'the log stream has a gap')
+    const changedNames = this.#applyEntry(decodeLogLine(line.text))
     this.#state.appliedIndex = index
     this.#state.appliedTerm = term
     this.#state.appliedCrc = crc
 
-    return changed
+    return changedNames
   }
 
   #applyEntry(entry: LogEntry): readonly string[] {
     if (entry.type === 'seeded') {
       this.#state.seeded = true
-      if (!isSampleCatalog(this.#products)) this.#giveToOwner()
+      if (!isSampleCatalog(this.#products)) this.#markListingsAsOwners()
     }
 
     if (entry.type === 'product') return [this.#applyProduct(entry)]
-    if (entry.type === 'withdrawn') return [this.#withdraw(entry)]
-    if (entry.type !== 'order') {
-      return getStockChanges(entry).map(({ name, stock }) => this.#change(entry.index, name, stock))
-    }
+    if (entry.type === 'withdrawn') return [this.#deactivateProduct(entry)]
+    if (entry.type === 'order') return this.#applyOrder(entry)
+    return getStockChanges(entry).map(({ name, stock }) => this.#adjustStock(entry.index, name, stock))
+  }
 
-    this.#count(entry)
-    const changes = entry.lines.filter((line, at) => {
-      const [held, toPack] = [getReservedDelta(entry, line), entry.toPack?.[at] ?? 0]
-      this.#keep(entry.index, line.name, held, toPack)
-      // Both values are deltas. Staff see `onShelf` (stock + held + toPack), which can change even if the stock does not.
-      return line.stock !== 0 || held + toPack !== 0
+  #applyOrder(entry: LogEntry & { type: 'order' }): string[] {
+    this.#addUnitTotals(entry)
+
+    const changedNames: string[] = []
+    entry.lines.forEach((line, lineIndex) => {
+      const reservedDelta = getReservedDelta(entry, line)
+      const toShipDelta = entry.toPack?.[lineIndex] ?? 0
+      this.#adjustAllocatedUnits(entry.index, line.name, reservedDelta, toShipDelta)
+
+      // Staff see the units on hand (available + reserved + to ship), which can change even if the stock does not.
+      const isChanged = line.stock !== 0 || reservedDelta + toShipDelta !== 0
+      if (isChanged) changedNames.push(this.#adjustStock(entry.index, line.name, line.stock))
     })
 
-    return changes.map(({ name, stock }) => this.#change(entry.index, name, stock))
+    return changedNames
   }
 
-  /** Updates a product's counts of units that are reserved for orders (`held`) and units that wait to be packed (`toPack`). */
-  #keep(index: number, name: string, held: number, toPack: number): void {
-    const product = this.#known(index, name)
-    product.held += held
-    if (toPack !== 0) product.toPack = (product.toPack ?? 0) + toPack
-    this.#texts.inside.changed(product.place)
+  /** Updates a product's counts of reserved units (`held`) and of units waiting to be shipped (`toPack`). */
+  #adjustAllocatedUnits(index: number, name: string, reservedDelta: number, toShipDelta: number): void {
+    const product = this.#requireProduct(index, name)
+    product.held += reservedDelta
+    if (toShipDelta !== 0) product.toPack = (product.toPack ?? 0) + toShipDelta
+    this.#staffList.invalidate(product.place)
   }
 
-  #count({ held, expired, returned }: Units): void {
+  #addUnitTotals({ held, expired, returned }: Units): void {
     this.#state.units.held += held
     this.#state.units.expired += expired
     this.#state.units.returned += returned
@@ -151,40 +166,45 @@ export class ProductStore {
     if (sku !== undefined) product.sku = sku
     if (title !== undefined) Object.assign(product, { title: title ?? undefined })
     if (perCustomer !== undefined) Object.assign(product, { perCustomer: perCustomer ?? undefined })
-    return this.#changed(product)
+    return this.#markChanged(product)
   }
 
-  /** Old logs record the owner's products as if they were the demo products. This corrects that if the products differ. */
-  #giveToOwner(): void {
+  /** Old logs record the owner's products as if they were the sample products. This corrects that. */
+  #markListingsAsOwners(): void {
     for (const product of this.#products.values()) {
       if (product.listed !== null) product.listed = { ...product.listed, byOwner: true }
     }
   }
 
-  #withdraw({ index, name }: LogEntry & { type: 'withdrawn' }): string {
+  #deactivateProduct({ index, name }: LogEntry & { type: 'withdrawn' }): string {
+    const product = this.#requireProduct(index, name)
+    product.index = index
+    product.isOffSale = true
+
     this.#products.titles.invalidate()
-    return this.#changed(Object.assign(this.#known(index, name), { index, isOffSale: true }))
+    return this.#markChanged(product)
   }
 
-  #known(index: number, name: string): CatalogProduct {
+  #requireProduct(index: number, name: string): CatalogProduct {
     const product = this.#products.get(name)
     // `assert(product, message)` would be slower here, because it would build the message for every order.
     if (product === undefined) assert.fail(`the entry at index ${index} is about ${name}, which is not a product`)
     return product
   }
 
-  #change(index: number, name: string, stock: number): string {
-    const product = this.#known(index, name)
-    product.quantity += stock
+  #adjustStock(index: number, name: string, delta: number): string {
+    const product = this.#requireProduct(index, name)
+    product.quantity += delta
     product.index = index
     if (product.quantity < 0) assert.fail(`the entry at index ${index} takes the stock of ${name} below 0`)
 
-    return this.#changed(product)
+    return this.#markChanged(product)
   }
 
-  #changed({ name, place }: CatalogProduct): string {
-    this.#texts.outside.changed(place)
-    this.#texts.inside.changed(place)
+  /** Invalidates the product's cached JSON, and returns its name. */
+  #markChanged({ name, place }: CatalogProduct): string {
+    this.#publicList.invalidate(place)
+    this.#staffList.invalidate(place)
     return name
   }
 
@@ -196,41 +216,41 @@ export class ProductStore {
     return this.#products.values()
   }
 
-  getChange(stored: string): CatalogChange {
-    const product = this.#products.get(stored) as CatalogProduct
+  getChange(storedName: string): CatalogChange {
+    const product = this.#products.get(storedName) as CatalogProduct
     const { index, name } = product
     return { index, name, ...toApiProduct(product, false) }
   }
 
   getChangesSince(after: number): CatalogChange[] {
-    const changed: CatalogChange[] = []
+    const changes: CatalogChange[] = []
     for (const { name, index } of this.#products.values()) {
-      if (index > after) changed.push(this.getChange(name))
+      if (index > after) changes.push(this.getChange(name))
     }
 
-    return changed.sort((one, other) => one.index - other.index)
+    return changes.sort((a, b) => a.index - b.index)
   }
 
-  /** Finds a product that is for sale, by name (Unicode-normalized) or title. `inside` adds the fields that only staff see. */
-  product(typed: string, inside = false): Product | null {
-    const product = this.#products.find(typed)
-    return product === undefined ? null : toApiProduct(product, inside)
+  /** Finds an active product by name (Unicode-normalized) or title. `forStaff` adds the fields that only staff see. */
+  product(input: string, forStaff = false): Product | null {
+    const product = this.#products.find(input)
+    return product === undefined ? null : toApiProduct(product, forStaff)
   }
 
-  serializeList(inside = false): string {
-    const texts = inside ? this.#texts.inside : this.#texts.outside
-    return texts.text(this.#products.size, place => toApiProduct(this.#products.at(place), inside))
+  serializeList(forStaff = false): string {
+    const list = forStaff ? this.#staffList : this.#publicList
+    return list.serialize(this.#products.size, position => toApiProduct(this.#products.at(position), forStaff))
   }
 
   /** Returns at most `limit` products that come after the product named `after`; null if no product has this name. */
-  page(after: string | undefined, limit: number, inside = false, offSale = false): ProductPage | null {
-    const before = after === undefined ? -1 : this.#products.get(after)?.place
-    if (before === undefined) return null
+  page(after: string | undefined, limit: number, forStaff = false, inactiveOnly = false): ProductPage | null {
+    const afterPosition = after === undefined ? -1 : this.#products.get(after)?.place
+    if (afterPosition === undefined) return null
 
     const data: Product[] = []
-    for (let place = before + 1; place < this.#products.size; place++) {
-      if (data.length === limit) return { data, next: this.#products.at(place - 1).name }
-      const product = toApiProduct(this.#products.at(place), inside, offSale)
+    for (let position = afterPosition + 1; position < this.#products.size; position++) {
+      if (data.length === limit) return { data, next: this.#products.at(position - 1).name }
+      const product = toApiProduct(this.#products.at(position), forStaff, inactiveOnly)
       if (product !== null) data.push(product)
     }
 
@@ -248,64 +268,68 @@ export class ProductStore {
   restore(snapshot: CatalogSnapshot): boolean {
     const { crc, ...content } = snapshot
     if (crc !== crc32(JSON.stringify(content))) return false
+
     const { format, products, ...state } = content
-    if (format === snapshotFormat) this.#set({ ...newState(), ...state }, products)
+    if (format === snapshotFormat) this.#replaceState({ ...createInitialState(), ...state }, products)
 
     return true
   }
 
   reset(): void {
-    this.#set(newState(), [])
+    this.#replaceState(createInitialState(), [])
   }
 
-  #set(state: State, products: readonly CatalogProduct[]): void {
+  #replaceState(state: State, products: readonly CatalogProduct[]): void {
     this.#state = state
     this.#products.clear()
-    this.#texts.outside.clear()
-    this.#texts.inside.clear()
+    this.#publicList.clear()
+    this.#staffList.clear()
 
     for (const product of products) {
       this.#products.add(product)
-      this.#changed(product)
+      this.#markChanged(product)
     }
   }
 }
 
 /** How many products go into one cached chunk of the product list's JSON. */
-const togetherMax = 256
+const productsPerChunk = 256
 
 /** The product list as JSON, cached in chunks. When a product changes, only its chunk is serialized again. */
-class ListText {
-  readonly #parts: (string | null)[] = []
-  #text: string | null = null
+class ProductListCache {
+  readonly #chunks: (string | null)[] = []
+  #json: string | null = null
 
-  changed(place: number): void {
-    this.#parts[Math.floor(place / togetherMax)] = null
-    this.#text = null
+  invalidate(position: number): void {
+    this.#chunks[Math.floor(position / productsPerChunk)] = null
+    this.#json = null
   }
 
-  /** Returns the list as JSON. `productAt` returns the product at a position, or null to leave it out. */
-  text(size: number, productAt: (place: number) => Product | null): string {
-    if (this.#text !== null) return this.#text
+  /** Returns the list as JSON. `getProduct` returns the product at a position, or null to leave it out. */
+  serialize(size: number, getProduct: (position: number) => Product | null): string {
+    if (this.#json !== null) return this.#json
 
-    for (const [part, text] of this.#parts.entries()) {
-      if (text !== null) continue
+    for (const [chunkIndex, cachedChunk] of this.#chunks.entries()) {
+      if (cachedChunk !== null) continue
 
-      let written = ''
-      for (let place = part * togetherMax; place < Math.min(size, (part + 1) * togetherMax); place++) {
-        const product = productAt(place)
-        if (product !== null) written += `,${JSON.stringify(product)}`
+      const start = chunkIndex * productsPerChunk
+      const end = Math.min(size, start + productsPerChunk)
+      let chunk = ''
+      for (let position = start; position < end; position++) {
+        const product = getProduct(position)
+        if (product !== null) chunk += `,${JSON.stringify(product)}`
       }
 
-      this.#parts[part] = written
+      this.#chunks[chunkIndex] = chunk
     }
 
-    this.#text = `[${this.#parts.join('').slice(1)}]`
-    return this.#text
+    // Every product is preceded by a comma, so drop the first one.
+    this.#json = `[${this.#chunks.join('').slice(1)}]`
+    return this.#json
   }
 
   clear(): void {
-    this.#parts.length = 0
-    this.#text = null
+    this.#chunks.length = 0
+    this.#json = null
   }
 }

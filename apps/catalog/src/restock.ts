@@ -1,7 +1,6 @@
 import {
   type Clock,
   type Command,
-  maxCommandsPerRequest,
   normalizeProductName,
   type Product,
   rethrowUnexpected,
@@ -9,23 +8,23 @@ import {
 } from '@bazaar/contract'
 import type { Catalog } from './catalog.ts'
 import type { CatalogProduct } from './catalog-product.ts'
-import { buildCommandKey, type CatalogCommandSender } from './command-sender.ts'
+import { buildCommandKey, type CatalogCommandSender, splitIntoRequests } from './command-sender.ts'
 
-/** How often the shop restocks its sample products, in ms. The university course that Bazaar comes from asks for this. */
+/** How often the shop restocks its sample products. The university course that Bazaar comes from requires this. */
 export const defaultRestockIntervalMs = 10_000
 
 /** How many units a sold-out product gets; 0 leaves it sold out. */
 export type RestockPolicy = (product: Readonly<CatalogProduct>) => number
 
-/** Restocks every product to its quantity in the product list (`initial`), or to `usual` units if it has none there. */
-export function restockAllPolicy(initial: readonly Product[], usual: number): RestockPolicy {
-  const levels = new Map(initial.map(({ name, quantity }) => [name, quantity]))
-  return ({ name }) => levels.get(normalizeProductName(name)) || usual
+/** Restocks every product to its quantity in the product list, or to `defaultStock` if it has none there. */
+export function restockAllPolicy(initialProducts: readonly Product[], defaultStock: number): RestockPolicy {
+  const initialStock = new Map(initialProducts.map(({ name, quantity }) => [name, quantity]))
+  return ({ name }) => initialStock.get(normalizeProductName(name)) || defaultStock
 }
 
 /** Only the twelve sample products are restocked. The owner's own products stay sold out. */
-export function restockSamplesPolicy(usual: number): RestockPolicy {
-  return ({ listed }) => (listed?.byOwner === false ? usual : 0)
+export function restockSamplesPolicy(defaultStock: number): RestockPolicy {
+  return ({ listed }) => (listed?.byOwner === false ? defaultStock : 0)
 }
 
 export interface RestockDeps {
@@ -37,34 +36,37 @@ export interface RestockDeps {
 }
 
 /**
- * Restocks sold-out products every `intervalMs`, and returns a function that stops the timer. If several catalogs restock the
- * same product, they send the same idempotency key, so the product is restocked only once.
+ * Restocks sold-out products every `intervalMs`, and returns a function that stops the timer. If several catalogs
+ * restock the same product, they send the same idempotency key, so the product is restocked only once.
  */
 export function startRestocking({ catalog, commands, clock, intervalMs, policy }: RestockDeps): () => void {
-  let isUnderWay = false
+  let isRestocking = false
 
   const restock = async () => {
-    isUnderWay = true
-    const wanted = Array.from(catalog.products.all()).flatMap((product): Command[] => {
-      const { name, quantity, index, isOffSale = false } = product
-      const level = quantity === 0 && !isOffSale ? policy(product) : 0
-      return level > 0
-        ? [{ type: 'restock', key: buildCommandKey(`restock:${index}`, name), name, quantity: level }]
-        : []
-    })
-
-    for (let at = 0; at < wanted.length; at += maxCommandsPerRequest) {
-      await commands.execute(wanted.slice(at, at + maxCommandsPerRequest)).catch(rethrowUnexpected)
-    }
-
-    isUnderWay = false
+    isRestocking = true
+    const restockCommands = buildRestockCommands(catalog.products.all(), policy)
+    for (const batch of splitIntoRequests(restockCommands)) await commands.execute(batch).catch(rethrowUnexpected)
+    isRestocking = false
   }
 
   return setDynamicInterval(
     clock,
     () => intervalMs,
     () => {
-      if (catalog.isReady && !isUnderWay) void restock()
+      if (catalog.isReady && !isRestocking) void restock()
     },
   )
+}
+
+function buildRestockCommands(products: Iterable<Readonly<CatalogProduct>>, policy: RestockPolicy): Command[] {
+  const commands: Command[] = []
+  for (const product of products) {
+    if (product.quantity !== 0 || product.isOffSale) continue
+
+    const { name, index } = product
+    const quantity = policy(product)
+    if (quantity > 0) commands.push({ type: 'restock', key: buildCommandKey(`restock:${index}`, name), name, quantity })
+  }
+
+  return commands
 }

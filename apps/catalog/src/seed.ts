@@ -5,7 +5,6 @@ import {
   type Clock,
   type Command,
   type CommandResult,
-  maxCommandsPerRequest,
   maxProducts,
   normalizeProductName,
   rethrowUnexpected,
@@ -18,79 +17,90 @@ import { ConfigError, createValidator } from '@bazaar/service'
 import Type from 'typebox'
 import type { Catalog } from './catalog.ts'
 import { type CatalogProduct, priceImportKeyPrefix, seedKeyPrefix, titleImportKeyPrefix } from './catalog-product.ts'
-import { buildCommandKey, type CatalogCommandSender } from './command-sender.ts'
+import { buildCommandKey, type CatalogCommandSender, splitIntoRequests } from './command-sender.ts'
 import type { ProductStore } from './product-store.ts'
 
-const checkList = createValidator(Type.Array(SeedProduct, { maxItems: maxProducts }), 'the list')
+const validateProductList = createValidator(Type.Array(SeedProduct, { maxItems: maxProducts }), 'the list')
 
-type FirstProduct = SeedProduct & { quantity: number }
+type InitialProduct = SeedProduct & { quantity: number }
 
-/** Reads the shop's products from a JSON file. Without a path, returns the demo products. Throws ConfigError. */
+/** Reads the shop's products from a JSON file. Without a path, returns the sample products. Throws ConfigError. */
 export async function readProductList(path: string | undefined): Promise<readonly SeedProduct[]> {
   if (path === undefined) return sampleProducts
   try {
-    return checkList(JSON.parse(await readFile(path, 'utf8')))
+    return validateProductList(JSON.parse(await readFile(path, 'utf8')))
   } catch (error) {
     throw new ConfigError(`products file ${path}: ${(error as Error).message}`)
   }
 }
 
 /** The backoff between attempts to add the products. It starts short, because the shop cannot open without them. */
-const pauses: BackoffOptions = { initialMs: 20, maxMs: 1_000 }
+const retryBackoff: BackoffOptions = { initialMs: 20, maxMs: 1_000 }
 
 interface ProductListDeps {
   catalog: Catalog
   commands: Pick<CatalogCommandSender, 'execute'>
   clock: Clock
-  products: readonly FirstProduct[]
-  /** The prefix of the commands' idempotency keys. In the log, only this prefix distinguishes demo products from real ones. */
+  products: readonly InitialProduct[]
+  /**
+   * The prefix of the commands' idempotency keys. In the log, only this prefix distinguishes sample products from real
+   * ones.
+   */
   keyPrefix?: string
 }
 
-/** Writes a list of products into the log, and tries again until all of them are there. */
-abstract class ListWork {
-  protected readonly parts: ProductListDeps
-  readonly #stopped = new AbortController()
-  #running = false
+/** Writes a list of products into the log, and retries until all of them are there. */
+abstract class ProductImportJob {
+  protected readonly deps: ProductListDeps
+  readonly #stopController = new AbortController()
+  #isRunning = false
 
-  constructor(parts: ProductListDeps) {
-    this.parts = parts
+  constructor(deps: ProductListDeps) {
+    this.deps = deps
   }
 
   /** Makes one attempt, and returns true if nothing is left to do. */
   protected abstract attempt(): Promise<boolean>
 
   async run(): Promise<void> {
-    if (this.#running) return
+    if (this.#isRunning) return
 
-    this.#running = true
-    const { signal } = this.#stopped
-    for (let attempts = 1; !signal.aborted && !(await this.attempt()); attempts++) {
-      await sleep(this.parts.clock, backoffDelayMs(attempts, pauses), signal)
+    this.#isRunning = true
+    const { signal } = this.#stopController
+    for (let attemptCount = 1; !signal.aborted; attemptCount++) {
+      const isFinished = await this.attempt()
+      if (isFinished) break
+      await sleep(this.deps.clock, backoffDelayMs(attemptCount, retryBackoff), signal)
     }
 
-    this.#running = false
+    this.#isRunning = false
   }
 
   stop(): void {
-    this.#stopped.abort()
+    this.#stopController.abort()
   }
 }
 
 const seededKey = buildCommandKey('seeded', 'products')
 
-/** Adds the initial products to a new shop. Several catalogs may do so at once, because they use the same idempotency keys. */
-export class ProductSeeder extends ListWork {
+/**
+ * Adds the initial products to a new shop. Several catalogs may do so at once, because they use the same idempotency
+ * keys.
+ */
+export class ProductSeeder extends ProductImportJob {
   protected override async attempt(): Promise<boolean> {
-    const { catalog, commands, products, keyPrefix = seedKeyPrefix } = this.parts
+    const { catalog, commands, products, keyPrefix = seedKeyPrefix } = this.deps
     if (catalog.products.isSeeded) return true
 
-    const making = products.map(product => newProduct(product, buildCommandKey(keyPrefix, product.name)))
+    const addCommands = products.map(product => buildAddCommand(product, buildCommandKey(keyPrefix, product.name)))
     try {
-      for (let at = 0; at < making.length; at += maxCommandsPerRequest) {
-        if (!(await commands.execute(making.slice(at, at + maxCommandsPerRequest))).every(isDone)) return false
+      for (const batch of splitIntoRequests(addCommands)) {
+        const results = await commands.execute(batch)
+        if (!results.every(isSuccess)) return false
       }
-      return (await commands.execute([{ type: 'seeded', key: seededKey }])).every(isDone)
+
+      const results = await commands.execute([{ type: 'seeded', key: seededKey }])
+      return results.every(isSuccess)
     } catch (error) {
       rethrowUnexpected(error)
       return false
@@ -98,69 +108,80 @@ export class ProductSeeder extends ListWork {
   }
 }
 
-/** Builds the command that adds a product. Prefers the old command type `product`, because older releases don't know `put`. */
-function newProduct({ name, price, quantity, ...others }: FirstProduct, key: string): Command {
-  const type = Object.keys(others).length === 0 ? 'product' : 'put'
-  return { type, key, name, price, quantity, ...others }
+/**
+ * Builds the command that adds a product. Prefers the old command type `product`, because older releases don't know
+ * `put`.
+ */
+function buildAddCommand({ name, price, quantity, ...optionalFields }: InitialProduct, key: string): Command {
+  const type = Object.keys(optionalFields).length === 0 ? 'product' : 'put'
+  return { type, key, name, price, quantity, ...optionalFields }
 }
 
-/** Whether the command to add a product succeeded. `KEY_REUSED` counts as success: another catalog has added the product. */
-function isDone({ error }: CommandResult): boolean {
+/**
+ * Whether the command to add a product succeeded. `KEY_REUSED` counts as success: another catalog has added the
+ * product.
+ */
+function isSuccess({ error }: CommandResult): boolean {
   return error === undefined || error.reason === 'KEY_REUSED'
 }
 
 /**
- * Applies new products, prices and titles from the owner's product list to an existing shop. Each change in the list is applied
- * only once, so a later manual price change is kept. Existing stock is never changed, and no product is removed.
+ * Applies new products, prices and titles from the owner's product list to an existing shop. Each change in the list is
+ * applied only once, so a later manual price change is kept. Existing stock is never changed, and no product is
+ * removed.
  */
-export class ProductListSync extends ListWork {
+export class ProductListSync extends ProductImportJob {
   #changes: SeedChanges | null = null
-  #applied = false
-  /** The names of new products that the leader has refused, because the shop is full. */
-  readonly #refused = new Set<string>()
+  #isFinished = false
+  /** The names of new products that the leader has rejected because the shop is full. */
+  readonly #rejectedNames = new Set<string>()
 
   /** The changes made by importing the owner's product file at startup; null until the import has finished. */
   get changes(): SeedChanges | null {
-    if (!this.#applied || this.#changes === null || this.#refused.size === 0) {
-      return this.#applied ? this.#changes : null
-    }
+    if (!this.#isFinished || this.#changes === null) return null
+    if (this.#rejectedNames.size === 0) return this.#changes
 
-    const added = this.#changes.added.filter(name => !this.#refused.has(name))
-    return { ...this.#changes, added, refused: [...this.#refused] }
+    const added = this.#changes.added.filter(name => !this.#rejectedNames.has(name))
+    return { ...this.#changes, added, refused: [...this.#rejectedNames] }
   }
 
   protected override async attempt(): Promise<boolean> {
-    this.#applied = false
-    const { commands, catalog } = this.parts
+    this.#isFinished = false
+    const { catalog, products } = this.deps
     if (!catalog.products.isSeeded) return false
 
-    const lines = matched(this.parts.products, catalog.products)
-    this.#changes ??= changesOf(lines, catalog.products)
-    const missing = lines.flatMap(line => (this.#refused.has(line.wanted.name) ? [] : (commandFor(line) ?? [])))
+    const rows = matchRows(products, catalog.products)
+    this.#changes ??= summarizeChanges(rows, catalog.products)
 
-    for (let at = 0; at < missing.length; at += maxCommandsPerRequest) {
-      const together = missing.slice(at, at + maxCommandsPerRequest)
-      // A failed request is ignored, because the next attempt sends the missing products again.
-      const results = (await commands.execute(together).catch(rethrowUnexpected)) ?? []
-      for (const [place, { error }] of results.entries()) {
-        const command = together[place] as Command & { name: string }
-        if (error?.reason === 'INVALID') this.#refused.add(command.name)
-      }
+    const importableRows = rows.filter(row => !this.#rejectedNames.has(row.imported.name))
+    const pendingCommands = importableRows.map(buildImportCommand).filter(command => command !== null)
+    for (const batch of splitIntoRequests(pendingCommands)) await this.#send(batch)
+
+    // The import is finished only once the catalog has seen every change in the log.
+    this.#isFinished = pendingCommands.length === 0
+    return this.#isFinished
+  }
+
+  async #send(batch: readonly Command[]): Promise<void> {
+    // A failed request is ignored, because the next attempt sends the missing products again.
+    const results = (await this.deps.commands.execute(batch).catch(rethrowUnexpected)) ?? []
+    for (const [index, { error }] of results.entries()) {
+      const command = batch[index] as Command & { name: string }
+      if (error?.reason === 'INVALID') this.#rejectedNames.add(command.name)
     }
-
-    this.#applied = missing.length === 0
-    return this.#applied
   }
 }
 
-/** A row of the owner's product list (`wanted`), and the matching product in the shop, which is null if the product is new. */
-interface ListLine {
-  wanted: FirstProduct
+/** A row of the owner's product list, and the matching product in the shop, which is null if the product is new. */
+interface MatchedRow {
+  imported: InitialProduct
   product: Readonly<CatalogProduct> | null
 }
 
-/** Finds the shop's product for each row of the owner's product list. Matches by name or SKU first, and then by title. */
-function matched(list: readonly FirstProduct[], products: ProductStore): ListLine[] {
+/**
+ * Finds the shop's product for each row of the owner's product list. Matches by name or SKU first, and then by title.
+ */
+function matchRows(list: readonly InitialProduct[], products: ProductStore): MatchedRow[] {
   const byName = new Map<string, Readonly<CatalogProduct>>()
   const bySku = new Map<string, Readonly<CatalogProduct>>()
   for (const product of products.all()) {
@@ -169,64 +190,72 @@ function matched(list: readonly FirstProduct[], products: ProductStore): ListLin
     if (product.sku !== undefined) bySku.set(product.sku, product)
   }
 
-  const lines = list.map(
-    (wanted): ListLine => ({
-      wanted,
-      product: products.get(wanted.name) ?? bySku.get(codeOf(wanted)) ?? byName.get(wanted.name) ?? null,
-    }),
-  )
+  const rows = list.map((imported): MatchedRow => {
+    const product = products.get(imported.name) ?? bySku.get(getSku(imported)) ?? byName.get(imported.name) ?? null
+    return { imported, product }
+  })
 
-  const taken = new Set(lines.map(({ product }) => product))
-  for (const line of lines) {
-    const known = line.product === null ? byName.get(line.wanted.title ?? '') : undefined
-    if (known === undefined || known.sku !== undefined || taken.has(known)) continue
-    taken.add(known)
-    line.product = known
+  // A product without a SKU may be stored under what the list now gives as its title.
+  const matchedProducts = new Set(rows.map(({ product }) => product))
+  for (const row of rows) {
+    if (row.product !== null) continue
+
+    const candidate = byName.get(row.imported.title ?? '')
+    if (candidate === undefined || candidate.sku !== undefined || matchedProducts.has(candidate)) continue
+
+    matchedProducts.add(candidate)
+    row.product = candidate
   }
 
-  return lines
+  return rows
 }
 
-function codeOf({ name, sku = name }: FirstProduct): string {
-  return sku
+function getSku({ name, sku }: InitialProduct): string {
+  return sku ?? name
 }
 
-/** Returns the command that applies a row of the product list to the shop; null if the row has been applied before. */
-function commandFor({ wanted, product }: ListLine): Command | null {
-  if (product === null) return newProduct(wanted, buildCommandKey(priceImportKeyPrefix(null), wanted.name))
+/** Returns the next command that applies a row of the product list to the shop, or null if the row is fully applied. */
+function buildImportCommand({ imported, product }: MatchedRow): Command | null {
+  if (product === null) return buildAddCommand(imported, buildCommandKey(priceImportKeyPrefix(null), imported.name))
 
   const { name, listed } = product
-  const { price, title = name } = wanted
+  const { price, title } = imported
   if (listed?.byOwner !== true || listed.price !== price) {
     return { type: 'product', key: buildCommandKey(priceImportKeyPrefix(listed), name), name, price }
   }
 
-  const isCoded = wanted.title !== undefined || wanted.sku !== undefined
-  const sku = isCoded ? codeOf(wanted) : name
-  const isTitled = wanted.title === undefined || title === (listed.title ?? name)
-  if (isTitled && (sku === name || sku === product.sku)) return null
+  // A row with a title uses its name as the SKU. A row with neither a title nor a SKU has no SKU.
+  const hasSku = title !== undefined || imported.sku !== undefined
+  const sku = hasSku && getSku(imported) !== name ? getSku(imported) : undefined
+  const isSkuCurrent = sku === undefined || sku === product.sku
+  const isTitleCurrent = title === undefined || title === (listed.title ?? name)
+  if (isTitleCurrent && isSkuCurrent) return null
 
-  const named = { title: isTitled ? undefined : title, sku: sku === name ? undefined : sku }
-  return { type: 'put', key: buildCommandKey(titleImportKeyPrefix(listed), name), name, ...named }
+  const key = buildCommandKey(titleImportKeyPrefix(listed), name)
+  return { type: 'put', key, name, title: isTitleCurrent ? undefined : title, sku }
 }
 
-function changesOf(lines: readonly ListLine[], products: ProductStore): SeedChanges {
+function summarizeChanges(rows: readonly MatchedRow[], products: ProductStore): SeedChanges {
   const changes: SeedChanges = { added: [], repriced: [], overruled: [], unlisted: [] }
-  for (const line of lines) {
-    const { wanted, product } = line
+  for (const row of rows) {
+    const { imported, product } = row
     if (product === null) {
-      changes.added.push(wanted.name)
-    } else if (product.price === wanted.price) {
-    } else if (commandFor(line) === null) {
-      changes.overruled.push({ name: product.name, price: product.price, listed: wanted.price })
+      changes.added.push(imported.name)
+      continue
+    }
+    if (product.price === imported.price) continue
+
+    // If the row was already applied, its price has been changed by hand since, and the manual price wins.
+    if (buildImportCommand(row) === null) {
+      changes.overruled.push({ name: product.name, price: product.price, listed: imported.price })
     } else {
-      changes.repriced.push({ name: product.name, from: product.price, to: wanted.price })
+      changes.repriced.push({ name: product.name, from: product.price, to: imported.price })
     }
   }
 
-  const onList = new Set(lines.map(({ product }) => product))
+  const listedProducts = new Set(rows.map(({ product }) => product))
   for (const product of products.all()) {
-    if (product.listed !== null && !onList.has(product)) changes.unlisted.push(product.name)
+    if (product.listed !== null && !listedProducts.has(product)) changes.unlisted.push(product.name)
   }
 
   return changes

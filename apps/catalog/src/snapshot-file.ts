@@ -4,9 +4,12 @@ import { type FileStorage, localFileStorage } from '@bazaar/data-directory'
 import { CorruptFileError, DurableJSONFile, isDiskFull } from '@bazaar/service'
 import type { CatalogSnapshot, ProductStore } from './product-store.ts'
 
-/** The shortest interval between writes of `catalog.json`. Large shops wait longer, so that writing takes about 1% of a CPU. */
-const snapshotIntervalMs = 5_000
-const intervalMsEach = 0.3
+/**
+ * The shortest interval between writes of `catalog.json`. Large shops wait longer, so that writing takes about 1% of a
+ * CPU.
+ */
+const minSnapshotIntervalMs = 5_000
+const intervalMsPerProduct = 0.3
 
 export interface SnapshotFileDeps {
   directory: string
@@ -19,39 +22,41 @@ export interface SnapshotFileDeps {
 /** Keeps the products in `catalog.json`, so that a restart reads only the end of the log. */
 export class SnapshotFile {
   readonly #file: DurableJSONFile<CatalogSnapshot>
-  readonly #parts: SnapshotFileDeps
+  readonly #deps: SnapshotFileDeps
   #savedIndex: number
   stop: () => void = () => {}
 
-  private constructor(file: DurableJSONFile<CatalogSnapshot>, parts: SnapshotFileDeps) {
+  private constructor(file: DurableJSONFile<CatalogSnapshot>, deps: SnapshotFileDeps) {
     this.#file = file
-    this.#parts = parts
-    this.#savedIndex = parts.products.appliedIndex
+    this.#deps = deps
+    this.#savedIndex = deps.products.appliedIndex
   }
 
-  /** Reads the products from the file. A damaged file is renamed to `catalog.json.corrupt`, and the products stay empty. */
-  static async open(parts: SnapshotFileDeps): Promise<SnapshotFile> {
-    const { directory, products, warn, disk = localFileStorage } = parts
+  /**
+   * Loads the products from the file. A corrupt file is renamed to `catalog.json.corrupt`, and the store stays empty.
+   */
+  static async open(deps: SnapshotFileDeps): Promise<SnapshotFile> {
+    const { directory, products, warn, disk = localFileStorage } = deps
     const path = join(directory, 'catalog.json')
     const file = new DurableJSONFile<CatalogSnapshot>(path, disk)
 
-    if (!(await restore(file, products))) {
+    if (!(await loadSnapshot(file, products))) {
       await disk.rename(path, `${path}.corrupt`)
-      warn(`${path} is damaged: set aside as ${path}.corrupt, the products are rebuilt from the log`)
+      warn(`${path} is corrupt: moved it to ${path}.corrupt; rebuilding the products from the log`)
     }
 
-    return new SnapshotFile(file, parts)
+    return new SnapshotFile(file, deps)
   }
 
   start(): void {
-    const { clock, products } = this.#parts
-    const pauseMs = () => Math.max(snapshotIntervalMs, intervalMsEach * products.size)
-    this.stop = setDynamicInterval(clock, pauseMs, () => void this.save())
+    const { clock, products } = this.#deps
+    const getIntervalMs = () => Math.max(minSnapshotIntervalMs, intervalMsPerProduct * products.size)
+    this.stop = setDynamicInterval(clock, getIntervalMs, () => void this.save())
   }
 
   /** Writes the state if it has changed. Warns if the disk is full, and throws any other error. */
   async save(): Promise<void> {
-    const { products, warn } = this.#parts
+    const { products, warn } = this.#deps
     if (products.appliedIndex === this.#savedIndex) return
 
     const snapshot = products.snapshot()
@@ -60,12 +65,13 @@ export class SnapshotFile {
       this.#savedIndex = snapshot.appliedIndex
     } catch (error) {
       if (!isDiskFull(error)) throw error
-      warn(`catalog.json at index ${snapshot.appliedIndex} is not saved, because the disk is full`)
+      warn(`could not save catalog.json at index ${snapshot.appliedIndex}: the disk is full`)
     }
   }
 }
 
-async function restore(file: DurableJSONFile<CatalogSnapshot>, products: ProductStore): Promise<boolean> {
+/** Returns false if the file is corrupt. A missing file is fine. */
+async function loadSnapshot(file: DurableJSONFile<CatalogSnapshot>, products: ProductStore): Promise<boolean> {
   try {
     const snapshot = await file.read()
     return snapshot === null || products.restore(snapshot)

@@ -14,7 +14,7 @@ import { CorruptLineError, LogMismatchError, ProductStore } from '../src/product
 import { SnapshotFile } from '../src/snapshot-file.ts'
 import { buildLogLine, createLineCursor, linesToBuffer } from './fake-cluster.ts'
 
-const facts: LogEvent[] = [
+const events: LogEvent[] = [
   { type: 'noop' },
   { type: 'product', name: 'Tux', price: 25.99, quantity: 3, key: 'a' },
   { type: 'product', name: 'Füchsin 🦊', price: 9, key: 'b' },
@@ -25,11 +25,11 @@ const facts: LogEvent[] = [
   { type: 'seeded', key: 'seeded products' },
 ]
 
-const lines = facts.map((fact, at) => buildLogLine(at + 1, 1, fact))
+const lines = events.map((event, offset) => buildLogLine(offset + 1, 1, event))
 const tux = '{"name":"Tux","price":19.5,"quantity":2}'
 const fox = '{"name":"Füchsin 🦊","price":9,"quantity":7}'
 
-function folded(count = lines.length): ProductStore {
+function createStore(count = lines.length): ProductStore {
   const products = new ProductStore()
   for (const line of lines.slice(0, count)) products.apply(createLineCursor(line))
   return products
@@ -41,87 +41,103 @@ function buildCatalog(clock = new FakeClock(), products = new ProductStore()) {
   return { clock, catalog, products, app }
 }
 
-function temporaryFolder(t: Test): string {
-  const folder = mkdtempSync(join(tmpdir(), 'bazaar-catalog-'))
-  t.teardown(() => rmSync(folder, { recursive: true }))
-  return folder
+function createTempDirectory(t: Test): string {
+  const directory = mkdtempSync(join(tmpdir(), 'bazaar-catalog-'))
+  t.teardown(() => rmSync(directory, { recursive: true }))
+  return directory
 }
 
-t.test('the fold over the log gives prices and stock', async t => {
-  const products = folded()
+t.test('applying the log yields prices and stock', async t => {
+  const products = createStore()
   t.equal(products.serializeList(), `[${tux},${fox}]`)
   t.same(products.product('Tux'), JSON.parse(tux))
   t.equal(products.product('None'), null)
   t.match(products.get('Tux'), { index: 7, quantity: 2 })
   t.equal(products.appliedIndex, 8)
   t.ok(products.isSeeded)
-  t.strictSame(products.apply(createLineCursor(lines[3] as string)), [], 'a line folded before is skipped')
+  t.strictSame(products.apply(createLineCursor(lines[3] as string)), [], 'a line that was already applied is skipped')
   t.equal(products.serializeList(), `[${tux},${fox}]`)
   t.throws(() => products.apply(createLineCursor(buildLogLine(10, 1, { type: 'noop' }))), /gap/)
   t.throws(
-    () => products.apply(createLineCursor(buildLogLine(9, 1, { ...facts[3], quantity: 3 } as LogEvent))),
+    () => products.apply(createLineCursor(buildLogLine(9, 1, { ...events[3], quantity: 3 } as LogEvent))),
     /below 0/,
   )
   t.throws(
-    () => products.apply(createLineCursor(buildLogLine(9, 1, { ...facts[3], name: 'None' } as LogEvent))),
+    () => products.apply(createLineCursor(buildLogLine(9, 1, { ...events[3], name: 'None' } as LogEvent))),
     /not a product/,
   )
   t.throws(
     () => products.apply(createLineCursor(buildLogLine(8, 2, { type: 'noop' }))),
     LogMismatchError,
-    'the last line has another content',
+    'the last line has different content',
   )
 })
 
-const order = (number: number, rest: Partial<OrderLogEvent>): LogEvent => ({
-  ...{ type: 'order', number, state: 'held', until: 5, at: 1, held: 0, expired: 0, returned: 0, key: 'k', lines: [] },
-  ...{ created: 1, ...rest },
+const orderEvent = (number: number, overrides: Partial<OrderLogEvent>): LogEvent => ({
+  type: 'order',
+  number,
+  state: 'held',
+  until: 5,
+  at: 1,
+  held: 0,
+  expired: 0,
+  returned: 0,
+  key: 'k',
+  lines: [],
+  created: 1,
+  ...overrides,
 })
 
-const fact = (name: string, quantity: number, stock: number) => ({ name, quantity, price: 9, returned: 0, stock })
+const orderLine = (name: string, quantity: number, stock: number) => ({ name, quantity, price: 9, returned: 0, stock })
 
-t.test('orders with lines change each of their products, and are counted', async t => {
-  const paid = { state: 'placed' as const, lines: [fact('Tux', 1, 0), fact('Füchsin 🦊', 5, 0)] }
-  const later: [changed: string[], fact: LogEvent][] = [
+t.test('an order changes each of its products and the unit totals', async t => {
+  const paid = { state: 'placed' as const, lines: [orderLine('Tux', 1, 0), orderLine('Füchsin 🦊', 5, 0)] }
+  const cases: [changed: string[], event: LogEvent][] = [
     [[], { type: 'format', version: 2, key: 'format 2' }],
-    [['Tux', 'Füchsin 🦊'], order(3, { held: 6, lines: [fact('Tux', 1, -1), fact('Füchsin 🦊', 5, -5)] })],
-    // What is paid lies on the shelf as what was held did, until it is packed.
-    [[], order(3, { ...paid, held: -6, key: '"', packed: false, toPack: [1, 5] })],
-    [['Tux', 'Füchsin 🦊'], order(3, { ...paid, packed: true, toPack: [-1, -5] })],
-    [['Füchsin 🦊'], order(3, { state: 'placed', returned: 2, lines: [fact('Tux', 1, 0), fact('Füchsin 🦊', 5, 2)] })],
-    [['Tux'], order(4, { held: 1, key: '\\', lines: [fact('Tux', 1, -1)] })],
-    [['Tux'], order(4, { state: 'expired', held: -1, expired: 1, key: '', lines: [fact('Tux', 1, 1)] })],
+    [
+      ['Tux', 'Füchsin 🦊'],
+      orderEvent(3, { held: 6, lines: [orderLine('Tux', 1, -1), orderLine('Füchsin 🦊', 5, -5)] }),
+    ],
+    // Paid units stay on hand, like reserved ones, until they are shipped.
+    [[], orderEvent(3, { ...paid, held: -6, key: '"', packed: false, toPack: [1, 5] })],
+    [['Tux', 'Füchsin 🦊'], orderEvent(3, { ...paid, packed: true, toPack: [-1, -5] })],
+    [
+      ['Füchsin 🦊'],
+      orderEvent(3, { state: 'placed', returned: 2, lines: [orderLine('Tux', 1, 0), orderLine('Füchsin 🦊', 5, 2)] }),
+    ],
+    [['Tux'], orderEvent(4, { held: 1, key: '\\', lines: [orderLine('Tux', 1, -1)] })],
+    [['Tux'], orderEvent(4, { state: 'expired', held: -1, expired: 1, key: '', lines: [orderLine('Tux', 1, 1)] })],
     [['Tux'], { type: 'stock', name: 'Tux', quantity: -1, reason: 'damaged', key: 'g' }],
     [['Tux'], { type: 'withdrawn', name: 'Tux', key: 'h' }],
   ]
 
-  const products = folded()
-  for (const [changed, fact] of later) {
-    const line = buildLogLine(products.appliedIndex + 1, 1, fact)
+  const products = createStore()
+  for (const [changed, event] of cases) {
+    const line = buildLogLine(products.appliedIndex + 1, 1, event)
     t.strictSame(products.apply(createLineCursor(line)), changed, line)
     for (const name of changed) t.equal(products.get(name)?.index, products.appliedIndex)
   }
 
   t.strictSame(products.units, { held: 0, expired: 1, returned: 2 })
-  t.equal(products.serializeList(), '[{"name":"Füchsin 🦊","price":9,"quantity":4}]', 'one is off sale')
+  t.equal(products.serializeList(), '[{"name":"Füchsin 🦊","price":9,"quantity":4}]', 'the inactive product is hidden')
   t.equal(products.product('Tux'), null)
   t.match(products.get('Tux'), { quantity: 0, isOffSale: true })
   t.same(products.product('Fu\u0308chsin 🦊 '), { name: 'Füchsin 🦊', price: 9, quantity: 4 }, 'by any spelling')
 
-  const again = new ProductStore()
-  t.ok(again.restore(JSON.parse(JSON.stringify(products.snapshot()))))
-  t.strictSame(again.snapshot(), products.snapshot())
-  t.equal(again.product('Tux'), null)
+  const restored = new ProductStore()
+  t.ok(restored.restore(JSON.parse(JSON.stringify(products.snapshot()))))
+  t.strictSame(restored.snapshot(), products.snapshot())
+  t.equal(restored.product('Tux'), null)
 
-  again.apply(
+  restored.apply(
     createLineCursor(buildLogLine(products.appliedIndex + 1, 1, { type: 'product', name: 'Tux', price: 1, key: 'i' })),
   )
-  t.same(again.product('Tux'), { name: 'Tux', price: 1, quantity: 0 }, 'and on sale again')
+  t.same(restored.product('Tux'), { name: 'Tux', price: 1, quantity: 0 }, 'the product is active again')
 })
 
-t.test('the list has pages, and tells what changed after an index', async t => {
-  const products = folded()
-  const add = (fact: LogEvent) => products.apply(createLineCursor(buildLogLine(products.appliedIndex + 1, 1, fact)))
+t.test('the store paginates products and lists the changes since an index', async t => {
+  const products = createStore()
+  const add = (event: LogEvent) => products.apply(createLineCursor(buildLogLine(products.appliedIndex + 1, 1, event)))
   for (const name of ['A', 'B', 'C']) add({ type: 'product', name, price: 1, quantity: 1, key: name })
   add({ type: 'withdrawn', name: 'B', key: 'off' })
 
@@ -137,7 +153,11 @@ t.test('the list has pages, and tells what changed after an index', async t => {
     ['Tux', 'Füchsin 🦊'],
     ['A', 'C'],
   ])
-  t.same(products.page('B', 1), { data: [{ name: 'C', price: 1, quantity: 1 }], next: null }, 'behind one off sale')
+  t.same(
+    products.page('B', 1),
+    { data: [{ name: 'C', price: 1, quantity: 1 }], next: null },
+    'after an inactive product',
+  )
   t.equal(products.page('Yeti', 1), null)
   t.same(products.getChangesSince(10), [
     { index: 11, name: 'C', price: 1, quantity: 1 },
@@ -146,83 +166,84 @@ t.test('the list has pages, and tells what changed after an index', async t => {
   t.strictSame(products.getChangesSince(12), [])
 })
 
-t.test('a product is found by its title where no product has that name, and only one that title', async t => {
-  const products = folded()
+t.test('a product is found by its title if the title is unique and is not a product name', async t => {
+  const products = createStore()
   let index = lines.length
 
   const put = (name: string, title?: string) => {
-    const fact: LogEvent = { type: 'product', name, price: 5, quantity: 1, ...(title && { title }), key: `${++index}` }
-    products.apply(createLineCursor(buildLogLine(index, 1, fact)))
+    const event: LogEvent = { type: 'product', name, price: 5, quantity: 1, ...(title && { title }), key: `${++index}` }
+    products.apply(createLineCursor(buildLogLine(index, 1, event)))
   }
 
-  const found = (typed: string) => products.product(typed)?.name
+  const findName = (input: string) => products.product(input)?.name
   put('TEA-1', 'Darjeeling')
-  t.equal(found('Darjeeling '), 'TEA-1')
+  t.equal(findName('Darjeeling '), 'TEA-1')
 
   put('TEA-2', 'Darjeeling')
-  t.equal(found('Darjeeling'), undefined, 'which of them is meant?')
+  t.equal(findName('Darjeeling'), undefined, 'the title is ambiguous')
   products.apply(createLineCursor(buildLogLine(++index, 1, { type: 'withdrawn', name: 'TEA-1', key: 'gone' })))
-  t.equal(found('Darjeeling'), 'TEA-2', 'the other is off sale')
+  t.equal(findName('Darjeeling'), 'TEA-2', 'the other product is inactive')
 
   put('TEA-2', 'Assam')
-  t.strictSame([found('Darjeeling'), found('Assam')], [undefined, 'TEA-2'])
+  t.strictSame([findName('Darjeeling'), findName('Assam')], [undefined, 'TEA-2'])
   put('Assam')
-  t.equal(found('Assam'), 'Assam', 'a name comes first')
+  t.equal(findName('Assam'), 'Assam', 'a name takes precedence')
 })
 
-t.test('a snapshot from before there were holds opens', async t => {
-  const { units: _, crc: __, ...content } = folded().snapshot()
+t.test('a snapshot from before reservations existed can be restored', async t => {
+  const { units: _units, crc: _crc, ...content } = createStore().snapshot()
   const products = new ProductStore()
   t.ok(products.restore({ ...content, crc: crc32(JSON.stringify(content)) }))
-  t.strictSame(products.snapshot(), folded().snapshot())
+  t.strictSame(products.snapshot(), createStore().snapshot())
 })
 
-t.test('a line with any damaged bit is refused', async t => {
+t.test('a line with any flipped bit is rejected', async t => {
   const line = lines[1] as string
-  const read = (text: string) => folded(1).apply(createLineCursor(text))
-  for (let at = 0; at < line.length; at += 1) {
+  const read = (text: string) => createStore(1).apply(createLineCursor(text))
+  for (let offset = 0; offset < line.length; offset += 1) {
     for (let bit = 0; bit < 8; bit += 1) {
-      const damaged = line.slice(0, at) + String.fromCharCode(line.charCodeAt(at) ^ (1 << bit)) + line.slice(at + 1)
-      t.throws(() => read(damaged), CorruptLineError, `bit ${bit} of byte ${at}`)
+      const corrupt =
+        line.slice(0, offset) + String.fromCharCode(line.charCodeAt(offset) ^ (1 << bit)) + line.slice(offset + 1)
+      t.throws(() => read(corrupt), CorruptLineError, `bit ${bit} of byte ${offset}`)
     }
   }
 
-  t.throws(() => read(',"crc":"00000000"}'), CorruptLineError, 'nothing, with its checksum')
+  t.throws(() => read(',"crc":"00000000"}'), CorruptLineError, 'an empty body with a valid checksum')
   t.throws(() => read(`${line.slice(0, -3)} "}`), CorruptLineError)
   t.throws(() => read(''), CorruptLineError)
   t.throws(() => read(line.slice(0, 40)), CorruptLineError)
 })
 
-t.test('a snapshot restores the same state, and a damaged one nothing', async t => {
-  const stored = JSON.parse(JSON.stringify(folded(5).snapshot()))
+t.test('a snapshot restores the same state, and a corrupt one restores nothing', async t => {
+  const stored = JSON.parse(JSON.stringify(createStore(5).snapshot()))
   const products = new ProductStore()
   t.equal(products.serializeList(), '[]')
   t.ok(products.restore(stored))
   t.not(products.serializeList(), '[]')
 
   for (const line of lines) products.apply(createLineCursor(line))
-  t.strictSame(products.snapshot(), folded().snapshot())
-  const other = new ProductStore()
-  t.notOk(other.restore({ ...stored, products: [{ ...stored.products[0], quantity: 99 }] }))
-  t.notOk(other.restore({ ...stored, appliedIndex: 4 }))
-  t.equal(other.appliedIndex, 0)
+  t.strictSame(products.snapshot(), createStore().snapshot())
+  const emptyStore = new ProductStore()
+  t.notOk(emptyStore.restore({ ...stored, products: [{ ...stored.products[0], quantity: 99 }] }))
+  t.notOk(emptyStore.restore({ ...stored, appliedIndex: 4 }))
+  t.equal(emptyStore.appliedIndex, 0)
   t.equal(products.serializeList(), `[${tux},${fox}]`)
 
   products.reset()
   t.strictSame(products.snapshot(), new ProductStore().snapshot())
   t.equal(products.serializeList(), '[]')
 
-  const { format: _, crc: __, ...content } = stored
-  const ofFirstRelease = { ...content, crc: crc32(JSON.stringify(content)) }
-  t.ok(products.restore(ofFirstRelease), 'one of the first release is not damaged')
-  t.equal(products.appliedIndex, 0, 'but the log tells more')
+  const { format: _format, crc: _crc, ...content } = stored
+  const firstReleaseSnapshot = { ...content, crc: crc32(JSON.stringify(content)) }
+  t.ok(products.restore(firstReleaseSnapshot), 'a snapshot from the first release is not corrupt')
+  t.equal(products.appliedIndex, 0, 'but it is ignored')
 })
 
-t.test('look-ups wait until the catalog has caught up, and for the index that they ask for', async t => {
+t.test('lookups wait until the catalog has caught up and has reached the requested index', async t => {
   const { clock, catalog, app } = buildCatalog()
   const early = catalog.lookup({ name: 'Tux', index: 0 })
   const earlyList = app.inject('/products')
-  const later = catalog.lookup({ name: 'Tux', index: 8 })
+  const cases = catalog.lookup({ name: 'Tux', index: 8 })
   t.equal((await app.inject('/ready')).statusCode, 503)
 
   catalog.catchUpTo({ index: 2, term: 1 })
@@ -234,13 +255,13 @@ t.test('look-ups wait until the catalog has caught up, and for the index that th
   t.match((await earlyList).body, /^\{"index":4,"data":\[/)
   t.match(
     (await app.inject('/ready')).json().error.message,
-    /still putting products into the log/,
+    /still importing products/,
     'caught up, but the shop is not set up yet',
   )
 
   catalog.apply(linesToBuffer(lines.slice(4)))
   t.equal((await app.inject('/ready')).statusCode, 200)
-  t.same(await later, { index: 8, data: JSON.parse(tux) })
+  t.same(await cases, { index: 8, data: JSON.parse(tux) })
 
   const list = await app.inject('/products?index=8')
   t.equal(list.body, `{"index":8,"data":[${tux},${fox}]}`)
@@ -261,7 +282,7 @@ t.test('look-ups wait until the catalog has caught up, and for the index that th
   await app.close()
 })
 
-t.test('a catalog is not ready before it has seen an entry of the leader’s own term', async t => {
+t.test("a catalog is not ready until it has seen an entry of the leader's own term", async t => {
   const { catalog } = buildCatalog()
   const early = catalog.lookup({ name: 'Tux', index: 0 })
   catalog.catchUpTo({ index: 3, term: 2 })
@@ -271,28 +292,28 @@ t.test('a catalog is not ready before it has seen an entry of the leader’s own
   await new Promise(resolve => setImmediate(resolve))
   catalog.catchUpTo({ index: 100, term: 2 })
   catalog.apply(linesToBuffer([buildLogLine(9, 2, { type: 'noop' })]))
-  t.ok(catalog.isReady, 'the goal does not run ahead of it')
+  t.ok(catalog.isReady, 'the catch-up target does not move')
   t.match(await early, { index: 9 })
 })
 
-t.test('a catalog that has to begin anew is not ready before it has caught up with the new log', async t => {
+t.test('after a reset, a catalog is not ready until it has caught up with the new log', async t => {
   const { catalog } = buildCatalog()
   catalog.catchUpTo({ index: 8, term: 1 })
   catalog.apply(linesToBuffer(lines))
   t.ok(catalog.isReady)
 
-  for (const goal of [null, { index: 100, term: 3 }]) {
-    if (goal !== null) catalog.catchUpTo(goal)
+  for (const target of [null, { index: 100, term: 3 }]) {
+    if (target !== null) catalog.catchUpTo(target)
     catalog.reset()
     t.notOk(catalog.isReady)
   }
 
   catalog.catchUpTo({ index: 2, term: 1 })
   catalog.apply(linesToBuffer(lines.slice(0, 2)))
-  t.ok(catalog.isReady, 'and what it waited for in the old one is forgotten')
+  t.ok(catalog.isReady, 'the target from the old log is forgotten')
 })
 
-t.test('a wait ends with 503 after its limit, and only so many wait', async t => {
+t.test('waiting lookups time out with 503, and their number is limited', async t => {
   const { clock, catalog, app } = buildCatalog()
   catalog.catchUpTo({ index: 1, term: 1 })
   catalog.apply(linesToBuffer(lines))
@@ -300,10 +321,10 @@ t.test('a wait ends with 503 after its limit, and only so many wait', async t =>
   await app.inject('/health')
   t.equal(catalog.waitingLookupCount, maxWaitingLookups)
 
-  const refused = await app.inject('/products?index=9')
-  t.match(refused.json().error, { code: 503, reason: 'OVERLOADED' })
+  const rejected = await app.inject('/products?index=9')
+  t.match(rejected.json().error, { code: 503, reason: 'OVERLOADED' })
   await t.rejects(catalog.lookup({ name: 'Tux', index: 9 }), { name: 'BazaarError', reason: 'OVERLOADED' })
-  t.equal((await catalog.lookup({ name: 'Tux', index: 8 })).index, 8, 'who needs not wait is answered')
+  t.equal((await catalog.lookup({ name: 'Tux', index: 8 })).index, 8, 'a lookup that need not wait is served')
 
   await clock.advance(lookupWaitTimeoutMs)
   for (const response of await Promise.all(waiting)) {
@@ -311,7 +332,7 @@ t.test('a wait ends with 503 after its limit, and only so many wait', async t =>
   }
 
   const [first] = await Promise.all(waiting)
-  t.equal(first?.json().error.message, 'the catalog has applied index 8; a look-up needs index 9')
+  t.equal(first?.json().error.message, 'the catalog has applied index 8; the lookup needs index 9')
   t.equal(catalog.waitingLookupCount, 0)
 
   const late = catalog.lookup({ name: 'Tux', index: 9 })
@@ -319,7 +340,7 @@ t.test('a wait ends with 503 after its limit, and only so many wait', async t =>
   await t.rejects(
     late,
     { name: 'BazaarError', reason: 'NO_QUORUM' },
-    'a catalog that stops shows nobody an older state',
+    'a catalog that is stopping never serves stale state',
   )
   await app.close()
 })
@@ -338,11 +359,11 @@ class FakeSubscriber {
   }
 
   destroy(): void {
-    this.closed = 'cut off'
+    this.closed = 'destroyed'
   }
 }
 
-t.test('the feed names each changed product once per batch, and never falls silent', async t => {
+t.test('the feed sends each changed product once per batch, and heartbeats in between', async t => {
   const { clock, catalog } = buildCatalog()
   catalog.apply(linesToBuffer(lines.slice(0, 3)))
   const subscriber = new FakeSubscriber()
@@ -363,41 +384,42 @@ t.test('the feed names each changed product once per batch, and never falls sile
   catalog.feed.unsubscribe(subscriber)
   t.equal(catalog.feed.size, 0)
   await clock.advance(changeFeedHeartbeatMs)
-  const others = [new FakeSubscriber(), new FakeSubscriber()]
-  for (const other of others) catalog.feed.subscribe(other, catalog.products)
+  const newSubscribers = [new FakeSubscriber(), new FakeSubscriber()]
+  for (const newSubscriber of newSubscribers) catalog.feed.subscribe(newSubscriber, catalog.products)
   catalog.apply(linesToBuffer([buildLogLine(9, 1, { type: 'noop' })]))
   await clock.advance(changeFeedHeartbeatMs)
-  for (const { text } of others) t.equal(text, '{"index":8}\n{"index":9}\n', 'also after nobody was there, and once')
+  for (const { text } of newSubscribers)
+    t.equal(text, '{"index":8}\n{"index":9}\n', 'heartbeats resume, without duplicates')
 })
 
-t.test('a slow subscriber is cut off, and their number is bounded', async t => {
+t.test('a slow subscriber is disconnected, and the number of subscribers is limited', async t => {
   const { clock, catalog, app } = buildCatalog()
   const subscribers = Array.from({ length: maxFeedSubscribers }, () => new FakeSubscriber())
   for (const subscriber of subscribers) catalog.feed.subscribe(subscriber, catalog.products)
   t.equal((await app.inject('/changes')).json().error.reason, 'OVERLOADED')
 
-  const [slow, other] = subscribers as [FakeSubscriber, FakeSubscriber]
+  const [slow, healthy] = subscribers as [FakeSubscriber, FakeSubscriber]
   slow.writableLength = maxFeedBufferedBytes + 1
   await clock.advance(changeFeedHeartbeatMs)
-  t.equal(slow.closed, 'cut off')
-  t.equal(other.closed, '')
+  t.equal(slow.closed, 'destroyed')
+  t.equal(healthy.closed, '')
   t.equal(catalog.feed.size, maxFeedSubscribers - 1)
 
   catalog.reset()
-  t.equal(other.closed, 'ended', 'after a reset they start anew')
+  t.equal(healthy.closed, 'ended', 'a reset ends all streams')
   await app.close()
 })
 
-t.test('the snapshot is written lazily, and a damaged one is set aside', async t => {
-  const folder = temporaryFolder(t)
-  const path = join(folder, 'catalog.json')
+t.test('the snapshot is written lazily, and a corrupt one is set aside', async t => {
+  const directory = createTempDirectory(t)
+  const path = join(directory, 'catalog.json')
   const clock = new FakeClock()
   const warnings: string[] = []
   const warn = (message: string) => void warnings.push(message)
-  const products = folded()
+  const products = createStore()
   products.reset()
 
-  const file = await SnapshotFile.open({ directory: folder, products, clock, warn })
+  const file = await SnapshotFile.open({ directory: directory, products, clock, warn })
   for (const line of lines.slice(0, 7)) products.apply(createLineCursor(line))
   file.start()
   t.notOk(existsSync(path))
@@ -408,7 +430,7 @@ t.test('the snapshot is written lazily, and a damaged one is set aside', async t
   t.equal(JSON.parse(readFileSync(path, 'utf8')).appliedIndex, 7)
 
   await file.save()
-  t.equal(JSON.parse(readFileSync(path, 'utf8')).appliedIndex, 8, 'what came meanwhile is saved the next time')
+  t.equal(JSON.parse(readFileSync(path, 'utf8')).appliedIndex, 8, 'changes made during a save are saved next time')
   for (const index of [9, 10]) {
     products.apply(createLineCursor(buildLogLine(index, 1, { type: 'noop' })))
     await clock.advance(5_000)
@@ -417,27 +439,27 @@ t.test('the snapshot is written lazily, and a damaged one is set aside', async t
 
   file.stop()
 
-  const again = new ProductStore()
-  const reopened = await SnapshotFile.open({ directory: folder, products: again, clock, warn })
-  t.strictSame(again.snapshot(), products.snapshot())
+  const restored = new ProductStore()
+  const reopened = await SnapshotFile.open({ directory: directory, products: restored, clock, warn })
+  t.strictSame(restored.snapshot(), products.snapshot())
 
   rmSync(path)
   for (const unchanged of [file, reopened]) await unchanged.save()
-  t.notOk(existsSync(path), 'what has not changed is not written')
+  t.notOk(existsSync(path), 'an unchanged store is not saved')
 
-  for (const damaged of ['{"appliedIndex":8', '[]', '{"appliedIndex":8,"products":[]}', '7']) {
-    writeFileSync(path, damaged)
+  for (const corrupt of ['{"appliedIndex":8', '[]', '{"appliedIndex":8,"products":[]}', '7']) {
+    writeFileSync(path, corrupt)
     const rebuilt = new ProductStore()
-    await SnapshotFile.open({ directory: folder, products: rebuilt, clock, warn })
+    await SnapshotFile.open({ directory: directory, products: rebuilt, clock, warn })
     t.equal(rebuilt.appliedIndex, 0)
-    t.match(warnings.pop(), /catalog.json is damaged: set aside/)
-    t.equal(readFileSync(`${path}.corrupt`, 'utf8'), damaged)
+    t.match(warnings.pop(), /catalog.json is corrupt: moved it to/)
+    t.equal(readFileSync(`${path}.corrupt`, 'utf8'), corrupt)
     t.notOk(existsSync(path))
   }
 })
 
-t.test('a full disk costs a warning, a failing one the process', async t => {
-  const folder = temporaryFolder(t)
+t.test('a full disk causes a warning, but any other disk error is thrown', async t => {
+  const directory = createTempDirectory(t)
   let code = 'ENOSPC'
   const disk: FileStorage = {
     ...localFileStorage,
@@ -449,7 +471,7 @@ t.test('a full disk costs a warning, a failing one the process', async t => {
   const warnings: string[] = []
   const products = new ProductStore()
   const file = await SnapshotFile.open({
-    directory: folder,
+    directory: directory,
     products,
     clock: new FakeClock(),
     warn: message => void warnings.push(message),

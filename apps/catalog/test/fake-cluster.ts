@@ -17,20 +17,20 @@ import { CallServer } from '@bazaar/service'
 
 const heartbeatIntervalMs = 100
 
-/** One line of the log, without its newline. */
-export function buildLogLine(index: number, term: number, fact: LogEvent): string {
-  const body = JSON.stringify({ index, term, ...fact })
+/** Builds a log line, without its newline. */
+export function buildLogLine(index: number, term: number, event: LogEvent): string {
+  const body = JSON.stringify({ index, term, ...event })
     .slice(0, -1)
     .replace(/[^\x20-\x7e]/g, character => `\\u${character.charCodeAt(0).toString(16).padStart(4, '0')}`)
   return `${body},"crc":"${crc32(body).toString(16).padStart(8, '0')}"}`
 }
 
-/** Lines as they are streamed. */
+/** Encodes lines as a replica streams them. */
 export function linesToBuffer(lines: readonly string[]): Buffer {
   return Buffer.from(lines.map(line => `${line}\n`).join(''), 'latin1')
 }
 
-/** A cursor at a line. */
+/** Creates a cursor that is positioned on the line. */
 export function createLineCursor(line: string): LineCursor {
   const cursor = new LineCursor(linesToBuffer([line]))
   cursor.next()
@@ -38,27 +38,30 @@ export function createLineCursor(line: string): LineCursor {
 }
 
 /**
- * Order replicas as the catalog sees them: real HTTP on real unix sockets around one log in memory, with a leader chosen
- * by the test and replicas that can stop, fall silent, or send what they should not.
+ * Order replicas as the catalog sees them: real HTTP on real Unix sockets, sharing one in-memory log. The test picks
+ * the leader, and can make replicas stop, go silent, or send bad data.
  */
 export class FakeCluster {
   readonly replicas: FakeReplica[]
-  /** So many of the last entries the replicas do not know to be committed. */
+  /** How many of the last entries the replicas don't yet know to be committed. */
   uncommittedCount = 0
   lines: string[] = []
   term = 0
   leader: string | null = null
-  /** Every command that was asked of the leader, in order. */
+  /** Every command that the leader has received, in order. */
   readonly receivedCommands: Command[] = []
   #products = new Map<string, { price: number; quantity: number }>()
-  #keys = new Map<string, { command: string; result: CommandResult }>()
-  #orders = 0
+  #resultsByKey = new Map<string, { command: string; result: CommandResult }>()
+  #orderCount = 0
 
-  constructor(folder: string, replicas = 3) {
-    this.replicas = Array.from({ length: replicas }, (_, at) => new FakeReplica(this, `order-${at + 1}`, folder))
+  constructor(directory: string, replicaCount = 3) {
+    this.replicas = Array.from(
+      { length: replicaCount },
+      (_, index) => new FakeReplica(this, `order-${index + 1}`, directory),
+    )
   }
 
-  /** Starts all replicas and lets the last one lead. */
+  /** Starts all replicas and makes the last one the leader. */
   async start(): Promise<this> {
     await Promise.all(this.replicas.map(replica => replica.start()))
     this.elect(this.replicas.at(-1)?.name ?? '')
@@ -69,7 +72,7 @@ export class FakeCluster {
     await Promise.all(this.replicas.map(replica => replica.stop()))
   }
 
-  /** A new term with this leader, and its first entry. */
+  /** Starts a new term with this leader, and appends the term's first entry. */
   elect(leader: string): void {
     this.leader = leader
     this.term += 1
@@ -77,51 +80,55 @@ export class FakeCluster {
   }
 
   replica(name: string | null): FakeReplica {
-    const replica = this.replicas.find(each => each.name === name)
+    const replica = this.replicas.find(candidate => candidate.name === name)
     assert(replica !== undefined, `no replica ${name}`)
     return replica
   }
 
-  /** Clients of all replicas. */
+  /** Creates a client for each replica. */
   clients(): Map<string, OrderClient> {
     return new Map(this.replicas.map(({ name, socket }) => [name, new OrderClient(socket)]))
   }
 
-  /** Commits a fact and returns its index. */
-  append(fact: LogEvent): number {
-    const index = this.lines.push(buildLogLine(this.lines.length + 1, this.term, fact))
+  /** Commits an event and returns its log index. */
+  append(event: LogEvent): number {
+    const index = this.lines.push(buildLogLine(this.lines.length + 1, this.term, event))
     for (const replica of this.replicas) replica.send()
     return index
   }
 
-  /** All replicas lose everything, as if their folders were deleted. */
+  /** Makes all replicas lose everything, as if their directories were deleted. */
   wipe(): void {
     this.lines = []
     this.#products = new Map()
-    this.#keys = new Map()
-    this.#orders = 0
+    this.#resultsByKey = new Map()
+    this.#orderCount = 0
     for (const replica of this.replicas) replica.closeStreams()
   }
 
-  /** What the real order service would do, for the commands that tests use. */
+  /** Mimics the real order service, for the commands that the tests use. */
   execute(command: Command): CommandResult {
     this.receivedCommands.push(command)
-    const known = this.#keys.get(command.key)
-    if (known !== undefined) {
-      if (known.command === JSON.stringify(command)) return known.result
+    const earlier = this.#resultsByKey.get(command.key)
+    if (earlier !== undefined) {
+      if (earlier.command === JSON.stringify(command)) return earlier.result
       return { error: { code: 422, reason: 'KEY_REUSED', message: command.key } }
     }
 
-    const before = this.lines.length
-    const result = this.#judge(command)
-    if (this.lines.length > before) this.#keys.set(command.key, { command: JSON.stringify(command), result })
+    const lengthBefore = this.lines.length
+    const result = this.#process(command)
+    if (this.lines.length > lengthBefore)
+      this.#resultsByKey.set(command.key, { command: JSON.stringify(command), result })
     return result
   }
 
-  #judge(command: Command): CommandResult {
+  #process(command: Command): CommandResult {
     if (command.type === 'seeded') return { index: this.append(command) }
 
-    assert(command.type !== 'order' && command.type !== 'change' && command.type !== 'withdraw', 'no catalog asks that')
+    assert(
+      command.type !== 'order' && command.type !== 'change' && command.type !== 'withdraw',
+      'a catalog never sends this',
+    )
     const { name } = command
     const product = this.#products.get(name)
     if (command.type === 'product') {
@@ -139,9 +146,9 @@ export class FakeCluster {
     const { quantity, key } = command
     if (command.type === 'buy' || command.type === 'sell') {
       product.quantity += command.type === 'buy' ? -quantity : quantity
-      this.#orders += 1
+      this.#orderCount += 1
       return {
-        index: this.append({ type: command.type, number: this.#orders, name, quantity, price: product.price, key }),
+        index: this.append({ type: command.type, number: this.#orderCount, name, quantity, price: product.price, key }),
       }
     }
     if (command.type === 'restock' && product.quantity > 0) return { index: this.lines.length }
@@ -150,7 +157,7 @@ export class FakeCluster {
     return { index: this.append({ type: 'stock', name, quantity, key }) }
   }
 
-  /** Buys one unit at the leader; the index that a look-up must have applied to show it. */
+  /** Buys one unit, and returns the log index that a lookup must wait for to see the purchase. */
   buy(name: string, key = `buy-${this.lines.length}`): number {
     const result = this.execute({ type: 'buy', key, name, quantity: 1 })
     assert(result.error === undefined, result.error?.message)
@@ -158,28 +165,28 @@ export class FakeCluster {
   }
 }
 
-/** One replica. Change its fields to make it behave badly. */
+/** One replica. Set its fields to make it misbehave. */
 export class FakeReplica {
   readonly name: string
   readonly socket: string
-  /** As if stopped by SIGSTOP: connections open, nothing is answered. */
+  /** Simulates SIGSTOP: connections open, but nothing responds. */
   isPaused = false
-  /** Bytes per write of the stream; 0 writes lines as a whole. */
+  /** Bytes per write to the stream. 0 writes whole lines. */
   chunkBytes = 0
   shouldEndStreamsImmediately = false
-  /** What this replica sends instead of a line. */
+  /** Transforms each line before this replica sends it. */
   mangle: (line: string) => string = line => line
-  /** How often its log was asked for, and after which index. */
+  /** The `after` index of each request for this replica's log. */
   readonly requestedAfterIndexes: number[] = []
   readonly #cluster: FakeCluster
   readonly #streams = new Map<ServerResponse, number>()
   readonly #connections = new Set<Socket>()
   #server: Server | null = null
 
-  constructor(cluster: FakeCluster, name: string, folder: string) {
+  constructor(cluster: FakeCluster, name: string, directory: string) {
     this.#cluster = cluster
     this.name = name
-    this.socket = socketPath(folder, name)
+    this.socket = socketPath(directory, name)
   }
 
   get streamCount(): number {
@@ -187,7 +194,7 @@ export class FakeReplica {
   }
 
   async start(): Promise<void> {
-    const server = createServer((request, response) => this.#answer(request, response))
+    const server = createServer((request, response) => this.#handleRequest(request, response))
     server.on('connection', connection => {
       this.#connections.add(connection)
       connection.on('close', () => this.#connections.delete(connection))
@@ -196,12 +203,12 @@ export class FakeReplica {
     const execute = async (commands: unknown) => this.#execute(commands as Command[])
     new CallServer(server, [{ kind: commandEndpoint, execute }], assert.ifError)
     await new Promise<void>(resolve => server.listen(this.socket, resolve))
-    const heartbeat = setInterval(() => this.#toAll('\n'), heartbeatIntervalMs)
+    const heartbeat = setInterval(() => this.#broadcast('\n'), heartbeatIntervalMs)
     server.on('close', () => clearInterval(heartbeat))
     this.#server = server
   }
 
-  /** Stops answering and closes everything, as SIGKILL does. */
+  /** Stops responding and closes everything, as SIGKILL does. */
   async stop(): Promise<void> {
     const server = this.#server
     if (server === null) return
@@ -212,28 +219,28 @@ export class FakeReplica {
     await new Promise(resolve => server.close(resolve))
   }
 
-  /** Cuts its streams. */
   closeStreams(): void {
     for (const response of this.#streams.keys()) response.destroy()
     this.#streams.clear()
   }
 
-  /** Sends what is committed and not sent yet. */
+  /** Sends the committed lines that each stream has not received yet. */
   send(): void {
     if (this.isPaused) return
-    for (const [response, sent] of this.#streams) {
-      const lines = this.#cluster.lines.slice(sent).map(line => `${this.mangle(line)}\n`)
-      this.#streams.set(response, Math.max(sent, this.#cluster.lines.length))
+    for (const [response, sentCount] of this.#streams) {
+      const lines = this.#cluster.lines.slice(sentCount).map(line => `${this.mangle(line)}\n`)
+      this.#streams.set(response, Math.max(sentCount, this.#cluster.lines.length))
       this.#write(response, lines.join(''))
     }
   }
 
   #write(response: ServerResponse, text: string): void {
-    const step = this.chunkBytes || text.length || 1
-    for (let at = 0; at < text.length; at += step) response.write(text.slice(at, at + step))
+    const chunkSize = this.chunkBytes || text.length || 1
+    for (let offset = 0; offset < text.length; offset += chunkSize)
+      response.write(text.slice(offset, offset + chunkSize))
   }
 
-  #toAll(text: string): void {
+  #broadcast(text: string): void {
     if (this.isPaused) return
     for (const response of this.#streams.keys()) response.write(text)
   }
@@ -241,18 +248,18 @@ export class FakeReplica {
   #execute(commands: Command[]): CommandResult[] | Promise<never> {
     if (this.isPaused) return new Promise(() => undefined)
     const { leader } = this.#cluster
-    if (leader !== this.name) throw new BazaarError('NOT_LEADER', 'not me', leader)
+    if (leader !== this.name) throw new BazaarError('NOT_LEADER', 'not the leader', leader)
     return commands.map(command => this.#cluster.execute(command))
   }
 
-  #answer(request: IncomingMessage, response: ServerResponse): void {
+  #handleRequest(request: IncomingMessage, response: ServerResponse): void {
     if (this.isPaused) return
     const url = new URL(request.url ?? '', 'http://replica')
-    if (url.pathname === '/log') this.#follow(response, Number(url.searchParams.get('after')))
+    if (url.pathname === '/log') this.#streamLog(response, Number(url.searchParams.get('after')))
     else response.writeHead(200, { 'content-type': 'application/json' }).end(JSON.stringify(this.#status()))
   }
 
-  #follow(response: ServerResponse, after: number): void {
+  #streamLog(response: ServerResponse, after: number): void {
     this.requestedAfterIndexes.push(after)
     response.writeHead(200)
     response.flushHeaders()

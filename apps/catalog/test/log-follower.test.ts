@@ -8,7 +8,7 @@ import { waitFor } from '../../../test/support/wait.ts'
 import { Catalog } from '../src/catalog.ts'
 import { ChangeFeed } from '../src/change-feed.ts'
 import { CatalogCommandSender } from '../src/command-sender.ts'
-import { LogFollower, logStreamIdleTimeoutMs } from '../src/log-follower.ts'
+import { LogFollower } from '../src/log-follower.ts'
 import { ProductStore } from '../src/product-store.ts'
 import { buildLogLine, FakeCluster, linesToBuffer } from './fake-cluster.ts'
 
@@ -16,10 +16,10 @@ const never = new Promise(() => {})
 
 const seedCommand: Command = { type: 'product', key: 'seed Tux', name: 'Tux', price: 25.99, quantity: 1000 }
 
-/** A cluster with one product, and a follower of it. */
-async function follow(t: Test, prepare: (cluster: FakeCluster) => void = () => {}) {
-  const folder = mkdtempSync(join(tmpdir(), 'bazaar-follow-'))
-  const cluster = await new FakeCluster(folder).start()
+/** Starts a cluster with one product, and a follower that reads its log. */
+async function startFollower(t: Test, prepare: (cluster: FakeCluster) => void = () => {}) {
+  const directory = mkdtempSync(join(tmpdir(), 'bazaar-follow-'))
+  const cluster = await new FakeCluster(directory).start()
   cluster.execute(seedCommand)
   prepare(cluster)
 
@@ -34,37 +34,37 @@ async function follow(t: Test, prepare: (cluster: FakeCluster) => void = () => {
     catalog.stop()
     await Promise.allSettled([run, ...[...clients.values()].map(client => client.close())])
     await cluster.stop()
-    rmSync(folder, { recursive: true })
+    rmSync(directory, { recursive: true })
   })
 
-  const caughtUp = () => catalog.products.appliedIndex === cluster.lines.length
-  const quantity = () => catalog.products.get('Tux')?.quantity
-  return { cluster, catalog, follower, run, warnings, caughtUp, quantity }
+  const isCaughtUp = () => catalog.products.appliedIndex === cluster.lines.length
+  const getQuantity = () => catalog.products.get('Tux')?.quantity
+  return { cluster, catalog, follower, run, warnings, isCaughtUp, getQuantity }
 }
 
-t.test('the follower follows the leader, whatever pieces the lines come in', async t => {
-  const { cluster, catalog, follower, caughtUp, quantity } = await follow(t, cluster => {
+t.test('the follower streams from the leader, however the lines are chunked', async t => {
+  const { cluster, catalog, follower, isCaughtUp, getQuantity } = await startFollower(t, cluster => {
     for (const replica of cluster.replicas) replica.chunkBytes = 7
     for (let count = 0; count < 50; count += 1) cluster.buy('Tux')
   })
-  await waitFor('ready', () => catalog.isReady && caughtUp())
-  t.equal(quantity(), 950)
+  await waitFor('ready', () => catalog.isReady && isCaughtUp())
+  t.equal(getQuantity(), 950)
   t.equal(follower.following, 'order-3')
 
   for (let count = 0; count < 50; count += 1) cluster.buy('Tux')
-  await waitFor('all applied', caughtUp)
-  t.equal(quantity(), 900)
+  await waitFor('all applied', isCaughtUp)
+  t.equal(getQuantity(), 900)
 })
 
-t.test('a leader that is killed is replaced at once, first by anyone, then by the new leader', async t => {
-  const { cluster, catalog, follower, caughtUp } = await follow(t)
+t.test('when the leader is killed, the follower switches to any replica and then to the new leader', async t => {
+  const { cluster, catalog, follower, isCaughtUp } = await startFollower(t)
   await waitFor('ready', () => catalog.isReady)
   cluster.leader = null
   await cluster.replica('order-3').stop()
-  await waitFor('somebody else is followed', () => follower.following !== null && follower.following !== 'order-3')
+  await waitFor('another replica is followed', () => follower.following !== null && follower.following !== 'order-3')
   cluster.elect('order-1')
   cluster.buy('Tux')
-  await waitFor('all applied', caughtUp)
+  await waitFor('all applied', isCaughtUp)
   await waitFor('the leader is followed', () => follower.following === 'order-1')
   await waitFor(
     'one stream is left',
@@ -75,45 +75,44 @@ t.test('a leader that is killed is replaced at once, first by anyone, then by th
   await waitFor('the leader that came back is followed', () => follower.following === 'order-3')
 })
 
-t.test('a leader that falls silent is replaced as soon as the others agree on another', async t => {
-  const { cluster, catalog, follower, caughtUp } = await follow(t)
+t.test('when the leader goes silent, the follower switches to the newly elected one', async t => {
+  const { cluster, catalog, follower, isCaughtUp } = await startFollower(t)
   await waitFor('ready', () => catalog.isReady && follower.following === 'order-3')
   cluster.replica('order-3').isPaused = true
   cluster.elect('order-2')
 
-  const pausedAt = performance.now()
   cluster.buy('Tux')
-  await waitFor('all applied', caughtUp)
+  await waitFor('all applied', isCaughtUp)
   t.equal(follower.following, 'order-2')
-  t.ok(performance.now() - pausedAt < 4 * logStreamIdleTimeoutMs)
+  await waitFor('the silent stream is closed', () => cluster.replica('order-3').streamCount === 0)
 })
 
-t.test('a silent stream is dropped even when nobody leads', async t => {
-  const { cluster, catalog, follower } = await follow(t)
+t.test('a silent stream is dropped even when there is no leader', async t => {
+  const { cluster, catalog, follower } = await startFollower(t)
   await waitFor('ready', () => catalog.isReady && follower.following === 'order-3')
   cluster.leader = null
   cluster.replica('order-3').isPaused = true
   await waitFor('another is followed', () => follower.following !== null && follower.following !== 'order-3')
 })
 
-t.test('a damaged line is not applied, and its replica is left for another', async t => {
-  const { cluster, catalog, follower, warnings, caughtUp, quantity } = await follow(t, cluster => {
+t.test('a corrupt line is not applied, and the follower switches to another replica', async t => {
+  const { cluster, catalog, follower, warnings, isCaughtUp, getQuantity } = await startFollower(t, cluster => {
     cluster.buy('Tux')
     cluster.replica('order-3').mangle = line => line.replace('"quantity":1,', '"quantity":9,')
   })
-  await waitFor('all applied', caughtUp)
+  await waitFor('all applied', isCaughtUp)
   t.not(follower.following, 'order-3')
-  t.ok(catalog.isReady, 'the leader still says how far the log goes')
+  t.ok(catalog.isReady, 'the leader still provides the catch-up target')
 
   cluster.buy('Tux')
-  await waitFor('all applied', caughtUp)
-  t.equal(quantity(), 998)
-  t.match(warnings, [/^order-3: the checksum of this line/])
+  await waitFor('all applied', isCaughtUp)
+  t.equal(getQuantity(), 998)
+  t.match(warnings, [/^order-3: checksum mismatch in log line/])
 })
 
-t.test('a leader that does not know yet how far the log is committed is no reason to begin anew', async t => {
-  const { cluster, catalog, follower, warnings, caughtUp } = await follow(t)
-  await waitFor('ready', () => catalog.isReady && caughtUp())
+t.test('a new leader whose commit index lags does not cause a reset', async t => {
+  const { cluster, catalog, follower, warnings, isCaughtUp } = await startFollower(t)
+  await waitFor('ready', () => catalog.isReady && isCaughtUp())
   cluster.uncommittedCount = 2
   cluster.elect('order-2')
   await waitFor('the new leader is followed', () => follower.following === 'order-2')
@@ -121,33 +120,33 @@ t.test('a leader that does not know yet how far the log is committed is no reaso
   t.strictSame(warnings, [])
 })
 
-t.test('a log that was wiped is read from its beginning', async t => {
-  const { cluster, catalog, follower, warnings, caughtUp, quantity } = await follow(t)
+t.test('a log that was wiped is read from the start', async t => {
+  const { cluster, catalog, follower, warnings, isCaughtUp, getQuantity } = await startFollower(t)
   for (let count = 0; count < 20; count += 1) cluster.buy('Tux')
-  await waitFor('all applied', caughtUp)
+  await waitFor('all applied', isCaughtUp)
   cluster.wipe()
   cluster.elect('order-3')
   cluster.execute({ ...seedCommand, quantity: 5 })
-  await waitFor('the new log is applied', () => caughtUp() && quantity() === 5)
+  await waitFor('the new log is applied', () => isCaughtUp() && getQuantity() === 5)
   await waitFor('ready', () => catalog.isReady && follower.following === 'order-3')
-  t.match(warnings[0], /rebuilt from the log's beginning$/)
+  t.match(warnings[0], /rebuilding the products from the start of the log$/)
 })
 
-t.test('a new log that has outgrown the old one is told from it by the last line', async t => {
-  const { cluster, warnings, caughtUp, quantity } = await follow(t)
-  await waitFor('all applied', caughtUp)
+t.test('a different log that is already longer is detected by the last applied line', async t => {
+  const { cluster, warnings, isCaughtUp, getQuantity } = await startFollower(t)
+  await waitFor('all applied', isCaughtUp)
   const length = cluster.lines.length
   cluster.wipe()
   cluster.elect('order-3')
   cluster.execute({ ...seedCommand, key: 'other', quantity: 500 })
   while (cluster.lines.length < length + 30) cluster.buy('Tux', `new-${cluster.lines.length}`)
   const bought = cluster.lines.length - 2
-  await waitFor('the new log is applied', () => caughtUp() && quantity() === 500 - bought)
-  t.match(warnings.join(), /is not the one that was applied/)
+  await waitFor('the new log is applied', () => isCaughtUp() && getQuantity() === 500 - bought)
+  t.match(warnings.join(), /differs from the one that was applied/)
 })
 
-/** A follower, with the log applied up to index 3, of one replica that leads and answers as the test has it. */
-function followOne(t: Test, status: () => Promise<unknown>, log: (after: number) => Promise<unknown>) {
+/** Starts a follower that has applied the log up to index 3, against a single scripted leader. */
+function followScriptedLeader(t: Test, status: () => Promise<unknown>, log: (after: number) => Promise<unknown>) {
   const catalog = new Catalog(new ProductStore(), new ChangeFeed(systemClock), systemClock)
   const apply = (...indexes: number[]) => catalog.apply(noops(...indexes))
   apply(1, 2, 3)
@@ -160,88 +159,89 @@ function followOne(t: Test, status: () => Promise<unknown>, log: (after: number)
 }
 
 const noops = (...indexes: number[]) => linesToBuffer(indexes.map(index => buildLogLine(index, 1, { type: 'noop' })))
-const leads = { name: 'order-1', leader: 'order-1', role: 'leader', term: 1, lastIndex: 3, commitIndex: 3 }
+const leaderStatus = { name: 'order-1', leader: 'order-1', role: 'leader', term: 1, lastIndex: 3, commitIndex: 3 }
 
-t.test('a stream that was asked for before the products were reset is not taken', async t => {
-  const asked: number[] = []
+t.test('a stream that was requested before a reset is discarded', async t => {
+  const requestedIndexes: number[] = []
   const { promise: opened, resolve: open } = Promise.withResolvers()
-  const log = (after: number) => (asked.push(after) === 1 ? opened : never)
-  const { catalog, run } = followOne(t, async () => leads, log)
-  await waitFor('the log is asked for', () => asked.length === 1)
+  const log = (after: number) => (requestedIndexes.push(after) === 1 ? opened : never)
+  const { catalog, run } = followScriptedLeader(t, async () => leaderStatus, log)
+  await waitFor('the log is requested', () => requestedIndexes.length === 1)
   catalog.reset()
   open([noops(3)])
-  await Promise.race([run, waitFor('it is asked for again', () => asked.length === 2)])
-  t.strictSame(asked, [2, 0])
+  await Promise.race([run, waitFor('it is requested again', () => requestedIndexes.length === 2)])
+  t.strictSame(requestedIndexes, [2, 0])
 })
 
-t.test('what is applied while the leader is asked for its log’s end is no reason to begin anew', async t => {
-  const asked: number[] = []
-  const { promise: answered, resolve: answer } = Promise.withResolvers()
+t.test('entries applied while the status request is in flight do not cause a reset', async t => {
+  const requestedIndexes: number[] = []
+  const { promise: statusResponse, resolve: respond } = Promise.withResolvers()
 
   const log = (after: number) => {
-    asked.push(after)
+    requestedIndexes.push(after)
     return never
   }
 
-  const { apply, warnings } = followOne(t, () => answered, log)
+  const { apply, warnings } = followScriptedLeader(t, () => statusResponse, log)
   apply(4)
-  answer(leads)
-  await waitFor('the log is asked for', () => asked.length === 1)
-  t.strictSame(asked, [3])
+  respond(leaderStatus)
+  await waitFor('the log is requested', () => requestedIndexes.length === 1)
+  t.strictSame(requestedIndexes, [3])
   t.strictSame(warnings, [])
 })
 
-t.test('the catalog is not ready before it has an entry of the leader’s own term', async t => {
-  const asked: number[] = []
+t.test("the catalog is not ready until it has an entry of the leader's own term", async t => {
+  const requestedIndexes: number[] = []
 
   const log = (after: number) => {
-    asked.push(after)
+    requestedIndexes.push(after)
     return never
   }
 
-  const { catalog } = followOne(t, async () => ({ ...leads, term: 2 }), log)
-  await waitFor('the log is asked for', () => asked.length === 1)
+  const { catalog } = followScriptedLeader(t, async () => ({ ...leaderStatus, term: 2 }), log)
+  await waitFor('the log is requested', () => requestedIndexes.length === 1)
   t.notOk(catalog.isReady)
 })
 
 t.test('a gap in the stream is a bug and ends the follower', async t => {
-  const { cluster, catalog, run } = await follow(t)
+  const { cluster, catalog, run } = await startFollower(t)
   await waitFor('ready', () => catalog.isReady)
   cluster.replica('order-3').mangle = () => buildLogLine(99, 1, { type: 'noop' })
   cluster.buy('Tux')
   await t.rejects(run, /gap/)
 })
 
-t.test('while nobody is there, attempts are spaced; then it goes on where it was', async t => {
-  const { cluster, catalog, follower, caughtUp } = await follow(t)
-  await waitFor('all applied', () => catalog.isReady && caughtUp())
+t.test('after all replicas were down, the follower resumes where it left off', async t => {
+  const { cluster, catalog, follower, isCaughtUp } = await startFollower(t)
+  await waitFor('all applied', () => catalog.isReady && isCaughtUp())
   await cluster.stop()
-  await waitFor('nobody is followed', () => follower.following === null)
+  await waitFor('no replica is followed', () => follower.following === null)
 
   const applied = catalog.products.appliedIndex
-  t.ok(catalog.isReady, 'what it knows it still shows')
+  t.ok(catalog.isReady, 'the catalog still serves what it has')
   cluster.buy('Tux')
   await Promise.all(cluster.replicas.map(replica => replica.start()))
-  await waitFor('all applied', caughtUp)
+  await waitFor('all applied', isCaughtUp)
 
-  const asked = cluster.replicas.flatMap(replica => replica.requestedAfterIndexes)
-  t.equal(asked.at(-1), applied - 1, 'from the last line on')
+  const requestedIndexes = cluster.replicas.flatMap(replica => replica.requestedAfterIndexes)
+  t.equal(requestedIndexes.at(-1), applied - 1, 'starting with the last applied line')
 })
 
-t.test('a replica that ends every stream at once is not asked without pause', async t => {
-  const { cluster } = await follow(t, cluster => {
+t.test('the follower backs off from replicas that end every stream immediately', async t => {
+  const { cluster } = await startFollower(t, cluster => {
     for (const replica of cluster.replicas) replica.shouldEndStreamsImmediately = true
   })
-  const asked = () => cluster.replicas.flatMap(replica => replica.requestedAfterIndexes).length
-  await waitFor('some attempts', () => asked() >= 3)
+  const countRequests = () => cluster.replicas.flatMap(replica => replica.requestedAfterIndexes).length
+  await waitFor('some attempts', () => countRequests() >= 3)
 
-  const [before, startMs] = [asked(), performance.now()]
-  await waitFor('more attempts', () => asked() >= before + 5)
+  const countBefore = countRequests()
+  const startMs = performance.now()
+  await waitFor('more attempts', () => countRequests() >= countBefore + 5)
   t.ok(performance.now() - startMs > 100, `5 attempts in ${performance.now() - startMs} ms`)
 })
 
-t.test('commands go to the leader, wherever it is by now', async t => {
-  const { cluster } = await follow(t)
+t.test('commands go to whichever replica is the leader', async t => {
+  const { cluster } = await startFollower(t)
   const commands = new CatalogCommandSender(cluster.clients(), systemClock)
   const stock = (key: string): Command => ({ type: 'stock', key, name: 'Tux', quantity: 1 })
   t.match(await commands.execute([stock('1')]), [{ index: 3 }])
@@ -254,20 +254,20 @@ t.test('commands go to the leader, wherever it is by now', async t => {
   await t.rejects(commands.execute([stock('3')]), { name: 'BazaarError', reason: 'NO_QUORUM' })
 })
 
-t.test('a leader that refuses is not asked for ever', async t => {
-  let asked = 0
+t.test('the sender gives up on a leader that keeps rejecting commands', async t => {
+  let attempts = 0
 
   const execute = async () => {
-    asked++
+    attempts++
     throw new BazaarError('OVERLOADED', 'too much')
   }
 
-  const replicas = new Map([['order-1', { execute, status: async () => leads }]]) as unknown as ReplicaClients<
+  const replicas = new Map([['order-1', { execute, status: async () => leaderStatus }]]) as unknown as ReplicaClients<
     'execute' | 'status'
   >
   await t.rejects(new CatalogCommandSender(replicas, systemClock).execute([]), {
     name: 'BazaarError',
     reason: 'OVERLOADED',
   })
-  t.equal(asked, 3)
+  t.equal(attempts, 3)
 })

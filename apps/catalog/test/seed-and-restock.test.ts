@@ -32,91 +32,91 @@ function buildCatalog() {
   return { clock, catalog: new Catalog(new ProductStore(), new ChangeFeed(clock), clock) }
 }
 
-/** Stands for the order service; each answer of the script is an error to throw, or the results. */
+/** Mocks the order service. `script` either returns the results or throws. */
 function scriptedCommands(script: (commands: readonly Command[]) => CommandResult[]) {
-  const asked: Command[] = []
+  const received: Command[] = []
   return {
-    asked,
+    received,
     async execute(commands: readonly Command[]): Promise<CommandResult[]> {
-      asked.push(...commands)
+      received.push(...commands)
       return script(commands)
     },
   }
 }
 
-t.test('restocking asks for every empty product at each interval, with a key for each time it ran out', async t => {
+t.test('every sold-out product is restocked at each interval, with one key per sellout', async t => {
   const { clock, catalog } = buildCatalog()
-  let fails = true
+  let shouldFail = true
   const commands = scriptedCommands(batch => {
-    if (fails) throw new ConnectionError('nobody there')
+    if (shouldFail) throw new ConnectionError('connection refused')
     return batch.map(() => ({ index: 1 }))
   })
   const levels: Record<string, number> = { Tux: 5, 'Füchsin 🦊': 0 }
-  const levelOf = ({ name }: { name: string }) => levels[name] ?? 0
-  const stop = startRestocking({ catalog, commands, clock, intervalMs: 1000, policy: levelOf })
+  const policy = ({ name }: { name: string }) => levels[name] ?? 0
+  const stop = startRestocking({ catalog, commands, clock, intervalMs: 1000, policy: policy })
   catalog.apply(linesToBuffer(lines))
   await clock.advance(1000)
-  t.strictSame(commands.asked, [], 'not before it has caught up')
+  t.strictSame(commands.received, [], 'not before the catalog has caught up')
 
   catalog.catchUpTo({ index: 1, term: 1 })
   for (const _ of [1, 2]) {
     await clock.advance(1000)
     const command = { type: 'restock', key: 'restock:3 Tux', name: 'Tux', quantity: 5 }
-    t.strictSame(commands.asked.splice(0), [command], 'the same emptiness has the same key')
-    fails = false
+    t.strictSame(commands.received.splice(0), [command], 'the same sellout has the same key')
+    shouldFail = false
   }
 
   catalog.apply(linesToBuffer([buildLogLine(4, 1, { type: 'stock', name: 'Tux', quantity: 5, key: 'restock:3 Tux' })]))
   await clock.advance(1000)
-  t.strictSame(commands.asked, [])
+  t.strictSame(commands.received, [])
 
-  const gone: LogEvent[] = [
+  const removalEvents: LogEvent[] = [
     { type: 'stock', name: 'Tux', quantity: -5, key: 'damaged' },
     { type: 'withdrawn', name: 'Tux', key: 'off' },
   ]
-  catalog.apply(linesToBuffer(gone.map((fact, at) => buildLogLine(5 + at, 1, fact))))
+  catalog.apply(linesToBuffer(removalEvents.map((event, index) => buildLogLine(5 + index, 1, event))))
   await clock.advance(1000)
-  t.strictSame(commands.asked, [], 'what is off sale stays as it is')
+  t.strictSame(commands.received, [], 'an inactive product is not restocked')
 
   stop()
   await clock.advance(5000)
 })
 
-t.test('a product is brought back to what it began with, or to the usual where that was none', async t => {
-  const levelOf = restockAllPolicy(
-    ['Tux', 'Fox'].map((name, at) => ({ name, price: 1, quantity: at * 5 })),
+t.test('a product is restocked to its initial quantity, or to the default if it had none', async t => {
+  const policy = restockAllPolicy(
+    ['Tux', 'Fox'].map((name, index) => ({ name, price: 1, quantity: index * 5 })),
     100,
   )
   const product = { price: 1, quantity: 0, index: 1, listed: null }
   t.strictSame(
-    ['Tux', 'Fox', 'Yak'].map(name => levelOf({ ...product, name })),
+    ['Tux', 'Fox', 'Yak'].map(name => policy({ ...product, name })),
     [100, 5, 100],
   )
 })
 
-t.test('while one round of restocking is under way, the next is left out', async t => {
+t.test('a restocking round is skipped while the previous one is still running', async t => {
   const { clock, catalog } = buildCatalog()
   catalog.apply(linesToBuffer(lines))
   catalog.catchUpTo({ index: 1, term: 1 })
-  const { promise: answered, resolve: answer } = Promise.withResolvers<CommandResult[]>()
+  const { promise: response, resolve: respond } = Promise.withResolvers<CommandResult[]>()
   let rounds = 0
 
   const execute = () => {
     rounds++
-    return answered
+    return response
   }
 
   const stop = startRestocking({ catalog, commands: { execute }, clock, intervalMs: 1000, policy: () => 5 })
   await clock.advance(3000)
   t.equal(rounds, 1)
 
-  answer([])
+  respond([])
   await clock.advance(1000)
   t.equal(rounds, 2)
   stop()
 })
 
-t.test('a key is printable ASCII of bounded length, whatever the name, and none that a client could send', async t => {
+t.test('a command key is printable ASCII of bounded length, and never one that a client could send', async t => {
   t.equal(buildCommandKey('seed', 'Tux'), 'seed Tux')
   t.equal(buildCommandKey('seed', 'a b'), 'seed a%20b')
   const long = buildCommandKey('seed', '🦊'.repeat(64))
@@ -124,23 +124,29 @@ t.test('a key is printable ASCII of bounded length, whatever the name, and none 
   t.not(long, buildCommandKey('seed', '🐻'.repeat(64)))
 })
 
-t.test('seeding goes on until it is done, and does not mind that another catalog did a part', async t => {
+t.test('seeding retries until it is done, even if another catalog has done part of it', async t => {
   const { clock, catalog } = buildCatalog()
-  const done = { error: { code: 422, reason: 'KEY_REUSED', message: '' } } as const
-  const refused = { error: { code: 503, reason: 'OVERLOADED', message: '' } } as const
-  const script: CommandResult[][] = [[done, refused], [done, done], [refused], [done, done], [{ index: 1 }]]
+  const keyReused = { error: { code: 422, reason: 'KEY_REUSED', message: '' } } as const
+  const overloaded = { error: { code: 503, reason: 'OVERLOADED', message: '' } } as const
+  const script: CommandResult[][] = [
+    [keyReused, overloaded],
+    [keyReused, keyReused],
+    [overloaded],
+    [keyReused, keyReused],
+    [{ index: 1 }],
+  ]
   let round = 0
   const commands = scriptedCommands(() => {
     const results = script[round - 1]
     round += 1
-    if (results === undefined) throw new ConnectionError('nobody there')
+    if (results === undefined) throw new ConnectionError('connection refused')
     return results
   })
 
-  const first = ['Tux', 'Fox'].map(name => ({ name, price: 1, quantity: 2 }))
-  const seed = new ProductSeeder({ catalog, commands, clock, products: first })
-  const running = seed.run()
-  void seed.run()
+  const initialProducts = ['Tux', 'Fox'].map(name => ({ name, price: 1, quantity: 2 }))
+  const seeder = new ProductSeeder({ catalog, commands, clock, products: initialProducts })
+  const running = seeder.run()
+  void seeder.run()
 
   for (let waits = 0; waits < 3; waits += 1) {
     await clock.advance(1000)
@@ -149,40 +155,40 @@ t.test('seeding goes on until it is done, and does not mind that another catalog
   await running
   const products = ['Tux', 'Fox'].map(name => ({ type: 'product', key: `seed ${name}`, name, price: 1, quantity: 2 }))
   const seeded = { type: 'seeded', key: 'seeded products' }
-  t.strictSame(commands.asked.splice(0), [...products, ...products, ...products, seeded, ...products, seeded])
+  t.strictSame(commands.received.splice(0), [...products, ...products, ...products, seeded, ...products, seeded])
 
   catalog.apply(linesToBuffer([buildLogLine(1, 1, { type: 'seeded', key: 'seeded products' })]))
-  await seed.run()
-  t.strictSame(commands.asked, [], 'a seeded log is left alone')
+  await seeder.run()
+  t.strictSame(commands.received, [], 'a seeded log is left alone')
 
   catalog.reset()
   round = 4
-  await seed.run()
-  t.strictSame(commands.asked, [...products, seeded], 'and a new one is seeded')
+  await seeder.run()
+  t.strictSame(commands.received, [...products, seeded], 'and a new one is seeded')
 })
 
-t.test('however long nobody is there, seeding is tried again every second, until it is stopped', async t => {
+t.test('while the replicas are unreachable, seeding retries every second until it is stopped', async t => {
   const { clock, catalog } = buildCatalog()
   let attempts = 0
 
   const execute = async () => {
-    // Without a limit a fault would go on for ever.
+    // Without this limit, a bug could make the test loop forever.
     if (attempts++ > 100) throw new Error('too many attempts')
-    throw new ConnectionError('nobody there')
+    throw new ConnectionError('connection refused')
   }
 
-  const seed = new ProductSeeder({ catalog, commands: { execute }, clock, products: [] })
-  const running = seed.run()
+  const seeder = new ProductSeeder({ catalog, commands: { execute }, clock, products: [] })
+  const running = seeder.run()
   await clock.advance(60_000)
   t.ok(attempts > 55 && attempts < 70, `${attempts} attempts in a minute`)
 
-  seed.stop()
+  seeder.stop()
   await running
 })
 
-t.test('more products than a request takes are seeded and restocked in several', async t => {
+t.test('products that do not fit into one request are seeded and restocked in several', async t => {
   const { clock, catalog } = buildCatalog()
-  const names = Array.from({ length: maxCommandsPerRequest + 1 }, (_, at) => `product-${at}`)
+  const names = Array.from({ length: maxCommandsPerRequest + 1 }, (_, index) => `product-${index}`)
   const sent: (string | undefined)[][] = []
 
   const execute = async (commands: readonly Command[]) => {
@@ -190,13 +196,15 @@ t.test('more products than a request takes are seeded and restocked in several',
     return commands.map(() => ({ index: 1 }))
   }
 
-  const inTwo = [names.slice(0, -1), names.slice(-1)]
+  const expectedBatches = [names.slice(0, -1), names.slice(-1)]
   const initial = names.map(name => ({ name, price: 1, quantity: 2 }))
   await new ProductSeeder({ catalog, commands: { execute }, clock, products: initial }).run()
-  t.strictSame(sent.splice(0), [...inTwo, [undefined]])
+  t.strictSame(sent.splice(0), [...expectedBatches, [undefined]])
 
   catalog.apply(
-    linesToBuffer(names.map((name, at) => buildLogLine(at + 1, 1, { type: 'product', name, price: 1, key: name }))),
+    linesToBuffer(
+      names.map((name, index) => buildLogLine(index + 1, 1, { type: 'product', name, price: 1, key: name })),
+    ),
   )
   catalog.catchUpTo({ index: 1, term: 1 })
   const stop = startRestocking({ catalog, commands: { execute }, clock, intervalMs: 1000, policy: () => 5 })
@@ -204,131 +212,125 @@ t.test('more products than a request takes are seeded and restocked in several',
   stop()
   t.strictSame(
     sent.map(batch => batch.sort()),
-    inTwo.map(batch => batch.sort()),
+    expectedBatches.map(batch => batch.sort()),
   )
 })
 
 /** A shop whose order service commits every command at once, and whose catalog follows it. */
-async function openShop(products: readonly Required<SeedProduct>[], purpose: string) {
+async function openShop(products: readonly Required<SeedProduct>[], keyPrefix: string) {
   const { clock, catalog } = buildCatalog()
   const cluster = new FakeCluster('/none')
 
   const execute = async (commands: readonly Command[]) => {
-    const before = cluster.lines.length
+    const lengthBefore = cluster.lines.length
     const results = commands.map(command => cluster.execute(command))
-    catalog.apply(linesToBuffer(cluster.lines.slice(before)))
+    catalog.apply(linesToBuffer(cluster.lines.slice(lengthBefore)))
     return results
   }
 
   catalog.catchUpTo({ index: 0, term: 0 })
-  await new ProductSeeder({ catalog, commands: { execute }, clock, products, keyPrefix: purpose }).run()
+  await new ProductSeeder({ catalog, commands: { execute }, clock, products, keyPrefix: keyPrefix }).run()
   const setPrice = (name: string, price: number) =>
     execute([{ type: 'product', key: `by-hand-${cluster.lines.length}`, name, price }])
 
-  /** Starts the shop again with this list. */
+  /** Simulates a restart of the shop with this product list. */
   const startWith = async (list: readonly SeedProduct[]) => {
     const withStock = list.map(product => ({ quantity: 5, ...product }))
-    const owners = new ProductListSync({ catalog, commands: { execute }, clock, products: withStock })
-    const before = cluster.lines.length
-    const running = owners.run()
+    const listSync = new ProductListSync({ catalog, commands: { execute }, clock, products: withStock })
+    const lengthBefore = cluster.lines.length
+    const running = listSync.run()
     await clock.advance(1000)
     await running
 
-    return { ...owners.changes, entries: cluster.lines.length - before }
+    return { ...listSync.changes, entries: cluster.lines.length - lengthBefore }
   }
 
   return { catalog, setPrice, startWith }
 }
 
-t.test(
-  'a changed list is carried out once: new products and prices, but neither stock nor what was set by hand',
-  async t => {
-    const none = { added: [], repriced: [], overruled: [], unlisted: [], entries: 0 }
-    const list = [
-      { name: 'Lego', price: 9.5, quantity: 3 },
-      { name: 'Kite', price: 2, quantity: 3 },
-    ]
-    const { catalog, setPrice, startWith } = await openShop(list, priceImportKeyPrefix(null))
-    t.strictSame(await startWith(list), none, 'the first start has done it all')
+t.test('a changed list applies new products and prices once, but leaves stock and manual prices alone', async t => {
+  const noChanges = { added: [], repriced: [], overruled: [], unlisted: [], entries: 0 }
+  const list = [
+    { name: 'Lego', price: 9.5, quantity: 3 },
+    { name: 'Kite', price: 2, quantity: 3 },
+  ]
+  const { catalog, setPrice, startWith } = await openShop(list, priceImportKeyPrefix(null))
+  t.strictSame(await startWith(list), noChanges, 'the first start has applied everything')
 
-    const longer = [{ name: 'Lego', price: 12, quantity: 50 }, ...list.slice(1), { name: 'Barbie', price: 8 }]
-    const repriced = [{ name: 'Lego', from: 9.5, to: 12 }]
-    t.strictSame(await startWith(longer), { ...none, added: ['Barbie'], repriced, entries: 2 })
-    t.match(catalog.products.get('Lego'), { price: 12, quantity: 3 })
-    t.match(catalog.products.get('Barbie'), { price: 8, quantity: 5 })
-    t.strictSame(await startWith(longer), none)
+  const longer = [{ name: 'Lego', price: 12, quantity: 50 }, ...list.slice(1), { name: 'Barbie', price: 8 }]
+  const repriced = [{ name: 'Lego', from: 9.5, to: 12 }]
+  t.strictSame(await startWith(longer), { ...noChanges, added: ['Barbie'], repriced, entries: 2 })
+  t.match(catalog.products.get('Lego'), { price: 12, quantity: 3 })
+  t.match(catalog.products.get('Barbie'), { price: 8, quantity: 5 })
+  t.strictSame(await startWith(longer), noChanges)
 
-    await setPrice('Lego', 11)
-    const overruled = [{ name: 'Lego', price: 11, listed: 12 }]
-    t.strictSame(await startWith(longer), { ...none, overruled })
-    t.strictSame(await startWith(longer.slice(0, 2)), { ...none, overruled, unlisted: ['Barbie'] })
-    t.equal(catalog.products.get('Lego')?.price, 11)
-    t.match(
-      await startWith(list),
-      { repriced: [{ name: 'Lego', from: 11, to: 9.5 }], entries: 1 },
-      'the first list again',
-    )
-    t.match(await startWith(longer), { repriced, entries: 1 }, 'and the second')
-    t.equal(catalog.products.get('Lego')?.price, 12)
-  },
-)
+  await setPrice('Lego', 11)
+  const overruled = [{ name: 'Lego', price: 11, listed: 12 }]
+  t.strictSame(await startWith(longer), { ...noChanges, overruled })
+  t.strictSame(await startWith(longer.slice(0, 2)), { ...noChanges, overruled, unlisted: ['Barbie'] })
+  t.equal(catalog.products.get('Lego')?.price, 11)
+  t.match(
+    await startWith(list),
+    { repriced: [{ name: 'Lego', from: 11, to: 9.5 }], entries: 1 },
+    'the first list again',
+  )
+  t.match(await startWith(longer), { repriced, entries: 1 }, 'and the second')
+  t.equal(catalog.products.get('Lego')?.price, 12)
+})
 
-t.test('a product is found by its name, in whatever form an older release took it', async t => {
+t.test('a product is matched by name, even if an older release stored the name unnormalized', async t => {
   const { catalog, startWith } = await openShop([{ name: 'Fu\u0308chsin\u00a0', price: 1, quantity: 3 }], seedKeyPrefix)
   t.match(await startWith([{ name: 'F\u00fcchsin', price: 1 }]), { added: [], entries: 0 })
   t.match(await startWith([{ name: 'F\u00fcchsin', price: 2 }]), { added: [], entries: 1 })
   t.equal(catalog.products.size, 1)
 })
 
-t.test(
-  'a tea that the shop knows by its text stays that tea once the list has SKUs, and whatever its title becomes',
-  async t => {
-    const { catalog, startWith } = await openShop(
-      [{ name: 'Earl Grey', price: 4, quantity: 18 }],
-      priceImportKeyPrefix(null),
-    )
-    const tea = { name: 'T-1', title: 'Earl Grey', price: 4 }
-    const green = { name: 'T-2', title: 'Sencha', price: 5 }
-    t.match(await startWith([tea, green]), { added: ['T-2'], entries: 2 })
-    t.match(await startWith([tea, green]), { added: [], entries: 0 })
-    t.match(
-      await startWith([
-        { ...tea, title: 'Earl Grey, loose' },
-        { ...green, title: 'Earl Grey' },
-      ]),
-      { added: [], entries: 2 },
-    )
-    t.match(catalog.products.product('Earl Grey', true), { title: 'Earl Grey, loose', quantity: 18, sku: 'T-1' })
-    t.match(catalog.products.product('T-2'), { title: 'Earl Grey', quantity: 5 })
-    t.equal(catalog.products.size, 2)
-  },
-)
+t.test('a product keeps its identity when the list gains SKUs and when its title changes', async t => {
+  const { catalog, startWith } = await openShop(
+    [{ name: 'Earl Grey', price: 4, quantity: 18 }],
+    priceImportKeyPrefix(null),
+  )
+  const tea = { name: 'T-1', title: 'Earl Grey', price: 4 }
+  const green = { name: 'T-2', title: 'Sencha', price: 5 }
+  t.match(await startWith([tea, green]), { added: ['T-2'], entries: 2 })
+  t.match(await startWith([tea, green]), { added: [], entries: 0 })
+  t.match(
+    await startWith([
+      { ...tea, title: 'Earl Grey, loose' },
+      { ...green, title: 'Earl Grey' },
+    ]),
+    { added: [], entries: 2 },
+  )
+  t.match(catalog.products.product('Earl Grey', true), { title: 'Earl Grey, loose', quantity: 18, sku: 'T-1' })
+  t.match(catalog.products.product('T-2'), { title: 'Earl Grey', quantity: 5 })
+  t.equal(catalog.products.size, 2)
+})
 
-t.test('only the twelve products for show come back by themselves', async t => {
-  const level = restockSamplesPolicy(100)
-  const levels = ({ products }: Catalog) =>
-    Object.fromEntries(Array.from(products.all(), each => [each.name, level(each)]))
-  const twelve = sampleProducts.map(product => ({ quantity: 100, ...product }))
-  const { catalog, setPrice, startWith } = await openShop(twelve, seedKeyPrefix)
+t.test('by default, only the twelve sample products are restocked', async t => {
+  const policy = restockSamplesPolicy(100)
+  const getRestockLevels = ({ products }: Catalog) =>
+    Object.fromEntries(Array.from(products.all(), product => [product.name, policy(product)]))
+  const samples = sampleProducts.map(product => ({ quantity: 100, ...product }))
+  const { catalog, setPrice, startWith } = await openShop(samples, seedKeyPrefix)
   await setPrice('Hat', 3)
   await setPrice('Tux', 3)
-  t.match(levels(catalog), { Tux: 100, Fox: 100, Hat: 0 })
+  t.match(getRestockLevels(catalog), { Tux: 100, Fox: 100, Hat: 0 })
   t.equal((await startWith([{ name: 'Tux', price: 3 }])).unlisted?.length, 11)
-  t.match(levels(catalog), { Tux: 0, Fox: 100 }, 'Tux is the owner’s now')
+  t.match(getRestockLevels(catalog), { Tux: 0, Fox: 100 }, "Tux is now the owner's product")
 
-  const own = [{ name: 'Fox', price: 19.99, quantity: 3 }]
-  t.strictSame(levels((await openShop(own, priceImportKeyPrefix(null))).catalog), { Fox: 0 })
+  const ownProducts = [{ name: 'Fox', price: 19.99, quantity: 3 }]
+  t.strictSame(getRestockLevels((await openShop(ownProducts, priceImportKeyPrefix(null))).catalog), { Fox: 0 })
   t.strictSame(
-    levels((await openShop(own, seedKeyPrefix)).catalog),
+    getRestockLevels((await openShop(ownProducts, seedKeyPrefix)).catalog),
     { Fox: 0 },
-    'also where an older release put it in',
+    'even if an older release imported it',
   )
 })
 
-t.test('the list of products is that of the shop’s owner, or our own', async t => {
-  const folder = mkdtempSync(join(tmpdir(), 'bazaar-products-'))
-  t.teardown(() => rmSync(folder, { recursive: true }))
-  const path = join(folder, 'listed-products.json')
+t.test("the product list comes from the owner's file, or else is the sample products", async t => {
+  const directory = mkdtempSync(join(tmpdir(), 'bazaar-products-'))
+  t.teardown(() => rmSync(directory, { recursive: true }))
+  const path = join(directory, 'listed-products.json')
   t.equal((await readProductList(undefined)).length, 12)
 
   const products = [
@@ -338,13 +340,13 @@ t.test('the list of products is that of the shop’s owner, or our own', async t
   writeFileSync(path, JSON.stringify(products))
   t.strictSame(await readProductList(path), products)
 
-  const mistakes: [string, RegExp][] = [
+  const invalidFiles: [string, RegExp][] = [
     ['[{', /listed-products\.json: .*JSON/],
     ['{}', /the list must be an array/],
     ['[{"name":"Tux","price":"1"}]', /0\.price must be 0\.\.1000000, got "1"/],
   ]
 
-  for (const [text, message] of mistakes) {
+  for (const [text, message] of invalidFiles) {
     writeFileSync(path, text)
     await t.rejects(readProductList(path), { name: 'ConfigError', message }, text)
   }

@@ -3,16 +3,19 @@ import type { LogFormatPolicy } from './domain/batch.ts'
 import type { Ledger } from './domain/ledger.ts'
 import type { Sequencer } from './sequencer.ts'
 
-/** The delay before the first check whether the log format can be upgraded. It doubles after each check. */
-const firstLookMs = 10
+/** The delay before the first attempt to upgrade the log format. It doubles after each attempt. */
+const initialSetupDelayMs = 10
 
-/** The longest pause between two checks for expired reservations, and the pause after an error. */
-const lookMs = 400
+/** The longest delay between two checks for expired reservations. It is also the delay after an error. */
+const maxCheckIntervalMs = 400
 
 /** How many reservations one batch of commands may expire. More would delay new orders. */
-const expiriesTogetherMax = 50
+const maxExpiriesPerBatch = 50
 
-/** Every shop upgrades its log to this format, which adds timestamps. A newer format is used only once a feature needs it. */
+/**
+ * Every shop upgrades its log to this format, which adds timestamps. A newer format is used only once a feature needs
+ * it.
+ */
 export const defaultLogFormat = 2
 
 export interface BackgroundJobsDeps {
@@ -25,81 +28,88 @@ export interface BackgroundJobsDeps {
 }
 
 /**
- * The leader's background jobs: expiring reservations, upgrading the log format, and marking the log so that older releases
- * refuse it. Jobs share the queue of clients' commands, so a payment that is queued before an expiry wins.
+ * The leader's background jobs: expiring reservations, upgrading the log format, and fencing the log so that older
+ * releases reject it. Jobs share a queue with client commands, so a payment that is queued before an expiry wins.
  */
 export class BackgroundJobs {
-  readonly #parts: BackgroundJobsDeps
+  readonly #deps: BackgroundJobsDeps
   #timer: Timer | null = null
   #isBusy = false
-  #formatLookMs = firstLookMs
+  #setupDelayMs = initialSetupDelayMs
   #isStopped = false
 
-  constructor(parts: BackgroundJobsDeps) {
-    this.#parts = parts
-    parts.sequencer.onReady = () => this.schedule()
-    parts.ledger.reservations.onAdded = () => this.schedule()
+  constructor(deps: BackgroundJobsDeps) {
+    this.#deps = deps
+    deps.sequencer.onReady = () => this.schedule()
+    deps.ledger.reservations.onAdded = () => this.schedule()
   }
 
   /**
-   * The command that applies `--time-zone`, or null if that value was applied before: a restart must not undo the owner's later
-   * choice of zone. Also null after a failover from another machine, if the shop already has a zone.
+   * The command that applies `--time-zone`, or null if that value has already been applied: a restart must not undo a
+   * zone that the owner chose later. Also null after a failover from another server, if the shop already has a time
+   * zone.
    */
   get pendingTimeZoneCommand(): Command | null {
-    const { configuredTimeZone: timeZone, ledger, sequencer } = this.#parts
+    const { configuredTimeZone: timeZone, ledger, sequencer } = this.#deps
     if (timeZone === undefined || (sequencer.hasBeenStandby && ledger.times.zoneByKey.size > 0)) return null
+
     const key = `time zone ${timeZone}`
     return ledger.times.zoneByKey.has(key) ? null : { type: 'clock', key, timeZone }
   }
 
-  /** Schedules the next background job, at least `pauseMs` from now, if this replica is the leader and a job is pending. */
-  schedule(pauseMs = 0): void {
-    const { sequencer, ledger, clock, wallClock } = this.#parts
+  /** Schedules the next run, at least `minDelayMs` from now, if this replica is the leader and a job is pending. */
+  schedule(minDelayMs = 0): void {
+    const { sequencer, ledger, clock, wallClock } = this.#deps
     if (this.#timer !== null || this.#isBusy || this.#isStopped || !sequencer.isReady) return
 
     const { nextExpiry } = ledger.reservations
-    const isOld = ledger.format < defaultLogFormat || !ledger.isFenced || this.pendingTimeZoneCommand !== null
-    if (!isOld && nextExpiry === Number.POSITIVE_INFINITY) return
+    const needsSetup = ledger.format < defaultLogFormat || !ledger.isFenced || this.pendingTimeZoneCommand !== null
+    if (!needsSetup && nextExpiry === Number.POSITIVE_INFINITY) return
 
-    const waitMs = Math.max(pauseMs, Math.min(isOld ? this.#formatLookMs : lookMs, nextExpiry - wallClock()))
-    if (isOld) this.#formatLookMs = Math.min(lookMs, 2 * this.#formatLookMs)
+    const intervalMs = needsSetup ? this.#setupDelayMs : maxCheckIntervalMs
+    const msUntilExpiry = nextExpiry - wallClock()
+    const delayMs = Math.max(minDelayMs, Math.min(intervalMs, msUntilExpiry))
+    if (needsSetup) this.#setupDelayMs = Math.min(maxCheckIntervalMs, 2 * this.#setupDelayMs)
+
     this.#timer = clock.setTimer(() => {
       this.#timer = null
-      void this.#work()
-    }, Math.ceil(waitMs))
+      void this.#runJobs()
+    }, Math.ceil(delayMs))
   }
 
   stop(): void {
     this.#isStopped = true
-    if (this.#timer !== null) this.#parts.clock.clearTimer(this.#timer)
+    if (this.#timer !== null) this.#deps.clock.clearTimer(this.#timer)
   }
 
-  async #work(): Promise<void> {
-    const { sequencer, ledger, wallClock, formatPolicy } = this.#parts
+  async #runJobs(): Promise<void> {
+    const { sequencer, ledger, wallClock, formatPolicy } = this.#deps
     if (!sequencer.isReady) return
 
     this.#isBusy = true
-    const due = ledger.reservations.takeDue(wallClock(), expiriesTogetherMax)
-    let pauseMs = 0
+    const dueOrders = ledger.reservations.takeDue(wallClock(), maxExpiriesPerBatch)
+    let retryDelayMs = 0
 
     try {
       if (this.pendingTimeZoneCommand !== null) await sequencer.execute([this.pendingTimeZoneCommand])
-      const isOld = ledger.format < defaultLogFormat && formatPolicy.canUpgradeTo(defaultLogFormat)
-      if (isOld) await sequencer.execute([{ type: 'format', version: defaultLogFormat }])
+
+      const shouldUpgrade = ledger.format < defaultLogFormat && formatPolicy.canUpgradeTo(defaultLogFormat)
+      if (shouldUpgrade) await sequencer.execute([{ type: 'format', version: defaultLogFormat }])
       if (!ledger.isFenced) await sequencer.execute([{ type: 'fence' }])
-      if (due.length > 0) await sequencer.execute(due.map(number => ({ type: 'expire', number })))
+
+      if (dueOrders.length > 0) await sequencer.execute(dueOrders.map(number => ({ type: 'expire', number })))
     } catch {
-      // Retry later: the shop is overloaded, the disk is full, or this replica no longer leads.
-      pauseMs = lookMs
+      // Retry later: the shop is overloaded, the disk is full, or this replica is no longer the leader.
+      retryDelayMs = maxCheckIntervalMs
     }
 
     // Requeue the orders that are still reserved: their expiry failed, or their reservation was extended.
-    for (const number of due) {
+    for (const number of dueOrders) {
       const order = ledger.getOrderState(number) === 'held' ? ledger.record(number) : null
       if (order !== null) ledger.reservations.add(number, order.until)
     }
 
     this.#isBusy = false
-    this.schedule(pauseMs)
+    this.schedule(retryDelayMs)
   }
 }

@@ -7,58 +7,74 @@ import { keepFormatFile, socketPath } from '@bazaar/data-directory'
 import { getRssMiB, runMain, startService } from '@bazaar/service'
 import { buildOrderApp } from './app.ts'
 import { readOrderConfig } from './config.ts'
-import type { ReplicatedLogOptions } from './log/replicated-log.ts'
+import type { LogOpener, ReplicatedLogOptions } from './log/replicated-log.ts'
 import { openRaftLog } from './raft-log/open-raft-log.ts'
-import { buildReplica } from './replica.ts'
+import { buildReplica, type Replica } from './replica.ts'
 
-/** A machine with at most this much RAM counts as small. Its replicas keep fewer idempotency keys, to save memory. */
-const littleBytes = 1.5 * 2 ** 30
+/** On a server with at most this much RAM, replicas keep fewer idempotency keys to save memory. */
+const smallServerMemoryBytes = 1.5 * 2 ** 30
 
 /** How often the replica checks whether the system clock has jumped. */
-const clockLookMs = 1000
+const clockCheckIntervalMs = 1000
 
-/** The numeric log levels of the logging library pino. */
-const [warning, fatal] = [40, 60]
+/** The numeric log levels that pino uses. */
+const logLevels = { warn: 40, fatal: 60 }
 
 await runMain(async () => {
   const config = readOrderConfig()
-  const { name, dataDirectory: data, databaseUrl: database, supervised } = config
-  const say = (level: number, msg: string): void =>
-    console.log(JSON.stringify({ level, time: new Date().toISOString(), name, msg }))
-  const place: ReplicatedLogOptions = {
+  const { name, dataDirectory, supervised } = config
+  const warn = (message: string): void => writeLog(name, logLevels.warn, message)
+
+  const openLog = await createLogOpener({
     ...config,
-    warn: message => say(warning, message),
+    warn,
     onFatalError: error => {
-      say(fatal, `cannot go on: ${error.stack}`)
+      writeLog(name, logLevels.fatal, `cannot continue: ${error.stack}`)
       process.exit(1)
     },
-  }
+  })
 
-  const openLog =
-    database === '' ? openRaftLog(place) : (await import('./postgres-log/open-postgres-log.ts')).openPostgresLog(place)
+  const isSmallServer = totalmem() <= smallServerMemoryBytes
   const replica = await buildReplica({
     name,
     openLog,
     clock: systemClock,
-    keyLimits: { minEntries: 1_000_000, maxEntries: totalmem() > littleBytes ? 10_000_000 : 2_000_000 },
+    keyLimits: { minEntries: 1_000_000, maxEntries: isSmallServer ? 2_000_000 : 10_000_000 },
     wallClock: Date.now,
     configuredTimeZone: process.env.BAZAAR_TIME_ZONE || undefined,
-    canUpgradeFormat: () => !existsSync(join(data, keepFormatFile)),
+    canUpgradeFormat: () => !existsSync(join(dataDirectory, keepFormatFile)),
     seed: randomInt(2 ** 32),
     getRssMiB,
   })
 
   await startService({
-    listeners: [{ app: buildOrderApp(name, replica), listen: { socket: socketPath(data, name) } }],
+    listeners: [{ app: buildOrderApp(name, replica), listen: { socket: socketPath(dataDirectory, name) } }],
     isSupervised: supervised,
     onStop: () => replica.stop(),
   })
 
-  let said: string | undefined
-  setInterval(() => {
-    const message = replica.getClockWarning()
-    if (message !== undefined && message !== said) say(warning, message)
-    said = message
-  }, clockLookMs).unref()
+  watchClock(replica, warn)
   await replica.start()
 })
+
+/** Picks the storage backend. The PostgreSQL backend is loaded only if the shop uses a database. */
+async function createLogOpener(options: ReplicatedLogOptions): Promise<LogOpener> {
+  if (options.databaseUrl === '') return openRaftLog(options)
+
+  const { openPostgresLog } = await import('./postgres-log/open-postgres-log.ts')
+  return openPostgresLog(options)
+}
+
+/** Logs each new clock warning once. */
+function watchClock(replica: Replica, warn: (message: string) => void): void {
+  let previousWarning: string | undefined
+  setInterval(() => {
+    const warning = replica.getClockWarning()
+    if (warning !== undefined && warning !== previousWarning) warn(warning)
+    previousWarning = warning
+  }, clockCheckIntervalMs).unref()
+}
+
+function writeLog(name: string, level: number, message: string): void {
+  console.log(JSON.stringify({ level, time: new Date().toISOString(), name, msg: message }))
+}

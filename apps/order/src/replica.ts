@@ -14,47 +14,42 @@ export interface ReplicaOptions {
   readonly openLog: LogOpener
   readonly clock: Clock
   readonly keyLimits?: KeyRetentionLimits
-  /** The clock for the orders' timestamps, in ms since 1970. */
+  /** The clock for order timestamps, in Unix ms. */
   readonly wallClock: () => number
   /** Whether the log may switch to a newer format. False during a software upgrade that may still be rolled back. */
   readonly canUpgradeFormat: () => boolean
-  /** The time zone to use until the shop's zone is recorded in the log. Defaults to the machine's zone. */
+  /** The time zone to use until the shop's zone is recorded in the log. Defaults to the system time zone. */
   readonly defaultTimeZone?: string
+  /** The value of the `--time-zone` option. */
   readonly configuredTimeZone?: string | undefined
   readonly seed: number
   readonly getRssMiB: () => number
-  /** Replaces `Judge`, which accepts or refuses commands. Simulations use this to plant bugs that they must then find. */
+  /** Replaces `CommandProcessor`. Simulations use this to inject bugs that they must then detect. */
   readonly processorClass?: typeof CommandProcessor | undefined
 }
 
-/** How long a status request waits for the database to confirm the leader. It is short, so that the caller does not time out. */
+/**
+ * How long a status request waits for the database to confirm the leader. It is short, so that the caller does not time
+ * out.
+ */
 export const leaderConfirmationTimeoutMs = 80
 
 export type Replica = Awaited<ReturnType<typeof buildReplica>>
 
-/** Opens the replicated log and builds a replica on it. The replica joins the others only when `run` is called. */
+/** Opens the replicated log and builds a replica on it. The replica joins the cluster only when `start` is called. */
 export async function buildReplica(options: ReplicaOptions) {
-  const {
-    name,
-    openLog,
-    clock,
-    keyLimits,
-    wallClock,
-    canUpgradeFormat,
-    seed,
-    getRssMiB,
-    processorClass,
-    configuredTimeZone,
-  } = options
-  const newLedger = (): Ledger => new Ledger(index => log.readLines(index, index), seed, keyLimits)
-  let ledger = newLedger()
+  const { name, openLog, clock, wallClock, seed, keyLimits } = options
+  const { canUpgradeFormat, configuredTimeZone, getRssMiB, processorClass } = options
+
+  const createLedger = (): Ledger => new Ledger(index => log.readLines(index, index), seed, keyLimits)
+  let ledger = createLedger()
   const log: ReplicatedLog = await openLog({
     get end() {
       return ledger.end
     },
     apply: line => ledger.apply(line),
     reset: () => {
-      ledger = newLedger()
+      ledger = createLedger()
     },
   })
 
@@ -80,34 +75,42 @@ export async function buildReplica(options: ReplicaOptions) {
     formatPolicy,
     configuredTimeZone,
   })
+
   const clockMonitor = new ClockMonitor(ledger, clock, wallClock)
+
   const getClockWarning = (): string | undefined =>
     clockMonitor.check(backgroundJobs.pendingTimeZoneCommand === null ? configuredTimeZone : undefined)
 
   const getStatus = (): OrderStatus => {
     const { leader, term } = log.leadership
-    const { appliedIndex, isWritable } = log
-    const { orderCount, units, format } = ledger
+    const { format } = ledger
     const { zone } = ledger.times
     const { steps } = ledger.positions
-    const shop = {
-      orders: orderCount,
-      units: { ...units },
+    const isUpgradePending = format < defaultLogFormat && formatPolicy.canUpgradeTo(defaultLogFormat)
+
+    return {
+      name,
+      ...log.status,
+      term,
+      leader,
+      appliedIndex: log.appliedIndex,
+      orders: ledger.orderCount,
+      units: { ...ledger.units },
       format,
-      ...(format < defaultLogFormat && formatPolicy.canUpgradeTo(defaultLogFormat) && { isOpening: true as const }),
+      ...(isUpgradePending && { isOpening: true as const }),
       ...(zone !== null && { zone: getTimeZoneName(zone) }),
       ...(zone !== null && typeof zone !== 'string' && { chosenZone: zone }),
       datedUntil: clockMonitor.futureTimestamp,
-      getClockWarning: getClockWarning(),
+      clockWarning: getClockWarning(),
       ...(steps.length > 0 && { steps }),
+      diskFull: !log.isWritable,
+      rssMiB: getRssMiB(),
     }
-
-    return { name, ...log.status, term, leader, appliedIndex, ...shop, diskFull: !isWritable, rssMiB: getRssMiB() }
   }
 
   const getConfirmedStatus = async (): Promise<OrderStatus> => {
     if (!log.isDatabaseBacked) return getStatus()
-    const confirmed = log.status.role === 'leader' && (await isConfirmed(log, clock))
+    const confirmed = log.status.role === 'leader' && (await confirmLeadership(log, clock))
     return { ...getStatus(), confirmed }
   }
 
@@ -122,7 +125,7 @@ export async function buildReplica(options: ReplicaOptions) {
     feed,
     getStatus,
     getConfirmedStatus,
-    /** Joins the other replicas: from then on this replica may lead and take orders. */
+    /** Joins the cluster. From then on, this replica may become the leader and accept orders. */
     start: () => log.start(),
     stop(): Promise<void> {
       backgroundJobs.stop()
@@ -131,17 +134,16 @@ export async function buildReplica(options: ReplicaOptions) {
   }
 }
 
-async function isConfirmed(log: ReplicatedLog, clock: Clock): Promise<boolean> {
-  const over = new AbortController()
-  const confirmed = log.readBarrier().then(
+/** Resolves to true if this replica's leadership is confirmed within `leaderConfirmationTimeoutMs`. */
+async function confirmLeadership(log: ReplicatedLog, clock: Clock): Promise<boolean> {
+  const timeoutController = new AbortController()
+  const confirmation = log.readBarrier().then(
     () => true,
     () => false,
   )
-  const first = await Promise.race([
-    confirmed,
-    sleep(clock, leaderConfirmationTimeoutMs, over.signal).then(() => false),
-  ])
-  over.abort()
+  const timeout = sleep(clock, leaderConfirmationTimeoutMs, timeoutController.signal).then(() => false)
 
-  return first
+  const confirmed = await Promise.race([confirmation, timeout])
+  timeoutController.abort()
+  return confirmed
 }

@@ -1,67 +1,71 @@
 import t from 'tap'
 import { IdempotencyKeyIndex } from '../src/domain/idempotency-key-index.ts'
 
-t.test('the key index finds the last keys, and forgets older ones', async t => {
-  const kept = 700
-  const index = new IdempotencyKeyIndex({ minEntries: kept, maxEntries: kept }, 1)
-  const keyAt = (at: number): string | null => (at % 10 === 0 ? null : `key-${at}`)
+t.test('the index finds recent keys and evicts older ones', async t => {
+  const capacity = 700
+  const index = new IdempotencyKeyIndex({ minEntries: capacity, maxEntries: capacity }, 1)
+  const getKey = (entry: number): string | null => (entry % 10 === 0 ? null : `key-${entry}`)
 
-  for (let at = 1; at <= 5000; at++) {
-    const added = keyAt(at)
-    if (added !== null) index.add(at, 0, added)
-    if (at % 500 !== 0) continue
+  for (let entry = 1; entry <= 5000; entry++) {
+    const newKey = getKey(entry)
+    if (newKey !== null) index.add(entry, 0, newKey)
+    if (entry % 500 !== 0) continue
 
-    for (let asked = 1; asked <= at; asked++) {
-      const key = keyAt(asked)
+    for (let probe = 1; probe <= entry; probe++) {
+      const key = getKey(probe)
       if (key === null) continue
-      const found = index.find(key, candidate => (keyAt(candidate) === key ? candidate : null))
-      if (asked > at - kept && found !== asked) t.fail(`key ${asked} of ${at} is forgotten`)
-      if (asked < at - 2 * kept && found !== null) t.fail(`key ${asked} of ${at} is still there`)
+      const match = index.find(key, candidate => (getKey(candidate) === key ? candidate : null))
+      if (probe > entry - capacity && match !== probe) t.fail(`key ${probe} of ${entry} is forgotten`)
+      if (probe < entry - 2 * capacity && match !== null) t.fail(`key ${probe} of ${entry} is still there`)
     }
   }
 
   t.equal(
     index.find('key-4999', () => null),
     null,
-    'a hash alone is no proof',
+    'a matching hash alone is not a match',
   )
 })
 
-t.test('a key is remembered for a day at least, and not much longer', async t => {
-  const secondsOfDay = 24 * 60 * 60
-  const entriesMin = 1000
-  const entriesMax = 50_000
-  const first = 1_700_000_000_000
-  const index = new IdempotencyKeyIndex({ minEntries: entriesMin, maxEntries: 10_000_000 }, 1)
-  const few = new IdempotencyKeyIndex({ minEntries: entriesMin, maxEntries: entriesMax }, 1)
-  const find = (each: IdempotencyKeyIndex, at: number): number | null =>
-    each.find(`key-${at}`, found => (found === at ? at : null))
+t.test('a key is kept for at least a day, and not much longer', async t => {
+  const secondsPerDay = 24 * 60 * 60
+  const minEntries = 1000
+  const maxEntries = 50_000
+  const startTime = 1_700_000_000_000
+  const index = new IdempotencyKeyIndex({ minEntries: minEntries, maxEntries: 10_000_000 }, 1)
+  const smallIndex = new IdempotencyKeyIndex({ minEntries: minEntries, maxEntries: maxEntries }, 1)
+  const find = (keyIndex: IdempotencyKeyIndex, entry: number): number | null =>
+    keyIndex.find(`key-${entry}`, candidate => (candidate === entry ? entry : null))
 
-  const add = (at: number, stamp: number): void => {
-    for (const each of [index, few]) each.add(at, stamp, `key-${at}`)
+  const add = (entry: number, timestamp: number): void => {
+    for (const keyIndex of [index, smallIndex]) keyIndex.add(entry, timestamp, `key-${entry}`)
   }
 
   const seconds = 300_000
-  for (let at = 1; at <= seconds; at++) {
+  for (let entry = 1; entry <= seconds; entry++) {
     // A new leader's clock may be behind, and not every entry has a time.
-    add(at, at % 10 === 0 ? 0 : first + 1000 * (at - (at % 7 === 0 ? 100 : 0)))
-    if (at % 50_000 !== 0) continue
-    for (let asked = 1; asked <= at; asked += 97) {
-      const age = at - asked
-      const found = find(index, asked)
-      if (age < secondsOfDay && found !== asked) t.fail(`key ${asked} is forgotten after ${age} s`)
-      if (age > secondsOfDay + 2 * entriesMin && found !== null) t.fail(`key ${asked} is still there after ${age} s`)
-      const foundOfFew = find(few, asked)
-      if (age < entriesMax && foundOfFew !== asked) t.fail(`key ${asked}, of which 50,000 are kept`)
-      if (age > entriesMax + 2 * entriesMin && foundOfFew !== null) t.fail(`key ${asked}, of which 50,000 may be kept`)
+    const lagSeconds = entry % 7 === 0 ? 100 : 0
+    add(entry, entry % 10 === 0 ? 0 : startTime + 1000 * (entry - lagSeconds))
+    if (entry % 50_000 !== 0) continue
+
+    for (let probe = 1; probe <= entry; probe += 97) {
+      const age = entry - probe
+      const match = find(index, probe)
+      if (age < secondsPerDay && match !== probe) t.fail(`key ${probe} is forgotten after ${age} s`)
+      if (age > secondsPerDay + 2 * minEntries && match !== null) t.fail(`key ${probe} is still there after ${age} s`)
+      const smallIndexMatch = find(smallIndex, probe)
+      if (age < maxEntries && smallIndexMatch !== probe) t.fail(`key ${probe} is forgotten below the size limit`)
+      if (age > maxEntries + 2 * minEntries && smallIndexMatch !== null)
+        t.fail(`key ${probe} is kept beyond the size limit`)
     }
   }
 
-  const weekLater = first + 1000 * (seconds + 7 * secondsOfDay)
+  const weekLater = startTime + 1000 * (seconds + 7 * secondsPerDay)
   const lastIndex = seconds + 200_000
-  for (let at = seconds + 1; at <= lastIndex; at++) add(at, at <= seconds + entriesMin / 2 ? weekLater : 0)
+  for (let entry = seconds + 1; entry <= lastIndex; entry++)
+    add(entry, entry <= seconds + minEntries / 2 ? weekLater : 0)
   t.same(
-    [1, seconds - 2 * entriesMin, seconds + 1, lastIndex].map(at => find(index, at)),
+    [1, seconds - 2 * minEntries, seconds + 1, lastIndex].map(entry => find(index, entry)),
     [null, null, seconds + 1, lastIndex],
     'after a quiet week',
   )

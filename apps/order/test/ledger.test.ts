@@ -15,17 +15,17 @@ import { hashString } from '../src/domain/idempotency-key-index.ts'
 import { Ledger } from '../src/domain/ledger.ts'
 import { createTestShop } from './test-shop.ts'
 
-/** A ledger over an array of lines, as a log would feed it. */
-function ledgerOf(facts: (LogEvent | null)[]) {
+/** A ledger that is fed from an array of log lines. */
+function createLedger(events: (LogEvent | null)[]) {
   const lines: string[] = []
   const ledger = new Ledger(index => Buffer.from(lines[index - 1] as string, 'latin1'), 7)
 
-  const add = (fact: LogEvent | null): void => {
-    lines.push(encodeLogLine(lines.length + 1, 1, fact === null ? null : encodeLogEvent(fact)))
-    applyTo(ledger, lines.slice(-1))
+  const add = (event: LogEvent | null): void => {
+    lines.push(encodeLogLine(lines.length + 1, 1, event === null ? null : encodeLogEvent(event)))
+    applyLines(ledger, lines.slice(-1))
   }
 
-  for (const fact of facts) add(fact)
+  for (const event of events) add(event)
   return { ledger, add, lines }
 }
 
@@ -35,14 +35,14 @@ const buy = (number: number, quantity: number, key: string): LogEvent => {
   return { type: 'buy', number, name: 'Tux', quantity, price: 25.99, key }
 }
 
-function applyTo(ledger: Ledger, lines: readonly string[]): void {
+function applyLines(ledger: Ledger, lines: readonly string[]): void {
   const line = new LineCursor(Buffer.from(lines.join(''), 'latin1'))
   while (line.next()) ledger.apply(line)
 }
 
-t.test('the ledger', async t => {
+t.test('the ledger tracks stock, orders and idempotency keys', async t => {
   const stock: LogEvent = { type: 'stock', name: 'Tux', quantity: 5, key: 's' }
-  const { ledger, add } = ledgerOf([null, tux, buy(1, 4, 'a'), stock])
+  const { ledger, add } = createLedger([null, tux, buy(1, 4, 'a'), stock])
   t.same(
     ledger.listActiveProducts(),
     [{ name: 'Tux', price: 25.99, quantity: 11 }],
@@ -55,7 +55,7 @@ t.test('the ledger', async t => {
   add(buy(3, 1, 'b'))
   t.same(ledger.order(2), { number: 2, name: 'Tux', type: 'sell', quantity: 1, price: 25.99 })
   t.equal(ledger.record(2)?.index, 5)
-  t.equal(ledger.order(4), null, 'has no order that was not made')
+  t.equal(ledger.order(4), null, 'an unknown order is null')
   t.equal(ledger.order(0), null)
 
   add({ ...tux, price: 9, quantity: 1000, key: 'reprice' })
@@ -73,37 +73,37 @@ t.test('the ledger', async t => {
   t.throws(() => add(buy(5, 1, 'gap')), /no gaps/, 'crashes on a gap in the order numbers')
 })
 
-t.test('keys, and products, with the same hash are told apart', async t => {
-  const [one, other] = ['key-319789', 'key-1119742']
-  const hashOf = (text: string) => hashString(text, 7)
-  t.equal(hashOf(one), hashOf(other))
+t.test('keys and products with colliding hashes are told apart', async t => {
+  const [firstKey, secondKey] = ['key-319789', 'key-1119742']
+  const hash = (text: string) => hashString(text, 7)
+  t.equal(hash(firstKey), hash(secondKey))
 
-  const { ledger } = ledgerOf([
-    { ...tux, name: one, quantity: 10, key: 'seed:one' },
-    { ...tux, name: other, quantity: 20, key: 'seed:other' },
-    { ...buy(1, 1, one), name: one },
-    { ...buy(2, 1, other), name: other },
+  const { ledger } = createLedger([
+    { ...tux, name: firstKey, quantity: 10, key: 'seed:one' },
+    { ...tux, name: secondKey, quantity: 20, key: 'seed:other' },
+    { ...buy(1, 1, firstKey), name: firstKey },
+    { ...buy(2, 1, secondKey), name: secondKey },
   ] as LogEvent[])
-  t.same([ledger.findEntryByKey(one)?.index, ledger.findEntryByKey(other)?.index], [3, 4])
-  t.same([ledger.product(one)?.quantity, ledger.product(other)?.quantity], [9, 19])
+  t.same([ledger.findEntryByKey(firstKey)?.index, ledger.findEntryByKey(secondKey)?.index], [3, 4])
+  t.same([ledger.product(firstKey)?.quantity, ledger.product(secondKey)?.quantity], [9, 19])
 })
 
-t.test('every order reads back, whatever becomes of the price', async t => {
-  const { ledger, add } = ledgerOf([])
+t.test('every order reads back unchanged after price changes', async t => {
+  const { ledger, add } = createLedger([])
   const names = ['Tux', 'Zoë "the\\ 🦊"', 'ends with \\']
   const prices = [25.99, 1e-7, 0, 1_000_000, 0.1]
   const orders: Order[] = []
 
   for (let round = 0; round < 40; round++) {
-    for (const [place, name] of names.entries()) {
-      const price = prices[(round + place) % prices.length] as number
-      add({ type: 'product', name, price, quantity: 1_000_000, key: `p-${round}-${place}` })
+    for (const [nameIndex, name] of names.entries()) {
+      const price = prices[(round + nameIndex) % prices.length] as number
+      add({ type: 'product', name, price, quantity: 1_000_000, key: `p-${round}-${nameIndex}` })
       const quantities = [1, 2, 1_000_000]
 
-      for (const [at, quantity] of quantities.entries()) {
+      for (const [quantityIndex, quantity] of quantities.entries()) {
         add({ type: 'stock', name, quantity, key: `s-${orders.length}` })
         for (const type of ['sell', 'buy'] as const) {
-          const key = `${at === 2 ? '"' : 'k'}${orders.length}`
+          const key = `${quantityIndex === 2 ? '"' : 'k'}${orders.length}`
           const order = { number: orders.length + 1, name, type, quantity, price }
           add({ ...order, key })
           orders.push(order)
@@ -118,36 +118,38 @@ t.test('every order reads back, whatever becomes of the price', async t => {
   )
 })
 
-t.test('a ledger that is folded anew tells the same of everything', async t => {
+t.test('a ledger that is rebuilt from the log has the same state', async t => {
   const seed = Number(process.env.SEED ?? Date.now() % 1e9)
   const random = new Random(seed)
   const names = ['Tux', 'Zoë "the\\ 🦊"', 'Kite', 'ends with \\']
-  const {
-    log,
-    ledger,
-    formatLimit: may,
-    clock,
-    execute,
-  } = await createTestShop(Object.fromEntries(names.map(name => [name, 300])), 1)
+  const { log, ledger, formatLimit, clock, execute } = await createTestShop(
+    Object.fromEntries(names.map(name => [name, 300])),
+    1,
+  )
   const keys: string[] = []
-  const line = (name: string) => ({ name, quantity: 1 + random.nextInt(3) })
-  const number = () => 1 + random.nextInt(ledger.orderCount + 1)
-  const makers: (() => Command | InternalCommand)[] = [
-    () => ({ type: random.pick(['buy', 'buy', 'sell']), key: newKey(), ...line(random.pick(names)) }),
-    () => ({ type: 'order', key: newKey(), lines: names.filter(() => random.chance(0.5)).map(line), hold: 60 }),
-    () => ({ type: 'order', key: newKey(), lines: [line(random.pick(names))] }),
+  const randomLine = (name: string) => ({ name, quantity: 1 + random.nextInt(3) })
+  const randomOrderNumber = () => 1 + random.nextInt(ledger.orderCount + 1)
+  const commandFactories: (() => Command | InternalCommand)[] = [
+    () => ({ type: random.pick(['buy', 'buy', 'sell']), key: newKey(), ...randomLine(random.pick(names)) }),
+    () => ({ type: 'order', key: newKey(), lines: names.filter(() => random.chance(0.5)).map(randomLine), hold: 60 }),
+    () => ({ type: 'order', key: newKey(), lines: [randomLine(random.pick(names))] }),
     () => ({
       type: 'change',
       key: newKey(),
-      number: number(),
+      number: randomOrderNumber(),
       change: { state: random.pick(['placed', 'cancelled']) },
     }),
-    () => ({ type: 'change', key: newKey(), number: number(), change: { hold: 1 + random.nextInt(100) } }),
+    () => ({ type: 'change', key: newKey(), number: randomOrderNumber(), change: { hold: 1 + random.nextInt(100) } }),
     () => {
       const lines = [{ name: random.pick(names), returned: 1 + random.nextInt(2) }]
-      return { type: 'change', key: newKey(), number: number(), change: { lines, restock: random.chance(0.7) } }
+      return {
+        type: 'change',
+        key: newKey(),
+        number: randomOrderNumber(),
+        change: { lines, restock: random.chance(0.7) },
+      }
     },
-    () => ({ type: 'expire', number: number() }),
+    () => ({ type: 'expire', number: randomOrderNumber() }),
     () => ({ type: 'stock', key: newKey(), name: random.pick(names), quantity: random.chance(0.3) ? -2 : 5 }),
     () => ({ type: 'product', key: newKey(), name: random.pick(names), price: random.nextInt(9999) / 100 }),
     () => ({ type: 'withdraw', key: newKey(), name: random.pick(names) }),
@@ -160,77 +162,88 @@ t.test('a ledger that is folded anew tells the same of everything', async t => {
   }
 
   for (let batch = 0; batch < 400; batch++) {
-    if (batch === 50) may.maxVersion = 2
+    if (batch === 50) formatLimit.maxVersion = 2
     if (batch === 50) await execute({ type: 'format', version: 2 })
-    const commands = Array.from({ length: 1 + random.nextInt(5) }, () => random.pick(makers)())
+    const commands = Array.from({ length: 1 + random.nextInt(5) }, () => random.pick(commandFactories)())
     await execute(...commands.filter(command => !('lines' in command) || command.lines.length > 0))
     await execute({ type: 'expire', number: Math.max(1, ledger.orderCount - random.nextInt(30)) })
     await clock.advance(random.nextInt(5000))
   }
 
-  // Whatever became of the others, these two are expired and held.
-  const held = (): Command => ({ type: 'order', key: newKey(), lines: [{ name: 'Tux', quantity: 1 }], hold: 60 })
+  // Make sure that at least one order is expired and one is reserved.
+  const reserve = (): Command => ({ type: 'order', key: newKey(), lines: [{ name: 'Tux', quantity: 1 }], hold: 60 })
   await execute({ type: 'product', key: newKey(), name: 'Tux', price: 1 })
-  await execute({ type: 'stock', key: newKey(), name: 'Tux', quantity: 2 }, held())
+  await execute({ type: 'stock', key: newKey(), name: 'Tux', quantity: 2 }, reserve())
   await clock.advance(60_000)
-  await execute({ type: 'expire', number: ledger.orderCount }, held())
+  await execute({ type: 'expire', number: ledger.orderCount }, reserve())
 
   const bytes = log.proposedLines.join('')
 
-  const told = (each: Ledger) => ({
-    ...{
-      orders: each.orderCount,
-      units: each.units,
-      format: each.format,
-      seeded: each.isSeeded,
-      index: each.appliedIndex,
-    },
-    products: names.map(name => each.product(name)),
-    each: Array.from({ length: each.orderCount + 2 }, (_, number) => [each.order(number), each.record(number)]),
-    states: Array.from({ length: each.orderCount }, (_, at) => each.getOrderState(at + 1)),
-    byState: each.ordersByState,
-    keys: keys.map(key => each.findEntryByKey(key)?.index ?? null),
+  const captureState = (source: Ledger) => ({
+    orderCount: source.orderCount,
+    units: source.units,
+    format: source.format,
+    seeded: source.isSeeded,
+    index: source.appliedIndex,
+    products: names.map(name => source.product(name)),
+    orders: Array.from({ length: source.orderCount + 2 }, (_, number) => [source.order(number), source.record(number)]),
+    states: Array.from({ length: source.orderCount }, (_, index) => source.getOrderState(index + 1)),
+    byState: source.ordersByState,
+    keys: keys.map(key => source.findEntryByKey(key)?.index ?? null),
   })
 
-  const before = told(ledger)
+  const expected = captureState(ledger)
   const states = ['held', 'placed', 'expired', 'cancelled'] as const
-  for (const state of states) t.ok(before.states.includes(state), `some are ${state}, SEED=${seed}`)
-  const counted = Object.fromEntries(states.map(state => [state, before.states.filter(each => each === state).length]))
-  t.same(before.byState, counted, 'the orders in each state are counted')
+  for (const state of states) t.ok(expected.states.includes(state), `some are ${state}, SEED=${seed}`)
+  const counts = Object.fromEntries(
+    states.map(state => [state, expected.states.filter(actual => actual === state).length]),
+  )
+  t.same(expected.byState, counts, 'the orders in each state are counted')
 
-  const openHolds = ({ reservations }: Ledger) => reservations.takeDue(Number.MAX_SAFE_INTEGER, 1e6).sort()
-  const holds = openHolds(ledger)
-  const again = new Ledger(index => log.readLines(index, index), 99)
-  applyTo(again, [bytes])
-  t.strictSame(told(again), before, `SEED=${seed}`)
-  t.same(openHolds(again), holds, 'the same holds are open')
+  const listReservations = ({ reservations }: Ledger) => reservations.takeDue(Number.MAX_SAFE_INTEGER, 1e6).sort()
+  const openReservations = listReservations(ledger)
+  const rebuilt = new Ledger(index => log.readLines(index, index), 99)
+  applyLines(rebuilt, [bytes])
+  t.strictSame(captureState(rebuilt), expected, `SEED=${seed}`)
+  t.same(listReservations(rebuilt), openReservations, 'the same reservations are open')
 
-  const unitsHeld = before.each.flatMap(([, logged]) => {
+  const unitsHeld = expected.orders.flatMap(([, logged]) => {
     const order = logged as LoggedOrder | null
     return order?.state === 'held' ? order.lines.map(({ quantity }) => quantity) : []
   })
-  const sum = (numbers: readonly number[]) => numbers.reduce((one, other) => one + other, 0)
-  t.equal(before.units.held, sum(unitsHeld), 'what is held is counted')
+  const sum = (numbers: readonly number[]) => numbers.reduce((total, value) => total + value, 0)
+  t.equal(expected.units.held, sum(unitsHeld), 'the reserved units are counted')
 })
 
-t.test('when an order was made is known to the millisecond, however far apart orders are', async t => {
+t.test('order timestamps are exact to the millisecond, however far apart they are', async t => {
   const day = 24 * 60 * 60 * 1000
   const start = Date.UTC(2026, 0, 1)
-  const stamps = [0, start, start + 1, start - 1, start - 23 * day, start + 24 * day, 0, start + 900 * day, 1, 2 ** 41]
-  const { ledger, add } = ledgerOf([tux, { type: 'format', version: 2, key: 'format 2' }])
+  const timestamps = [
+    0,
+    start,
+    start + 1,
+    start - 1,
+    start - 23 * day,
+    start + 24 * day,
+    0,
+    start + 900 * day,
+    1,
+    2 ** 41,
+  ]
+  const { ledger, add } = createLedger([tux, { type: 'format', version: 2, key: 'format 2' }])
 
-  for (const [at, stamp] of stamps.entries()) {
-    const { key, ...order } = buy(at + 1, 1, `k${at}`) as LogEvent & { type: 'buy' }
-    add(stamp === 0 ? { ...order, key } : { ...order, at: stamp, key })
+  for (const [index, timestamp] of timestamps.entries()) {
+    const { key, ...order } = buy(index + 1, 1, `k${index}`) as LogEvent & { type: 'buy' }
+    add(timestamp === 0 ? { ...order, key } : { ...order, at: timestamp, key })
   }
 
-  const orders = stamps.map((_, at) => ledger.order(at + 1) as SimpleOrder)
+  const orders = timestamps.map((_, index) => ledger.order(index + 1) as SimpleOrder)
   t.same(
     orders.map(({ at }) => at ?? 0),
-    stamps,
+    timestamps,
   )
 
-  const seconds = stamps.map(at => at - (at % 1000))
+  const seconds = timestamps.map(timestamp => timestamp - (timestamp % 1000))
   t.same(
     orders.map(({ number }) => ledger.getCreatedAt(number)),
     seconds,
@@ -238,8 +251,8 @@ t.test('when an order was made is known to the millisecond, however far apart or
   )
 })
 
-t.test('after a restore numbers have a gap, and entries are at higher positions', async t => {
-  const { ledger, add } = ledgerOf([tux, { type: 'format', version: 3, zone: 'Europe/Berlin', key: 'format 3' }])
+t.test('after a restore, order numbers have a gap and entries have higher positions', async t => {
+  const { ledger, add } = createLedger([tux, { type: 'format', version: 3, zone: 'Europe/Berlin', key: 'format 3' }])
   add(buy(1, 1, 'a'))
   add({ type: 'restored', lastOrder: 10, position: 50, key: 'restored 50' })
   add(buy(11, 1, 'b'))
@@ -248,23 +261,25 @@ t.test('after a restore numbers have a gap, and entries are at higher positions'
   add(buy(21, 2, 'c'))
   t.same([ledger.orderCount, ledger.lastOrderNumber, ledger.times.zone], [3, 21, 'Europe/Berlin'])
 
-  const there = Array.from({ length: 23 }, (_, number) => number).filter(number => ledger.order(number) !== null)
-  t.same(there, [1, 11, 21])
+  const existingNumbers = Array.from({ length: 23 }, (_, number) => number).filter(
+    number => ledger.order(number) !== null,
+  )
+  t.same(existingNumbers, [1, 11, 21])
   t.same([ledger.record(11)?.key, ledger.order(21)?.number, ledger.record(15)], ['b', 21, null])
 
   const { positions } = ledger
-  const indexes = Array.from({ length: ledger.appliedIndex }, (_, at) => at + 1)
+  const indexes = Array.from({ length: ledger.appliedIndex }, (_, index) => index + 1)
   t.same(
     indexes.map(index => positions.toPosition(index)),
     [1, 2, 3, 50, 51, 52, 99, 100],
   )
 
   for (const index of indexes) t.equal(positions.toIndex(positions.toPosition(index)), index)
-  t.same([positions.toIndex(30), positions.toIndex(70)], [3, 6], 'whoever had read further reads all that is new')
+  t.same([positions.toIndex(30), positions.toIndex(70)], [3, 6], 'a reader that was further ahead gets all new entries')
 })
 
 t.test('among thousands of gaps, each order is found under its own number', async t => {
-  const { ledger, add } = ledgerOf([{ ...tux, quantity: 10_000 }])
+  const { ledger, add } = createLedger([{ ...tux, quantity: 10_000 }])
   const numbers: number[] = []
   for (let gap = 1; gap <= 2000; gap++) {
     add({ type: 'restored', lastOrder: ledger.lastOrderNumber + (gap % 5), position: 10 * gap, key: `restored ${gap}` })

@@ -2,7 +2,7 @@ import { newestFormat } from '@bazaar/client'
 import { BazaarError, encodeLogLine, LineCursor } from '@bazaar/contract'
 import type { Leadership, LogStatus, ReplicatedLog } from '../src/log/replicated-log.ts'
 
-/** A log of one member in memory. A test can hold commits back and take leadership away. */
+/** An in-memory log with a single member. A test can delay commits and take leadership away. */
 export class MemoryLog implements ReplicatedLog {
   readonly isDatabaseBacked = false
   leadership: Leadership = { isLeader: false, leader: null, term: 0 }
@@ -12,11 +12,11 @@ export class MemoryLog implements ReplicatedLog {
   /** Commits and barriers wait while this is true. */
   isPaused = false
   readonly #lines: string[] = []
-  #waiting: { until: number; resolve: () => void; reject: (error: Error) => void }[] = []
+  #waiters: { index: number; resolve: () => void; reject: (error: Error) => void }[] = []
   onCommitted: (lines: LineCursor) => void = () => {}
   onLeadershipChange: (leadership: Leadership) => void = () => {}
 
-  /** What was proposed, as it stands in the log. */
+  /** The proposed entries, as log lines. */
   get proposedLines(): readonly string[] {
     return this.#lines
   }
@@ -36,23 +36,23 @@ export class MemoryLog implements ReplicatedLog {
     this.onLeadershipChange(this.leadership)
   }
 
-  /** Another one leads; what was not committed is lost. */
+  /** Makes another replica the leader. Uncommitted entries are lost. */
   stepDown(): void {
     this.#lines.length = this.appliedIndex
     this.leadership = { isLeader: false, leader: 'order-2', term: this.leadership.term + 1 }
-    for (const { reject } of this.#waiting.splice(0)) reject(new BazaarError('NOT_LEADER', 'deposed', 'order-2'))
+    for (const { reject } of this.#waiters.splice(0)) reject(new BazaarError('NOT_LEADER', 'deposed', 'order-2'))
     this.onLeadershipChange(this.leadership)
   }
 
-  async propose(facts: readonly string[]): Promise<number> {
-    const first = this.#lines.length + 1
-    for (const fact of facts) this.#append(fact)
-    await this.#applied(this.#lines.length)
-    return first
+  async propose(payloads: readonly string[]): Promise<number> {
+    const firstIndex = this.#lines.length + 1
+    for (const payload of payloads) this.#append(payload)
+    await this.#waitUntilApplied(this.#lines.length)
+    return firstIndex
   }
 
   readBarrier(): Promise<void> {
-    return this.#applied(this.#lines.length)
+    return this.#waitUntilApplied(this.#lines.length)
   }
 
   resume(): void {
@@ -68,15 +68,15 @@ export class MemoryLog implements ReplicatedLog {
     return Buffer.from(this.#lines.slice(from - 1, to).join(''), 'latin1')
   }
 
-  #append(fact: string | null): void {
-    this.#lines.push(encodeLogLine(this.#lines.length + 1, this.leadership.term, fact))
+  #append(payload: string | null): void {
+    this.#lines.push(encodeLogLine(this.#lines.length + 1, this.leadership.term, payload))
     queueMicrotask(() => this.#commit())
   }
 
-  #applied(until: number): Promise<void> {
-    if (!this.leadership.isLeader) return Promise.reject(new BazaarError('NOT_LEADER', 'not me', null))
+  #waitUntilApplied(index: number): Promise<void> {
+    if (!this.leadership.isLeader) return Promise.reject(new BazaarError('NOT_LEADER', 'not the leader', null))
     return new Promise((resolve, reject) => {
-      this.#waiting.push({ until, resolve, reject })
+      this.#waiters.push({ index, resolve, reject })
       queueMicrotask(() => this.#commit())
     })
   }
@@ -88,11 +88,11 @@ export class MemoryLog implements ReplicatedLog {
     this.appliedIndex = this.#lines.length
     const lines = this.#lines.slice(from).join('')
     if (lines !== '') this.onCommitted(new LineCursor(Buffer.from(lines, 'latin1')))
-    const waiting = this.#waiting
-    this.#waiting = waiting.filter(({ until }) => until > this.appliedIndex)
 
-    for (const { until, resolve } of waiting) {
-      if (until <= this.appliedIndex) resolve()
+    const waiters = this.#waiters
+    this.#waiters = waiters.filter(({ index }) => index > this.appliedIndex)
+    for (const { index, resolve } of waiters) {
+      if (index <= this.appliedIndex) resolve()
     }
   }
 }

@@ -16,37 +16,45 @@ const second = 1000
 type Lines = (Command & { type: 'order' })['lines']
 type Change = (Command & { type: 'change' })['change']
 
-/** A shop whose log may get format 3 when something needs it. */
-async function shopOf(stock: Readonly<Record<string, number>>) {
+/** A shop whose log may be upgraded to format 3. */
+async function createShop(stock: Readonly<Record<string, number>>) {
   const shop = await createTestShop(stock, 3)
   const reader = new OrderReader(shop.log, shop.ledger)
-  let keys = 0
-  const one = async (command: Command): Promise<CommandResult> => (await shop.execute(command))[0] as CommandResult
-  const order = (lines: Lines, rest: Partial<Command & { type: 'order' }> = {}) =>
-    one({ type: 'order', key: `order-${keys++}`, lines, ...rest })
+  let keyCount = 0
+  const executeOne = async (command: Command): Promise<CommandResult> =>
+    (await shop.execute(command))[0] as CommandResult
+  const order = (lines: Lines, overrides: Partial<Command & { type: 'order' }> = {}) =>
+    executeOne({ type: 'order', key: `order-${keyCount++}`, lines, ...overrides })
   const change = (number: number, change: Change, ifMatch?: string) =>
-    one({ type: 'change', key: `change-${keys++}`, number, change, ...(ifMatch !== undefined && { ifMatch }) })
-  const left = () => Object.fromEntries(shop.ledger.listActiveProducts().map(({ name, quantity }) => [name, quantity]))
+    executeOne({
+      type: 'change',
+      key: `change-${keyCount++}`,
+      number,
+      change,
+      ...(ifMatch !== undefined && { ifMatch }),
+    })
+  const getStock = () =>
+    Object.fromEntries(shop.ledger.listActiveProducts().map(({ name, quantity }) => [name, quantity]))
 
-  const find = async (question: object): Promise<unknown> => {
-    const page = await reader.read({ limit: 100, ...question })
+  const find = async (query: object): Promise<unknown> => {
+    const page = await reader.read({ limit: 100, ...query })
     return (page as { orders: { number: number }[] }).orders.map(({ number }) => number)
   }
 
-  return { ...shop, reader, one, order, change, left, find }
+  return { ...shop, reader, executeOne, order, change, getStock, find }
 }
 
-const refused = (reason: string, rest: object = {}) => ({ error: { reason, ...rest } })
+const rejection = (reason: string, overrides: object = {}) => ({ error: { reason, ...overrides } })
 
-t.test('orders whose customers are owed money are listed until all of it is given back', async t => {
-  const { order, change, find, one, formatLimit: may } = await shopOf({ Tux: 99 })
-  may.maxVersion = 4
+t.test('an order with a refund due is listed until it is fully refunded', async t => {
+  const { order, change, find, executeOne, formatLimit } = await createShop({ Tux: 99 })
+  formatLimit.maxVersion = 4
   const lines = [{ name: 'Tux', quantity: 2 }]
 
   // In format 2, a cancellation does not say whether the order was paid.
   await order(lines, { hold: 60 })
   await order(lines)
-  await one({ type: 'buy', key: 'plain', name: 'Tux', quantity: 1 })
+  await executeOne({ type: 'buy', key: 'plain', name: 'Tux', quantity: 1 })
   for (const number of [1, 2, 3]) await change(number, { state: 'cancelled' })
   t.same(await find({ owed: true }), [2, 3], 'nobody has paid for order 1')
 
@@ -59,60 +67,60 @@ t.test('orders whose customers are owed money are listed until all of it is give
 
   await change(2, { refunded: testPrice })
   await change(6, { refunded: testPrice })
-  t.same(await find({ owed: true }), [2, 3], 'order 2 has got back only a half')
+  t.same(await find({ owed: true }), [2, 3], 'order 2 is only half refunded')
 
   await change(6, { state: 'cancelled' })
   await change(2, { refunded: 2 * testPrice })
   t.same(await find({ owed: true }), [3, 6])
 })
 
-t.test('an order is found by what it carries, whatever becomes of it', async t => {
-  const { order, change, find, ledger, reader, clock, one } = await shopOf({ Tux: 99 })
-  await one({ type: 'buy', key: 'plain', name: 'Tux', quantity: 1 })
-  t.equal(ledger.format, 2, 'what older releases read, they still can')
+t.test('an order can be found by reference and customer in every state', async t => {
+  const { order, change, find, ledger, reader, clock, executeOne } = await createShop({ Tux: 99 })
+  await executeOne({ type: 'buy', key: 'plain', name: 'Tux', quantity: 1 })
+  t.equal(ledger.format, 2, 'the log stays readable for older releases')
 
   const lines = [{ name: 'Tux', quantity: 1 }]
-  const carried = { reference: 'WEB-"8812"', customer: 'c_ä😀', data: { channel: 'web', coupon: 'XMAS' } }
-  t.match(await order(lines, { ...carried, hold: 60 }), { record: { number: 2, ...carried } })
+  const metadata = { reference: 'WEB-"8812"', customer: 'c_ä😀', data: { channel: 'web', coupon: 'XMAS' } }
+  t.match(await order(lines, { ...metadata, hold: 60 }), { record: { number: 2, ...metadata } })
   t.same([ledger.format, ledger.times.zone], [3, 'Europe/Berlin'])
 
   for (let number = 3; number <= 40; number++) {
     await order(lines, { reference: `WEB-${number}`, customer: `c_${number % 2}`, key: `\\ ${number}` })
   }
 
-  t.same(await find({ reference: carried.reference }), [2])
-  t.same(await find({ customer: carried.customer }), [2])
+  t.same(await find({ reference: metadata.reference }), [2])
+  t.same(await find({ customer: metadata.customer }), [2])
   t.same(await find({ customer: 'c_0', after: 30 }), [32, 34, 36, 38, 40])
   t.same(await find({ customer: 'c_1', before: 9 }), [7, 5, 3])
   t.same(await find({ customer: 'c_1', reference: 'WEB-7' }), [7])
-  t.same(await find({ customer: 'C_A\u0308😀' }), [], 'a program has to write it as it is')
-  t.same(await find({ customer: 'C_A\u0308😀', alike: true }), [2], 'and a person need not')
+  t.same(await find({ customer: 'C_A\u0308😀' }), [], 'an exact search needs the exact spelling')
+  t.same(await find({ customer: 'C_A\u0308😀', alike: true }), [2], 'a fuzzy search does not')
   t.same(await find({ reference: 'web-7', alike: true }), [7])
-  t.same(await find({ reference: '8812', alike: true }), [2], 'people know a code by its number')
+  t.same(await find({ reference: '8812', alike: true }), [2], 'a fuzzy search finds a reference by its number')
   t.same(await find({ reference: '8812' }), [])
-  t.same([await find({ reference: 'c_1' }), await find({ customer: 'WEB-7' })], [[], []], 'each for itself')
+  t.same([await find({ reference: 'c_1' }), await find({ customer: 'WEB-7' })], [[], []], 'the fields are separate')
 
   await clock.advance(30 * second)
   await change(2, { data: { coupon: null, 'parcel no.': '7' } })
   await change(2, { state: 'placed' })
-  const now = { state: 'placed', reference: carried.reference, data: { channel: 'web', 'parcel no.': '7' } }
-  t.match(await reader.read({ number: 2, withKey: true }), now)
+  const expected = { state: 'placed', reference: metadata.reference, data: { channel: 'web', 'parcel no.': '7' } }
+  t.match(await reader.read({ number: 2, withKey: true }), expected)
 
   await change(2, { lines: [{ name: 'Tux', returned: 1 }] })
-  t.match(await change(2, { state: 'cancelled' }), { record: { ...now, state: 'cancelled' } })
-  const paid = ledger.record(2)?.paid as number
-  t.equal(paid - (ledger.record(2)?.created as number), 30 * second, 'when it was paid is known to the end')
-  t.same(await find({ customer: carried.customer }), [2])
-  t.match(await change(2, { data: { coupon: null } }), { record: { data: now.data } }, 'it has none')
+  t.match(await change(2, { state: 'cancelled' }), { record: { ...expected, state: 'cancelled' } })
+  const paidAt = ledger.record(2)?.paid as number
+  t.equal(paidAt - (ledger.record(2)?.created as number), 30 * second, 'the payment time is kept')
+  t.same(await find({ customer: metadata.customer }), [2])
+  t.match(await change(2, { data: { coupon: null } }), { record: { data: expected.data } }, 'the field is already gone')
 })
 
-t.test('the list is asked for a product, or a time', async t => {
-  const { order, find, clock, wallTime: wall, one } = await shopOf({ Tux: 99, Kite: 9 })
-  wall.start = Date.parse('2026-12-19T22:30Z')
-  await one({ type: 'buy', key: 'plain', name: 'Tux', quantity: 1 })
+t.test('orders can be filtered by product and by time', async t => {
+  const { order, find, clock, wallTime, executeOne } = await createShop({ Tux: 99, Kite: 9 })
+  wallTime.start = Date.parse('2026-12-19T22:30Z')
+  await executeOne({ type: 'buy', key: 'plain', name: 'Tux', quantity: 1 })
   await clock.advance(1800 * second)
   await order([{ name: 'Kite', quantity: 1 }], { customer: 'c' })
-  await one({ type: 'buy', key: 'other', name: 'Kite', quantity: 1 })
+  await executeOne({ type: 'buy', key: 'other', name: 'Kite', quantity: 1 })
   await clock.advance(24 * 3600 * second)
   await order([
     { name: 'Tux', quantity: 1 },
@@ -127,34 +135,40 @@ t.test('the list is asked for a product, or a time', async t => {
   )
 
   const day = { from: '2026-12-20', to: '2026-12-20' }
-  t.same(await find(day), [2, 3], 'the day of the shop, which began at 23:00 in Greenwich')
+  t.same(await find(day), [2, 3], "the shop's day began at 23:00 UTC")
   t.same(await find({ ...day, product: 'Kite', customer: 'c' }), [2])
   t.same(await find({ from: '2026-12-20T00:00+01:00' }), [2, 3, 4])
   t.same(await find({ to: '2026-12-19T23:00Z' }), [1])
 })
 
-t.test('a product on two lines counts as one', async t => {
-  const { order, left } = await shopOf({ Tux: 5, Kite: 5 })
-  const twice = (...quantities: number[]): Lines => quantities.map(quantity => ({ name: 'Tux', quantity }))
-  t.match(await order(twice(3, 3)), refused('OUT_OF_STOCK', { short: [{ name: 'Tux', stock: 5 }] }))
+t.test('two lines for the same product are merged', async t => {
+  const { order, getStock } = await createShop({ Tux: 5, Kite: 5 })
+  const tuxLines = (...quantities: number[]): Lines => quantities.map(quantity => ({ name: 'Tux', quantity }))
+  t.match(await order(tuxLines(3, 3)), rejection('OUT_OF_STOCK', { short: [{ name: 'Tux', stock: 5 }] }))
 
   const kite = { name: 'Kite', quantity: 1 }
   const lines = [{ name: 'Tux', quantity: 2 }, kite, { name: 'Tux\u200b ', quantity: 1, price: testPrice }]
   t.match(await order(lines, { key: 'cart' }), { record: { lines: [{ name: 'Tux', quantity: 3 }, kite] } })
-  t.match(await order([...twice(3), kite], { key: 'cart' }), { record: { number: 1 } }, 'it is the same order')
-  t.match(await order([...twice(1, 1), kite], { key: 'cart' }), refused('KEY_REUSED'))
+  t.match(await order([...tuxLines(3), kite], { key: 'cart' }), { record: { number: 1 } }, 'it is the same order')
+  t.match(await order([...tuxLines(1, 1), kite], { key: 'cart' }), rejection('KEY_REUSED'))
 
-  const free = [{ name: 'Tux', quantity: 1, price: testPrice }, ...twice(1).map(line => ({ ...line, price: 0 }))]
+  const conflictingPrices = [
+    { name: 'Tux', quantity: 1, price: testPrice },
+    ...tuxLines(1).map(line => ({ ...line, price: 0 })),
+  ]
   t.match(
-    await order(free),
-    refused('INVALID', { message: `lines must have one price for Tux, got ${testPrice} and 0` }),
+    await order(conflictingPrices),
+    rejection('INVALID', { message: `lines must have one price for Tux, got ${testPrice} and 0` }),
   )
-  t.match(await order(twice(1_000_000, 1)), refused('INVALID', { message: /1..1000000 Tux in all, got 1000001/ }))
-  t.same(left(), { Tux: 2, Kite: 4 })
+  t.match(
+    await order(tuxLines(1_000_000, 1)),
+    rejection('INVALID', { message: /1..1000000 Tux in total, got 1000001/ }),
+  )
+  t.same(getStock(), { Tux: 2, Kite: 4 })
 })
 
-t.test('a held basket changes in one step, and keeps its prices', async t => {
-  const { one, order, change, left, ledger, clock, execute } = await shopOf({ Tux: 5, Kite: 1, Fox: 3 })
+t.test('a reserved cart changes atomically and keeps its prices', async t => {
+  const { executeOne, order, change, getStock, ledger, clock, execute } = await createShop({ Tux: 5, Kite: 1, Fox: 3 })
   await order(
     [
       { name: 'Tux', quantity: 3 },
@@ -163,20 +177,20 @@ t.test('a held basket changes in one step, and keeps its prices', async t => {
     { hold: 60 },
   )
 
-  await one({ type: 'product', key: 'dearer', name: 'Tux', price: 99 })
+  await executeOne({ type: 'product', key: 'dearer', name: 'Tux', price: 99 })
 
-  const sizes = (...lines: [string, number][]): Change => ({
+  const setQuantities = (...lines: [string, number][]): Change => ({
     lines: lines.map(([name, quantity]) => ({ name, quantity })),
   })
 
   t.match(
-    await change(1, sizes(['Tux', 5], ['Fox', 4])),
-    refused('OUT_OF_STOCK', { short: [{ name: 'Fox', stock: 3 }] }),
+    await change(1, setQuantities(['Tux', 5], ['Fox', 4])),
+    rejection('OUT_OF_STOCK', { short: [{ name: 'Fox', stock: 3 }] }),
   )
-  t.same(left(), { Tux: 2, Kite: 0, Fox: 3 }, 'all of it or nothing')
+  t.same(getStock(), { Tux: 2, Kite: 0, Fox: 3 }, 'all or nothing')
 
   const tux = { name: 'Tux', quantity: 5, price: testPrice, returned: 0 }
-  t.match(await change(1, sizes(['Kite', 0], ['Tux', 4], ['Fox', 2], ['Tux', 1])), {
+  t.match(await change(1, setQuantities(['Kite', 0], ['Tux', 4], ['Fox', 2], ['Tux', 1])), {
     record: { state: 'held', lines: [tux, { name: 'Fox', quantity: 2 }] },
     products: [
       { name: 'Tux', quantity: 0 },
@@ -184,9 +198,12 @@ t.test('a held basket changes in one step, and keeps its prices', async t => {
       { name: 'Fox', quantity: 1 },
     ],
   })
-  t.same([left(), ledger.units.held, ledger.record(1)?.lines.length], [{ Tux: 0, Kite: 1, Fox: 1 }, 7, 2])
-  t.match(await change(1, sizes(['Fox', 2])), { record: { state: 'held' } }, 'it is so already')
-  t.match(await change(1, sizes(['Fox', 0], ['Tux', 0])), refused('INVALID', { message: /leave something in order 1/ }))
+  t.same([getStock(), ledger.units.held, ledger.record(1)?.lines.length], [{ Tux: 0, Kite: 1, Fox: 1 }, 7, 2])
+  t.match(await change(1, setQuantities(['Fox', 2])), { record: { state: 'held' } }, 'the quantity is unchanged')
+  t.match(
+    await change(1, setQuantities(['Fox', 0], ['Tux', 0])),
+    rejection('INVALID', { message: /leave at least one item in order 1/ }),
+  )
   t.match(
     await change(1, {
       lines: [
@@ -194,203 +211,236 @@ t.test('a held basket changes in one step, and keeps its prices', async t => {
         { name: 'Tux', returned: 1 },
       ],
     }),
-    refused('INVALID'),
+    rejection('INVALID'),
   )
-  t.match(await change(1, { lines: [{ name: 'Tux', quantity: 1, price: 99 }] }), refused('PRICE_CHANGED'))
+  t.match(await change(1, { lines: [{ name: 'Tux', quantity: 1, price: 99 }] }), rejection('PRICE_CHANGED'))
 
   await clock.advance(60 * second)
   await execute({ type: 'expire', number: 1 })
   t.same(
-    [left(), ledger.units],
+    [getStock(), ledger.units],
     [
       { Tux: 5, Kite: 1, Fox: 3 },
       { held: 0, expired: 7, returned: 0 },
     ],
   )
-  t.match(await change(1, sizes(['Fox', 1])), refused('WRONG_STATE', { state: 'expired' }))
+  t.match(await change(1, setQuantities(['Fox', 1])), rejection('WRONG_STATE', { state: 'expired' }))
 })
 
-t.test('what comes too late changes nothing', async t => {
-  const { order, change, ledger, one } = await shopOf({ Tux: 9 })
+t.test('a change with a stale precondition has no effect', async t => {
+  const { order, change, ledger, executeOne } = await createShop({ Tux: 9 })
   const held = (await order([{ name: 'Tux', quantity: 1 }], { hold: 60 })).record
   const version = held === undefined ? '' : getOrderETag(held)
-  const failed: Command = { type: 'change', key: 'f', number: 1, change: { state: 'cancelled', ifState: 'held' } }
+  const cancelIfReserved: Command = {
+    type: 'change',
+    key: 'f',
+    number: 1,
+    change: { state: 'cancelled', ifState: 'held' },
+  }
   await change(1, { state: 'placed' }, version)
-  t.match(await one(failed), refused('WRONG_STATE', { state: 'placed', message: /order 1 is placed, and cannot be/ }))
-  t.match(await change(1, { state: 'placed', ifState: 'held' }, version), { record: { state: 'placed' } }, 'it is so')
-  t.match(await change(1, { state: 'cancelled' }, version), refused('CHANGED', { code: 412 }))
-  t.match(await change(1, { hold: 60 }, version), refused('CHANGED'), 'whatever else is wrong')
+  t.match(
+    await executeOne(cancelIfReserved),
+    rejection('WRONG_STATE', { state: 'placed', message: /order 1 is placed and cannot be/ }),
+  )
+  t.match(
+    await change(1, { state: 'placed', ifState: 'held' }, version),
+    { record: { state: 'placed' } },
+    'already paid',
+  )
+  t.match(await change(1, { state: 'cancelled' }, version), rejection('CHANGED', { code: 412 }))
+  t.match(await change(1, { hold: 60 }, version), rejection('CHANGED'), 'this error takes precedence')
 
-  const entries = ledger.appliedIndex
-  const last = getOrderETag(ledger.record(1) as NonNullable<ReturnType<typeof ledger.record>>)
-  t.match(await change(1, { state: 'cancelled' }, `"1-x", ${last}`), { record: { state: 'cancelled' } })
-  t.equal(ledger.appliedIndex, entries + 1)
-  t.match(await one({ ...failed, key: 'g' }), { record: { state: 'cancelled' } }, 'an order that is so already')
+  const indexBefore = ledger.appliedIndex
+  const latestETag = getOrderETag(ledger.record(1) as NonNullable<ReturnType<typeof ledger.record>>)
+  t.match(await change(1, { state: 'cancelled' }, `"1-x", ${latestETag}`), { record: { state: 'cancelled' } })
+  t.equal(ledger.appliedIndex, indexBefore + 1)
+  t.match(
+    await executeOne({ ...cancelIfReserved, key: 'g' }),
+    { record: { state: 'cancelled' } },
+    'the order is already canceled',
+  )
 })
 
-t.test('a repeated key is answered before any condition is judged', async t => {
-  const { order, change, one, log } = await shopOf({ Tux: 9 })
+t.test('a retry succeeds without checking its preconditions again', async t => {
+  const { order, change, executeOne, log } = await createShop({ Tux: 9 })
   const { record } = await order([{ name: 'Tux', quantity: 1 }], { hold: 60 })
   const ifMatch = record === undefined ? '' : getOrderETag(record)
-  const paid: Command = { type: 'change', key: 'p', number: 1, change: { state: 'placed', ifState: 'held' }, ifMatch }
-  t.match(await one(paid), { record: { state: 'placed' } })
+  const payment: Command = {
+    type: 'change',
+    key: 'p',
+    number: 1,
+    change: { state: 'placed', ifState: 'held' },
+    ifMatch,
+  }
+  t.match(await executeOne(payment), { record: { state: 'placed' } })
 
   await change(1, { state: 'cancelled' })
-  t.match(await one(paid), { record: { state: 'cancelled' } }, 'as the order is by now')
+  t.match(await executeOne(payment), { record: { state: 'cancelled' } }, 'it returns the current state')
   const entry = log.proposedLines
     .map(line => decodeLogLine(line))
     .find(entry => 'key' in entry && entry.key === 'p') as OrderLogEvent
-  t.strictSame(entry.change, { state: 'placed' }, 'the log has what was asked for, and not on what condition')
+  t.strictSame(entry.change, { state: 'placed' }, 'the log has the change but not its precondition')
 })
 
-t.test('an order that no line of the log has room for is refused, and any other goes its way to the end', async t => {
-  const named = (length: number) => Array.from({ length: 100 }, (_, at) => `${'😀'.repeat(length)}${100 + at}`)
-  const [long, usual] = [named(85), named(61)]
-  const { log, order, change, ledger } = await shopOf(Object.fromEntries([...long, ...usual].map(name => [name, 9])))
-  const linesOf = (names: readonly string[]) => names.map(name => ({ name, quantity: 1 }))
-  const before = ledger.appliedIndex
-  t.match(
-    await order(linesOf(long)),
-    refused('INVALID', { message: /must take at most 98304 bytes in the log, got 1/ }),
+t.test('an order that is too large for the log is rejected, and one that fits can be paid and returned', async t => {
+  const buildNames = (length: number) =>
+    Array.from({ length: 100 }, (_, index) => `${'😀'.repeat(length)}${100 + index}`)
+  const [tooLongNames, fittingNames] = [buildNames(85), buildNames(61)]
+  const { log, order, change, ledger } = await createShop(
+    Object.fromEntries([...tooLongNames, ...fittingNames].map(name => [name, 9])),
   )
-  t.equal(ledger.appliedIndex, before)
+  const toLines = (names: readonly string[]) => names.map(name => ({ name, quantity: 1 }))
+  const indexBefore = ledger.appliedIndex
+  t.match(
+    await order(toLines(tooLongNames)),
+    rejection('INVALID', { message: /must take at most 98304 bytes in the log, got 1/ }),
+  )
+  t.equal(ledger.appliedIndex, indexBefore)
 
-  const carried = { reference: '😀'.repeat(255), customer: '😀'.repeat(255), data: { a: 'ä'.repeat(1000) } }
-  t.match(await order(linesOf(usual), { hold: 60, ...carried }), { record: { number: 1 } })
+  const metadata = { reference: '😀'.repeat(255), customer: '😀'.repeat(255), data: { a: 'ä'.repeat(1000) } }
+  t.match(await order(toLines(fittingNames), { hold: 60, ...metadata }), { record: { number: 1 } })
   t.match(await change(1, { state: 'placed' }), { record: { state: 'placed' } })
-  t.match(await change(1, { lines: usual.map(name => ({ name, returned: 1 })) }), { record: { state: 'placed' } })
+  t.match(await change(1, { lines: fittingNames.map(name => ({ name, returned: 1 })) }), {
+    record: { state: 'placed' },
+  })
   t.ok((log.proposedLines.at(-1) as string).length > 98304)
 })
 
-function texts(t: Test, count: number, length: number) {
+function buildData(t: Test, count: number, length: number) {
   t.ok(count > 0)
-  return Object.fromEntries(Array.from({ length: count }, (_, at) => [`t${at}`, 'x'.repeat(length)]))
+  return Object.fromEntries(Array.from({ length: count }, (_, index) => [`t${index}`, 'x'.repeat(length)]))
 }
 
-t.test('an order carries so much, and no more', async t => {
-  const { order, change } = await shopOf({ Tux: 9 })
+t.test('order data is limited in size and in number of fields', async t => {
+  const { order, change } = await createShop({ Tux: 9 })
   const lines = [{ name: 'Tux', quantity: 1 }]
-  t.match(await order(lines, { data: texts(t, 20, 80) }), { record: { number: 1 } })
+  t.match(await order(lines, { data: buildData(t, 20, 80) }), { record: { number: 1 } })
   t.match(
-    await order(lines, { data: texts(t, 20, 100) }),
-    refused('INVALID', { message: /at most 2048 bytes, got 2171/ }),
+    await order(lines, { data: buildData(t, 20, 100) }),
+    rejection('INVALID', { message: /at most 2048 bytes, got 2171/ }),
   )
-  t.match(await change(1, { data: { more: '' } }), refused('INVALID', { message: /at most 20 texts, got 21/ }))
+  t.match(await change(1, { data: { more: '' } }), rejection('INVALID', { message: /at most 20 fields, got 21/ }))
   t.match(await change(1, { data: { more: '', t0: null } }), { record: { data: { more: '', t1: /^x+$/ } } })
 })
 
-t.test('orders from before they carried anything tell when they were paid', async t => {
+t.test('orders in an old log format still report when they were paid', async t => {
   const { ledger, log, clock, execute, wallClock } = await createTestShop({ Tux: 9 })
   await execute({ type: 'order', key: 'a', lines: [{ name: 'Tux', quantity: 2 }], hold: 60 })
   await clock.advance(second)
-  const paid = wallClock()
+  const paidAt = wallClock()
   const change = (key: string, change: Change) => execute({ type: 'change', key, number: 1, change })
   await change('b', { state: 'placed' })
   await clock.advance(second)
-  t.match(await change('c', { lines: [{ name: 'Tux', returned: 1 }] }), [{ record: { paid } }])
-  t.match(await change('d', { state: 'cancelled' }), [{ record: { paid, updated: paid + second } }])
-  t.match(ledger.record(1), { paid })
+  t.match(await change('c', { lines: [{ name: 'Tux', returned: 1 }] }), [{ record: { paid: paidAt } }])
+  t.match(await change('d', { state: 'cancelled' }), [{ record: { paid: paidAt, updated: paidAt + second } }])
+  t.match(ledger.record(1), { paid: paidAt })
 
-  const facts = log.proposedLines.map(line => decodeLogLine(line)).filter(entry => entry.type === 'order')
+  const events = log.proposedLines.map(line => decodeLogLine(line)).filter(entry => entry.type === 'order')
   t.notOk(
-    facts.some(fact => encodeLogEvent(fact).includes('paid":')),
-    'an older release may read them again',
+    events.some(event => encodeLogEvent(event).includes('paid":')),
+    'an older release can still read the entries',
   )
 })
 
-t.test('each customer gets so many, in however many orders at once', async t => {
-  const { one, order, change, clock, execute, ledger, log, left } = await shopOf({ Ticket: 99, Tux: 9 })
+t.test('a purchase limit holds across any number of concurrent orders', async t => {
+  const { executeOne, order, change, clock, execute, ledger, log, getStock } = await createShop({ Ticket: 99, Tux: 9 })
   const tickets = (quantity: number) => [{ name: 'Ticket', quantity }]
   await order(tickets(3), { customer: 'early', hold: 60 })
   await order(tickets(2), { customer: 'early' })
-  await one({ type: 'product', key: 'limit', name: 'Ticket', price: testPrice, perCustomer: 2 })
+  await executeOne({ type: 'product', key: 'limit', name: 'Ticket', price: testPrice, perCustomer: 2 })
 
-  const tabs = Array.from({ length: 100 }, (_, at): Command => {
-    return { type: 'order', key: `tab-${at}`, lines: tickets(1), customer: 'ann', ...(at % 2 === 0 && { hold: 60 }) }
+  const tabs = Array.from({ length: 100 }, (_, index): Command => {
+    return {
+      type: 'order',
+      key: `tab-${index}`,
+      lines: tickets(1),
+      customer: 'ann',
+      ...(index % 2 === 0 && { hold: 60 }),
+    }
   })
-  const answers = await execute(...tabs)
-  t.equal(answers.filter(({ error }) => error === undefined).length, 2)
-  t.match(answers.at(-1), refused('CUSTOMER_LIMIT', { code: 409, name: 'Ticket', left: 0 }))
-  t.match(await order(tickets(3), { customer: 'bob' }), refused('CUSTOMER_LIMIT', { left: 2 }))
-  t.match(await order(tickets(1)), refused('INVALID', { message: /^customer is missing: Ticket/ }))
-  t.match(await one({ type: 'buy', key: 'plain', name: 'Ticket', quantity: 1 }), refused('INVALID'))
-  t.match(await order([{ name: 'Tux', quantity: 5 }]), { record: { number: 5 } }, 'others are not limited')
+  const results = await execute(...tabs)
+  t.equal(results.filter(({ error }) => error === undefined).length, 2)
+  t.match(results.at(-1), rejection('CUSTOMER_LIMIT', { code: 409, name: 'Ticket', left: 0 }))
+  t.match(await order(tickets(3), { customer: 'bob' }), rejection('CUSTOMER_LIMIT', { left: 2 }))
+  t.match(await order(tickets(1)), rejection('INVALID', { message: /^customer is missing: Ticket/ }))
+  t.match(await executeOne({ type: 'buy', key: 'plain', name: 'Ticket', quantity: 1 }), rejection('INVALID'))
+  t.match(await order([{ name: 'Tux', quantity: 5 }]), { record: { number: 5 } }, 'other products are not limited')
 
   t.match(await change(1, { state: 'cancelled' }), { record: { state: 'cancelled' } })
-  t.match(await order(tickets(2), { customer: 'early' }), { record: {} }, 'what was had before does not count')
+  t.match(await order(tickets(2), { customer: 'early' }), { record: {} }, 'orders from before the limit do not count')
   await change(2, { lines: [{ name: 'Ticket', returned: 2 }] })
-  t.match(await order(tickets(1), { customer: 'early' }), refused('CUSTOMER_LIMIT'), 'nor does it when it comes back')
+  t.match(await order(tickets(1), { customer: 'early' }), rejection('CUSTOMER_LIMIT'), 'and neither do their returns')
 
   await clock.advance(60 * second)
   await execute({ type: 'expire', number: 3 })
-  t.match(await order(tickets(1), { customer: 'ann' }), { record: {} }, 'the hold is over')
-  t.match(await change(3, { state: 'placed' }), refused('CUSTOMER_LIMIT', { left: 0 }), 'a late payment is judged')
-  t.match(await change(3, { hold: 60 }), refused('CUSTOMER_LIMIT'))
+  t.match(await order(tickets(1), { customer: 'ann' }), { record: {} }, 'the reservation has expired')
+  t.match(await change(3, { state: 'placed' }), rejection('CUSTOMER_LIMIT', { left: 0 }), 'a late payment is checked')
+  t.match(await change(3, { hold: 60 }), rejection('CUSTOMER_LIMIT'))
   t.match(await change(4, { lines: [{ name: 'Ticket', returned: 1 }], restock: false }), { record: {} })
-  t.match(await change(3, { hold: 60 }), { record: { state: 'held' } }, 'broken goods came back, too')
-  t.match(await change(3, { lines: [{ name: 'Ticket', quantity: 2 }] }), refused('CUSTOMER_LIMIT'))
+  t.match(await change(3, { hold: 60 }), { record: { state: 'held' } }, 'a damaged return frees up the limit too')
+  t.match(await change(3, { lines: [{ name: 'Ticket', quantity: 2 }] }), rejection('CUSTOMER_LIMIT'))
 
-  const again = new Ledger(index => log.readLines(index, index), 7)
+  const rebuilt = new Ledger(index => log.readLines(index, index), 7)
   const lines = new LineCursor(Buffer.from(log.proposedLines.join(''), 'latin1'))
-  while (lines.next()) again.apply(lines)
+  while (lines.next()) rebuilt.apply(lines)
 
   for (const customer of ['ann', 'early', 'bob']) {
     t.equal(
-      again.purchaseLimits.getCustomerUnits('Ticket', customer),
+      rebuilt.purchaseLimits.getCustomerUnits('Ticket', customer),
       ledger.purchaseLimits.getCustomerUnits('Ticket', customer),
       customer,
     )
   }
 
-  await one({ type: 'product', key: 'free', name: 'Ticket', price: testPrice, perCustomer: null })
+  await executeOne({ type: 'product', key: 'free', name: 'Ticket', price: testPrice, perCustomer: null })
   t.match(await order(tickets(50)), { record: {} })
-  t.same(left().Tux, 4)
+  t.same(getStock().Tux, 4)
 })
 
-t.test('a request that comes again late undoes nothing that was asked for since', async t => {
-  const { order, one, change, ledger } = await shopOf({ Tux: 99 })
+t.test('a late retry does not undo a later change', async t => {
+  const { order, executeOne, change, ledger } = await createShop({ Tux: 99 })
   await order([{ name: 'Tux', quantity: 3 }], { hold: 60, data: { parcel: 'packed' } })
-  const three = { type: 'change', key: 'K', number: 1, change: { lines: [{ name: 'Tux', quantity: 3 }] } } as const
-  const packed = { type: 'change', key: 'L', number: 1, change: { data: { parcel: 'packed' } } } as const
-  t.match(await one(three), { record: { lines: [{ quantity: 3 }] } }, 'there are three already')
-  t.match(await one(packed), { record: { data: { parcel: 'packed' } } })
+  const setThree = { type: 'change', key: 'K', number: 1, change: { lines: [{ name: 'Tux', quantity: 3 }] } } as const
+  const markPacked = { type: 'change', key: 'L', number: 1, change: { data: { parcel: 'packed' } } } as const
+  t.match(await executeOne(setThree), { record: { lines: [{ quantity: 3 }] } }, 'there are three already')
+  t.match(await executeOne(markPacked), { record: { data: { parcel: 'packed' } } })
 
   await change(1, { lines: [{ name: 'Tux', quantity: 5 }] })
   await change(1, { data: { parcel: 'sent' } })
-  const now = { record: { lines: [{ quantity: 5 }], data: { parcel: 'sent' } } }
-  t.match([await one(three), await one(packed)], [now, now])
+  const expected = { record: { lines: [{ quantity: 5 }], data: { parcel: 'sent' } } }
+  t.match([await executeOne(setThree), await executeOne(markPacked)], [expected, expected])
 
   await change(1, { state: 'placed' })
-  const last = ledger.appliedIndex
+  const indexBefore = ledger.appliedIndex
   await change(1, { state: 'placed' })
-  t.equal(ledger.appliedIndex, last, 'an order that is paid already needs no entry')
+  t.equal(ledger.appliedIndex, indexBefore, 'an order that is paid already needs no entry')
 })
 
-t.test('an answer shows the order as its own request left it, and a repeated one as it is by now', async t => {
-  const { order, execute } = await shopOf({ Tux: 99 })
+t.test('a result shows the order as its own request left it, and a retry shows the current state', async t => {
+  const { order, execute } = await createShop({ Tux: 99 })
   await order([{ name: 'Tux', quantity: 1 }], { hold: 60 })
 
-  const asked = (key: string, state: 'placed' | 'cancelled'): Command => {
+  const setState = (key: string, state: 'placed' | 'cancelled'): Command => {
     return { type: 'change', key, number: 1, change: { state } }
   }
 
-  const together = [asked('a', 'placed'), asked('b', 'placed'), asked('c', 'cancelled')]
+  const batch = [setState('a', 'placed'), setState('b', 'placed'), setState('c', 'cancelled')]
   t.match(
-    await execute(...together),
+    await execute(...batch),
     ['placed', 'placed', 'cancelled'].map(state => ({ record: { state } })),
   )
-  t.match(await execute(...together.slice(0, 1)), [{ record: { state: 'cancelled' } }])
+  t.match(await execute(...batch.slice(0, 1)), [{ record: { state: 'cancelled' } }])
 })
 
-t.test('what a customer gives back makes room for the next order at once', async t => {
-  const { one, execute } = await shopOf({ Ticket: 9 })
-  await one({ type: 'product', key: 'limit', name: 'Ticket', price: testPrice, perCustomer: 2 })
+t.test('a cancellation frees up the purchase limit for the next order in the same batch', async t => {
+  const { executeOne, execute } = await createShop({ Ticket: 9 })
+  await executeOne({ type: 'product', key: 'limit', name: 'Ticket', price: testPrice, perCustomer: 2 })
 
   const order = (key: string): Command => {
     return { type: 'order', key, lines: [{ name: 'Ticket', quantity: 2 }], customer: 'ann' }
   }
 
-  await one(order('a'))
-  const together = await execute({ type: 'change', key: 'b', number: 1, change: { state: 'cancelled' } }, order('c'))
-  t.match(together, [{ record: { state: 'cancelled' } }, { record: { number: 2 } }])
+  await executeOne(order('a'))
+  const batch = await execute({ type: 'change', key: 'b', number: 1, change: { state: 'cancelled' } }, order('c'))
+  t.match(batch, [{ record: { state: 'cancelled' } }, { record: { number: 2 } }])
 })

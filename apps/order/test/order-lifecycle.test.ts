@@ -5,50 +5,56 @@ import { changeOrder, expireOrder, type OrderTransition, type ProductResolver } 
 const now = 1_000_000
 
 /** Everything costs 5. */
-const shelf: ProductResolver = { resolveName: name => name, requireActiveProduct: () => ({ price: 5 }) }
+const products: ProductResolver = { resolveName: name => name, requireActiveProduct: () => ({ price: 5 }) }
 
-/** Two Tux and one Kite, held until a minute from now where they are held. */
-const order = (state: OrderState, rest: Partial<OrderRecord> = {}): OrderRecord => ({
-  ...{ number: 7, state, created: 1, key: 'k', until: state === 'held' || state === 'expired' ? now + 60_000 : 0 },
+/** An order for two Tux and one Kite. Its reservation, if any, lasts another minute. */
+const buildOrder = (state: OrderState, overrides: Partial<OrderRecord> = {}): OrderRecord => ({
+  number: 7,
+  state,
+  created: 1,
+  key: 'k',
+  until: state === 'held' || state === 'expired' ? now + 60_000 : 0,
   lines: [
     { name: 'Tux', quantity: 2, price: 25.99, returned: 0 },
     { name: 'Kite', quantity: 1, price: 12, returned: 0 },
   ],
-  ...rest,
+  ...overrides,
 })
 
-/** What a change makes of an order, in a line: units by the counters, then by what goes into the stock. */
-function say(change: () => OrderTransition | null): string {
+/** Summarizes a transition in one line: the new state, the unit counters, and the stock changes. */
+function summarize(computeTransition: () => OrderTransition | null): string {
   try {
-    const step = change()
-    if (step === null) return 'as it is'
+    const transition = computeTransition()
+    if (transition === null) return 'unchanged'
 
-    const { state, until, lines } = step
-    const counters = (['held', 'expired', 'returned'] as const).filter(name => step[name] !== 0)
-    const counted = counters.map(name => `, ${name} ${step[name]}`).join('')
+    const { state, until, lines } = transition
+    const counters = (['held', 'expired', 'returned'] as const).filter(name => transition[name] !== 0)
+    const counterText = counters.map(name => `, ${name} ${transition[name]}`).join('')
     const stock = lines.filter(({ stock }) => stock !== 0).map(({ name, stock }) => `, ${name} ${stock}`)
 
-    return `${state}${until === 0 ? '' : ` until ${(until - now) / 1000} s`}${counted}${stock.join('')}`
+    return `${state}${until === 0 ? '' : ` until ${(until - now) / 1000} s`}${counterText}${stock.join('')}`
   } catch (error) {
     if (error instanceof BazaarError) return `${error.reason}: ${error.message}`
     throw error
   }
 }
 
-const paid: OrderChange = { state: 'placed' }
-const longer: OrderChange = { hold: 900 }
-const cancelled: OrderChange = { state: 'cancelled' }
-const broken: OrderChange = { state: 'cancelled', restock: false }
-const back: OrderChange = { lines: [{ name: 'Tux', returned: 1 }] }
-const backBroken: OrderChange = { ...back, restock: false }
-const noneBack: OrderChange = { lines: [{ name: 'Tux', returned: 0 }] }
+const pay: OrderChange = { state: 'placed' }
+const extend: OrderChange = { hold: 900 }
+const cancel: OrderChange = { state: 'cancelled' }
+const cancelDamaged: OrderChange = { state: 'cancelled', restock: false }
+const returnOne: OrderChange = { lines: [{ name: 'Tux', returned: 1 }] }
+const returnDamaged: OrderChange = { ...returnOne, restock: false }
+const returnNone: OrderChange = { lines: [{ name: 'Tux', returned: 0 }] }
 
-const packed: OrderChange = { packed: true }
-const refunded: OrderChange = { refunded: 63.98 }
-const extras: OrderChange = { extras: [{ title: 'Shipping', price: 4.9 }] }
+const ship: OrderChange = { packed: true }
+const refund: OrderChange = { refunded: 63.98 }
+const addShipping: OrderChange = { extras: [{ title: 'Shipping', price: 4.9 }] }
 
-const paidOthers: OrderChange = {
-  ...{ state: 'placed', extras: [], data: { payment: 'pi' } },
+const payAndEdit: OrderChange = {
+  state: 'placed',
+  extras: [],
+  data: { payment: 'pi' },
   lines: [
     { name: 'Tux', quantity: 1 },
     { name: 'Kite', quantity: 0 },
@@ -56,143 +62,159 @@ const paidOthers: OrderChange = {
   ],
 }
 
-const lives: Record<OrderState, [change: OrderChange, becomes: string][]> = {
+const expectationsByState: Record<OrderState, [change: OrderChange, expected: string][]> = {
   held: [
-    [packed, 'WRONG_STATE: order 7 is held, and cannot be packed'],
-    [refunded, 'WRONG_STATE: order 7 is held, and cannot be refunded: it was not paid'],
-    [extras, 'held until 60 s'],
-    [paidOthers, 'placed, held -3, Tux 1, Kite 1, Fox -3'],
-    [paid, 'placed, held -3'],
-    [longer, 'held until 900 s'],
-    [cancelled, 'cancelled, held -3, Tux 2, Kite 1'],
-    [broken, 'cancelled, held -3'],
-    [back, 'WRONG_STATE: order 7 is held, and cannot be returned'],
-    [noneBack, 'as it is'],
+    [ship, 'WRONG_STATE: order 7 is held and cannot be packed'],
+    [refund, 'WRONG_STATE: order 7 is held and cannot be refunded: it was not paid'],
+    [addShipping, 'held until 60 s'],
+    [payAndEdit, 'placed, held -3, Tux 1, Kite 1, Fox -3'],
+    [pay, 'placed, held -3'],
+    [extend, 'held until 900 s'],
+    [cancel, 'cancelled, held -3, Tux 2, Kite 1'],
+    [cancelDamaged, 'cancelled, held -3'],
+    [returnOne, 'WRONG_STATE: order 7 is held and cannot be returned'],
+    [returnNone, 'unchanged'],
   ],
   placed: [
-    [packed, 'placed'],
-    [refunded, 'placed'],
-    [{ refunded: 63.99 }, 'INVALID: refunded must be at most 63.98, the total, got 63.99'],
-    [{ refunded: 0 }, 'as it is'],
-    [extras, 'WRONG_STATE: order 7 is placed, and cannot be given other units or extras: only a held order can'],
-    [paidOthers, 'WRONG_STATE: order 7 is placed, and cannot be given other units or extras: only a held order can'],
+    [ship, 'placed'],
+    [refund, 'placed'],
+    [{ refunded: 63.99 }, 'INVALID: refunded must be at most the order total of 63.98, got 63.99'],
+    [{ refunded: 0 }, 'unchanged'],
+    [
+      addShipping,
+      'WRONG_STATE: order 7 is placed and cannot be edited: only a held order can change its lines or extras',
+    ],
+    [
+      payAndEdit,
+      'WRONG_STATE: order 7 is placed and cannot be edited: only a held order can change its lines or extras',
+    ],
     [{ state: 'placed', data: { payment: 'pi' } }, 'placed'],
-    [paid, 'as it is'],
-    [longer, 'WRONG_STATE: order 7 is placed, and cannot be held'],
-    [cancelled, 'cancelled, Tux 2, Kite 1'],
-    [broken, 'cancelled'],
-    [back, 'placed, returned 1, Tux 1'],
-    [backBroken, 'placed, returned 1'],
-    [noneBack, 'as it is'],
+    [pay, 'unchanged'],
+    [extend, 'WRONG_STATE: order 7 is placed and cannot be held'],
+    [cancel, 'cancelled, Tux 2, Kite 1'],
+    [cancelDamaged, 'cancelled'],
+    [returnOne, 'placed, returned 1, Tux 1'],
+    [returnDamaged, 'placed, returned 1'],
+    [returnNone, 'unchanged'],
   ],
   expired: [
-    [packed, 'WRONG_STATE: order 7 is expired, and cannot be packed'],
-    [extras, 'WRONG_STATE: order 7 is expired, and cannot be given other units or extras: only a held order can'],
-    [paidOthers, 'placed, Tux -1, Fox -3'],
-    [paid, 'placed, Tux -2, Kite -1'],
-    [longer, 'held until 900 s, held 3, Tux -2, Kite -1'],
-    [cancelled, 'cancelled'],
-    [broken, 'cancelled'],
-    [back, 'WRONG_STATE: order 7 is expired, and cannot be returned'],
-    [noneBack, 'as it is'],
+    [ship, 'WRONG_STATE: order 7 is expired and cannot be packed'],
+    [
+      addShipping,
+      'WRONG_STATE: order 7 is expired and cannot be edited: only a held order can change its lines or extras',
+    ],
+    [payAndEdit, 'placed, Tux -1, Fox -3'],
+    [pay, 'placed, Tux -2, Kite -1'],
+    [extend, 'held until 900 s, held 3, Tux -2, Kite -1'],
+    [cancel, 'cancelled'],
+    [cancelDamaged, 'cancelled'],
+    [returnOne, 'WRONG_STATE: order 7 is expired and cannot be returned'],
+    [returnNone, 'unchanged'],
   ],
   cancelled: [
-    [packed, 'WRONG_STATE: order 7 is cancelled, and cannot be packed'],
-    [paidOthers, 'WRONG_STATE: order 7 is cancelled, and cannot be placed'],
-    [paid, 'WRONG_STATE: order 7 is cancelled, and cannot be placed'],
-    [longer, 'WRONG_STATE: order 7 is cancelled, and cannot be held'],
-    [cancelled, 'as it is'],
-    [broken, 'as it is'],
-    [back, 'WRONG_STATE: order 7 is cancelled, and cannot be returned'],
-    [noneBack, 'as it is'],
+    [ship, 'WRONG_STATE: order 7 is cancelled and cannot be packed'],
+    [payAndEdit, 'WRONG_STATE: order 7 is cancelled and cannot be placed'],
+    [pay, 'WRONG_STATE: order 7 is cancelled and cannot be placed'],
+    [extend, 'WRONG_STATE: order 7 is cancelled and cannot be held'],
+    [cancel, 'unchanged'],
+    [cancelDamaged, 'unchanged'],
+    [returnOne, 'WRONG_STATE: order 7 is cancelled and cannot be returned'],
+    [returnNone, 'unchanged'],
   ],
 }
 
-t.test('what each change makes of an order in each state', async t => {
-  for (const [state, changes] of Object.entries(lives)) {
-    for (const [change, becomes] of changes) {
+t.test('each change has the expected effect in each order state', async t => {
+  for (const [state, changes] of Object.entries(expectationsByState)) {
+    for (const [change, expected] of changes) {
       t.equal(
-        say(() => changeOrder(order(state as OrderState), change, now, shelf)),
-        becomes,
+        summarize(() => changeOrder(buildOrder(state as OrderState), change, now, products)),
+        expected,
         `${state}, ${JSON.stringify(change)}`,
       )
     }
   }
 })
 
-t.test('only a hold ends by itself, and only when its time is up', async t => {
+t.test('only a reserved order expires, and only when its time is up', async t => {
   const until = now + 60_000
   t.equal(
-    say(() => expireOrder(order('held'), until - 1)),
-    'as it is',
+    summarize(() => expireOrder(buildOrder('held'), until - 1)),
+    'unchanged',
   )
   t.equal(
-    say(() => expireOrder(order('held'), until)),
+    summarize(() => expireOrder(buildOrder('held'), until)),
     'expired until 60 s, held -3, expired 3, Tux 2, Kite 1',
   )
 
   for (const state of ['placed', 'expired', 'cancelled'] as const) {
     t.equal(
-      say(() => expireOrder(order(state), until + 1)),
-      'as it is',
+      summarize(() => expireOrder(buildOrder(state), until + 1)),
+      'unchanged',
       state,
     )
   }
 })
 
-t.test('returns say how many have come back in all, and never fewer', async t => {
+t.test('a return states the total units returned, which never decreases', async t => {
   const lines = [
     { name: 'Tux', quantity: 2, price: 25.99, returned: 1 },
     { name: 'Kite', quantity: 3, price: 12, returned: 0 },
     { name: 'Zoë', quantity: 1, price: 1, returned: 0 },
   ]
-  const placed = order('placed', { lines })
+  const placed = buildOrder('placed', { lines })
 
-  const returned = (...back: [name: string, returned: number][]): string => {
-    const change = { lines: back.map(([name, returned]) => ({ name, returned })) }
-    return say(() => changeOrder(placed, change, now, shelf))
+  const recordReturns = (...returns: [name: string, returned: number][]): string => {
+    const change = { lines: returns.map(([name, returned]) => ({ name, returned })) }
+    return summarize(() => changeOrder(placed, change, now, products))
   }
 
-  t.equal(returned(['Tux', 2], ['Kite', 2]), 'placed, returned 3, Tux 1, Kite 2')
-  t.equal(returned(['Tux', 1], ['Kite', 1]), 'placed, returned 1, Kite 1', 'what has come back already is no news')
-  t.equal(returned(['Tux', 1]), 'as it is')
-  t.equal(returned(['Zoe\u0308 ', 1]), 'placed, returned 1, Zoë 1', 'a name that reads the same')
-  t.equal(returned(['Tux', 0], ['Kite', 1]), 'WRONG_STATE: order 7: 1 Tux came back already, and never fewer')
-  t.equal(returned(['Tux', 3]), 'INVALID: lines.returned must be 0..2 for Tux, got 3')
-  t.equal(returned(['Fox', 1]), 'INVALID: order 7 has no line for "Fox"')
-  t.equal(returned(['Tux', 1], ['Tux', 2]), 'INVALID: lines must name Tux once')
-  t.equal(returned(['Zoë', 1], ['Zoe\u0308', 1]), 'INVALID: lines must name Zoë once')
+  t.equal(recordReturns(['Tux', 2], ['Kite', 2]), 'placed, returned 3, Tux 1, Kite 2')
+  t.equal(
+    recordReturns(['Tux', 1], ['Kite', 1]),
+    'placed, returned 1, Kite 1',
+    'an earlier return is not counted again',
+  )
+  t.equal(recordReturns(['Tux', 1]), 'unchanged')
+  t.equal(recordReturns(['Zoe\u0308 ', 1]), 'placed, returned 1, Zoë 1', 'an equivalent spelling of the name')
+  t.equal(
+    recordReturns(['Tux', 0], ['Kite', 1]),
+    'WRONG_STATE: order 7 already has 1 Tux returned, and that number cannot decrease',
+  )
+  t.equal(recordReturns(['Tux', 3]), 'INVALID: lines.returned must be 0..2 for Tux, got 3')
+  t.equal(recordReturns(['Fox', 1]), 'INVALID: order 7 has no line for "Fox"')
+  t.equal(recordReturns(['Tux', 1], ['Tux', 2]), 'INVALID: lines must name Tux only once')
+  t.equal(recordReturns(['Zoë', 1], ['Zoe\u0308', 1]), 'INVALID: lines must name Zoë only once')
 
-  const step = changeOrder(placed, { lines: [{ name: 'Kite', returned: 3 }] }, now, shelf)
-  t.same(step?.lines, [
+  const transition = changeOrder(placed, { lines: [{ name: 'Kite', returned: 3 }] }, now, products)
+  t.same(transition?.lines, [
     { ...lines[0], stock: 0 },
     { ...lines[1], returned: 3, stock: 3 },
     { ...lines[2], stock: 0 },
   ])
   t.equal(
-    say(() => changeOrder(placed, cancelled, now, shelf)),
+    summarize(() => changeOrder(placed, cancel, now, products)),
     'cancelled, Tux 1, Kite 3, Zoë 1',
-    'what came back before does not come back again',
+    'units that were already returned are not restocked again',
   )
 })
 
-t.test('an order that bought goods from the customer stays as it is', async t => {
-  const [line] = order('placed').lines
-  const sell = order('placed', { plain: 'sell', lines: [line as OrderRecord['lines'][0]] })
+t.test('a buyback order cannot be changed', async t => {
+  const [line] = buildOrder('placed').lines
+  const buyback = buildOrder('placed', { plain: 'sell', lines: [line as OrderRecord['lines'][0]] })
   t.equal(
-    say(() => changeOrder(sell, cancelled, now, shelf)),
-    'WRONG_STATE: order 7 bought goods back, and cannot be cancelled',
+    summarize(() => changeOrder(buyback, cancel, now, products)),
+    'WRONG_STATE: order 7 is a buyback and cannot be cancelled',
   )
   t.equal(
-    say(() => changeOrder(sell, back, now, shelf)),
-    'WRONG_STATE: order 7 bought goods back, and cannot be returned',
+    summarize(() => changeOrder(buyback, returnOne, now, products)),
+    'WRONG_STATE: order 7 is a buyback and cannot be returned',
   )
   t.equal(
-    say(() => changeOrder(sell, longer, now, shelf)),
-    'WRONG_STATE: order 7 bought goods back, and cannot be held',
+    summarize(() => changeOrder(buyback, extend, now, products)),
+    'WRONG_STATE: order 7 is a buyback and cannot be held',
   )
   t.equal(
-    say(() => changeOrder(sell, paid, now, shelf)),
-    'as it is',
+    summarize(() => changeOrder(buyback, pay, now, products)),
+    'unchanged',
   )
 })

@@ -5,21 +5,21 @@ import { Ledger } from '../src/domain/ledger.ts'
 import { maxPendingReads, OrderReader } from '../src/order-reader.ts'
 import { createTestShop, testPrice } from './test-shop.ts'
 
-const one: OrderQuery = { number: 1, withKey: false }
+const firstOrderQuery: OrderQuery = { number: 1, withKey: false }
 
-async function readShop(stock: number) {
+async function createShop(stock: number) {
   const shop = await createTestShop({ Tux: stock })
   const barriers = { count: 0 }
 
-  const barrier = (): Promise<void> => {
+  const readBarrier = (): Promise<void> => {
     barriers.count++
     return shop.log.readBarrier()
   }
 
-  return { ...shop, barriers, reader: new OrderReader({ readBarrier: barrier }, shop.ledger) }
+  return { ...shop, barriers, reader: new OrderReader({ readBarrier }, shop.ledger) }
 }
 
-const basket = (key: string, quantity: number, hold?: number): Command => {
+const cart = (key: string, quantity: number, hold?: number): Command => {
   return { type: 'order', key, lines: [{ name: 'Tux', quantity }], ...(hold !== undefined && { hold }) }
 }
 
@@ -27,117 +27,127 @@ const change = (number: number, change: (Command & { type: 'change' })['change']
   return { type: 'change', key: `change ${number} ${JSON.stringify(change)}`, number, change }
 }
 
-t.test('so many queries wait to hear that there is no such order, and no more', async t => {
-  const confirmed = Promise.withResolvers<void>()
-  const reader = new OrderReader({ readBarrier: () => confirmed.promise }, new Ledger(() => Buffer.alloc(0), 1))
-  const waiting = Array.from({ length: maxPendingReads }, () => reader.read(one))
-  await t.rejects(reader.read(one), { message: `${maxPendingReads} queries wait already` })
+t.test('the number of queries waiting for confirmation is limited', async t => {
+  const confirmation = Promise.withResolvers<void>()
+  const reader = new OrderReader({ readBarrier: () => confirmation.promise }, new Ledger(() => Buffer.alloc(0), 1))
+  const waiting = Array.from({ length: maxPendingReads }, () => reader.read(firstOrderQuery))
+  await t.rejects(reader.read(firstOrderQuery), { message: `${maxPendingReads} queries are already waiting` })
 
-  confirmed.resolve()
+  confirmation.resolve()
   t.equal(new Set(await Promise.all(waiting)).size, 1)
-  t.equal(await reader.read(one), null, 'the next has a place again')
+  t.equal(await reader.read(firstOrderQuery), null, 'there is room for the next query again')
 })
 
-t.test('a query looks again once it is confirmed: the order may have been on its way', async t => {
-  const { log, reader, execute } = await readShop(1)
+t.test('a query reads only after confirmation, so it sees an order that was in flight', async t => {
+  const { log, reader, execute } = await createShop(1)
   log.isPaused = true
   const bought = execute({ type: 'buy', key: 'a', name: 'Tux', quantity: 1 })
-  const read = reader.read(one)
+  const read = reader.read(firstOrderQuery)
   log.resume()
   t.match(await bought, [{ order: { number: 1 } }])
   t.match(await read, { number: 1 })
 })
 
-t.test('all who wait share a confirmation that was asked for after them', async t => {
-  const { log, reader, barriers, execute } = await readShop(5)
-  await execute(basket('a', 1))
+t.test('waiting queries share a confirmation that started after they arrived', async t => {
+  const { log, reader, barriers, execute } = await createShop(5)
+  await execute(cart('a', 1))
   log.isPaused = true
-  const first = [reader.read(one), reader.read(one)]
+  const first = [reader.read(firstOrderQuery), reader.read(firstOrderQuery)]
   await flushPromises()
   t.equal(barriers.count, 1)
 
-  const later = Array.from({ length: 100 }, () => reader.read(one))
-  const paid = execute(change(1, { state: 'cancelled' }))
+  const later = Array.from({ length: 100 }, () => reader.read(firstOrderQuery))
+  const cancellation = execute(change(1, { state: 'cancelled' }))
   await flushPromises()
-  t.equal(barriers.count, 1, 'those who came while it was under way wait for the next')
+  t.equal(barriers.count, 1, 'queries that arrive during a confirmation wait for the next one')
 
   log.resume()
-  await paid
+  await cancellation
   for (const order of await Promise.all([...first, ...later])) t.match(order, { number: 1 })
   t.equal(barriers.count, 2)
 
   log.stepDown()
-  await t.rejects(reader.read(one), { name: 'BazaarError', reason: 'NOT_LEADER' })
+  await t.rejects(reader.read(firstOrderQuery), { name: 'BazaarError', reason: 'NOT_LEADER' })
   log.becomeLeader()
-  t.match(await reader.read(one), { state: 'cancelled' }, 'and one that leads again is asked again')
+  t.match(await reader.read(firstOrderQuery), { state: 'cancelled' }, 'a reelected leader serves queries again')
 })
 
-t.test('an order is found by its number and by the key that it was made under', async t => {
-  const { reader, execute, wallClock } = await readShop(9)
-  await execute({ type: 'buy', key: 'plain', name: 'Tux', quantity: 2 }, basket('cart', 1, 60))
+t.test('an order is found by its number and by the idempotency key that created it', async t => {
+  const { reader, execute, wallClock } = await createShop(9)
+  await execute({ type: 'buy', key: 'plain', name: 'Tux', quantity: 2 }, cart('cart', 1, 60))
   const created = wallClock()
-  const plain = { number: 1, name: 'Tux', type: 'buy', quantity: 2, price: testPrice, at: created }
-  t.strictSame(await reader.read(one), plain)
+  const simpleOrder = { number: 1, name: 'Tux', type: 'buy', quantity: 2, price: testPrice, at: created }
+  t.strictSame(await reader.read(firstOrderQuery), simpleOrder)
 
   const record = {
-    ...{ number: 1, state: 'placed', until: 0, created, key: 'plain' },
+    number: 1,
+    state: 'placed',
+    until: 0,
+    created,
+    key: 'plain',
     lines: [{ name: 'Tux', quantity: 2, price: testPrice, returned: 0 }],
     plain: 'buy',
-    ...{ index: 4, updated: created, paid: created },
+    index: 4,
+    updated: created,
+    paid: created,
   }
   t.strictSame(await reader.read({ number: 1, withKey: true }), record)
   t.strictSame(await reader.read({ key: 'plain' }), record)
 
-  const paid = change(2, { state: 'placed' })
-  await execute(paid, change(1, { lines: [{ name: 'Tux', returned: 1 }] }))
-  t.match(await reader.read({ key: 'cart' }), { number: 2, state: 'placed', key: 'cart' }, 'as it is by now')
-  t.match(await reader.read(one), { lines: [{ returned: 1 }], plain: 'buy' })
-  t.equal(await reader.read({ key: paid.key }), null, 'the key of a change made no order')
+  const payment = change(2, { state: 'placed' })
+  await execute(payment, change(1, { lines: [{ name: 'Tux', returned: 1 }] }))
+  t.match(await reader.read({ key: 'cart' }), { number: 2, state: 'placed', key: 'cart' }, 'in its current state')
+  t.match(await reader.read(firstOrderQuery), { lines: [{ returned: 1 }], plain: 'buy' })
+  t.equal(await reader.read({ key: payment.key }), null, 'the key of a change did not create an order')
 
   for (const key of ['seed:Tux', 'format 2', 'nobody']) t.equal(await reader.read({ key }), null, key)
   t.equal(await reader.read({ number: 3, withKey: true }), null)
 })
 
-t.test('the list of orders is read page by page, upwards and downwards', async t => {
-  const { reader, execute } = await readShop(1000)
+t.test('the order list is paginated in both directions', async t => {
+  const { reader, execute } = await createShop(1000)
   const count = 25
-  for (let order = 1; order <= count; order++) await execute(basket(`${order}`, 1, order % 5 === 0 ? 60 : undefined))
+  for (let order = 1; order <= count; order++) await execute(cart(`${order}`, 1, order % 5 === 0 ? 60 : undefined))
 
-  const pages = async (question: Extract<OrderQuery, { limit: number }>, cursor: 'after' | 'before') => {
-    const found: number[][] = []
-    for (let next = question[cursor] ?? null; found.length < 50; ) {
-      const page = (await reader.read({ ...question, ...(next !== null && { [cursor]: next }) })) as OrderPage
-      found.push(page.orders.map(({ number }) => number))
+  const readPages = async (query: Extract<OrderQuery, { limit: number }>, cursor: 'after' | 'before') => {
+    const pageNumbers: number[][] = []
+    for (let next = query[cursor] ?? null; pageNumbers.length < 50; ) {
+      const page = (await reader.read({ ...query, ...(next !== null && { [cursor]: next }) })) as OrderPage
+      pageNumbers.push(page.orders.map(({ number }) => number))
       next = page.next
-      if (next === null) return found
+      if (next === null) return pageNumbers
     }
 
     return t.fail('the list has no end')
   }
 
-  const numbers = Array.from({ length: count }, (_, at) => at + 1)
-  t.same(await pages({ limit: 10 }, 'after'), [numbers.slice(0, 10), numbers.slice(10, 20), numbers.slice(20)])
-  t.same(await pages({ limit: 25 }, 'after'), [numbers], 'no empty page after the last')
-  t.same(await pages({ limit: 10, after: 20 }, 'after'), [numbers.slice(20)])
-  t.same(await pages({ limit: 10, after: count }, 'after'), [[]])
-  t.same(await pages({ limit: 2, state: 'held' }, 'after'), [[5, 10], [15, 20], [25]])
+  const numbers = Array.from({ length: count }, (_, index) => index + 1)
+  t.same(await readPages({ limit: 10 }, 'after'), [numbers.slice(0, 10), numbers.slice(10, 20), numbers.slice(20)])
+  t.same(await readPages({ limit: 25 }, 'after'), [numbers], 'no empty page after the last')
+  t.same(await readPages({ limit: 10, after: 20 }, 'after'), [numbers.slice(20)])
+  t.same(await readPages({ limit: 10, after: count }, 'after'), [[]])
+  t.same(await readPages({ limit: 2, state: 'held' }, 'after'), [[5, 10], [15, 20], [25]])
 
-  const down = numbers.toReversed()
-  t.same(await pages({ limit: 10, before: 26 }, 'before'), [down.slice(0, 10), down.slice(10, 20), down.slice(20)])
-  t.same(await pages({ limit: 10, before: 2 ** 53 - 1 }, 'before'), [
-    down.slice(0, 10),
-    down.slice(10, 20),
-    down.slice(20),
+  const descending = numbers.toReversed()
+  t.same(await readPages({ limit: 10, before: 26 }, 'before'), [
+    descending.slice(0, 10),
+    descending.slice(10, 20),
+    descending.slice(20),
   ])
-  t.same(await pages({ limit: 3, before: 21, state: 'held' }, 'before'), [[20, 15, 10], [5]])
-  t.same(await pages({ limit: 3, before: 1 }, 'before'), [[]])
+  t.same(await readPages({ limit: 10, before: 2 ** 53 - 1 }, 'before'), [
+    descending.slice(0, 10),
+    descending.slice(10, 20),
+    descending.slice(20),
+  ])
+  t.same(await readPages({ limit: 3, before: 21, state: 'held' }, 'before'), [[20, 15, 10], [5]])
+  t.same(await readPages({ limit: 3, before: 1 }, 'before'), [[]])
 })
 
-t.test('a page ends early where its orders are long, and goes on behind them', async t => {
-  const stock = Object.fromEntries(Array.from({ length: 100 }, (_, at) => [`P${at}`, 1_000_000]))
+t.test('a page ends early if its orders are large, and the next page continues from there', async t => {
+  const stock = Object.fromEntries(Array.from({ length: 100 }, (_, index) => [`P${index}`, 1_000_000]))
   const { ledger, log, execute } = await createTestShop(stock)
   const lines = Object.keys(stock).map(name => ({ name, quantity: 1 }))
-  await execute(...Array.from({ length: 120 }, (_, at): Command => ({ type: 'order', key: `${at}`, lines })))
+  await execute(...Array.from({ length: 120 }, (_, index): Command => ({ type: 'order', key: `${index}`, lines })))
 
   const reader = new OrderReader(log, ledger)
   const first = (await reader.read({ limit: 1000 })) as OrderPage

@@ -5,31 +5,31 @@ import { maxQueuedCommands } from '../src/sequencer.ts'
 import { createTestShop } from './test-shop.ts'
 
 const buy = (key: string, quantity = 1, name = 'Tux'): Command => ({ type: 'buy', key, name, quantity })
-const say = (result: CommandResult): string | number =>
+const summarize = (result: CommandResult): string | number =>
   result.error === undefined ? (result.order?.number ?? `index ${result.index}`) : result.error.reason
 
-/** The reason for which a promise is rejected, with the leader it hints at. */
-const refusal = (promise: Promise<unknown>): Promise<string> =>
+/** Describes why a promise is rejected: the reason, the leader hint and the message. */
+const describeRejection = (promise: Promise<unknown>): Promise<string> =>
   promise.then(
     () => 'none',
     (error: BazaarError) => `${error.reason} ${error.leader ?? ''} ${error.message}`,
   )
 
-/** Whether it needs nothing any more but the promises that are settled already. */
+/** Whether the promise settles once all pending microtasks have run. */
 async function isSettled(promise: Promise<unknown>): Promise<boolean> {
   const pending = Symbol('pending')
   await flushPromises()
   return (await Promise.race([promise.catch(() => null), pending])) !== pending
 }
 
-async function shop(stock: number) {
-  const opened = await createTestShop({ Tux: stock }, 1)
-  const execute = async (commands: readonly Command[]) => (await opened.sequencer.execute(commands)).map(say)
-  return { ...opened, execute }
+async function createShop(stock: number) {
+  const shop = await createTestShop({ Tux: stock }, 1)
+  const execute = async (commands: readonly Command[]) => (await shop.sequencer.execute(commands)).map(summarize)
+  return { ...shop, execute }
 }
 
-t.test('commands of one request are decided in order and travel as one batch', async t => {
-  const { log, execute } = await shop(3)
+t.test('the commands of one request are decided in order and committed as one batch', async t => {
+  const { log, execute } = await createShop(3)
   t.same(await execute([buy('a', 2), buy('b', 2), buy('c'), buy('a', 2), buy('d', 1, 'Nix')]), [
     1,
     'OUT_OF_STOCK',
@@ -37,12 +37,12 @@ t.test('commands of one request are decided in order and travel as one batch', a
     1,
     'PRODUCT_NOT_FOUND',
   ])
-  t.equal(log.proposedLines.length, 4, 'a refusal and a repeated key leave no entry')
+  t.equal(log.proposedLines.length, 4, 'a rejection and a retry write no entry')
 })
 
-t.test('while one batch is on its way the next gathers', async t => {
-  const { log, sequencer, execute } = await shop(100)
-  const [one = 0, , upToFour = 0] = sequencer.batchSizeHistogram.counts
+t.test('while one batch is being committed, the next one accumulates', async t => {
+  const { log, sequencer, execute } = await createShop(100)
+  const [singleBatches = 0, , smallBatches = 0] = sequencer.batchSizeHistogram.counts
   log.isPaused = true
   const first = execute([buy('a')])
   const rest = [execute([buy('b')]), execute([buy('c')]), execute([buy('a')])]
@@ -51,32 +51,33 @@ t.test('while one batch is on its way the next gathers', async t => {
   log.resume()
   t.same(await first, [1])
   t.same(await Promise.all(rest), [[2], [3], [1]])
-  t.match(sequencer.batchSizeHistogram.counts, { 0: one + 1, 2: upToFour + 1 }, 'both are counted by their size')
+  t.match(
+    sequencer.batchSizeHistogram.counts,
+    { 0: singleBatches + 1, 2: smallBatches + 1 },
+    'both are counted by their size',
+  )
 })
 
-t.test('a refusal is answered only once it is confirmed', async t => {
-  const { log, execute } = await shop(1)
+t.test('a rejection is returned only after leadership is confirmed', async t => {
+  const { log, execute } = await createShop(1)
   t.same(await execute([buy('a')]), [1])
   log.isPaused = true
-  const refused = execute([buy('a'), buy('b')])
-  t.notOk(
-    await isSettled(refused),
-    'a leader that cannot reach a majority does not say no, not even beside what it may say',
-  )
+  const rejected = execute([buy('a'), buy('b')])
+  t.notOk(await isSettled(rejected), 'a leader that cannot reach a majority returns no results')
 
   log.stepDown()
-  t.match(await refusal(refused), /^NOT_LEADER order-2/)
+  t.match(await describeRejection(rejected), /^NOT_LEADER order-2/)
 })
 
-t.test('a repeated key is answered from the log, without a new entry, once that is confirmed', async t => {
-  const { log, execute, sequencer } = await shop(5)
+t.test('a retry is served from the log, without a new entry, after leadership is confirmed', async t => {
+  const { log, execute, sequencer } = await createShop(5)
   t.same(await execute([buy('a', 2)]), [1])
   log.isPaused = true
-  const repeated = execute([buy('a', 2)])
-  t.notOk(await isSettled(repeated), 'a deposed leader might not know what has become of the order')
+  const retry = execute([buy('a', 2)])
+  t.notOk(await isSettled(retry), 'a deposed leader might not know what has become of the order')
 
   log.resume()
-  t.same(await repeated, [1])
+  t.same(await retry, [1])
   t.equal(log.proposedLines.length, 3)
   t.same(await execute([buy('a', 3)]), ['KEY_REUSED'])
   t.same(await execute([{ type: 'stock', key: 'a', name: 'Tux', quantity: 2 }]), ['KEY_REUSED'])
@@ -87,19 +88,19 @@ t.test('a repeated key is answered from the log, without a new entry, once that 
   t.same(
     await sequencer.execute([{ type: 'stock', key: 's', name: 'Tux', quantity: 2 }]),
     [{ index: 5, product: { name: 'Tux', price: 25.99, quantity: 4 } }],
-    'a product as it is by now, with the index of now',
+    'a retry returns the current product and log index',
   )
 })
 
-t.test('what was in flight when leadership was lost is forgotten; the same keys may be sent again', async t => {
-  const { log, ledger, execute } = await shop(1)
+t.test('commands in flight are dropped when leadership is lost, and their keys can be used again', async t => {
+  const { log, ledger, execute } = await createShop(1)
   log.isPaused = true
   const lost = execute([buy('a')])
   const waiting = execute([buy('b')])
   log.stepDown()
-  t.match(await refusal(lost), /^NOT_LEADER/)
-  t.match(await refusal(waiting), /^NOT_LEADER/)
-  t.match(await refusal(execute([buy('c')])), /^NOT_LEADER order-2/)
+  t.match(await describeRejection(lost), /^NOT_LEADER/)
+  t.match(await describeRejection(waiting), /^NOT_LEADER/)
+  t.match(await describeRejection(execute([buy('c')])), /^NOT_LEADER order-2/)
 
   log.isPaused = false
   log.becomeLeader()
@@ -107,36 +108,33 @@ t.test('what was in flight when leadership was lost is forgotten; the same keys 
   t.equal(ledger.product('Tux')?.quantity, 0)
 })
 
-t.test(
-  'a leader judges nothing before all that others have committed is applied, however often it has led',
-  async t => {
-    const { log, execute } = await shop(1)
-    log.stepDown()
-    log.isPaused = true
-    log.becomeLeader()
+t.test('a reelected leader decides nothing until it has applied everything that others committed', async t => {
+  const { log, execute } = await createShop(1)
+  log.stepDown()
+  log.isPaused = true
+  log.becomeLeader()
 
-    const bought = execute([buy('a')])
-    t.equal(log.proposedLines.length, 3, 'nothing is proposed after its no-op')
-    log.resume()
-    t.same(await bought, [1])
-  },
-)
+  const bought = execute([buy('a')])
+  t.equal(log.proposedLines.length, 3, 'nothing is proposed after its no-op')
+  log.resume()
+  t.same(await bought, [1])
+})
 
-t.test('elections are counted, each once', async t => {
-  const { log, sequencer } = await shop(1)
+t.test('each election is counted once', async t => {
+  const { log, sequencer } = await createShop(1)
   t.equal(sequencer.electionCount, 1)
   log.stepDown()
-  t.equal(sequencer.electionCount, 2, 'another one leads')
+  t.equal(sequencer.electionCount, 2, 'another replica is the leader')
 
   log.becomeLeader()
   t.equal(sequencer.electionCount, 3)
 })
 
-t.test('what waited for a leader that was deposed takes no room of the next', async t => {
-  const { log, sequencer, execute } = await shop(1)
+t.test('commands queued under a deposed leader no longer count toward the queue limit', async t => {
+  const { log, sequencer, execute } = await createShop(1)
   log.isPaused = true
-  const waiting = Array.from({ length: maxQueuedCommands / 1024 + 1 }, (_, at) =>
-    refusal(sequencer.execute(Array.from({ length: 1024 }, (_, place) => buy(`${at}-${place}`)))),
+  const waiting = Array.from({ length: maxQueuedCommands / 1024 + 1 }, (_, index) =>
+    describeRejection(sequencer.execute(Array.from({ length: 1024 }, (_, offset) => buy(`${index}-${offset}`)))),
   )
   log.stepDown()
   for (const reason of await Promise.all(waiting)) t.match(reason, /^NOT_LEADER/)
@@ -145,65 +143,65 @@ t.test('what waited for a leader that was deposed takes no room of the next', as
   t.same(await execute([buy('a')]), [1])
 })
 
-t.test('what cannot be judged, because the log cannot be read, is refused, and the next batch is judged', async t => {
-  const { reads, execute } = await shop(5)
+t.test('a batch fails if the log cannot be read, and the next batch still runs', async t => {
+  const { reads, execute } = await createShop(5)
   t.same(await execute([buy('a', 2)]), [1])
   reads.fail = true
   const waiting = execute([buy('b')])
-  t.match(await refusal(execute([buy('a', 2)])), /log.jsonl is bad/)
+  t.match(await describeRejection(execute([buy('a', 2)])), /log.jsonl is bad/)
   t.same(await waiting, [2])
 
   reads.fail = false
   t.same(await execute([buy('c')]), [3])
 })
 
-t.test('a queue that is full refuses, and a full disk refuses', async t => {
-  const { log, sequencer, execute } = await shop(100)
+t.test('commands are rejected when the queue or the disk is full', async t => {
+  const { log, sequencer, execute } = await createShop(100)
   log.isPaused = true
   const first = sequencer.execute([buy('first')])
-  const many = Array.from({ length: maxQueuedCommands / 1024 }, (_, at) =>
-    sequencer.execute(Array.from({ length: 1024 }, (_, place) => buy(`${at}-${place}`))),
+  const many = Array.from({ length: maxQueuedCommands / 1024 }, (_, index) =>
+    sequencer.execute(Array.from({ length: 1024 }, (_, offset) => buy(`${index}-${offset}`))),
   )
-  t.match(await refusal(execute([buy('one too many')])), /^OVERLOADED/)
+  t.match(await describeRejection(execute([buy('one too many')])), /^OVERLOADED/)
 
   log.resume()
   await Promise.all([first, ...many])
   log.isWritable = false
-  t.match(await refusal(execute([buy('z')])), /^OVERLOADED .*disk is full/)
+  t.match(await describeRejection(execute([buy('z')])), /^OVERLOADED .*disk is full/)
 })
 
-t.test('a batch of long orders ends early, and the next goes on', async t => {
-  const names = Array.from({ length: 100 }, (_, at) => `${'🦊'.repeat(60)}${at}`)
+t.test('a batch of large orders ends early, and the next batch continues', async t => {
+  const names = Array.from({ length: 100 }, (_, index) => `${'🦊'.repeat(60)}${index}`)
   const { log, execute } = await createTestShop(Object.fromEntries(names.map(name => [name, 1000])))
   const lines = names.map(name => ({ name, quantity: 1 }))
   const batches: number[] = []
   const propose = log.propose.bind(log)
-  log.propose = facts => {
-    batches.push(facts.length)
-    return propose(facts)
+  log.propose = payloads => {
+    batches.push(payloads.length)
+    return propose(payloads)
   }
   log.isPaused = true
 
   const first = execute({ type: 'order', key: 'first', lines })
-  const others = Array.from({ length: 40 }, (_, at) => execute({ type: 'order', key: `${at}`, lines }))
+  const others = Array.from({ length: 40 }, (_, index) => execute({ type: 'order', key: `${index}`, lines }))
   log.resume()
   const numbers = (await Promise.all([first, ...others])).map(([result]) => result?.error ?? result?.record?.number)
   t.same(
     numbers,
-    Array.from({ length: 41 }, (_, at) => at + 1),
+    Array.from({ length: 41 }, (_, index) => index + 1),
   )
 
   const bytes = Math.max(...log.proposedLines.map(({ length }) => length))
   t.same(batches, [1, 14, 14, 12], `of ${bytes} bytes each`)
 })
 
-t.test('a thousand orders at once: numbers without gaps, stock to the unit', async t => {
-  const { log, ledger, sequencer } = await shop(700)
-  const results = await Promise.all(Array.from({ length: 1000 }, (_, at) => sequencer.execute([buy(`k${at}`)])))
+t.test('a thousand concurrent orders get consecutive numbers and never oversell', async t => {
+  const { log, ledger, sequencer } = await createShop(700)
+  const results = await Promise.all(Array.from({ length: 1000 }, (_, index) => sequencer.execute([buy(`k${index}`)])))
   const numbers = results.flatMap(([result]) => (result?.error === undefined ? [result?.order?.number] : []))
   t.same(
     numbers,
-    Array.from({ length: 700 }, (_, at) => at + 1),
+    Array.from({ length: 700 }, (_, index) => index + 1),
   )
   t.equal(ledger.product('Tux')?.quantity, 0)
   t.same(

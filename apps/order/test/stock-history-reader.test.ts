@@ -14,18 +14,18 @@ import { createTestShop, testPrice } from './test-shop.ts'
 
 const hourMs = 60 * 60 * 1000
 
-async function shopWithReader(stock: Readonly<Record<string, number>>) {
+async function createShop(stock: Readonly<Record<string, number>>) {
   const shop = await createTestShop(stock, 3)
   const reader = new OrderReader(shop.log, shop.ledger, { zone: 'Europe/Berlin' })
-  let keys = 0
+  let keyCount = 0
 
   const run = async (command: object, by = ''): Promise<CommandSuccess> => {
-    const [result] = await shop.execute({ ...command, key: `${by}k${keys++}` } as Command)
+    const [result] = await shop.execute({ ...command, key: `${by}k${keyCount++}` } as Command)
     return result as CommandSuccess
   }
 
-  /** All of it, a few at a time. */
-  const historyOf = async (name: string, count: number): Promise<ProductChange[]> => {
+  /** Reads a product's whole history, `count` changes at a time. */
+  const readHistory = async (name: string, count: number): Promise<ProductChange[]> => {
     const changes: ProductChange[] = []
     for (let before: string | null | undefined; before !== null; ) {
       const page = await reader.read({ changesOf: name, count, ...(before !== undefined && { before }) })
@@ -37,26 +37,27 @@ async function shopWithReader(stock: Readonly<Record<string, number>>) {
     return changes
   }
 
-  const salesOf = async (day: string): Promise<Sale[]> => {
+  const readSales = async (day: string): Promise<Sale[]> => {
     const sales: Sale[] = []
     for (let after: string | null | undefined; after !== null; ) {
-      const part = (await reader.read({
-        ...{ soldFrom: day, soldTo: day },
+      const page = (await reader.read({
+        soldFrom: day,
+        soldTo: day,
         ...(after !== undefined && { after }),
       })) as SalesReportPage
-      sales.push(...part.sales)
-      after = part.next
+      sales.push(...page.sales)
+      after = page.next
     }
 
     return sales
   }
 
-  return { ...shop, reader, run, historyOf, salesOf }
+  return { ...shop, reader, run, readHistory, readSales }
 }
 
-t.test('the history of a product says who, when, why, and how many there were', async t => {
-  const { run, historyOf, wallTime: wall } = await shopWithReader({ Tux: 40 })
-  const at = new Date(wall.start).toISOString()
+t.test("a product's history records who changed the stock, when, why, and by how much", async t => {
+  const { run, readHistory, wallTime } = await createShop({ Tux: 40 })
+  const at = new Date(wallTime.start).toISOString()
   await run({ type: 'buy', name: 'Tux', quantity: 1 }, '@checkout ')
   await run({ type: 'stock', name: 'Tux', quantity: -3, reason: 'damaged' }, '@anna ')
   await run({ type: 'stock', name: 'Tux', quantity: 1, counted: 37 })
@@ -64,7 +65,7 @@ t.test('the history of a product says who, when, why, and how many there were', 
   await run({ type: 'product', name: 'Tux', price: 9 })
   await run({ type: 'withdraw', name: 'Tux' })
   await run({ type: 'put', name: 'Tux', title: 'Penguin' })
-  t.strictSame(await historyOf('Tux', 3), [
+  t.strictSame(await readHistory('Tux', 3), [
     { at, what: 'on sale', change: 0, price: 9, quantity: 37 },
     { at, what: 'off sale', change: 0, quantity: 37 },
     { at, what: 'price', change: 0, price: 9, quantity: 37 },
@@ -75,56 +76,56 @@ t.test('the history of a product says who, when, why, and how many there were', 
   ])
 })
 
-t.test('its changes add up to the stock after whatever happened to many products', async t => {
+t.test('after random activity, the changes in each history add up to the current stock', async t => {
   const seed = Date.now() % 1e6
   const random = createSeededRandom(seed)
-  const pick = random.nextInt
-  const names = ['Tux', 'Zoë "the/ 🦊"', ...Array.from({ length: 60 }, (_, at) => `P${at}`)]
-  const { ledger, run, execute, historyOf, reader, clock } = await shopWithReader(
+  const randomInt = random.nextInt
+  const names = ['Tux', 'Zoë "the/ 🦊"', ...Array.from({ length: 60 }, (_, index) => `P${index}`)]
+  const { ledger, run, execute, readHistory, reader, clock } = await createShop(
     Object.fromEntries(names.map(name => [name, 50])),
   )
-  const nameOf = () => names[pick(2) === 0 ? pick(2) : pick(names.length)] as string
+  const randomName = () => names[randomInt(2) === 0 ? randomInt(2) : randomInt(names.length)] as string
 
   for (let round = 0; round < 4000; round++) {
-    const [name, other] = [nameOf(), nameOf()]
-    const lines = [name, other].map(name => ({ name, quantity: 1 + pick(3) }))
-    const number = 1 + pick(ledger.orderCount + 1)
+    const [name, secondName] = [randomName(), randomName()]
+    const lines = [name, secondName].map(name => ({ name, quantity: 1 + randomInt(3) }))
+    const number = 1 + randomInt(ledger.orderCount + 1)
     const changes = [
       { state: 'placed' },
       { state: 'cancelled' },
-      { hold: 1 + pick(3) },
+      { hold: 1 + randomInt(3) },
       { lines: [{ name, returned: 1 }] },
     ]
 
-    await clock.advance(pick(2000))
+    await clock.advance(randomInt(2000))
     await run(
       [
-        { type: 'buy', name, quantity: 1 + pick(3) },
-        { type: 'sell', name, quantity: 1 + pick(3) },
-        { type: 'order', lines, ...(pick(2) === 0 && { hold: 1 + pick(5) }) },
-        { type: 'change', number, change: changes[pick(changes.length)] },
-        { type: 'stock', name, quantity: 1 + pick(5) },
-        { type: 'put', name, price: 1 + pick(3) },
-      ][pick(6)] as object,
+        { type: 'buy', name, quantity: 1 + randomInt(3) },
+        { type: 'sell', name, quantity: 1 + randomInt(3) },
+        { type: 'order', lines, ...(randomInt(2) === 0 && { hold: 1 + randomInt(5) }) },
+        { type: 'change', number, change: changes[randomInt(changes.length)] },
+        { type: 'stock', name, quantity: 1 + randomInt(5) },
+        { type: 'put', name, price: 1 + randomInt(3) },
+      ][randomInt(6)] as object,
     )
 
-    if (pick(4) === 0) await execute({ type: 'expire', number })
+    if (randomInt(4) === 0) await execute({ type: 'expire', number })
   }
 
   for (const name of names) {
-    const changes = await historyOf(name, 7)
+    const changes = await readHistory(name, 7)
     const quantities = changes.map(({ quantity }) => quantity)
-    const before = changes.map(({ quantity, change }) => quantity - change)
-    t.strictSame([...quantities, 0], [ledger.product(name)?.quantity, ...before], `${name}, SEED=${seed}`)
+    const quantitiesBefore = changes.map(({ quantity, change }) => quantity - change)
+    t.strictSame([...quantities, 0], [ledger.product(name)?.quantity, ...quantitiesBefore], `${name}, SEED=${seed}`)
   }
 
   t.equal(await reader.read({ changesOf: 'Yeti', count: 1 }), null)
 })
 
-t.test('what was sold on a day never changes, whatever comes back and whatever the clock says', async t => {
-  const { run, salesOf, clock, wallTime: wall } = await shopWithReader({ Tux: 40, Fox: 40 })
+t.test("a past day's sales never change, despite returns and clock changes", async t => {
+  const { run, readSales, clock, wallTime } = await createShop({ Tux: 40, Fox: 40 })
   // 23:30 in Berlin.
-  wall.start = Date.UTC(2026, 0, 1, 22, 30)
+  wallTime.start = Date.UTC(2026, 0, 1, 22, 30)
   await run({ type: 'buy', name: 'Tux', quantity: 2 })
   await run({
     type: 'order',
@@ -137,18 +138,18 @@ t.test('what was sold on a day never changes, whatever comes back and whatever t
 
   await clock.advance(hourMs)
   await run({ type: 'change', number: 2, change: { state: 'placed' } })
-  const first = [{ name: 'Tux', price: testPrice, sold: 2, returned: 0 }]
-  t.strictSame(await salesOf('2026-01-01'), first)
+  const firstDaySales = [{ name: 'Tux', price: testPrice, sold: 2, returned: 0 }]
+  t.strictSame(await readSales('2026-01-01'), firstDaySales)
 
-  wall.start -= 3 * hourMs
+  wallTime.start -= 3 * hourMs
   await run({ type: 'change', number: 1, change: { state: 'cancelled' } })
   await run({ type: 'change', number: 2, change: { lines: [{ name: 'Fox', returned: 1 }] } })
   await run({ type: 'change', number: 2, change: { lines: [{ name: 'Fox', returned: 3 }], restock: false } })
   await run({ type: 'order', lines: [{ name: 'Fox', quantity: 1 }], hold: 60 })
-  t.strictSame(await salesOf('2026-01-01'), first, 'a clock that went back')
-  t.strictSame(await salesOf('2026-01-02'), [
+  t.strictSame(await readSales('2026-01-01'), firstDaySales, 'after the clock went back')
+  t.strictSame(await readSales('2026-01-02'), [
     { name: 'Fox', price: testPrice, sold: 3, returned: 3 },
     { name: 'Tux', price: testPrice, sold: 1, returned: 2 },
   ])
-  t.strictSame(await salesOf('2025-12-31'), [])
+  t.strictSame(await readSales('2025-12-31'), [])
 })

@@ -5,16 +5,16 @@ import { Ledger } from '../src/domain/ledger.ts'
 import { Sequencer } from '../src/sequencer.ts'
 import { MemoryLog } from './memory-log.ts'
 
-/** What the products of a test cost. */
+/** The price of every test product. */
 export const testPrice = 25.99
 
-/** A shop over a log of one member, with so many units of each product in stock. */
+/** A shop on a single-member log, with the given stock of each product. */
 export async function createTestShop(stock: Readonly<Record<string, number>>, format: 1 | 2 | 3 | 4 | 5 = 2) {
   const log = new MemoryLog()
   const reads = { fail: false }
   const clock = new FakeClock()
 
-  /** What o'clock the leader believes it to be at the clock's 0, in ms since 1970. */
+  /** The leader's wall-clock time when the fake clock reads 0, in Unix ms. */
   const wallTime = { start: Date.UTC(2026, 0, 1) }
   const wallClock = () => wallTime.start + clock.now()
   const ledger = new Ledger(index => {
@@ -23,7 +23,7 @@ export async function createTestShop(stock: Readonly<Record<string, number>>, fo
   }, 3)
   const listeners = { onApplied: () => {} }
 
-  /** Formats up to this one may begin when something needs them. */
+  /** The log may be upgraded up to this format when a feature needs it. */
   const formatLimit = { maxVersion: format }
   const formatPolicy = { canUpgradeTo: (version: number) => version <= formatLimit.maxVersion, zone: 'Europe/Berlin' }
   const sequencer = new Sequencer({

@@ -11,25 +11,25 @@ import t, { type Test } from 'tap'
 import { waitFor } from '../../../../test/support/wait.ts'
 import { FakeCluster } from '../fake-cluster.ts'
 
-const main = fileURLToPath(new URL('../../dist/bundle.js', import.meta.url))
+const bundlePath = fileURLToPath(new URL('../../dist/bundle.js', import.meta.url))
 
-/** The real process of a catalog, on a folder of its own with a fake cluster of order replicas. */
+/** Prepares to run real catalog processes in a temporary directory, against a fake cluster of order replicas. */
 async function setUp(t: Test) {
-  const folder = mkdtempSync(join(tmpdir(), 'bazaar-catalog-'))
-  const cluster = await new FakeCluster(folder).start()
+  const directory = mkdtempSync(join(tmpdir(), 'bazaar-catalog-'))
+  const cluster = await new FakeCluster(directory).start()
   const children = new Set<ChildProcess>()
   const clients: CatalogClient[] = []
   t.teardown(async () => {
     for (const child of children) child.kill('SIGKILL')
     await Promise.all(clients.map(client => client.close()))
     await cluster.stop()
-    rmSync(folder, { recursive: true })
+    rmSync(directory, { recursive: true })
   })
 
   const start = (environment: Record<string, string> = {}, name = 'catalog-1') => {
-    const child = spawn(process.execPath, [main], {
-      cwd: folder,
-      env: { BAZAAR_NAME: name, BAZAAR_DATA: folder, BAZAAR_RESTOCK_MS: '0', ...environment },
+    const child = spawn(process.execPath, [bundlePath], {
+      cwd: directory,
+      env: { BAZAAR_NAME: name, BAZAAR_DATA: directory, BAZAAR_RESTOCK_MS: '0', ...environment },
       stdio: ['ignore', 'pipe', 'pipe'],
     })
     children.add(child)
@@ -41,11 +41,11 @@ async function setUp(t: Test) {
       })
     }
 
-    const ended = once(child, 'close').then(([code]) => {
+    const exited = once(child, 'close').then(([code]) => {
       children.delete(child)
       return code as number | null
     })
-    const client = new CatalogClient(socketPath(folder, name))
+    const client = new CatalogClient(socketPath(directory, name))
     clients.push(client)
 
     const isReady = () =>
@@ -54,13 +54,13 @@ async function setUp(t: Test) {
         () => false,
       )
 
-    return { client, ended, output: () => output, kill: (signal: NodeJS.Signals) => child.kill(signal), isReady }
+    return { client, exited, output: () => output, kill: (signal: NodeJS.Signals) => child.kill(signal), isReady }
   }
 
-  return { folder, cluster, start }
+  return { directory, cluster, start }
 }
 
-t.test('a new log is seeded once, by however many catalogs, and every catalog shows the same', async t => {
+t.test('several catalogs seed a new log only once, and all serve the same products', async t => {
   const { cluster, start } = await setUp(t)
   const catalogs = [start({ BAZAAR_STOCK: '7' }), start({ BAZAAR_STOCK: '7' }, 'catalog-2')] as const
   for (const catalog of catalogs) await waitFor('ready', catalog.isReady)
@@ -75,52 +75,54 @@ t.test('a new log is seeded once, by however many catalogs, and every catalog sh
 
   for (const catalog of catalogs) {
     catalog.kill('SIGTERM')
-    t.equal(await catalog.ended, 0, catalog.output())
+    t.equal(await catalog.exited, 0, catalog.output())
   }
 })
 
-t.test('a catalog that is killed again and again never shows an older state', async t => {
+t.test('a catalog that is killed repeatedly never serves an older state', async t => {
   const { cluster, start } = await setUp(t)
   let catalog = start({ BAZAAR_STOCK: '100000' })
   await waitFor('ready', catalog.isReady)
-  let [shownIndex, shownQuantity] = [0, 100_000]
+  let lastIndex = 0
+  let lastQuantity = 100_000
 
-  const look = async () => {
+  const checkLookup = async () => {
     const { index, data } = await catalog.client.product('Tux', 0)
-    t.ok(index >= shownIndex && (data?.quantity ?? 0) <= shownQuantity, `index ${index} after ${shownIndex}`)
-    ;[shownIndex, shownQuantity] = [index, data?.quantity ?? 0]
+    t.ok(index >= lastIndex && (data?.quantity ?? 0) <= lastQuantity, `index ${index} after ${lastIndex}`)
+    lastIndex = index
+    lastQuantity = data?.quantity ?? 0
   }
 
-  for (let kill = 0; kill < 5; kill += 1) {
+  for (let round = 0; round < 5; round += 1) {
     for (let count = 0; count < 200; count += 1) cluster.buy('Tux')
-    // Half of the time the catalog has nothing but the log, half of the time a snapshot of an earlier state.
-    if (kill === 2) {
+    // The first restarts have only the log. From here on, they also have a snapshot of an earlier state.
+    if (round === 2) {
       await waitFor('ready', catalog.isReady)
       catalog.kill('SIGTERM')
-      t.equal(await catalog.ended, 0, catalog.output())
+      t.equal(await catalog.exited, 0, catalog.output())
       catalog = start()
     }
 
-    await waitFor('a first answer', () =>
-      look().then(
+    await waitFor('a first response', () =>
+      checkLookup().then(
         () => true,
         () => false,
       ),
     )
 
-    await look()
-    t.equal((await catalog.client.product('Tux', cluster.lines.length)).data?.quantity, 100_000 - (kill + 1) * 200)
+    await checkLookup()
+    t.equal((await catalog.client.product('Tux', cluster.lines.length)).data?.quantity, 100_000 - (round + 1) * 200)
     catalog.kill('SIGKILL')
-    await catalog.ended
+    await catalog.exited
     catalog = start()
   }
 
   await waitFor('ready', catalog.isReady)
-  await look()
-  t.equal(shownQuantity, 99_000)
+  await checkLookup()
+  t.equal(lastQuantity, 99_000)
 })
 
-t.test('orders are in the feed and in look-ups at once; the feed ends with the catalog', async t => {
+t.test('orders appear in the feed and in lookups right away, and the feed ends when the catalog stops', async t => {
   const { cluster, start } = await setUp(t)
   const catalog = start()
   await waitFor('ready', catalog.isReady)
@@ -139,12 +141,12 @@ t.test('orders are in the feed and in look-ups at once; the feed ends with the c
 
   catalog.kill('SIGTERM')
   await t.rejects(subscribed, { name: 'ConnectionError' })
-  t.equal(await catalog.ended, 0, catalog.output())
+  t.equal(await catalog.exited, 0, catalog.output())
 })
 
-t.test('a product that is out of stock comes back at the interval', async t => {
-  const { cluster, start, folder } = await setUp(t)
-  const file = join(folder, 'products.json')
+t.test('a sold-out product is restocked at the configured interval', async t => {
+  const { cluster, start, directory } = await setUp(t)
+  const file = join(directory, 'products.json')
   writeFileSync(
     file,
     JSON.stringify([
@@ -162,42 +164,42 @@ t.test('a product that is out of stock comes back at the interval', async t => {
   t.equal(cluster.lines.filter(line => line.includes('"stock"')).length, 1)
 })
 
-t.test('a snapshot that is damaged or of another log is not believed', async t => {
-  const { cluster, start, folder } = await setUp(t)
-  const path = join(folder, 'catalog-1', 'catalog.json')
+t.test('a snapshot that is corrupt or belongs to another log is discarded', async t => {
+  const { cluster, start, directory } = await setUp(t)
+  const path = join(directory, 'catalog-1', 'catalog.json')
   const first = start()
   await waitFor('ready', first.isReady)
   for (let count = 0; count < 30; count += 1) cluster.buy('Fox')
   await first.client.listProductsJSON(cluster.lines.length)
   first.kill('SIGTERM')
-  await first.ended
+  await first.exited
   t.equal(JSON.parse(readFileSync(path, 'utf8')).appliedIndex, 44)
 
   cluster.wipe()
   cluster.elect('order-3')
   const second = start()
-  await waitFor('seeded anew', second.isReady)
+  await waitFor('seeded again', second.isReady)
 
   const { index, data } = await second.client.product('Fox', cluster.lines.length)
   t.strictSame([index, data?.quantity], [14, 100])
-  t.match(second.output(), /order-3 ends at 1, before index 44/)
+  t.match(second.output(), /order-3 ends at 1, but the catalog has applied index 44/)
 
   second.kill('SIGTERM')
-  await second.ended
+  await second.exited
 
   writeFileSync(path, readFileSync(path, 'utf8').replace('"quantity":100', '"quantity":900'))
   const third = start()
   await waitFor('ready', third.isReady)
   t.equal((await third.client.product('Tux', 14)).data?.quantity, 100)
-  t.match(third.output(), /is damaged: set aside/)
+  t.match(third.output(), /is corrupt: moved it to/)
   t.ok(existsSync(`${path}.corrupt`))
 })
 
-t.test('a wrong products file ends the catalog with status 2', async t => {
-  const { start, folder } = await setUp(t)
-  const file = join(folder, 'products.json')
+t.test('an invalid product file makes the catalog exit with status 2', async t => {
+  const { start, directory } = await setUp(t)
+  const file = join(directory, 'products.json')
   writeFileSync(file, '[{"name":"Tux","price":-1}]')
   const catalog = start({ BAZAAR_PRODUCTS: file })
-  t.equal(await catalog.ended, 2)
+  t.equal(await catalog.exited, 2)
   t.match(catalog.output(), /products\.json: 0\.price must be 0\.\.1000000, got -1\n$/)
 })

@@ -11,36 +11,52 @@ import type { Batch, Decision } from './batch.ts'
 import { keyReusedError } from './errors.ts'
 
 /** The maximum number of time zone changes in a shop. Limited because status responses list every change. */
-const zoneChoicesMax = 1000
+const maxTimeZoneChanges = 1000
 
-/** Accepts or refuses a `clock` command. Such a command either sets the time zone or corrects timestamps in the future. */
+/** The `since` of a time zone that has always applied. */
+const sinceAlways = 0
+
+/** The first log formats that can record a chosen time zone, and one that takes effect at a given time. */
+const chosenZoneFormat = 3
+const datedZoneFormat = 5
+
+/** Accepts or rejects a `clock` command, which either corrects future timestamps or sets the time zone. */
 export function processClockCommand(batch: Batch, command: Command & { type: 'clock' }): Decision {
-  const { key } = command
-  const { latest, zoneByKey } = batch.ledger.times
-  if ('today' in command) {
-    const today = toLocalDate(batch.now, batch.zone)
-    if (command.today !== today) {
-      const why = `today is ${today} in ${getTimeZoneName(batch.zone)} by the shop's clock, not ${command.today}`
-      throw new BazaarError('INVALID', `${why}: if that is wrong, set the clock of the shop's machine first`)
-    }
+  if ('today' in command) return correctFutureTimestamps(batch, command.key, command.today)
+  return setTimeZone(batch, command.key, command.timeZone)
+}
 
-    return latest > batch.now ? batch.accept({ type: 'clock', at: batch.now, key }, {}) : batch.confirm()
+/** The caller must state today's date, which guards against correcting the log with a clock that is still wrong. */
+function correctFutureTimestamps(batch: Batch, key: string, statedDate: string): Decision {
+  const today = toLocalDate(batch.now, batch.zone)
+  if (statedDate !== today) {
+    const problem = `today is ${today} in ${getTimeZoneName(batch.zone)} by the shop's clock, not ${statedDate}`
+    throw new BazaarError('INVALID', `${problem}: if that is wrong, correct the server's clock first`)
   }
 
-  const zone = normalizeTimeZone(command.timeZone)
+  const hasFutureTimestamps = batch.ledger.times.latest > batch.now
+  return hasFutureTimestamps ? batch.accept({ type: 'clock', at: batch.now, key }, {}) : batch.confirm()
+}
+
+function setTimeZone(batch: Batch, key: string, requestedZone: string): Decision {
+  const zone = normalizeTimeZone(requestedZone)
   if (zone === undefined) {
-    throw new BazaarError('INVALID', `timeZone must be ${timeZoneHint}, got ${JSON.stringify(command.timeZone)}`)
+    throw new BazaarError('INVALID', `timeZone must be ${timeZoneHint}, got ${JSON.stringify(requestedZone)}`)
   }
+
+  const { latest, zoneByKey } = batch.ledger.times
   if (zoneByKey.get(key) === zone) return batch.confirm()
   if (zoneByKey.has(key)) throw keyReusedError(key)
-  if (zoneByKey.size >= zoneChoicesMax) {
-    throw new BazaarError('INVALID', `timeZone can be set ${zoneChoicesMax} times at most`)
+  if (zoneByKey.size >= maxTimeZoneChanges) {
+    throw new BazaarError('INVALID', `timeZone can be set at most ${maxTimeZoneChanges} times`)
   }
 
-  // `since` is when the time zone takes effect. A new shop or an unchanged zone needs no such date and gets 0 ("always"),
-  // which older releases can read too.
+  // `since` is when the time zone takes effect. A new shop or an unchanged zone needs no such date, which keeps the
+  // log readable for older releases.
   const isNewShop = latest === 0 && batch.nextOrderNumber === batch.ledger.lastOrderNumber + 1
-  const since = isNewShop || zone === getTimeZoneName(batch.zone) ? 0 : Math.max(batch.now, latest + 1)
-  const version = Math.max(batch.format, since === 0 ? 3 : 5)
+  const isUnchanged = zone === getTimeZoneName(batch.zone)
+  const since = isNewShop || isUnchanged ? sinceAlways : Math.max(batch.now, latest + 1)
+  const version = Math.max(batch.format, since === sinceAlways ? chosenZoneFormat : datedZoneFormat)
+
   return batch.accept({ ...createFormatEvent(version, { zone }), since, chosenBy: key }, {})
 }

@@ -8,10 +8,11 @@ import {
   type LoggedOrder,
   maxLogLineBytes,
   type OrderChange,
+  type OrderLine,
   type OrderLogEvent,
   type SimpleOrder,
 } from '@bazaar/contract'
-import { Batch, type Decision, type LogFormatPolicy, noUpgradePolicy } from './batch.ts'
+import { Batch, type Decision, type LogFormatPolicy, noUpgradePolicy, timestampsFormat } from './batch.ts'
 import { processClockCommand } from './clock-commands.ts'
 import { customerRequiredError, keyReusedError, outOfStockError, priceChangedError } from './errors.ts'
 import { satisfiesIfMatch } from './if-match.ts'
@@ -28,54 +29,62 @@ import { processProductCommand } from './product-commands.ts'
 import { isRetryOfEntry, mergeOrderLines, normalizeRequest, omitPrecondition } from './requests.ts'
 import { type InventoryItem, toPublicProduct } from './stock-table.ts'
 
-/** The leader's internal commands: expire a reservation, upgrade the log format, and lock older releases out of the log. */
+/**
+ * The leader's internal commands: expire a reservation, upgrade the log format, and lock older releases out of the log.
+ */
 export type InternalCommand =
   | { type: 'expire'; number: number }
   | { type: 'format'; version: number }
   | { type: 'fence' }
 
-/** The size limit for an order's log entry. Half the maximum line length, as later entries repeat the order and add to it. */
-const orderLengthMax = maxLogLineBytes / 2
+/**
+ * The size limit for an order's log entry. Half the maximum line length, as later entries repeat the order and add to
+ * it.
+ */
+const maxOrderEntryLength = maxLogLineBytes / 2
+
+/** The first log format whose order entries have the fields `paid` and `broken`. */
+const paidFieldFormat = 3
 
 /**
- * Accepts or refuses the commands of one batch in sequence: checks idempotency keys and stock, and assigns prices and order
- * numbers. All earlier batches must have been applied.
+ * Accepts or rejects the commands of one batch in sequence: checks idempotency keys and stock, and assigns prices and
+ * order numbers. All earlier batches must have been applied.
  */
 export class CommandProcessor {
   readonly #batch: Batch
   /** The commands that this batch has accepted, by idempotency key. */
-  readonly #accepted = new Map<string, Command>()
+  readonly #acceptedByKey = new Map<string, Command>()
 
-  constructor(ledger: Ledger, now: number, formats: LogFormatPolicy = noUpgradePolicy) {
-    this.#batch = new Batch(ledger, now, formats)
+  constructor(ledger: Ledger, now: number, formatPolicy: LogFormatPolicy = noUpgradePolicy) {
+    this.#batch = new Batch(ledger, now, formatPolicy)
   }
 
   process(command: Command | InternalCommand): Decision {
     try {
-      if ('key' in command) return this.#judgeKeyed(command)
+      if ('key' in command) return this.#processClientCommand(command)
       if (command.type === 'fence') return this.#batch.fence()
-      return command.type === 'format' ? this.#batch.upgradeFormat(command.version) : this.#expire(command.number)
+      if (command.type === 'format') return this.#batch.upgradeFormat(command.version)
+      return this.#expireReservation(command.number)
     } catch (error) {
-      if (error instanceof BazaarError) return { type: 'refuse', error: error }
+      if (error instanceof BazaarError) return { type: 'refuse', error }
       throw error
     }
   }
 
-  /** Decides on a command with an idempotency key. A retry writes nothing, and returns the order or product as it is now. */
-  #judgeKeyed(command: Command): Decision {
+  /**
+   * Decides on a command with an idempotency key. A retry writes nothing, and returns the order or product as it is
+   * now.
+   */
+  #processClientCommand(command: Command): Decision {
     const { key } = command
     const batch = this.#batch
-    const earlier = this.#accepted.get(key)
-    if (earlier !== undefined) {
-      if (
-        isDeepStrictEqual(
-          normalizeRequest(command, batch.resolveNameOrTitle),
-          normalizeRequest(earlier, batch.resolveNameOrTitle),
-        )
-      ) {
-        return { type: 'join' }
-      }
-      throw keyReusedError(key)
+
+    const earlierCommand = this.#acceptedByKey.get(key)
+    if (earlierCommand !== undefined) {
+      const request = normalizeRequest(command, batch.resolveNameOrTitle)
+      const earlierRequest = normalizeRequest(earlierCommand, batch.resolveNameOrTitle)
+      if (!isDeepStrictEqual(request, earlierRequest)) throw keyReusedError(key)
+      return { type: 'join' }
     }
 
     const entry = batch.ledger.findEntryByKey(key)
@@ -85,20 +94,20 @@ export class CommandProcessor {
       return 'name' in entry ? batch.confirmProduct(entry.name) : batch.confirm()
     }
 
-    const ruling = this.#judgeNew(command)
-    if (ruling.type === 'accept') this.#accepted.set(key, command)
-    return ruling
+    const decision = this.#processNewCommand(command)
+    if (decision.type === 'accept') this.#acceptedByKey.set(key, command)
+    return decision
   }
 
-  #judgeNew(command: Command): Decision {
+  #processNewCommand(command: Command): Decision {
     switch (command.type) {
       case 'buy':
       case 'sell':
-        return this.#plain(command)
+        return this.#createSimpleOrder(command)
       case 'order':
-        return this.#basket(command)
+        return this.#createOrder(command)
       case 'change':
-        return this.#change(command)
+        return this.#changeOrder(command)
       case 'clock':
         return processClockCommand(this.#batch, command)
       case 'seeded':
@@ -109,85 +118,102 @@ export class CommandProcessor {
     }
   }
 
-  /** Accepts or refuses a trade in one product. The types are from the customer's side: `buy` from the shop, `sell` to it. */
-  #plain({ type, key, name: typed, quantity, price: seen }: Command & { type: 'buy' | 'sell' }): Decision {
+  /** Decides on a single-product order. The types are from the customer's side: `buy` from the shop, `sell` to it. */
+  #createSimpleOrder(command: Command & { type: 'buy' | 'sell' }): Decision {
     const batch = this.#batch
-    const name = batch.resolveNameOrTitle(typed)
+    const { type, key, quantity } = command
+    const name = batch.resolveNameOrTitle(command.name)
     const product = batch.requireActiveProduct(name)
     const { price } = product
-    if (seen !== undefined && seen !== price) throw priceChangedError([{ name, price }])
-    if (type === 'buy' && product.quantity < quantity)
-      throw outOfStockError([{ name, quantity, stock: product.quantity }])
+    if (command.price !== undefined && command.price !== price) throw priceChangedError([{ name, price }])
 
-    const limit = type === 'buy' ? batch.purchaseLimits.getLimit(name) : null
-    if (limit !== null) throw customerRequiredError(name, limit)
+    if (type === 'buy') {
+      if (product.quantity < quantity) throw outOfStockError([{ name, quantity, stock: product.quantity }])
 
-    const stock = product.quantity + (type === 'buy' ? -quantity : quantity)
+      // A `buy` command names no customer, so it can't be counted toward a purchase limit.
+      const limit = batch.purchaseLimits.getLimit(name)
+      if (limit !== null) throw customerRequiredError(name, limit)
+    }
+
     const order: SimpleOrder = { number: batch.nextOrderNumber, name, type, quantity, price }
-    if (batch.format >= 2) order.at = batch.now
-    const after = { ...product, quantity: stock }
-    const isBare = product.title === null && product.perCustomer === null
-    const answer = isBare ? { order, stock } : { order, stock, products: [toPublicProduct(name, after)] }
-    const ruling = batch.accept({ ...order, key }, answer)
-    batch.setProduct(name, after)
+    if (batch.format >= timestampsFormat) order.at = batch.now
 
-    return ruling
+    // The name, price and stock describe most products completely, so the result includes the product only if it has
+    // more.
+    const stock = type === 'buy' ? product.quantity - quantity : product.quantity + quantity
+    const updated = { ...product, quantity: stock }
+    const hasDetails = product.title !== null || product.perCustomer !== null
+    const result = hasDetails ? { order, stock, products: [toPublicProduct(name, updated)] } : { order, stock }
+
+    const decision = batch.accept({ ...order, key }, result)
+    batch.setProduct(name, updated)
+    return decision
   }
 
   /** Decides on a new order with several products, which is either reserved for a while or placed at once. */
-  #basket(command: Command & { type: 'order' }): Decision {
+  #createOrder(command: Command & { type: 'order' }): Decision {
     const { key, hold = 0, extras = [], packed, reference, customer, data } = command
-    const { now, nextOrderNumber: number, resolveNameOrTitle } = this.#batch
+    const batch = this.#batch
+    const { now } = batch
     if (data !== undefined) validateOrderData(data)
-    const wanted = mergeOrderLines(command.lines, resolveNameOrTitle)
-    const lines = wanted.map(({ name, quantity }) => {
-      return { name, quantity, price: this.#batch.requireActiveProduct(name).price, returned: 0, stock: -quantity }
-    })
-    const changed = lines.filter(({ price }, at) => price !== (wanted[at]?.price ?? price))
-    if (changed.length > 0) throw priceChangedError(changed)
 
+    const requestedLines = mergeOrderLines(command.lines, batch.resolveNameOrTitle)
+    const lines = requestedLines.map(({ name, quantity }) => {
+      const { price } = batch.requireActiveProduct(name)
+      return { name, quantity, price, returned: 0, stock: -quantity }
+    })
+
+    const repricedLines = lines.filter(({ price }, index) => {
+      const expectedPrice = requestedLines[index]?.price
+      return expectedPrice !== undefined && expectedPrice !== price
+    })
+    if (repricedLines.length > 0) throw priceChangedError(repricedLines)
     validateOrderTotal(lines, extras)
-    const isHeld = hold > 0
+
+    const isReserved = hold > 0
     const quantities = lines.map(({ quantity }) => quantity)
-    return this.#accept({
+    return this.#acceptOrderEvent({
       type: 'order',
-      number,
-      state: isHeld ? 'held' : 'placed',
-      until: isHeld ? now + hold * 1000 : 0,
+      number: batch.nextOrderNumber,
+      state: isReserved ? 'held' : 'placed',
+      until: isReserved ? now + hold * 1000 : 0,
       at: now,
-      held: isHeld ? quantities.reduce((sum, quantity) => sum + quantity, 0) : 0,
+      held: isReserved ? quantities.reduce((sum, quantity) => sum + quantity, 0) : 0,
       expired: 0,
       returned: 0,
       key,
       lines,
       created: now,
-      hold: isHeld ? hold : undefined,
+      hold: isReserved ? hold : undefined,
       reference,
       customer,
       data,
       extras: extras.length > 0 ? extras : undefined,
       packed,
-      toPack: packed === false && !isHeld ? quantities : undefined,
+      toPack: packed === false && !isReserved ? quantities : undefined,
     })
   }
 
-  #change({ number, change, key, ifMatch }: Command & { type: 'change' }): Decision {
+  #changeOrder({ number, change, key, ifMatch }: Command & { type: 'change' }): Decision {
     const order = this.#batch.order(number)
     if (order === null) throw new BazaarError('ORDER_NOT_FOUND', `${number}: no such order`)
-    if (
-      ifMatch !== undefined &&
-      !satisfiesIfMatch(ifMatch, order, this.#batch.ledger) &&
-      !this.#isSoAlready(order, change)
-    ) {
-      throw new BazaarError('CHANGED', `order ${number} has changed since: read it again`)
+
+    const isStale = ifMatch !== undefined && !satisfiesIfMatch(ifMatch, order, this.#batch.ledger)
+    if (isStale && !this.#isAlreadyApplied(order, change)) {
+      throw new BazaarError('CHANGED', `order ${number} has changed since you read it: read it again`)
     }
 
-    const step = this.computeTransition(order, change) ?? (mayBeUndone(order, change) ? noopTransition(order) : null)
-    if (step === null) return this.#batch.confirmOrder(number)
-    return this.#step(order, step, { key, change: omitPrecondition(change) })
+    let transition = this.computeTransition(order, change)
+    if (transition === null) {
+      if (!mustLogNoop(order, change)) return this.#batch.confirmOrder(number)
+      transition = noopTransition(order)
+    }
+
+    return this.#acceptTransition(order, transition, { key, change: omitPrecondition(change) })
   }
 
-  #isSoAlready(order: LoggedOrder, change: OrderChange): boolean {
+  /** Whether the order already is as the change would leave it. Such a change succeeds despite a stale `If-Match`. */
+  #isAlreadyApplied(order: LoggedOrder, change: OrderChange): boolean {
     try {
       return this.computeTransition(order, change) === null
     } catch (error) {
@@ -197,23 +223,32 @@ export class CommandProcessor {
   }
 
   /** Expires the order's reservation, unless the customer has paid or the reservation was extended. */
-  #expire(number: number): Decision {
+  #expireReservation(number: number): Decision {
     const order = this.#batch.order(number)
-    const step = order === null ? null : this.computeTransition(order, null)
-    return order === null || step === null ? this.#batch.confirm() : this.#step(order, step, { key: '' })
+    if (order === null) return this.#batch.confirm()
+
+    const transition = this.computeTransition(order, null)
+    return transition === null ? this.#batch.confirm() : this.#acceptTransition(order, transition, { key: '' })
   }
 
   /** Writes the log entry for a change to an order: its new state, and the client's `change` request, if any. */
-  #step(order: LoggedOrder, step: OrderTransition, { key, change }: { key: string; change?: OrderChange }): Decision {
+  #acceptTransition(
+    order: LoggedOrder,
+    transition: OrderTransition,
+    { key, change }: { key: string; change?: OrderChange },
+  ): Decision {
     const { number, created, plain, reference, customer, paid = 0 } = order
-    // A log entry is a full snapshot of the order, so fields that this change does not set are copied from the old order.
-    const { data, extras = [], refunded, packed } = { ...order, ...step }
-    const toPack = changeInUnitsToPack(order, { ...step, packed })
-    const fact: OrderLogEvent = {
+
+    // A log entry is a full snapshot of the order, so fields that this change does not set are copied from the old
+    // order.
+    const { data, extras = [], refunded, packed } = { ...order, ...transition }
+    const toPack = computeUnitsToShipDeltas(order, { ...transition, packed })
+
+    const event: OrderLogEvent = {
       type: 'order',
       number,
       at: this.#batch.now,
-      ...step,
+      ...transition,
       key,
       created,
       orderKey: order.key,
@@ -229,46 +264,49 @@ export class CommandProcessor {
       extras: extras.length > 0 ? extras : undefined,
     }
 
-    // The fields `paid` and `broken` were added in version 3 of the log format, so they are left out of older logs.
-    if (Math.max(this.#batch.format, getMinFormatVersion(fact)) >= 3) {
-      if (paid !== 0 || order.state === 'placed' || step.state === 'cancelled') fact.paid = paid
-      if (change?.restock === false) fact.broken = brokenUnits(order, step)
+    if (Math.max(this.#batch.format, getMinFormatVersion(event)) >= paidFieldFormat) {
+      if (paid !== 0 || order.state === 'placed' || transition.state === 'cancelled') event.paid = paid
+      if (change?.restock === false) event.broken = countDamagedUnits(order, transition)
     }
 
-    return this.#accept(fact, order)
+    return this.#acceptOrderEvent(event, order)
   }
 
-  /** Accepts a new or changed order and updates the stock. Throws if the stock is too low. `old` is null for a new order. */
-  #accept(fact: OrderLogEvent, old: LoggedOrder | null = null): Decision {
+  /**
+   * Accepts a new or changed order and updates the stock. Throws if stock is too low or a purchase limit is exceeded.
+   */
+  #acceptOrderEvent(event: OrderLogEvent, previous: LoggedOrder | null = null): Decision {
     const batch = this.#batch
-    const moved = fact.lines.filter(line => line.stock !== 0 || fact.held !== 0)
-    const products = moved.map(line => {
-      const { name, stock: added } = line
-      const product = batch.product(name) as InventoryItem
-      const held = product.held + getReservedDelta(fact, line)
-      return { ...product, name, quantity: product.quantity + added, held, added }
-    })
+    const products = this.#computeStockUpdates(event)
+    assertInStock(products)
+    batch.purchaseLimits.assertWithinLimits(event)
 
-    const short = products.flatMap(({ name, quantity, isInactive, added }) =>
-      added < 0 && (quantity < 0 || isInactive)
-        ? { name, quantity: -added, stock: isInactive ? 0 : quantity - added }
-        : [],
-    )
-    if (short.length > 0) throw outOfStockError(short)
+    const visibleProducts = products.filter(({ isInactive, stockDelta }) => !isInactive && stockDelta !== 0)
+    const result = { products: visibleProducts.map(product => toPublicProduct(product.name, product)) }
 
-    batch.purchaseLimits.assertWithinLimits(fact)
-    const shown = products.filter(({ isInactive, added }) => !isInactive && added !== 0)
-    const answer = { products: shown.map(product => toPublicProduct(product.name, product)) }
-    const { lines, extras } = fact.change ?? {}
-    const isGrowing = old === null || extras !== undefined || lines?.[0]?.quantity !== undefined
-    const ruling = batch.accept(fact, answer, isGrowing ? orderLengthMax : undefined)
+    // Only new lines and adjustments are held to the lower size limit, so that a large order can still be paid or
+    // canceled.
+    const { lines, extras } = event.change ?? {}
+    const mayGrow = previous === null || extras !== undefined || lines?.[0]?.quantity !== undefined
+    const decision = batch.accept(event, result, mayGrow ? maxOrderEntryLength : undefined)
+
     for (const product of products) batch.setProduct(product.name, product)
-    batch.purchaseLimits.recordOrder(fact)
-    ruling.result.record = batch.setOrder(fact, old)
-
-    return ruling
+    batch.purchaseLimits.recordOrder(event)
+    decision.result.record = batch.setOrder(event, previous)
+    return decision
   }
 
+  #computeStockUpdates(event: OrderLogEvent): StockUpdate[] {
+    const affectedLines = event.lines.filter(line => line.stock !== 0 || event.held !== 0)
+    return affectedLines.map(line => {
+      const { name, stock: stockDelta } = line
+      const product = this.#batch.product(name) as InventoryItem
+      const held = product.held + getReservedDelta(event, line)
+      return { ...product, name, quantity: product.quantity + stockDelta, held, stockDelta }
+    })
+  }
+
+  /** Computes the effect of a client's change, or of an expiry if `change` is null. Returns null if there is none. */
   protected computeTransition(order: LoggedOrder, change: OrderChange | null): OrderTransition | null {
     const batch = this.#batch
     if (change === null) return expireOrder(order, batch.now)
@@ -279,29 +317,62 @@ export class CommandProcessor {
   }
 }
 
+/** A product as an order event would leave it. */
+interface StockUpdate extends InventoryItem {
+  readonly name: string
+  /** Negative if the event takes units from the stock. */
+  readonly stockDelta: number
+}
+
+/** Throws OUT_OF_STOCK if an update takes more units than are available. An inactive product has none available. */
+function assertInStock(updates: readonly StockUpdate[]): void {
+  const shortages = updates.filter(
+    ({ quantity, isInactive, stockDelta }) => stockDelta < 0 && (quantity < 0 || isInactive),
+  )
+  if (shortages.length === 0) return
+
+  throw outOfStockError(
+    shortages.map(({ name, quantity, isInactive, stockDelta }) => {
+      const available = isInactive ? 0 : quantity - stockDelta
+      return { name, quantity: -stockDelta, stock: available }
+    }),
+  )
+}
+
 /**
- * Whether a request that changes nothing must still be logged, to record its idempotency key. Example: client A sets a quantity
- * to 2, which it already is, and then client B sets it to 3. Without the key, a late retry by A would undo B's change.
- * A repeated change of state ("pay" twice) is not logged, because older releases would count a second sale.
+ * Whether a request that changes nothing must still be logged, to record its idempotency key. Example: client A sets a
+ * quantity to 2, which it already is, and then client B sets it to 3. Without the key, a late retry by A would undo B's
+ * change. A repeated change of state ("pay" twice) is not logged, because older releases would count a second sale.
  */
-function mayBeUndone({ state }: LoggedOrder, { lines, extras, packed, data }: OrderChange): boolean {
-  return data !== undefined || ((lines ?? extras ?? packed) !== undefined && state !== 'cancelled')
+function mustLogNoop({ state }: LoggedOrder, { lines, extras, packed, data }: OrderChange): boolean {
+  if (data !== undefined) return true
+  return state !== 'cancelled' && (lines !== undefined || extras !== undefined || packed !== undefined)
 }
 
-/** For each order line, how many units the customer returns broken. These units are not restocked. */
-function brokenUnits({ state, lines }: LoggedOrder, step: OrderTransition): number[] {
+/** For each order line, how many units the customer returns damaged. These units are not restocked. */
+function countDamagedUnits({ state, lines }: LoggedOrder, transition: OrderTransition): number[] {
   if (state === 'expired') return lines.map(() => 0)
-  return lines.map(({ quantity, returned }, at) => {
-    return (step.state === 'cancelled' ? quantity : (step.lines[at]?.returned ?? 0)) - returned
+
+  return lines.map(({ quantity, returned }, index) => {
+    const returnedAfter = transition.state === 'cancelled' ? quantity : (transition.lines[index]?.returned ?? 0)
+    return returnedAfter - returned
   })
 }
 
-type Packing = Pick<OrderTransition, 'state' | 'lines' | 'packed'>
+type ShippingState = Pick<OrderTransition, 'state' | 'lines' | 'packed'>
 
-function changeInUnitsToPack(order: LoggedOrder, step: Packing): number[] {
-  const [before, now] = [Number(isAwaitingShipment(order)), Number(isAwaitingShipment(step))]
-  return step.lines.map(({ quantity, returned }, at) => {
-    const line = order.lines[at]
-    return now * (quantity - returned) - (line === undefined ? 0 : before * (line.quantity - line.returned))
+/** For each order line, the change in the number of units that are waiting to be shipped. */
+function computeUnitsToShipDeltas(before: LoggedOrder, after: ShippingState): number[] {
+  const wasAwaiting = isAwaitingShipment(before)
+  const isAwaiting = isAwaitingShipment(after)
+
+  return after.lines.map((line, index) => {
+    const unitsBefore = wasAwaiting ? countUnreturnedUnits(before.lines[index]) : 0
+    const unitsAfter = isAwaiting ? countUnreturnedUnits(line) : 0
+    return unitsAfter - unitsBefore
   })
+}
+
+function countUnreturnedUnits(line: OrderLine | undefined): number {
+  return line === undefined ? 0 : line.quantity - line.returned
 }

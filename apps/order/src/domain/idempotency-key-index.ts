@@ -1,23 +1,25 @@
 /** How long an idempotency key is normally remembered, measured by the log's timestamps. */
-const rememberedMs = 24 * 60 * 60 * 1000
+const keyRetentionMs = 24 * 60 * 60 * 1000
 
 /** How many log entries share one hash table of idempotency keys. Keys expire a whole table at a time. */
-const togetherMax = 1 << 17
+const maxEntriesPerSegment = 1 << 17
 
 export interface KeyRetentionLimits {
-  /** The idempotency keys of the newest `entriesMin` log entries are always kept, whatever their age. */
+  /** The idempotency keys of this many newest log entries are always kept, whatever their age. */
   readonly minEntries: number
-  /** The most log entries whose keys are remembered. Older keys are forgotten, even if they are less than a day old. */
+  /**
+   * The maximum number of log entries whose keys are kept. Older keys are evicted even if they are less than a day old.
+   */
   readonly maxEntries: number
 }
 
 export const defaultKeyRetentionLimits: KeyRetentionLimits = { minEntries: 1_000_000, maxEntries: 10_000_000 }
 
 /** A hash table from idempotency key to log index, for one fixed-size range of the log. Uses linear probing. */
-interface Stretch {
-  readonly first: number
-  /** No key in this table is newer than this time, in ms since 1970. */
-  latest: number
+interface Segment {
+  readonly firstIndex: number
+  /** No key in this table is newer than this time, in Unix ms. */
+  latestTimestamp: number
   readonly hashes: Uint32Array
   readonly indexes: Uint32Array
 }
@@ -26,43 +28,44 @@ interface Stretch {
 export class IdempotencyKeyIndex {
   readonly #limits: KeyRetentionLimits
   readonly #seed: number
-  readonly #together: number
-  readonly #stretches: Stretch[] = []
-  #latest = 0
+  readonly #entriesPerSegment: number
+  readonly #segments: Segment[] = []
+  #latestTimestamp = 0
 
   constructor(limits: KeyRetentionLimits, seed: number) {
     this.#limits = limits
     this.#seed = seed
-    this.#together = Math.min(togetherMax, limits.minEntries)
+    this.#entriesPerSegment = Math.min(maxEntriesPerSegment, limits.minEntries)
   }
 
-  /** Adds the key of the entry with this index. `at` is when the entry was written, in ms since 1970; 0 if that is unknown. */
-  add(index: number, at: number, key: string): void {
-    if (at > this.#latest) this.#latest = at
-    let stretch = this.#stretches.at(-1)
-    if (stretch === undefined || index - stretch.first >= this.#together) {
-      const slots = 2 * this.#together
-      stretch = { first: index, latest: 0, hashes: new Uint32Array(slots), indexes: new Uint32Array(slots) }
-      this.#stretches.push(stretch)
-      this.#forget(index)
-    }
+  /** Adds the key of a log entry. `timestamp` is when the entry was written, in Unix ms, or 0 if that is unknown. */
+  add(index: number, timestamp: number, key: string): void {
+    if (timestamp > this.#latestTimestamp) this.#latestTimestamp = timestamp
 
-    stretch.latest = this.#latest
-    const { hashes, indexes } = stretch
-    const hashed = hashString(key, this.#seed)
-    let slot = hashed % hashes.length
+    let segment = this.#segments.at(-1)
+    if (segment === undefined || index - segment.firstIndex >= this.#entriesPerSegment) {
+      segment = this.#addSegment(index)
+      this.#evictOldSegments(index)
+    }
+    segment.latestTimestamp = this.#latestTimestamp
+
+    const { hashes, indexes } = segment
+    const hash = hashString(key, this.#seed)
+    let slot = hash % hashes.length
     while (hashes[slot] !== 0) slot = (slot + 1) % hashes.length
-    hashes[slot] = hashed
+
+    hashes[slot] = hash
     indexes[slot] = index
   }
 
-  /** Calls `read` with the index of each entry that may have the key, until `read` returns something. Null if it never does. */
+  /** Calls `read` with the index of each entry that may have the key, and returns the first result that isn't null. */
   find<T>(key: string, read: (index: number) => T | null): T | null {
-    const hashed = hashString(key, this.#seed)
-    for (const { hashes, indexes } of this.#stretches) {
-      for (let slot = hashed % hashes.length; hashes[slot] !== 0; slot = (slot + 1) % hashes.length) {
-        const found = hashes[slot] === hashed ? read(indexes[slot] as number) : null
-        if (found !== null) return found
+    const hash = hashString(key, this.#seed)
+    for (const { hashes, indexes } of this.#segments) {
+      for (let slot = hash % hashes.length; hashes[slot] !== 0; slot = (slot + 1) % hashes.length) {
+        if (hashes[slot] !== hash) continue
+        const result = read(indexes[slot] as number)
+        if (result !== null) return result
       }
     }
 
@@ -71,26 +74,46 @@ export class IdempotencyKeyIndex {
 
   /** Caps all stored times at `now` after a clock correction, so that keys dated in the future expire normally. */
   clampTimestamps(now: number): void {
-    this.#latest = now
-    for (const stretch of this.#stretches) stretch.latest = Math.min(stretch.latest, now)
+    this.#latestTimestamp = now
+    for (const segment of this.#segments) segment.latestTimestamp = Math.min(segment.latestTimestamp, now)
   }
 
-  #forget(index: number): void {
+  #addSegment(firstIndex: number): Segment {
+    // The table is never more than half full, which keeps probe sequences short.
+    const slotCount = 2 * this.#entriesPerSegment
+    const segment = {
+      firstIndex,
+      latestTimestamp: 0,
+      hashes: new Uint32Array(slotCount),
+      indexes: new Uint32Array(slotCount),
+    }
+    this.#segments.push(segment)
+    return segment
+  }
+
+  #evictOldSegments(lastIndex: number): void {
     const { minEntries, maxEntries } = this.#limits
-    for (let next = this.#stretches[1]; next !== undefined; next = this.#stretches[1]) {
-      const isOld = (this.#stretches[0] as Stretch).latest <= this.#latest - rememberedMs
-      if (index - next.first < (isOld ? minEntries : maxEntries)) return
-      this.#stretches.shift()
+    while (this.#segments.length > 1) {
+      const [oldest, next] = this.#segments as [Segment, Segment]
+      const isExpired = oldest.latestTimestamp <= this.#latestTimestamp - keyRetentionMs
+      const remainingEntries = lastIndex - next.firstIndex
+      if (remainingEntries < (isExpired ? minEntries : maxEntries)) return
+
+      this.#segments.shift()
     }
   }
 }
 
+const fnvOffsetBasis = 0x811c9dc5
+const fnvPrime = 0x01000193
+
 /** A 32-bit hash of the text (FNV-1a with a final mix). It is never 0, because 0 marks an empty slot. */
 export function hashString(text: string, seed: number): number {
-  let sum = seed ^ 0x811c9dc5
-  for (let at = 0; at < text.length; at++) sum = Math.imul(sum ^ text.charCodeAt(at), 0x01000193)
-  sum = Math.imul(sum ^ (sum >>> 16), 0x7feb352d)
-  sum = Math.imul(sum ^ (sum >>> 15), 0x846ca68b)
+  let hash = seed ^ fnvOffsetBasis
+  for (let index = 0; index < text.length; index++) hash = Math.imul(hash ^ text.charCodeAt(index), fnvPrime)
 
-  return (sum ^ (sum >>> 16)) >>> 0 || 1
+  hash = Math.imul(hash ^ (hash >>> 16), 0x7feb352d)
+  hash = Math.imul(hash ^ (hash >>> 15), 0x846ca68b)
+  hash = (hash ^ (hash >>> 16)) >>> 0
+  return hash === 0 ? 1 : hash
 }

@@ -21,28 +21,31 @@ import { applyProductEvent, StockTable, type StoredProduct, toPublicProduct } fr
 
 /** The shop's state, built from the committed log: products, orders and idempotency keys. Only `apply` changes it. */
 export class Ledger extends OrderStore {
-  readonly #keys: IdempotencyKeyIndex
+  readonly #keyIndex: IdempotencyKeyIndex
   readonly stock = new StockTable()
   readonly positions = new PositionMap()
   readonly bloomIndex = new ProductBloomIndex()
   readonly purchaseLimits = new PurchaseLimits()
-  /** One bit per log entry: 1 if it changed a product's price. Needed because an entry does not contain the previous price. */
+  /**
+   * One bit per log entry: 1 if it changed a product's price. Needed because an entry does not contain the previous
+   * price.
+   */
   readonly priceChangeFlags = new BitPackedColumn(1)
-  /** One bit per log index: 1 if that entry put a product back on sale. */
+  /** One bit per log entry: 1 if it reactivated an inactive product. */
   readonly reactivationFlags = new BitPackedColumn(1)
   appliedIndex = 0
   isSeeded = false
   format = 1
-  /** False while an older release could still open this log and misread its newer format. `Batch.fence` puts an end to that. */
+  /** False while an older release could still open this log and misread its newer format. See `Batch.fence`. */
   isFenced = true
 
   constructor(
-    lineAt: (index: number) => Buffer,
+    readLine: (index: number) => Buffer,
     seed: number,
     keyLimits: KeyRetentionLimits = defaultKeyRetentionLimits,
   ) {
-    super(lineAt, seed)
-    this.#keys = new IdempotencyKeyIndex(keyLimits, seed)
+    super(readLine, seed)
+    this.#keyIndex = new IdempotencyKeyIndex(keyLimits, seed)
   }
 
   get end(): LogTail {
@@ -61,13 +64,15 @@ export class Ledger extends OrderStore {
 
   #applyEntry(entry: LogEntry): void {
     if (entry.index !== this.appliedIndex + 1) {
-      assert.fail(`entries are applied in order, each once: ${entry.index} after ${this.appliedIndex}`)
+      assert.fail(`entries must be applied in order, exactly once: got ${entry.index} after ${this.appliedIndex}`)
     }
 
     this.appliedIndex = entry.index
     this.times.apply(entry)
+
     const key = getEventKey(entry)
-    if (key !== '') this.#keys.add(entry.index, 'at' in entry ? (entry.at ?? 0) : 0, key)
+    const timestamp = 'at' in entry ? (entry.at ?? 0) : 0
+    if (key !== '') this.#keyIndex.add(entry.index, timestamp, key)
 
     switch (entry.type) {
       case 'noop':
@@ -77,11 +82,12 @@ export class Ledger extends OrderStore {
         return
       case 'format':
         assertSupportedLogFormat(entry)
+        // From format 3 on, a format event with a string key is one that older releases can still parse.
         this.isFenced = entry.version < 3 || typeof entry.key !== 'string'
         this.format = entry.version
         return
       case 'clock':
-        this.#keys.clampTimestamps(entry.at)
+        this.#keyIndex.clampTimestamps(entry.at)
         this.bloomIndex.clampTimestamps(entry.at)
         this.applyClockCorrection(entry)
         return
@@ -94,40 +100,50 @@ export class Ledger extends OrderStore {
         this.#applyProduct(entry)
         return
       case 'withdrawn':
-        this.#touch(entry.name).isInactive = true
+        this.#touchProduct(entry.name).isInactive = true
         this.stock.titles.invalidate()
         return
+      case 'stock':
+        this.#applyStockChanges(entry)
+        return
       case 'order':
-        for (const line of entry.lines) this.#touch(line.name).held += getReservedDelta(entry, line)
+        for (const line of entry.lines) this.#touchProduct(line.name).held += getReservedDelta(entry, line)
         this.purchaseLimits.recordOrder(entry)
+        this.#applyStockChanges(entry)
+        this.applyOrder(entry)
+        return
+      default:
+        this.#applyStockChanges(entry)
+        this.applyOrder(entry)
     }
+  }
 
+  #applyStockChanges(entry: LogEntry): void {
     for (const { name, stock } of getStockChanges(entry)) {
-      const product = this.#touch(name)
+      const product = this.#touchProduct(name)
       product.quantity += stock
       if (product.quantity < 0) assert.fail(`stock fell below 0 at index ${entry.index}`)
     }
-
-    if (entry.type !== 'stock') this.applyOrder(entry)
   }
 
   #applyProduct(entry: LogEntry & { type: 'product' }): void {
     const { name, perCustomer } = entry
     if (perCustomer !== undefined) this.purchaseLimits.setLimit(name, perCustomer, this.lastOrderNumber + 1)
-    const known = this.stock.get(name)
-    if (known === undefined) this.stock.add(name, applyProductEvent(null, entry), entry.index)
-    this.#touch(name)
-    if (known === undefined) return
 
-    if (known.isInactive) this.reactivationFlags.set(entry.index, 1)
-    else if (known.price !== entry.price) this.priceChangeFlags.set(entry.index, 1)
+    const existing = this.stock.get(name)
+    if (existing === undefined) this.stock.add(name, applyProductEvent(null, entry), entry.index)
+    this.#touchProduct(name)
+    if (existing === undefined) return
 
-    if (known.isInactive || entry.title !== undefined) this.stock.titles.invalidate()
-    Object.assign(known, applyProductEvent(known, entry))
+    if (existing.isInactive) this.reactivationFlags.set(entry.index, 1)
+    else if (existing.price !== entry.price) this.priceChangeFlags.set(entry.index, 1)
+
+    if (existing.isInactive || entry.title !== undefined) this.stock.titles.invalidate()
+    Object.assign(existing, applyProductEvent(existing, entry))
   }
 
-  /** Returns the product. Also adds the current log entry to the index that is used to search the product's history. */
-  #touch(name: string): StoredProduct {
+  /** Returns the product, and records in the Bloom index that the current log entry mentions it. */
+  #touchProduct(name: string): StoredProduct {
     const product = this.stock.get(name) ?? assert.fail(`an entry for ${name}, which is not a product`)
     this.bloomIndex.add(this.appliedIndex, product.nameHash)
     return product
@@ -138,13 +154,13 @@ export class Ledger extends OrderStore {
   }
 
   listActiveProducts(): Product[] {
-    const onSale = [...this.stock.values()].filter(product => !product.isInactive)
-    return onSale.map(product => toPublicProduct(product.name, product))
+    const activeProducts = [...this.stock.values()].filter(product => !product.isInactive)
+    return activeProducts.map(product => toPublicProduct(product.name, product))
   }
 
   /** The committed log entry with this idempotency key, or null. */
   findEntryByKey(key: string): Exclude<LogEntry, { type: 'noop' }> | null {
-    return this.#keys.find(key, index => {
+    return this.#keyIndex.find(key, index => {
       const entry = this.readEntry(index)
       return entry.type !== 'noop' && entry.key === key ? entry : null
     })
@@ -153,7 +169,9 @@ export class Ledger extends OrderStore {
   /** The current state of the order that was created with this idempotency key, or null. */
   findOrderByKey(key: string): LoggedOrder | null {
     const entry = this.findEntryByKey(key)
-    if (entry === null || !('number' in entry) || ('change' in entry && entry.change !== undefined)) return null
-    return this.record(entry.number)
+    if (entry === null || !('number' in entry)) return null
+
+    const isChange = 'change' in entry && entry.change !== undefined
+    return isChange ? null : this.record(entry.number)
   }
 }

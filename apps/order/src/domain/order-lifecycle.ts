@@ -27,135 +27,205 @@ export type OrderTransition = Pick<
 
 /** Looks up the name and the current price of a product that a client adds to an existing order. */
 export interface ProductResolver {
-  readonly resolveName: (typed: string) => string
+  readonly resolveName: (input: string) => string
   requireActiveProduct(name: string): { readonly price: number }
 }
 
 /**
- * Computes the result of a client's change to an order; null if it changes nothing. The caller must check the stock. Throws
- * BazaarError WRONG_STATE if the order's state forbids the change, and INVALID for, say, an unknown line.
+ * Computes the result of a client's change to an order, or returns null if it changes nothing. The caller must check
+ * the stock. Throws BazaarError WRONG_STATE if the order's state forbids the change, and INVALID if the change is
+ * malformed.
  */
 export function changeOrder(
   order: LoggedOrder,
   change: OrderChange,
   now: number,
-  shelf: ProductResolver,
+  products: ProductResolver,
 ): OrderTransition | null {
-  const { ifState, ...asked } = change
-  const step = stepOf(order, asked, now, shelf)
-  if (step === null || ifState === undefined || ifState === order.state) return step
-  throw wrongState(order, `changed as one that is ${ifState}`)
+  const transition = dispatchChange(order, change, now, products)
+
+  // A change that has no effect succeeds whatever the precondition, so that retries are safe.
+  const { ifState } = change
+  if (transition === null || ifState === undefined || ifState === order.state) return transition
+  throw wrongStateError(order, `changed: the request requires it to be ${ifState}`)
 }
 
-function stepOf(order: LoggedOrder, change: OrderChange, now: number, shelf: ProductResolver): OrderTransition | null {
+function dispatchChange(
+  order: LoggedOrder,
+  change: OrderChange,
+  now: number,
+  products: ProductResolver,
+): OrderTransition | null {
   const { restock = true, lines = [] } = change
   if (change.state === 'cancelled') return cancel(order, restock)
-  if (change.hold !== undefined) return hold(order, now + change.hold * 1000)
+  if (change.hold !== undefined) return reserve(order, now + change.hold * 1000)
   if (change.refunded !== undefined) return refund(order, change.refunded)
-  if (change.packed !== undefined) return pack(order, change.packed)
+  if (change.packed !== undefined) return setPacked(order, change.packed)
 
   const quantities = lines.flatMap(({ quantity, ...line }) => (quantity === undefined ? [] : { ...line, quantity }))
   const returns = lines.flatMap(({ name, returned }) => (returned === undefined ? [] : { name, returned }))
-  if (quantities.length + returns.length !== lines.length || (quantities.length > 0 && returns.length > 0)) {
-    throw new BazaarError('INVALID', 'lines must all have quantity, or all have returned')
-  }
+  const hasOnlyQuantities = quantities.length === lines.length && returns.length === 0
+  const hasOnlyReturns = returns.length === lines.length && quantities.length === 0
 
-  return returns.length > 0 ? takeBack(order, returns, restock) : editOrder(order, change, quantities, shelf)
+  if (hasOnlyQuantities) return editOrder(order, change, quantities, products)
+  if (hasOnlyReturns) return recordReturns(order, returns, restock)
+  throw new BazaarError('INVALID', 'lines must all have quantity, or all have returned')
 }
 
 export function expireOrder(order: LoggedOrder, now: number): OrderTransition | null {
   if (order.state !== 'held' || order.until > now) return null
-  return { ...turned(order, 'expired', order.until), expired: unitsOf(order) }
+  return { ...moveToState(order, 'expired', order.until), expired: sumQuantities(order.lines) }
 }
 
-function hold(order: LoggedOrder, until: number): OrderTransition {
-  if (order.state !== 'held' && order.state !== 'expired') throw wrongState(order, 'held')
-  return turned(order, 'held', until)
+/** Extends a reservation, or renews one that has expired. */
+function reserve(order: LoggedOrder, until: number): OrderTransition {
+  if (order.state !== 'held' && order.state !== 'expired') throw wrongStateError(order, 'held')
+  return moveToState(order, 'held', until)
 }
 
 function cancel(order: LoggedOrder, restock: boolean): OrderTransition | null {
   if (order.state === 'cancelled') return null
-  if (order.plain === 'sell') throw wrongState(order, 'cancelled')
-  const cancelled = turned(order, 'cancelled')
-  return restock ? cancelled : { ...cancelled, lines: noopTransition(order).lines }
+  if (order.plain === 'sell') throw wrongStateError(order, 'cancelled')
+
+  const transition = moveToState(order, 'cancelled')
+  return restock ? transition : { ...transition, lines: noopTransition(order).lines }
 }
 
-/** Moves the order into another state, and computes how many units that takes from the stock or puts back. */
-function turned(order: LoggedOrder, state: OrderState, until = 0): OrderTransition {
-  const held = Number(state === 'held') - Number(order.state === 'held')
-  const back = Number(hasUnits(order.state)) - Number(hasUnits(state))
-  const lines = order.lines.map(line => ({ ...line, stock: back * (line.quantity - line.returned) }))
-  return { ...noopTransition(order), state, until, held: held * unitsOf(order), lines }
+/**
+ * Moves the order into a state, optionally with new lines, and computes the effect on the stock and on reserved units.
+ * `lines` must start with the order's existing lines, in the same order.
+ */
+function moveToState(
+  order: LoggedOrder,
+  state: OrderState,
+  until = 0,
+  lines: readonly OrderLine[] = order.lines,
+): OrderTransition {
+  const held = countReservedUnits(state, lines) - countReservedUnits(order.state, order.lines)
+  const linesWithStock = lines.map((line, index) => {
+    const stock = countAllocatedUnits(order.state, order.lines[index]) - countAllocatedUnits(state, line)
+    return { ...line, stock }
+  })
+
+  return { state, until, held, expired: 0, returned: 0, lines: linesWithStock }
 }
 
-/** Whether an order in this state keeps its units out of the stock. */
-const hasUnits = (state: OrderState): boolean => state === 'held' || state === 'placed'
+function countReservedUnits(state: OrderState, lines: readonly OrderLine[]): number {
+  return state === 'held' ? sumQuantities(lines) : 0
+}
 
+/** How many units of an order line are taken out of the stock while the order is in this state. */
+function countAllocatedUnits(state: OrderState, line: OrderLine | undefined): number {
+  const isAllocated = state === 'held' || state === 'placed'
+  return line !== undefined && isAllocated ? line.quantity - line.returned : 0
+}
+
+/** Applies the changes that one request may combine: paying for the order, editing its cart, and editing its `data`. */
 function editOrder(
   order: LoggedOrder,
   change: OrderChange,
   quantities: readonly LineRequest[],
-  shelf: ProductResolver,
+  products: ProductResolver,
 ): OrderTransition | null {
-  const { number, extras: extrasBefore = [] } = order
-  const { state = order.state, extras = extrasBefore } = change
-  if (order.state === 'cancelled' && change.state !== undefined) throw wrongState(order, 'placed')
+  const state = getRequestedState(order, change)
+  const requestedLines = mergeOrderLines(quantities, products.resolveName)
+  const data = mergeOrderData(order, change.data ?? {})
 
-  const wanted = new Map(mergeOrderLines(quantities, shelf.resolveName).map(line => [line.name, line]))
-  const kept = order.lines.map(line => ({ ...line, quantity: wanted.get(line.name)?.quantity ?? line.quantity }))
-  const added = [...wanted.values()].filter(line => {
-    return line.quantity > 0 && !order.lines.some(({ name }) => name === line.name)
-  })
-  const isResized = added.length > 0 || kept.some(({ quantity }, at) => quantity !== order.lines[at]?.quantity)
-  const isOther = isResized || !isDeepStrictEqual(extras, extrasBefore)
-  const data = noted(order, change.data ?? {})
-  if (!isOther && state === order.state && isDeepStrictEqual(data, { ...order.data })) return null
-  if (isOther && order.state !== 'held' && (order.state !== 'expired' || state !== 'placed')) {
-    throw wrongState(order, 'given other units or extras: only a held order can')
-  }
-  if (isResized && change.extras === undefined && extras.length > 0) {
-    throw new BazaarError('INVALID', `extras must come with lines: order ${number} has some for the lines before`)
-  }
+  const editedLines = editCart(order, { state, requestedLines, extras: change.extras }, products)
+  const isDataChanged = !isDeepStrictEqual(data, { ...order.data })
+  if (editedLines === null && state === order.state && !isDataChanged) return null
 
-  const lines = [
-    ...kept,
-    ...added.map(({ name, quantity }) => ({
-      name,
-      quantity,
-      price: shelf.requireActiveProduct(name).price,
-      returned: 0,
-    })),
-  ]
-  if (isOther) checkBasket(number, lines, extras)
-  const changed = lines.filter(({ name, price }) => (wanted.get(name)?.price ?? price) !== price)
-  if (changed.length > 0) throw priceChangedError(changed)
+  const lines = editedLines ?? order.lines
+  assertExpectedPrices(lines, requestedLines)
 
+  const until = state === 'placed' ? 0 : order.until
+  const { held, lines: linesWithStock } = moveToState(order, state, until, lines)
+
+  // The fields are logged in this order.
   return {
     state,
-    until: state === 'placed' ? 0 : order.until,
+    until,
     expired: 0,
     returned: 0,
-    held: unitsHeld({ state, lines }) - unitsHeld(order),
-    lines: lines.map((line, at) => ({
-      ...line,
-      stock: unitsOut(order.state, order.lines[at]) - unitsOut(state, line),
-    })),
-    ...(change.extras !== undefined && { extras }),
+    held,
+    lines: linesWithStock,
+    ...(change.extras !== undefined && { extras: change.extras }),
     ...(change.data !== undefined && { data }),
   }
 }
 
-const unitsHeld = (order: Pick<LoggedOrder, 'state' | 'lines'>) => (order.state === 'held' ? unitsOf(order) : 0)
-
-/** How many units of an order line are out of the stock while the order is in this state. */
-function unitsOut(state: OrderState, line: OrderLine | undefined): number {
-  return line !== undefined && hasUnits(state) ? line.quantity - line.returned : 0
+/** Returns `placed` if the change pays for the order, or else the order's current state. */
+function getRequestedState(order: LoggedOrder, change: OrderChange): OrderState {
+  if (change.state === undefined) return order.state
+  if (order.state === 'cancelled') throw wrongStateError(order, 'placed')
+  return change.state
 }
 
-function checkBasket(number: number, lines: readonly OrderLine[], extras: readonly Extra[]): void {
+interface CartEdit {
+  /** The order's state after the request. */
+  readonly state: OrderState
+  readonly requestedLines: readonly LineRequest[]
+  readonly extras: readonly Extra[] | undefined
+}
+
+/**
+ * Validates new quantities and adjustments (`extras`). Returns the order's new lines, or null if the cart is unchanged.
+ */
+function editCart(order: LoggedOrder, edit: CartEdit, products: ProductResolver): OrderLine[] | null {
+  const { existingLines, newLines, isResized } = applyQuantities(order.lines, edit.requestedLines)
+  const previousExtras = order.extras ?? []
+  const extras = edit.extras ?? previousExtras
+  if (!isResized && isDeepStrictEqual(extras, previousExtras)) return null
+
+  const isLatePayment = order.state === 'expired' && edit.state === 'placed'
+  if (order.state !== 'held' && !isLatePayment) {
+    throw wrongStateError(order, 'edited: only a held order can change its lines or extras')
+  }
+
+  // Adjustments such as shipping or a discount were calculated for the old lines, so the client must restate them.
+  if (isResized && edit.extras === undefined && previousExtras.length > 0) {
+    throw new BazaarError(
+      'INVALID',
+      `extras must come with lines: order ${order.number} has extras for its previous lines`,
+    )
+  }
+
+  const pricedLines = newLines.map(({ name, quantity }) => {
+    const { price } = products.requireActiveProduct(name)
+    return { name, quantity, price, returned: 0 }
+  })
+  const lines = [...existingLines, ...pricedLines]
+  validateCart(order.number, lines, extras)
+  return lines
+}
+
+/** Sets the requested quantities on an order's lines, and picks out the products that the order doesn't have yet. */
+function applyQuantities(lines: readonly OrderLine[], requestedLines: readonly LineRequest[]) {
+  const quantities = new Map(requestedLines.map(({ name, quantity }) => [name, quantity]))
+  const existingLines = lines.map(line => ({ ...line, quantity: quantities.get(line.name) ?? line.quantity }))
+  const newLines = requestedLines.filter(
+    ({ name, quantity }) => quantity > 0 && !lines.some(line => line.name === name),
+  )
+
+  const hasNewQuantity = existingLines.some(({ quantity }, index) => quantity !== lines[index]?.quantity)
+  return { existingLines, newLines, isResized: hasNewQuantity || newLines.length > 0 }
+}
+
+/** Throws PRICE_CHANGED if the client expects a price that differs from the one on the order line. */
+function assertExpectedPrices(lines: readonly OrderLine[], requestedLines: readonly LineRequest[]): void {
+  const expectedPrices = new Map(requestedLines.map(({ name, price }) => [name, price]))
+  const repricedLines = lines.filter(({ name, price }) => {
+    const expectedPrice = expectedPrices.get(name)
+    return expectedPrice !== undefined && expectedPrice !== price
+  })
+  if (repricedLines.length > 0) throw priceChangedError(repricedLines)
+}
+
+function validateCart(number: number, lines: readonly OrderLine[], extras: readonly Extra[]): void {
   const count = lines.filter(({ quantity }) => quantity > 0).length
-  if (count === 0) throw new BazaarError('INVALID', `lines must leave something in order ${number}, or cancel it`)
-  if (count > linesMax) throw new BazaarError('INVALID', `lines must be at most ${linesMax} in all, got ${count}`)
+  if (count === 0)
+    throw new BazaarError('INVALID', `lines must leave at least one item in order ${number}; otherwise, cancel it`)
+  if (count > linesMax) throw new BazaarError('INVALID', `lines must be at most ${linesMax} in total, got ${count}`)
   validateOrderTotal(lines, extras)
 }
 
@@ -166,29 +236,29 @@ export function validateOrderTotal(lines: readonly OrderLine[], extras: readonly
 
 /** Records the total refunded so far. Refund notices may arrive out of order, so a lower total is ignored. */
 function refund(order: LoggedOrder, refunded: number): OrderTransition | null {
-  const { refunded: before = 0 } = order
-  if (refunded <= before) return null
-  if (order.plain === 'sell' || !wasPaid(order)) throw wrongState(order, 'refunded: it was not paid')
+  if (refunded <= (order.refunded ?? 0)) return null
+  if (order.plain === 'sell' || !wasPaid(order)) throw wrongStateError(order, 'refunded: it was not paid')
 
   const total = calculateOrderTotal(order)
   if (refunded > total) {
-    throw new BazaarError('INVALID', `refunded must be at most ${total}, the total, got ${refunded}`)
+    throw new BazaarError('INVALID', `refunded must be at most the order total of ${total}, got ${refunded}`)
   }
 
   return { ...noopTransition(order), refunded }
 }
 
-function pack(order: LoggedOrder, packed: boolean): OrderTransition | null {
-  if (order.state !== 'placed' || order.plain === 'sell') throw wrongState(order, packed ? 'packed' : 'put on the list')
+function setPacked(order: LoggedOrder, packed: boolean): OrderTransition | null {
+  if (order.state !== 'placed' || order.plain === 'sell')
+    throw wrongStateError(order, packed ? 'packed' : 'marked as unpacked')
   return packed === order.packed ? null : { ...noopTransition(order), packed }
 }
 
 /** Merges a change into the order's `data`. A value of null removes the field. */
-function noted(order: LoggedOrder, change: NonNullable<OrderChange['data']>): OrderData {
+function mergeOrderData(order: LoggedOrder, change: NonNullable<OrderChange['data']>): OrderData {
   const data = { ...order.data }
-  for (const [name, text] of Object.entries(change)) {
-    if (text === null) delete data[name]
-    else data[name] = text
+  for (const [name, value] of Object.entries(change)) {
+    if (value === null) delete data[name]
+    else data[name] = value
   }
 
   if (!isDeepStrictEqual(data, { ...order.data })) validateOrderData(data)
@@ -198,7 +268,7 @@ function noted(order: LoggedOrder, change: NonNullable<OrderChange['data']>): Or
 export function validateOrderData(data: OrderData): void {
   const count = Object.keys(data).length
   if (count > dataTextsMax) {
-    throw new BazaarError('INVALID', `data must have at most ${dataTextsMax} texts, got ${count}`)
+    throw new BazaarError('INVALID', `data must have at most ${dataTextsMax} fields, got ${count}`)
   }
 
   const bytes = Buffer.byteLength(JSON.stringify(data))
@@ -207,52 +277,58 @@ export function validateOrderData(data: OrderData): void {
   }
 }
 
-/** Records a customer's return. `asked` has, for each product, the total units returned so far, including earlier returns. */
-function takeBack(
+type ReturnRequest = Pick<OrderLine, 'name' | 'returned'>
+
+/** Records a customer's return. Each request has the total units returned so far, including earlier returns. */
+function recordReturns(
   order: LoggedOrder,
-  asked: readonly Pick<OrderLine, 'name' | 'returned'>[],
+  requests: readonly ReturnRequest[],
   restock: boolean,
 ): OrderTransition | null {
-  const returnedOf = new Map<OrderLine, number>()
-  for (const { name, returned } of asked) {
-    const line = lineOf(order, name)
-    if (returned > line.quantity) {
-      throw new BazaarError('INVALID', `lines.returned must be 0..${line.quantity} for ${line.name}, got ${returned}`)
-    }
-    if (returnedOf.has(line)) throw new BazaarError('INVALID', `lines must name ${line.name} once`)
+  const totals = matchReturnsToLines(order, requests)
+  const countNewReturns = (line: OrderLine): number => (totals.get(line) ?? line.returned) - line.returned
+  if (order.lines.every(line => countNewReturns(line) === 0)) return null
+  if (order.state !== 'placed' || order.plain === 'sell') throw wrongStateError(order, 'returned')
 
-    returnedOf.set(line, returned)
+  const decreasedLine = order.lines.find(line => countNewReturns(line) < 0)
+  if (decreasedLine !== undefined) {
+    const { name, returned } = decreasedLine
+    const message = `order ${order.number} already has ${returned} ${name} returned, and that number cannot decrease`
+    throw new BazaarError('WRONG_STATE', message, undefined, { state: order.state })
   }
 
-  const backOf = (line: OrderLine): number => (returnedOf.get(line) ?? line.returned) - line.returned
-  const returned = order.lines.reduce((sum, line) => sum + backOf(line), 0)
-  if (order.lines.every(line => backOf(line) === 0)) return null
-  if (order.state !== 'placed' || order.plain === 'sell') throw wrongState(order, 'returned')
-
-  const fallen = order.lines.find(line => backOf(line) < 0)
-  if (fallen !== undefined) {
-    const { name, returned } = fallen
-    throw new BazaarError(
-      'WRONG_STATE',
-      `order ${order.number}: ${returned} ${name} came back already, and never fewer`,
-      undefined,
-      { state: order.state },
-    )
-  }
-
+  const returned = order.lines.reduce((sum, line) => sum + countNewReturns(line), 0)
   const lines = order.lines.map(line => {
-    const back = backOf(line)
-    return { ...line, returned: line.returned + back, stock: restock ? back : 0 }
+    const units = countNewReturns(line)
+    return { ...line, returned: line.returned + units, stock: restock ? units : 0 }
   })
 
   return { ...noopTransition(order), returned, lines }
 }
 
-function lineOf({ number, lines }: LoggedOrder, typed: string): OrderLine {
-  const usual = normalizeProductName(typed)
-  const line =
-    lines.find(({ name }) => name === typed) ?? lines.find(({ name }) => normalizeProductName(name) === usual)
-  if (line === undefined) throw new BazaarError('INVALID', `order ${number} has no line for ${JSON.stringify(typed)}`)
+/** Validates the return requests, and maps each order line that they name to its new total of returned units. */
+function matchReturnsToLines(order: LoggedOrder, requests: readonly ReturnRequest[]): Map<OrderLine, number> {
+  const totals = new Map<OrderLine, number>()
+  for (const { name, returned } of requests) {
+    const line = requireLine(order, name)
+    if (returned > line.quantity) {
+      throw new BazaarError('INVALID', `lines.returned must be 0..${line.quantity} for ${line.name}, got ${returned}`)
+    }
+    if (totals.has(line)) throw new BazaarError('INVALID', `lines must name ${line.name} only once`)
+
+    totals.set(line, returned)
+  }
+
+  return totals
+}
+
+function requireLine({ number, lines }: LoggedOrder, input: string): OrderLine {
+  const exactMatch = lines.find(({ name }) => name === input)
+  if (exactMatch !== undefined) return exactMatch
+
+  const normalizedName = normalizeProductName(input)
+  const line = lines.find(({ name }) => normalizeProductName(name) === normalizedName)
+  if (line === undefined) throw new BazaarError('INVALID', `order ${number} has no line for ${JSON.stringify(input)}`)
   return line
 }
 
@@ -260,11 +336,14 @@ export function noopTransition({ state, until, lines }: LoggedOrder): OrderTrans
   return { state, until, held: 0, expired: 0, returned: 0, lines: lines.map(line => ({ ...line, stock: 0 })) }
 }
 
-function unitsOf({ lines }: Pick<LoggedOrder, 'lines'>): number {
+function sumQuantities(lines: readonly OrderLine[]): number {
   return lines.reduce((sum, { quantity }) => sum + quantity, 0)
 }
 
-function wrongState({ number, state, plain }: LoggedOrder, wanted: string): BazaarError {
-  const is = plain === 'sell' ? 'bought goods back' : `is ${state}`
-  return new BazaarError('WRONG_STATE', `order ${number} ${is}, and cannot be ${wanted}`, undefined, { state })
+/** `action` completes the sentence "the order cannot be …". */
+function wrongStateError({ number, state, plain }: LoggedOrder, action: string): BazaarError {
+  const description = plain === 'sell' ? 'a buyback' : state
+  return new BazaarError('WRONG_STATE', `order ${number} is ${description} and cannot be ${action}`, undefined, {
+    state,
+  })
 }

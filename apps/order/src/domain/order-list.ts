@@ -11,52 +11,59 @@ import {
 } from '@bazaar/contract'
 import type { Ledger } from './ledger.ts'
 
-/** The most orders scanned in memory for one page of results, so that a search with few hits does not delay other requests. */
-const scannedMax = 200_000
+/**
+ * The most orders scanned in memory for one page of results, so that a search with few hits does not delay other
+ * requests.
+ */
+const maxScannedPerPage = 200_000
 
 /** How many orders may be read from the log for one page of results. */
-const readMax = 2_000
+const maxLogReadsPerPage = 2_000
 
 /** A page of results ends early once its orders have this many line items in total. */
-const linesPerPageMax = 5_000
+const maxLinesPerPage = 5_000
 
-type PageQuestion = Extract<OrderQuery, { limit: number }>
+type OrderListQuery = Extract<OrderQuery, { limit: number }>
 
 /** Returns one page of the order list. Its `next` is the cursor for the next page, or null at the end. */
-export function listOrders(ledger: Ledger, question: PageQuestion, zone: ShopTimeZone): OrderPage {
-  const { mayFit, fits } = filterOf(ledger, question, zone)
+export function listOrders(ledger: Ledger, query: OrderListQuery, zone: ShopTimeZone): OrderPage {
+  const { mayMatch, matches } = createFilter(ledger, query, zone)
   const orders: LoggedOrder[] = []
-  let [lines, scanned, read, last] = [0, 0, 0, 0]
+  let lineCount = 0
+  let scannedCount = 0
+  let readCount = 0
+  let lastScanned = 0
 
-  for (const number of candidates(ledger, question)) {
-    const isFull = orders.length >= question.limit || lines >= linesPerPageMax
-    if (isFull || scanned >= scannedMax || read >= readMax) return { orders, next: last }
+  for (const number of listCandidates(ledger, query)) {
+    const isFull = orders.length >= query.limit || lineCount >= maxLinesPerPage
+    if (isFull || scannedCount >= maxScannedPerPage || readCount >= maxLogReadsPerPage)
+      return { orders, next: lastScanned }
 
-    last = number
-    scanned++
-    if (!mayFit(number)) continue
+    lastScanned = number
+    scannedCount++
+    if (!mayMatch(number)) continue
 
-    read++
+    readCount++
     const order = ledger.record(number) as LoggedOrder
-    if (!fits(order)) continue
+    if (!matches(order)) continue
 
     orders.push(order)
-    lines += order.lines.length
+    lineCount += order.lines.length
   }
 
   return { orders, next: null }
 }
 
 /** The numbers of the orders that may match the query, in the order in which they are listed. */
-function* candidates(ledger: Ledger, question: PageQuestion): Iterable<number> {
-  const { after = 0, before, reference, customer, packed } = question
+function* listCandidates(ledger: Ledger, query: OrderListQuery): Iterable<number> {
+  const { after = 0, before, reference, customer, packed } = query
   const isAscending = before === undefined
-  const text = reference ?? customer
+  const searchText = reference ?? customer
 
-  if (text !== undefined) {
-    const marked = ledger.searchIndex.find(reference === undefined ? 'customer' : 'reference', text)
-    const onPage = marked.filter(number => (isAscending ? number > after : number < before))
-    yield* isAscending ? onPage.reverse() : onPage
+  if (searchText !== undefined) {
+    const newestFirst = ledger.searchIndex.find(reference === undefined ? 'customer' : 'reference', searchText)
+    const remaining = newestFirst.filter(number => (isAscending ? number > after : number < before))
+    yield* isAscending ? remaining.reverse() : remaining
   } else if (isAscending && packed === false) {
     yield* ledger.listOrdersToShip(after)
   } else if (isAscending) {
@@ -66,35 +73,45 @@ function* candidates(ledger: Ledger, question: PageQuestion): Iterable<number> {
   }
 }
 
-/** Builds two filters: `mayFit` is a quick pre-check by order number; `fits` checks the order as read from the log. */
-function filterOf(ledger: Ledger, question: PageQuestion, zone: ShopTimeZone) {
-  const { state, reference, customer, alike, product, packed, owed, from, to } = question
-  const [start, end] = parseDateRange(from, to, zone)
-  const name = product === undefined ? undefined : ledger.stock.resolveName(product)
-  const isSame = (text: string | undefined, asked: string | undefined): boolean =>
-    asked === undefined ||
-    text === asked ||
-    (alike === true && text !== undefined && normalizeForSearch(text) === normalizeForSearch(asked))
+/** Builds two filters: `mayMatch` is a quick in-memory check, and `matches` checks the order as read from the log. */
+function createFilter(ledger: Ledger, query: OrderListQuery, zone: ShopTimeZone) {
+  const { state, reference, customer, product, packed, owed } = query
+  const isFuzzy = query.alike === true
+  const [start, end] = parseDateRange(query.from, query.to, zone)
+  const productName = product === undefined ? undefined : ledger.stock.resolveName(product)
 
-  return {
-    mayFit(number: number): boolean {
-      const stateNow = ledger.getOrderState(number)
-      if (stateNow === null || (state !== undefined && stateNow !== state)) return false
-      if (owed && !ledger.mayOweRefund(number)) return false
-      const second = ledger.getCreatedAt(number)
-
-      return second + 1000 > start && second < end
-    },
-    fits: (order: LoggedOrder): boolean =>
-      order.created >= start &&
-      order.created < end &&
-      (isSame(order.reference, reference) ||
-        (alike === true && extractReferenceNumber(order.reference ?? '') === reference)) &&
-      isSame(order.customer, customer) &&
-      (owed === undefined || wasPaid(order)) &&
-      // An order whose units have all come back need not be packed.
-      (packed === undefined ||
-        (isAwaitingShipment(order) && order.lines.some(line => line.returned < line.quantity))) &&
-      (name === undefined || order.lines.some(line => line.name === name)),
+  function matchesText(actual: string | undefined, expected: string | undefined): boolean {
+    if (expected === undefined || actual === expected) return true
+    return isFuzzy && actual !== undefined && normalizeForSearch(actual) === normalizeForSearch(expected)
   }
+
+  function matchesReference(order: LoggedOrder): boolean {
+    if (matchesText(order.reference, reference)) return true
+    return isFuzzy && extractReferenceNumber(order.reference ?? '') === reference
+  }
+
+  function mayMatch(number: number): boolean {
+    const currentState = ledger.getOrderState(number)
+    if (currentState === null || (state !== undefined && currentState !== state)) return false
+    if (owed && !ledger.mayOweRefund(number)) return false
+
+    // The creation time in memory is rounded down to the second.
+    const createdAt = ledger.getCreatedAt(number)
+    return createdAt + 1000 > start && createdAt < end
+  }
+
+  function matches(order: LoggedOrder): boolean {
+    if (order.created < start || order.created >= end) return false
+    if (!matchesReference(order) || !matchesText(order.customer, customer)) return false
+    if (owed !== undefined && !wasPaid(order)) return false
+    if (packed !== undefined && !hasUnitsToShip(order)) return false
+    return productName === undefined || order.lines.some(line => line.name === productName)
+  }
+
+  return { mayMatch, matches }
+}
+
+/** An order whose units have all been returned doesn't need to be shipped. */
+function hasUnitsToShip(order: LoggedOrder): boolean {
+  return isAwaitingShipment(order) && order.lines.some(line => line.returned < line.quantity)
 }

@@ -3,23 +3,29 @@ import { Uint32Column } from '../columns.ts'
 import { hashString } from './idempotency-key-index.ts'
 
 /** The fields by which an order can be searched. */
-type OrderMark = 'reference' | 'customer'
-const marks: readonly OrderMark[] = ['reference', 'customer']
+type SearchField = 'reference' | 'customer'
+const searchFields: readonly SearchField[] = ['reference', 'customer']
+
+/** Items are numbered from 1, so that 0 can mark an empty bucket or the end of a chain. */
+const noItem = 0
 
 /**
- * Finds orders by customer or by reference (an ID that the client gave the order). Only hashes are stored, so the caller must
- * read each order found and compare the text.
- * The hash table grows one bucket at a time (linear hashing, Litwin 1980), so no request waits for a full rehash.
+ * Finds orders by customer or by reference (an ID that the client gave the order). Only hashes are stored, so the
+ * caller must read each candidate order and compare the text.
+ *
+ * This is a chained hash table, in which an item is one searchable text of one order. It grows one bucket at a time
+ * (linear hashing, Litwin 1980), so no request waits for a full rehash.
  */
 export class OrderSearchIndex {
   readonly #seed: number
-  /** For each bucket of the hash table, the first item of its linked list. Items count from 1; 0 means empty. */
-  readonly #heads = new Uint32Column()
-  /** For each item of the hash table, the next item in the same bucket; 0 at the end. */
-  readonly #nexts = new Uint32Column()
-  /** For each item of the hash table, its hash. An item is one searchable text of one order, such as the customer. */
+  /** For each bucket, the first item of its chain. */
+  readonly #bucketHeads = new Uint32Column()
+  /** For each item, the next item in the same bucket. */
+  readonly #nextItems = new Uint32Column()
+  /** For each item, the hash of its text. */
   readonly #hashes = new Uint32Column()
-  readonly #orders = new Uint32Column()
+  /** For each item, the number of its order. */
+  readonly #orderNumbers = new Uint32Column()
 
   constructor(seed: number) {
     this.#seed = seed
@@ -27,64 +33,78 @@ export class OrderSearchIndex {
 
   /** Indexes a new order by its reference and its customer. */
   addOrder(order: OrderLogEvent): void {
-    for (const mark of marks) {
-      const text = order[mark]
-      if (text !== undefined) this.#add(mark, order.number, text)
+    for (const field of searchFields) {
+      const text = order[field]
+      if (text !== undefined) this.#add(field, order.number, text)
     }
 
-    const number = extractReferenceNumber(order.reference ?? '')
-    if (number !== undefined) this.#add('reference', order.number, number)
+    const referenceNumber = extractReferenceNumber(order.reference ?? '')
+    if (referenceNumber !== undefined) this.#add('reference', order.number, referenceNumber)
   }
 
-  #add(mark: OrderMark, order: number, text: string): void {
-    if (this.#hashes.length % 2 === 0) this.#grow()
-    const hashed = this.#hashOf(mark, text)
-    this.#hashes.push(hashed)
-    this.#orders.push(order)
-    this.#nexts.push(0)
-    this.#link(this.#hashes.length, this.#placeOf(hashed))
+  #add(field: SearchField, orderNumber: number, text: string): void {
+    if (this.#hashes.length % 2 === 0) this.#addBucket()
+
+    const hash = this.#hash(field, text)
+    this.#hashes.push(hash)
+    this.#orderNumbers.push(orderNumber)
+    this.#nextItems.push(noItem)
+
+    const item = this.#hashes.length
+    this.#link(item, this.#getBucket(hash))
   }
 
-  /** The numbers of the orders whose field `mark` has the same hash as `text`, newest first. Ignores case and accents. */
-  find(mark: OrderMark, text: string): number[] {
-    const hashed = this.#hashOf(mark, text)
-    const found: number[] = []
-    if (this.#heads.length === 0) return found
+  /** The numbers of the orders whose `field` has the same hash as `text`, newest first. Ignores case and accents. */
+  find(field: SearchField, text: string): number[] {
+    const hash = this.#hash(field, text)
+    const orderNumbers: number[] = []
+    if (this.#bucketHeads.length === 0) return orderNumbers
 
-    for (let at = this.#heads.at(this.#placeOf(hashed)); at !== 0; at = this.#nexts.at(at - 1)) {
-      if (this.#hashes.at(at - 1) === hashed) found.push(this.#orders.at(at - 1))
+    const bucket = this.#getBucket(hash)
+    for (let item = this.#bucketHeads.at(bucket); item !== noItem; item = this.#nextItems.at(item - 1)) {
+      if (this.#hashes.at(item - 1) === hash) orderNumbers.push(this.#orderNumbers.at(item - 1))
     }
 
-    return found
+    return orderNumbers
   }
 
-  #hashOf(mark: OrderMark, text: string): number {
-    return hashString(normalizeForSearch(text), mark === 'reference' ? this.#seed : ~this.#seed)
+  #hash(field: SearchField, text: string): number {
+    return hashString(normalizeForSearch(text), field === 'reference' ? this.#seed : ~this.#seed)
   }
 
-  #placeOf(hashed: number): number {
-    const { length } = this.#heads
-    const bits = 32 - Math.clz32(length - 1)
-    const place = hashed & (2 ** bits - 1)
-    return place < length ? place : place - 2 ** (bits - 1)
+  /**
+   * Picks a bucket by the hash's low bits. If that bucket doesn't exist yet, picks the one that it will be split from.
+   */
+  #getBucket(hash: number): number {
+    const bucketCount = this.#bucketHeads.length
+    const bitCount = 32 - Math.clz32(bucketCount - 1)
+    const bucket = hash & (2 ** bitCount - 1)
+    return bucket < bucketCount ? bucket : clearHighestBit(bucket)
   }
 
   /** Adds a bucket to the hash table by splitting one existing bucket. */
-  #grow(): void {
-    const { length } = this.#heads
-    this.#heads.push(0)
-    if (length === 0) return
+  #addBucket(): void {
+    const newBucket = this.#bucketHeads.length
+    this.#bucketHeads.push(noItem)
+    if (newBucket === 0) return
 
-    const halved = length - 2 ** (31 - Math.clz32(length))
+    const splitBucket = clearHighestBit(newBucket)
     const chain: number[] = []
-    for (let at = this.#heads.at(halved); at !== 0; at = this.#nexts.at(at - 1)) chain.push(at)
-    this.#heads.set(halved, 0)
-    for (const at of chain.reverse()) this.#link(at, this.#placeOf(this.#hashes.at(at - 1)))
+    for (let item = this.#bucketHeads.at(splitBucket); item !== noItem; item = this.#nextItems.at(item - 1))
+      chain.push(item)
+
+    // Relink the oldest item first, so that both chains stay sorted newest first.
+    this.#bucketHeads.set(splitBucket, noItem)
+    for (const item of chain.reverse()) this.#link(item, this.#getBucket(this.#hashes.at(item - 1)))
   }
 
-  /** Puts the item `at` at the head of the linked list of the bucket `place`. */
-  #link(at: number, place: number): void {
-    this.#nexts.set(at - 1, this.#heads.at(place))
-    this.#heads.set(place, at)
+  /** Puts an item at the head of a bucket's chain. */
+  #link(item: number, bucket: number): void {
+    this.#nextItems.set(item - 1, this.#bucketHeads.at(bucket))
+    this.#bucketHeads.set(bucket, item)
   }
+}
+
+function clearHighestBit(value: number): number {
+  return value - 2 ** (31 - Math.clz32(value))
 }

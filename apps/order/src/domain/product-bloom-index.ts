@@ -1,47 +1,55 @@
 import { BitPackedColumn, binarySearch } from '../columns.ts'
 
-/** How many successive entries of the log form a block. */
+/** How many consecutive log entries form a block. */
 export const entriesPerBlock = 128
 
 /** The size of the Bloom filter that records which products occur in one block of log entries. */
-const filterBits = 1024
+const bitsPerFilter = 1024
 
-const blockOf = (index: number): number => Math.floor(index / entriesPerBlock)
+/** Each group of this many bits of a product's hash selects one bit of the filter. */
+const hashBitsPerProbe = 10
+
+const toBlockNumber = (index: number): number => Math.floor(index / entriesPerBlock)
 
 /**
- * An index that lets searches by product or time skip most of the log. It divides the log into blocks of 128 entries, and keeps a
- * Bloom filter of each block's products. About one block in 40 is a false positive.
+ * An index that lets searches by product or time skip most of the log. It divides the log into blocks of 128 entries,
+ * and keeps a Bloom filter of each block's products. About one block in 40 is a false positive.
  */
 export class ProductBloomIndex {
   readonly #filters = new BitPackedColumn(1)
-  readonly #latest: number[] = []
+  /** For each block, the highest timestamp in the log up to the end of that block. */
+  readonly #latestTimestamps: number[] = []
 
   add(index: number, hash: number): void {
-    for (let bits = hash; bits !== 0; bits >>>= 10) {
-      this.#filters.set(blockOf(index) * filterBits + (bits % filterBits), 1)
+    for (let bits = hash; bits !== 0; bits >>>= hashBitsPerProbe) {
+      this.#filters.set(toBlockNumber(index) * bitsPerFilter + (bits % bitsPerFilter), 1)
     }
   }
 
-  /** Whether the product with this hash may occur in the block of log entries that contains `index` (Bloom filter). */
+  /** Whether the product with this hash may occur in the block that contains the log entry `index`. */
   mightContain(index: number, hash: number): boolean {
-    for (let bits = hash; bits !== 0; bits >>>= 10) {
-      if (this.#filters.at(blockOf(index) * filterBits + (bits % filterBits)) === 0) return false
+    for (let bits = hash; bits !== 0; bits >>>= hashBitsPerProbe) {
+      if (this.#filters.at(toBlockNumber(index) * bitsPerFilter + (bits % bitsPerFilter)) === 0) return false
     }
     return true
   }
 
-  recordTimestamp(index: number, highestMsInLog: number): void {
-    this.#latest[blockOf(index)] = highestMsInLog
+  recordTimestamp(index: number, latestTimestamp: number): void {
+    this.#latestTimestamps[toBlockNumber(index)] = latestTimestamp
   }
 
   /** After the clock was corrected, replaces each timestamp that is later than `now` with `now`. */
   clampTimestamps(now: number): void {
-    this.#latest.fill(now, blockOf(this.findScanStart(now)[0]))
+    const [firstIndex] = this.findScanStart(now)
+    this.#latestTimestamps.fill(now, toBlockNumber(firstIndex))
   }
 
-  /** Returns the log index at which a search for the time `ms` can start, and the highest timestamp before that index. */
-  findScanStart(ms: number): [index: number, latest: number] {
-    const first = binarySearch(this.#latest.length, block => (this.#latest[block] as number) >= ms)
-    return [Math.max(1, first * entriesPerBlock), this.#latest[first - 1] ?? 0]
+  /** Returns the log index at which a search for `timestamp` can start, and the highest timestamp before that index. */
+  findScanStart(timestamp: number): [index: number, latest: number] {
+    const firstBlock = binarySearch(
+      this.#latestTimestamps.length,
+      block => (this.#latestTimestamps[block] as number) >= timestamp,
+    )
+    return [Math.max(1, firstBlock * entriesPerBlock), this.#latestTimestamps[firstBlock - 1] ?? 0]
   }
 }

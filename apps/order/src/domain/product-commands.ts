@@ -9,60 +9,72 @@ export function processProductCommand(batch: Batch, command: ProductCommand): De
   const name = batch.resolveName(command.name)
   switch (command.type) {
     case 'product': {
-      const { type, name: _, ...wanted } = command
       // With a quantity, the command means "create if missing", so an existing product is left as it is.
-      const exists = wanted.quantity !== undefined && batch.product(name) !== null
-      return exists ? batch.confirmProduct(name) : set(batch, { type, name, ...wanted })
-    }
-    case 'put': {
-      const { type: _, name: __, price = batch.product(name)?.price, key, ...wanted } = command
-      if (price !== undefined) return set(batch, { type: 'product', name, price, ...wanted, key })
-      throw new BazaarError(
-        'INVALID',
-        `price is missing: a new product needs one, and there is none named ${JSON.stringify(name)}`,
-      )
-    }
-    case 'withdraw': {
-      const product = batch.requireActiveProduct(name)
-      const fact = { type: 'withdrawn' as const, name, at: batch.now, key: command.key }
-      const ruling = batch.accept(fact, { gone: toPublicProduct(name, product) })
-      batch.setProduct(name, { ...product, isInactive: true })
+      if (command.quantity !== undefined && batch.product(name) !== null) return batch.confirmProduct(name)
 
-      return ruling
+      const { type, name: _name, ...fields } = command
+      return acceptProductEvent(batch, { type, name, ...fields })
     }
-    default: {
-      const { type, quantity, key } = command
-      const known = batch.requireActiveProduct(name)
-      if (type === 'restock' && known.quantity > 0) return batch.confirmProduct(name)
-
-      const { counted, reason } = type === 'stock' ? command : {}
-      const product = { ...known, quantity: known.quantity + quantity }
-      if (product.quantity < 0) throw insufficientStockError(name, -quantity, known)
-
-      const fact: LogEvent = { type: 'stock', name, quantity, counted, reason, at: undefined, key }
-      fact.at = batch.getTimestamp(fact)
-      const ruling = batch.accept(fact, { product: toPublicProduct(name, product) })
-      batch.setProduct(name, product)
-
-      return ruling
-    }
+    case 'put':
+      return putProduct(batch, name, command)
+    case 'withdraw':
+      return deactivateProduct(batch, name, command.key)
+    default:
+      return adjustStock(batch, name, command)
   }
 }
 
-function set(batch: Batch, fact: ProductLogEvent): Decision {
-  const known = batch.product(fact.name)
-  if (known === null && batch.productCount >= maxProducts) {
-    throw new BazaarError('INVALID', `a shop has at most ${maxProducts} products: ${fact.name} cannot be added`)
+/** Creates or updates a product. An update may leave out the price. */
+function putProduct(batch: Batch, name: string, command: ProductCommand & { type: 'put' }): Decision {
+  const { type: _type, name: _name, price: requestedPrice, key, ...fields } = command
+  const price = requestedPrice ?? batch.product(name)?.price
+  if (price === undefined) {
+    throw new BazaarError('INVALID', `price is missing: ${JSON.stringify(name)} is a new product, so it needs one`)
   }
 
-  const product = applyProductEvent(known, fact)
-  const ruling = batch.accept(
-    { ...fact, at: batch.getTimestamp(fact) },
-    { product: toPublicProduct(fact.name, product) },
-  )
-  if (known === null) batch.productCount++
-  batch.setProduct(fact.name, product)
-  if (fact.perCustomer !== undefined) batch.purchaseLimits.setLimit(fact.name, fact.perCustomer)
+  return acceptProductEvent(batch, { type: 'product', name, price, ...fields, key })
+}
 
-  return ruling
+function deactivateProduct(batch: Batch, name: string, key: string): Decision {
+  const product = batch.requireActiveProduct(name)
+  const event: LogEvent = { type: 'withdrawn', name, at: batch.now, key }
+
+  const decision = batch.accept(event, { gone: toPublicProduct(name, product) })
+  batch.setProduct(name, { ...product, isInactive: true })
+  return decision
+}
+
+/** Adds or removes units. A `restock` command has an effect only if the product is sold out. */
+function adjustStock(batch: Batch, name: string, command: ProductCommand & { type: 'stock' | 'restock' }): Decision {
+  const { type, quantity, key } = command
+  const current = batch.requireActiveProduct(name)
+  if (type === 'restock' && current.quantity > 0) return batch.confirmProduct(name)
+
+  const updated = { ...current, quantity: current.quantity + quantity }
+  if (updated.quantity < 0) throw insufficientStockError(name, -quantity, current)
+
+  const { counted, reason } = type === 'stock' ? command : {}
+  const event: LogEvent = { type: 'stock', name, quantity, counted, reason, at: undefined, key }
+  event.at = batch.getTimestamp(event)
+
+  const decision = batch.accept(event, { product: toPublicProduct(name, updated) })
+  batch.setProduct(name, updated)
+  return decision
+}
+
+function acceptProductEvent(batch: Batch, event: ProductLogEvent): Decision {
+  const existing = batch.product(event.name)
+  if (existing === null && batch.productCount >= maxProducts) {
+    throw new BazaarError('INVALID', `a shop can have at most ${maxProducts} products: ${event.name} cannot be added`)
+  }
+
+  const product = applyProductEvent(existing, event)
+  const timestampedEvent = { ...event, at: batch.getTimestamp(event) }
+  const decision = batch.accept(timestampedEvent, { product: toPublicProduct(event.name, product) })
+
+  if (existing === null) batch.productCount++
+  batch.setProduct(event.name, product)
+  if (event.perCustomer !== undefined) batch.purchaseLimits.setLimit(event.name, event.perCustomer)
+
+  return decision
 }

@@ -7,9 +7,12 @@ interface Limit {
   /** The first order number to which the purchase limit applies. Units from earlier orders do not count. */
   readonly firstOrder: number
   /** For each customer, the units reserved or bought, minus returns. */
-  readonly units: Map<string, number>
-  /** By order number: the units added to an order that was placed before the limit was set. Only these added units count. */
-  readonly older: Map<number, number>
+  readonly unitsByCustomer: Map<string, number>
+  /**
+   * By order number: the units added to an order that was placed before the limit was set. Only these added units
+   * count.
+   */
+  readonly unitsAddedToExemptOrders: Map<number, number>
 }
 
 /** Holds purchase limits such as "2 per customer", and counts the units that each customer has reserved or bought. */
@@ -20,56 +23,74 @@ export class PurchaseLimits {
     return this.#limits.get(name)?.perCustomer ?? null
   }
 
-  appliesToOrder(name: string, order: number): boolean {
-    return order >= (this.#limits.get(name)?.firstOrder ?? Number.POSITIVE_INFINITY)
+  appliesToOrder(name: string, orderNumber: number): boolean {
+    return orderNumber >= (this.#limits.get(name)?.firstOrder ?? Number.POSITIVE_INFINITY)
   }
 
   getCustomerUnits(name: string, customer: string): number {
-    return this.#limits.get(name)?.units.get(customer) ?? 0
+    return this.#limits.get(name)?.unitsByCustomer.get(customer) ?? 0
   }
 
-  /** Sets or removes a product's purchase limit. If the product never had a limit, orders before `nextOrder` are exempt. */
-  setLimit(name: string, perCustomer: number | null, nextOrder: number): void {
+  /**
+   * Sets or removes a product's purchase limit. If the product never had a limit, orders before `nextOrderNumber` are
+   * exempt.
+   */
+  setLimit(name: string, perCustomer: number | null, nextOrderNumber: number): void {
     const limit = this.#limits.get(name)
     if (limit !== undefined) {
       limit.perCustomer = perCustomer
     } else if (perCustomer !== null) {
-      this.#limits.set(name, { perCustomer, firstOrder: nextOrder, units: new Map(), older: new Map() })
+      this.#limits.set(name, {
+        perCustomer,
+        firstOrder: nextOrderNumber,
+        unitsByCustomer: new Map(),
+        unitsAddedToExemptOrders: new Map(),
+      })
     }
   }
 
-  /** Counts an order's units toward its customer's purchase limits. Returned goods no longer count, even if damaged. */
+  /** Counts an order's units toward its customer's purchase limits. Returned items no longer count, even if damaged. */
   recordOrder({ customer, number, lines, broken }: OrderLogEvent): void {
     if (customer === undefined) return
-    for (const [at, { name, stock }] of lines.entries()) {
+    for (const [index, { name, stock }] of lines.entries()) {
       const limit = this.#limits.get(name)
-      if (limit !== undefined) add(limit, number, customer, -stock - (broken?.[at] ?? 0))
+      if (limit !== undefined) addCustomerUnits(limit, number, customer, getCustomerDelta(stock, broken?.[index]))
     }
   }
 }
 
-function add({ firstOrder, older, units }: Limit, order: number, customer: string, given: number): void {
-  let counted = given
-  if (order < firstOrder) {
-    const since = older.get(order) ?? 0
-    counted = Math.max(given, -since)
-    older.set(order, since + counted)
-  }
-
-  const sum = (units.get(customer) ?? 0) + counted
-  if (sum === 0) units.delete(customer)
-  else units.set(customer, sum)
+/** The change in a customer's units: what leaves the stock, minus damaged returns, which never reach the stock. */
+function getCustomerDelta(stockDelta: number, damagedUnits = 0): number {
+  return -stockDelta - damagedUnits
 }
 
-/** Like `CustomerLimits`, but also counts the commands of the current batch, which are not committed yet. */
-export class BatchPurchaseLimits {
-  readonly #applied: PurchaseLimits
-  readonly #limits = new Map<string, number | null>()
-  /** The units ordered by the commands that are not committed yet. The key is the product name, a line feed and the customer. */
-  readonly #given = new Map<string, number>()
+function addCustomerUnits(limit: Limit, orderNumber: number, customer: string, delta: number): void {
+  const { firstOrder, unitsByCustomer, unitsAddedToExemptOrders } = limit
 
-  constructor(applied: PurchaseLimits) {
-    this.#applied = applied
+  // An exempt order can give back only as many units as were counted for it.
+  let countedDelta = delta
+  if (orderNumber < firstOrder) {
+    const addedUnits = unitsAddedToExemptOrders.get(orderNumber) ?? 0
+    countedDelta = Math.max(delta, -addedUnits)
+    unitsAddedToExemptOrders.set(orderNumber, addedUnits + countedDelta)
+  }
+
+  const total = (unitsByCustomer.get(customer) ?? 0) + countedDelta
+  if (total === 0) unitsByCustomer.delete(customer)
+  else unitsByCustomer.set(customer, total)
+}
+
+const toPendingKey = (name: string, customer: string | undefined): string => `${name}\n${customer}`
+
+/** Like `PurchaseLimits`, but also counts the commands of the current batch, which are not committed yet. */
+export class BatchPurchaseLimits {
+  readonly #committed: PurchaseLimits
+  readonly #limits = new Map<string, number | null>()
+  /** The units ordered by commands that are not committed yet, by product and customer. */
+  readonly #pendingUnits = new Map<string, number>()
+
+  constructor(committed: PurchaseLimits) {
+    this.#committed = committed
   }
 
   setLimit(name: string, perCustomer: number | null): void {
@@ -78,32 +99,40 @@ export class BatchPurchaseLimits {
 
   getLimit(name: string): number | null {
     const limit = this.#limits.get(name)
-    return limit === undefined ? this.#applied.getLimit(name) : limit
+    return limit === undefined ? this.#committed.getLimit(name) : limit
   }
 
-  /** @throws BazaarError CUSTOMER_LIMIT if the customer would have too many units; INVALID if the order names no customer */
+  /**
+   * @throws BazaarError CUSTOMER_LIMIT if the customer would have too many units; INVALID if the order names no
+   * customer
+   */
   assertWithinLimits({ customer, lines }: OrderLogEvent): void {
     for (const { name, stock } of lines) {
       const limit = stock < 0 ? this.getLimit(name) : null
       if (limit === null) continue
       if (customer === undefined) throw customerRequiredError(name, limit)
 
-      const units = this.#applied.getCustomerUnits(name, customer) + (this.#given.get(`${name}\n${customer}`) ?? 0)
-      if (units - stock <= limit) continue
+      const pendingUnits = this.#pendingUnits.get(toPendingKey(name, customer)) ?? 0
+      const currentUnits = this.#committed.getCustomerUnits(name, customer) + pendingUnits
+      const requestedUnits = -stock
+      if (currentUnits + requestedUnits <= limit) continue
 
-      const left = Math.max(0, limit - units)
-      const message = `${name}: at most ${limit} for each customer, and this one may have ${left} more`
+      const left = Math.max(0, limit - currentUnits)
+      const message = `${name} is limited to ${limit} per customer, and this customer can order ${left} more`
       throw new BazaarError('CUSTOMER_LIMIT', message, undefined, { name, left })
     }
   }
 
   /** Updates how much of each purchase limit the customer has used, after an order or a return was accepted. */
   recordOrder({ customer, number, lines, broken }: OrderLogEvent): void {
-    for (const [at, { name, stock }] of lines.entries()) {
-      const units = -stock - (broken?.[at] ?? 0)
-      if (this.getLimit(name) === null || (units < 0 && !this.#applied.appliesToOrder(name, number))) continue
-      const place = `${name}\n${customer}`
-      this.#given.set(place, (this.#given.get(place) ?? 0) + units)
+    for (const [index, { name, stock }] of lines.entries()) {
+      if (this.getLimit(name) === null) continue
+
+      const delta = getCustomerDelta(stock, broken?.[index])
+      if (delta < 0 && !this.#committed.appliesToOrder(name, number)) continue
+
+      const key = toPendingKey(name, customer)
+      this.#pendingUnits.set(key, (this.#pendingUnits.get(key) ?? 0) + delta)
     }
   }
 }

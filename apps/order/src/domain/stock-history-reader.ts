@@ -14,12 +14,14 @@ import type { Ledger } from './ledger.ts'
 import { entriesPerBlock } from './product-bloom-index.ts'
 import type { StoredProduct } from './stock-table.ts'
 
-/** How many blocks of 128 log entries are read for one answer. This takes about 10 ms, and other requests wait meanwhile. */
-const blocksTogetherMax = 256
+/** How many blocks of log entries one query may read. That takes about 10 ms, during which other requests wait. */
+const maxBlocksPerPage = 256
 
 type StockChange = Pick<ProductChange, 'what' | 'change' | 'order' | 'reason' | 'price'>
 
-/** Reads from the log how a product's stock has changed. Begins with today's stock and goes back in time, change by change. */
+/**
+ * Reads a product's stock history from the log. It starts with the current stock and works backward, change by change.
+ */
 export class StockHistoryReader {
   readonly #log: Pick<ReplicatedLog, 'readLines' | 'getBatchEnd'>
   readonly #ledger: Ledger
@@ -33,49 +35,62 @@ export class StockHistoryReader {
    * Reads up to `count` changes of the product, newest first; null if there is no such product.
    * `before` is the paging cursor: pass the `next` of the previous result to get older changes.
    */
-  read(typed: string, count: number, before?: string): ProductHistoryPage | null {
-    const product = this.#ledger.product(this.#ledger.stock.resolveName(typed))
+  read(input: string, count: number, before?: string): ProductHistoryPage | null {
+    const product = this.#ledger.product(this.#ledger.stock.resolveName(input))
     if (product === null) return null
 
+    // The cursor is `<log index>-<stock before that entry>`.
+    const logEnd = this.#ledger.appliedIndex + 1
+    const cursor = before?.split('-').map(Number) ?? [logEnd, product.quantity]
+    let endIndex = Math.min(cursor[0] ?? 0, logEnd)
+    let quantity = cursor[1] ?? 0
+
     const changes: ProductChange[] = []
-    let [index = 0, quantity = 0] = before?.split('-').map(Number) ?? [this.#ledger.appliedIndex + 1, product.quantity]
-    index = Math.min(index, this.#ledger.appliedIndex + 1)
+    let blocksRead = 0
+    while (endIndex > product.createdAtIndex) {
+      if (blocksRead === maxBlocksPerPage) return { changes, next: `${endIndex}-${quantity}` }
 
-    for (let blocks = 0; index > product.createdAtIndex; ) {
-      if (blocks === blocksTogetherMax) return { changes, next: `${index}-${quantity}` }
+      const lastIndex = endIndex - 1
+      const blockStart = lastIndex - (lastIndex % entriesPerBlock)
+      const firstIndex = Math.max(product.createdAtIndex, blockStart)
+      endIndex = firstIndex
+      if (!this.#ledger.bloomIndex.mightContain(firstIndex, product.nameHash)) continue
 
-      const first = Math.max(product.createdAtIndex, index - 1 - ((index - 1) % entriesPerBlock))
-      if (this.#ledger.bloomIndex.mightContain(first, product.nameHash)) {
-        blocks++
-        for (const entry of this.#entriesAbout(product.name, first, index - 1)) {
-          const change = this.toStockChange(entry, product)
-          if (change === null) continue
+      blocksRead++
+      for (const entry of this.#findProductEntries(product.name, firstIndex, lastIndex)) {
+        const stockChange = this.toStockChange(entry, product)
+        if (stockChange === null) continue
 
-          changes.push({ ...whenAndWho(entry), ...change, quantity })
-          quantity -= change.change
-          if (changes.length === count) {
-            return { changes, next: entry.index > product.createdAtIndex ? `${entry.index}-${quantity}` : null }
-          }
+        changes.push({ ...getTimeAndAuthor(entry), ...stockChange, quantity })
+        quantity -= stockChange.change
+        if (changes.length === count) {
+          const hasMore = entry.index > product.createdAtIndex
+          return { changes, next: hasMore ? `${entry.index}-${quantity}` : null }
         }
       }
-
-      index = first
     }
 
     return { changes, next: null }
   }
 
-  /** The entries from `first` to `last` that name the product, newest first. */
-  #entriesAbout(name: string, first: number, last: number): LogEntry[] {
-    const written = `"name":${toAsciiJson(name)}`
+  /**
+   * Finds the entries in a range that mention the product, newest first. Searches raw bytes to avoid parsing the rest.
+   */
+  #findProductEntries(name: string, firstIndex: number, lastIndex: number): LogEntry[] {
+    const needle = `"name":${toAsciiJson(name)}`
     const entries: LogEntry[] = []
-    for (let from = first; from <= last; ) {
-      const to = this.#log.getBatchEnd(from, last)
+
+    let from = firstIndex
+    while (from <= lastIndex) {
+      const to = this.#log.getBatchEnd(from, lastIndex)
       const lines = this.#log.readLines(from, to)
-      for (let at = lines.indexOf(written); at >= 0; ) {
-        const end = lines.indexOf(newlineByte, at)
-        entries.push(decodeLogLine(lines.toString('latin1', lines.lastIndexOf(newlineByte, at) + 1, end)))
-        at = lines.indexOf(written, end)
+
+      let matchOffset = lines.indexOf(needle)
+      while (matchOffset >= 0) {
+        const lineStart = lines.lastIndexOf(newlineByte, matchOffset) + 1
+        const lineEnd = lines.indexOf(newlineByte, matchOffset)
+        entries.push(decodeLogLine(lines.toString('latin1', lineStart, lineEnd)))
+        matchOffset = lines.indexOf(needle, lineEnd)
       }
 
       from = to + 1
@@ -84,7 +99,10 @@ export class StockHistoryReader {
     return entries.reverse().map(entry => this.#ledger.times.correctEntry(entry))
   }
 
-  /** Describes what a log entry did to the product's stock, price or availability. Null if the entry changed none of these. */
+  /**
+   * Describes what a log entry did to the product's stock, price or availability. Null if the entry changed none of
+   * these.
+   */
   protected toStockChange(entry: LogEntry, { name, createdAtIndex }: StoredProduct): StockChange | null {
     switch (entry.type) {
       case 'buy':
@@ -104,30 +122,30 @@ export class StockHistoryReader {
         return this.#ledger.priceChangeFlags.at(index) === 1 ? { what: 'price', change: 0, price } : null
       }
       case 'order':
-        return changeByOrder(entry, name)
+        return describeOrderEvent(entry, name)
       default:
         return null
     }
   }
 }
 
-function changeByOrder(entry: OrderLogEvent, name: string): StockChange | null {
+function describeOrderEvent(entry: OrderLogEvent, name: string): StockChange | null {
   const { number, state, lines, change } = entry
   const line = lines.find(line => line.name === name)
   if (line === undefined) return null
 
-  const stockChange = (what: ProductChange['what']) => ({ what, order: number, change: line.stock })
-  if (isSaleEvent(entry)) return stockChange('sold')
+  const describeAs = (what: ProductChange['what']) => ({ what, order: number, change: line.stock })
+  if (isSaleEvent(entry)) return describeAs('sold')
 
-  // An expiry is logged without a `change` field, because no client asked for it.
-  if (state === 'expired' && change === undefined) return stockChange('expired')
-  if (change?.state === 'cancelled') return stockChange('cancelled')
+  // An expiry is logged without a `change` field, because no client requested it.
+  if (state === 'expired' && change === undefined) return describeAs('expired')
+  if (change?.state === 'cancelled') return describeAs('cancelled')
   if (line.stock === 0) return null
 
-  return stockChange(state === 'held' ? 'held' : 'returned')
+  return describeAs(state === 'held' ? 'held' : 'returned')
 }
 
-function whenAndWho(entry: LogEntry): Pick<ProductChange, 'at' | 'by'> {
+function getTimeAndAuthor(entry: LogEntry): Pick<ProductChange, 'at' | 'by'> {
   const { at = 0, key = '' } = entry as { at?: number; key?: string }
   const { by } = parseScopedKey(key)
   return { at: at === 0 ? null : new Date(at).toISOString(), ...(by !== undefined && { by }) }

@@ -15,10 +15,14 @@ export interface InventoryItem {
   held: number
 }
 
-/** The product after an entry that creates or changes it. `known` is the product before; null if it is new. */
-export function applyProductEvent(known: Readonly<InventoryItem> | null, fact: ProductLogEvent): InventoryItem {
-  const { price, quantity = 0, title = known?.title ?? null, perCustomer = known?.perCustomer ?? null } = fact
-  return { price, quantity: known?.quantity ?? quantity, isInactive: false, title, perCustomer, held: known?.held ?? 0 }
+/** Returns the product after an event that creates or changes it. `previous` is null for a new product. */
+export function applyProductEvent(previous: Readonly<InventoryItem> | null, event: ProductLogEvent): InventoryItem {
+  // A field that is missing keeps its value, whereas null clears it.
+  const { price, title = previous?.title ?? null, perCustomer = previous?.perCustomer ?? null } = event
+
+  // The event's quantity is only the initial stock.
+  const quantity = previous?.quantity ?? event.quantity ?? 0
+  return { price, quantity, isInactive: false, title, perCustomer, held: previous?.held ?? 0 }
 }
 
 export function toPublicProduct(
@@ -33,14 +37,14 @@ export interface StoredProduct extends InventoryItem {
   readonly name: string
   /** The index of the entry that created the product. */
   readonly createdAtIndex: number
-  /** A 30-bit hash of the name, for the Bloom filters in `TouchedBlocks`. */
+  /** A 30-bit hash of the name, for the Bloom filters in `ProductBloomIndex`. */
   readonly nameHash: number
 }
 
 export class StockTable {
   readonly #products = new Map<string, StoredProduct>()
   /** Maps normalized product names to the names that older releases stored exactly as typed. */
-  readonly #names = new Map<string, string>()
+  readonly #legacyNames = new Map<string, string>()
   readonly titles = new TitleIndex<StoredProduct>()
 
   get size(): number {
@@ -51,24 +55,28 @@ export class StockTable {
     return this.#products.get(name)
   }
 
-  add(name: string, stocked: InventoryItem, since: number): void {
-    const usual = normalizeProductName(name)
-    if (usual !== name && !this.#names.has(usual) && !this.#products.has(usual)) this.#names.set(usual, name)
-    this.#products.set(name, { name, ...stocked, createdAtIndex: since, nameHash: hashString(name, 0) >>> 2 })
+  add(name: string, item: InventoryItem, createdAtIndex: number): void {
+    const normalizedName = normalizeProductName(name)
+    const needsAlias =
+      normalizedName !== name && !this.#legacyNames.has(normalizedName) && !this.#products.has(normalizedName)
+    if (needsAlias) this.#legacyNames.set(normalizedName, name)
+
+    this.#products.set(name, { name, ...item, createdAtIndex: createdAtIndex, nameHash: hashString(name, 0) >>> 2 })
     this.titles.invalidate()
   }
 
   /** Finds the stored name for a name that a client typed: an exact match, or else a match after normalizing. */
-  resolveName(typed: string): string {
-    if (this.#products.has(typed)) return typed
-    const usual = normalizeProductName(typed)
-    return this.#names.get(usual) ?? usual
+  resolveName(input: string): string {
+    if (this.#products.has(input)) return input
+    const normalizedName = normalizeProductName(input)
+    return this.#legacyNames.get(normalizedName) ?? normalizedName
   }
 
-  /** Like `nameOf`. If no product has the typed name, finds a product by its title, unless several products have this title. */
-  resolveNameOrTitle(typed: string): string {
-    const name = this.resolveName(typed)
-    return this.#products.has(name) ? name : (this.titles.find(typed, () => this.values())?.name ?? name)
+  /** Like `resolveName`, but falls back to the product with this title, unless several products share the title. */
+  resolveNameOrTitle(input: string): string {
+    const name = this.resolveName(input)
+    if (this.#products.has(name)) return name
+    return this.titles.find(input, () => this.values())?.name ?? name
   }
 
   values(): Iterable<StoredProduct> {

@@ -8,56 +8,59 @@ import { createLogEntry } from '../log/log-file.ts'
 import { openReplicaFiles } from '../raft-log/recovery.ts'
 
 /**
- * `node preload.js --data FOLDER --orders N [--replicas 3]` quickly adds N orders to the logs of a stopped shop, for benchmarks.
- * Each order buys one unit, cycling through the products, which are restocked as needed.
+ * `node preload.js --data DIR --orders N [--replicas 3]` quickly adds N orders to the logs of a stopped shop, for
+ * benchmarks. Each order buys one unit, cycling through the products, which are restocked as needed.
  */
 
 const entriesPerFlush = 20_000
-const stockQuantity = 1_000_000
+const restockThreshold = 10
+const restockQuantity = 1_000_000
 
-type Replica = Awaited<ReturnType<typeof open>>
+type Replica = Awaited<ReturnType<typeof openReplica>>
 
-async function open(data: string, name: string, replicas: number) {
-  const newLedger = (): Ledger => new Ledger(index => logFile.read(index, index), 1)
-  let ledger = newLedger()
-  const { logPath, logFile, stateFile } = await openReplicaFiles(join(data, name), {
-    replicaCount: replicas,
-    stateMachine: { apply: line => ledger.apply(line), reset: () => (ledger = newLedger()) },
+async function openReplica(dataDirectory: string, name: string, replicaCount: number) {
+  const createLedger = (): Ledger => new Ledger(index => logFile.read(index, index), 1)
+  let ledger = createLedger()
+  const { logPath, logFile, stateFile } = await openReplicaFiles(join(dataDirectory, name), {
+    replicaCount: replicaCount,
+    stateMachine: { apply: line => ledger.apply(line), reset: () => (ledger = createLedger()) },
     getTimestamp: () => String(Date.now()),
     warn: message => console.error(`${name}: ${message}`),
   })
 
   for (let index = ledger.appliedIndex + 1; index <= logFile.lastIndex; index++) {
-    apply(ledger, logFile.read(index, index))
+    applyLines(ledger, logFile.read(index, index))
   }
 
   return { logPath, logFile, ledger, stateFile }
 }
 
-function apply(ledger: Ledger, lines: Buffer): void {
+function applyLines(ledger: Ledger, lines: Buffer): void {
   const line = new LineCursor(lines)
   while (line.next()) ledger.apply(line)
 }
 
-async function append({ logFile, ledger }: Replica, orders: number): Promise<void> {
-  const names = ledger.listActiveProducts().map(({ name }) => name)
-  if (names.length === 0) throw new Error('the log has no products: start the cluster once, then preload')
+async function appendOrders({ logFile, ledger }: Replica, orderCount: number): Promise<void> {
+  const productNames = ledger.listActiveProducts().map(({ name }) => name)
+  if (productNames.length === 0) throw new Error('the log has no products: start the shop once, then preload')
 
   const term = logFile.termRuns.at(-1)?.term ?? 1
 
-  const add = (fact: LogEvent): void => {
-    const entry = createLogEntry(logFile.lastIndex + 1, term, encodeLogEvent(fact))
+  const appendEvent = (event: LogEvent): void => {
+    const entry = createLogEntry(logFile.lastIndex + 1, term, encodeLogEvent(event))
     logFile.append([entry])
-    apply(ledger, logFile.read(entry.index, entry.index))
+    applyLines(ledger, logFile.read(entry.index, entry.index))
   }
 
-  for (let done = 0; done < orders; done++) {
-    const name = names[done % names.length] as string
+  for (let count = 0; count < orderCount; count++) {
+    const name = productNames[count % productNames.length] as string
     const { price, quantity } = ledger.product(name) as { price: number; quantity: number }
     const number = ledger.orderCount + 1
-    if (quantity < 10) add({ type: 'stock', name, quantity: stockQuantity, key: `preload-stock-${number}` })
-    add({ type: 'buy', number, name, quantity: 1, price, key: `preload-${number}` })
-    if (done % entriesPerFlush === 0) await logFile.flush()
+
+    if (quantity < restockThreshold)
+      appendEvent({ type: 'stock', name, quantity: restockQuantity, key: `preload-stock-${number}` })
+    appendEvent({ type: 'buy', number, name, quantity: 1, price, key: `preload-${number}` })
+    if (count % entriesPerFlush === 0) await logFile.flush()
   }
 
   await logFile.flush()
@@ -72,14 +75,17 @@ async function copyDurably(from: string, to: string): Promise<void> {
   file.close()
 }
 
-async function preload(data: string, orders: number, replicas: number): Promise<void> {
-  const names = Array.from({ length: replicas }, (_, place) => `order-${place + 1}`)
-  const opened = await Promise.all(names.map(name => open(data, name, names.length)))
-  const longest = opened.reduce((one, other) => (other.logFile.lastIndex > one.logFile.lastIndex ? other : one))
-  await append(longest, orders)
+async function preload(dataDirectory: string, orderCount: number, replicaCount: number): Promise<void> {
+  const names = Array.from({ length: replicaCount }, (_, index) => `order-${index + 1}`)
+  const replicas = await Promise.all(names.map(name => openReplica(dataDirectory, name, names.length)))
+
+  const longest = replicas.reduce((best, replica) =>
+    replica.logFile.lastIndex > best.logFile.lastIndex ? replica : best,
+  )
+  await appendOrders(longest, orderCount)
 
   const { logFile, ledger } = longest
-  for (const { logPath, stateFile } of opened) {
+  for (const { logPath, stateFile } of replicas) {
     if (logPath !== longest.logPath) await copyDurably(longest.logPath, logPath)
     await stateFile.save({ voting: true, syncedBytes: logFile.syncedBytes, commitIndex: logFile.lastIndex })
   }
@@ -94,12 +100,12 @@ const { values } = parseArgs({
 const { data, orders, replicas } = values
 
 if (data === undefined || !/^[1-9][0-9]*$/.test(orders ?? '') || !/^[1-9]$/.test(replicas)) {
-  console.error('usage: preload --data FOLDER --orders N [--replicas 3]')
+  console.error('usage: preload --data DIR --orders N [--replicas 3]')
   process.exit(2)
 }
 
 await preload(data, Number(orders), Number(replicas)).catch(error => {
-  // If a system call failed, for example on a full disk, its message is enough. Otherwise the stack is needed, too.
+  // If a system call failed, for example on a full disk, its message is enough. Otherwise, print the stack too.
   console.error(error.syscall === undefined ? error : `bazaar: ${error.message}`)
   process.exitCode = 1
 })

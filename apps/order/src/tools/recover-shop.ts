@@ -18,37 +18,40 @@ import { assertSupportedLogFormat } from '../log/replicated-log.ts'
 import { openReplicaFiles, type StateFile } from '../raft-log/recovery.ts'
 
 /**
- * `node recover-shop.js FOLDER REPLICAS [--accept-loss]` repairs a stopped shop that cannot elect a leader, because too many
- * replicas have lost data and may not vote. Each replica gets the newest surviving log and may vote again, in a new term.
- * That is safe because no replica is running, so no leader relies on a forgotten vote.
+ * `node recover-shop.js DIR REPLICAS [--accept-loss]` repairs a stopped shop that cannot elect a leader, because too
+ * many replicas have lost data and may not vote. Each replica gets the newest surviving log and may vote again, in a
+ * new term. That is safe because no replica is running, so no leader relies on a forgotten vote.
  *
- * If most logs are complete, the newest has every confirmed order (Raft paper, section 5.4.3). Otherwise orders may be lost, and
- * the repair needs `--accept-loss`.
+ * If most logs are complete, the newest has every confirmed order (Raft paper, section 5.4.3). Otherwise orders may be
+ * lost, and the repair needs `--accept-loss`.
  */
 
 /** The readable part of a log: all lines before the first damaged line. */
-interface Remains {
+interface LogSummary {
   readonly path: string
   readonly lastIndex: number
   readonly lastTerm: number
   /** The highest order number in the log; 0 if there is none. */
-  readonly orders: number
+  readonly lastOrderNumber: number
 }
 
 interface Replica {
   readonly name: string
   readonly logPath: string
   readonly stateFile: StateFile
-  readonly votes: boolean
+  readonly isVoting: boolean
   /** Whether the log still has every entry that this replica acknowledged to a leader. */
-  readonly isWhole: boolean
-  readonly log: Remains
-  /** The log that reaches furthest, by term and index, among the current log and the files set aside by earlier repairs. */
-  readonly newest: Remains
+  readonly isComplete: boolean
+  readonly log: LogSummary
+  /** The most up-to-date log among the current one and the files set aside by earlier repairs. */
+  readonly newestLog: LogSummary
 }
 
-/** A file that ignores all writes. It lets `LogFile`, which repairs logs as it reads them, read a log without changing it. */
-class UntouchedFile extends UnsyncedFile {
+/**
+ * A file that ignores all writes. It lets `LogFile`, which repairs logs as it reads them, read a log without changing
+ * it.
+ */
+class ReadOnlyFile extends UnsyncedFile {
   override append(): void {}
 
   override write(): void {}
@@ -56,117 +59,149 @@ class UntouchedFile extends UnsyncedFile {
   override truncate(): void {}
 }
 
-/** Recovery raises the Raft term by this much, to get past any term stored on a disk that is missing now but may return. */
+/**
+ * Recovery raises the Raft term by this much, to get past any term stored on a disk that is missing now but may return.
+ */
 const termGap = 1_000_000
 
 const timestamp = new Date().toISOString().replaceAll(':', '')
 
 /** Checks that the shop is stopped, then binds its sockets so that it cannot start during the recovery. */
-async function* claim(data: string, names: readonly string[]): AsyncGenerator<Server> {
-  const refuse = (socket: string) => new ConfigError(`${socket.replace('.peer', '')} is running: stop the shop first`)
-  for (const file of await readdir(data)) {
+async function* claimShopSockets(dataDirectory: string, names: readonly string[]): AsyncGenerator<Server> {
+  for (const file of await readdir(dataDirectory)) {
     if (!file.endsWith('.sock')) continue
     const socket = basename(file, '.sock')
-    if (!(await removeStaleSocket(socketPath(data, socket)))) throw refuse(socket)
+    if (!(await removeStaleSocket(socketPath(dataDirectory, socket)))) throw stillRunningError(socket)
   }
 
   for (const socket of ['supervisor', ...names.map(name => `${name}.peer`)]) {
     const server = createServer()
-    if (!(await claimSocket(server, socketPath(data, socket)))) throw refuse(socket)
+    if (!(await claimSocket(server, socketPath(dataDirectory, socket)))) throw stillRunningError(socket)
     yield server
   }
 }
 
-/** Opens a replica's files in the same way as the replica does when it starts, which also repairs small damage. */
-async function examine(data: string, name: string, replicas: number): Promise<Replica> {
-  const { logPath, logFile, stateFile } = await openReplicaFiles(join(data, name), {
-    replicaCount: replicas,
+function stillRunningError(socket: string): ConfigError {
+  return new ConfigError(`${socket.replace('.peer', '')} is running: stop the shop first`)
+}
+
+/** Opens a replica's files just as the replica does at startup, which also repairs minor damage. */
+async function inspectReplica(dataDirectory: string, name: string, replicaCount: number): Promise<Replica> {
+  const { logPath, logFile, stateFile } = await openReplicaFiles(join(dataDirectory, name), {
+    replicaCount,
     stateMachine: { apply: line => assertSupportedLogFormat(decodeLogLine(line.text)), reset: () => {} },
     getTimestamp: () => timestamp,
     warn: () => {},
   })
-
-  const log = remainsIn(logPath, logFile)
+  const log = summarizeLog(logPath, logFile)
   logFile.close()
-  const { voting: votes, commitIndex } = stateFile.state
 
   // A voting replica has a complete log. If the log has entries although `commitIndex` is 0, the state file was lost.
   // That log counts as complete too, which is wrong only if the replica was still catching up with a leader.
-  const isWhole = votes || (commitIndex === 0 && log.lastIndex > 0)
-  return { name, logPath, stateFile, votes, isWhole, log, newest: (await remainsAside(logPath)).reduce(newer, log) }
+  const { voting: isVoting, commitIndex } = stateFile.state
+  const isComplete = isVoting || (commitIndex === 0 && log.lastIndex > 0)
+
+  const newestLog = findNewest([log, ...(await summarizeSetAsideLogs(logPath))])
+  return { name, logPath, stateFile, isVoting, isComplete, log, newestLog }
 }
 
-const newer = (one: Remains, other: Remains): Remains => (isNewer(other, one) ? other : one)
-
-function describe({ name, votes, isWhole, log, newest }: Replica): string {
-  const holds = ({ orders, lastIndex }: Remains) =>
-    lastIndex === 0 ? 'an empty log' : `${orders} orders, up to entry ${lastIndex}`
-  const aside = newest === log ? '' : `; ${holds(newest)}, in ${basename(newest.path)}`
-  const doubt = isWhole || log.lastIndex === 0 ? '' : ' (perhaps not all that it had)'
-
-  return `${name}: ${holds(log)}${doubt}, ${votes ? 'a vote' : 'no vote'}${aside}`
+function describeReplica({ name, isVoting, isComplete, log, newestLog }: Replica): string {
+  const caveat = isComplete || log.lastIndex === 0 ? '' : ' (possibly incomplete)'
+  const setAside = newestLog === log ? '' : `; ${describeLog(newestLog)}, in ${basename(newestLog.path)}`
+  return `${name}: ${describeLog(log)}${caveat}, ${isVoting ? 'voting' : 'non-voting'}${setAside}`
 }
 
-async function recoverShop(data: string, names: readonly string[], acceptLoss: boolean): Promise<string> {
+function describeLog({ lastOrderNumber, lastIndex }: LogSummary): string {
+  return lastIndex === 0 ? 'an empty log' : `${lastOrderNumber} orders, up to entry ${lastIndex}`
+}
+
+/** Recovers the shop if it needs it, and returns a summary for the user. */
+async function recoverShop(dataDirectory: string, names: readonly string[], acceptLoss: boolean): Promise<string> {
   const replicas: Replica[] = []
-  for (const name of names) replicas.push(await examine(data, name, names.length))
-  for (const replica of replicas) console.log(describe(replica))
-  const count = (test: (replica: Replica) => boolean): number => replicas.filter(test).length
-  const isMajority = (members: number): boolean => members > names.length / 2
-  if (isMajority(count(({ votes }) => votes))) return 'nothing to recover: a majority has a vote'
+  for (const name of names) replicas.push(await inspectReplica(dataDirectory, name, names.length))
+  for (const replica of replicas) console.log(describeReplica(replica))
 
-  const newest = replicas.map(replica => replica.newest).reduce(newer)
+  const quorum = Math.floor(names.length / 2) + 1
+  const voterCount = replicas.filter(replica => replica.isVoting).length
+  if (voterCount >= quorum) return 'nothing to recover: a majority of the replicas can vote'
+
+  const newest = findNewest(replicas.map(replica => replica.newestLog))
   if (newest.lastIndex === 0) throw new ConfigError('nothing can be recovered: all logs are empty')
 
-  const whole = count(({ isWhole }) => isWhole)
-  if (!isMajority(whole) && !acceptLoss) {
+  const { lastOrderNumber } = newest
+  const completeCount = replicas.filter(replica => replica.isComplete).length
+  const mayHaveLostOrders = completeCount < quorum
+  if (mayHaveLostOrders && !acceptLoss) {
     throw new ConfigError(
-      `the newest log has ${newest.orders} orders, but some confirmed orders may be missing: to be sure, most of the logs must be ` +
-        `complete, and ${whole} of ${names.length} are known to be. To open the shop with the newest log, add --accept-loss`,
+      `the newest log has ${lastOrderNumber} orders, but some confirmed orders may be missing. Ruling that out ` +
+        `takes a majority of complete logs, and ${completeCount} of ${names.length} are known to be complete. ` +
+        'To open the shop with the newest log, rerun with --accept-loss',
     )
   }
 
-  // Deletes the catalog services' saved state, which may include orders that are lost now. They rebuild it from the log.
-  for (const folder of await readdir(data)) {
-    if (/^catalog-\d+$/.test(folder)) await rm(join(data, folder, 'catalog.json'), { force: true })
-  }
+  await deleteCatalogSnapshots(dataDirectory)
 
   const term = termGap + Math.max(newest.lastTerm, ...replicas.map(({ stateFile }) => stateFile.state.term))
-  const nextOrder = isMajority(whole) ? newest.orders + 1 : nextOrderNumberAfterDataLoss(newest.orders)
-  const gap = isMajority(whole) ? '' : await linesAfterLoss(newest, term, nextOrder)
-
-  // `gap` holds the entries that skip the numbers of lost orders. A log is replaced together with `gap` in one step,
-  // so that the numbers stay skipped even if this program is killed and run again.
-  for (const { logPath, log } of replicas) {
-    if (isNewer(newest, log)) await replaceLog(logPath, newest, gap)
-  }
-
-  for (const { logPath, log } of replicas) {
-    if (!isNewer(newest, log)) await appendFile(logPath, gap, { flush: true })
-  }
+  const nextOrderNumber = mayHaveLostOrders ? nextOrderNumberAfterDataLoss(lastOrderNumber) : lastOrderNumber + 1
+  const dataLossLines = mayHaveLostOrders ? await buildDataLossLines(newest, term, nextOrderNumber) : ''
+  await distributeLog(replicas, newest, dataLossLines)
 
   for (const { logPath, stateFile } of replicas) {
-    await stateFile.save({ term, vote: null, voting: true, syncedBytes: (await stat(logPath)).size, commitIndex: 0 })
+    const { size } = await stat(logPath)
+    await stateFile.save({ term, vote: null, voting: true, syncedBytes: size, commitIndex: 0 })
   }
 
-  return `recovered: each replica has the log with ${newest.orders} orders, and a vote; the next order gets number ${nextOrder}`
+  return (
+    `recovered: every replica has the log with ${lastOrderNumber} orders and can vote; ` +
+    `the next order gets number ${nextOrderNumber}`
+  )
 }
 
-/** Builds the log lines that make order numbers continue at `nextOrder`, so that the numbers of lost orders are not reused. */
-async function linesAfterLoss({ path, lastIndex }: Remains, term: number, nextOrder: number): Promise<string> {
-  const log = new LogFile(await openDiskFile(path, UntouchedFile))
+/** The catalogs' snapshots may include orders that are now lost. The catalogs rebuild them from the log. */
+async function deleteCatalogSnapshots(dataDirectory: string): Promise<void> {
+  for (const name of await readdir(dataDirectory)) {
+    if (/^catalog-\d+$/.test(name)) await rm(join(dataDirectory, name, 'catalog.json'), { force: true })
+  }
+}
+
+/**
+ * Gives every replica the newest log, followed by `dataLossLines`. An outdated log gets both in one atomic step, so
+ * that the numbers of lost orders stay skipped even if this program is killed and run again.
+ */
+async function distributeLog(replicas: readonly Replica[], newest: LogSummary, dataLossLines: string): Promise<void> {
+  for (const { logPath, log } of replicas) {
+    if (isNewer(newest, log)) await replaceLog(logPath, newest, dataLossLines)
+  }
+
+  // Append last, because one of these logs may be the source of the copies above.
+  for (const { logPath, log } of replicas) {
+    if (!isNewer(newest, log)) await appendFile(logPath, dataLossLines, { flush: true })
+  }
+}
+
+/**
+ * Builds the log lines that make numbering continue at `nextOrderNumber`, so that lost orders' numbers are not reused.
+ */
+async function buildDataLossLines(
+  { path, lastIndex }: LogSummary,
+  term: number,
+  nextOrderNumber: number,
+): Promise<string> {
+  const log = new LogFile(await openDiskFile(path, ReadOnlyFile))
   const ledger = new Ledger(index => log.read(index, index), 0)
   await log.recover(0, line => ledger.apply(line))
   log.close()
 
-  const facts = createDataLossEvents(ledger.end, nextOrder)
-  return facts.map((fact, at) => encodeLogLine(lastIndex + 1 + at, term, encodeLogEvent(fact))).join('')
+  const events = createDataLossEvents(ledger.end, nextOrderNumber)
+  return events.map((event, offset) => encodeLogLine(lastIndex + 1 + offset, term, encodeLogEvent(event))).join('')
 }
 
-/** When run as root, switches to the user who owns the replicas' folders, so that the shop can open the new files. */
-async function becomeOwnerOf(data: string): Promise<void> {
-  const replica = (await readdir(data)).findLast(name => /^order-\d+$/.test(name)) ?? ''
-  const { uid, gid } = await stat(join(data, replica))
+/**
+ * When run as root, switches to the user who owns the replicas' directories, so that the shop can open the new files.
+ */
+async function switchToDataOwner(dataDirectory: string): Promise<void> {
+  const replicaName = (await readdir(dataDirectory)).findLast(name => /^order-\d+$/.test(name)) ?? ''
+  const { uid, gid } = await stat(join(dataDirectory, replicaName))
   if (process.getuid?.() !== 0 || uid === 0) return
 
   process.setgroups?.([gid])
@@ -174,59 +209,46 @@ async function becomeOwnerOf(data: string): Promise<void> {
   process.setuid?.(uid)
 }
 
-const [data = '', replicas, acceptLoss] = process.argv.slice(2)
-const claimed: Server[] = []
-
-try {
-  await becomeOwnerOf(data)
-  const names = Array.from({ length: Number(replicas) }, (_, place) => `order-${place + 1}`)
-  for await (const server of claim(data, names)) claimed.push(server)
-  console.log(await recoverShop(data, names, acceptLoss !== undefined))
-} catch (error) {
-  const isForeseen = error instanceof ConfigError || (error as NodeJS.ErrnoException).syscall !== undefined
-  console.error(isForeseen ? `bazaar: ${(error as Error).message}` : error)
-  process.exitCode = 1
-} finally {
-  for (const server of claimed) {
-    server.close()
-    await once(server, 'close')
-  }
-}
-
-function remainsIn(path: string, log: LogFile): Remains {
+function summarizeLog(path: string, log: LogFile): LogSummary {
   const { lastIndex, lastTerm } = log
-  return { path, lastIndex, lastTerm, orders: lastOrder(log) }
+  return { path, lastIndex, lastTerm, lastOrderNumber: findLastOrderNumber(log) }
 }
 
-/** Reads the undamaged part of each log that an earlier repair renamed, such as `log.jsonl.corrupt-…`. Changes no file. */
-async function remainsAside(logPath: string): Promise<Remains[]> {
-  const names = (await readdir(dirname(logPath))).filter(name => name.startsWith(`${basename(logPath)}.`)).sort()
-  const remains: Remains[] = []
+/** Reads the undamaged part of each log that an earlier repair renamed, such as `log.jsonl.corrupt-…`. */
+async function summarizeSetAsideLogs(logPath: string): Promise<LogSummary[]> {
+  const directory = dirname(logPath)
+  const names = (await readdir(directory)).filter(name => name.startsWith(`${basename(logPath)}.`)).sort()
+
+  const summaries: LogSummary[] = []
   for (const name of names) {
-    const path = join(dirname(logPath), name)
-    const log = new LogFile(await openDiskFile(path, UntouchedFile))
+    const path = join(directory, name)
+    const log = new LogFile(await openDiskFile(path, ReadOnlyFile))
     await log.recover(0, () => {})
-    remains.push(remainsIn(path, log))
+    summaries.push(summarizeLog(path, log))
     log.close()
   }
 
-  return remains
+  return summaries
+}
+
+function findNewest(logs: readonly LogSummary[]): LogSummary {
+  return logs.reduce((newest, log) => (isNewer(log, newest) ? log : newest))
 }
 
 /** Whether the first log is newer than the second, compared as in an election (section 5.4.1 of the Raft paper). */
-function isNewer(one: Remains, other: Remains): boolean {
-  return one.lastTerm > other.lastTerm || (one.lastTerm === other.lastTerm && one.lastIndex > other.lastIndex)
+function isNewer(a: LogSummary, b: LogSummary): boolean {
+  return a.lastTerm > b.lastTerm || (a.lastTerm === b.lastTerm && a.lastIndex > b.lastIndex)
 }
 
-/** Replaces a replica's log, in one step, by the good lines of another log plus `lastLines`. The old log is kept beside it. */
-async function replaceLog(logPath: string, { path }: Remains, lastLines: string): Promise<void> {
+/** Atomically replaces a log with the undamaged lines of `source` plus `extraLines`. The old log is kept beside it. */
+async function replaceLog(logPath: string, source: LogSummary, extraLines: string): Promise<void> {
   const copyPath = join(dirname(logPath), 'incoming.jsonl')
   try {
-    await copyFile(path, copyPath)
+    await copyFile(source.path, copyPath)
     const copy = new LogFile(await realDisk.open(copyPath))
     await copy.recover(0, () => {})
     copy.close()
-    await appendFile(copyPath, lastLines, { flush: true })
+    await appendFile(copyPath, extraLines, { flush: true })
   } catch (error) {
     await rm(copyPath, { force: true })
     throw error
@@ -236,7 +258,7 @@ async function replaceLog(logPath: string, { path }: Remains, lastLines: string)
   await realDisk.rename(copyPath, logPath)
 }
 
-function lastOrder(log: LogFile): number {
+function findLastOrderNumber(log: LogFile): number {
   for (let index = log.lastIndex; index > 0; index--) {
     const entry = decodeLogLine(log.read(index, index).toString('latin1'))
     if (entry.type === 'restored') return entry.lastOrder
@@ -245,4 +267,23 @@ function lastOrder(log: LogFile): number {
   }
 
   return 0
+}
+
+const [dataDirectory = '', replicaCount, acceptLossFlag] = process.argv.slice(2)
+const servers: Server[] = []
+
+try {
+  await switchToDataOwner(dataDirectory)
+  const names = Array.from({ length: Number(replicaCount) }, (_, index) => `order-${index + 1}`)
+  for await (const server of claimShopSockets(dataDirectory, names)) servers.push(server)
+  console.log(await recoverShop(dataDirectory, names, acceptLossFlag !== undefined))
+} catch (error) {
+  const isExpected = error instanceof ConfigError || (error as NodeJS.ErrnoException).syscall !== undefined
+  console.error(isExpected ? `bazaar: ${(error as Error).message}` : error)
+  process.exitCode = 1
+} finally {
+  for (const server of servers) {
+    server.close()
+    await once(server, 'close')
+  }
 }
