@@ -1,28 +1,45 @@
-"""Holds a basket and marks it as paid: BAZAAR_TOKEN=… python3 order.py WEB-8812"""
-import http.client, json, os, sys, time, urllib.error, urllib.request
+"""Reserves a cart and marks the order as paid: BAZAAR_TOKEN=… python3 order.py WEB-8812"""
+import http.client
+import json
+import os
+import sys
+import time
+import urllib.error
+import urllib.request
 
-SHOP = os.environ.get("BAZAAR_URL", "http://127.0.0.1:8080")
+SHOP_URL = os.environ.get("BAZAAR_URL", "http://127.0.0.1:8080")
+MAX_ATTEMPTS = 10
+RESERVATION_SECONDS = 900
 
 
-def call(method, path, body, key):
-    """Repeats a request until the shop decides. All attempts have one key, so the shop carries it out only once."""
-    headers = {"Authorization": f"Bearer {os.environ['BAZAAR_TOKEN']}", "Content-Type": "application/json", "Idempotency-Key": key}
-    request = urllib.request.Request(SHOP + path, json.dumps(body).encode(), headers, method=method)
-    for attempt in range(10):
+def send(method, path, body, idempotency_key):
+    """Retries until the shop accepts or rejects the request. All attempts share a key, so it's applied only once."""
+    headers = {
+        "Authorization": f"Bearer {os.environ['BAZAAR_TOKEN']}",
+        "Content-Type": "application/json",
+        "Idempotency-Key": idempotency_key,
+    }
+    request = urllib.request.Request(SHOP_URL + path, json.dumps(body).encode(), headers, method=method)
+
+    for attempt in range(MAX_ATTEMPTS):
         try:
-            with urllib.request.urlopen(request, timeout=15) as answer:
-                return json.load(answer)["data"]
-        except urllib.error.HTTPError as refusal:
-            if refusal.code < 500 and refusal.code != 429:
-                sys.exit(f"refused: {refusal.read().decode()}")
+            with urllib.request.urlopen(request, timeout=15) as response:
+                return json.load(response)["data"]
+        except urllib.error.HTTPError as error:
+            if error.code < 500 and error.code != 429:
+                sys.exit(f"rejected: {error.read().decode()}")
         except (OSError, http.client.HTTPException):
-            pass  # The shop may have made the order, although no answer came.
+            pass  # The shop may have created the order even though no response arrived, so retry.
         time.sleep(min(0.1 * 2**attempt, 5))
-    sys.exit("no answer: run this again with the same reference")
+
+    sys.exit("no response: run this again with the same reference")
 
 
 reference = sys.argv[1]
-order = call("POST", "/orders", {"lines": [{"name": "Tux", "quantity": 2}], "hold": 900, "reference": reference}, reference)
+cart = {"lines": [{"name": "Tux", "quantity": 2}], "hold": RESERVATION_SECONDS, "reference": reference}
+order = send("POST", "/orders", cart, reference)
+
 # Charge order["total"] here.
-order = call("PATCH", f"/orders/{order['number']}", {"state": "placed"}, f"{reference}-paid")
+
+order = send("PATCH", f"/orders/{order['number']}", {"state": "placed"}, f"{reference}-paid")
 print(order["number"], order["state"], order["total"])

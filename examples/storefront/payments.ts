@@ -1,4 +1,4 @@
-/** Stands for a payment service. Its messages come twice, late and in any order, as those of real services may. */
+/** A mock payment provider. Its webhooks arrive twice, late and out of order, as a real provider's may. */
 import { createHmac, randomUUID } from 'node:crypto'
 import { createServer } from 'node:http'
 import { text } from 'node:stream/consumers'
@@ -6,57 +6,69 @@ import type { CheckoutSession } from './service.ts'
 
 const { PORT = '3001', STOREFRONT_URL = 'http://127.0.0.1:3000', LATE_MS = '2000', PAYMENTS_SECRET = '' } = process.env
 
-/** This card is always refused. All others pay. */
-const refusedCard = '4000000000000002'
+/** This card is always declined. All others succeed. */
+const declinedCard = '4000000000000002'
 
-const pages = new Map<string, CheckoutSession>()
+const sessions = new Map<string, CheckoutSession>()
 
-/** How many messages the storefront has not taken yet. */
-let untaken = 0
+/** How many webhooks the storefront hasn't acknowledged yet. */
+let pendingWebhooks = 0
 
-/** Says twice that something has happened on a page, and repeats each message until the storefront has taken it. */
-function tell(page: string): void {
-  for (const body of [JSON.stringify({ page }), JSON.stringify({ page })]) {
-    untaken++
-    void send(body).then(() => untaken--)
+const deliveriesPerEvent = 2
+
+/** Notifies the storefront that a session has changed. Each webhook is retried until it is acknowledged. */
+function notifyStorefront(sessionId: string): void {
+  for (let delivery = 0; delivery < deliveriesPerEvent; delivery++) {
+    pendingWebhooks++
+    void deliverWebhook(JSON.stringify({ page: sessionId })).then(() => pendingWebhooks--)
   }
 }
 
-async function send(body: string): Promise<void> {
+async function deliverWebhook(body: string): Promise<void> {
   await new Promise(resolve => setTimeout(resolve, Math.random() * Number(LATE_MS)))
+
   const time = String(Math.floor(Date.now() / 1000))
   const signature = createHmac('sha256', PAYMENTS_SECRET).update(`${time}.${body}`).digest('hex')
-  const message = { method: 'POST', headers: { signature, time }, body }
-  const answer = await fetch(`${STOREFRONT_URL}/payments`, message).catch(() => null)
-  if (answer?.ok !== true) return send(body)
+  const request = { method: 'POST', headers: { signature, time }, body }
+
+  const response = await fetch(`${STOREFRONT_URL}/payments`, request).catch(() => null)
+  if (response?.ok !== true) return deliverWebhook(body)
 }
 
-const refuse = (why: string): never => {
-  throw new Error(why)
+function fail(message: string): never {
+  throw new Error(message)
 }
 
-/** What can be done with a page. */
-const actions: Record<string, (page: CheckoutSession, body: { card?: string; amount?: number }) => void> = {
-  close(page) {
-    if (page.state === 'paid') refuse('somebody has paid')
-    page.state = 'closed'
+/** The actions at `/pages/:id/:action`. */
+const actions: Record<string, (session: CheckoutSession, body: { card?: string; amount?: number }) => void> = {
+  close(session) {
+    if (session.state === 'paid') fail('this session is already paid')
+    session.state = 'closed'
   },
-  pay(page, { card }) {
-    if (page.state !== 'open') refuse(`this page is ${page.state}`)
-    if (card === refusedCard) refuse('this card is refused')
-    page.state = 'paid'
-    tell(page.id)
+  pay(session, { card }) {
+    if (session.state !== 'open') fail(`this session is ${session.state}`)
+    if (card === declinedCard) fail('the card was declined')
+    session.state = 'paid'
+    notifyStorefront(session.id)
   },
-  refund(page, { amount = page.amount }) {
-    if (page.state !== 'paid') refuse('nobody has paid')
-    page.refunded = Math.min(page.amount, page.refunded + amount)
-    tell(page.id)
+  refund(session, { amount = session.amount }) {
+    if (session.state !== 'paid') fail("this session hasn't been paid")
+    session.refunded = Math.min(session.amount, session.refunded + amount)
+    notifyStorefront(session.id)
   },
 }
 
-function open({ order, amount, minutes }: { order: number; amount: number; minutes: number }): CheckoutSession {
+function createSession({
+  order,
+  amount,
+  minutes,
+}: {
+  order: number
+  amount: number
+  minutes: number
+}): CheckoutSession {
   const id = randomUUID()
-  const page: CheckoutSession = {
+  const session: CheckoutSession = {
     id,
     url: `http://127.0.0.1:${PORT}/pages/${id}/pay`,
     order,
@@ -65,25 +77,31 @@ function open({ order, amount, minutes }: { order: number; amount: number; minut
     refunded: 0,
   }
 
-  pages.set(id, page)
-  setTimeout(() => page.state === 'open' && actions.close?.(page, {}), minutes * 60_000).unref()
-  return page
+  sessions.set(id, session)
+
+  const expire = () => {
+    if (session.state === 'open') session.state = 'closed'
+  }
+  setTimeout(expire, minutes * 60_000).unref()
+
+  return session
 }
 
-function answerTo(method = '', url = '', body = {}): unknown {
-  const [, kind, id = '', action = ''] = url.split('/')
-  if (kind === 'untaken') return untaken
-  if (id === '') return method === 'POST' ? open(body as Parameters<typeof open>[0]) : [...pages.values()]
+function route(method = '', url = '', body = {}): unknown {
+  const [, resource, id = '', action = ''] = url.split('/')
+  if (resource === 'untaken') return pendingWebhooks
+  if (id === '')
+    return method === 'POST' ? createSession(body as Parameters<typeof createSession>[0]) : [...sessions.values()]
 
-  const page = pages.get(id) ?? refuse('there is no such page')
-  actions[action]?.(page, body)
-  return page
+  const session = sessions.get(id) ?? fail('no such session')
+  actions[action]?.(session, body)
+  return session
 }
 
 createServer(async (request, response) => {
   const body = JSON.parse((await text(request)) || '{}')
   try {
-    response.end(`${JSON.stringify(answerTo(request.method, request.url, body))}\n`)
+    response.end(`${JSON.stringify(route(request.method, request.url, body))}\n`)
   } catch (error) {
     response.writeHead(409).end(`${JSON.stringify((error as Error).message)}\n`)
   }

@@ -1,4 +1,4 @@
-/** A storefront on Bazaar: products, baskets, payments, e-mails, "my orders", the sales of a day. README.md says how to run it. */
+/** An example storefront with products, carts, payments, emails, order history and daily sales. See README.md. */
 import { randomUUID } from 'node:crypto'
 import { linkSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs'
 import { createServer, type IncomingMessage } from 'node:http'
@@ -22,30 +22,41 @@ const {
   FOLDER = 'storefront-data',
 } = process.env
 
-/** How long a payment page is open. The units are held a little longer. */
-const [payMinutes, holdMinutes] = [30, 40]
+interface Adjustment {
+  title: string
+  price: number
+}
+
+/** How long a checkout session is open. The items are reserved a little longer. */
+const checkoutMinutes = 30
+const reservationMinutes = 40
 const shipping = { title: 'Shipping', price: 4.9 }
 
-/** Codes that customers may type, each with its per cent. */
+/** Discount codes that customers may enter, each with its percentage. */
 const discounts: Record<string, number> = { WELCOME: 10 }
+
 const shop = new BazaarClient(BAZAAR_URL, { token: BAZAAR_TOKEN, timeoutMs: 15_000 })
 mkdirSync(join(FOLDER, 'mails'), { recursive: true })
 
-/** Who the customers are stands here alone, so it can be deleted. Bazaar's log never forgets, and has only their ids. */
-const customers = new Map<string, { email: string }>(Object.entries(JSON.parse(readOr('customers.json', '{}'))))
+/** Personal data is stored only here, so that it can be deleted. Bazaar's order log is permanent and has only ids. */
+const customers = new Map<string, { email: string }>(Object.entries(JSON.parse(readDataFile('customers.json', '{}'))))
 
-function readOr(name: string, otherwise: string): string {
+function readDataFile(name: string, fallback: string): string {
   try {
     return readFileSync(join(FOLDER, name), 'utf8')
   } catch {
-    return otherwise
+    return fallback
   }
 }
 
-/** Replaces the file as a whole, so that none is ever half written. */
-function write(name: string, content: string): void {
+/** Replaces the file atomically, so that it is never half written. */
+function writeDataFile(name: string, content: string): void {
   writeFileSync(join(FOLDER, `${name}.new`), content)
   renameSync(join(FOLDER, `${name}.new`), join(FOLDER, name))
+}
+
+function saveCustomers(): void {
+  writeDataFile('customers.json', JSON.stringify(Object.fromEntries(customers)))
 }
 
 const routes: Record<string, (request: IncomingMessage, query: URLSearchParams) => Promise<unknown>> = {
@@ -53,32 +64,36 @@ const routes: Record<string, (request: IncomingMessage, query: URLSearchParams) 
 
   'POST /customers': async request => {
     const id = `c_${randomUUID()}`
-    customers.set(id, { email: String((await bodyOf(request)).email) })
-    write('customers.json', JSON.stringify(Object.fromEntries(customers)))
+    const { email } = await readJSON(request)
+    customers.set(id, { email: String(email) })
+    saveCustomers()
     return { customer: id }
   },
 
   'DELETE /customers': async (_, query) => {
     customers.delete(query.get('customer') ?? '')
-    write('customers.json', JSON.stringify(Object.fromEntries(customers)))
+    saveCustomers()
     return {}
   },
 
-  /** Holds the basket and sends the customer to pay. The page is null where he has paid already. */
+  /** Reserves the cart and returns the URL where the customer pays, or the order's state if it is already paid. */
   'POST /checkout': async request => {
-    const { basket, customer, lines, code } = await bodyOf(request)
-    return inTurn(basket, async () => {
-      const order = await heldOrder(basket, customer, lines, await extrasOf(lines, code))
+    const { basket: cartId, customer, lines, code } = await readJSON(request)
+    return enqueueCheckout(cartId, async () => {
+      const extras = await getAdjustments(lines, code)
+      const order = await reserveCart(cartId, customer, lines, extras)
       if (order.state !== 'held') return { order: order.number, state: order.state }
-      return { order: order.number, total: order.total, pay: (await pageOf(order)).url }
+
+      const session = await getOrCreateSession(order)
+      return { order: order.number, total: order.total, pay: session.url }
     })
   },
 
-  /** The messages of the payment service. After an error the service sends them again. */
+  /** The payment provider's webhook. After an error, the provider sends it again. */
   'POST /payments': async request => {
-    const page = verifyPaymentWebhook(await text(request), request.headers)
-    if (page === null) throw new BazaarError('INVALID', 'only the payment service may say this')
-    await settle(page)
+    const sessionId = verifyPaymentWebhook(await text(request), request.headers)
+    if (sessionId === null) throw new BazaarError('INVALID', 'invalid webhook signature')
+    await settlePayment(sessionId)
     return {}
   },
 
@@ -87,96 +102,115 @@ const routes: Record<string, (request: IncomingMessage, query: URLSearchParams) 
   'GET /sales': async (_, query) => shop.sales({ from: query.get('day') ?? '', to: query.get('day') ?? '' }),
 }
 
-async function bodyOf(request: IncomingMessage) {
+async function readJSON(request: IncomingMessage) {
   return JSON.parse(await text(request))
 }
 
-const turns = new Map<string, Promise<unknown>>()
+const checkoutQueues = new Map<string, Promise<unknown>>()
 
-/** One checkout of a basket after the other, so that two clicks lead to the same payment page. */
-function inTurn<Result>(basket: string, checkout: () => Promise<Result>): Promise<Result> {
-  const turn = (turns.get(basket) ?? Promise.resolve()).then(checkout, checkout)
-  turns.set(basket, turn)
-  const end = () => turns.get(basket) === turn && turns.delete(basket)
-  turn.then(end, end)
+/** Runs a cart's checkouts one at a time, so that a double click leads to the same checkout session. */
+function enqueueCheckout<Result>(cartId: string, checkout: () => Promise<Result>): Promise<Result> {
+  const result = (checkoutQueues.get(cartId) ?? Promise.resolve()).then(checkout, checkout)
+  checkoutQueues.set(cartId, result)
 
-  return turn
+  const cleanUp = () => {
+    if (checkoutQueues.get(cartId) === result) checkoutQueues.delete(cartId)
+  }
+  result.then(cleanUp, cleanUp)
+
+  return result
 }
 
-/** What the customer pays beside his lines, or less than for them. */
-async function extrasOf(lines: LineRequest[], code = ''): Promise<{ title: string; price: number }[]> {
+/** Returns the order's adjustments: shipping, and a discount if the code is valid. */
+async function getAdjustments(lines: LineRequest[], code = ''): Promise<Adjustment[]> {
   const percent = discounts[code]
   if (percent === undefined) return [shipping]
-  const prices = await Promise.all(lines.map(async line => (await shop.product(line.name)).product?.price ?? 0))
-  const goods = lines.reduce((sum, { quantity }, at) => sum + quantity * (prices[at] ?? 0), 0)
 
-  return [shipping, { title: `${code}, ${percent} % off`, price: -Math.round(goods * percent) / 100 }]
+  const prices = await Promise.all(lines.map(async line => (await shop.product(line.name)).product?.price ?? 0))
+  const subtotal = lines.reduce((sum, { quantity }, index) => sum + quantity * (prices[index] ?? 0), 0)
+
+  return [shipping, { title: `${code}, ${percent} % off`, price: -Math.round(subtotal * percent) / 100 }]
 }
 
-/** The order of this basket as asked for: the one that is held already, or a new one. A paid one stays as it is. */
-async function heldOrder(
-  basket: string,
+/** Returns the cart's order: its current reservation, updated if needed, or a new one. A paid order is unchanged. */
+async function reserveCart(
+  cartId: string,
   customer: string,
   lines: LineRequest[],
-  extras: { title: string; price: number }[],
+  extras: Adjustment[],
 ): Promise<OrderDetails> {
-  const last = (await shop.orders({ reference: basket, customer, limit: 1000 })).data.at(-1)
-  if (last?.state === 'placed') return last
-  if (last?.state === 'held') {
-    const gone = last.lines.filter(({ name }) => !lines.some(line => line.name === name))
-    const isSame = lines.every(line => last.lines.some(has => has.name === line.name && has.quantity === line.quantity))
-    if (isSame && gone.length === 0 && isDeepStrictEqual(last.extras, extras)) return last
+  const latest = (await shop.orders({ reference: cartId, customer, limit: 1000 })).data.at(-1)
+  if (latest?.state === 'placed') return latest
+  if (latest?.state === 'held') return updateReservation(latest, lines, extras)
 
-    // Nobody may pay what the basket cost before. This fails where somebody just has.
-    if (last.data?.page !== undefined) await expireCheckoutSession(last.data.page)
-    return shop.changeOrder(last.number, {
-      lines: [...lines, ...gone.map(({ name }) => ({ name, quantity: 0 }))],
-      extras,
-    })
-  }
+  // Cancel an expired order, so that a late payment for it is refunded.
+  if (latest?.state === 'expired') await shop.changeOrder(latest.number, { state: 'cancelled', ifState: 'expired' })
 
-  // Whoever pays the old order after all gets his money back.
-  if (last?.state === 'expired') await shop.changeOrder(last.number, { state: 'cancelled', ifState: 'expired' })
-  const order = { lines, extras, customer, reference: basket, hold: holdMinutes * 60 }
-  return shop.orderBasket(order, { key: `${basket}-${last?.number ?? 0}` })
+  const order = { lines, extras, customer, reference: cartId, hold: reservationMinutes * 60 }
+  return shop.orderBasket(order, { key: `${cartId}-${latest?.number ?? 0}` })
 }
 
-/** Where the customer pays this order: there is never more than one page that takes money for it. */
-async function pageOf({ number, data, ...order }: OrderDetails): Promise<CheckoutSession> {
-  const last = data?.page === undefined ? null : await getCheckoutSession(data.page)
-  if (last !== null && last.state !== 'closed') return last
+async function updateReservation(
+  order: OrderDetails,
+  lines: LineRequest[],
+  extras: Adjustment[],
+): Promise<OrderDetails> {
+  const isReserved = ({ name, quantity }: LineRequest) =>
+    order.lines.some(line => line.name === name && line.quantity === quantity)
+  const removed = order.lines.filter(({ name }) => !lines.some(line => line.name === name))
+  const isUnchanged = lines.every(isReserved) && removed.length === 0 && isDeepStrictEqual(order.extras, extras)
+  if (isUnchanged) return order
 
-  await shop.changeOrder(number, { hold: holdMinutes * 60 })
-  const page = await createCheckoutSession(number, centsOf(order), payMinutes)
-  await shop.changeOrder(number, { data: { page: page.id } })
-  return page
+  // The customer must not be able to pay the old total. This fails if they have just paid it.
+  if (order.data?.page !== undefined) await expireCheckoutSession(order.data.page)
+
+  const removals = removed.map(({ name }) => ({ name, quantity: 0 }))
+  return shop.changeOrder(order.number, { lines: [...lines, ...removals], extras })
 }
 
-const centsOf = ({ total }: { total: number }) => Math.round(total * 100)
+/** Returns the order's checkout session. An order never has more than one session that accepts payment. */
+async function getOrCreateSession({ number, data, total }: OrderDetails): Promise<CheckoutSession> {
+  const existing = data?.page === undefined ? null : await getCheckoutSession(data.page)
+  if (existing !== null && existing.state !== 'closed') return existing
+
+  await shop.changeOrder(number, { hold: reservationMinutes * 60 })
+  const session = await createCheckoutSession(number, toCents(total), checkoutMinutes)
+  await shop.changeOrder(number, { data: { page: session.id } })
+  return session
+}
+
+function toCents(amount: number): number {
+  return Math.round(amount * 100)
+}
 
 /**
- * Whoever has paid gets the goods or the money back. Messages come twice, late and in any order, so they only say which page to look at:
- * money may have gone back before anybody heard of the payment.
+ * Makes sure that a customer who has paid gets either the items or a refund. Webhooks arrive twice, late and out of
+ * order, so they only say which session to look at: a payment may be refunded before its first webhook arrives.
  */
-async function settle(id: string): Promise<void> {
+async function settlePayment(id: string): Promise<void> {
   const { order: number, amount, refunded, state } = await getCheckoutSession(id)
   if (state !== 'paid') return
 
-  // There is no such order where the shop had to be restored from an older copy.
+  // The order may be missing if the shop was restored from an older backup.
   const order = await shop.findOrder(number)
-  const isForOrder = order !== null && centsOf(order) === amount && (order.data?.payment ?? id) === id
-  const isBack = refunded === amount
-
-  if (!isBack) {
-    // If two payments come at once, the version refuses the second, and its next message finds who has paid.
-    const paid = () => shop.paid(number, { data: { payment: id } }, { ifMatch: order?.version })
-    if (!isForOrder || (await paid()) === 'refund') await refundPayment(id)
-    else if (refunded > 0) await shop.changeOrder(number, { refunded: refunded / 100 })
-  } else if (isForOrder) {
-    if (order.data?.payment === id) await shop.changeOrder(number, { refunded: refunded / 100 })
-    // All money is back: the units are on sale again.
-    await shop.changeOrder(number, { state: 'cancelled' })
+  const isForOrder = order !== null && toCents(order.total) === amount && (order.data?.payment ?? id) === id
+  const isFullyRefunded = refunded === amount
+  if (!isForOrder) {
+    if (!isFullyRefunded) await refundPayment(id)
+    return
   }
+
+  if (isFullyRefunded) {
+    if (order.data?.payment === id) await shop.changeOrder(number, { refunded: refunded / 100 })
+    // Canceling puts the items back in stock.
+    await shop.changeOrder(number, { state: 'cancelled' })
+    return
+  }
+
+  // If two payments arrive at once, `ifMatch` rejects the second. Its retried webhook then sees the first payment.
+  const outcome = await shop.paid(number, { data: { payment: id } }, { ifMatch: order.version })
+  if (outcome === 'refund') await refundPayment(id)
+  else if (refunded > 0) await shop.changeOrder(number, { refunded: refunded / 100 })
 }
 
 createServer(async (request, response) => {
@@ -187,20 +221,20 @@ createServer(async (request, response) => {
   try {
     response.end(JSON.stringify(route === undefined ? null : await route(request, searchParams)))
   } catch (error) {
-    const isRefusal = error instanceof BazaarError && error.code < 500
-    response.writeHead(isRefusal ? error.code : 500).end(JSON.stringify({ error: (error as Error).message }))
-    if (!isRefusal) console.error(error)
+    const isClientError = error instanceof BazaarError && error.code < 500
+    response.writeHead(isClientError ? error.code : 500).end(JSON.stringify({ error: (error as Error).message }))
+    if (!isClientError) console.error(error)
   }
 }).listen(Number(PORT), '127.0.0.1', () => console.log(`storefront on http://127.0.0.1:${PORT}`))
 
-/** One e-mail for each paid order. A file with the order's number can be made only once, whenever this process dies. */
-function sendMail({ number, customer = '', lines, total }: OrderDetails): void {
+/** Writes one email per paid order, even across crashes: linking the draft fails if the order's file already exists. */
+function sendConfirmationEmail({ number, customer = '', lines, total }: OrderDetails): void {
   const email = customers.get(customer)?.email
   if (email === undefined) return
 
   const draft = join(FOLDER, 'mails/draft')
-  const goods = lines.map(({ name, quantity }) => `${quantity} × ${name}`).join(', ')
-  writeFileSync(draft, `To: ${email}\n\nThank you for order ${number}: ${goods}, ${total} in all.\n`)
+  const items = lines.map(({ name, quantity }) => `${quantity} × ${name}`).join(', ')
+  writeFileSync(draft, `To: ${email}\n\nThank you for order ${number}: ${items}, ${total} in all.\n`)
 
   try {
     linkSync(draft, join(FOLDER, `mails/order-${number}.txt`))
@@ -211,16 +245,17 @@ function sendMail({ number, customer = '', lines, total }: OrderDetails): void {
   rmSync(draft)
 }
 
+// Follow the order events forever, resuming from the saved position after a restart.
 for (;;) {
   try {
-    for await (const order of shop.orderEvents({ after: Number(readOr('position', '0')) })) {
-      if (order.state === 'placed') sendMail(order)
-      write('position', String(order.position))
+    for await (const order of shop.orderEvents({ after: Number(readDataFile('position', '0')) })) {
+      if (order.state === 'placed') sendConfirmationEmail(order)
+      writeDataFile('position', String(order.position))
     }
   } catch (error) {
-    // Such as a shop that was restored from a copy, and says what to compare. Then all its orders are read again.
+    // If the shop was restored from a backup, the saved position is invalid, so read all orders again.
     console.error(error)
-    if (error instanceof BazaarError && error.reason === 'INVALID') write('position', '0')
+    if (error instanceof BazaarError && error.reason === 'INVALID') writeDataFile('position', '0')
     await new Promise(resolve => setTimeout(resolve, 1000))
   }
 }

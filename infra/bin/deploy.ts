@@ -5,30 +5,31 @@ import { type DeployOptions, deployHelpText, parseDeployOptions } from '../lib/d
 try {
   const options = parseDeployOptions(process.argv.slice(2))
   if (options.help) console.log(deployHelpText)
-  else process.exitCode = await run(options)
+  else process.exitCode = await runCommand(options)
 } catch (error) {
-  const isUsage = error instanceof CommandLineError
+  const isUsageError = error instanceof CommandLineError
   // Expected errors are printed as their message. Any other error is a bug, and is printed with its stack trace.
-  console.error(isUsage || error instanceof DeployError ? `bazaar: ${error.message}` : error)
-  process.exitCode = isUsage ? exitCodes.usage : exitCodes.failed
+  console.error(isUsageError || error instanceof DeployError ? `bazaar: ${error.message}` : error)
+  process.exitCode = isUsageError ? exitCodes.usage : exitCodes.failed
 }
 
-/** Runs a deploy command. The imports are dynamic, because the AWS SDK loads slowly and `--help` does not need it. */
-async function run(options: DeployOptions): Promise<number> {
+/** Runs a deploy command. The imports are dynamic, because the AWS SDK loads slowly and `--help` doesn't need it. */
+async function runCommand(options: DeployOptions): Promise<number> {
   const { loadDeployment } = await import('../lib/deploy/deployment.ts')
   const { deploy } = await import('../lib/deploy/deploy.ts')
   const { destroy } = await import('../lib/deploy/destroy.ts')
   const { backUpToSnapshot, restoreFromSnapshot } = await import('../lib/deploy/snapshots.ts')
   const { benchmarkDeployment, printInstanceLogs, printDeploymentStatus } = await import('../lib/deploy/status.ts')
+
   const deployment = await loadDeployment(options)
-  const ask: typeof promptUser = options.yes ? async () => null : promptUser
+  const prompt: typeof promptUser = options.yes ? async () => null : promptUser
   const commands = {
-    deploy: () => deploy(deployment, 'any', ask),
-    update: () => deploy(deployment, 'existing', ask),
+    deploy: () => deploy(deployment, 'any', prompt),
+    update: () => deploy(deployment, 'existing', prompt),
     status: () => printDeploymentStatus(deployment),
     logs: () => printInstanceLogs(deployment, options.lines),
     backup: () => backUpToSnapshot(deployment),
-    restore: () => restoreFromSnapshot(deployment, options.commandArgs[0], ask),
+    restore: () => restoreFromSnapshot(deployment, options.commandArgs[0], prompt),
     bench: () => benchmarkDeployment(deployment, options.commandArgs),
     destroy: () => destroy(deployment, options),
   }

@@ -2,38 +2,41 @@ import { execFileSync } from 'node:child_process'
 
 export type GitCheckout = ReturnType<typeof readGitCheckout>
 
-/** Reads the commit and the repository's address from git, and the address of the package registry from npm. */
+/** Reads the commit and the repository URL from git, and the package registry's URL from npm. */
 export function readGitCheckout() {
-  const origin = answerOf('git', 'remote', 'get-url', 'origin')
+  const origin = tryRun('git', 'remote', 'get-url', 'origin')
   const repository = origin === null ? null : toPublicRepositoryUrl(origin)
+  const isSshOrigin = origin !== null && /^(ssh:|[^/]+@)/.test(origin)
+  const registry = process.env.npm_config_registry ?? tryRun('npm', 'config', 'get', 'registry') ?? ''
+
   return {
-    /** The https URL of the git remote `origin`. Null if there is no such remote, or it is a local folder. */
+    /** The HTTPS URL of the git remote `origin`. Null if there is no such remote, or it is a local directory. */
     repository,
-    privateRepository: origin !== null && /^(ssh:|[^/]+@)/.test(origin) ? origin : repository,
+    /** The address to clone from with a key. An SSH remote stays as it is, because a deploy key needs SSH. */
+    privateRepository: isSshOrigin ? origin : repository,
     commit: resolveCommit('HEAD'),
-    registry: (process.env.npm_config_registry ?? answerOf('npm', 'config', 'get', 'registry') ?? '').replace(
-      /\/$/,
-      '',
-    ),
+    registry: registry.replace(/\/$/, ''),
   }
 }
 
-/** The full id of a commit. `name` may be a branch, a tag or a part of the id. Null if this checkout has no such commit. */
+/** Returns the full commit id for a branch, tag or abbreviated id. Null if this checkout has no such commit. */
 export function resolveCommit(name: string): string | null {
-  return answerOf('git', 'rev-parse', '--verify', '--quiet', `${name}^{commit}`)
+  return tryRun('git', 'rev-parse', '--verify', '--quiet', `${name}^{commit}`)
 }
 
-/** Converts a git remote to an https URL without credentials, so that the machine needs no ssh key. Null for a local folder. */
+/** Converts a git remote to an HTTPS URL without credentials, which needs no SSH key. Null for a local directory. */
 export function toPublicRepositoryUrl(origin: string): string | null {
-  const ssh = /^(?:ssh:\/\/)?git@([^:/]+)[:/](.+)$/.exec(origin)
-  if (ssh !== null) return `https://${ssh[1]}/${ssh[2]}`
-  const web = /^https?:\/\/(?:[^@/]*@)?(.+)$/.exec(origin)
-  return web === null ? null : `https://${web[1]}`
+  const sshMatch = /^(?:ssh:\/\/)?git@([^:/]+)[:/](.+)$/.exec(origin)
+  if (sshMatch !== null) return `https://${sshMatch[1]}/${sshMatch[2]}`
+
+  const httpMatch = /^https?:\/\/(?:[^@/]*@)?(.+)$/.exec(origin)
+  return httpMatch === null ? null : `https://${httpMatch[1]}`
 }
 
-function answerOf(program: string, ...words: string[]): string | null {
+/** Returns the program's output, or null if it fails. */
+function tryRun(program: string, ...args: string[]): string | null {
   try {
-    return execFileSync(program, words, { cwd: import.meta.dirname, encoding: 'utf8', stdio: 'pipe' }).trim()
+    return execFileSync(program, args, { cwd: import.meta.dirname, encoding: 'utf8', stdio: 'pipe' }).trim()
   } catch {
     return null
   }

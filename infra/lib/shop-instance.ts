@@ -4,106 +4,108 @@ import * as iam from 'aws-cdk-lib/aws-iam'
 import { Construct } from 'constructs'
 import { canonicalAccountId, dataDeviceName, type StackSettings, ubuntuImagePattern } from './settings.ts'
 
-/** The size of the root disk. It has the system, 1 GiB of swap, and two builds of the shop. */
-const rootGiB = 10
-const disk = { volumeType: 'gp3', encrypted: true }
+/** The root disk holds the system, 1 GiB of swap and two builds of the shop. */
+const rootDiskGiB = 10
+const diskDefaults = { volumeType: 'gp3', encrypted: true }
 const anywhere = '0.0.0.0/0'
 
-/** `userData` is the machine's boot script. Changing the script makes AWS restart the machine, but keeps its disks. */
-type MachineProps = StackSettings & { userData: string }
+/** `userData` is the boot script. Changing it makes AWS restart the instance, but keeps its disks. */
+type ShopInstanceProps = StackSettings & { userData: string }
 
-/** Gives a resource a new name ("Data2") after a lost machine is replaced, so that CloudFormation creates the resource again. */
+/** Renames a resource ("Data2") after a lost instance is replaced, so that CloudFormation creates it again. */
 export const withGenerationSuffix = (name: string, { generation }: StackSettings): string =>
   generation === 1 ? name : name + generation
 
 /**
- * An EC2 instance with a fixed IP address in the default VPC. It uses `CfnInstance`, because the CDK's `Instance` always creates
- * an IAM role, which AWS student accounts (Learner Lab) forbid.
+ * An EC2 instance with a fixed IP address in the default VPC. It uses `CfnInstance`, because the CDK's `Instance`
+ * always creates an IAM role, which AWS student accounts (Learner Lab) forbid.
  */
 export class ShopInstance extends Construct {
   readonly instance: ec2.CfnInstance
   readonly elasticIp: ec2.CfnEIP
 
-  constructor(scope: Construct, id: string, props: MachineProps) {
+  constructor(scope: Construct, id: string, props: ShopInstanceProps) {
     super(scope, id)
     const type = new ec2.InstanceType(props.instanceType)
     if (type.architecture !== ec2.InstanceArchitecture.X86_64) {
-      throw new Error(`instanceType must be x86, which Node is installed for, got ${props.instanceType}`)
+      throw new Error(`instanceType must be x86, because the setup installs Node for x86, got ${props.instanceType}`)
     }
 
     this.instance = new ec2.CfnInstance(this, withGenerationSuffix('Instance', props), {
-      imageId: props.ami ?? this.#image(props.environment !== null),
+      imageId: props.ami ?? this.#lookUpImage(props.environment !== null),
       instanceType: props.instanceType,
-      securityGroupIds: [this.#securityGroup(props).attrGroupId],
+      securityGroupIds: [this.#createSecurityGroup(props).attrGroupId],
       userData: Fn.base64(props.userData),
       // Under sustained load, a burstable instance is throttled instead of charged extra.
       creditSpecification: type.isBurstable() ? { cpuCredits: 'standard' } : undefined,
-      // Only processes on the machine itself can read its credentials, and only with a session token.
+      // Only processes on the instance itself can read its credentials, and only with a session token.
       metadataOptions: { httpEndpoint: 'enabled', httpTokens: 'required', httpPutResponseHopLimit: 1 },
       blockDeviceMappings: [
-        { deviceName: '/dev/sda1', ebs: { ...disk, volumeSize: rootGiB, deleteOnTermination: true } },
+        { deviceName: '/dev/sda1', ebs: { ...diskDefaults, volumeSize: rootDiskGiB, deleteOnTermination: true } },
       ],
-      iamInstanceProfile: props.instanceProfile ?? this.#profile(props),
+      iamInstanceProfile: props.instanceProfile ?? this.#createProfile(props),
       keyName: props.ssh?.keyPair,
       availabilityZone: props.dataVolume?.zone,
     })
 
     Validations.of(this.instance).acknowledge(
-      { id: 'CloudFormation-Validate::W9010', reason: 'an image that changed by itself would be another machine' },
-      { id: 'CloudFormation-Validate::W3010', reason: 'the zone is that of a volume that is there already' },
+      { id: 'CloudFormation-Validate::W9010', reason: 'a new image id would replace the instance' },
+      { id: 'CloudFormation-Validate::W3010', reason: "the zone must match an existing volume's zone" },
     )
 
-    const target = { instanceId: this.instance.ref }
-    this.elasticIp = new ec2.CfnEIP(this, 'Address', { domain: 'vpc', ...(props.database === null && target) })
-
-    // A shop with an external database can replace a lost machine. Each new machine gets its own CloudFormation resource for the
-    // IP address association. With a shared resource, a rollback would try to attach the address to the lost machine.
-    if (props.database !== null) {
+    const instanceId = this.instance.ref
+    if (props.database === null) {
+      this.elasticIp = new ec2.CfnEIP(this, 'Address', { domain: 'vpc', instanceId })
+    } else {
+      // A shop with an external database can replace a lost instance, so each instance gets its own association. With
+      // a shared resource, a rollback would try to attach the IP address to the lost instance.
+      this.elasticIp = new ec2.CfnEIP(this, 'Address', { domain: 'vpc' })
       new ec2.CfnEIPAssociation(this, withGenerationSuffix('Association', props), {
-        ...target,
+        instanceId,
         allocationId: this.elasticIp.attrAllocationId,
       })
     }
   }
 
   /** Creates an instance profile that may read only the shop's SSM parameters. Returns undefined if there are none. */
-  #profile({ database, adminToken }: MachineProps): string | undefined {
-    const arnOf = (name: string) =>
+  #createProfile({ database, adminToken }: ShopInstanceProps): string | undefined {
+    const toArn = (name: string) =>
       Stack.of(this).formatArn({ service: 'ssm', resource: `parameter/${name.replace(/^\//, '')}` })
-    const resources = [database, adminToken].filter(name => name !== null).map(arnOf)
+    const resources = [database, adminToken].filter(name => name !== null).map(toArn)
     if (resources.length === 0) return undefined
 
-    const read = new iam.PolicyDocument({
+    const readPolicy = new iam.PolicyDocument({
       statements: [new iam.PolicyStatement({ actions: ['ssm:GetParameter'], resources })],
     })
     const role = new iam.Role(this, 'Role', {
       assumedBy: new iam.ServicePrincipal('ec2.amazonaws.com'),
-      inlinePolicies: { read },
+      inlinePolicies: { read: readPolicy },
     })
 
     return new iam.CfnInstanceProfile(this, 'Profile', { roles: [role.roleName] }).ref
   }
 
-  #securityGroup({ port, domain, ssh }: MachineProps): ec2.CfnSecurityGroup {
-    const tcp = (port: number, cidrIp: string, description: string) => {
+  #createSecurityGroup({ port, domain, ssh }: ShopInstanceProps): ec2.CfnSecurityGroup {
+    const allowTcp = (port: number, cidrIp: string, description: string) => {
       return { ipProtocol: 'tcp', fromPort: port, toPort: port, cidrIp, description }
     }
 
     return new ec2.CfnSecurityGroup(this, 'SecurityGroup', {
+      // Changing this description would make CloudFormation replace the security group.
       groupDescription: 'Bazaar: the public port, and nothing else',
       securityGroupIngress: [
-        tcp(port, anywhere, 'The shop'),
-        ...(domain === null ? [] : [tcp(443, anywhere, 'The shop, with HTTPS')]),
-        ...(ssh === null ? [] : [tcp(22, ssh.from, 'ssh for its owner')]),
+        allowTcp(port, anywhere, 'The shop'),
+        ...(domain === null ? [] : [allowTcp(443, anywhere, 'The shop, with HTTPS')]),
+        ...(ssh === null ? [] : [allowTcp(22, ssh.from, 'SSH for the owner')]),
       ],
     })
   }
 
   /**
-   * Returns the id of the newest Ubuntu 24.04 image, or a template parameter if there are no AWS credentials.
-   * The CDK caches the id in cdk.context.json, because a changed image id would make CloudFormation replace the machine.
+   * Returns the id of the newest Ubuntu 24.04 image, or a template parameter if there are no AWS credentials. The CDK
+   * caches the id in cdk.context.json, because a new image id would make CloudFormation replace the instance.
    */
-  #image(hasAccount: boolean): string {
+  #lookUpImage(hasAccount: boolean): string {
     if (!hasAccount) {
       const description = 'Ubuntu 24.04 for amd64; looked up when there are credentials'
       return new CfnParameter(this, 'Image', { type: 'AWS::EC2::Image::Id', description }).valueAsString
@@ -114,9 +116,9 @@ export class ShopInstance extends Construct {
 }
 
 /** The size of a new volume. It has room for about 8 million orders, and can be enlarged later. */
-const sizeGiB = 4
+const dataVolumeGiB = 4
 
-/** The volume with the orders. It stays when the machine or the stack is deleted. */
+/** The volume that stores the orders. It is retained when the instance or the stack is deleted. */
 export class DataVolume extends Construct {
   readonly id: string
   readonly attachment: ec2.CfnVolumeAttachment
@@ -124,18 +126,18 @@ export class DataVolume extends Construct {
   /** @param existing the volume of an earlier stack, or null for a new volume */
   constructor(scope: Construct, id: string, instance: ec2.CfnInstance, existing: StackSettings['dataVolume']) {
     super(scope, id)
-    const blank = { ...disk, availabilityZone: instance.attrAvailabilityZone, size: sizeGiB }
-    this.id = existing?.id ?? retained(new ec2.CfnVolume(this, 'Volume', blank)).ref
-    const both = { instanceId: instance.ref, volumeId: this.id }
+    const volumeProps = { ...diskDefaults, availabilityZone: instance.attrAvailabilityZone, size: dataVolumeGiB }
+    this.id = existing?.id ?? retain(new ec2.CfnVolume(this, 'Volume', volumeProps)).ref
 
-    // The attachment is retained on deletion, because CloudFormation would hang trying to detach a mounted volume. AWS detaches
-    // the volume itself once the machine has shut down.
-    this.attachment = retained(new ec2.CfnVolumeAttachment(this, 'Attachment', { ...both, device: dataDeviceName }))
+    // The attachment is retained on deletion, because CloudFormation would hang trying to detach a mounted volume. AWS
+    // detaches the volume itself once the instance has shut down.
+    const attachmentProps = { instanceId: instance.ref, volumeId: this.id, device: dataDeviceName }
+    this.attachment = retain(new ec2.CfnVolumeAttachment(this, 'Attachment', attachmentProps))
   }
 }
 
-/** Keeps the resource when the stack is deleted, but not when the first deployment fails, because there are no orders yet. */
-function retained<Resource extends CfnResource>(resource: Resource): Resource {
+/** Keeps the resource when the stack is deleted, except after a failed first deployment, which has no orders yet. */
+function retain<Resource extends CfnResource>(resource: Resource): Resource {
   resource.cfnOptions.deletionPolicy = CfnDeletionPolicy.RETAIN_EXCEPT_ON_CREATE
   resource.cfnOptions.updateReplacePolicy = CfnDeletionPolicy.RETAIN
   return resource

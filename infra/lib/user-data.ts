@@ -1,17 +1,21 @@
 import { readFileSync } from 'node:fs'
+import { deflateSync } from 'node:zlib'
 import { MultipartBody, MultipartUserData } from 'aws-cdk-lib/aws-ec2'
 import type { StackSettings } from './settings.ts'
 
-/** A cloud-init config that runs the setup script at every boot, because a new commit is deployed by rebooting. */
-const everyBoot = `#cloud-config
+/** A cloud-init config that runs the setup script on every boot, because a new commit is deployed by rebooting. */
+const runOnEveryBootConfig = `#cloud-config
 cloud_final_modules:
 - [scripts-user, always]
 `
 
-/** The front-end's port when the shop has a domain. Caddy, the HTTPS reverse proxy, then has the public ports. */
+/** The frontend's port when the shop has a domain. Caddy, the HTTPS reverse proxy, then has the public ports. */
 const portBehindCaddy = 8080
 
-/** The settings and the script `user-data.sh` as a MIME message, which cloud-init can read. */
+/**
+ * Returns the settings and `user-data.sh` as a MIME message for cloud-init. The code is minified, because EC2 accepts
+ * at most 16 KB of user data.
+ */
 export function renderUserData(settings: StackSettings, signalUrl: string): string {
   const variables = {
     REPOSITORY: settings.repository,
@@ -24,25 +28,67 @@ export function renderUserData(settings: StackSettings, signalUrl: string): stri
     REPLICAS: settings.replicas,
     RESTOCK: settings.restock ?? '',
     DATABASE: settings.database ?? '',
-    OWNERS_TOKEN: settings.adminToken ?? '',
+    ADMIN_TOKEN: settings.adminToken ?? '',
     SIGNAL_URL: signalUrl,
   }
 
-  const assign = (word: string, values: object): string[] =>
-    Object.entries(values).map(([name, value]) => `${word} ${name}='${String(value).replaceAll("'", `'\\''`)}'`)
-  const assignments = [...assign('readonly', variables), ...assign('export', settings.variables)]
+  const script = [
+    '#!/bin/bash',
+    ...formatAssignments('readonly', variables),
+    ...formatAssignments('export', settings.variables),
+    ...renderPythonPrograms(),
+    minifyShell(readSource('user-data.sh')),
+  ].join('\n')
 
-  // The script's comments are left out, because EC2 accepts at most 16 KB.
-  const script = readFileSync(new URL('user-data.sh', import.meta.url), 'utf8').replaceAll(
-    /^ *# (?!shellcheck).*\n/gm,
-    '',
-  )
   const message = new MultipartUserData()
-  const parts = { 'cloud-config': everyBoot, 'x-shellscript': ['#!/bin/bash', ...assignments, script].join('\n') }
-
-  for (const [type, body] of Object.entries(parts)) {
-    message.addPart(MultipartBody.fromRawBody({ contentType: `text/${type}; charset="utf-8"`, body }))
-  }
-
+  message.addPart(createTextPart('cloud-config', runOnEveryBootConfig))
+  message.addPart(createTextPart('x-shellscript', script))
   return message.render()
+}
+
+/** Returns shell assignments that hold the Python programs, which `user-data.sh` runs with `python3 -c`. */
+export function renderPythonPrograms(): string[] {
+  return formatAssignments('readonly', {
+    IS_BLANK_DISK_PY: packPython(readSource('user-data/is_blank_disk.py')),
+    GET_PARAMETER_PY: packPython(readSource('user-data/get_parameter.py')),
+    FORMAT_SIGNAL_PY: packPython(readSource('user-data/format_signal.py')),
+  })
+}
+
+/** Compresses a program into a line of Python that unpacks and runs it. */
+function packPython(source: string): string {
+  const packed = deflateSync(minifyPython(source)).toString('base64')
+  return `import base64,zlib;exec(zlib.decompress(base64.b64decode("${packed}")))`
+}
+
+/**
+ * Removes docstrings, comment lines and blank lines, and indents with one space per level. The programs must use triple
+ * quotes only for docstrings.
+ */
+export function minifyPython(source: string): string {
+  return source
+    .replaceAll(/^ *""".*?"""\n/gms, '')
+    .replaceAll(/^ *(#.*)?\n/gm, '')
+    .replaceAll(/^( {4})+/gm, indentation => ' '.repeat(indentation.length / 4))
+}
+
+/** Removes comment lines (except shellcheck's directives), blank lines and indentation. */
+export function minifyShell(source: string): string {
+  return source.replaceAll(/^ *(#(?! shellcheck).*)?\n/gm, '').replaceAll(/^ +/gm, '')
+}
+
+function formatAssignments(keyword: 'readonly' | 'export', values: object): string[] {
+  return Object.entries(values).map(([name, value]) => `${keyword} ${name}=${quoteForShell(String(value))}`)
+}
+
+function quoteForShell(text: string): string {
+  return `'${text.replaceAll("'", `'\\''`)}'`
+}
+
+function createTextPart(subtype: string, body: string): MultipartBody {
+  return MultipartBody.fromRawBody({ contentType: `text/${subtype}; charset="utf-8"`, body })
+}
+
+function readSource(path: string): string {
+  return readFileSync(new URL(path, import.meta.url), 'utf8')
 }

@@ -22,41 +22,41 @@ import {
 if (!hasMoto()) {
   t.pass('deployments', { skip: 'needs moto (python3 -m moto.server)' })
 } else {
-  const folder = mkdtempSync(join(tmpdir(), 'bazaar-aws-'))
-  t.teardown(() => rmSync(folder, { recursive: true, force: true }))
-  const repository = join(folder, 'repository')
+  const tempDir = mkdtempSync(join(tmpdir(), 'bazaar-aws-'))
+  t.teardown(() => rmSync(tempDir, { recursive: true, force: true }))
+  const repository = join(tempDir, 'repository')
 
-  const git = (...words: string[]) => {
+  const git = (...args: string[]) => {
     const author = ['-c', 'user.name=Test', '-c', 'user.email=test@localhost', '-c', 'commit.gpgsign=false']
-    return execFileSync('git', ['-C', repository, ...author, ...words], { encoding: 'utf8' }).trim()
+    return execFileSync('git', ['-C', repository, ...author, ...args], { encoding: 'utf8' }).trim()
   }
 
   execFileSync('git', ['init', '--quiet', repository])
-  const commitOnce = () => git('commit', '--quiet', '--allow-empty', '--message', 'one') || git('rev-parse', 'HEAD')
-  const first = commitOnce()
+  const createCommit = () => git('commit', '--quiet', '--allow-empty', '--message', 'one') || git('rev-parse', 'HEAD')
+  const first = createCommit()
 
-  // The second one reads what the shop of this checkout writes.
-  const entries = 'packages/client/src/log-entry.ts'
-  cpSync(join(repositoryRoot, entries), join(repository, entries))
+  // The second commit can read the log format that this checkout's shop writes.
+  const formatFile = 'packages/client/src/log-entry.ts'
+  cpSync(join(repositoryRoot, formatFile), join(repository, formatFile))
   git('add', '--all')
-  const second = commitOnce()
+  const second = createCommit()
 
-  const aws = await MockAws.start(folder)
+  const aws = await MockAws.start(tempDir)
   t.teardown(() => aws.stop())
-  const clone = new TestRepository(join(folder, 'clone'))
+  const clone = new TestRepository(join(tempDir, 'clone'))
   await clone.create()
 
-  // test/deploy/ec2-instance.test.ts tries a whole build.
+  // test/deploy/ec2-instance.test.ts covers a full build.
   await clone.addBuildOutput()
   const infra = join(clone.directory, 'infra')
   const port = await findFreeLoopbackPort()
   const settings = ['--repository', `file://${repository}`, '--port', String(port)]
   const environment = aws.getEnv()
-  const deploy = (...words: string[]) =>
-    runToCompletion(process.execPath, ['bin/deploy.ts', ...words], infra, environment)
-  const cdk = (...words: string[]) => runToCompletion('node_modules/.bin/cdk', words, infra, environment)
+  const deploy = (...args: string[]) =>
+    runToCompletion(process.execPath, ['bin/deploy.ts', ...args], infra, environment)
+  const cdk = (...args: string[]) => runToCompletion('node_modules/.bin/cdk', args, infra, environment)
 
-  // Change sets are beyond the imitation.
+  // The mock doesn't support change sets.
   const diff = ['diff', '--fail', '--method', 'template']
   const deployNow = ['deploy', '--method', 'direct', '--require-approval', 'never']
   const client = new ec2.EC2Client({
@@ -64,32 +64,32 @@ if (!hasMoto()) {
     endpoint: aws.url,
     credentials: { accessKeyId: 'test', secretAccessKey: 'test' },
   })
-  const live = [{ Name: 'instance-state-name', Values: ['pending', 'running', 'stopped'] }]
+  const liveFilter = [{ Name: 'instance-state-name', Values: ['pending', 'running', 'stopped'] }]
 
-  const instances = async () => {
-    const { Reservations = [] } = await client.send(new ec2.DescribeInstancesCommand({ Filters: live }))
+  const listInstances = async () => {
+    const { Reservations = [] } = await client.send(new ec2.DescribeInstancesCommand({ Filters: liveFilter }))
     return Reservations.flatMap(({ Instances = [] }) => Instances)
   }
 
-  const volumes = async () => (await client.send(new ec2.DescribeVolumesCommand({}))).Volumes ?? []
-  const ok = ({ status, stdout, stderr }: ProcessResult) => (status === 0 ? '' : `${stdout}\n${stderr}`)
+  const listVolumes = async () => (await client.send(new ec2.DescribeVolumesCommand({}))).Volumes ?? []
+  const failureOutput = ({ status, stdout, stderr }: ProcessResult) => (status === 0 ? '' : `${stdout}\n${stderr}`)
 
-  let synthesised: unknown
-  await t.test('in a fresh clone, cdk works after the command of the README, without credentials', async t => {
-    const { AWS_ACCESS_KEY_ID: _, AWS_SECRET_ACCESS_KEY: __, AWS_REGION: ___, ...without } = environment
-    const env = { ...without, npm_config_cache: join(folder, 'npm') }
+  let synthesized: unknown
+  await t.test("in a fresh clone, cdk works without credentials after the README's install command", async t => {
+    const { AWS_ACCESS_KEY_ID: _, AWS_SECRET_ACCESS_KEY: __, AWS_REGION: ___, ...envWithoutCredentials } = environment
+    const env = { ...envWithoutCredentials, npm_config_cache: join(tempDir, 'npm') }
     const [command = ''] =
       /^\S+bazaar install --aws/m.exec(readFileSync(join(repositoryRoot, 'README.md'), 'utf8')) ?? []
     t.not(command, '', 'the README names it')
 
-    const advice = { status: 1, stderr: new RegExp(`are not installed: run ${command} `) }
-    t.match(await runToCompletion('npx', ['cdk', 'synth'], infra, env), advice)
-    t.match(await runToCompletion(process.execPath, ['bin/app.ts'], infra, env), advice)
+    const installHint = { status: 1, stderr: new RegExp(`are not installed: run ${command} `) }
+    t.match(await runToCompletion('npx', ['cdk', 'synth'], infra, env), installHint)
+    t.match(await runToCompletion(process.execPath, ['bin/app.ts'], infra, env), installHint)
 
     if (process.env.BAZAAR_SOAK === '1') {
-      t.equal(ok(await runToCompletion('sh', ['-c', command], clone.directory, environment)), '')
+      t.equal(failureOutput(await runToCompletion('sh', ['-c', command], clone.directory, environment)), '')
     } else {
-      // The command takes a minute, and has already run in this checkout. So the clone takes over what it has installed here.
+      // The command takes a minute and has already run in this checkout, so copy its results.
       copyBuiltRepo(repositoryRoot, clone.directory)
       cpSync(join(repositoryRoot, 'infra/node_modules'), join(infra, 'node_modules'), {
         recursive: true,
@@ -98,52 +98,57 @@ if (!hasMoto()) {
     }
 
     const context = { commit: first, repository: `file://${repository}`, port, ami: mockImageId }
-    const words = Object.entries(context).flatMap(([key, value]) => ['-c', `${key}=${value}`])
-    t.equal(ok(await runToCompletion('npx', ['cdk', 'synth', '--quiet', '--output', folder, ...words], infra, env)), '')
-    synthesised = JSON.parse(readFileSync(join(folder, 'Bazaar.template.json'), 'utf8'))
+    const args = Object.entries(context).flatMap(([key, value]) => ['-c', `${key}=${value}`])
+    t.equal(
+      failureOutput(
+        await runToCompletion('npx', ['cdk', 'synth', '--quiet', '--output', tempDir, ...args], infra, env),
+      ),
+      '',
+    )
+    synthesized = JSON.parse(readFileSync(join(tempDir, 'Bazaar.template.json'), 'utf8'))
   })
 
-  await t.test('what stands in the way is found before anything is made, with what to do', async t => {
-    const refused = async (pattern: RegExp, ...words: string[]) => {
-      const { status, stderr } = await deploy(...settings, '--commit', first, ...words)
+  await t.test('preflight checks fail before anything is created, and say what to do', async t => {
+    const expectFailure = async (pattern: RegExp, ...args: string[]) => {
+      const { status, stderr } = await deploy(...settings, '--commit', first, ...args)
       t.match({ status, stderr }, { status: 1, stderr: pattern })
     }
 
     await Promise.all([
-      refused(/no key pair lost: it has none/, '--key-pair', 'lost', '--ssh-from', '192.0.2.7/32'),
-      refused(/does not offer t2.giant: try --instance-type/, '--instance-type', 't2.giant'),
-      refused(/commit 0+ cannot be fetched .*is it pushed/, '--commit', '0'.repeat(40)),
+      expectFailure(/no key pair lost: it has none/, '--key-pair', 'lost', '--ssh-from', '192.0.2.7/32'),
+      expectFailure(/does not offer t2.giant: try --instance-type/, '--instance-type', 't2.giant'),
+      expectFailure(/can't fetch commit 0+ from .*Is it pushed/, '--commit', '0'.repeat(40)),
     ])
 
-    const { AWS_ACCESS_KEY_ID: _, ...without } = environment
+    const { AWS_ACCESS_KEY_ID: _, ...envWithoutCredentials } = environment
     const lost = await runToCompletion(
       process.execPath,
       ['bin/deploy.ts', ...settings, '--commit', first],
       infra,
-      without,
+      envWithoutCredentials,
     )
     t.match(lost, { status: 1, stderr: /no credentials .*in a Learner Lab: .*elsewhere: aws configure/ })
-    t.match(await deploy('update', ...settings, first), { status: 1, stderr: /no machine of Bazaar in us-east-1/ })
-    t.same(await instances(), [])
-    t.same(await volumes(), [])
+    t.match(await deploy('update', ...settings, first), { status: 1, stderr: /Bazaar has no instance in us-east-1/ })
+    t.same(await listInstances(), [])
+    t.same(await listVolumes(), [])
   })
 
-  await t.test('bazaar deploy makes one t2.micro with the user-data, and waits for its shop', async t => {
+  await t.test('bazaar deploy creates one t2.micro with the user data, and waits for the shop', async t => {
     const shop = startShop()
     t.teardown(() => stopShop(shop))
     const { status, stdout, stderr } = await deploy(...settings, '--commit', first)
     t.equal(status, 0, stderr)
     t.match(stdout, /ready, with 12 products$/m)
     t.match(stdout, new RegExp(`the shop +http://[0-9.]+:${port}`))
-    t.same(await aws.getTemplate('Bazaar'), synthesised, 'as plain cdk makes it')
+    t.same(await aws.getTemplate('Bazaar'), synthesized, "the template matches plain cdk's")
     t.match(stdout, /^encryption +none: .* --domain shop\.example$/m)
 
-    const [machine, ...others] = await instances()
+    const [instance, ...others] = await listInstances()
     t.same(others, [])
-    t.match(machine, { InstanceType: 't2.micro', ImageId: mockImageId, State: { Name: 'running' } })
+    t.match(instance, { InstanceType: 't2.micro', ImageId: mockImageId, State: { Name: 'running' } })
 
-    const question = { InstanceId: machine?.InstanceId, Attribute: 'userData' } as const
-    const { UserData } = await client.send(new ec2.DescribeInstanceAttributeCommand(question))
+    const request = { InstanceId: instance?.InstanceId, Attribute: 'userData' } as const
+    const { UserData } = await client.send(new ec2.DescribeInstanceAttributeCommand(request))
     const userData = Buffer.from(UserData?.Value ?? '', 'base64').toString('utf8')
     t.match(userData, `readonly COMMIT='${first}'`)
     t.match(userData, '[scripts-user, always]')
@@ -152,55 +157,61 @@ if (!hasMoto()) {
     t.same(Array.from(replicas, ([, role]) => role).sort(), ['follower', 'follower', 'leader'])
   })
 
-  await t.test('by plain cdk as well, nothing differs from what runs, and another commit does', async t => {
+  await t.test('cdk diff shows no changes for the deployed commit, but does for another', async t => {
     const [same, other] = await Promise.all(
-      // Two may not synthesise into one folder at a time.
-      [first, second].map(commit => cdk(...diff, '--context', `commit=${commit}`, '--output', join(folder, commit))),
+      // Two cdk processes can't synthesize into the same directory at once.
+      [first, second].map(commit => cdk(...diff, '--context', `commit=${commit}`, '--output', join(tempDir, commit))),
     )
-    t.equal(ok(same as ProcessResult), '')
+    t.equal(failureOutput(same as ProcessResult), '')
     t.equal(other?.status, 1)
 
-    const known = JSON.parse(readFileSync(join(infra, 'cdk.context.json'), 'utf8'))
-    const remembered = new Set([String(port), `file://${repository}`, mockImageId])
-    t.same(new Set(Object.values(known)), remembered, 'settings and image are remembered')
+    const savedContext = JSON.parse(readFileSync(join(infra, 'cdk.context.json'), 'utf8'))
+    const expectedValues = new Set([String(port), `file://${repository}`, mockImageId])
+    t.same(new Set(Object.values(savedContext)), expectedValues, 'settings and image are remembered')
   })
 
-  await t.test('the console is shown, with what it lacks', async t => {
+  await t.test('logs shows the console output, and notes that it is incomplete', async t => {
     t.match(await deploy('logs'), {
       status: 0,
       stdout: /./,
-      stderr: /^bazaar: of a t2\.micro .* only the minutes after/,
+      stderr: /^bazaar: for a \w+ t2\.micro, .* only the minutes after/,
     })
   })
 
   let snapshot = ''
-  await t.test('a backup is a snapshot of the volume with the orders, and tells the way back', async t => {
+  await t.test('backup snapshots the data volume and prints how to restore it', async t => {
     const { status, stdout, stderr } = await deploy('backup')
     t.equal(status, 0, stderr)
     const { Snapshots = [] } = await client.send(new ec2.DescribeSnapshotsCommand({ OwnerIds: ['self'] }))
-    const [volume] = (await dataVolumes()).slice(1)
-    const made = Snapshots.filter(({ VolumeId }) => VolumeId === volume)
-    t.match(made, [{ State: 'completed' }])
+    const [volume] = (await countDataVolumes()).slice(1)
+    const created = Snapshots.filter(({ VolumeId }) => VolumeId === volume)
+    t.match(created, [{ State: 'completed' }])
 
-    snapshot = made[0]?.SnapshotId ?? ''
+    snapshot = created[0]?.SnapshotId ?? ''
     t.match(stdout, `bazaar deploy restore ${snapshot}`)
-    t.match(await deploy('restore', snapshot), { status: 1, stderr: /has a volume: take it down with bazaar/ })
+    t.match(await deploy('restore', snapshot), { status: 1, stderr: /still exists: run bazaar deploy destroy/ })
   })
 
-  await t.test('a shop with orders on its volume is not given a database', async t => {
-    const refusal = { status: 1, stderr: /has its orders on its volume: .* run bazaar backup and bazaar restore/ }
-    t.match(await deploy('--database', '/bazaar/database', '--commit', first), refusal)
+  await t.test("a shop with orders on its volume can't be switched to a database", async t => {
+    const expectedFailure = {
+      status: 1,
+      stderr: /stores its orders on its volume: .* run bazaar backup and bazaar restore/,
+    }
+    t.match(await deploy('--database', '/bazaar/database', '--commit', first), expectedFailure)
   })
 
-  await t.test('destroy asks, and leaves nothing but the volume with the orders', async t => {
-    t.match(await deploy('destroy'), { status: 1, stderr: /say --yes/ })
+  await t.test('destroy asks for confirmation, and leaves only the data volume', async t => {
+    t.match(await deploy('destroy'), { status: 1, stderr: /rerun with --yes/ })
     const { status, stdout, stderr } = await deploy('destroy', '--yes')
     t.equal(status, 0, stderr)
 
-    const [count, volume] = await dataVolumes()
+    const [count, volume] = await countDataVolumes()
     t.equal(count, 1)
-    t.match(stdout, new RegExp(`${volume} is kept: bazaar deploy --data-volume ${volume} --zone us-east-1`))
-    t.same(await instances(), [])
+    t.match(
+      stdout,
+      new RegExp(`${volume} was kept: reuse it with bazaar deploy --data-volume ${volume} --zone us-east-1`),
+    )
+    t.same(await listInstances(), [])
 
     const { SecurityGroups = [] } = await client.send(new ec2.DescribeSecurityGroupsCommand({}))
     t.same(
@@ -208,43 +219,43 @@ if (!hasMoto()) {
       ['default'],
     )
 
-    const known = readFileSync(join(infra, 'cdk.context.json'), 'utf8')
-    t.notMatch(known, mockImageId, 'the next machine is made of the newest image of its day')
+    const savedContext = readFileSync(join(infra, 'cdk.context.json'), 'utf8')
+    t.notMatch(savedContext, mockImageId, 'the next instance gets the newest image')
   })
 
-  await t.test('restore makes a machine with a volume of the snapshot, and the old one stays', async t => {
-    const [old] = await volumes()
-    t.match(await deploy('restore', 'vol-1'), { status: 2, stderr: /restore needs the id of a snapshot/ })
+  await t.test('restore creates an instance with a volume from the snapshot, and keeps the old volume', async t => {
+    const [old] = await listVolumes()
+    t.match(await deploy('restore', 'vol-1'), { status: 2, stderr: /restore needs a snapshot id/ })
     const shop = startShop()
     t.teardown(() => stopShop(shop))
-    t.equal(ok(await deploy('restore', snapshot, '--commit', first)), '')
-    t.equal((await dataVolumes())[0], 2)
+    t.equal(failureOutput(await deploy('restore', snapshot, '--commit', first)), '')
+    t.equal((await countDataVolumes())[0], 2)
 
-    const found = await volumes()
-    const kept = found.find(({ VolumeId }) => VolumeId === old?.VolumeId)
+    const volumes = await listVolumes()
+    const kept = volumes.find(({ VolumeId }) => VolumeId === old?.VolumeId)
     t.equal(kept?.State, 'available')
 
-    const made = found.find(({ SnapshotId }) => SnapshotId === snapshot)
-    t.match(made, { State: 'in-use', AvailabilityZone: old?.AvailabilityZone, Encrypted: true })
+    const created = volumes.find(({ SnapshotId }) => SnapshotId === snapshot)
+    t.match(created, { State: 'in-use', AvailabilityZone: old?.AvailabilityZone, Encrypted: true })
   })
 
-  await t.test('destroy --with-data deletes the volumes as well, and what was remembered of them', async t => {
-    const memory = join(infra, 'cdk.context.json')
-    const { dataVolume, zone, ...known } = JSON.parse(readFileSync(memory, 'utf8'))
+  await t.test('destroy --with-data also deletes the volumes and their saved settings', async t => {
+    const contextFile = join(infra, 'cdk.context.json')
+    const { dataVolume, zone, ...savedContext } = JSON.parse(readFileSync(contextFile, 'utf8'))
     t.match([dataVolume, zone], [/^vol-/, /^us-east-1/])
-    t.equal(ok(await deploy('destroy', '--yes', '--with-data')), '')
-    t.same(await volumes(), [])
+    t.equal(failureOutput(await deploy('destroy', '--yes', '--with-data')), '')
+    t.same(await listVolumes(), [])
 
-    const kept = Object.entries(known).filter(([key]) => !key.startsWith('ami:'))
-    t.same(JSON.parse(readFileSync(memory, 'utf8')), Object.fromEntries(kept))
+    const kept = Object.entries(savedContext).filter(([key]) => !key.startsWith('ami:'))
+    t.same(JSON.parse(readFileSync(contextFile, 'utf8')), Object.fromEntries(kept))
   })
 
   const soak = { skip: process.env.BAZAAR_SOAK !== '1' && 'needs --soak' }
-  // Last, for the imitation loses sight of a machine that was updated, and cannot destroy it.
-  await t.test('another commit is an update of the same machine and volume', soak, async t => {
-    t.equal(ok(await cdk(...deployNow, '--context', `commit=${first}`)), '')
-    const [before] = await instances()
-    const [, volume] = await dataVolumes()
+  // This comes after the destroy tests, because the mock loses track of an updated instance and can't destroy it.
+  await t.test('deploying another commit updates the same instance and volume', soak, async t => {
+    t.equal(failureOutput(await cdk(...deployNow, '--context', `commit=${first}`)), '')
+    const [before] = await listInstances()
+    const [, volume] = await countDataVolumes()
     const shop = startShop()
     t.teardown(() => stopShop(shop))
 
@@ -252,17 +263,17 @@ if (!hasMoto()) {
     t.equal(status, 0, stderr)
     t.match(stderr, `Bazaar.Commit = ${second}`)
     t.same(
-      (await instances()).map(({ InstanceId }) => InstanceId),
+      (await listInstances()).map(({ InstanceId }) => InstanceId),
       [before?.InstanceId],
     )
-    t.same(await dataVolumes(), [1, volume])
+    t.same(await countDataVolumes(), [1, volume])
 
-    const refusal = { status: 1, stderr: /has a log in format 2, and commit \w+ reads no newer one than 1/ }
-    t.match(await deploy('update', first), refusal, 'there is no way back')
+    const expectedFailure = { status: 1, stderr: /log has format 2, but commit \w+ only reads formats up to 1/ }
+    t.match(await deploy('update', first), expectedFailure, 'the older commit is rejected')
   })
 
   await t.test(
-    'a machine and a volume that were deleted behind CloudFormation are replaced, at the same address',
+    'an instance and volume deleted outside CloudFormation are replaced, at the same IP address',
     soak,
     async t => {
       const ssm = new SSMClient({ region, endpoint: aws.url, credentials: client.config.credentials })
@@ -272,51 +283,56 @@ if (!hasMoto()) {
       t.teardown(() => stopShop(shop))
 
       const stack = ['-c', 'stack=Fire', '-c', `commit=${second}`]
-      const outputsOf = ({ stderr }: ProcessResult) =>
-        Object.fromEntries(Array.from(stderr.matchAll(/^Fire\.(\w+) = (.*)/gm), it => it.slice(1)))
+      const parseOutputs = ({ stderr }: ProcessResult) =>
+        Object.fromEntries(Array.from(stderr.matchAll(/^Fire\.(\w+) = (.*)/gm), item => item.slice(1)))
 
-      const burn = async ({ InstanceId, DataVolumeId }: Record<string, string>) => {
+      const deleteInstanceAndVolume = async ({ InstanceId, DataVolumeId }: Record<string, string>) => {
         await client.send(new ec2.TerminateInstancesCommand({ InstanceIds: [InstanceId ?? ''] }))
         await client.send(new ec2.DeleteVolumeCommand({ VolumeId: DataVolumeId }))
       }
 
-      const lost = outputsOf(await cdk(...deployNow, ...stack, '-c', 'database=/bazaar/database', '-c', 'orders=token'))
-      await burn(lost)
-      t.match(await cdk(...deployNow, ...stack), { status: 1, stderr: /Fire has its orders in the database of / })
+      const lost = parseOutputs(
+        await cdk(...deployNow, ...stack, '-c', 'database=/bazaar/database', '-c', 'orders=token'),
+      )
+      await deleteInstanceAndVolume(lost)
+      t.match(await cdk(...deployNow, ...stack), {
+        status: 1,
+        stderr: /Fire stores its orders in the database named by /,
+      })
 
-      const byCdk = outputsOf(await cdk(...deployNow, ...stack, '-c', 'database=/bazaar/database'))
+      const byCdk = parseOutputs(await cdk(...deployNow, ...stack, '-c', 'database=/bazaar/database'))
       t.match(byCdk, { Url: lost.Url, Generation: '2', Orders: 'token' })
-      await burn(byCdk)
-      const ended = await deploy('--stack', 'Fire', '--database', '/bazaar/database', '--commit', second)
-      t.equal(ok(ended), '')
-      t.match(ended.stdout, /orders: in db\.example; the volume is gone/)
-      t.notMatch(ended.stdout + ended.stderr + JSON.stringify(await aws.getTemplate('Fire')), 'sesame')
+      await deleteInstanceAndVolume(byCdk)
+      const result = await deploy('--stack', 'Fire', '--database', '/bazaar/database', '--commit', second)
+      t.equal(failureOutput(result), '')
+      t.match(result.stdout, /orders: in db\.example; the volume is gone/)
+      t.notMatch(result.stdout + result.stderr + JSON.stringify(await aws.getTemplate('Fire')), 'sesame')
 
-      const { InstanceId, DataVolumeId, Url } = outputsOf(ended)
+      const { InstanceId, DataVolumeId, Url } = parseOutputs(result)
       t.equal(Url, lost.Url)
       t.ok(
-        (await instances()).some(it => it.InstanceId === InstanceId),
-        'a new machine runs',
+        (await listInstances()).some(item => item.InstanceId === InstanceId),
+        'a new instance is running',
       )
       t.match(
-        (await volumes()).find(({ VolumeId }) => VolumeId === DataVolumeId),
+        (await listVolumes()).find(({ VolumeId }) => VolumeId === DataVolumeId),
         { State: 'in-use' },
       )
     },
   )
 
-  /** How many volumes with orders there are, and the first one's id. */
-  async function dataVolumes(): Promise<[number, string | undefined]> {
-    const found = (await volumes()).filter(({ Tags = [] }) => Tags.some(({ Key }) => Key === 'bazaar:stack'))
-    return [found.length, found[0]?.VolumeId]
+  /** Returns the number of data volumes, and the first one's id. */
+  async function countDataVolumes(): Promise<[number, string | undefined]> {
+    const volumes = (await listVolumes()).filter(({ Tags = [] }) => Tags.some(({ Key }) => Key === 'bazaar:stack'))
+    return [volumes.length, volumes[0]?.VolumeId]
   }
 
-  /** The imitation gives out addresses of loopback: a shop on this machine answers on any of them. */
+  /** The mock assigns loopback addresses, so a local shop responds on any of them. */
   function startShop(): ChildProcess {
-    const words = ['up', '--host', '0.0.0.0', '--port', String(port), '--data', join(folder, 'data')]
+    const args = ['up', '--host', '0.0.0.0', '--port', String(port), '--data', join(tempDir, 'data')]
     return spawnTiedToParent(
       process.execPath,
-      [join(repositoryRoot, 'packages/cli/dist/main.js'), ...words],
+      [join(repositoryRoot, 'packages/cli/dist/main.js'), ...args],
       process.env,
     )
   }

@@ -12,7 +12,7 @@ export const mockImageId = 'ami-0123456789abcdef0'
 const registry = spawnSync('npm', ['config', 'get', 'registry'], { encoding: 'utf8' }).stdout.trim()
 const startTimeoutMs = 30_000
 
-/** The images that the imitation of AWS has: one Ubuntu as Canonical describes it. */
+/** The mock's only image: an Ubuntu release, as Canonical describes it. */
 const images = [
   {
     ami_id: mockImageId,
@@ -24,7 +24,7 @@ const images = [
   },
 ]
 
-/** What a program wrote and how it ended. */
+/** A program's exit status and output. */
 export interface ProcessResult {
   status: number
   stdout: string
@@ -35,7 +35,7 @@ export function hasMoto(): boolean {
   return spawnSync('python3', ['-c', 'import moto.server, flask'], { stdio: 'ignore' }).status === 0
 }
 
-/** AWS as moto imitates it, on a loopback port; it knows nothing at first. */
+/** A mock of AWS (moto) on a loopback port. It starts without any resources. */
 export class MockAws {
   readonly #server: ChildProcess
   readonly url: string
@@ -45,9 +45,9 @@ export class MockAws {
     this.url = url
   }
 
-  /** @param folder where it may keep a file */
-  static async start(folder: string): Promise<MockAws> {
-    const imagesFile = join(folder, 'images.json')
+  /** @param directory where the mock may store files */
+  static async start(directory: string): Promise<MockAws> {
+    const imagesFile = join(directory, 'images.json')
     writeFileSync(imagesFile, JSON.stringify(images))
     const port = await findFreeLoopbackPort()
     const env = { ...process.env, MOTO_AMIS_PATH: imagesFile }
@@ -56,23 +56,23 @@ export class MockAws {
     const deadline = performance.now() + startTimeoutMs
 
     while (!(await fetch(`${aws.url}/moto-api/data.json`).catch(() => null))?.ok) {
-      if (performance.now() > deadline) throw new Error(`moto does not answer on ${aws.url}`)
+      if (performance.now() > deadline) throw new Error(`moto is not responding on ${aws.url}`)
       await sleep(100)
     }
 
     return aws
   }
 
-  /** The environment of someone who has credentials for it. */
+  /** Returns an environment with credentials for the mock. */
   getEnv(): NodeJS.ProcessEnv {
     return {
       PATH: [join(repositoryRoot, 'node_modules/.bin'), process.env.PATH].join(delimiter),
       HOME: process.env.HOME,
       TMPDIR: process.env.TMPDIR,
       NODE_COMPILE_CACHE: process.env.NODE_COMPILE_CACHE,
-      // Each command would ask npm for it.
+      // Otherwise, each command would run npm to look it up.
       npm_config_registry: registry,
-      // It takes three quarters of what a synthesis does, and template.test.ts has it done.
+      // Validation takes three quarters of the synthesis time, and template.test.ts covers it.
       CDK_VALIDATION: 'false',
       AWS_ENDPOINT_URL: this.url,
       AWS_REGION: region,
@@ -81,7 +81,7 @@ export class MockAws {
     }
   }
 
-  /** The template that a stack was made of. */
+  /** Returns the template that a stack was created from. */
   async getTemplate(stack: string): Promise<unknown> {
     const script = `import boto3, json, yaml
 template = boto3.client("cloudformation", "${region}").get_template(StackName="${stack}")["TemplateBody"]
@@ -96,14 +96,14 @@ print(json.dumps(yaml.safe_load(template) if isinstance(template, str) else temp
   }
 }
 
-/** Starts a program that ends with this one, even when this one is killed, where the system can do that. */
+/** Starts a program that exits with this process, even if this process is killed (Linux only). */
 export function spawnTiedToParent(program: string, args: readonly string[], env: NodeJS.ProcessEnv): ChildProcess {
-  const tie = process.platform === 'linux' ? ['setpriv', '--pdeathsig', 'TERM', '--'] : []
-  const [first = program, ...rest] = [...tie, program, ...args]
-  return spawn(first, rest, { env, stdio: 'ignore' })
+  const wrapper = process.platform === 'linux' ? ['setpriv', '--pdeathsig', 'TERM', '--'] : []
+  const [command = program, ...rest] = [...wrapper, program, ...args]
+  return spawn(command, rest, { env, stdio: 'ignore' })
 }
 
-/** Runs a program to its end, however it ends. */
+/** Runs a program until it exits. Resolves even if it fails. */
 export function runToCompletion(
   program: string,
   args: readonly string[],

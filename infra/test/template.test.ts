@@ -11,14 +11,15 @@ import { BazaarStack } from '../lib/bazaar-stack.ts'
 import { parseDeployOptions } from '../lib/deploy/options.ts'
 import { toPublicRepositoryUrl } from '../lib/git-checkout.ts'
 import { type ContextKey, parseStackSettings, type StackSettings } from '../lib/settings.ts'
+import { renderUserData } from '../lib/user-data.ts'
 import { repositoryRoot } from './mock-aws.ts'
 
-/** What CloudFormation takes inline, and what EC2 takes as user-data, in bytes. */
-const templateBytesMax = 50 * 1024
-const userDataBytesMax = 16 * 1024
+/** The size limits for an inline CloudFormation template and for EC2 user data. */
+const maxTemplateBytes = 50 * 1024
+const maxUserDataBytes = 16 * 1024
 
-const folder = mkdtempSync(join(tmpdir(), 'bazaar-synth-'))
-t.teardown(() => rmSync(folder, { recursive: true }))
+const tempDir = mkdtempSync(join(tmpdir(), 'bazaar-synth-'))
+t.teardown(() => rmSync(tempDir, { recursive: true }))
 
 type Context = Partial<Record<ContextKey, string>>
 
@@ -36,58 +37,58 @@ interface Template {
   Outputs: Record<string, { Value: unknown }>
 }
 
-const basis: Context = {
+const baseContext: Context = {
   repository: 'https://example.com/bazaar.git',
   commit: 'a'.repeat(40),
   ami: 'ami-0123456789abcdef0',
 }
 
-function settingsOf(context: Context) {
+function buildSettings(context: Context) {
   const registry = 'https://packages.example'
   const repositories = { repository: null, privateRepository: null }
-  const nowhere = { account: undefined, region: undefined, ...repositories, commit: null, registry }
-  return parseStackSettings(key => ({ ...basis, ...context })[key as ContextKey], nowhere)
+  const defaults = { account: undefined, region: undefined, ...repositories, commit: null, registry }
+  return parseStackSettings(key => ({ ...baseContext, ...context })[key as ContextKey], defaults)
 }
 
-/** Whatever the CDK itself finds wrong with the template is an error, as in `cdk.json`. */
-function newApp(): App {
+/** Creates an app that treats the CDK's validation findings as errors, as `cdk.json` does. */
+function createApp(): App {
   const context = { '@aws-cdk/core:validateAgainstDefaultRules': true }
-  return new App({ analyticsReporting: false, context, outdir: mkdtempSync(join(folder, 'out-')) })
+  return new App({ analyticsReporting: false, context, outdir: mkdtempSync(join(tempDir, 'out-')) })
 }
 
-function stackOf(context: Context = {}): BazaarStack {
-  return new BazaarStack(newApp(), settingsOf(context))
+function createStack(context: Context = {}): BazaarStack {
+  return new BazaarStack(createApp(), buildSettings(context))
 }
 
-/** The templates made so far, by their settings. Making and validating one takes a third of a second. */
-const templates = new Map<string, Template>()
+/** Templates are cached by their settings, because synthesizing and validating one takes a third of a second. */
+const templateCache = new Map<string, Template>()
 
-function templateOf(context: Context = {}, found: Partial<StackSettings> = {}): Template {
-  const key = JSON.stringify([context, found])
-  const template = templates.get(key) ?? synthesise(context, found)
-  templates.set(key, template)
+function getTemplate(context: Context = {}, overrides: Partial<StackSettings> = {}): Template {
+  const key = JSON.stringify([context, overrides])
+  const template = templateCache.get(key) ?? synthesize(context, overrides)
+  templateCache.set(key, template)
   return template
 }
 
-function synthesise(context: Context, found: Partial<StackSettings>): Template {
-  const app = newApp()
-  const { stackName } = new BazaarStack(app, { ...settingsOf(context), ...found })
+function synthesize(context: Context, overrides: Partial<StackSettings>): Template {
+  const app = createApp()
+  const { stackName } = new BazaarStack(app, { ...buildSettings(context), ...overrides })
   return app.synth().getStackByName(stackName).template as Template
 }
 
-function only(template: Template, type: string): Resource {
-  const found = Object.values(template.Resources).filter(({ Type }) => Type === type)
-  assert.equal(found.length, 1, type)
-  return found[0] as Resource
+function getOnlyResource(template: Template, type: string): Resource {
+  const resources = Object.values(template.Resources).filter(({ Type }) => Type === type)
+  assert.equal(resources.length, 1, type)
+  return resources[0] as Resource
 }
 
-function idOf(template: Template, type: string): string {
+function getLogicalId(template: Template, type: string): string {
   return Object.keys(template.Resources).find(id => template.Resources[id]?.Type === type) ?? ''
 }
 
-/** The user-data as EC2 has it, with `signal` for the address that CloudFormation makes up. */
-function userDataOf(template: Template): string {
-  const { UserData } = only(template, 'AWS::EC2::Instance').Properties
+/** Returns the user data as EC2 gets it, with `signal` in place of the URL that CloudFormation generates. */
+function getUserData(template: Template): string {
+  const { UserData } = getOnlyResource(template, 'AWS::EC2::Instance').Properties
   const [separator, parts] = (UserData as { 'Fn::Base64': { 'Fn::Join': [string, unknown[]] } })['Fn::Base64'][
     'Fn::Join'
   ]
@@ -96,8 +97,8 @@ function userDataOf(template: Template): string {
 }
 
 t.test('the stack needs no role, no bucket and no bootstrap', async t => {
-  const app = newApp()
-  const { stackName } = new BazaarStack(app, settingsOf({ instanceProfile: 'LabInstanceProfile' }))
+  const app = createApp()
+  const { stackName } = new BazaarStack(app, buildSettings({ instanceProfile: 'LabInstanceProfile' }))
   const artifact = app.synth().getStackByName(stackName)
   const template = artifact.template as Template
   const types = Object.values(template.Resources).map(({ Type }) => Type)
@@ -108,7 +109,7 @@ t.test('the stack needs no role, no bucket and no bootstrap', async t => {
   t.same(artifact.assets, [])
   t.equal(artifact.assumeRoleArn, undefined)
   t.equal(template.Parameters, undefined)
-  t.ok(Buffer.byteLength(JSON.stringify(template, null, 1)) < templateBytesMax)
+  t.ok(Buffer.byteLength(JSON.stringify(template, null, 1)) < maxTemplateBytes)
   t.same(types.sort(), [
     'AWS::CloudFormation::WaitCondition',
     'AWS::CloudFormation::WaitConditionHandle',
@@ -120,84 +121,85 @@ t.test('the stack needs no role, no bucket and no bootstrap', async t => {
   ])
 })
 
-t.test(
-  'the machine is a t2.micro that takes session tokens only, with an encrypted disk and an address that stays',
-  async t => {
-    const template = templateOf()
-    t.match(only(template, 'AWS::EC2::Instance').Properties, {
-      InstanceType: 't2.micro',
-      ImageId: basis.ami,
-      CreditSpecification: { CPUCredits: 'standard' },
-      MetadataOptions: { HttpEndpoint: 'enabled', HttpTokens: 'required', HttpPutResponseHopLimit: 1 },
-      BlockDeviceMappings: [{ Ebs: { VolumeType: 'gp3', Encrypted: true, DeleteOnTermination: true } }],
-      KeyName: undefined,
-      IamInstanceProfile: undefined,
-    })
+t.test('the instance is a t2.micro that requires IMDSv2, with an encrypted disk and a fixed IP address', async t => {
+  const template = getTemplate()
+  t.match(getOnlyResource(template, 'AWS::EC2::Instance').Properties, {
+    InstanceType: 't2.micro',
+    ImageId: baseContext.ami,
+    CreditSpecification: { CPUCredits: 'standard' },
+    MetadataOptions: { HttpEndpoint: 'enabled', HttpTokens: 'required', HttpPutResponseHopLimit: 1 },
+    BlockDeviceMappings: [{ Ebs: { VolumeType: 'gp3', Encrypted: true, DeleteOnTermination: true } }],
+    KeyName: undefined,
+    IamInstanceProfile: undefined,
+  })
 
-    const instance = { Ref: idOf(template, 'AWS::EC2::Instance') }
-    t.same(only(template, 'AWS::EC2::EIP').Properties.InstanceId, instance)
-  },
-)
+  const instance = { Ref: getLogicalId(template, 'AWS::EC2::Instance') }
+  t.same(getOnlyResource(template, 'AWS::EC2::EIP').Properties.InstanceId, instance)
+})
 
-t.test('only types that have CPU credits are told what to do with them', async t => {
+t.test('only burstable instance types get a credit specification', async t => {
   const credits = (instanceType: string) =>
-    only(templateOf({ instanceType }), 'AWS::EC2::Instance').Properties.CreditSpecification
+    getOnlyResource(getTemplate({ instanceType }), 'AWS::EC2::Instance').Properties.CreditSpecification
   for (const type of ['t2.micro', 't3.small', 't3a.nano']) t.same(credits(type), { CPUCredits: 'standard' }, type)
   for (const type of ['m5.large', 'c7i-flex.large']) t.equal(credits(type), undefined, type)
 })
 
-t.test('only the public port is open, and ssh to those it was asked for', async t => {
+t.test('only the public ports are open, plus SSH for the configured addresses', async t => {
   const ingress = (context: Context) =>
-    only(templateOf(context), 'AWS::EC2::SecurityGroup').Properties.SecurityGroupIngress
+    getOnlyResource(getTemplate(context), 'AWS::EC2::SecurityGroup').Properties.SecurityGroupIngress
   const shop = { IpProtocol: 'tcp', FromPort: 80, ToPort: 80, CidrIp: '0.0.0.0/0', Description: 'The shop' }
   t.same(ingress({}), [shop])
   t.same(ingress({ port: '8080' }), [{ ...shop, FromPort: 8080, ToPort: 8080 }])
 
-  const ssh = { IpProtocol: 'tcp', FromPort: 22, ToPort: 22, CidrIp: '192.0.2.7/32', Description: 'ssh for its owner' }
+  const ssh = { IpProtocol: 'tcp', FromPort: 22, ToPort: 22, CidrIp: '192.0.2.7/32', Description: 'SSH for the owner' }
   const encrypted = { ...shop, FromPort: 443, ToPort: 443, Description: 'The shop, with HTTPS' }
   t.same(ingress({ domain: 'shop.example' }), [shop, encrypted])
 
-  const asked = { keyPair: 'vockey', sshFrom: '192.0.2.7/32' }
-  t.same(ingress(asked), [shop, ssh])
-  t.equal(only(templateOf(asked), 'AWS::EC2::Instance').Properties.KeyName, 'vockey')
+  const context = { keyPair: 'vockey', sshFrom: '192.0.2.7/32' }
+  t.same(ingress(context), [shop, ssh])
+  t.equal(getOnlyResource(getTemplate(context), 'AWS::EC2::Instance').Properties.KeyName, 'vockey')
 })
 
-t.test('the volume with the orders outlives machine and stack, and can be taken over', async t => {
-  const kept = { DeletionPolicy: 'RetainExceptOnCreate', UpdateReplacePolicy: 'Retain' }
-  const template = templateOf()
-  const instance = idOf(template, 'AWS::EC2::Instance')
+t.test('the data volume outlives the instance and the stack, and can be reused', async t => {
+  const retained = { DeletionPolicy: 'RetainExceptOnCreate', UpdateReplacePolicy: 'Retain' }
+  const template = getTemplate()
+  const instance = getLogicalId(template, 'AWS::EC2::Instance')
   const AvailabilityZone = { 'Fn::GetAtt': [instance, 'AvailabilityZone'] }
-  const volume = { ...kept, Properties: { Encrypted: true, VolumeType: 'gp3', AvailabilityZone } }
-  t.match(only(template, 'AWS::EC2::Volume'), volume)
-  t.match(only(template, 'AWS::EC2::VolumeAttachment'), { ...kept, Properties: { Device: '/dev/sdf' } })
+  const volume = { ...retained, Properties: { Encrypted: true, VolumeType: 'gp3', AvailabilityZone } }
+  t.match(getOnlyResource(template, 'AWS::EC2::Volume'), volume)
+  t.match(getOnlyResource(template, 'AWS::EC2::VolumeAttachment'), { ...retained, Properties: { Device: '/dev/sdf' } })
 
-  const other = templateOf({ dataVolume: 'vol-0123456789abcdef0', zone: 'us-east-1b' })
-  t.equal(idOf(other, 'AWS::EC2::Volume'), '')
-  t.equal(only(other, 'AWS::EC2::VolumeAttachment').Properties.VolumeId, 'vol-0123456789abcdef0')
-  t.equal(only(other, 'AWS::EC2::Instance').Properties.AvailabilityZone, 'us-east-1b')
+  const reusing = getTemplate({ dataVolume: 'vol-0123456789abcdef0', zone: 'us-east-1b' })
+  t.equal(getLogicalId(reusing, 'AWS::EC2::Volume'), '')
+  t.equal(getOnlyResource(reusing, 'AWS::EC2::VolumeAttachment').Properties.VolumeId, 'vol-0123456789abcdef0')
+  t.equal(getOnlyResource(reusing, 'AWS::EC2::Instance').Properties.AvailabilityZone, 'us-east-1b')
 })
 
-t.test('every change of the user-data is waited for anew, on the same machine', async t => {
-  const [one, other] = [templateOf(), templateOf({ commit: 'b'.repeat(40) })]
+t.test('a change to the user data creates a new wait condition, but keeps the instance', async t => {
+  const [original, updated] = [getTemplate(), getTemplate({ commit: 'b'.repeat(40) })]
   for (const type of ['AWS::CloudFormation::WaitCondition', 'AWS::CloudFormation::WaitConditionHandle']) {
-    t.not(idOf(one, type), idOf(other, type))
-    t.equal(idOf(one, type), idOf(templateOf({ instanceProfile: 'Other' }), type), 'and of nothing else')
+    t.not(getLogicalId(original, type), getLogicalId(updated, type))
+    t.equal(
+      getLogicalId(original, type),
+      getLogicalId(getTemplate({ instanceProfile: 'Other' }), type),
+      "other changes don't",
+    )
   }
 
   for (const type of ['AWS::EC2::Instance', 'AWS::EC2::Volume', 'AWS::EC2::EIP']) {
-    t.equal(idOf(one, type), idOf(other, type))
+    t.equal(getLogicalId(original, type), getLogicalId(updated, type))
   }
 
-  const { DependsOn = [] } = only(one, 'AWS::CloudFormation::WaitCondition')
+  const { DependsOn = [] } = getOnlyResource(original, 'AWS::CloudFormation::WaitCondition')
   for (const type of ['Instance', 'EIP', 'VolumeAttachment']) {
-    t.ok(DependsOn.includes(idOf(one, `AWS::EC2::${type}`)), type)
+    t.ok(DependsOn.includes(getLogicalId(original, `AWS::EC2::${type}`)), type)
   }
 })
 
-t.test('the user-data fits, runs on every boot, and has the settings in front', async t => {
-  const text = userDataOf(templateOf({ cache: 'off', replicas: '5', domain: 'shop.example', rateLimit: '20' }))
-  t.ok(Buffer.byteLength(text) < userDataBytesMax, `${Buffer.byteLength(text)} bytes`)
-  t.match(text, /^[\n\x20-\x7e]*$/, 'plain ASCII, as its parts declare no encoding')
+t.test('the user data fits, runs on every boot, and starts with the settings', async t => {
+  const text = getUserData(getTemplate({ cache: 'off', replicas: '5', domain: 'shop.example', rateLimit: '20' }))
+  t.ok(Buffer.byteLength(text) < maxUserDataBytes, `${Buffer.byteLength(text)} bytes`)
+  t.match(text, /^[\n\x20-\x7e]*$/, 'plain ASCII, because its parts declare no transfer encoding')
   t.match(text, /cloud_final_modules:\n- \[scripts-user, always\]/)
   t.match(
     text,
@@ -205,119 +207,148 @@ t.test('the user-data fits, runs on every boot, and has the settings in front', 
   )
   t.match(
     text,
-    /readonly PORT='8080'\nreadonly DOMAIN='shop.example'\nreadonly CACHE='0'\nreadonly REPLICAS='5'\nreadonly RESTOCK=''\nreadonly DATABASE=''\nreadonly OWNERS_TOKEN=''\nreadonly SIGNAL_URL='signal'\nexport BAZAAR_RATE_LIMIT='20'\n/,
+    /readonly PORT='8080'\nreadonly DOMAIN='shop.example'\nreadonly CACHE='0'\nreadonly REPLICAS='5'\nreadonly RESTOCK=''\nreadonly DATABASE=''\nreadonly ADMIN_TOKEN=''\nreadonly SIGNAL_URL='signal'\nexport BAZAAR_RATE_LIMIT='20'\n/,
   )
 })
 
-t.test('a machine with a database may read its two parameters and nothing else', async t => {
+t.test('the user data also fits with every setting at a long value', async t => {
+  const parameterName = `/${'p'.repeat(99)}`
+  const settings = buildSettings({
+    repository: `https://example.com/${'r'.repeat(200)}`,
+    registry: `https://example.com/${'r'.repeat(200)}`,
+    domain: [...Array(4).fill('d'.repeat(60)), 'example'].join('.'),
+    cors: Array.from({ length: 8 }, (_, index) => `https://storefront-${index}.shop.example`).join(','),
+    instanceProfile: 'LabInstanceProfile',
+    repositoryKey: parameterName,
+    database: parameterName,
+    adminToken: parameterName,
+    restock: '500ms',
+    orders: 'token',
+    rateLimit: '1000000',
+    currency: 'EUR',
+    stock: '1000000',
+    timeZone: 'America/Argentina/Buenos_Aires',
+  })
+  const signalUrl = `https://example.com/${'s'.repeat(1000)}`
+
+  const bytes = Buffer.byteLength(renderUserData(settings, signalUrl))
+  t.ok(bytes < maxUserDataBytes, `${bytes} bytes`)
+})
+
+t.test('an instance with a database may read its two parameters and nothing else', async t => {
   const context = { database: '/bazaar/database', adminToken: 'token', timeZone: 'Europe/Berlin' }
-  const template = templateOf(context)
-  const { Policies } = only(template, 'AWS::IAM::Role').Properties
+  const template = getTemplate(context)
+  const { Policies } = getOnlyResource(template, 'AWS::IAM::Role').Properties
   const Statement = [{ Action: 'ssm:GetParameter', Resource: { length: 2 } }]
   t.match(Policies, { length: 1, 0: { PolicyDocument: { Statement: { ...Statement, length: 1 } } } })
   t.match(JSON.stringify(Policies), /":parameter\/bazaar\/database".*":parameter\/token"/)
-  t.same(only(template, 'AWS::EC2::Instance').Properties.IamInstanceProfile, {
-    Ref: idOf(template, 'AWS::IAM::InstanceProfile'),
+  t.same(getOnlyResource(template, 'AWS::EC2::Instance').Properties.IamInstanceProfile, {
+    Ref: getLogicalId(template, 'AWS::IAM::InstanceProfile'),
   })
-  t.match(userDataOf(template), /DATABASE='\/bazaar\/database'\n.*\nexport BAZAAR_TIME_ZONE='Europe\/Berlin'\n/s)
-  t.equal(idOf(templateOf({ ...context, instanceProfile: 'LabInstanceProfile' }), 'AWS::IAM::Role'), '')
+  t.match(getUserData(template), /DATABASE='\/bazaar\/database'\n.*\nexport BAZAAR_TIME_ZONE='Europe\/Berlin'\n/s)
+  t.equal(getLogicalId(getTemplate({ ...context, instanceProfile: 'LabInstanceProfile' }), 'AWS::IAM::Role'), '')
 })
 
-t.test(
-  'the successor of a lost machine changes no resource that refers to the lost one, and keeps the address',
-  async t => {
-    const context = { database: '/bazaar/database' }
-    const [lost, next] = [templateOf(context).Resources, templateOf(context, { generation: 2 }).Resources]
-    const common = Object.keys(lost).filter(id => id in next)
-    for (const id of common) t.same(next[id], lost[id], id)
-    t.same(common.map(id => lost[id]?.Type.split('::')[2]).sort(), ['EIP', 'InstanceProfile', 'Role', 'SecurityGroup'])
-  },
-)
+t.test('replacing a lost instance changes no resource that refers to it, and keeps the IP address', async t => {
+  const context = { database: '/bazaar/database' }
+  const [lost, next] = [getTemplate(context).Resources, getTemplate(context, { generation: 2 }).Resources]
+  const common = Object.keys(lost).filter(id => id in next)
+  for (const id of common) t.same(next[id], lost[id], id)
+  t.same(common.map(id => lost[id]?.Type.split('::')[2]).sort(), ['EIP', 'InstanceProfile', 'Role', 'SecurityGroup'])
+})
 
-t.test('without a repository, a deployment is refused, and a template for reading asks for one', async t => {
-  const template = templateOf({ repository: '' })
+t.test('without a repository, the template has a parameter for it, and deploying is rejected', async t => {
+  const template = getTemplate({ repository: '' })
   t.match(template.Parameters, { Repository: { Type: 'String', Default: undefined } })
   t.match(
-    JSON.stringify(only(template, 'AWS::EC2::Instance').Properties.UserData),
+    JSON.stringify(getOnlyResource(template, 'AWS::EC2::Instance').Properties.UserData),
     `REPOSITORY='",{"Ref":"Repository"}`,
   )
 
   const environment = { account: '123456789012', region: 'us-east-1' }
-  const stack = new BazaarStack(newApp(), { ...settingsOf({ repository: '' }), environment })
+  const stack = new BazaarStack(createApp(), { ...buildSettings({ repository: '' }), environment })
   t.equal(Annotations.fromStack(stack).findError('*', Match.stringLikeRegexp('-c repository=')).length, 1)
 })
 
-t.test('the outputs tell where it is, how to get in and how to measure it', async t => {
-  const value = (context: Context, output: string) => JSON.stringify(templateOf(context).Outputs[output]?.Value)
-  const address = idOf(templateOf(), 'AWS::EC2::EIP')
-  t.equal(value({}, 'Url'), JSON.stringify({ 'Fn::Join': ['', ['http://', { Ref: address }]] }))
-  t.equal(value({ port: '8080' }, 'Url'), JSON.stringify({ 'Fn::Join': ['', ['http://', { Ref: address }, ':8080']] }))
-  t.equal(value({ domain: 'shop.example' }, 'Url'), '"https://shop.example"')
-  t.match(value({}, 'Benchmark'), /bazaar bench --url .* --p 0"/, 'look-ups alone, which buy nothing')
-  t.match(value({}, 'Session'), /none was asked for/)
-  t.match(value({ instanceProfile: 'arn:aws:iam::1:instance-profile/Lab' }, 'Session'), /aws ssm start-session/)
-  t.match(value({ keyPair: 'vockey', sshFrom: '192.0.2.7/32' }, 'Session'), /ssh -i labsuser.pem ubuntu@/)
-  t.match(value({ keyPair: 'mine', sshFrom: '192.0.2.7/32' }, 'Session'), /ssh -i mine.pem ubuntu@/)
+t.test('the outputs show the URL, how to log in and how to benchmark', async t => {
+  const getOutput = (context: Context, output: string) => JSON.stringify(getTemplate(context).Outputs[output]?.Value)
+  const address = getLogicalId(getTemplate(), 'AWS::EC2::EIP')
+  t.equal(getOutput({}, 'Url'), JSON.stringify({ 'Fn::Join': ['', ['http://', { Ref: address }]] }))
+  t.equal(
+    getOutput({ port: '8080' }, 'Url'),
+    JSON.stringify({ 'Fn::Join': ['', ['http://', { Ref: address }, ':8080']] }),
+  )
+  t.equal(getOutput({ domain: 'shop.example' }, 'Url'), '"https://shop.example"')
+  t.match(getOutput({}, 'Benchmark'), /bazaar bench --url .* --p 0"/, 'lookups only, so no orders are placed')
+  t.match(getOutput({}, 'Session'), /not configured/)
+  t.match(getOutput({ instanceProfile: 'arn:aws:iam::1:instance-profile/Lab' }, 'Session'), /aws ssm start-session/)
+  t.match(getOutput({ keyPair: 'vockey', sshFrom: '192.0.2.7/32' }, 'Session'), /ssh -i labsuser.pem ubuntu@/)
+  t.match(getOutput({ keyPair: 'mine', sshFrom: '192.0.2.7/32' }, 'Session'), /ssh -i mine.pem ubuntu@/)
 })
 
-t.test('a setting that cannot be is refused by name, rule and value', async t => {
-  const refused = (context: Context, message: string) => t.throws(() => settingsOf(context), { message })
-  refused({ port: '0' }, 'port must not be 0: the machine opens the port that is named')
-  refused({ port: '65536' }, 'port must be an integer 0..65535, got "65536"')
-  refused({ domain: 'https://shop.example' }, 'domain must be a name such as shop.example, got "https://shop.example"')
-  refused(
-    { domain: 'shop.example', port: '8080' },
-    'port must be 80 with a domain, where certificates are asked for, got 8080',
+t.test('the error for an invalid setting names the setting, the rule and the value', async t => {
+  const expectError = (context: Context, message: string) => t.throws(() => buildSettings(context), { message })
+  expectError({ port: '0' }, 'port must not be 0, because the firewall needs a fixed port')
+  expectError({ port: '65536' }, 'port must be an integer 0..65535, got "65536"')
+  expectError(
+    { domain: 'https://shop.example' },
+    'domain must be a name such as shop.example, got "https://shop.example"',
   )
-  refused({ restock: '10' }, 'restock must be off or a time like 500ms, 10s or 2m, at most 24h, got "10"')
-  refused({ orders: 'closed' }, 'orders must be open or token, got "closed"')
-  refused({ rateLimit: '-1' }, 'rateLimit must be off or an integer 1..1000000, got "-1"')
-  refused(
+  expectError(
+    { domain: 'shop.example', port: '8080' },
+    'port must be 80 with a domain, because certificates are issued through it, got 8080',
+  )
+  expectError({ restock: '10' }, 'restock must be off or a time like 500ms, 10s or 2m, at most 24h, got "10"')
+  expectError({ orders: 'closed' }, 'orders must be open or token, got "closed"')
+  expectError({ rateLimit: '-1' }, 'rateLimit must be off or an integer 1..1000000, got "-1"')
+  expectError(
     { timeZone: 'Berlin' },
     'timeZone must be a time zone such as Europe/Berlin, America/New_York or UTC, got "Berlin"',
   )
 
-  const isName =
+  const notANameMessage =
     'database must be the name of a parameter in SSM Parameter Store, such as /bazaar/database, not its value'
-  t.throws(() => settingsOf({ database: 'postgres://shop:secret@db/shop' }), { message: new RegExp(`^${isName}$`) })
+  t.throws(() => buildSettings({ database: 'postgres://shop:secret@db/shop' }), {
+    message: new RegExp(`^${notANameMessage}$`),
+  })
 
-  refused({ replicas: '4' }, 'replicas must be an odd integer 1..9, got "4"')
-  refused({ commit: 'main' }, 'commit must be a full commit id of 40 hex digits, got "main"')
-  const isPublic = 'repository must be a public URL without repositoryKey'
-  refused({ repository: "https://x/'; reboot '" }, `${isPublic}, got "https://x/'; reboot '"`)
-  refused({ repository: 'git@github.com:shop/bazaar' }, `${isPublic}, got "git@github.com:shop/bazaar"`)
+  expectError({ replicas: '4' }, 'replicas must be an odd integer 1..9, got "4"')
+  expectError({ commit: 'main' }, 'commit must be a full commit id of 40 hex digits, got "main"')
+  const notPublicMessage = 'repository must be a public URL unless repositoryKey is set'
+  expectError({ repository: "https://x/'; reboot '" }, `${notPublicMessage}, got "https://x/'; reboot '"`)
+  expectError({ repository: 'git@github.com:shop/bazaar' }, `${notPublicMessage}, got "git@github.com:shop/bazaar"`)
 
-  const needsProfile = 'repositoryKey needs instanceProfile too: without a profile the machine may not read the key'
-  refused({ repositoryKey: '/bazaar/key' }, needsProfile)
-  refused({ keyPair: 'vockey' }, 'ssh needs both keyPair and sshFrom, got only keyPair')
-  refused({ keyPair: 'vockey', sshFrom: '0.0.0.0/0' }, 'sshFrom must be /8 to /32, got 0.0.0.0/0')
-  refused({ zone: 'us-east-1a' }, 'a volume to take over needs both dataVolume and zone, got only zone')
-  t.throws(() => stackOf({ instanceType: 't4g.micro' }), /instanceType must be x86/)
-  t.equal(settingsOf({ instanceProfile: 'arn:aws:iam::1:instance-profile/path/Lab' }).instanceProfile, 'Lab')
+  const needsProfile = "repositoryKey needs instanceProfile too, or the instance can't read the key"
+  expectError({ repositoryKey: '/bazaar/key' }, needsProfile)
+  expectError({ keyPair: 'vockey' }, 'SSH needs both keyPair and sshFrom, got only keyPair')
+  expectError({ keyPair: 'vockey', sshFrom: '0.0.0.0/0' }, 'sshFrom must be /8 to /32, got 0.0.0.0/0')
+  expectError({ zone: 'us-east-1a' }, 'reusing a volume needs both dataVolume and zone, got only zone')
+  t.throws(() => createStack({ instanceType: 't4g.micro' }), /instanceType must be x86/)
+  t.equal(buildSettings({ instanceProfile: 'arn:aws:iam::1:instance-profile/path/Lab' }).instanceProfile, 'Lab')
 })
 
-t.test('the repository is cloned without a key and without a password', async t => {
+t.test('a public repository is cloned without a key or password', async t => {
   t.equal(toPublicRepositoryUrl('git@github.com:shop/bazaar.git'), 'https://github.com/shop/bazaar.git')
   t.equal(toPublicRepositoryUrl('ssh://git@github.com/shop/bazaar.git'), 'https://github.com/shop/bazaar.git')
   t.equal(toPublicRepositoryUrl('https://me:secret@github.com/shop/bazaar'), 'https://github.com/shop/bazaar')
   t.equal(toPublicRepositoryUrl('/srv/bazaar'), null)
 })
 
-t.test('a private repository is cloned from its own address, with the name of its key and no password', async t => {
-  const asked = { repositoryKey: '/bazaar/key', instanceProfile: 'LabInstanceProfile' }
+t.test("a private repository is cloned from its original address, with the key's name and no password", async t => {
+  const context = { repositoryKey: '/bazaar/key', instanceProfile: 'LabInstanceProfile' }
   for (const repository of [
     'git@github.com:shop/bazaar.git',
     'ssh://git@shop.example:2222/bazaar',
     'https://x/y.git',
   ]) {
-    const text = userDataOf(templateOf({ ...asked, repository }))
+    const text = getUserData(getTemplate({ ...context, repository }))
     t.match(text, `readonly REPOSITORY='${repository}'\nreadonly REPOSITORY_KEY='/bazaar/key'\n`)
   }
 
-  t.throws(() => settingsOf({ ...asked, repository: 'https://me:secret@x/y' }), /without a password/)
+  t.throws(() => buildSettings({ ...context, repository: 'https://me:secret@x/y' }), /without a password/)
 })
 
-t.test('words that deploy does not know are refused', async t => {
+t.test('deploy parses its arguments and rejects unknown ones', async t => {
   t.match(parseDeployOptions(['update', 'v2', '--cache', 'off', '--yes']), {
     ...{ command: 'update', commandArgs: ['v2'], context: { cache: 'off' }, yes: true },
   })
@@ -326,38 +357,38 @@ t.test('words that deploy does not know are refused', async t => {
     commandArgs: ['--clients', '9'],
     context: {},
   })
-  t.throws(() => parseDeployOptions(['statsu']), /no command "deploy statsu": it is one of status, logs/)
+  t.throws(() => parseDeployOptions(['statsu']), /unknown command "deploy statsu": use one of status, logs/)
   t.throws(() => parseDeployOptions(['--prot', '80']), /Unknown option '--prot'; it takes --stack/)
   t.throws(() => parseDeployOptions(['logs', '--lines', '0']), /--lines must be an integer 1..10000, got "0"/)
 })
 
-t.test('the machine counts a signal as late before CloudFormation does', async t => {
-  const { Timeout } = only(templateOf(), 'AWS::CloudFormation::WaitCondition').Properties
-  const limit = Number(/\bsignal_limit=(\d+)/.exec(userDataOf(templateOf()))?.[1])
+t.test('the instance treats a signal as late before CloudFormation does', async t => {
+  const { Timeout } = getOnlyResource(getTemplate(), 'AWS::CloudFormation::WaitCondition').Properties
+  const limit = Number(/\bsignal_timeout=(\d+)/.exec(getUserData(getTemplate()))?.[1])
   t.ok(limit <= Number(Timeout) - 60, `${limit} s of ${Timeout}`)
 })
 
-t.test('cdk-nag finds nothing but what is accepted, with its reason', async t => {
-  const stack = stackOf()
+t.test('cdk-nag finds nothing except the documented exceptions', async t => {
+  const stack = createStack()
   NagSuppressions.addStackSuppressions(stack, [
-    { id: 'AwsSolutions-EC23', reason: 'a shop is open to the world, on its one public port' },
-    { id: 'AwsSolutions-EC28', reason: 'detailed monitoring costs more than the machine tells by itself' },
-    { id: 'AwsSolutions-EC29', reason: 'a machine holds nothing: the orders are on a volume that is retained' },
+    { id: 'AwsSolutions-EC23', reason: "a shop's public port is open to everyone" },
+    { id: 'AwsSolutions-EC28', reason: 'detailed monitoring costs extra, and the shop has its own metrics' },
+    { id: 'AwsSolutions-EC29', reason: 'the instance holds no data: the orders are on a retained volume' },
   ])
   Aspects.of(stack).add(new AwsSolutionsChecks())
 
   const annotations = Annotations.fromStack(stack)
-  const found = [
+  const findings = [
     ...annotations.findError('*', Match.anyValue()),
     ...annotations.findWarning('*', Match.stringLikeRegexp('AwsSolutions')),
   ]
   t.same(
-    found.map(({ id, entry }) => `${id}: ${entry.data}`),
+    findings.map(({ id, entry }) => `${id}: ${entry.data}`),
     [],
   )
 })
 
-t.test('cdk synth works with no network and no credentials, and cfn-lint and shellcheck agree with it', async t => {
+t.test('cdk synth works offline without credentials, and its output passes cfn-lint and shellcheck', async t => {
   const env = {
     ...process.env,
     AWS_EC2_METADATA_DISABLED: 'true',
@@ -370,32 +401,32 @@ t.test('cdk synth works with no network and no credentials, and cfn-lint and she
     'synth',
     '--quiet',
     '--output',
-    folder,
+    tempDir,
     '-c',
-    `repository=${basis.repository}`,
+    `repository=${baseContext.repository}`,
   ]
 
   const offline = spawnSync('unshare', ['--net', 'true']).status === 0 ? ['unshare', '--net', '--'] : []
-  const [program = '', ...words] = [...offline, ...synth]
-  const { status, stderr } = spawnSync(program, words, { cwd: join(repositoryRoot, 'infra'), env, encoding: 'utf8' })
+  const [program = '', ...args] = [...offline, ...synth]
+  const { status, stderr } = spawnSync(program, args, { cwd: join(repositoryRoot, 'infra'), env, encoding: 'utf8' })
   t.equal(status, 0, stderr)
 
-  const file = join(folder, 'Bazaar.template.json')
+  const file = join(tempDir, 'Bazaar.template.json')
   const template = JSON.parse(readFileSync(file, 'utf8')) as Template
   t.same(Object.values(template.Parameters ?? {}), [
     { Type: 'AWS::EC2::Image::Id', Description: 'Ubuntu 24.04 for amd64; looked up when there are credentials' },
   ])
 
   lint(t, 'cfn-lint', [file])
-  const script = join(folder, 'user-data.sh')
-  const [, shell = ''] = /\n(#!\/bin\/bash\n[\s\S]*?)\n--\+AWS/.exec(userDataOf(template)) ?? []
+  const script = join(tempDir, 'user-data.sh')
+  const [, shell = ''] = /\n(#!\/bin\/bash\n[\s\S]*?)\n--\+AWS/.exec(getUserData(template)) ?? []
   writeFileSync(script, shell)
   lint(t, 'bash', ['-n', script])
   lint(t, 'shellcheck', [script])
 })
 
-function lint(t: Test, program: string, words: string[]): void {
-  const { error, status, stdout, stderr } = spawnSync(program, words, { encoding: 'utf8' })
+function lint(t: Test, program: string, args: string[]): void {
+  const { error, status, stdout, stderr } = spawnSync(program, args, { encoding: 'utf8' })
   if ((error as NodeJS.ErrnoException | undefined)?.code === 'ENOENT') t.pass(program, { skip: 'not installed' })
   else t.equal(status, 0, `${program}: ${stdout}${stderr}`)
 }

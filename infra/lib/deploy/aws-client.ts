@@ -7,14 +7,17 @@ import { DeployError } from './error.ts'
 export type DeployedInstance = NonNullable<Awaited<ReturnType<AwsClient['findInstance']>>>
 export type DataVolumeInfo = Awaited<ReturnType<AwsClient['listDataVolumes']>>[number]
 
-const isLive: ec2.Filter = { Name: 'instance-state-name', Values: ['pending', 'running', 'stopping', 'stopped'] }
+const notTerminatedFilter: ec2.Filter = {
+  Name: 'instance-state-name',
+  Values: ['pending', 'running', 'stopping', 'stopped'],
+}
 
-/** How long EC2 may take to start a machine or detach a volume. */
-const waitSeconds = 300
+/** How long EC2 may take to start an instance or detach a volume. */
+const maxWaitSeconds = 300
 
 /** The tags that all resources of a stack have. `bazaar deploy` finds the resources by these tags. */
-const tagsOf = (stack: string): ec2.Tag[] => ['Name', 'bazaar:stack'].map(Key => ({ Key, Value: stack }))
-const ofStack = (stack: string): ec2.Filter => ({ Name: 'tag:bazaar:stack', Values: [stack] })
+const buildStackTags = (stack: string): ec2.Tag[] => ['Name', 'bazaar:stack'].map(Key => ({ Key, Value: stack }))
+const buildStackFilter = (stack: string): ec2.Filter => ({ Name: 'tag:bazaar:stack', Values: [stack] })
 
 export class AwsClient {
   readonly client: ec2.EC2Client
@@ -25,16 +28,16 @@ export class AwsClient {
     this.region = region
   }
 
-  /** @param region if undefined, the region comes from the environment or from the profile of the AWS command line */
+  /** @param region if undefined, the region comes from the environment or from the AWS CLI's profile */
   static async forRegion(region: string | undefined): Promise<AwsClient> {
-    // The SDK itself does not read AWS_DEFAULT_REGION, but other AWS tools do.
+    // The SDK itself doesn't read AWS_DEFAULT_REGION, but other AWS tools do.
     const client = new ec2.EC2Client({
       region: region || process.env.AWS_REGION || process.env.AWS_DEFAULT_REGION || undefined,
     })
-    const found = await client.config.region().catch(() => null)
-    if (found === null) throw new DeployError('no region: say --region us-east-1, or set AWS_REGION')
+    const resolvedRegion = await client.config.region().catch(() => null)
+    if (resolvedRegion === null) throw new DeployError('no region: pass --region us-east-1, or set AWS_REGION')
 
-    return new AwsClient(client, found)
+    return new AwsClient(client, resolvedRegion)
   }
 
   async getParameter(Name: string): Promise<string> {
@@ -42,7 +45,7 @@ export class AwsClient {
     const { Parameter } = await client
       .send(new GetParameterCommand({ Name, WithDecryption: true }))
       .catch((error: Error) => {
-        throw new DeployError(`the parameter ${Name} in ${this.region} cannot be read: ${error}`)
+        throw new DeployError(`can't read the parameter ${Name} in ${this.region}: ${error}`)
       })
 
     return Parameter?.Value ?? ''
@@ -51,10 +54,11 @@ export class AwsClient {
   /** Returns the AWS account id, which it reads from the owner field of the default security group. */
   async getAccountId(): Promise<string | undefined> {
     const Filters = [{ Name: 'group-name', Values: ['default'] }]
-    return (await this.client.send(new ec2.DescribeSecurityGroupsCommand({ Filters }))).SecurityGroups?.[0]?.OwnerId
+    const { SecurityGroups = [] } = await this.client.send(new ec2.DescribeSecurityGroupsCommand({ Filters }))
+    return SecurityGroups[0]?.OwnerId
   }
 
-  /** The outputs of the stack's last successful deployment; none if there is no such stack. */
+  /** Returns the outputs of the stack's last successful deployment, or none if the stack doesn't exist. */
   async getStackOutputs(StackName: string): Promise<Record<string, string | undefined>> {
     const client = new CloudFormationClient({ region: this.region, credentials: this.client.config.credentials })
     const { Stacks } = await client.send(new DescribeStacksCommand({ StackName })).catch((error: Error) => {
@@ -62,19 +66,27 @@ export class AwsClient {
       return { Stacks: [] }
     })
 
-    return Object.fromEntries(Stacks?.[0]?.Outputs?.map(({ OutputKey, OutputValue }) => [OutputKey, OutputValue]) ?? [])
+    const outputs = Stacks?.[0]?.Outputs ?? []
+    return Object.fromEntries(outputs.map(({ OutputKey, OutputValue }) => [OutputKey, OutputValue]))
   }
 
-  /** The machine of a stack, or the machine with this id. Null if there is none, or it is deleted. */
+  /** Finds the stack's instance, or the instance with this id. Null if there is none, or it was terminated. */
   async findInstance(stack: string, id?: string) {
-    const Filters = [id === undefined ? ofStack(stack) : { Name: 'instance-id', Values: [id] }, isLive]
+    const Filters = [
+      id === undefined ? buildStackFilter(stack) : { Name: 'instance-id', Values: [id] },
+      notTerminatedFilter,
+    ]
     const { Reservations = [] } = await this.client.send(new ec2.DescribeInstancesCommand({ Filters }))
     const instance = Reservations.flatMap(({ Instances = [] }) => Instances)[0]
     if (instance === undefined) return null
 
-    const tag = (key: string) => instance.Tags?.find(({ Key }) => Key === key)?.Value ?? ''
-    const [address, port, domain] = [await this.#address(instance), tag('bazaar:port'), tag('bazaar:domain')]
-    const httpUrl = address && `http://${address}${port === '80' ? '' : `:${port}`}`
+    const getTag = (key: string) => instance.Tags?.find(({ Key }) => Key === key)?.Value ?? ''
+    const domain = getTag('bazaar:domain')
+    const portSuffix = getTag('bazaar:port') === '80' ? '' : `:${getTag('bazaar:port')}`
+    const address = await this.#getPublicIp(instance)
+    const httpUrl = address && `http://${address}${portSuffix}`
+    const dataDevice = instance.BlockDeviceMappings?.find(({ DeviceName }) => DeviceName === dataDeviceName)
+
     return {
       id: instance.InstanceId ?? '',
       state: instance.State?.Name ?? 'unknown',
@@ -82,19 +94,18 @@ export class AwsClient {
       imageId: instance.ImageId ?? '',
       zone: instance.Placement?.AvailabilityZone ?? '',
       launchTime: instance.LaunchTime ?? null,
-      /** The shop's http URL by IP address, which works before DNS is set up. Null if the machine has no IP address. */
+      /** The shop's HTTP URL by IP address, which works before DNS is set up. Null without an IP address. */
       httpUrl,
       url: domain === '' ? httpUrl : `https://${domain}`,
-      commit: tag('bazaar:commit'),
+      commit: getTag('bazaar:commit'),
       /** The id of the EBS volume that stores the orders. */
-      volume:
-        instance.BlockDeviceMappings?.find(({ DeviceName }) => DeviceName === dataDeviceName)?.Ebs?.VolumeId ?? null,
+      volume: dataDevice?.Ebs?.VolumeId ?? null,
     }
   }
 
   /** Lists the volumes of a stack or, if `ids` is given, the existing volumes with those ids. */
   async listDataVolumes(stack: string, ids?: string[]) {
-    const Filters = [ids === undefined ? ofStack(stack) : { Name: 'volume-id', Values: ids }]
+    const Filters = [ids === undefined ? buildStackFilter(stack) : { Name: 'volume-id', Values: ids }]
     const { Volumes = [] } = await this.client.send(new ec2.DescribeVolumesCommand({ Filters }))
     return Volumes.map(volume => ({
       id: volume.VolumeId ?? '',
@@ -104,9 +115,9 @@ export class AwsClient {
     }))
   }
 
-  /** Starts a snapshot of a volume and returns its id. The snapshot is tagged with the availability zone, for `restore`. */
+  /** Starts a snapshot of a volume and returns its id. It is tagged with the availability zone, for `restore`. */
   async createSnapshot(volume: string, stack: string, zone: string): Promise<string> {
-    const Tags = [...tagsOf(stack), { Key: 'bazaar:zone', Value: zone }]
+    const Tags = [...buildStackTags(stack), { Key: 'bazaar:zone', Value: zone }]
     const TagSpecifications = [{ ResourceType: 'snapshot' as const, Tags }]
     const request = { VolumeId: volume, Description: `Bazaar: the orders of ${stack}`, TagSpecifications }
     const { SnapshotId = '' } = await this.client.send(new ec2.CreateSnapshotCommand(request))
@@ -114,30 +125,31 @@ export class AwsClient {
     return SnapshotId
   }
 
-  /** The state of a snapshot, and the zone of its volume. The zone is null if the snapshot was not made by `createSnapshot`. */
+  /** Returns a snapshot's state and its volume's zone. The zone is null unless `createSnapshot` created it. */
   async describeSnapshot(id: string) {
     const { Snapshots = [] } = await this.client.send(new ec2.DescribeSnapshotsCommand({ SnapshotIds: [id] }))
-    const { State = 'pending', Progress = '', StateMessage = 'EC2 does not say why', Tags = [] } = Snapshots[0] ?? {}
+    const { State = 'pending', Progress = '', StateMessage = 'EC2 gave no reason', Tags = [] } = Snapshots[0] ?? {}
     const zone = Tags.find(({ Key }) => Key === 'bazaar:zone')?.Value ?? null
     return { state: State, progress: Progress, reason: StateMessage, zone }
   }
 
-  /** Makes a volume from a snapshot, with the tags of the stack, and waits until it is available. */
+  /** Creates a volume from a snapshot, with the stack's tags, and waits until it is available. */
   async createVolume(snapshot: string, zone: string, stack: string): Promise<string> {
     const volume = { SnapshotId: snapshot, AvailabilityZone: zone, VolumeType: 'gp3', Encrypted: true } as const
-    const TagSpecifications = [{ ResourceType: 'volume' as const, Tags: tagsOf(stack) }]
+    const TagSpecifications = [{ ResourceType: 'volume' as const, Tags: buildStackTags(stack) }]
     const request = new ec2.CreateVolumeCommand({ ...volume, TagSpecifications })
     const { VolumeId = '' } = await this.client.send(request)
-    await ec2.waitUntilVolumeAvailable({ client: this.client, maxWaitTime: waitSeconds }, { VolumeIds: [VolumeId] })
+    await ec2.waitUntilVolumeAvailable({ client: this.client, maxWaitTime: maxWaitSeconds }, { VolumeIds: [VolumeId] })
 
     return VolumeId
   }
 
-  /** Returns the machine's console output, and whether it is up to date. AWS has live output only for running Nitro instances. */
+  /** Returns the console output, and whether it is current. AWS has live output only for running Nitro instances. */
   async getConsoleOutput({ id, state, type }: DeployedInstance) {
-    const described = new ec2.DescribeInstanceTypesCommand({ InstanceTypes: [type as ec2._InstanceType] })
-    const { InstanceTypes = [] } = state === 'running' ? await this.client.send(described) : {}
+    const describeType = new ec2.DescribeInstanceTypesCommand({ InstanceTypes: [type as ec2._InstanceType] })
+    const { InstanceTypes = [] } = state === 'running' ? await this.client.send(describeType) : {}
     const isLatest = InstanceTypes[0]?.Hypervisor === 'nitro'
+
     const request = isLatest ? { InstanceId: id, Latest: true } : { InstanceId: id }
     const { Output = '' } = await this.client.send(new ec2.GetConsoleOutputCommand(request))
 
@@ -147,16 +159,16 @@ export class AwsClient {
   async startInstance(instanceId: string): Promise<void> {
     const InstanceIds = [instanceId]
     await this.client.send(new ec2.StartInstancesCommand({ InstanceIds }))
-    await ec2.waitUntilInstanceRunning({ client: this.client, maxWaitTime: waitSeconds }, { InstanceIds })
+    await ec2.waitUntilInstanceRunning({ client: this.client, maxWaitTime: maxWaitSeconds }, { InstanceIds })
   }
 
   async deleteVolume(id: string): Promise<void> {
-    await ec2.waitUntilVolumeAvailable({ client: this.client, maxWaitTime: waitSeconds }, { VolumeIds: [id] })
+    await ec2.waitUntilVolumeAvailable({ client: this.client, maxWaitTime: maxWaitSeconds }, { VolumeIds: [id] })
     await this.client.send(new ec2.DeleteVolumeCommand({ VolumeId: id }))
   }
 
-  /** Returns the machine's public IP address. For a stopped machine, EC2 omits it, so the Elastic IP is looked up instead. */
-  async #address({ InstanceId = '', PublicIpAddress }: ec2.Instance): Promise<string | null> {
+  /** Returns the public IP address. EC2 omits it for a stopped instance, so the Elastic IP is looked up instead. */
+  async #getPublicIp({ InstanceId = '', PublicIpAddress }: ec2.Instance): Promise<string | null> {
     if (PublicIpAddress !== undefined) return PublicIpAddress
     const Filters = [{ Name: 'instance-id', Values: [InstanceId] }]
     const { Addresses = [] } = await this.client.send(new ec2.DescribeAddressesCommand({ Filters }))

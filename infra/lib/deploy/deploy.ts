@@ -8,104 +8,127 @@ import { cachedImageKeyPattern, type Deployment, requireInstance, saveCdkContext
 import { formatRetainedVolumeNotice } from './destroy.ts'
 import { accessChecks, environmentChecks, runPreflightChecks } from './preflight.ts'
 
-/** How long the shop may take to accept orders after CloudFormation has finished. Matches `opening_limit` in user-data.sh. */
-const openingLimit = '180s'
+/** How long the shop may take to be ready after CloudFormation finishes. Matches `ready_timeout` in user-data.sh. */
+const readyTimeout = '180s'
 
 /** Deploys the commit to the stack's EC2 instance, which is created if there is none. Returns the exit status. */
-export async function deploy(given: Deployment, wanted: 'any' | 'existing', ask: typeof promptUser): Promise<number> {
-  const { aws } = given
-  console.log(`checking before ${given.settings.commit.slice(0, 12)} is deployed as ${given.settings.stackName}`)
-  await runPreflightChecks(accessChecks, { aws, settings: given.settings, instance: null })
-  const machine =
-    wanted === 'existing' ? await requireInstance(given) : await aws.findInstance(given.settings.stackName)
-  const deployment = await withType(given, machine, ask)
-  const { settings } = deployment
-  await runPreflightChecks(environmentChecks, { aws, settings, instance: machine })
+export async function deploy(
+  requested: Deployment,
+  target: 'any' | 'existing',
+  prompt: typeof promptUser,
+): Promise<number> {
+  const { aws } = requested
+  console.log(
+    `running checks before deploying ${requested.settings.commit.slice(0, 12)} as ${requested.settings.stackName}`,
+  )
+  await runPreflightChecks(accessChecks, { aws, settings: requested.settings, instance: null })
 
-  // AWS's accounts for students (Learner Lab) stop the machine after each session. But a deployment needs a running machine.
-  if (machine?.state === 'stopped') {
-    console.log(`${machine.id} is stopped; starting it`)
-    await aws.startInstance(machine.id)
+  const instance =
+    target === 'existing' ? await requireInstance(requested) : await aws.findInstance(requested.settings.stackName)
+  const deployment = await resolveInstanceType(requested, instance, prompt)
+  const { settings } = deployment
+  await runPreflightChecks(environmentChecks, { aws, settings, instance: instance })
+
+  // AWS student accounts (Learner Lab) stop the instance after each session, but a deployment needs it running.
+  if (instance?.state === 'stopped') {
+    console.log(`${instance.id} is stopped; starting it`)
+    await aws.startInstance(instance.id)
   }
 
-  saveCdkContext(deployment.context, ...(machine === null ? [cachedImageKeyPattern] : []))
-  console.log('deploying; the machine is done when its shop is open, which takes it five to ten minutes the first time')
-  const { commit, repository } = settings
+  await deployStack(deployment, instance)
 
-  // An existing machine keeps its Ubuntu image (AMI), because CloudFormation would replace the machine if the image changed.
-  const image = machine === null ? {} : { ami: machine.imageId }
-  const context = { ...deployment.context, commit, repository, ...image }
-  const command = ['deploy', '--method', 'direct', '--require-approval', 'never', '--progress', 'events']
-  await runCdk(aws.region, context, command).catch(async error => {
-    const volumes = await aws.listDataVolumes(settings.stackName)
-    for (const volume of volumes) {
-      if (volume.state === 'available') console.log(formatRetainedVolumeNotice(volume))
-    }
-
-    throw error
-  })
-
-  const {
-    Url: url = '',
-    PlainUrl: plainUrl = '',
-    Session: session = '',
-  } = await aws.getStackOutputs(settings.stackName)
-  const status = await runBazaar('deploy', 'check', '--url', plainUrl, '--wait', openingLimit)
-  console.log(`\nthe shop     ${url}\na session    ${session}\nlook-ups     bazaar deploy bench --p 0`)
-  const noDomain = 'none: orders and the admin token can be read on their way; for HTTPS say --domain shop.example'
-  const { domain } = settings
-  console.log(
-    `encryption   ${domain === null ? noDomain : await describeDnsStatus(domain, new URL(plainUrl).hostname)}`,
-  )
+  const outputs = await aws.getStackOutputs(settings.stackName)
+  const status = await runBazaar('deploy', 'check', '--url', outputs.PlainUrl ?? '', '--wait', readyTimeout)
+  await printSummary(settings, outputs)
 
   return status
 }
 
-/** Picks an EC2 instance type if the user gave none: the existing machine's type, or else a default. */
-async function withType(given: Deployment, machine: DeployedInstance | null, ask: typeof promptUser) {
-  const { aws, settings, context } = given
-  if (context.instanceType !== undefined) return given
-  const instanceType = machine?.type ?? (await chooseDefaultInstanceType(settings, aws, ask))
-  if (instanceType === settings.instanceType) return given
+async function deployStack({ aws, settings, context }: Deployment, instance: DeployedInstance | null): Promise<void> {
+  if (instance === null) saveCdkContext(context, cachedImageKeyPattern)
+  else saveCdkContext(context)
+  console.log('deploying; this finishes when the shop is ready, which takes five to ten minutes the first time')
 
-  return { ...given, settings: { ...settings, instanceType }, context: { ...context, instanceType } }
+  // An existing instance keeps its Ubuntu image (AMI), because a different image would make CloudFormation replace it.
+  const image = instance === null ? {} : { ami: instance.imageId }
+  const cdkContext = { ...context, commit: settings.commit, repository: settings.repository, ...image }
+  const command = ['deploy', '--method', 'direct', '--require-approval', 'never', '--progress', 'events']
+  try {
+    await runCdk(aws.region, cdkContext, command)
+  } catch (error) {
+    for (const volume of await aws.listDataVolumes(settings.stackName)) {
+      if (volume.state === 'available') console.log(formatRetainedVolumeNotice(volume))
+    }
+
+    throw error
+  }
 }
 
-const addressesOf = (name: string): Promise<{ address: string }[]> => lookup(name, { all: true, family: 4 })
+async function printSummary({ domain }: StackSettings, outputs: Record<string, string | undefined>): Promise<void> {
+  const { Url = '', PlainUrl = '', Session = '' } = outputs
+  console.log(`\nthe shop     ${Url}`)
+  console.log(`a session    ${Session}`)
+  console.log('lookups      bazaar deploy bench --p 0')
 
-/** Returns a message on whether the domain resolves to the machine's IP address, which the HTTPS certificate requires. */
-export async function describeDnsStatus(domain: string, address: string, resolve = addressesOf): Promise<string> {
-  const found = (await resolve(domain).catch(() => [])).map(({ address }) => address)
-  if (found.includes(address)) return `${domain} leads to ${address}; the first certificate takes a minute`
-  return `${domain} leads to ${found.join(', ') || 'nowhere'}: give it an A record with ${address}; within half an hour after that it has its certificate`
+  const encryption =
+    domain === null
+      ? 'none: orders and the admin token can be read in transit; for HTTPS, pass --domain shop.example'
+      : await describeDnsStatus(domain, new URL(PlainUrl).hostname)
+  console.log(`encryption   ${encryption}`)
 }
 
-/** Returns the default instance type. If the account's free tier lacks that type, offers the user the smallest free one. */
+/** Picks an EC2 instance type if the user didn't: the existing instance's type, or else a default. */
+async function resolveInstanceType(
+  requested: Deployment,
+  instance: DeployedInstance | null,
+  prompt: typeof promptUser,
+) {
+  const { aws, settings, context } = requested
+  if (context.instanceType !== undefined) return requested
+  const instanceType = instance?.type ?? (await chooseDefaultInstanceType(settings, aws, prompt))
+  if (instanceType === settings.instanceType) return requested
+
+  return { ...requested, settings: { ...settings, instanceType }, context: { ...context, instanceType } }
+}
+
+const resolveIPv4 = (name: string): Promise<{ address: string }[]> => lookup(name, { all: true, family: 4 })
+
+/** Describes whether the domain resolves to the instance's IP address, which the HTTPS certificate requires. */
+export async function describeDnsStatus(domain: string, address: string, resolve = resolveIPv4): Promise<string> {
+  const records = await resolve(domain).catch(() => [])
+  const addresses = records.map(record => record.address)
+  if (addresses.includes(address)) return `${domain} resolves to ${address}; the first certificate takes a minute`
+
+  const problem = addresses.length === 0 ? "doesn't resolve" : `resolves to ${addresses.join(', ')}`
+  return `${domain} ${problem}: add an A record for ${address}; the certificate follows within half an hour`
+}
+
+/** Returns the default instance type. If the account's free tier lacks it, offers the smallest free one instead. */
 export async function chooseDefaultInstanceType(
   { instanceType }: StackSettings,
-  cloud: AwsClient,
-  ask: typeof promptUser,
+  aws: AwsClient,
+  prompt: typeof promptUser,
 ): Promise<string> {
-  const free = await freeTypes(cloud)
-  const [smallest] = free
-  if (smallest === undefined || free.includes(instanceType)) return instanceType
+  const freeTierTypes = await listFreeTierTypes(aws)
+  const [smallest] = freeTierTypes
+  if (smallest === undefined || freeTierTypes.includes(instanceType)) return instanceType
 
-  console.log(`  free tier: this account's has ${smallest}, not ${instanceType}, which AWS's free plan refuses`)
-  const answer = await ask(`Deploy on ${smallest} instead? (Y/n) `)
+  console.log(`  free tier: this account's covers ${smallest} but not ${instanceType}, which AWS's free plan rejects`)
+  const answer = await prompt(`Deploy on ${smallest} instead? (Y/n) `)
   if (answer !== null) return /^n/i.test(answer) ? instanceType : smallest
 
-  console.log(`  if the account is on the free plan, say --instance-type ${smallest}`)
+  console.log(`  if the account is on the free plan, pass --instance-type ${smallest}`)
   return instanceType
 }
 
 /** The x86 instance types in the account's free tier, sorted by memory, smallest first. */
-async function freeTypes(cloud: AwsClient): Promise<string[]> {
+async function listFreeTierTypes(aws: AwsClient): Promise<string[]> {
   const Filters = [
     { Name: 'free-tier-eligible', Values: ['true'] },
     { Name: 'processor-info.supported-architecture', Values: ['x86_64'] },
   ]
-  const { InstanceTypes = [] } = await cloud.client.send(new ec2.DescribeInstanceTypesCommand({ Filters }))
-  const memory = ({ MemoryInfo }: ec2.InstanceTypeInfo) => MemoryInfo?.SizeInMiB ?? 0
+  const { InstanceTypes = [] } = await aws.client.send(new ec2.DescribeInstanceTypesCommand({ Filters }))
+  const getMemoryMiB = ({ MemoryInfo }: ec2.InstanceTypeInfo) => MemoryInfo?.SizeInMiB ?? 0
 
-  return InstanceTypes.sort((one, other) => memory(one) - memory(other)).map(({ InstanceType = '' }) => InstanceType)
+  return InstanceTypes.sort((a, b) => getMemoryMiB(a) - getMemoryMiB(b)).map(({ InstanceType = '' }) => InstanceType)
 }

@@ -10,59 +10,60 @@ import type { DeployOptions } from './options.ts'
 export interface Deployment {
   aws: AwsClient
   settings: StackSettings
-  /** The settings that the person has chosen, in this command or an earlier one. The CDK gets them as its context. */
+  /** The settings that the user chose, in this command or an earlier one. The CDK gets them as its context. */
   context: Partial<Record<ContextKey, string>>
 }
 
-/** A placeholder commit id for use outside a git checkout, so that commands that need no commit, like `status`, still work. */
-const noCommit = '0'.repeat(40)
+/** A placeholder commit id, so that commands that need no commit, like `status`, work outside a git checkout. */
+const placeholderCommit = '0'.repeat(40)
 
-export async function loadDeployment({
-  context: given,
-  command,
-  commandArgs: [word],
-}: DeployOptions): Promise<Deployment> {
-  const name = command === 'update' ? (word ?? given.commit) : given.commit
-  const commit = name === undefined ? {} : { commit: resolveCommit(name) ?? name }
-  const saved = Object.entries(readAll()).filter(([key]) => Object.hasOwn(contextKeyDescriptions, key))
-  const context: Deployment['context'] = { ...Object.fromEntries(saved), ...given, ...commit }
+export async function loadDeployment({ context: overrides, command, commandArgs }: DeployOptions): Promise<Deployment> {
+  const revision = command === 'update' ? (commandArgs[0] ?? overrides.commit) : overrides.commit
+  const commit = revision === undefined ? {} : { commit: resolveCommit(revision) ?? revision }
+  const saved = Object.entries(readCdkContext()).filter(([key]) => Object.hasOwn(contextKeyDescriptions, key))
+  const context: Deployment['context'] = { ...Object.fromEntries(saved), ...overrides, ...commit }
 
-  return { settings: checked(context), aws: await AwsClient.forRegion(context.region), context }
+  return { settings: parseContext(context), aws: await AwsClient.forRegion(context.region), context }
 }
 
-function checked(context: Deployment['context']): StackSettings {
+function parseContext(context: Deployment['context']): StackSettings {
   const checkout = readGitCheckout()
-  const surroundings = { ...checkout, account: undefined, region: context.region, commit: checkout.commit ?? noCommit }
+  const defaults = {
+    ...checkout,
+    account: undefined,
+    region: context.region,
+    commit: checkout.commit ?? placeholderCommit,
+  }
   try {
-    return parseStackSettings(key => context[key as ContextKey], surroundings)
+    return parseStackSettings(key => context[key as ContextKey], defaults)
   } catch (error) {
     throw new CommandLineError((error as Error).message)
   }
 }
 
 export async function requireInstance({ aws, settings: { stackName } }: Deployment): Promise<DeployedInstance> {
-  const machine = await aws.findInstance(stackName)
-  if (machine === null) {
-    throw new DeployError(`there is no machine of ${stackName} in ${aws.region}: bazaar deploy makes one`)
+  const instance = await aws.findInstance(stackName)
+  if (instance === null) {
+    throw new DeployError(`${stackName} has no instance in ${aws.region}: run bazaar deploy to create one`)
   }
 
-  return machine
+  return instance
 }
 
 /** The CDK's context file. Our settings are saved in it too, so that `cdk deploy` and `cdk diff` use them. */
-const file = fileURLToPath(new URL('../../cdk.context.json', import.meta.url))
+const contextFile = fileURLToPath(new URL('../../cdk.context.json', import.meta.url))
 
 export const volumeKeyPattern = /^(dataVolume|zone)$/
 
-/** Matches the key of the cached Ubuntu image id. We clear that cache for a new machine, because old images get withdrawn. */
+/** Matches the key of the cached Ubuntu image id. A new instance needs a fresh one, because old images get removed. */
 export const cachedImageKeyPattern = /^ami:/
 
-/** Saves the settings (but not the commit) so that later commands reuse them. Deletes the keys that match `forgotten`. */
-export function saveCdkContext({ commit: _, ...kept }: Deployment['context'], ...forgotten: RegExp[]): void {
-  const all = Object.entries({ ...readAll(), ...kept }).filter(([key]) => !forgotten.some(keys => keys.test(key)))
-  writeFileSync(file, `${JSON.stringify(Object.fromEntries(all), null, 2)}\n`)
+/** Saves the settings, except the commit, so that later commands reuse them. Deletes keys that match `keysToDelete`. */
+export function saveCdkContext({ commit: _, ...settings }: Deployment['context'], keysToDelete?: RegExp): void {
+  const entries = Object.entries({ ...readCdkContext(), ...settings }).filter(([key]) => !keysToDelete?.test(key))
+  writeFileSync(contextFile, `${JSON.stringify(Object.fromEntries(entries), null, 2)}\n`)
 }
 
-function readAll(): Record<string, unknown> {
-  return existsSync(file) ? (JSON.parse(readFileSync(file, 'utf8')) as Record<string, unknown>) : {}
+function readCdkContext(): Record<string, unknown> {
+  return existsSync(contextFile) ? (JSON.parse(readFileSync(contextFile, 'utf8')) as Record<string, unknown>) : {}
 }

@@ -8,16 +8,16 @@ import type { DeployOptions } from './options.ts'
 export async function destroy(deployment: Deployment, { yes, withData }: DeployOptions): Promise<number> {
   const { aws, settings, context } = deployment
   const { stackName } = settings
-  const [machine, volumes] = await Promise.all([aws.findInstance(stackName), aws.listDataVolumes(stackName)])
-  const ends = machine === null ? 'no machine' : `${machine.id} and its address`
-  console.log(`${stackName} in ${aws.region}: ${ends} will be deleted`)
+  const [instance, volumes] = await Promise.all([aws.findInstance(stackName), aws.listDataVolumes(stackName)])
+  const resources = instance === null ? 'no instance' : `${instance.id} and its IP address`
+  console.log(`${stackName} in ${aws.region}: ${resources} will be deleted`)
 
   for (const { id, sizeGiB, zone } of volumes) {
     console.log(`${id} (${sizeGiB} GiB in ${zone}) with its orders will be ${withData ? 'deleted' : 'kept'}`)
   }
 
-  const answer = yes ? stackName : await promptUser(`Type ${stackName} to go on: `)
-  if (answer === null) throw new DeployError('nobody can be asked here: say --yes to destroy')
+  const answer = yes ? stackName : await promptUser(`Type ${stackName} to confirm: `)
+  if (answer === null) throw new DeployError("can't prompt for confirmation: rerun with --yes to destroy the stack")
   if (answer !== stackName) {
     console.log('nothing was deleted')
     return 1
@@ -25,9 +25,10 @@ export async function destroy(deployment: Deployment, { yes, withData }: DeployO
 
   await runCdk(aws.region, { ...context, commit: settings.commit }, ['destroy', '--force'])
   saveCdkContext({}, cachedImageKeyPattern)
+
   for (const volume of volumes) {
     if (withData) await aws.deleteVolume(volume.id)
-    console.log(withData ? `${volume.id} is deleted` : formatRetainedVolumeNotice(volume))
+    console.log(withData ? `${volume.id} was deleted` : formatRetainedVolumeNotice(volume))
   }
 
   if (withData) saveCdkContext({}, volumeKeyPattern)
@@ -35,5 +36,5 @@ export async function destroy(deployment: Deployment, { yes, withData }: DeployO
 }
 
 export function formatRetainedVolumeNotice({ id, zone }: DataVolumeInfo): string {
-  return `${id} is kept: bazaar deploy --data-volume ${id} --zone ${zone} takes it over, destroy --with-data deletes it`
+  return `${id} was kept: reuse it with bazaar deploy --data-volume ${id} --zone ${zone}, or delete it with bazaar deploy destroy --with-data`
 }

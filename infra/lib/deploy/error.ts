@@ -1,2 +1,2 @@
-/** An error that the person at the terminal can solve. The message says how. */
+/** An error that the user can fix. The message says how. */
 export class DeployError extends Error {}

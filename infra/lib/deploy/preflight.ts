@@ -13,18 +13,18 @@ export interface PreflightContext {
 }
 
 /** A check returns its result in a few words, or throws a `DeployError` that says what to do. */
-type Check = (subject: PreflightContext) => Promise<string>
+type Check = (context: PreflightContext) => Promise<string>
 
 export const accessChecks: Record<string, Check> = {
   credentials: ({ aws }) => checkCredentials(aws),
-  commit: async subject => checkCommit(await repositoryOf(subject), subject.settings.commit),
+  commit: async context => checkCommit(await loadRepository(context), context.settings.commit),
 }
 
 export const environmentChecks: Record<string, Check> = {
   orders: checkOrders,
-  'log format': async subject => {
-    if (subject.instance === null) return 'there is no log yet'
-    return checkLogFormat(await repositoryOf(subject), subject.settings.commit, subject.instance)
+  'log format': async context => {
+    if (context.instance === null) return 'no log yet'
+    return checkLogFormat(await loadRepository(context), context.settings.commit, context.instance)
   },
   'default VPC': checkVpc,
   'instance type': checkInstanceType,
@@ -33,11 +33,11 @@ export const environmentChecks: Record<string, Check> = {
   permission: checkPermission,
 }
 
-export async function runPreflightChecks(checks: Record<string, Check>, subject: PreflightContext) {
-  for (const [name, check] of Object.entries(checks)) console.log(`  ${name}: ${await check(subject)}`)
+export async function runPreflightChecks(checks: Record<string, Check>, context: PreflightContext) {
+  for (const [name, check] of Object.entries(checks)) console.log(`  ${name}: ${await check(context)}`)
 }
 
-async function repositoryOf({
+async function loadRepository({
   aws,
   settings: { repository, repositoryKey },
 }: PreflightContext): Promise<GitRepository> {
@@ -50,11 +50,11 @@ async function checkOrders({ aws, settings, instance }: PreflightContext): Promi
   if (adminToken !== null) await aws.getParameter(adminToken)
   if (database === null) return `on ${dataVolume?.id ?? instance?.volume ?? 'a new volume'}`
 
-  const address = await aws.getParameter(database)
+  const databaseUrl = await aws.getParameter(database)
   try {
-    const place = `in ${splitPostgresUrl(address).map(getPostgresHost).join(', ')}`
-    if (instance !== null || generation === 1 || dataVolume !== null) return place
-    return `${place}; the volume is gone: make its tokens again, and set up a store again if it had one`
+    const location = `in ${splitPostgresUrl(databaseUrl).map(getPostgresHost).join(', ')}`
+    if (instance !== null || generation === 1 || dataVolume !== null) return location
+    return `${location}; the volume is gone: recreate the API keys, and set up the online store again if you had one`
   } catch (error) {
     throw new DeployError(`the parameter ${database} ${(error as Error).message}`)
   }
@@ -66,7 +66,7 @@ async function checkVpc({ aws }: PreflightContext): Promise<string> {
   if (Vpcs[0] !== undefined) return `${Vpcs[0].VpcId} in ${aws.region}`
 
   throw new DeployError(
-    `${aws.region} has no default VPC: make it with aws ec2 create-default-vpc --region ${aws.region}`,
+    `${aws.region} has no default VPC: create one with aws ec2 create-default-vpc --region ${aws.region}`,
   )
 }
 
@@ -77,44 +77,44 @@ async function checkInstanceType({ aws, settings: { instanceType } }: PreflightC
   if (InstanceTypeOfferings.length > 0) return `${instanceType} in ${InstanceTypeOfferings.length} zones`
 
   throw new DeployError(
-    `${aws.region} does not offer ${instanceType}: try --instance-type t3.micro, or another --region`,
+    `${aws.region} does not offer ${instanceType}: try --instance-type t3.micro or a different --region`,
   )
 }
 
 /** Checks that the AWS account's quota allows one more Elastic IP address. */
 async function checkQuota({ aws, settings, instance }: PreflightContext): Promise<string> {
   if (instance !== null || (await aws.getStackOutputs(settings.stackName)).Url !== undefined) {
-    return 'the stack has its address'
+    return 'the stack already has its IP address'
   }
 
   const { AccountAttributes = [] } = await aws.client.send(new ec2.DescribeAccountAttributesCommand({}))
   const { Addresses = [] } = await aws.client.send(new ec2.DescribeAddressesCommand({}))
   const attribute = AccountAttributes.find(({ AttributeName }) => AttributeName === 'vpc-max-elastic-ips')
   const limit = Number(attribute?.AttributeValues?.[0]?.AttributeValue ?? Number.POSITIVE_INFINITY)
-  if (Addresses.length < limit) return `${Addresses.length} Elastic IPs so far`
+  if (Addresses.length < limit) return `${Addresses.length} Elastic IPs in use`
 
   throw new DeployError(
-    `${Addresses.length} Elastic IPs are taken and the account's limit is ${limit}: release one of them, or ask AWS for more`,
+    `${Addresses.length} Elastic IPs are in use and the account's limit is ${limit}: release one, or request a quota increase`,
   )
 }
 
 async function checkKeyPair({ aws, settings: { ssh } }: PreflightContext): Promise<string> {
-  if (ssh === null) return 'none asked for, so no ssh'
+  if (ssh === null) return 'none, so SSH is off'
 
   const { KeyPairs = [] } = await aws.client.send(new ec2.DescribeKeyPairsCommand({}))
   const names = KeyPairs.map(({ KeyName }) => KeyName ?? '')
   if (names.includes(ssh.keyPair)) return `${ssh.keyPair}, from ${ssh.from}`
 
-  const known = names.length === 0 ? 'it has none' : `it has ${names.join(', ')}`
-  throw new DeployError(`${aws.region} has no key pair ${ssh.keyPair}: ${known}`)
+  const available = names.length === 0 ? 'it has none' : `it has ${names.join(', ')}`
+  throw new DeployError(`${aws.region} has no key pair ${ssh.keyPair}: ${available}`)
 }
 
-/** Asks EC2 whether it would start this machine, but does not start it (`DryRun`). */
+/** Asks EC2 whether it would launch the instance, without launching it (`DryRun`). */
 async function checkPermission({ aws, settings, instance }: PreflightContext): Promise<string> {
-  if (instance !== null) return `${instance.id} is there already`
+  if (instance !== null) return `${instance.id} already exists`
 
   const { instanceType, instanceProfile, ssh } = settings
-  const ImageId = settings.ami ?? (await newestImage(aws))
+  const ImageId = settings.ami ?? (await findNewestImage(aws))
   const request: ec2.RunInstancesCommandInput = {
     DryRun: true,
     MinCount: 1,
@@ -129,51 +129,55 @@ async function checkPermission({ aws, settings, instance }: PreflightContext): P
     await aws.client.send(new ec2.RunInstancesCommand(request))
   } catch (error) {
     const { name, message } = error as Error
-    if (name === 'DryRunOperation') return `may run ${ImageId}`
-    throw new DeployError(`EC2 would not run ${ImageId} as ${instanceType}: ${name}: ${message}`)
+    if (name === 'DryRunOperation') return `allowed to launch ${ImageId}`
+    throw new DeployError(`EC2 won't launch ${ImageId} as ${instanceType}: ${name}: ${message}`)
   }
 
-  throw new DeployError('EC2 took a question for an order: look for an instance that should not be there')
+  throw new DeployError("EC2 ignored the dry-run flag: check your account for an instance that shouldn't be there")
 }
 
-async function newestImage(cloud: AwsClient): Promise<string> {
+async function findNewestImage(aws: AwsClient): Promise<string> {
   const request = { Owners: [canonicalAccountId], Filters: [{ Name: 'name', Values: [ubuntuImagePattern] }] }
-  const { Images = [] } = await cloud.client.send(new ec2.DescribeImagesCommand(request))
-  const [newest] = Images.sort((one, other) => (other.CreationDate ?? '').localeCompare(one.CreationDate ?? ''))
+  const { Images = [] } = await aws.client.send(new ec2.DescribeImagesCommand(request))
+  const [newest] = Images.sort((a, b) => (b.CreationDate ?? '').localeCompare(a.CreationDate ?? ''))
   if (newest?.ImageId !== undefined) return newest.ImageId
-  throw new DeployError(`${cloud.region} has no image ${ubuntuImagePattern}: say which with --ami`)
+  throw new DeployError(`${aws.region} has no image ${ubuntuImagePattern}: choose one with --ami`)
 }
 
-/** How long the credentials must remain valid. If they expired during a deployment, the stack would be left half built. */
-const neededMinutes = 15
+/** How long the credentials must remain valid. If they expired mid-deployment, the stack would be left half built. */
+const minValidityMinutes = 15
 
-const howToGetCredentials =
-  'in a Learner Lab: start the lab, open AWS Details, and put what "AWS CLI" shows into ~/.aws/credentials; ' +
+const credentialsHelp =
+  'in a Learner Lab: start the lab, open AWS Details, and copy the "AWS CLI" text into ~/.aws/credentials; ' +
   'elsewhere: aws configure, or aws sso login'
 
-async function checkCredentials(cloud: AwsClient): Promise<string> {
-  const { expiration, sessionToken } = await cloud.client.config.credentials().catch(error => {
-    throw new DeployError(`no credentials (${(error as Error).message}): ${howToGetCredentials}`)
+async function checkCredentials(aws: AwsClient): Promise<string> {
+  const { expiration, sessionToken } = await aws.client.config.credentials().catch(error => {
+    throw new DeployError(`no credentials (${(error as Error).message}): ${credentialsHelp}`)
   })
-  const minutes = expiration === undefined ? null : Math.floor((expiration.getTime() - Date.now()) / 60_000)
-  if (minutes !== null && minutes < neededMinutes) {
+
+  const minutesLeft = expiration === undefined ? null : Math.floor((expiration.getTime() - Date.now()) / 60_000)
+  if (minutesLeft !== null && minutesLeft < minValidityMinutes) {
     throw new DeployError(
-      `the credentials end in ${minutes} minutes, a deployment may take ${neededMinutes}: renew them`,
+      `the credentials expire in ${minutesLeft} minutes, but a deployment may take ${minValidityMinutes}: renew them`,
     )
   }
 
-  // A small request, only to find out whether AWS accepts the credentials.
-  await cloud.client.send(new ec2.DescribeAccountAttributesCommand({})).catch(error => {
+  await verifyCredentials(aws)
+
+  if (minutesLeft !== null)
+    return `valid in ${aws.region} for ${Math.floor(minutesLeft / 60)} h ${minutesLeft % 60} min`
+  if (sessionToken === undefined) return `valid in ${aws.region} until revoked`
+  return `valid in ${aws.region} for now; they are temporary, with an unknown expiry (a Learner Lab session lasts four hours)`
+}
+
+/** Sends a small request, only to find out whether AWS accepts the credentials. */
+async function verifyCredentials(aws: AwsClient): Promise<void> {
+  try {
+    await aws.client.send(new ec2.DescribeAccountAttributesCommand({}))
+  } catch (error) {
     const { name, message, $metadata } = error as ec2.EC2ServiceException
-    if ($metadata?.httpStatusCode === undefined) {
-      throw new DeployError(`EC2 in ${cloud.region} does not answer: ${message}`)
-    }
-
-    throw new DeployError(`AWS refuses the credentials (${name}: ${message}): ${howToGetCredentials}`)
-  })
-  if (minutes !== null) return `valid in ${cloud.region} for ${Math.floor(minutes / 60)} h ${minutes % 60} min`
-
-  return sessionToken === undefined
-    ? `valid in ${cloud.region} until they are withdrawn`
-    : `valid in ${cloud.region} now; they are temporary and do not say until when (a Learner Lab session lasts four hours)`
+    if ($metadata?.httpStatusCode === undefined) throw new DeployError(`can't reach EC2 in ${aws.region}: ${message}`)
+    throw new DeployError(`AWS rejected the credentials (${name}: ${message}): ${credentialsHelp}`)
+  }
 }

@@ -5,71 +5,76 @@ import { deploy } from './deploy.ts'
 import { type Deployment, requireInstance } from './deployment.ts'
 import { DeployError } from './error.ts'
 
-/** How long a snapshot may take. The first snapshot of a volume copies everything, and later ones only what has changed. */
-const completionMaxMs = 3_600_000
-const pollMs = 5_000
+/** How long a snapshot may take. A volume's first snapshot copies everything; later ones copy only the changes. */
+const snapshotTimeoutMs = 3_600_000
+const defaultPollIntervalMs = 5_000
 
 /** Snapshots the data volume without stopping the shop, and prints how to restore the snapshot. */
 export async function backUpToSnapshot(deployment: Deployment): Promise<number> {
   const { aws, settings } = deployment
-  const machine = await requireInstance(deployment)
-  const { id, volume } = machine
-  if (volume === null) throw new DeployError(`${id} has no volume with orders`)
+  const instance = await requireInstance(deployment)
+  const { id, volume } = instance
+  if (volume === null) throw new DeployError(`${id} has no data volume`)
 
-  const snapshot = await aws.createSnapshot(volume, settings.stackName, machine.zone)
-  console.log(`${snapshot} has all that is on ${volume} at this moment; AWS copies it now`)
+  const snapshot = await aws.createSnapshot(volume, settings.stackName, instance.zone)
+  console.log(`${snapshot} captures ${volume} as of now; AWS is copying it`)
   await waitForSnapshot(aws, snapshot)
-  console.log(`${snapshot} is complete. To go back to it, on a new machine:
+  console.log(`${snapshot} is complete. To restore it on a new instance:
 
-bazaar deploy destroy     # keeps the volume that is in use now
+bazaar deploy destroy     # keeps the current volume
 bazaar deploy restore ${snapshot}`)
 
   return 0
 }
 
 /** Shows the progress of a snapshot until it is complete. Throws a `DeployError` if it fails or takes too long. */
-export async function waitForSnapshot(cloud: AwsClient, id: string, everyMs = pollMs, limitMs = completionMaxMs) {
-  const deadline = performance.now() + limitMs
-  let shown = ''
+export async function waitForSnapshot(
+  aws: AwsClient,
+  id: string,
+  pollIntervalMs = defaultPollIntervalMs,
+  timeoutMs = snapshotTimeoutMs,
+) {
+  const deadline = performance.now() + timeoutMs
+  let lastProgress = ''
   while (true) {
-    const { state, progress, reason } = await cloud.describeSnapshot(id)
+    const { state, progress, reason } = await aws.describeSnapshot(id)
     if (state === 'completed') return
     if (state === 'error') throw new DeployError(`${id} failed: ${reason}`)
 
-    if (progress !== shown) console.log(`  ${progress} copied`)
-    shown = progress
+    if (progress !== lastProgress) console.log(`  ${progress} copied`)
+    lastProgress = progress
     if (performance.now() > deadline) {
       throw new DeployError(
-        `${id} is not complete after ${limitMs / 60_000} minutes; AWS goes on with it, and shows its state`,
+        `${id} is not complete after ${timeoutMs / 60_000} minutes; AWS keeps copying it, and its console shows the progress`,
       )
     }
 
-    await sleep(everyMs)
+    await sleep(pollIntervalMs)
   }
 }
 
 export async function restoreFromSnapshot(
   deployment: Deployment,
   snapshot = 'none',
-  ask: typeof promptUser,
+  prompt: typeof promptUser,
 ): Promise<number> {
   if (!/^snap-[0-9a-f]{8,17}$/.test(snapshot)) {
-    throw new CommandLineError(`restore needs the id of a snapshot, as deploy backup shows it, got ${snapshot}`)
+    throw new CommandLineError(`restore needs a snapshot id from bazaar deploy backup, got ${snapshot}`)
   }
 
   const { aws, settings, context } = deployment
-  const machine = await aws.findInstance(settings.stackName)
-  if (machine !== null) {
-    throw new DeployError(`${machine.id} has a volume: take it down with bazaar deploy destroy, which keeps it`)
+  const instance = await aws.findInstance(settings.stackName)
+  if (instance !== null) {
+    throw new DeployError(`${instance.id} still exists: run bazaar deploy destroy first, which keeps its volume`)
   }
 
   const { zone } = await aws.describeSnapshot(snapshot)
-  if (zone === null) throw new DeployError(`${snapshot} does not say its zone, as those of bazaar deploy backup do`)
+  if (zone === null) throw new DeployError(`${snapshot} has no zone tag: use a snapshot from bazaar deploy backup`)
 
   const id = await aws.createVolume(snapshot, zone, settings.stackName)
-  console.log(`${id} in ${zone} has the orders of ${snapshot}; should a later step fail, go on with
+  console.log(`restored ${snapshot} to ${id} in ${zone}; if a later step fails, continue with
 bazaar deploy --data-volume ${id} --zone ${zone}`)
-  const withVolume = { ...settings, dataVolume: { id, zone } }
+  const restoredSettings = { ...settings, dataVolume: { id, zone } }
 
-  return deploy({ aws, settings: withVolume, context: { ...context, dataVolume: id, zone } }, 'any', ask)
+  return deploy({ aws, settings: restoredSettings, context: { ...context, dataVolume: id, zone } }, 'any', prompt)
 }

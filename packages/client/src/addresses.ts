@@ -1,27 +1,30 @@
 import { isIPv4 } from 'node:net'
 import { networkInterfaces } from 'node:os'
 
-/** The names of network interfaces for containers, virtual machines and VPNs. Other machines nearby cannot use them. */
-const inside = /^(docker|br-|veth|virbr|vmnet|vboxnet|cni|podman|tun|tap|utun|wg|tailscale|vEthernet)/
+/** The network interfaces of containers, virtual machines and VPNs. Other devices on the LAN can't reach them. */
+const virtualInterfacePattern = /^(docker|br-|veth|virbr|vmnet|vboxnet|cni|podman|tun|tap|utun|wg|tailscale|vEthernet)/
 
-/** An address that a machine gives itself when no network has given it one. */
-const unassigned = /^169\.254\./
-const anyAddress = ['0.0.0.0', '::']
+/** A link-local address, which a machine assigns itself when no network has given it one. */
+const linkLocalPattern = /^169\.254\./
+const wildcardAddresses = ['0.0.0.0', '::']
 
-/** The URLs at which other machines can reach a server, the most likely first. Without a network, returns a local URL. */
+/** Returns the URLs at which other devices can reach a server, most likely first, or a local URL without a network. */
 export function getNetworkUrls(host: string, port: number, isSecure: boolean): string[] {
-  const found = anyAddress.includes(host) ? ownAddresses() : [host]
+  const addresses = wildcardAddresses.includes(host) ? listLanAddresses() : [host]
+  if (addresses.length === 0) addresses.push('127.0.0.1')
+
   const scheme = isSecure ? 'https' : 'http'
-  return (found.length > 0 ? found : ['127.0.0.1']).map(
-    address => new URL(`${scheme}://${address.includes(':') ? `[${address}]` : address}:${port}`).origin,
-  )
+  return addresses.map(address => {
+    const hostname = address.includes(':') ? `[${address}]` : address
+    return new URL(`${scheme}://${hostname}:${port}`).origin
+  })
 }
 
-function ownAddresses(): string[] {
+function listLanAddresses(): string[] {
   return Object.entries(networkInterfaces())
-    .filter(([name]) => !inside.test(name))
+    .filter(([name]) => !virtualInterfacePattern.test(name))
     .flatMap(([, addresses = []]) => addresses)
-    .filter(({ family, internal, address }) => family === 'IPv4' && !internal && !unassigned.test(address))
+    .filter(({ family, internal, address }) => family === 'IPv4' && !internal && !linkLocalPattern.test(address))
     .map(({ address }) => address)
 }
 
@@ -29,5 +32,7 @@ function ownAddresses(): string[] {
 export function isLocalMachineAddress(host: string): boolean {
   const address = host.replace(/^\[(.*)\]$/, '$1')
   if (address === 'localhost' || (isIPv4(address) && address.startsWith('127.'))) return true
-  return Object.values(networkInterfaces()).some(own => own?.some(each => each.address === address))
+
+  const interfaceAddresses = Object.values(networkInterfaces()).flat()
+  return interfaceAddresses.some(info => info?.address === address)
 }

@@ -10,72 +10,77 @@ import {
 } from '@bazaar/contract'
 import { afterPendingIO, type Requester, requestTimeoutMs } from './requester.ts'
 
-interface Pending<Result> {
+interface PendingCall<Result> {
   resolve: (result: Result) => void
   reject: (error: Error) => void
   timer: NodeJS.Timeout
+  /** The channel's response count when the call was sent. It shows whether the server has been silent since. */
   responsesWhenSent: number
 }
 
-/** An RPC client that sends each call as a line of JSON over one connection. A call takes 0.076 ms; over HTTP, 0.184 ms. */
-export class CallChannel<Asked, Result> {
+/**
+ * An RPC client that sends each call as a line of JSON over one upgraded HTTP connection. A call takes 0.076 ms this
+ * way, compared with 0.184 ms as an HTTP request. It connects on the first call, and again after a failure.
+ */
+export class CallChannel<Payload, Result> {
   readonly #requester: Requester
-  readonly #kind: RpcEndpoint
-  readonly #pending = new Map<number, Pending<Result>>()
+  readonly #endpoint: RpcEndpoint
+  readonly #pending = new Map<number, PendingCall<Result>>()
   #lastId = 0
-  #responses = 0
+  #responseCount = 0
   #socket: Duplex | null = null
-  #opening: Promise<Duplex> | null = null
-  #closed = false
+  #connecting: Promise<Duplex> | null = null
+  #isClosed = false
 
-  constructor(requester: Requester, kind: RpcEndpoint) {
+  constructor(requester: Requester, endpoint: RpcEndpoint) {
     this.#requester = requester
-    this.#kind = kind
+    this.#endpoint = endpoint
   }
 
   /**
    * Sends a call and returns its result.
    *
-   * @throws BazaarError if the server answers with an error; ConnectionError after `timeoutMs`. If the connection was silent all
-   * that time, it counts as dead and all pending calls fail.
+   * @throws BazaarError if the server responds with an error; ConnectionError after `timeoutMs`. If the connection was
+   * silent for all that time, it counts as dead and all pending calls fail.
    */
-  call(asked: Asked, timeoutMs: number = requestTimeoutMs): Promise<Result> {
+  call(payload: Payload, timeoutMs: number = requestTimeoutMs): Promise<Result> {
     return new Promise((resolve, reject) => {
-      if (this.#closed) return reject(this.#failure('closed'))
+      if (this.#isClosed) return reject(this.#createError('closed'))
 
       const id = ++this.#lastId
-      const timer = setTimeout(() => afterPendingIO(() => this.#timedOut(id, timeoutMs)), timeoutMs)
-      this.#pending.set(id, { resolve, reject, timer, responsesWhenSent: this.#responses })
-      const line = `${JSON.stringify({ id, call: asked } satisfies RpcRequest<Asked>)}\n`
+      const timer = setTimeout(() => afterPendingIO(() => this.#onTimeout(id, timeoutMs)), timeoutMs)
+      this.#pending.set(id, { resolve, reject, timer, responsesWhenSent: this.#responseCount })
+
+      const line = `${JSON.stringify({ id, call: payload } satisfies RpcRequest<Payload>)}\n`
       if (this.#socket !== null) this.#socket.write(line)
-      else this.#sendOnceOpen(line, id, timeoutMs)
+      else this.#sendWhenConnected(line, id, timeoutMs)
     })
   }
 
   close(): void {
-    this.#closed = true
-    this.#fail('closed')
+    this.#isClosed = true
+    this.#disconnect('closed')
   }
 
-  #sendOnceOpen(line: string, id: number, timeoutMs: number): void {
-    this.#opening ??= this.#open(timeoutMs)
-    this.#opening.then(
+  #sendWhenConnected(line: string, id: number, timeoutMs: number): void {
+    this.#connecting ??= this.#connect(timeoutMs)
+    this.#connecting.then(
       socket => {
         if (this.#pending.has(id)) socket.write(line)
       },
-      error => this.#settle(id)?.reject(error),
+      error => this.#takePending(id)?.reject(error),
     )
   }
 
-  async #open(timeoutMs: number): Promise<Duplex> {
-    const { path, protocol } = this.#kind
+  async #connect(timeoutMs: number): Promise<Duplex> {
+    const { path, protocol } = this.#endpoint
     try {
       const socket = await this.#requester.upgrade(path, protocol, { timeoutMs })
-      if (this.#closed) socket.destroy()
+      if (this.#isClosed) socket.destroy()
       else this.#listen(socket)
       return socket
     } finally {
-      this.#opening = null
+      this.#connecting = null
     }
   }
 
@@ -83,57 +88,58 @@ export class CallChannel<Asked, Result> {
     const splitter = new LineSplitter(maxRpcMessageBytes)
     this.#socket = socket
 
-    const failed = (why: string): void => {
-      if (this.#socket === socket) this.#fail(why)
+    const onFailure = (reason: string): void => {
+      if (this.#socket === socket) this.#disconnect(reason)
       else socket.destroy()
     }
 
     socket.on('data', (chunk: Buffer) => {
       try {
-        for (const line of splitter.push(chunk)) this.#answer(JSON.parse(line))
+        for (const line of splitter.push(chunk)) this.#onResponse(JSON.parse(line))
       } catch (error) {
-        failed((error as Error).message)
+        onFailure((error as Error).message)
       }
     })
 
-    socket.on('end', () => failed('the peer ended the connection'))
-    socket.on('error', error => failed(error.message))
-    socket.on('close', () => failed('the connection was closed'))
+    socket.on('end', () => onFailure('the peer ended the connection'))
+    socket.on('error', error => onFailure(error.message))
+    socket.on('close', () => onFailure('the connection was closed'))
   }
 
-  #answer(answer: RpcResponse<Result>): void {
-    const pending = this.#settle(answer.id)
-    this.#responses++
-    if (answer.error === undefined) pending?.resolve(answer.result)
-    else pending?.reject(BazaarError.from(answer) ?? this.#failure(answer.error.message))
+  #onResponse(response: RpcResponse<Result>): void {
+    const pending = this.#takePending(response.id)
+    this.#responseCount++
+    if (response.error === undefined) pending?.resolve(response.result)
+    else pending?.reject(BazaarError.from(response) ?? this.#createError(response.error.message))
   }
 
-  #settle(id: number): Pending<Result> | undefined {
+  #takePending(id: number): PendingCall<Result> | undefined {
     const pending = this.#pending.get(id)
     if (pending === undefined) return undefined
+
     clearTimeout(pending.timer)
     this.#pending.delete(id)
 
     return pending
   }
 
-  /** On a timeout, fails this call. If no response at all has arrived since it was sent, fails all pending calls too. */
-  #timedOut(id: number, timeoutMs: number): void {
-    const why = `no answer within ${timeoutMs} ms`
-    // If no call on this connection got a response while this call waited, the server counts as hung.
-    if (this.#responses === this.#pending.get(id)?.responsesWhenSent) this.#fail(why)
-    else this.#settle(id)?.reject(this.#failure(why))
+  /** Fails this call. If no response at all has arrived since it was sent, the server is hung, so all calls fail. */
+  #onTimeout(id: number, timeoutMs: number): void {
+    const reason = `no response within ${timeoutMs} ms`
+    const wasSilent = this.#responseCount === this.#pending.get(id)?.responsesWhenSent
+    if (wasSilent) this.#disconnect(reason)
+    else this.#takePending(id)?.reject(this.#createError(reason))
   }
 
-  /** Closes the connection. Calls without an answer fail, though the called process may have carried them out. */
-  #fail(why: string): void {
+  /** Closes the connection and fails all pending calls, although the server may have executed them. */
+  #disconnect(reason: string): void {
     this.#socket?.destroy()
     this.#socket = null
-    const error = this.#failure(why)
-    for (const id of [...this.#pending.keys()]) this.#settle(id)?.reject(error)
+    const error = this.#createError(reason)
+    for (const id of [...this.#pending.keys()]) this.#takePending(id)?.reject(error)
   }
 
-  #failure(why: string): ConnectionError {
-    return this.#requester.createConnectionError(this.#kind.path, why)
+  #createError(reason: string): ConnectionError {
+    return this.#requester.createConnectionError(this.#endpoint.path, reason)
   }
 }

@@ -10,7 +10,10 @@ import { CallChannel } from './call-channel.ts'
 import { type RequestOptions, toSearchParams } from './request-options.ts'
 import { Requester } from './requester.ts'
 
-/** Client of one catalog. Methods throw a BazaarError if the catalog refuses, and a ConnectionError if it does not answer in time. */
+/**
+ * The client for one catalog process. Methods throw a BazaarError if the catalog rejects the request, and a
+ * ConnectionError if it doesn't respond in time. The `inside` arguments select the staff's view of the products.
+ */
 export class CatalogClient {
   readonly #requester: Requester
   readonly #lookups: CallChannel<ProductLookup, ReadResult<Product | null>>
@@ -27,16 +30,19 @@ export class CatalogClient {
    */
   async listProductsJSON(index: number, options?: RequestOptions, inside = false): Promise<ReadResult<string>> {
     const text = await this.#requester.text(`/products?index=${index}${inside ? '&inside=true' : ''}`, options)
-    const [head = '', read = ''] = /^\{"index":(\d+),"data":/.exec(text) ?? []
-    return { index: Number(read), data: text.slice(head.length, -1) }
+
+    // The list can be large, so cut it out of `{"index":…,"data":[…]}` instead of parsing and serializing it again.
+    const [prefix = '', appliedIndex = ''] = /^\{"index":(\d+),"data":/.exec(text) ?? []
+    return { index: Number(appliedIndex), data: text.slice(prefix.length, -1) }
   }
 
-  /** Lists up to `limit` products, starting after the product named `after`. With `offSale`, lists those not on sale. */
+  /** Lists up to `limit` products, starting after the product named `after`. With `offSale`, lists inactive ones. */
   listProductsPage(
     page: { index: number; after?: string | undefined; limit: number; inside?: boolean; offSale?: boolean },
     options?: RequestOptions,
   ): Promise<ReadResult<Product[]> & { next: string | null }> {
     const { inside = false, offSale = false } = page
+    // False flags are left out of the query string.
     const query = { ...page, inside: inside || undefined, offSale: offSale || undefined }
     return this.#requester.get(`/products?${toSearchParams(query)}`, options)
   }
@@ -50,7 +56,7 @@ export class CatalogClient {
     return this.#lookups.call(inside ? { name, index, inside } : { name, index }, options?.timeoutMs)
   }
 
-  /** `GET /changed`: the products that have changed after this index of the log, in their current state. */
+  /** `GET /changed`: the current state of the products that have changed after this log index. */
   changedSince(index: number, options?: RequestOptions): Promise<ReadResult<CatalogChange[]>> {
     return this.#requester.get(`/changed?since=${index}`, options)
   }
@@ -66,7 +72,7 @@ export class CatalogClient {
   /**
    * `GET /list-changes`: how the product file (`--products`) has changed the shop's products.
    *
-   * @throws BazaarError `NO_QUORUM` while the file is still being applied, `ROUTE_NOT_FOUND` if the shop has no such file
+   * @throws BazaarError `NO_QUORUM` while the file is still being applied, `ROUTE_NOT_FOUND` if there is no such file
    */
   listChanges(options?: RequestOptions): Promise<SeedChanges> {
     return this.#requester.get('/list-changes', options)

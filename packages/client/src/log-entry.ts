@@ -1,12 +1,13 @@
 import type { LogEvent } from '@bazaar/contract'
 
-/** The newest log format that this release can read. Do not move it: `deploy` reads it from this file in other git commits. */
+/** The newest log format that this release can read. Don't move it: `deploy` reads this file in other git commits. */
 export const newestFormat = 5
 
-/** An error message if this log entry switches the log to a format that is too new for this release; otherwise null. */
-export function getUnsupportedFormatMessage(fact: LogEvent): string | null {
-  if (fact.type !== 'format' || fact.version <= newestFormat) return null
-  const needed =
-    fact.release === undefined ? 'the newer release that wrote it' : `release ${fact.release} or a later one`
-  return `the log has format ${fact.version}, and this release of Bazaar reads no newer one than ${newestFormat}: install ${needed}`
+/** Returns an error message if this event switches the log to a format that this release can't read, or else null. */
+export function getUnsupportedFormatMessage(event: LogEvent): string | null {
+  if (event.type !== 'format' || event.version <= newestFormat) return null
+
+  const problem = `the log has format ${event.version}, but this release of Bazaar only reads formats up to ${newestFormat}`
+  const release = event.release === undefined ? 'the newer release that wrote it' : `release ${event.release} or later`
+  return `${problem}: install ${release}`
 }

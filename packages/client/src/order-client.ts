@@ -4,58 +4,61 @@ import { CallChannel } from './call-channel.ts'
 import type { RequestOptions } from './request-options.ts'
 import { Requester, requestTimeoutMs } from './requester.ts'
 
-/** A client for each order replica, by name. `Calls` names the methods that are needed, so that test fakes can be small. */
-export type ReplicaClients<Calls extends keyof OrderClient> = ReadonlyMap<string, Pick<OrderClient, Calls>>
+/** A client for each order replica, by name. `Methods` lists only what the caller needs, to keep mocks small. */
+export type ReplicaClients<Methods extends keyof OrderClient> = ReadonlyMap<string, Pick<OrderClient, Methods>>
 
-/** Sends requests to one order replica. Throws a BazaarError if it refuses, a ConnectionError if it does not answer in time. */
+/**
+ * The client for one order replica. Methods throw a BazaarError if the replica rejects the request, and a
+ * ConnectionError if it doesn't respond in time.
+ */
 export class OrderClient {
   readonly #requester: Requester
   readonly #commands: CallChannel<readonly Command[], CommandResult[]>
   readonly #queries: CallChannel<OrderQuery, unknown>
-  readonly #networkMs: number
+  readonly #networkAllowanceMs: number
 
-  /** `isOnMachines`: the shop runs on several machines, so timeouts are longer by two network round trips. */
-  constructor(socket: string, isOnMachines = false) {
-    this.#networkMs = isOnMachines ? 2 * maxRoundTripMs : 0
+  /** In a cluster with several nodes, timeouts are extended by two network round trips. */
+  constructor(socket: string, isMultiNode = false) {
+    this.#networkAllowanceMs = isMultiNode ? 2 * maxRoundTripMs : 0
     this.#requester = new Requester(socket)
     this.#commands = new CallChannel(this.#requester, commandEndpoint)
     this.#queries = new CallChannel(this.#requester, queryEndpoint)
   }
 
   /**
-   * Sends at most `commandsPerRequestMax` commands, and returns a result for each. After an error, you can send the same commands
-   * again: each command has a key, so the shop carries it out only once.
+   * Sends one batch of commands, and returns a result for each. After an error, it is safe to retry the same commands:
+   * each has an idempotency key, so the shop applies it only once.
    *
-   * @throws BazaarError `NOT_LEADER`, `OVERLOADED` or `INVALID` if the replica refuses the whole request
+   * @throws BazaarError `NOT_LEADER`, `OVERLOADED` or `INVALID` if the replica rejects the whole batch
    */
   execute(commands: readonly Command[], options?: Pick<RequestOptions, 'timeoutMs'>): Promise<CommandResult[]> {
-    return this.#commands.call(commands, this.#timeoutOf(options))
+    return this.#commands.call(commands, this.#getTimeoutMs(options))
   }
 
   /**
-   * Sends a read-only query about orders. The answer reflects every confirmed order.
+   * Sends a read-only query about orders. The result reflects every confirmed order.
    *
    * @throws BazaarError `NOT_LEADER`, `OVERLOADED` or `INVALID`
    */
-  query<Question extends OrderQuery>(
-    question: Question,
+  query<Query extends OrderQuery>(
+    query: Query,
     options?: Pick<RequestOptions, 'timeoutMs'>,
-  ): Promise<OrderQueryResult<Question>> {
-    return this.#queries.call(question, this.#timeoutOf(options)) as Promise<OrderQueryResult<Question>>
+  ): Promise<OrderQueryResult<Query>> {
+    return this.#queries.call(query, this.#getTimeoutMs(options)) as Promise<OrderQueryResult<Query>>
   }
 
-  /** Streams the committed log lines after index `after`. Empty lines are heartbeats. Throws after `idleMs` of silence. */
+  /** Streams the committed log lines after index `after`. Empty lines are heartbeats. Throws if idle for `idleMs`. */
   log(after: number, options?: { idleMs?: number; signal?: AbortSignal }): Promise<AsyncIterable<Buffer>> {
     return this.#requester.lines(`/log?after=${after}`, options)
   }
 
-  /** `GET /votes`: how the replica voted in the last elections. Empty with PostgreSQL, because replicas then do not vote. */
+  /** `GET /votes`: how the replica voted in recent elections. Empty with PostgreSQL, where replicas don't vote. */
   votes(options?: RequestOptions): Promise<VoteRecord[]> {
     return this.#requester.get('/votes', options)
   }
 
   status(options?: RequestOptions): Promise<OrderStatus> {
-    return this.#requester.get('/status', { ...options, timeoutMs: this.#timeoutOf(options) })
+    return this.#requester.get('/status', { ...options, timeoutMs: this.#getTimeoutMs(options) })
   }
 
   metrics(options?: RequestOptions): Promise<string> {
@@ -68,7 +71,7 @@ export class OrderClient {
     return this.#requester.close()
   }
 
-  #timeoutOf(options?: Pick<RequestOptions, 'timeoutMs'>): number {
-    return (options?.timeoutMs ?? requestTimeoutMs) + this.#networkMs
+  #getTimeoutMs(options?: Pick<RequestOptions, 'timeoutMs'>): number {
+    return (options?.timeoutMs ?? requestTimeoutMs) + this.#networkAllowanceMs
   }
 }

@@ -5,11 +5,12 @@ export interface RequestOptions {
   headers?: Record<string, string> | undefined
 }
 
-/** Options of a call. The shop carries out calls with the same `key` only once. Without a `token`, the client's token is sent. */
 export interface CallOptions extends RequestOptions {
+  /** The idempotency key. The shop applies calls with the same key only once. */
   key?: string | undefined
+  /** Overrides the client's token. */
   token?: string | undefined
-  /** The `version` that the order had when you read it. If the order has changed since then, the shop refuses your change. */
+  /** The `version` that the order had when you read it. If it has changed since, the shop rejects your change. */
   ifMatch?: string | undefined
 }
 
@@ -17,7 +18,7 @@ export interface ClientOptions {
   /** The token for every call whose own options have no `token`. */
   token?: string | undefined
   connections?: number | undefined
-  /** How long a call may take in total. After a failure, the client repeats the call within this time. */
+  /** How long a call may take in total, including retries. */
   timeoutMs?: number | undefined
 }
 
@@ -27,12 +28,18 @@ export interface EventsOptions extends Pick<CallOptions, 'token' | 'headers'> {
   signal?: AbortSignal | undefined
 }
 
-export function mergeRequestOptions(...given: readonly (string | CallOptions | undefined)[]): RequestOptions {
+/**
+ * Combines a call's arguments into the options for one request. A string is a token. Later arguments override earlier
+ * ones, except where they are undefined. Header names are lowercased, so that no header is sent twice.
+ */
+export function mergeRequestOptions(...sources: readonly (string | CallOptions | undefined)[]): RequestOptions {
   const options: Record<string, unknown> = {}
   const headers: Record<string, string> = {}
-  for (const each of given) {
-    const { key, token, ifMatch, headers: named, ...others } = typeof each === 'string' ? { token: each } : (each ?? {})
-    for (const [name, value] of Object.entries(others)) {
+
+  for (const source of sources) {
+    const callOptions: CallOptions = typeof source === 'string' ? { token: source } : (source ?? {})
+    const { key, token, ifMatch, headers: customHeaders, ...rest } = callOptions
+    for (const [name, value] of Object.entries(rest)) {
       if (value !== undefined) options[name] = value
     }
 
@@ -40,7 +47,7 @@ export function mergeRequestOptions(...given: readonly (string | CallOptions | u
     if (ifMatch !== undefined) headers['if-match'] = ifMatch
     if (token) headers.authorization = `Bearer ${token}`
 
-    for (const [name, value] of Object.entries(named ?? {})) {
+    for (const [name, value] of Object.entries(customHeaders ?? {})) {
       if (value !== undefined) headers[name.toLowerCase()] = value
     }
   }
@@ -49,10 +56,10 @@ export function mergeRequestOptions(...given: readonly (string | CallOptions | u
 }
 
 export function toSearchParams(query: object): URLSearchParams {
-  const text = new URLSearchParams()
+  const params = new URLSearchParams()
   for (const [name, value] of Object.entries(query)) {
-    if (value !== undefined) text.set(name, String(value))
+    if (value !== undefined) params.set(name, String(value))
   }
 
-  return text
+  return params
 }

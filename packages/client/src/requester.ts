@@ -5,13 +5,13 @@ import { type Dispatcher, Pool } from 'undici'
 import { isLocalMachineAddress } from './addresses.ts'
 import type { RequestOptions } from './request-options.ts'
 
-/** How many connections a client opens to one process. Each connection carries one request at a time; further requests wait. */
+/** How many connections a client opens to one process. Each carries one request at a time; further requests wait. */
 export const defaultMaxConnections = 32
 
 /** The default timeout of a request, up to the last byte of the response. */
 export const requestTimeoutMs = 5_000
 
-/** The longest line that a client accepts in a stream, in bytes. Lines of the log are shorter: see `logLineBytesMax`. */
+/** The longest line that a client accepts in a stream, in bytes. Order log lines are always shorter. */
 export const maxStreamLineBytes = 256 * 1024
 
 /** How long a stream may be silent before it counts as broken. Heartbeats come much more often. */
@@ -23,7 +23,7 @@ export interface JSONResponse {
   body: unknown
 }
 
-/** Sends HTTP requests to a URL or a unix socket, through undici's `Pool`. One time-out covers a request and its whole answer. */
+/** Sends HTTP requests to a URL or a Unix socket through undici's `Pool`. One timeout covers request and response. */
 export class Requester {
   /** Default headers for every request. A request's own header of the same name replaces the default. */
   readonly headers: Readonly<Record<string, string>> = {}
@@ -31,17 +31,17 @@ export class Requester {
   readonly #pool: Pool
 
   constructor(target: string, connections: number = defaultMaxConnections) {
-    const overTcp = /^https?:\/\//.test(target)
+    const isUrl = /^https?:\/\//.test(target)
     this.#target = target
 
-    // undici's own time-outs are off, because `Deadline` limits the time of the whole request.
+    // undici's own timeouts are off, because `Deadline` limits the whole request.
     const options = { connections, pipelining: 1, headersTimeout: 0, bodyTimeout: 0 }
-    this.#pool = overTcp
-      ? new Pool(target, { ...options, ...trustOf(target) })
+    this.#pool = isUrl
+      ? new Pool(target, { ...options, ...getTlsOptions(target) })
       : new Pool('http://localhost', { ...options, socketPath: target })
   }
 
-  /** Sends a JSON request. Throws BazaarError if the response is an error, and ConnectionError if no response arrives. */
+  /** Sends a JSON request. Throws a BazaarError for an error response, and a ConnectionError if none arrives. */
   async call(
     method: Dispatcher.HttpMethod,
     path: string,
@@ -52,47 +52,48 @@ export class Requester {
   }
 
   async get<Body>(path: string, options?: RequestOptions): Promise<Body> {
-    return (await this.call('GET', path, undefined, options)).body as Body
+    const response = await this.call('GET', path, undefined, options)
+    return response.body as Body
   }
 
   /** Like `call`, but returns an HTTP error response instead of throwing. */
   send(method: Dispatcher.HttpMethod, path: string, body?: string, options?: RequestOptions): Promise<JSONResponse> {
-    return this.#ask(method, path, body, options, async ({ statusCode: status, headers, body }) => {
+    return this.#request(method, path, body, options, async ({ statusCode: status, headers, body }) => {
       const text = await body.text()
       return { status, headers, body: text === '' ? null : JSON.parse(text) }
     })
   }
 
   text(path: string, options?: RequestOptions): Promise<string> {
-    return this.#ask('GET', path, undefined, options, async ({ statusCode: status, headers, body }) => {
+    return this.#request('GET', path, undefined, options, async ({ statusCode: status, headers, body }) => {
       if (status >= 400) ensureSuccess({ status, headers, body: await body.json() })
       return body.text()
     })
   }
 
-  async #ask<Result>(
+  async #request<Result>(
     method: Dispatcher.HttpMethod,
     path: string,
     body: string | undefined,
-    { timeoutMs = requestTimeoutMs, signal, headers: given }: RequestOptions = {},
-    read: (answer: Dispatcher.ResponseData) => Promise<Result>,
+    { timeoutMs = requestTimeoutMs, signal, headers: customHeaders }: RequestOptions = {},
+    readResponse: (response: Dispatcher.ResponseData) => Promise<Result>,
   ): Promise<Result> {
     const deadline = new Deadline(timeoutMs, signal)
     try {
-      const type = body === undefined ? {} : { 'content-type': 'application/json' }
-      const headers = { ...this.headers, ...type, ...given }
+      const contentType = body === undefined ? {} : { 'content-type': 'application/json' }
+      const headers = { ...this.headers, ...contentType, ...customHeaders }
       const request = { method, path, signal: deadline.signal, headers, body: body ?? null }
-      return await read(await this.#pool.request(request))
+      return await readResponse(await this.#pool.request(request))
     } catch (error) {
-      throw this.#typed(error, `${method} ${path}`, deadline)
+      throw this.#translateError(error, `${method} ${path}`, deadline)
     } finally {
       deadline.clear()
     }
   }
 
   /**
-   * Reads the lines of an answer that never ends. Each buffer has one or more whole lines, with their newlines. The iteration
-   * throws a ConnectionError if the stream ends or is silent for `idleMs`. To close the connection, leave the loop.
+   * Reads an endless response line by line. Each buffer holds one or more complete lines, with their newlines. The
+   * iteration throws a ConnectionError if the stream ends or is idle for `idleMs`. Leaving the loop disconnects.
    *
    * @throws BazaarError, ConnectionError as `call` does
    */
@@ -100,23 +101,24 @@ export class Requester {
     path: string,
     options: { idleMs?: number | undefined } & Pick<RequestOptions, 'signal' | 'headers'> = {},
   ): Promise<AsyncIterable<Buffer>> {
-    const what = `GET ${path}`
+    const operation = `GET ${path}`
     const deadline = new Deadline(options.idleMs ?? streamIdleTimeoutMs, options.signal)
     try {
       const headers = { ...this.headers, ...options.headers }
-      const answer = await this.#pool.request({ method: 'GET', path, signal: deadline.signal, headers })
-      if (answer.statusCode === 200) return this.#chunks(what, answer.body, deadline)
-      const error = BazaarError.from(await answer.body.json())
-      throw error ?? new Error(`answered ${answer.statusCode} without an error body`)
+      const response = await this.#pool.request({ method: 'GET', path, signal: deadline.signal, headers })
+      if (response.statusCode === 200) return this.#readLines(operation, response.body, deadline)
+
+      const error = BazaarError.from(await response.body.json())
+      throw error ?? new Error(`got status ${response.statusCode} without an error body`)
     } catch (error) {
       deadline.clear()
-      throw this.#typed(error, what, deadline)
+      throw this.#translateError(error, operation, deadline)
     }
   }
 
   /**
-   * Opens a connection and changes its protocol from HTTP to another one (RFC 9110, 7.8). The caller has to destroy the
-   * connection. `timeoutMs` limits only the change of the protocol.
+   * Opens a connection and upgrades it from HTTP to another protocol (RFC 9110, 7.8). The caller must destroy the
+   * connection. `timeoutMs` limits only the upgrade.
    *
    * @throws ConnectionError if the other process does not accept the protocol in time
    */
@@ -126,21 +128,21 @@ export class Requester {
       const { socket } = await this.#pool.upgrade({ method: 'GET', path, protocol, signal: deadline.signal })
       return socket
     } catch (error) {
-      throw this.#typed(error, `upgrade of ${path}`, deadline)
+      throw this.#translateError(error, `upgrade of ${path}`, deadline)
     } finally {
       deadline.clear()
     }
   }
 
-  createConnectionError(what: string, reason: string, cause?: unknown): ConnectionError {
-    return new ConnectionError(`${this.#target}: ${what}: ${reason}`, { cause })
+  createConnectionError(operation: string, reason: string, cause?: unknown): ConnectionError {
+    return new ConnectionError(`${this.#target}: ${operation}: ${reason}`, { cause })
   }
 
   async close(): Promise<void> {
     await this.#pool.destroy()
   }
 
-  async *#chunks(what: string, body: AsyncIterable<Buffer>, deadline: Deadline): AsyncGenerator<Buffer> {
+  async *#readLines(operation: string, body: AsyncIterable<Buffer>, deadline: Deadline): AsyncGenerator<Buffer> {
     try {
       const splitter = new LineSplitter(maxStreamLineBytes)
       for await (const chunk of body) {
@@ -151,60 +153,63 @@ export class Requester {
 
       throw new Error('the stream ended')
     } catch (error) {
-      throw this.#typed(error, what, deadline)
+      throw this.#translateError(error, operation, deadline)
     } finally {
       deadline.clear()
     }
   }
 
-  #typed(error: unknown, what: string, deadline: Deadline): unknown {
+  #translateError(error: unknown, operation: string, deadline: Deadline): unknown {
     if (error instanceof BazaarError) return error
     if (deadline.abortedByCaller) return deadline.signal.reason
-    const reason = deadline.expired ? `no answer within ${deadline.timeoutMs} ms` : (error as Error).message
-    return this.createConnectionError(what, reason, error)
+
+    const reason = deadline.expired ? `no response within ${deadline.timeoutMs} ms` : (error as Error).message
+    return this.createConnectionError(operation, reason, error)
   }
 }
 
-/** Turns off the check of the TLS certificate for a server on this machine, because the traffic never leaves the machine. */
-function trustOf(url: string): Pool.Options {
-  return url.startsWith('https:') && isLocalMachineAddress(new URL(url).hostname)
-    ? { connect: { rejectUnauthorized: false } }
-    : {}
+/** Skips certificate verification for a server on this machine, because the traffic never leaves it. */
+function getTlsOptions(url: string): Pool.Options {
+  const isLocalHttps = url.startsWith('https:') && isLocalMachineAddress(new URL(url).hostname)
+  return isLocalHttps ? { connect: { rejectUnauthorized: false } } : {}
 }
 
-export function ensureSuccess(answer: JSONResponse): JSONResponse {
-  if (answer.status < 400) return answer
-  throw BazaarError.from(answer.body) ?? new ConnectionError(`answered ${answer.status} without an error body`)
+export function ensureSuccess(response: JSONResponse): JSONResponse {
+  if (response.status < 400) return response
+  throw BazaarError.from(response.body) ?? new ConnectionError(`got status ${response.status} without an error body`)
 }
 
-/** Delays a timeout's callback until pending I/O is read. A busy process could otherwise miss a response that has arrived. */
+/** Delays a timeout's callback until pending I/O is read. A busy process could otherwise overlook a response. */
 export function afterPendingIO(callback: () => void): NodeJS.Immediate {
   return setImmediate(callback)
 }
 
-/** Aborts a request after a time-out, or with the caller's signal. Faster than `AbortSignal.any` with `AbortSignal.timeout`. */
+/**
+ * Aborts a request after a timeout, or when the caller's signal aborts. This is faster than `AbortSignal.any` with
+ * `AbortSignal.timeout`.
+ */
 class Deadline {
   readonly timeoutMs: number
   expired = false
   readonly #controller = new AbortController()
-  readonly #callers: AbortSignal | undefined
+  readonly #callerSignal: AbortSignal | undefined
   readonly #timer: NodeJS.Timeout
-  #expiry: NodeJS.Immediate | undefined
-  readonly #abort = () => this.#controller.abort(this.#callers?.reason)
+  #pendingExpiry: NodeJS.Immediate | undefined
+  readonly #abort = () => this.#controller.abort(this.#callerSignal?.reason)
 
   readonly #expire = () => {
-    this.#expiry = afterPendingIO(() => {
+    this.#pendingExpiry = afterPendingIO(() => {
       this.expired = true
       this.#controller.abort()
     })
   }
 
-  constructor(timeoutMs: number, callers: AbortSignal | undefined) {
+  constructor(timeoutMs: number, callerSignal: AbortSignal | undefined) {
     this.timeoutMs = timeoutMs
-    this.#callers = callers
+    this.#callerSignal = callerSignal
     this.#timer = setTimeout(this.#expire, timeoutMs)
-    if (callers?.aborted) this.#abort()
-    else callers?.addEventListener('abort', this.#abort)
+    if (callerSignal?.aborted) this.#abort()
+    else callerSignal?.addEventListener('abort', this.#abort)
   }
 
   get signal(): AbortSignal {
@@ -212,17 +217,17 @@ class Deadline {
   }
 
   get abortedByCaller(): boolean {
-    return this.#callers?.aborted === true && !this.expired
+    return this.#callerSignal?.aborted === true && !this.expired
   }
 
   restart(): void {
-    clearImmediate(this.#expiry)
+    clearImmediate(this.#pendingExpiry)
     this.#timer.refresh()
   }
 
   clear(): void {
     clearTimeout(this.#timer)
-    clearImmediate(this.#expiry)
-    this.#callers?.removeEventListener('abort', this.#abort)
+    clearImmediate(this.#pendingExpiry)
+    this.#callerSignal?.removeEventListener('abort', this.#abort)
   }
 }

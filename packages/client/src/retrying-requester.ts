@@ -5,10 +5,10 @@ import { type ClientOptions, type EventsOptions, mergeRequestOptions, type Reque
 import { type JSONResponse, Requester, requestTimeoutMs } from './requester.ts'
 
 /** The timeout of one attempt. It is short, so that there is still time to retry if a server process hangs. */
-const attemptMaxMs = 3_000
-const pauses: BackoffOptions = { initialMs: 50, maxMs: 1_000 }
+const attemptTimeoutMs = 3_000
+const retryBackoff: BackoffOptions = { initialMs: 50, maxMs: 1_000 }
 
-/** Retries a failed request until the timeout. All attempts have the same idempotency key, so a change happens only once. */
+/** Retries a failed request until the timeout. All attempts share an idempotency key, so a change happens only once. */
 export class RetryingRequester extends Requester {
   override readonly headers: Readonly<Record<string, string>>
   readonly #timeoutMs: number
@@ -25,23 +25,24 @@ export class RetryingRequester extends Requester {
     body?: string,
     options: RequestOptions = {},
   ): Promise<JSONResponse> {
-    const key: Record<string, string> = method === 'GET' ? {} : { 'idempotency-key': randomUUID() }
-    const headers = { ...key, ...options.headers }
+    const keyHeader: Record<string, string> = method === 'GET' ? {} : { 'idempotency-key': randomUUID() }
+    const headers = { ...keyHeader, ...options.headers }
     const deadline = performance.now() + (options.timeoutMs ?? this.#timeoutMs)
-    let refusal: unknown = null
+    let lastErrorResponse: unknown = null
 
-    for (let failures = 1; ; failures++) {
-      const timeoutMs = Math.max(1, Math.min(deadline - performance.now(), attemptMaxMs))
+    for (let attempt = 1; ; attempt++) {
+      const timeoutMs = Math.max(1, Math.min(deadline - performance.now(), attemptTimeoutMs))
       try {
         return await super.call(method, path, body, { ...options, headers, timeoutMs })
       } catch (error) {
-        const pauseMs = backoffDelayMs(failures, pauses)
         if (!isRetryable(error)) throw error
 
-        // Remembers the last error response. If all retries fail, it is more useful to the caller than a timeout error.
-        if (error instanceof BazaarError) refusal = error
-        if (performance.now() + pauseMs >= deadline) throw refusal ?? error
-        await sleep(pauseMs, undefined, options.signal && { signal: options.signal })
+        // If all retries fail, the last error response is more useful to the caller than a timeout.
+        if (error instanceof BazaarError) lastErrorResponse = error
+
+        const delayMs = backoffDelayMs(attempt, retryBackoff)
+        if (performance.now() + delayMs >= deadline) throw lastErrorResponse ?? error
+        await sleep(delayMs, undefined, { signal: options.signal })
       }
     }
   }
@@ -52,50 +53,56 @@ export function isRetryable(error: unknown): boolean {
   return error instanceof ConnectionError || (error instanceof BazaarError && [429, 503].includes(error.code))
 }
 
-/** How long a stream of events may be silent before the client connects again. The shop sends something every 10 s. */
-const silenceMaxMs = 25_000
-const eventsPauses: BackoffOptions = { initialMs: 100, maxMs: 2_000 }
+/** How long an event stream may be idle before the client reconnects. The shop sends something every 10 s. */
+const eventStreamIdleTimeoutMs = 25_000
+const reconnectBackoff: BackoffOptions = { initialMs: 100, maxMs: 2_000 }
 
 /**
- * Yields the server-sent events of one type (HTML Living Standard, 9.2) until the signal aborts. If the connection is lost, this
- * function connects again and continues after the last event, so that no event is missing.
+ * Yields the server-sent events of one type (HTML Living Standard, 9.2) until the signal aborts. If the connection is
+ * lost, it reconnects and resumes after the last event, so no event is missed.
  *
- * @throws BazaarError if the shop refuses
+ * @throws BazaarError if the shop rejects the request
  */
 export async function* streamShopEvents<Event extends object>(
   requester: Requester,
   { type, path }: { type: string; path: string },
-  { after, signal, ...given }: EventsOptions,
+  { after, signal, ...callOptions }: EventsOptions,
 ): AsyncGenerator<Event & { position: number }> {
-  const isOver = () => signal?.aborted === true
+  const isAborted = () => signal?.aborted === true
   let position = after
-  for (let failures = 1; !isOver(); failures++) {
+
+  for (let failures = 1; !isAborted(); failures++) {
     try {
-      const known: Record<string, string> = position === undefined ? {} : { 'last-event-id': String(position) }
-      const { headers } = mergeRequestOptions(given, { headers: known })
-      const stream = await requester.lines(path, { idleMs: silenceMaxMs, signal, headers })
+      const resumeHeader: Record<string, string> = position === undefined ? {} : { 'last-event-id': String(position) }
+      const { headers } = mergeRequestOptions(callOptions, { headers: resumeHeader })
+      const stream = await requester.lines(path, { idleMs: eventStreamIdleTimeoutMs, signal, headers })
       let id: number | undefined
-      let isWanted = false
+      let isMatchingType = false
 
       for await (const chunk of stream) {
         failures = 0
         for (const line of splitLines(chunk)) {
           if (line.startsWith('id: ')) {
-            id = Number(line.slice(4))
+            id = Number(line.slice('id: '.length))
           } else if (line.startsWith('event: ')) {
-            isWanted = line.slice(7) === type
-          } else if (line.startsWith('data: ') && isWanted && id !== undefined) {
-            yield { ...(JSON.parse(line.slice(6)) as Event), position: id }
+            isMatchingType = line.slice('event: '.length) === type
+          } else if (line.startsWith('data: ') && isMatchingType && id !== undefined) {
+            const event: Event = JSON.parse(line.slice('data: '.length))
+            yield { ...event, position: id }
           } else if (line === '') {
+            // An empty line ends the event.
             position = id ?? position
-            isWanted = false
+            isMatchingType = false
           }
         }
       }
     } catch (error) {
-      if (isOver()) return
+      if (isAborted()) return
       if (!isRetryable(error)) throw error
-      await sleep(backoffDelayMs(Math.max(1, failures), eventsPauses), undefined, signal && { signal }).catch(() => {})
+
+      const delayMs = backoffDelayMs(Math.max(1, failures), reconnectBackoff)
+      // An abort cuts the delay short, and the loop condition then ends the stream.
+      await sleep(delayMs, undefined, { signal }).catch(() => {})
     }
   }
 }

@@ -11,41 +11,44 @@ import {
 } from '@bazaar/contract'
 import { createInternalError } from './error-handler.ts'
 
-/** How many channels (connections on which other processes send calls) may be open at once. Further ones are refused. */
+/** How many channels (connections on which other processes send calls) may be open at once. */
 export const maxCallChannels = 64
 
 /** How many response bytes a caller may leave unread before its connection is closed. */
-const unsentBytesMax = 8 << 20
+const maxUnsentBytes = 8 * 1024 * 1024
 
-/** How long callers may take to read their last answers when the server stops. */
+/** How long callers may take to read their last responses when the server stops. */
 export const callDrainTimeoutMs = 1000
 
-/** Handles a call from another process. A thrown error is sent to the caller. `callerGone` aborts if the caller disconnects. */
-export type CallHandler = (asked: unknown, callerGone: AbortSignal) => Promise<unknown>
+/**
+ * Handles a call from another process. A thrown error is sent to the caller. `signal` aborts if the caller
+ * disconnects.
+ */
+export type CallHandler = (payload: unknown, signal: AbortSignal) => Promise<unknown>
 
 export interface CallRoute {
   readonly kind: RpcEndpoint
   readonly execute: CallHandler
 }
 
-/** Answers the calls that other processes send through a `CallChannel` of `@bazaar/client`. */
+/** Serves the calls that other processes send through a `CallChannel` from `@bazaar/client`. */
 export class CallServer {
-  readonly #served: readonly CallRoute[]
-  readonly #onBug: (error: unknown) => void
-  /** Each open channel, with the number of its calls under way. */
+  readonly #routes: readonly CallRoute[]
+  readonly #onUnexpectedError: (error: unknown) => void
+  /** Each open channel, with its number of calls in flight. */
   readonly #channels = new Map<Duplex, number>()
-  #stopping = false
+  #isStopping = false
 
-  /** `onBug` is called with unexpected errors (not BazaarError) from the handlers. The remote caller only gets INTERNAL. */
-  constructor(server: Server, served: readonly CallRoute[], onBug: (error: unknown) => void) {
-    this.#served = served
-    this.#onBug = onBug
+  /** `onUnexpectedError` gets every handler error that isn't a BazaarError. The remote caller only sees INTERNAL. */
+  constructor(server: Server, routes: readonly CallRoute[], onUnexpectedError: (error: unknown) => void) {
+    this.#routes = routes
+    this.#onUnexpectedError = onUnexpectedError
     server.on('upgrade', (request, socket, head) => this.#accept(request, socket, head))
   }
 
-  /** Closes each channel after its last answer, at the latest after `lastAnswersMaxMs`. */
+  /** Closes each channel after its last response, or after `callDrainTimeoutMs`, whichever comes first. */
   stop(): void {
-    this.#stopping = true
+    this.#isStopping = true
     for (const socket of this.#channels.keys()) this.#endIfIdle(socket)
     setTimeout(() => {
       for (const socket of this.#channels.keys()) socket.destroy()
@@ -54,85 +57,95 @@ export class CallServer {
 
   #accept({ url, headers }: IncomingMessage, socket: Duplex, head: Buffer): void {
     socket.on('error', () => socket.destroy())
-    const calls = this.#served.find(({ kind }) => kind.path === url && kind.protocol === headers.upgrade)
-    if (calls === undefined) refuse(socket, '400 Bad Request')
-    else if (this.#stopping || this.#channels.size >= maxCallChannels) refuse(socket, '503 Service Unavailable')
-    else this.#open(calls, socket, head)
+
+    const route = this.#routes.find(({ kind }) => kind.path === url && kind.protocol === headers.upgrade)
+    if (route === undefined) {
+      rejectUpgrade(socket, '400 Bad Request')
+    } else if (this.#isStopping || this.#channels.size >= maxCallChannels) {
+      rejectUpgrade(socket, '503 Service Unavailable')
+    } else {
+      this.#open(route, socket, head)
+    }
   }
 
   #open({ kind, execute }: CallRoute, socket: Duplex, head: Buffer): void {
     this.#channels.set(socket, 0)
-    const callerGone = new AbortController()
+
+    const disconnect = new AbortController()
     socket.on('close', () => {
       this.#channels.delete(socket)
-      callerGone.abort()
+      disconnect.abort()
     })
     socket.on('end', () => socket.end())
+
     socket.write(`HTTP/1.1 101 Switching Protocols\r\nconnection: upgrade\r\nupgrade: ${kind.protocol}\r\n\r\n`)
 
     const splitter = new LineSplitter(maxRpcMessageBytes)
-
-    const take = (chunk: Buffer): void => {
+    const onData = (chunk: Buffer): void => {
       try {
-        for (const line of splitter.push(chunk)) void this.#answer(socket, callOf(line), execute, callerGone.signal)
+        for (const line of splitter.push(chunk)) {
+          void this.#handleCall(socket, parseCall(line), execute, disconnect.signal)
+        }
       } catch {
         // A malformed line closes the connection, because the data after it cannot be trusted either.
         socket.destroy()
       }
     }
 
-    if (head.length > 0) take(head)
-    socket.on('data', take)
+    if (head.length > 0) onData(head)
+    socket.on('data', onData)
   }
 
-  async #answer(
+  async #handleCall(
     socket: Duplex,
     { id, call }: RpcRequest<unknown>,
     execute: CallHandler,
-    callerGone: AbortSignal,
+    signal: AbortSignal,
   ): Promise<void> {
-    this.#count(socket, 1)
-    const answer = await execute(call, callerGone).then(
+    this.#addCallsInFlight(socket, 1)
+
+    const response = await execute(call, signal).then(
       (result): RpcResponse<unknown> => ({ id, result }),
-      (error): RpcResponse<unknown> => ({ id, ...this.#bodyOf(error) }),
+      (error): RpcResponse<unknown> => ({ id, ...this.#toErrorBody(error) }),
     )
-    this.#count(socket, -1)
+
+    this.#addCallsInFlight(socket, -1)
     if (socket.destroyed) return
 
-    socket.write(`${JSON.stringify(answer)}\n`)
-    if (socket.writableLength > unsentBytesMax) socket.destroy()
-    else if (this.#stopping) this.#endIfIdle(socket)
+    socket.write(`${JSON.stringify(response)}\n`)
+    if (socket.writableLength > maxUnsentBytes) socket.destroy()
+    else if (this.#isStopping) this.#endIfIdle(socket)
   }
 
-  #bodyOf(error: unknown): ErrorBody {
+  #toErrorBody(error: unknown): ErrorBody {
     if (error instanceof BazaarError) return error.toBody()
-    this.#onBug(error)
+    this.#onUnexpectedError(error)
     return createInternalError().toBody()
   }
 
-  #count(socket: Duplex, difference: number): void {
-    const calls = this.#channels.get(socket)
-    if (calls !== undefined) this.#channels.set(socket, calls + difference)
+  #addCallsInFlight(socket: Duplex, delta: number): void {
+    const inFlight = this.#channels.get(socket)
+    if (inFlight !== undefined) this.#channels.set(socket, inFlight + delta)
   }
 
   #endIfIdle(socket: Duplex): void {
-    if (this.#channels.get(socket) === 0) end(socket)
+    if (this.#channels.get(socket) === 0) endAndDestroy(socket)
   }
 }
 
-/** Parses a line of JSON as a call, and throws if it has no id. The call's content is validated later, by its handler. */
-function callOf(line: string): RpcRequest<unknown> {
+/** Parses a line of JSON as a call, and throws if it has no id. The handler validates the payload later. */
+function parseCall(line: string): RpcRequest<unknown> {
   const call: RpcRequest<unknown> | null = JSON.parse(line)
-  if (!Number.isSafeInteger(call?.id)) throw new Error('a call without an id')
+  if (!Number.isSafeInteger(call?.id)) throw new Error('the call has no id')
   return call as RpcRequest<unknown>
 }
 
-function refuse(socket: Duplex, status: string): void {
+function rejectUpgrade(socket: Duplex, status: string): void {
   socket.resume()
-  end(socket, `HTTP/1.1 ${status}\r\nconnection: close\r\ncontent-length: 0\r\n\r\n`)
+  endAndDestroy(socket, `HTTP/1.1 ${status}\r\nconnection: close\r\ncontent-length: 0\r\n\r\n`)
 }
 
 /** Closes the connection after the last bytes, without waiting for the caller to close its side. */
-function end(socket: Duplex, lastBytes = ''): void {
+function endAndDestroy(socket: Duplex, lastBytes = ''): void {
   socket.end(lastBytes, () => socket.destroy())
 }

@@ -7,18 +7,18 @@ export class ConfigError extends Error {
   override readonly name = 'ConfigError'
 }
 
-/** Environment variables that every process gets. Spread them into the `Type.Object` with the process's other variables. */
+/** Environment variables that every process gets. Spread them into the process's own `Type.Object`. */
 export const commonEnvSchema = {
   BAZAAR_NAME: Type.String({ pattern: '^[a-z]+-[1-9][0-9]?$', description: 'a name such as order-1' }),
   BAZAAR_DATA: Type.String({ pattern: '^/', description: 'an absolute path' }),
   BAZAAR_REPLICAS: Type.Integer({ minimum: 1, maximum: maxReplicas, default: 3 }),
-  /** 1 if each replica runs on a machine of its own. The process `order-2` then runs on machine 2. */
+  /** 1 if each replica runs on its own cluster node. The process `order-2` then runs on node 2. */
   BAZAAR_ON_MACHINES: Type.Integer({ minimum: 0, maximum: 1, default: 0 }),
-  /** If this is 1, the process stops when its standard input closes, which happens when the process that started it is gone. */
+  /** 1 if the process should stop when its standard input closes, which means that its supervisor is gone. */
   BAZAAR_SUPERVISED: Type.Integer({ minimum: 0, maximum: 1, default: 0 }),
 }
 
-/** Reads and validates environment variables. An empty variable counts as unset. Throws a ConfigError for an invalid one. */
+/** Reads and validates environment variables. An empty one counts as unset; an invalid one throws a ConfigError. */
 export function readConfig<T extends TProperties>(
   schema: TObject<T>,
   environment: Readonly<Record<string, string | undefined>> = process.env,
@@ -26,7 +26,8 @@ export function readConfig<T extends TProperties>(
   const values: Record<string, unknown> = {}
   for (const [name, rule] of Object.entries(schema.properties as Record<string, SchemaRule>)) {
     const text = environment[name]
-    if (text !== undefined && text !== '') values[name] = isNumber(rule, text) ? Number(text) : text
+    if (text === undefined || text === '') continue
+    values[name] = shouldParseAsNumber(rule, text) ? Number(text) : text
   }
 
   try {
@@ -36,7 +37,7 @@ export function readConfig<T extends TProperties>(
   }
 }
 
-/** Reads settings of `bazaar up` from environment variables. Empty ones count as missing; wrong ones throw a ConfigError. */
+/** Like `readConfig`, but for the settings of `bazaar up`. */
 export function readSettingsFromEnv<Settings extends Readonly<Record<string, Setting<unknown>>>>(
   environment: Readonly<Record<string, string | undefined>>,
   settings: Settings,
@@ -44,13 +45,13 @@ export function readSettingsFromEnv<Settings extends Readonly<Record<string, Set
   return parseSettings(
     settings,
     name => environment[toEnvVarName(name)] || undefined,
-    (name, why) => {
-      throw new ConfigError(`${toEnvVarName(name)} ${why}`)
+    (name, problem) => {
+      throw new ConfigError(`${toEnvVarName(name)} ${problem}`)
     },
   )
 }
 
-function isNumber(rule: SchemaRule, text: string): boolean {
+function shouldParseAsNumber(rule: SchemaRule, text: string): boolean {
   return (rule.type === 'integer' || rule.type === 'number') && /^-?[0-9]+(\.[0-9]+)?$/.test(text)
 }
 
@@ -59,8 +60,8 @@ export async function runMain(main: () => Promise<void>): Promise<void> {
   try {
     await main()
   } catch (error) {
-    const mistaken = error instanceof ConfigError
-    console.error(mistaken ? error.message : error)
-    process.exit(mistaken ? 2 : 1)
+    const isConfigError = error instanceof ConfigError
+    console.error(isConfigError ? error.message : error)
+    process.exit(isConfigError ? 2 : 1)
   }
 }

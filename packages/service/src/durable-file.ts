@@ -2,34 +2,36 @@ import { CoalescedCall } from '@bazaar/contract'
 import { type FileStorage, localFileStorage, writeFileAtomic } from '@bazaar/data-directory'
 import type { Adapter } from 'lowdb'
 
-/** The file exists but is not valid JSON. This means damage, because writes replace the file atomically. */
+/** The file exists but isn't valid JSON. Writes replace the file atomically, so this can only be corruption. */
 export class CorruptFileError extends Error {
   override readonly name = 'CorruptFileError'
 }
 
 /**
- * A small JSON file that survives a power cut, as an adapter for the lowdb library. Of several waiting writes, only the last is
- * written. After a full disk, the caller may retry. After any other write error, the state of the disk is unknown, so all later
+ * A lowdb adapter for a small JSON file that survives a power failure. Queued writes are coalesced: only the latest
+ * data is written.
+ *
+ * After a full disk, the caller may retry. After any other write error, the state of the disk is unknown, so all later
  * writes fail and the caller should crash ("Can Applications Recover from fsync Failures?", ATC '20).
  */
 export class DurableJSONFile<T> implements Adapter<T> {
   readonly #path: string
-  readonly #disk: FileStorage
-  #text = ''
-  readonly #replacement = new CoalescedCall(() => this.#replace())
+  readonly #storage: FileStorage
+  #pendingJSON = ''
+  readonly #coalescedWrite = new CoalescedCall(() => this.#writePending())
   #failure: { error: unknown } | null = null
 
-  /** The file need not exist, but its folder must. */
-  constructor(path: string, disk: FileStorage = localFileStorage) {
+  /** The file doesn't have to exist, but its directory does. */
+  constructor(path: string, storage: FileStorage = localFileStorage) {
     this.#path = path
-    this.#disk = disk
+    this.#storage = storage
   }
 
-  /** The data, or null when there is no file. Throws a `CorruptFileError` when it is not JSON. */
+  /** Returns the data, or null if there is no file. Throws a `CorruptFileError` if it isn't JSON. */
   async read(): Promise<T | null> {
     let text: string
     try {
-      text = await this.#disk.read(this.#path)
+      text = await this.#storage.read(this.#path)
     } catch (error) {
       if ((error as NodeJS.ErrnoException).code === 'ENOENT') return null
       throw error
@@ -42,20 +44,21 @@ export class DurableJSONFile<T> implements Adapter<T> {
     }
   }
 
-  /** Serializes the data at once. Resolves when this data, or the data of a later call, is on disk. */
+  /** Serializes the data immediately. Resolves when this data, or the data of a later call, is on disk. */
   write(data: T): Promise<void> {
-    this.#text = `${JSON.stringify(data)}\n`
-    return this.#replacement.run()
+    this.#pendingJSON = `${JSON.stringify(data)}\n`
+    return this.#coalescedWrite.run()
   }
 
-  async #replace(): Promise<void> {
+  async #writePending(): Promise<void> {
     if (this.#failure !== null) throw this.#failure.error
 
-    const text = this.#text
-    // Clears the field so that the JSON text, which can be large, is freed after the write.
-    this.#text = ''
+    const text = this.#pendingJSON
+    // Clear the field so that the JSON text, which can be large, is freed after the write.
+    this.#pendingJSON = ''
+
     try {
-      await writeFileAtomic(this.#path, text, undefined, this.#disk)
+      await writeFileAtomic(this.#path, text, undefined, this.#storage)
     } catch (error) {
       if (!isDiskFull(error)) this.#failure = { error }
       throw error
@@ -63,7 +66,7 @@ export class DurableJSONFile<T> implements Adapter<T> {
   }
 }
 
-/** Whether a write failed for lack of room (disk, quota or `ulimit -f`). Nothing is lost, and a later write may succeed. */
+/** Whether a write ran out of space (disk, quota or `ulimit -f`). Nothing is lost, and a later write may succeed. */
 export function isDiskFull(error: unknown): boolean {
   return ['ENOSPC', 'EDQUOT', 'EFBIG'].includes((error as NodeJS.ErrnoException).code ?? '')
 }

@@ -5,8 +5,8 @@ import type { FastifyError, FastifyInstance, FastifyReply, FastifyRequest } from
 import type { PendingRequestTracker } from './client-limits.ts'
 import { closeAfterResponse, endWithError, getRequestId, requestIdHeader } from './http-server.ts'
 
-/** The error reason for each HTTP status that Fastify or a plugin may choose. Any other status from 400 to 499 gets INVALID. */
-const reasonOfStatus: Readonly<Record<number, ErrorReason>> = {
+/** The error reason for each HTTP status that Fastify or a plugin may choose. Any other 4xx status maps to INVALID. */
+const reasonByStatus: Readonly<Record<number, ErrorReason>> = {
   401: 'UNAUTHORIZED',
   404: 'ROUTE_NOT_FOUND',
   405: 'METHOD_NOT_ALLOWED',
@@ -22,34 +22,39 @@ export function handleRequestError(
   request: FastifyRequest,
   reply: FastifyReply,
 ): void {
-  const known = toBazaarError(error, request)
+  const apiError = toBazaarError(error, request)
   const requestId = getRequestId(request.headers)
-  if (known.reason === 'INTERNAL') {
+  if (apiError.reason === 'INTERNAL') {
     request.log.error({ err: error, requestId, method: request.method, url: request.url })
   }
 
-  if ((known.code === 503 || known.code === 429) && !reply.hasHeader('retry-after')) {
-    reply.header('retry-after', retryAfterSeconds)
-  }
-
+  const isRetryable = apiError.code === 503 || apiError.code === 429
+  if (isRetryable && !reply.hasHeader('retry-after')) reply.header('retry-after', retryAfterSeconds)
   reply.header('cache-control', 'no-store').header(requestIdHeader, requestId)
-  // Closes the connection if an oversized body is still arriving, because the rest of that body will never be read.
-  const length = Number(request.headers['content-length'] ?? 0)
-  const isTooLong = known.reason === 'BODY_TOO_LARGE' || length > (request.routeOptions.bodyLimit ?? bodyBytesMax)
+  setConnectionHeader(apiError, request, reply)
 
+  reply.code(apiError.code).send(apiError.toBody())
+}
+
+/** Closes the connection if an oversized body is still arriving, because the rest of it will never be read. */
+function setConnectionHeader(error: BazaarError, request: FastifyRequest, reply: FastifyReply): void {
   if (request.raw.complete) {
     reply.removeHeader('connection')
-  } else if (isTooLong || reply.hasHeader('connection')) {
+    return
+  }
+
+  const contentLength = Number(request.headers['content-length'] ?? 0)
+  const bodyLimit = request.routeOptions.bodyLimit ?? bodyBytesMax
+  const isTooLarge = error.reason === 'BODY_TOO_LARGE' || contentLength > bodyLimit
+  if (isTooLarge || reply.hasHeader('connection')) {
     reply.header('connection', 'close')
     closeAfterResponse(request.raw)
   }
-
-  reply.code(known.code).send(known.toBody())
 }
 
 /** The error that a client gets for a bug in the shop. It does not reveal the cause. */
 export function createInternalError(): BazaarError {
-  return new BazaarError('INTERNAL', 'the shop made a mistake; its log shows the cause')
+  return new BazaarError('INTERNAL', "internal server error; see the shop's logs for the cause")
 }
 
 function toBazaarError(error: FastifyError | BazaarError, request: FastifyRequest): BazaarError {
@@ -60,15 +65,15 @@ function toBazaarError(error: FastifyError | BazaarError, request: FastifyReques
     return createInternalError()
   }
 
-  return new BazaarError(reasonOfStatus[statusCode] ?? 'INVALID', messageOf(error, request))
+  return new BazaarError(reasonByStatus[statusCode] ?? 'INVALID', describeFastifyError(error, request))
 }
 
-function messageOf(error: FastifyError, request: FastifyRequest): string {
+function describeFastifyError(error: FastifyError, request: FastifyRequest): string {
   switch (error.code) {
     case 'FST_ERR_CTP_INVALID_JSON_BODY':
-      return 'body must be JSON, and is not'
+      return 'body must be valid JSON'
     case 'FST_ERR_CTP_EMPTY_JSON_BODY':
-      return 'body must be JSON, and is empty'
+      return 'body must be JSON, but it is empty'
     case 'FST_ERR_CTP_BODY_TOO_LARGE':
       return `body must be at most ${request.routeOptions.bodyLimit} bytes`
     case 'FST_ERR_CTP_INVALID_MEDIA_TYPE':
@@ -78,59 +83,66 @@ function messageOf(error: FastifyError, request: FastifyRequest): string {
   }
 }
 
-/** Connections that have sent something that is not HTTP. */
-const broken = new WeakSet<Socket>()
+/** Connections that have sent something that isn't HTTP. */
+const brokenSockets = new WeakSet<Socket>()
 
 /**
- * Sends an error for a malformed, oversized or timed-out request, and closes the connection. Earlier requests on the connection
- * get their responses first, so that the client does not mistake the error for one of them (RFC 9112, 9.3.2).
+ * Sends an error for a malformed, oversized or timed-out request, and closes the connection. Earlier requests on the
+ * connection get their responses first, so the client doesn't mistake the error for one of them (RFC 9112, 9.3.2).
  */
 export function handleClientError(
   error: Error & { code?: string },
   socket: Socket,
-  unanswered: PendingRequestTracker,
+  pendingRequests: PendingRequestTracker,
 ): void {
-  if (error.code === 'ECONNRESET') return void socket.destroy()
-  if (broken.has(socket)) return
-
-  broken.add(socket)
-
-  const end = () => {
-    if (!socket.writable) return
-    if (error.code === 'HPE_HEADER_OVERFLOW') {
-      const tooLarge = new BazaarError('HEADERS_TOO_LARGE', `headers must be at most ${maxHeaderSize} bytes`)
-      return endWithError(socket, 'Request Header Fields Too Large', tooLarge)
-    }
-
-    const notHTTP = new BazaarError('INVALID', `request must be valid HTTP, and come whole and in time: ${error.code}`)
-    endWithError(socket, 'Bad Request', notHTTP)
+  if (error.code === 'ECONNRESET') {
+    socket.destroy()
+    return
   }
 
-  const answer = unanswered.lastPendingResponse(socket)
-  if (answer === undefined) end()
-  else answer.once('finish', end)
+  if (brokenSockets.has(socket)) return
+  brokenSockets.add(socket)
+
+  const lastResponse = pendingRequests.lastPendingResponse(socket)
+  if (lastResponse === undefined) sendClientError(socket, error.code)
+  else lastResponse.once('finish', () => sendClientError(socket, error.code))
+}
+
+function sendClientError(socket: Socket, code: string | undefined): void {
+  if (!socket.writable) return
+
+  if (code === 'HPE_HEADER_OVERFLOW') {
+    const error = new BazaarError('HEADERS_TOO_LARGE', `headers must be at most ${maxHeaderSize} bytes`)
+    endWithError(socket, 'Request Header Fields Too Large', error)
+  } else {
+    const error = new BazaarError(
+      'INVALID',
+      `request must be valid HTTP and arrive in full before the timeout: ${code}`,
+    )
+    endWithError(socket, 'Bad Request', error)
+  }
 }
 
 /** Matches the slashes that the router ignores in a path: duplicate slashes and a trailing slash. */
-const needlessSlashes = /\/(?=\/)|(?<=.)\/$/g
+const redundantSlashes = /\/(?=\/)|(?<=.)\/$/g
 
-/** Answers unknown routes with 404, or 405 if the path has other methods (RFC 9110, 15.5.6). Call this before adding routes. */
+/**
+ * Responds to unknown routes with 404, or with 405 if the path supports other methods (RFC 9110, 15.5.6). Call this
+ * before adding routes.
+ */
 export function registerNotFoundHandler<T extends Pick<FastifyInstance, 'addHook' | 'setNotFoundHandler'>>(
   service: T,
 ): void {
-  const methodsOfPath = new Map<string, Set<string>>()
+  const methodsByPattern = new Map<string, Set<string>>()
   service.addHook('onRoute', ({ url, method }) => {
-    const methods = methodsOfPath.get(url) ?? new Set()
-    methodsOfPath.set(url, methods)
-    for (const each of [method].flat()) methods.add(each)
+    const methods = methodsByPattern.get(url) ?? new Set()
+    methodsByPattern.set(url, methods)
+    for (const name of [method].flat()) methods.add(name)
   })
 
-  const refuse = (request: FastifyRequest, reply: FastifyReply): never => {
+  const rejectRequest = (request: FastifyRequest, reply: FastifyReply): never => {
     const path = request.url.split('?', 1)[0] as string
-    const methods = new Set<string>()
-    for (const [pattern, known] of methodsOfPath) {
-      if (matches(pattern, path.replaceAll(needlessSlashes, ''))) for (const method of known) methods.add(method)
-    }
+    const methods = findAllowedMethods(methodsByPattern, path)
 
     // 404 if no route has this path, or if a wildcard route matched both path and method but declined the request.
     if (methods.size === 0 || methods.has(request.method)) {
@@ -139,24 +151,36 @@ export function registerNotFoundHandler<T extends Pick<FastifyInstance, 'addHook
 
     const allow = [...methods].sort().join(', ')
     reply.header('allow', allow)
-    throw new BazaarError('METHOD_NOT_ALLOWED', `${path} takes ${allow}, not ${request.method}`)
+    throw new BazaarError('METHOD_NOT_ALLOWED', `${path} supports ${allow}, not ${request.method}`)
   }
 
-  // A hook that rejects unknown routes before the body is parsed, so that a body error cannot hide the 404. It is typed as
-  // `object`, because Fastify's types do not allow this hook here.
-  const beforeBody: object = {
-    onRequest: async (request: FastifyRequest, reply: FastifyReply) => refuse(request, reply),
+  // This hook rejects unknown routes before the body is parsed, so a body error can't hide the 404. It is typed as
+  // `object` because Fastify's types don't allow the hook here.
+  const hooks: object = {
+    onRequest: async (request: FastifyRequest, reply: FastifyReply) => rejectRequest(request, reply),
   }
-  service.setNotFoundHandler(beforeBody, refuse)
+  service.setNotFoundHandler(hooks, rejectRequest)
 }
 
-/** Whether a path fits the pattern of a route. `:name` stands for one part of the path, and `*` at the end for any rest. */
-function matches(pattern: string, path: string): boolean {
-  const expected = pattern.split('/')
-  const actual = path.split('/')
-  if (expected.at(-1) === '*') actual.length = Math.min(actual.length, expected.length)
-  return (
-    expected.length === actual.length &&
-    expected.every((segment, at) => segment === '*' || segment.startsWith(':') || segment === actual[at])
+function findAllowedMethods(methodsByPattern: ReadonlyMap<string, Set<string>>, path: string): Set<string> {
+  const normalizedPath = path.replaceAll(redundantSlashes, '')
+  const allowed = new Set<string>()
+  for (const [pattern, methods] of methodsByPattern) {
+    if (!matchesRoute(pattern, normalizedPath)) continue
+    for (const method of methods) allowed.add(method)
+  }
+
+  return allowed
+}
+
+/** Whether a path matches a route pattern. `:name` matches one segment, and a trailing `*` matches the rest. */
+function matchesRoute(pattern: string, path: string): boolean {
+  const patternSegments = pattern.split('/')
+  const hasWildcard = patternSegments.at(-1) === '*'
+  const pathSegments = hasWildcard ? path.split('/', patternSegments.length) : path.split('/')
+  if (pathSegments.length !== patternSegments.length) return false
+
+  return patternSegments.every(
+    (segment, index) => segment === '*' || segment.startsWith(':') || segment === pathSegments[index],
   )
 }

@@ -1,105 +1,117 @@
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import type { Socket } from 'node:net'
 
-/** With this many requests in one event loop turn, the server is busy, and pauses each connection after its response. */
-const crowdMin = 256
+/** At this many requests in one event loop turn, the server is busy and pauses each connection after its response. */
+const busyThreshold = 256
 
 /** How many paused connections are resumed per event loop turn. */
-const wokenTogether = 16
+const resumeBatchSize = 16
 
-/** How many paused connections are resumed per event loop turn while new clients are connecting. Low, to favour new clients. */
-const wokenBesideNewcomers = 4
+/** The same, while new clients are connecting. It is lower so that they get accepted sooner. */
+const resumeBatchSizeWhileAccepting = 4
 
-/** When measuring how busy the server is, a new connection counts as this many requests: more are often waiting behind it. */
-const requestsPerNewcomer = 32
+/** A new connection adds this many requests to the load, because more connections are often waiting behind it. */
+const newConnectionWeight = 32
 
 /** How long an overloaded server may pause a connection. After that, an overload error is better than more waiting. */
-const restMaxMs = 2000
-const lookMs = 5
+const maxPauseMs = 2000
 
-type Resting = Map<Socket, number>
+/** How often an overloaded server checks whether it can accept writes again. */
+const capacityPollMs = 5
 
-/** Keeps a busy server fair: after its response, a connection is paused until the other connections have had their turn. */
+/** Paused connections, oldest first, each with the time at which it was paused. */
+type PausedSockets = Map<Socket, number>
+
+/**
+ * Keeps a busy server fair and each event loop turn short. After its response, a connection is paused until the others
+ * have had their turn. Meanwhile, its next requests wait in the kernel.
+ */
 export class FairScheduler {
-  readonly #hasRoom: () => boolean
-  #begun = 0
-  #hasNewcomers = false
-  /** Connections without any request so far. Browsers open some in advance. */
-  readonly #silent = new Set<Socket>()
-  readonly #pausedReaders: Resting = new Map()
-  readonly #pausedWriters: Resting = new Map()
-  #isWaking = false
+  readonly #hasCapacity: () => boolean
+  #loadThisTurn = 0
+  #hasNewConnections = false
+  /** Connections that haven't sent a request yet. Browsers open some in advance. */
+  readonly #unusedSockets = new Set<Socket>()
+  readonly #pausedReaders: PausedSockets = new Map()
+  readonly #pausedWriters: PausedSockets = new Map()
+  #isResumeScheduled = false
 
-  constructor(hasRoom: () => boolean) {
-    this.#hasRoom = hasRoom
+  constructor(hasCapacity: () => boolean) {
+    this.#hasCapacity = hasCapacity
   }
 
   onConnection(socket: Socket): void {
-    this.#silent.add(socket)
-    socket.once('close', () => this.#silent.delete(socket))
-    this.#count(requestsPerNewcomer)
-    this.#hasNewcomers = true
+    this.#unusedSockets.add(socket)
+    socket.once('close', () => this.#unusedSockets.delete(socket))
+    this.#addLoad(newConnectionWeight)
+    this.#hasNewConnections = true
   }
 
   onRequest({ method, socket }: IncomingMessage, response: ServerResponse): void {
-    this.#count(1)
-    if (this.#silent.size > 0) this.#silent.delete(socket)
+    this.#addLoad(1)
+    if (this.#unusedSockets.size > 0) this.#unusedSockets.delete(socket)
+
     const isReader = method === 'GET' || method === 'HEAD'
-    const resting = isReader ? this.#pausedReaders : this.#pausedWriters
-    if (resting.size === 0 && this.#begun < crowdMin && (isReader || this.#hasRoom())) return
-
-    response.once('finish', () => this.#rest(socket, resting))
+    const paused = isReader ? this.#pausedReaders : this.#pausedWriters
+    const isBusy = paused.size > 0 || this.#loadThisTurn >= busyThreshold
+    const shouldPause = isBusy || (!isReader && !this.#hasCapacity())
+    if (shouldPause) response.once('finish', () => this.#pause(socket, paused))
   }
 
-  /** Resumes all paused connections, so that a stopping server can answer their last requests. */
+  /** Resumes all paused connections, so that a server that is shutting down can respond to their last requests. */
   resumeAll(): void {
-    for (const resting of [this.#pausedReaders, this.#pausedWriters]) wake(resting, Number.POSITIVE_INFINITY)
+    resumeOldest(this.#pausedReaders, Number.POSITIVE_INFINITY)
+    resumeOldest(this.#pausedWriters, Number.POSITIVE_INFINITY)
   }
 
-  /** Closes the connections on which no request has come. Otherwise, Node would wait for them when the server stops. */
+  /** Closes the connections that never sent a request. Otherwise, Node would wait for them during shutdown. */
   closeUnusedConnections(): void {
-    for (const socket of this.#silent) socket.destroy()
+    for (const socket of this.#unusedSockets) socket.destroy()
   }
 
-  #count(requests: number): void {
-    if (this.#begun === 0) setImmediate(this.#endTurn)
-    this.#begun += requests
+  #addLoad(requests: number): void {
+    if (this.#loadThisTurn === 0) setImmediate(this.#resetLoad)
+    this.#loadThisTurn += requests
   }
 
-  #endTurn = (): void => {
-    this.#begun = 0
+  #resetLoad = (): void => {
+    this.#loadThisTurn = 0
   }
 
-  #rest(socket: Socket, resting: Resting): void {
+  #pause(socket: Socket, paused: PausedSockets): void {
     if (socket.destroyed) return
     socket.pause()
-    resting.set(socket, performance.now())
-    if (!this.#isWaking) this.#wakeSoon()
+    paused.set(socket, performance.now())
+    if (!this.#isResumeScheduled) this.#scheduleResume()
   }
 
-  #wakeSoon(): void {
-    this.#isWaking = true
-    if (this.#pausedReaders.size > 0 || this.#hasRoom()) setImmediate(this.#wake)
-    else setTimeout(this.#wake, lookMs)
+  #scheduleResume(): void {
+    this.#isResumeScheduled = true
+    if (this.#pausedReaders.size > 0 || this.#hasCapacity()) setImmediate(this.#resumeBatch)
+    else setTimeout(this.#resumeBatch, capacityPollMs)
   }
 
-  #wake = (): void => {
-    const longSince = performance.now() - restMaxMs
-    const count = this.#hasNewcomers ? wokenBesideNewcomers : wokenTogether
-    this.#hasNewcomers = false
-    wake(this.#pausedReaders, count)
-    wake(this.#pausedWriters, count, this.#hasRoom() ? Number.POSITIVE_INFINITY : longSince)
-    this.#isWaking = false
-    if (this.#pausedReaders.size + this.#pausedWriters.size > 0) this.#wakeSoon()
+  #resumeBatch = (): void => {
+    const batchSize = this.#hasNewConnections ? resumeBatchSizeWhileAccepting : resumeBatchSize
+    this.#hasNewConnections = false
+
+    resumeOldest(this.#pausedReaders, batchSize)
+    // Without capacity, only the writers that have been paused for too long are resumed.
+    const pausedBefore = this.#hasCapacity() ? Number.POSITIVE_INFINITY : performance.now() - maxPauseMs
+    resumeOldest(this.#pausedWriters, batchSize, pausedBefore)
+
+    this.#isResumeScheduled = false
+    if (this.#pausedReaders.size + this.#pausedWriters.size > 0) this.#scheduleResume()
   }
 }
 
-/** Resumes up to `count` paused connections, oldest first. Skips connections that were paused after the time `before`. */
-function wake(resting: Resting, count: number, before = Number.POSITIVE_INFINITY): void {
-  let left = count
-  for (const [socket, since] of resting) {
-    if (left-- === 0 || since > before) return
-    resting.delete(socket)
+/** Resumes up to `limit` connections, oldest first, but none that was paused after the time `pausedBefore`. */
+function resumeOldest(paused: PausedSockets, limit: number, pausedBefore = Number.POSITIVE_INFINITY): void {
+  let resumed = 0
+  for (const [socket, pausedAt] of paused) {
+    if (resumed === limit || pausedAt > pausedBefore) return
+    paused.delete(socket)
     socket.resume()
+    resumed++
   }
 }

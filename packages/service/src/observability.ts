@@ -2,11 +2,11 @@ import { Histogram, type LabeledValue } from './request-durations.ts'
 import type { Service } from './service.ts'
 
 export function getRssMiB(): number {
-  return Math.round(rssBytes() / 2 ** 20)
+  return Math.round(getRssBytes() / 2 ** 20)
 }
 
-/** Returns the resident memory in bytes. Reading it needs a file descriptor; if none is free, returns the peak value instead. */
-function rssBytes(): number {
+/** Returns the resident memory in bytes. Reading it needs a file descriptor; if none is free, returns the peak. */
+function getRssBytes(): number {
   try {
     return process.memoryUsage.rss()
   } catch (error) {
@@ -20,73 +20,82 @@ export function registerHealthRoute(app: Service): void {
 }
 
 type Labels = LabeledValue['labels']
-type Measured = number | Histogram | readonly LabeledValue[]
-type AddMetric<Value extends Measured> = (name: string, help: string, read: () => Value) => void
+type MetricValue = number | Histogram | readonly LabeledValue[]
+type AddMetric<Value extends MetricValue> = (name: string, help: string, read: () => Value) => void
 
-/** Functions that add metrics to `GET /metrics`. A metric is computed only when read, so it does not slow other requests. */
+/** Adds metrics to `GET /metrics`. A metric is computed only when it is read, so it doesn't slow other requests. */
 export interface MetricsRegistry {
   gauge: AddMetric<number | readonly LabeledValue[]>
   counter: AddMetric<number>
   histogram: AddMetric<Histogram | readonly LabeledValue[]>
 }
 
-/** Adds `GET /metrics` in the text format of Prometheus (0.0.4). Use it only on internal sockets, and not for the public. */
+interface Metric {
+  type: keyof MetricsRegistry
+  name: string
+  help: string
+  read: () => MetricValue
+}
+
+/** Adds `GET /metrics` in the Prometheus text format (0.0.4). Use it only on internal sockets. */
 export function registerMetricsRoute(app: Service): MetricsRegistry {
-  const metrics: { type: keyof MetricsRegistry; name: string; help: string; read: () => Measured }[] = []
+  const metrics: Metric[] = []
+  const registry: MetricsRegistry = {
+    gauge: (name, help, read) => metrics.push({ type: 'gauge', name, help, read }),
+    counter: (name, help, read) => metrics.push({ type: 'counter', name, help, read }),
+    histogram: (name, help, read) => metrics.push({ type: 'histogram', name, help, read }),
+  }
+  registerProcessMetrics(registry)
 
-  const add =
-    (type: keyof MetricsRegistry): AddMetric<Measured> =>
-    (name, help, read) =>
-      metrics.push({ type, name, help, read })
+  app.get('/metrics', async (_request, reply) => {
+    reply.header('content-type', 'text/plain; version=0.0.4; charset=utf-8')
+    return `${metrics.flatMap(formatMetric).join('\n')}\n`
+  })
 
-  const [gauge, counter, histogram] = [add('gauge'), add('counter'), add('histogram')]
-  gauge('process_resident_memory_bytes', 'Resident memory in bytes.', rssBytes)
-  counter('process_cpu_seconds_total', 'User and system CPU time in seconds.', cpuSeconds)
+  return registry
+}
+
+function registerProcessMetrics({ gauge, counter }: MetricsRegistry): void {
+  gauge('process_resident_memory_bytes', 'Resident memory in bytes.', getRssBytes)
+  counter('process_cpu_seconds_total', 'User and system CPU time in seconds.', getCpuSeconds)
   gauge('process_uptime_seconds', 'Seconds since the process started.', () => process.uptime())
   gauge(
     'nodejs_eventloop_utilization',
-    'Share of the time that the event loop was busy, 0..1, since the start.',
+    'Fraction of the time since startup that the event loop was busy, from 0 to 1.',
     () => performance.eventLoopUtilization().utilization,
   )
-  app.get('/metrics', async (_request, reply) => {
-    reply.header('content-type', 'text/plain; version=0.0.4; charset=utf-8')
-    const lines = metrics.flatMap(({ type, name, help, read }) => [
-      `# HELP ${name} ${help}`,
-      `# TYPE ${name} ${type}`,
-      ...samplesOf(name, read()),
-    ])
-
-    return `${lines.join('\n')}\n`
-  })
-
-  return { gauge, counter, histogram }
 }
 
-function samplesOf(name: string, measured: Measured): string[] {
-  const isAlone = typeof measured === 'number' || measured instanceof Histogram
-  return (isAlone ? [{ labels: {}, value: measured }] : measured).flatMap(({ labels, value }) =>
-    value instanceof Histogram ? samplesOfHistogram(name, labels, value) : sample(name, labels, value),
+function formatMetric({ type, name, help, read }: Metric): string[] {
+  const reading = read()
+  const isUnlabeled = typeof reading === 'number' || reading instanceof Histogram
+  const series = isUnlabeled ? [{ labels: {}, value: reading }] : reading
+  const samples = series.flatMap(({ labels, value }) =>
+    value instanceof Histogram ? formatHistogram(name, labels, value) : formatSample(name, labels, value),
   )
+
+  return [`# HELP ${name} ${help}`, `# TYPE ${name} ${type}`, ...samples]
 }
 
 /** Formats a histogram for Prometheus, where each bucket's count includes all smaller buckets. */
-function samplesOfHistogram(name: string, labels: Labels, { bounds, counts, sum }: Histogram): string[] {
-  let count = 0
-  const buckets = counts.map((more, place) => {
-    count += more
-    return sample(`${name}_bucket`, { ...labels, le: bounds[place] ?? '+Inf' }, count)
+function formatHistogram(name: string, labels: Labels, { bounds, counts, sum }: Histogram): string[] {
+  let cumulativeCount = 0
+  const buckets = counts.map((bucketCount, index) => {
+    cumulativeCount += bucketCount
+    return formatSample(`${name}_bucket`, { ...labels, le: bounds[index] ?? '+Inf' }, cumulativeCount)
   })
 
-  return [...buckets, sample(`${name}_sum`, labels, sum), sample(`${name}_count`, labels, count)]
+  return [...buckets, formatSample(`${name}_sum`, labels, sum), formatSample(`${name}_count`, labels, cumulativeCount)]
 }
 
-/** Returns one line of the answer to `GET /metrics`. Names and labels come from the shop's own code, so they need no escaping. */
-function sample(name: string, labels: Labels, value: number): string {
+/** Formats one line of `GET /metrics`. Names and labels come from the shop's own code, so they need no escaping. */
+function formatSample(name: string, labels: Labels, value: number): string {
   const pairs = Object.entries(labels).map(([label, text]) => `${label}="${text}"`)
-  return `${name}${pairs.length === 0 ? '' : `{${pairs.join(',')}}`} ${value}`
+  const labelSet = pairs.length === 0 ? '' : `{${pairs.join(',')}}`
+  return `${name}${labelSet} ${value}`
 }
 
-function cpuSeconds(): number {
+function getCpuSeconds(): number {
   const { user, system } = process.cpuUsage()
   return (user + system) / 1e6
 }

@@ -2,11 +2,11 @@ import { type IncomingMessage, ServerResponse } from 'node:http'
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify'
 
 /** The upper limits of the buckets for request durations, in seconds. Most requests take less than a millisecond. */
-const bounds = [0.0005, 0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10]
+const durationBucketsSeconds = [0.0005, 0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10]
 
 /** A histogram for Prometheus metrics: counts how many values fall into each bucket. */
 export class Histogram {
-  /** The highest value of each bucket, in rising order. Higher values are counted in one more bucket. */
+  /** The upper bound of each bucket, in ascending order. Larger values are counted in an extra bucket. */
   readonly bounds: readonly number[]
   readonly counts: number[]
   sum = 0
@@ -20,6 +20,7 @@ export class Histogram {
     const { bounds } = this
     let bucket = 0
     while (bucket < bounds.length && value > (bounds[bucket] as number)) bucket++
+
     this.counts[bucket] = (this.counts[bucket] as number) + 1
     this.sum += value
   }
@@ -36,26 +37,29 @@ interface TimedRoute {
   readonly byStatus: Map<number, Histogram>
 }
 
-/** A response that records the request's duration at `end()`. The `finish` event would include the client's download time. */
+/** A response that records its duration at `end()`. The `finish` event would include the client's download time. */
 export class TimedResponse<Request extends IncomingMessage = IncomingMessage> extends ServerResponse<Request> {
-  readonly #beganAt = performance.now()
+  readonly #startedAt = performance.now()
   timedRoute: TimedRoute | null = null
 
   // biome-ignore lint/suspicious/noExplicitAny: Node's method has three signatures
-  override end(...parts: any[]): this {
+  override end(...args: any[]): this {
     if (this.timedRoute !== null) {
-      const { byStatus } = this.timedRoute
-      let durations = byStatus.get(this.statusCode)
-      if (durations === undefined) {
-        durations = new Histogram(bounds)
-        byStatus.set(this.statusCode, durations)
-      }
-
-      durations.observe((performance.now() - this.#beganAt) / 1000)
+      this.#recordDuration(this.timedRoute)
       this.timedRoute = null
     }
 
-    return super.end(...parts)
+    return super.end(...args)
+  }
+
+  #recordDuration({ byStatus }: TimedRoute): void {
+    let histogram = byStatus.get(this.statusCode)
+    if (histogram === undefined) {
+      histogram = new Histogram(durationBucketsSeconds)
+      byStatus.set(this.statusCode, histogram)
+    }
+
+    histogram.observe((performance.now() - this.#startedAt) / 1000)
   }
 }
 
@@ -69,16 +73,18 @@ export class RequestDurationMetrics {
       const timedRoute: TimedRoute = { method: String(route.method), route: route.url, byStatus: new Map() }
       this.#routes.push(timedRoute)
 
-      const begin = (_request: FastifyRequest, reply: FastifyReply, done: () => void): void => {
-        ;(reply.raw as TimedResponse).timedRoute = timedRoute
+      const tagResponse = (_request: FastifyRequest, reply: FastifyReply, done: () => void): void => {
+        const response = reply.raw as TimedResponse
+        response.timedRoute = timedRoute
         done()
       }
 
-      route.onRequest = [begin, ...[route.onRequest ?? []].flat()]
+      const existingHooks = [route.onRequest ?? []].flat()
+      route.onRequest = [tagResponse, ...existingHooks]
     })
   }
 
-  /** The duration histograms by route and status, labelled with OpenTelemetry's attribute names. */
+  /** The duration histograms by route and status, labeled with OpenTelemetry's attribute names. */
   get values(): LabeledValue[] {
     return this.#routes.flatMap(({ method, route, byStatus }) =>
       Array.from(byStatus, ([status, value]) => ({

@@ -14,17 +14,17 @@ import { createRequestValidator } from './validation.ts'
 /** How long a client may take to send a whole request, in ms. */
 export const defaultServerRequestTimeoutMs = 10_000
 
-/** The number of checks for timed-out requests within one timeout. By default, Node would check only every 30 s. */
-const timeoutChecks = 10
+/** How often Node looks for timed-out requests within one timeout. By default, it would look only every 30 s. */
+const checksPerTimeout = 10
 
 /** The idle timeout of a connection during a request. It must exceed the 10 s that an order may take. */
 export const connectionTimeoutMs = 30_000
 const keepAliveTimeoutMs = 60_000
 
-/** The router's length limit for a path parameter. It is so high that the route's schema, not the router, rejects long names. */
+/** The router's length limit for a path parameter. It is high so that the route's schema rejects long names instead. */
 export const maxRouteParamLength = 16 * 1024
 
-/** A Fastify server. The TypeBox schemas of its routes give the types of bodies and parameters. */
+/** A Fastify server that infers the types of bodies and parameters from its routes' TypeBox schemas. */
 export type Service = FastifyInstance<Server, IncomingMessage, ServerResponse, FastifyBaseLogger, TypeBoxTypeProvider>
 
 export interface ServiceOptions {
@@ -32,66 +32,75 @@ export interface ServiceOptions {
   requestTimeoutMs?: number
   /** Whether the service can take more write requests, such as orders. While it cannot, writing clients are paused. */
   hasCapacity?: () => boolean
-  /** The files with the certificate and its key. If given, the service speaks TLS. */
+  /** The certificate and key files. If set, the service speaks TLS. */
   keyPair?: KeyPairFiles | null
   isHostAllowed?: HostFilter
-  /** The proxies, in CIDR notation, whose `X-Forwarded-For` is trusted. `request.ip` is then the address of the client. */
+  /** The proxies, in CIDR notation, whose `X-Forwarded-For` is trusted to give `request.ip`. */
   trustedProxies?: readonly string[]
 }
 
-/** Creates a Fastify server whose error responses all use the codes in `packages/contract/src/errors.ts`. */
+/**
+ * Creates a Fastify server whose error responses all use the codes in `packages/contract/src/errors.ts`. Use
+ * `startService` to make it listen. It logs warnings and errors as JSON on standard output.
+ */
 export function buildService(options: ServiceOptions): Service {
-  const { name, requestTimeoutMs = defaultServerRequestTimeoutMs, hasCapacity = () => true, keyPair = null } = options
-  const { trustedProxies = [], isHostAllowed = () => true } = options
-  const turns = new FairScheduler(hasCapacity)
-  const unanswered = new PendingRequestTracker()
-  const stop = new GracefulShutdown()
-  const idleMs = connectionTimeoutMs
+  const {
+    name,
+    requestTimeoutMs = defaultServerRequestTimeoutMs,
+    hasCapacity = () => true,
+    keyPair = null,
+    trustedProxies = [],
+    isHostAllowed = () => true,
+  } = options
+
+  const scheduler = new FairScheduler(hasCapacity)
+  const pendingRequests = new PendingRequestTracker()
+  const shutdown = new GracefulShutdown()
   const timeouts = {
     requestTimeout: requestTimeoutMs,
     // Both timeouts get the same value, because a longer `headersTimeout` would override `requestTimeout` in Node.
     headersTimeout: requestTimeoutMs,
-    connectionsCheckingInterval: requestTimeoutMs / timeoutChecks,
+    connectionsCheckingInterval: requestTimeoutMs / checksPerTimeout,
     keepAliveTimeout: keepAliveTimeoutMs,
   }
 
   const log = pino({ level: 'warn', name, timestamp: pino.stdTimeFunctions.isoTime })
   const service = fastify({
-    // Fastify's request logging is off, because it costs a sixth of a read request's CPU time even when nothing is logged.
+    // Request logging is off, because it costs a sixth of a read request's CPU time even when nothing is logged.
     logController: new LogController({ disableRequestLogging: true }),
     childLoggerFactory: () => log,
     bodyLimit: bodyBytesMax,
-    // Fastify need not look for `__proto__` and `constructor`, because strict schemas refuse them like any unknown field.
+    // Strict schemas reject `__proto__` and `constructor` like any unknown field, so Fastify can skip its own check.
     onProtoPoisoning: 'ignore',
     onConstructorPoisoning: 'ignore',
-    serverFactory: answer =>
+    serverFactory: handler =>
       createHTTPServer({
-        handler: answer,
+        handler,
         timeouts,
-        idleTimeoutMs: idleMs,
-        scheduler: turns,
-        pendingRequests: unanswered,
-        shutdown: stop,
+        idleTimeoutMs: connectionTimeoutMs,
+        scheduler,
+        pendingRequests,
+        shutdown,
         keyPair,
         isHostAllowed,
       }),
-    trustProxy: trustedProxies.length > 0 && [...trustedProxies],
-    // Requests on open connections are still answered while the service stops.
+    trustProxy: trustedProxies.length > 0 ? [...trustedProxies] : false,
+    // Requests on open connections are still served during shutdown.
     return503OnClosing: false,
-    // Some clients write a slash too many in a path, as in `//products` or `/orders/`.
+    // Some clients send an extra slash, as in `//products` or `/orders/`.
     routerOptions: { maxParamLength: maxRouteParamLength, ignoreDuplicateSlashes: true, ignoreTrailingSlash: true },
     frameworkErrors: handleRequestError,
-    clientErrorHandler: (error, socket) => handleClientError(error, socket, unanswered),
+    clientErrorHandler: (error, socket) => handleClientError(error, socket, pendingRequests),
   }).withTypeProvider<TypeBoxTypeProvider>()
 
   service.log = log
   service.setValidatorCompiler(({ schema, httpPart = 'request' }) => createRequestValidator(schema, httpPart))
 
-  // Removes Fastify's parser for plain text, so that the shop answers a request with a body of the type text/plain with 415.
+  // Without Fastify's parser for plain text, a text/plain body gets a 415.
   service.removeContentTypeParser('text/plain')
   service.setErrorHandler(handleRequestError)
   registerNotFoundHandler(service)
-  stop.attach(service, turns)
+  shutdown.attach(service, scheduler)
 
   return service
 }

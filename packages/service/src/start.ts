@@ -9,7 +9,9 @@ export const gracefulShutdownTimeoutMs = 5_000
 
 /** How many new connections may wait to be accepted. This is the most that Linux allows by default. */
 const backlog = 4096
-const firstInherited = 3
+
+/** Inherited sockets come right after standard input, output and error. */
+const firstInheritedFd = 3
 
 export interface ServiceListener {
   app: Service
@@ -24,64 +26,70 @@ export interface StartServiceOptions {
 }
 
 /**
- * Starts the services, and sets up a graceful shutdown on SIGTERM, SIGINT or, if `supervised`, the end of standard input. An
- * uncaught error is logged, and exits the process with status 1.
+ * Starts the services, and sets up a graceful shutdown on SIGTERM, SIGINT or, if `isSupervised`, the end of standard
+ * input. An uncaught error is logged and exits the process with status 1.
  */
 export async function startService({ listeners, isSupervised, onStop }: StartServiceOptions): Promise<void> {
+  // Every file and socket that the process creates is private to its user.
   process.umask(0o077)
+
   const { log } = listeners[0].app
-  let stopping: Promise<void> | undefined
+  let shutdown: Promise<void> | undefined
   const grace = closeWithGrace({ delay: gracefulShutdownTimeoutMs, logger: log }, async ({ err }) => {
     if (err !== undefined) {
       log.fatal({ err })
       process.exit(1)
     }
 
-    // `??=` makes the shutdown run only once, because a signal and the end of standard input often arrive together.
-    stopping ??= Promise.all(listeners.map(({ app }) => app.close())).then(() => onStop?.())
-    await stopping
+    // A signal and the end of standard input often arrive together, but the shutdown must run only once.
+    shutdown ??= Promise.all(listeners.map(({ app }) => app.close())).then(() => onStop?.())
+    await shutdown
   })
 
-  if (isSupervised) stopWithStandardInput(grace.close)
-  for (const { app, listen: where } of listeners) await listen(app, where)
+  if (isSupervised) stopWhenStdinCloses(grace.close)
+  for (const listener of listeners) await listen(listener.app, listener.listen)
 }
 
-function stopWithStandardInput(stop: () => void): void {
+function stopWhenStdinCloses(stop: () => void): void {
   process.stdin.once('end', stop)
   process.stdin.once('error', stop)
   process.stdin.resume()
 }
 
-/** Where a service listens. `inherited` is the number of sockets that the process has inherited, from file descriptor 3 on. */
+/** Where a service listens. `inherited` is the number of inherited sockets, starting at file descriptor 3. */
 export type ListenAddress = { socket: string } | { host: string; port: number } | { inherited: number }
 
-async function listen(app: Service, where: ListenAddress): Promise<void> {
-  if ('port' in where) await app.listen({ ...where, backlog })
-  else if ('inherited' in where) await listenOnInherited(app, where.inherited)
-  else await listenOnSocket(app, where.socket)
+async function listen(app: Service, address: ListenAddress): Promise<void> {
+  if ('port' in address) await app.listen({ ...address, backlog })
+  else if ('inherited' in address) await listenOnInherited(app, address.inherited)
+  else await listenOnSocket(app, address.socket)
 }
 
 async function listenOnSocket(app: Service, socket: string): Promise<void> {
-  if (!(await removeStaleSocket(socket))) throw new Error(`${socket}: another process listens there`)
+  const isFree = await removeStaleSocket(socket)
+  if (!isFree) throw new Error(`${socket}: another process is already listening on this socket`)
+
   await app.listen({ path: socket })
-  // The umask has already made the socket owner-only (0o700). This only drops the execute bit, which sockets do not use.
+  // The umask has already made the socket owner-only (0o700). This drops the execute bit, which sockets don't use.
   await chmod(socket, 0o600)
 }
 
 /**
- * Listens on `count` inherited sockets. Node accepts only one connection per socket in each event loop turn, so several sockets
- * accept a burst of clients faster.
+ * Listens on `count` inherited sockets. Node accepts only one connection per socket in each event loop turn, so several
+ * sockets accept a burst of clients faster.
  */
 async function listenOnInherited(app: Service, count: number): Promise<void> {
   const { server } = app
   // `host` is a dummy. With its default, `localhost`, Fastify would also bind localhost's other addresses, such as ::1.
-  await app.listen({ fd: firstInherited, host: '127.0.0.1' } as object)
-  const others = Array.from({ length: count - 1 }, (_, at) => firstInherited + 1 + at)
-  const acceptors = await Promise.all(others.map(fd => acceptFor(server, fd)))
+  await app.listen({ fd: firstInheritedFd, host: '127.0.0.1' } as object)
+
+  const otherFds = Array.from({ length: count - 1 }, (_, index) => firstInheritedFd + 1 + index)
+  const acceptors = await Promise.all(otherFds.map(fd => startAcceptor(server, fd)))
   closeTogether(server, acceptors)
 }
 
-async function acceptFor(server: Server, fd: number): Promise<Server> {
+/** Listens on `fd` and hands each connection to `server`. */
+async function startAcceptor(server: Server, fd: number): Promise<Server> {
   const acceptor = createServer({ allowHalfOpen: true, noDelay: true }, socket => server.emit('connection', socket))
   const { promise, resolve, reject } = Promise.withResolvers<void>()
   acceptor.once('error', reject)
@@ -91,11 +99,11 @@ async function acceptFor(server: Server, fd: number): Promise<Server> {
   return acceptor
 }
 
-/** Makes `server.close` also close the service's other sockets, and wait for the connections that they have accepted. */
+/** Makes `server.close` also close the other listening sockets, and wait for the connections that they accepted. */
 function closeTogether(server: Server, acceptors: readonly Server[]): void {
   const close = server.close.bind(server)
   server.close = callback => {
-    const closed = acceptors.map(acceptor => new Promise(done => acceptor.close(done)))
+    const closed = acceptors.map(acceptor => new Promise(resolve => acceptor.close(resolve)))
     return close(error => Promise.all(closed).then(() => callback?.(error)))
   }
 }

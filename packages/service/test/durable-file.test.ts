@@ -5,49 +5,49 @@ import type { FileStorage } from '@bazaar/data-directory'
 import { CorruptFileError, DurableJSONFile, isDiskFull } from '@bazaar/service'
 import t from 'tap'
 
-function failure(code: string): Error {
+function createSystemError(code: string): Error {
   return Object.assign(new Error(code), { code })
 }
 
-/** A folder of files on a disk that forgets, when it crashes, whatever was not synced. */
+/** A directory on a disk that loses everything unsynced when it crashes. */
 class SimulatedDisk implements FileStorage {
-  /** What a crash would leave: names of the folder, and the synced text of each file. */
+  /** What a crash would leave: the synced directory entries, with each file's synced text. */
   #durable = new Map<string, string>()
   #files = new Map<string, { text: string; synced: string }>()
-  /** Names of the calls, in their order. */
+  /** The names of the operations so far, in order. */
   readonly calls: string[] = []
-  /** Throws at will, by the name of a call. */
+  /** Runs before each operation, and may throw to inject a fault. */
   fault: (call: string) => void = () => {}
 
-  #call(name: string): void {
+  #recordOperation(name: string): void {
     this.calls.push(name)
     this.fault(name)
   }
 
   async create(path: string, text: string) {
-    this.#call('create')
+    this.#recordOperation('create')
     const file = { text: '', synced: '' }
     this.#files.set(path, file)
-    this.#call('write')
+    this.#recordOperation('write')
     file.text = text
-    this.#call('sync')
+    this.#recordOperation('sync')
     file.synced = text
   }
 
   async read(path: string) {
     const file = this.#files.get(path)
-    if (file === undefined) throw failure('ENOENT')
+    if (file === undefined) throw createSystemError('ENOENT')
     return file.text
   }
 
   async rename(from: string, to: string) {
-    this.#call('rename')
+    this.#recordOperation('rename')
     const file = this.#files.get(from)
-    if (file === undefined) throw failure('ENOENT')
+    if (file === undefined) throw createSystemError('ENOENT')
 
     this.#files.delete(from)
     this.#files.set(to, file)
-    this.#call('syncFolder')
+    this.#recordOperation('syncDirectory')
     this.#durable = new Map([...this.#files].map(([path, { synced }]) => [path, synced]))
   }
 
@@ -55,7 +55,7 @@ class SimulatedDisk implements FileStorage {
     this.#files.delete(path)
   }
 
-  /** The file as it may be found after a crash now: with the folder's changes not yet on disk, or with them. */
+  /** The file's possible contents after a crash now: without and with the unsynced directory changes. */
   afterCrash(path: string): (string | undefined)[] {
     return [this.#durable.get(path), this.#files.get(path)?.synced]
   }
@@ -63,48 +63,48 @@ class SimulatedDisk implements FileStorage {
 
 const path = '/data/state.json'
 
-t.test(
-  'a power cut at any moment leaves one whole write, and never less than the last one that was confirmed',
-  async t => {
-    for (let crashAt = 0; ; crashAt += 1) {
-      const disk = new SimulatedDisk()
-      const file = new DurableJSONFile<number>(path, disk)
-      let confirmed = 0
-      disk.fault = () => {
-        if (disk.calls.length === crashAt) throw failure('CRASH')
-      }
-
-      for (const value of [1, 2, 3]) {
-        const written = await file.write(value).then(
-          () => true,
-          () => false,
-        )
-        if (!written) break
-
-        confirmed = value
-      }
-
-      for (const text of disk.afterCrash(path)) {
-        const found = text === undefined ? 0 : JSON.parse(text)
-        t.ok(found === confirmed || found === confirmed + 1, `crash at call ${crashAt}: found ${found} of ${confirmed}`)
-      }
-
-      if (confirmed === 3) break
+t.test('a power failure at any moment leaves a complete write, never older than the last confirmed one', async t => {
+  for (let crashAt = 0; ; crashAt += 1) {
+    const disk = new SimulatedDisk()
+    const file = new DurableJSONFile<number>(path, disk)
+    let confirmed = 0
+    disk.fault = () => {
+      if (disk.calls.length === crashAt) throw createSystemError('CRASH')
     }
-  },
-)
 
-t.test('a file that cannot be read is named', async t => {
-  const folder = mkdtempSync(join(tmpdir(), 'bazaar-'))
-  t.teardown(() => rmSync(folder, { recursive: true }))
-  const path = join(folder, 'state.json')
+    for (const value of [1, 2, 3]) {
+      const written = await file.write(value).then(
+        () => true,
+        () => false,
+      )
+      if (!written) break
+
+      confirmed = value
+    }
+
+    for (const text of disk.afterCrash(path)) {
+      const stored = text === undefined ? 0 : JSON.parse(text)
+      t.ok(
+        stored === confirmed || stored === confirmed + 1,
+        `crash at call ${crashAt}: found ${stored} of ${confirmed}`,
+      )
+    }
+
+    if (confirmed === 3) break
+  }
+})
+
+t.test('a read error names the file', async t => {
+  const tempDir = mkdtempSync(join(tmpdir(), 'bazaar-'))
+  t.teardown(() => rmSync(tempDir, { recursive: true }))
+  const path = join(tempDir, 'state.json')
   mkdirSync(path)
 
   const file = new DurableJSONFile(path)
   await t.rejects(file.read(), { code: 'EISDIR', message: RegExp(path) })
 })
 
-t.test('writes at the same time are merged; the last one wins and settles last', async t => {
+t.test('concurrent writes are coalesced; the last one wins and resolves last', async t => {
   const disk = new SimulatedDisk()
   const file = new DurableJSONFile<{ value: number }>(path, disk)
   const settled: number[] = []
@@ -124,16 +124,16 @@ t.test('writes at the same time are merged; the last one wins and settles last',
     settled,
     Array.from({ length: 20 }, (_, value) => value),
   )
-  t.strictSame(await file.read(), { value: 19 }, 'data is taken as it was at the call')
-  t.equal(disk.calls.filter(call => call === 'rename').length, 2, 'the first, and the last for all that waited')
+  t.strictSame(await file.read(), { value: 19 }, 'the data is serialized when write is called')
+  t.equal(disk.calls.filter(call => call === 'rename').length, 2, 'the first write, and one for all that were queued')
 })
 
-t.test('a full disk may be tried again, any other failure is final', async t => {
+t.test('a write can be retried after a full disk, but any other failure is permanent', async t => {
   const disk = new SimulatedDisk()
   const file = new DurableJSONFile<string>(path, disk)
   await file.write('old')
   disk.fault = call => {
-    if (call === 'write') throw failure('ENOSPC')
+    if (call === 'write') throw createSystemError('ENOSPC')
   }
 
   const error = await file.write('lost').catch(error => error)
@@ -146,30 +146,30 @@ t.test('a full disk may be tried again, any other failure is final', async t => 
   t.equal(await file.read(), 'new')
 
   disk.fault = call => {
-    if (call === 'syncFolder') throw failure('EIO')
+    if (call === 'syncDirectory') throw createSystemError('EIO')
   }
   await t.rejects(file.write('unsure'), { code: 'EIO' })
 
   disk.fault = () => {}
-  await t.rejects(file.write('refused'), { code: 'EIO' }, 'nobody knows what is on disk')
+  await t.rejects(file.write('refused'), { code: 'EIO' }, 'the state of the disk is unknown')
 })
 
-t.test('on real files: absent is null, damaged is an error, leftovers are replaced', async t => {
-  const folder = mkdtempSync(join(tmpdir(), 'bazaar-file-'))
-  t.teardown(() => rmSync(folder, { recursive: true }))
-  const real = join(folder, 'state.json')
-  writeFileSync(`${real}.new`, '{"half":')
+t.test('on a real disk, a missing file is null, a corrupt one throws, and leftovers are replaced', async t => {
+  const tempDir = mkdtempSync(join(tmpdir(), 'bazaar-file-'))
+  t.teardown(() => rmSync(tempDir, { recursive: true }))
+  const realPath = join(tempDir, 'state.json')
+  writeFileSync(`${realPath}.new`, '{"half":')
 
-  const file = new DurableJSONFile<{ term: number }>(real)
+  const file = new DurableJSONFile<{ term: number }>(realPath)
   t.equal(await file.read(), null)
   await file.write({ term: 7 })
   t.strictSame(await file.read(), { term: 7 })
-  t.equal(readFileSync(real, 'utf8'), '{"term":7}\n')
-  t.equal(statSync(real).mode & 0o777, 0o600)
-  t.strictSame(readdirSync(folder), ['state.json'])
+  t.equal(readFileSync(realPath, 'utf8'), '{"term":7}\n')
+  t.equal(statSync(realPath).mode & 0o777, 0o600)
+  t.strictSame(readdirSync(tempDir), ['state.json'])
 
-  writeFileSync(real, '{"term":')
+  writeFileSync(realPath, '{"term":')
   await t.rejects(file.read(), CorruptFileError)
-  const nowhere = new DurableJSONFile<number>(join(folder, 'absent', 'state.json'))
-  await t.rejects(nowhere.write(1), { code: 'ENOENT' })
+  const fileInMissingDirectory = new DurableJSONFile<number>(join(tempDir, 'absent', 'state.json'))
+  await t.rejects(fileInMissingDirectory.write(1), { code: 'ENOENT' })
 })

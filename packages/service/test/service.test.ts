@@ -32,35 +32,42 @@ function buildShop() {
   registerHealthRoute(app)
   registerMetricsRoute(app).gauge('answer', 'The answer.', () => 42)
 
-  // What the tests provoke is logged at `error`; keep it out of the report.
+  // The tests cause errors on purpose, so keep the logs out of the report.
   app.log.level = 'silent'
   return app
 }
 
-const jsonHeader = 'content-type: application/json\r\n'
-const json = { 'content-type': 'application/json' }
-const order = (payload: object | string): InjectOptions => ({ method: 'POST', url: '/orders', headers: json, payload })
+const jsonHeaderLine = 'content-type: application/json\r\n'
+const jsonHeaders = { 'content-type': 'application/json' }
+const orderRequest = (payload: object | string): InjectOptions => ({
+  method: 'POST',
+  url: '/orders',
+  headers: jsonHeaders,
+  payload,
+})
 
-t.test('a request that is not whole in time is answered so, wherever it stops', async t => {
+t.test('an incomplete request times out with an error, wherever it stops', async t => {
   const app = buildService({ name: 'shop', requestTimeoutMs: 300 })
   app.post('/orders', async () => ({}))
   t.teardown(() => app.close())
   await app.listen({ host: '127.0.0.1', port: 0 })
 
   const { port } = app.server.address() as AddressInfo
-  const whole = 'POST /orders HTTP/1.1\r\nhost: x\r\ncontent-type: application/json\r\ncontent-length: 9\r\n\r\n{"a":'
-  const answers = await Promise.all(
-    [10, 40, whole.length].map(async length => {
+  const partialRequest =
+    'POST /orders HTTP/1.1\r\nhost: x\r\ncontent-type: application/json\r\ncontent-length: 9\r\n\r\n{"a":'
+  const responses = await Promise.all(
+    [10, 40, partialRequest.length].map(async length => {
       const socket = connect(port, '127.0.0.1').setEncoding('utf8')
-      socket.write(whole.slice(0, length))
+      socket.write(partialRequest.slice(0, length))
       return (await socket.toArray()).join('')
     }),
   )
 
-  for (const answer of answers) t.match(answer, /^HTTP\/1\.1 400 .*in time: ERR_HTTP_REQUEST_TIMEOUT"}}$/s)
+  for (const response of responses)
+    t.match(response, /^HTTP\/1\.1 400 .*before the timeout: ERR_HTTP_REQUEST_TIMEOUT"}}$/s)
 })
 
-t.test('what a plugin refuses says when to come back, as the catalogue has it', async t => {
+t.test("a plugin's 429 or 503 gets the shop's error format and a Retry-After header", async t => {
   const app = buildShop()
   for (const statusCode of [429, 503]) {
     app.get(`/${statusCode}`, async () => Promise.reject(Object.assign(new Error('not now'), { statusCode })))
@@ -78,27 +85,37 @@ t.test('what a plugin refuses says when to come back, as the catalogue has it', 
   await app.close()
 })
 
-t.test('every mistake of a client has its place in the catalogue of errors', async t => {
+t.test('every client error has a status, a reason and a helpful message', async t => {
   const app = buildShop()
   const cases: [InjectOptions, number, string, string | RegExp][] = [
-    [order({ name: 'Tux', quantity: '2' }), 400, 'INVALID', 'quantity must be 1..1000000, got "2"'],
-    [order({ name: 'Tux', quantity: 0 }), 400, 'INVALID', 'quantity must be 1..1000000, got 0'],
-    [order({ name: 'Tux', quantity: 1.5 }), 400, 'INVALID', 'quantity must be a whole number 1..1000000, got 1.5'],
-    [order({ name: 'a\nb', quantity: 1 }), 400, 'INVALID', /^name must be .*, got "a\\nb"$/],
-    [order({ name: 'Tux', quantity: 1, type: 'x' }), 400, 'INVALID', 'type must be "buy" or "sell", got "x"'],
-    [order({ name: 'Tux' }), 400, 'INVALID', 'quantity is missing: it must be 1..1000000'],
-    [order({ name: '🐧'.repeat(256), quantity: 1 }), 400, 'INVALID', /^name must be .*, got "🐧{79}…$/u],
-    [order({ name: 'Tux', quantity: 1, colour: 'red' }), 400, 'INVALID', 'colour is not a known field'],
-    [order({ name: 'Tux', quantity: 1, '': 1 }), 400, 'INVALID', /^"" is not a known field$/],
-    [order({ name: 'Tux', quantity: 1, 'a\nb': 1 }), 400, 'INVALID', /^"a\\nb" is not a known field$/],
-    [order({ name: 'Tux', quantity: 1, ['x'.repeat(999)]: 1 }), 400, 'INVALID', /^x{80}… is not a known field$/],
-    [order([]), 400, 'INVALID', 'body must be an object, got []'],
-    [order('{"name":'), 400, 'INVALID', 'body must be JSON, and is not'],
-    [order('{"name":"Tux","quantity":1,"__proto__":{}}'), 400, 'INVALID', '__proto__ is not a known field'],
-    [order('{"name":"Tux","quantity":1e400}'), 400, 'INVALID', /^quantity must be a whole number .*, got Infinity$/],
-    [order(''), 400, 'INVALID', 'body must be JSON, and is empty'],
+    [orderRequest({ name: 'Tux', quantity: '2' }), 400, 'INVALID', 'quantity must be 1..1000000, got "2"'],
+    [orderRequest({ name: 'Tux', quantity: 0 }), 400, 'INVALID', 'quantity must be 1..1000000, got 0'],
+    [
+      orderRequest({ name: 'Tux', quantity: 1.5 }),
+      400,
+      'INVALID',
+      'quantity must be a whole number 1..1000000, got 1.5',
+    ],
+    [orderRequest({ name: 'a\nb', quantity: 1 }), 400, 'INVALID', /^name must be .*, got "a\\nb"$/],
+    [orderRequest({ name: 'Tux', quantity: 1, type: 'x' }), 400, 'INVALID', 'type must be "buy" or "sell", got "x"'],
+    [orderRequest({ name: 'Tux' }), 400, 'INVALID', 'quantity is missing: it must be 1..1000000'],
+    [orderRequest({ name: '🐧'.repeat(256), quantity: 1 }), 400, 'INVALID', /^name must be .*, got "🐧{79}…$/u],
+    [orderRequest({ name: 'Tux', quantity: 1, color: 'red' }), 400, 'INVALID', 'color is not a known field'],
+    [orderRequest({ name: 'Tux', quantity: 1, '': 1 }), 400, 'INVALID', /^"" is not a known field$/],
+    [orderRequest({ name: 'Tux', quantity: 1, 'a\nb': 1 }), 400, 'INVALID', /^"a\\nb" is not a known field$/],
+    [orderRequest({ name: 'Tux', quantity: 1, ['x'.repeat(999)]: 1 }), 400, 'INVALID', /^x{80}… is not a known field$/],
+    [orderRequest([]), 400, 'INVALID', 'body must be an object, got []'],
+    [orderRequest('{"name":'), 400, 'INVALID', 'body must be valid JSON'],
+    [orderRequest('{"name":"Tux","quantity":1,"__proto__":{}}'), 400, 'INVALID', '__proto__ is not a known field'],
+    [
+      orderRequest('{"name":"Tux","quantity":1e400}'),
+      400,
+      'INVALID',
+      /^quantity must be a whole number .*, got Infinity$/,
+    ],
+    [orderRequest(''), 400, 'INVALID', 'body must be JSON, but it is empty'],
     [{ method: 'POST', url: '/orders' }, 400, 'INVALID', 'body must be an object, got null'],
-    [order({ name: 'x'.repeat(17 * 1024) }), 413, 'BODY_TOO_LARGE', 'body must be at most 16384 bytes'],
+    [orderRequest({ name: 'x'.repeat(17 * 1024) }), 413, 'BODY_TOO_LARGE', 'body must be at most 16384 bytes'],
     [
       { method: 'POST', url: '/orders', headers: { 'content-type': 'text/plain' }, payload: 'hi' },
       415,
@@ -108,10 +125,10 @@ t.test('every mistake of a client has its place in the catalogue of errors', asy
     [{ method: 'GET', url: '/products/%zz' }, 400, 'INVALID', /valid url/],
     [{ method: 'GET', url: '/nowhere?x=1' }, 404, 'ROUTE_NOT_FOUND', 'no route for GET /nowhere'],
     [{ method: 'GET', url: '/products/a/b' }, 404, 'ROUTE_NOT_FOUND', 'no route for GET /products/a/b'],
-    [{ method: 'DELETE', url: '/orders' }, 405, 'METHOD_NOT_ALLOWED', '/orders takes POST, not DELETE'],
-    // Where there is no route, nothing is said of a body.
-    [{ method: 'QUERY' as 'GET', url: '/orders' }, 405, 'METHOD_NOT_ALLOWED', '/orders takes POST, not QUERY'],
-    [{ ...order('{'), url: '/nowhere' }, 404, 'ROUTE_NOT_FOUND', 'no route for POST /nowhere'],
+    [{ method: 'DELETE', url: '/orders' }, 405, 'METHOD_NOT_ALLOWED', '/orders supports POST, not DELETE'],
+    // An unknown route is reported before any problem with the body.
+    [{ method: 'QUERY' as 'GET', url: '/orders' }, 405, 'METHOD_NOT_ALLOWED', '/orders supports POST, not QUERY'],
+    [{ ...orderRequest('{'), url: '/nowhere' }, 404, 'ROUTE_NOT_FOUND', 'no route for POST /nowhere'],
     [{ method: 'GET', url: '/leader' }, 421, 'NOT_LEADER', 'this replica does not lead'],
     [{ method: 'GET', url: '/full' }, 503, 'OVERLOADED', 'too much to do'],
   ]
@@ -128,7 +145,7 @@ t.test('every mistake of a client has its place in the catalogue of errors', asy
   await app.close()
 })
 
-t.test('a bug is a 500 that tells nothing of its cause', async t => {
+t.test("an unexpected error is a 500 that doesn't reveal its cause", async t => {
   const app = buildShop()
   const response = await app.inject({ method: 'GET', url: '/products/Tux' })
   t.equal(response.statusCode, 500)
@@ -137,33 +154,33 @@ t.test('a bug is a 500 that tells nothing of its cause', async t => {
   await app.close()
 })
 
-t.test('an error names its request, in the answer and in the log', async t => {
+t.test('an error has the same request id in the response and in the logs', async t => {
   const app = buildShop()
   const logged: unknown[] = []
   app.log.error = (line: unknown) => logged.push(line)
 
-  const idFor = async (given?: string) => {
-    const headers = given === undefined ? {} : { 'x-request-id': given }
+  const getResponseId = async (requestId?: string) => {
+    const headers = requestId === undefined ? {} : { 'x-request-id': requestId }
     return (await app.inject({ url: '/products/Tux', headers })).headers['x-request-id']
   }
 
-  t.equal(await idFor('cart-8812'), 'cart-8812')
-  for (const unusable of ['', 'a b', 'é', 'x'.repeat(129)]) t.match(await idFor(unusable), /^[0-9a-f-]{36}$/)
-  const own = await idFor()
-  t.not(own, await idFor())
+  t.equal(await getResponseId('cart-8812'), 'cart-8812')
+  for (const invalidId of ['', 'a b', 'é', 'x'.repeat(129)]) t.match(await getResponseId(invalidId), /^[0-9a-f-]{36}$/)
+  const generatedId = await getResponseId()
+  t.not(generatedId, await getResponseId())
   t.match(logged[0], { requestId: 'cart-8812', url: '/products/Tux' })
-  t.match(logged[5], { requestId: own })
-  t.equal((await app.inject('/health')).headers['x-request-id'], undefined, 'what goes well costs nothing')
+  t.match(logged[5], { requestId: generatedId })
+  t.equal((await app.inject('/health')).headers['x-request-id'], undefined, 'successful responses have no id')
   await app.close()
 })
 
-t.test('what never comes to a route is answered with an error body and a closed connection, too', async t => {
+t.test('a request that never reaches a route also gets a JSON error, and its connection is closed', async t => {
   const app = buildShop()
   t.teardown(() => app.close())
   await app.listen({ host: '127.0.0.1', port: 0 })
   const { port } = app.server.address() as AddressInfo
 
-  const answerTo = async (text: string): Promise<[head: string, body: string]> => {
+  const sendRaw = async (text: string): Promise<[head: string, body: string]> => {
     const socket = connect(port, '127.0.0.1').setEncoding('utf8')
     socket.write(text)
     const [head = '', body = ''] = (await socket.toArray()).join('').split('\r\n\r\n')
@@ -171,12 +188,17 @@ t.test('what never comes to a route is answered with an error body and a closed 
   }
 
   for (const [text, status, reason, message] of [
-    ['hello?\r\n\r\n', '400 Bad Request', 'INVALID', /^request must be valid HTTP, and come whole and in time: /],
-    ['GET /health HTTP/1.1\r\n\r\n', '400 Bad Request', 'INVALID', 'request must have one Host header, and has 0'],
-    ['GET /health HTTP/1.1\r\nhost: a\r\nHOST: a\r\n\r\n', '400 Bad Request', 'INVALID', /one Host header, and has 2$/],
+    [
+      'hello?\r\n\r\n',
+      '400 Bad Request',
+      'INVALID',
+      /^request must be valid HTTP and arrive in full before the timeout: /,
+    ],
+    ['GET /health HTTP/1.1\r\n\r\n', '400 Bad Request', 'INVALID', 'request must have exactly one Host header, got 0'],
+    ['GET /health HTTP/1.1\r\nhost: a\r\nHOST: a\r\n\r\n', '400 Bad Request', 'INVALID', /one Host header, got 2$/],
     ['CONNECT a:443 HTTP/1.1\r\nhost: a\r\n\r\n', '405 Method Not Allowed', 'METHOD_NOT_ALLOWED', /not CONNECT$/],
   ] as const) {
-    const [head, body] = await answerTo(text)
+    const [head, body] = await sendRaw(text)
     t.equal(head.split('\r\n')[0], `HTTP/1.1 ${status}`)
     t.match(head, /^connection: close$/im)
     t.match(head, /^x-request-id: [0-9a-f-]{36}$/im)
@@ -184,54 +206,56 @@ t.test('what never comes to a route is answered with an error body and a closed 
     t.match(JSON.parse(body), { error: { code: Number.parseInt(status, 10), reason, message } })
   }
 
-  const fine = [
+  const validRequests = [
     'GET /health HTTP/1.0\r\n\r\n',
     'GET /health HTTP/1.1\r\nhost: host\r\nexpect: x\r\nconnection: close\r\n\r\n',
   ]
-  for (const text of fine) t.match((await answerTo(text))[0], /^HTTP\/1\.1 200 /)
+  for (const text of validRequests) t.match((await sendRaw(text))[0], /^HTTP\/1\.1 200 /)
 })
 
-t.test('what was sent behind a refused request is carried out and answered, or neither', async t => {
+t.test('requests pipelined after a rejected one are either executed and answered, or neither', async t => {
   const app = buildService({ name: 'shop' })
-  const made: string[] = []
+  const executed: string[] = []
   app.post<{ Params: { name: string } }>('/orders/:name', async request => {
-    made.push(request.params.name)
+    executed.push(request.params.name)
     return {}
   })
   t.teardown(() => app.close())
   await app.listen({ host: '127.0.0.1', port: 0 })
 
   const { port } = app.server.address() as AddressInfo
-  const send = (name: string, head: string, body: string) =>
+  const buildRequest = (name: string, head: string, body: string) =>
     `POST /orders/${name} HTTP/1.1\r\n${head}\r\ncontent-type: application/json\r\n${body}`
-  const whole = (body: string) => `content-length: ${body.length}\r\n\r\n${body}`
+  const withContentLength = (body: string) => `content-length: ${body.length}\r\n\r\n${body}`
   const chunk = `transfer-encoding: chunked\r\n\r\n${(20_000).toString(16)}\r\n${' '.repeat(20_000)}\r\n0\r\n\r\n`
 
-  for (const [name, refused] of [
-    ['no JSON', send('refused', 'host: x', whole('{'))],
-    ['too long', send('refused', 'host: x', whole(' '.repeat(20_000)))],
-    ['too long, in chunks', send('refused', 'host: x', chunk)],
-    ['no host', send('refused', 'accept: */*', whole('{}'))],
+  for (const [name, rejectedRequest] of [
+    ['no JSON', buildRequest('refused', 'host: x', withContentLength('{'))],
+    ['too long', buildRequest('refused', 'host: x', withContentLength(' '.repeat(20_000)))],
+    ['too long, in chunks', buildRequest('refused', 'host: x', chunk)],
+    ['no host', buildRequest('refused', 'accept: */*', withContentLength('{}'))],
   ] as const) {
-    made.length = 0
+    executed.length = 0
     const socket = connect(port, '127.0.0.1').setEncoding('utf8')
-    const order = send('a', 'host: x', whole('{}'))
-    socket.write(`${refused}${order}${order}${send('b', 'host: x\r\nconnection: close', whole('{}'))}`)
+    const order = buildRequest('a', 'host: x', withContentLength('{}'))
+    socket.write(
+      `${rejectedRequest}${order}${order}${buildRequest('b', 'host: x\r\nconnection: close', withContentLength('{}'))}`,
+    )
 
     const text = (await socket.toArray()).join('')
-    const answers = text.match(/(?<=HTTP\/1\.1 )\d+/g)
-    if (answers?.length === 1) t.match(text, /^connection: close\r$/im, `${name}: nothing follows, and it says so`)
-    t.match(answers?.[0], /^4/, name)
-    t.equal(answers?.filter(status => status === '200').length, made.length, name)
+    const statuses = text.match(/(?<=HTTP\/1\.1 )\d+/g)
+    if (statuses?.length === 1) t.match(text, /^connection: close\r$/im, `${name}: the response announces the close`)
+    t.match(statuses?.[0], /^4/, name)
+    t.equal(statuses?.filter(status => status === '200').length, executed.length, name)
   }
 })
 
-t.test('who has not sent all yet when it is refused can go on sending, and read why', async t => {
+t.test('a client that is rejected while still sending can finish and read the error', async t => {
   const app = buildShop()
   t.teardown(() => app.close())
   await app.listen({ host: '127.0.0.1', port: 0 })
   const { port } = app.server.address() as AddressInfo
-  const tooLong = `POST /orders HTTP/1.1\r\nhost: a\r\n${jsonHeader}content-length: 999999\r\n\r\n`
+  const tooLong = `POST /orders HTTP/1.1\r\nhost: a\r\n${jsonHeaderLine}content-length: 999999\r\n\r\n`
 
   for (const text of ['CONNECT a:443 HTTP/1.1\r\nhost: a\r\n\r\n', 'hello?\r\n\r\n', tooLong]) {
     const socket = connect({ port, host: '127.0.0.1', allowHalfOpen: true })
@@ -240,7 +264,7 @@ t.test('who has not sent all yet when it is refused can go on sending, and read 
     await once(socket, 'end')
 
     const failures: unknown[] = []
-    for (let more = 0; more < 20; more += 1) {
+    for (let count = 0; count < 20; count += 1) {
       const failure = await new Promise(resolve => socket.write(Buffer.alloc(16_384), resolve))
       if (failure) failures.push(failure)
     }
@@ -256,12 +280,12 @@ t.test('who has not sent all yet when it is refused can go on sending, and read 
   socket.resume()
   await once(socket, 'end')
 
-  const connections = () => new Promise(resolve => app.server.getConnections((_error, count) => resolve(count)))
-  await waitFor('but not for ever', async () => (await connections()) === 0)
+  const countConnections = () => new Promise(resolve => app.server.getConnections((_error, count) => resolve(count)))
+  await waitFor('the server closes the connection eventually', async () => (await countConnections()) === 0)
   socket.destroy()
 })
 
-t.test('who resets a connection instead of reading the answer harms nobody else', async t => {
+t.test("a client that resets its connection doesn't affect other clients", async t => {
   const app = buildShop()
   t.teardown(() => app.close())
   await app.listen({ host: '127.0.0.1', port: 0 })
@@ -280,7 +304,7 @@ t.test('who resets a connection instead of reading the answer harms nobody else'
   t.equal(response.status, 200, await response.text())
 })
 
-t.test('health answers, and metrics are read when they are asked for', async t => {
+t.test('the health route responds, and metrics are computed on request', async t => {
   const app = buildShop()
   t.equal((await app.inject('/health')).statusCode, 200)
   const metrics = await app.inject('/metrics')
@@ -291,7 +315,7 @@ t.test('health answers, and metrics are read when they are asked for', async t =
   await app.close()
 })
 
-t.test('a process out of file descriptors tells its memory all the same', async t => {
+t.test('a process that is out of file descriptors still reports its memory', async t => {
   t.capture(process.memoryUsage, 'rss', () => {
     throw Object.assign(new Error('EMFILE: too many open files, uv_resident_set_memory'), { code: 'EMFILE' })
   })
@@ -302,34 +326,34 @@ t.test('a process out of file descriptors tells its memory all the same', async 
   await app.close()
 })
 
-t.test('the configuration is read by its schema', async t => {
+t.test('the configuration is parsed and validated by its schema', async t => {
   const schema = Type.Object({
     ...commonEnvSchema,
     PORT: Type.Integer({ minimum: 0, maximum: 65535, default: 8080 }),
     NOTE: Type.Optional(Type.String()),
   })
-  const given = { BAZAAR_NAME: 'order-1', BAZAAR_DATA: '/data' }
-  const config = readConfig(schema, { ...given, PORT: '80', NOTE: '', OTHER: 'x' })
-  t.strictSame(config, { ...given, BAZAAR_REPLICAS: 3, BAZAAR_ON_MACHINES: 0, BAZAAR_SUPERVISED: 0, PORT: 80 })
+  const required = { BAZAAR_NAME: 'order-1', BAZAAR_DATA: '/data' }
+  const config = readConfig(schema, { ...required, PORT: '80', NOTE: '', OTHER: 'x' })
+  t.strictSame(config, { ...required, BAZAAR_REPLICAS: 3, BAZAAR_ON_MACHINES: 0, BAZAAR_SUPERVISED: 0, PORT: 80 })
   t.ok(Object.isFrozen(config))
 
-  const mistakes: [Record<string, string>, string][] = [
+  const invalidCases: [Record<string, string>, string][] = [
     [{ BAZAAR_DATA: '/data' }, 'BAZAAR_NAME is missing: it must be a name such as order-1'],
-    [{ ...given, BAZAAR_DATA: 'data' }, 'BAZAAR_DATA must be an absolute path, got "data"'],
-    [{ ...given, PORT: 'http' }, 'PORT must be 0..65535, got "http"'],
-    [{ ...given, PORT: '0x50' }, 'PORT must be 0..65535, got "0x50"'],
-    [{ ...given, PORT: '65536' }, 'PORT must be 0..65535, got 65536'],
+    [{ ...required, BAZAAR_DATA: 'data' }, 'BAZAAR_DATA must be an absolute path, got "data"'],
+    [{ ...required, PORT: 'http' }, 'PORT must be 0..65535, got "http"'],
+    [{ ...required, PORT: '0x50' }, 'PORT must be 0..65535, got "0x50"'],
+    [{ ...required, PORT: '65536' }, 'PORT must be 0..65535, got 65536'],
   ]
 
-  for (const [environment, message] of mistakes) {
+  for (const [environment, message] of invalidCases) {
     t.throws(() => readConfig(schema, environment), new ConfigError(message), message)
   }
 })
 
-t.test('a file is checked by the same rules, and long values are cut in messages', async t => {
+t.test('createValidator applies the same rules, and truncates long values in messages', async t => {
   const List = Type.Array(Type.Object({ price: Type.Number({ minimum: 0 }) }), { minItems: 1 })
-  const check = createValidator(List, 'the file')
-  t.throws(() => check([{ price: -1 }]), { message: '0.price must be at least 0, got -1' })
-  t.throws(() => check([{}]), { message: '0.price is missing: it must be at least 0' })
-  t.throws(() => check('x'.repeat(500)), { message: /^the file must be an array.*, got "x{79}…$/ })
+  const validate = createValidator(List, 'the file')
+  t.throws(() => validate([{ price: -1 }]), { message: '0.price must be at least 0, got -1' })
+  t.throws(() => validate([{}]), { message: '0.price is missing: it must be at least 0' })
+  t.throws(() => validate('x'.repeat(500)), { message: /^the file must be an array.*, got "x{79}…$/ })
 })

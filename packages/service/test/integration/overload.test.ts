@@ -7,20 +7,20 @@ import { waitFor } from '../../../../test/support/wait.ts'
 const get = (path: string): string => `GET ${path} HTTP/1.1\r\nhost: x\r\n\r\n`
 const post = (path: string): string => `POST ${path} HTTP/1.1\r\nhost: x\r\ncontent-length: 0\r\n\r\n`
 
-/** A shop that answers `/held` only after `release`. */
-async function shop(t: Test, hasRoom = () => true) {
-  const app = buildService({ name: 'shop', hasCapacity: hasRoom })
+/** Starts a service that responds to `/held` only after `release` is called. */
+async function startShop(t: Test, hasCapacity = () => true) {
+  const app = buildService({ name: 'shop', hasCapacity: hasCapacity })
   const held = Promise.withResolvers<void>()
-  const asked: string[] = []
+  const requestedUrls: string[] = []
 
-  const answer = async ({ url }: { url: string }): Promise<object> => {
-    asked.push(url)
+  const handler = async ({ url }: { url: string }): Promise<object> => {
+    requestedUrls.push(url)
     if (url === '/held') await held.promise
     return {}
   }
 
-  app.get('/*', answer)
-  app.post('/*', answer)
+  app.get('/*', handler)
+  app.post('/*', handler)
   await app.listen({ host: '127.0.0.1', port: 0 })
   const sockets: Socket[] = []
   t.teardown(async () => {
@@ -29,7 +29,7 @@ async function shop(t: Test, hasRoom = () => true) {
     await app.close()
   })
 
-  const client = () => {
+  const openClient = () => {
     const socket = connect((app.server.address() as AddressInfo).port, '127.0.0.1').setEncoding('latin1')
     let text = ''
     socket.on('data', chunk => {
@@ -38,58 +38,58 @@ async function shop(t: Test, hasRoom = () => true) {
     socket.on('error', () => {})
     sockets.push(socket)
 
-    return { socket, answers: () => text.split('HTTP/1.1 200').length - 1 }
+    return { socket, responseCount: () => text.split('HTTP/1.1 200').length - 1 }
   }
 
-  return { asked, client, release: held.resolve }
+  return { requestedUrls, openClient, release: held.resolve }
 }
 
-t.test('who sends more at once than may wait is cut off, and takes no time of others', async t => {
-  const { asked, client } = await shop(t)
-  const greedy = client()
+t.test('a client that pipelines too many requests is disconnected, and others are still served', async t => {
+  const { requestedUrls, openClient } = await startShop(t)
+  const greedy = openClient()
   greedy.socket.write(get('/held') + get('/more').repeat(2000))
   await once(greedy.socket, 'close')
-  t.equal(asked.length, 1 + 128, 'what came after the last that may wait was not carried out')
+  t.equal(requestedUrls.length, 1 + 128, 'requests beyond the limit were not executed')
 
-  const other = client()
-  other.socket.write(get('/products'))
-  await waitFor('another client is served', () => other.answers() === 1)
+  const otherClient = openClient()
+  otherClient.socket.write(get('/products'))
+  await waitFor('another client is served', () => otherClient.responseCount() === 1)
 })
 
-t.test('a hundred requests at once are answered in order', async t => {
-  const { client, release } = await shop(t)
-  const modest = client()
-  modest.socket.write(get('/held') + get('/more').repeat(99))
+t.test('a hundred pipelined requests all get a response', async t => {
+  const { openClient, release } = await startShop(t)
+  const client = openClient()
+  client.socket.write(get('/held') + get('/more').repeat(99))
   release()
-  await waitFor('every answer', () => modest.answers() === 100)
+  await waitFor('every response', () => client.responseCount() === 100)
 })
 
-t.test('in a crowd every client has its answers, and the next ones', async t => {
-  const { asked, client } = await shop(t)
-  const clients = Array.from({ length: 600 }, client)
+t.test('under load, every client gets a response in every round', async t => {
+  const { requestedUrls, openClient } = await startShop(t)
+  const clients = Array.from({ length: 600 }, openClient)
   for (let round = 1; round <= 5; round++) {
     for (const { socket } of clients) socket.write(get('/products'))
-    await waitFor(`answers to request ${round}`, () => clients.every(each => each.answers() === round))
+    await waitFor(`responses to request ${round}`, () => clients.every(client => client.responseCount() === round))
   }
 
-  t.equal(asked.length, 3000)
+  t.equal(requestedUrls.length, 3000)
 })
 
-t.test('without room for orders their clients wait to be read, and those who only look do not', async t => {
-  let hasRoom = false
-  const { asked, client } = await shop(t, () => hasRoom)
-  const buyer = client()
+t.test('without capacity for orders, writers are paused but readers are not', async t => {
+  let hasCapacity = false
+  const { requestedUrls, openClient } = await startShop(t, () => hasCapacity)
+  const buyer = openClient()
   buyer.socket.write(post('/first'))
-  await waitFor('who came before it was known is answered', () => buyer.answers() === 1)
+  await waitFor('the first order gets a response', () => buyer.responseCount() === 1)
   buyer.socket.write(post('/second'))
 
-  const reader = client()
+  const reader = openClient()
   for (let round = 1; round <= 3; round++) {
     reader.socket.write(get('/products'))
-    await waitFor('who looks is answered', () => reader.answers() === round)
+    await waitFor('the reader gets a response', () => reader.responseCount() === round)
   }
 
-  t.notOk(asked.includes('/second'))
-  hasRoom = true
-  await waitFor('the order is taken once there is room', () => buyer.answers() === 2)
+  t.notOk(requestedUrls.includes('/second'))
+  hasCapacity = true
+  await waitFor('the order is accepted once there is capacity', () => buyer.responseCount() === 2)
 })

@@ -3,7 +3,7 @@ import { setTimeout as delay } from 'node:timers/promises'
 import { buildService, commonEnvSchema, DurableJSONFile, readConfig, runMain, startService } from '@bazaar/service'
 import Type from 'typebox'
 
-// A service as the apps are, for the tests to start, stop and break. It prints `listening` once it listens.
+// A small service for the tests to start, stop and break. It prints `listening` when it is ready.
 await runMain(async () => {
   const config = readConfig(
     Type.Object({
@@ -15,7 +15,7 @@ await runMain(async () => {
 
   const app = buildService({ name: config.BAZAAR_NAME })
   app.get('/slow', async () => {
-    console.log('asked')
+    console.log('request received')
     await delay(300)
     return { done: true }
   })
@@ -31,7 +31,7 @@ await runMain(async () => {
   })
   app.get('/late-bug', async (_request, reply) => {
     reply.send({ done: true })
-    throw new Error('something failed after the answer')
+    throw new Error('something failed after the response')
   })
 
   const file = config.FIXTURE_FILE === undefined ? null : new DurableJSONFile<string>(config.FIXTURE_FILE)
@@ -46,8 +46,9 @@ await runMain(async () => {
 
   const publicApp = buildService({ name: config.BAZAAR_NAME })
   publicApp.get('/', () => {
-    // As long as a turn of the event loop takes on a busy machine, several new connections wait for the next.
-    for (const end = performance.now() + 3; performance.now() < end; );
+    // Block the event loop like a busy server, so that several new connections wait for the next turn.
+    const busyUntil = performance.now() + 3
+    while (performance.now() < busyUntil) {}
     return { done: true }
   })
   await startService({
