@@ -17,15 +17,15 @@ import { CommandProcessor, type InternalCommand } from '../../../apps/order/src/
 import { Ledger } from '../../../apps/order/src/domain/ledger.ts'
 import type { CheckoutClient } from '../src/workload/checkout-client.ts'
 
-/** By how much the clock goes on with each request, in ms: holds of seconds end within a test. */
-const stepMs = 50
+/** How far the clock advances with each request, so that reservations of a few seconds expire during a test. */
+const clockStepMs = 50
 
-/** The shop's own rules without replicas, disks and network, with a switch for what may go wrong. */
+/** Runs the shop's own rules without replicas, disks, or a network, and can simulate failed requests. */
 export class FakeCheckoutClient implements CheckoutClient {
   readonly #lines: Buffer[] = []
   readonly #ledger = new Ledger(index => this.#lines[index - 1] as Buffer, 1)
   #now = Date.UTC(2030, 0)
-  /** Fails the next so many requests. */
+  /** How many of the next requests fail. */
   remainingFailures = 0
 
   constructor(products: readonly Product[]) {
@@ -48,26 +48,26 @@ export class FakeCheckoutClient implements CheckoutClient {
   }
 
   async lookUp(name: string) {
-    this.#travel()
+    this.#simulateNetwork()
     const product = this.#ledger.listActiveProducts().find(product => product.name === name)
     if (product === undefined) throw new BazaarError('PRODUCT_NOT_FOUND', `no product ${name}`)
     return { product, hit: null }
   }
 
   async execute(command: Command): Promise<OrderDetails> {
-    this.#travel()
+    this.#simulateNetwork()
     for (const number of this.#ledger.reservations.takeDue(this.#now, 100)) this.#decide({ type: 'expire', number })
     const { record, order } = this.#decide(command)
     return toOrderDetails((record ?? order) as LoggedOrder | SimpleOrder, true, '')
   }
 
   async setProduct(command: Command & { type: 'product' }): Promise<void> {
-    this.#travel()
+    this.#simulateNetwork()
     this.#decide(command)
   }
 
   async findOrder(number: number): Promise<OrderDetails> {
-    this.#travel()
+    this.#simulateNetwork()
     const order = this.#ledger.order(number)
     if (order === null) throw new BazaarError('ORDER_NOT_FOUND', `no order ${number}`)
     return toOrderDetails(order, true, '')
@@ -84,26 +84,26 @@ export class FakeCheckoutClient implements CheckoutClient {
   close(): void {}
 
   #decide(command: Command | InternalCommand) {
-    const ruling = new CommandProcessor(this.#ledger, this.#now).process(command)
-    if (ruling.type === 'refuse') throw ruling.error
-    if (ruling.type === 'join') throw new Error('a batch of one command has no other')
-    if (ruling.type === 'confirm') return ruling.result
+    const decision = new CommandProcessor(this.#ledger, this.#now).process(command)
+    if (decision.type === 'refuse') throw decision.error
+    if (decision.type === 'join') throw new Error('a single command has no other command to join')
+    if (decision.type === 'confirm') return decision.result
 
-    if (ruling.formatUpgrade !== null) this.#append(ruling.formatUpgrade)
-    this.#append(ruling.payload)
-    return ruling.result
+    if (decision.formatUpgrade !== null) this.#append(decision.formatUpgrade)
+    this.#append(decision.payload)
+    return decision.result
   }
 
-  #append(fact: string): void {
-    const line = Buffer.from(encodeLogLine(this.#lines.length + 1, 1, fact))
+  #append(payload: string): void {
+    const line = Buffer.from(encodeLogLine(this.#lines.length + 1, 1, payload))
     this.#lines.push(line)
     const cursor = new LineCursor(line)
     cursor.next()
     this.#ledger.apply(cursor)
   }
 
-  #travel(): void {
-    this.#now += stepMs
+  #simulateNetwork(): void {
+    this.#now += clockStepMs
     if (this.remainingFailures === 0) return
     this.remainingFailures -= 1
     throw new Error('connection reset')

@@ -5,34 +5,34 @@ import { summarizeLatencies } from '../src/workload/statistics.ts'
 
 export interface FakeShopOptions {
   products?: Product[]
-  /** How long each request takes, in ms; 0 answers in the same turn. */
+  /** How long each request takes, in ms. With 0, no timer is involved. */
   delayMs?: () => number
-  /** Whether customers may give units back. */
+  /** Whether customers may return units. */
   acceptsReturns?: boolean
 }
 
-/** A shop in memory, shared by its shoppers, with switches for what may go wrong. */
+/** An in-memory shop that all its clients share. It can simulate delays and failed requests. */
 export class FakeShop {
   readonly stock: Map<string, Product>
   readonly orders: Order[] = []
   readonly lookups: string[] = []
-  readonly #byKey = new Map<string, Order>()
+  readonly #ordersByKey = new Map<string, Order>()
   readonly #delayMs: () => number
-  readonly #takesBack: boolean
-  /** Fails the next so many requests. */
+  readonly #acceptsReturns: boolean
+  /** How many of the next requests fail. */
   remainingFailures = 0
 
   constructor({ products = defaultProducts, delayMs = () => 0, acceptsReturns = true }: FakeShopOptions = {}) {
     this.stock = new Map(products.map(product => [product.name, { ...product }]))
     this.#delayMs = delayMs
-    this.#takesBack = acceptsReturns
+    this.#acceptsReturns = acceptsReturns
   }
 
   shopper(): Shopper {
     return {
       products: async () => [...this.stock.values()].map(product => ({ ...product })),
       lookUp: async name => {
-        await this.#travel()
+        await this.#simulateNetwork()
         this.lookups.push(name)
         const product = this.stock.get(name)
         if (product === undefined) throw new BazaarError('PRODUCT_NOT_FOUND', `no product ${name}`)
@@ -40,11 +40,11 @@ export class FakeShop {
         return { product: { ...product }, hit: this.lookups.indexOf(name) < this.lookups.length - 1 }
       },
       order: async (request, key) => {
-        await this.#travel()
+        await this.#simulateNetwork()
         return this.#accept(request, key)
       },
       findOrder: async number => {
-        await this.#travel()
+        await this.#simulateNetwork()
         const order = this.orders[number - 1]
         if (order === undefined) throw new BazaarError('ORDER_NOT_FOUND', `no order ${number}`)
         return order
@@ -67,23 +67,23 @@ export class FakeShop {
   }
 
   #accept({ name, quantity, type = 'buy' }: OrderRequest, key: string): Order {
-    const known = this.#byKey.get(key)
-    if (known !== undefined) return known
+    const existing = this.#ordersByKey.get(key)
+    if (existing !== undefined) return existing
 
     const product = this.stock.get(name)
     if (product === undefined) throw new BazaarError('PRODUCT_NOT_FOUND', `no product ${name}`)
-    if (type === 'sell' && !this.#takesBack) throw new BazaarError('UNAUTHORIZED', 'this needs a token')
+    if (type === 'sell' && !this.#acceptsReturns) throw new BazaarError('UNAUTHORIZED', 'this needs a token')
     if (type === 'buy' && product.quantity < quantity) throw new BazaarError('OUT_OF_STOCK', `${name}: none left`)
 
     product.quantity += type === 'buy' ? -quantity : quantity
     const order = { number: this.orders.length + 1, name, type, quantity, price: product.price }
     this.orders.push(order)
-    this.#byKey.set(key, order)
+    this.#ordersByKey.set(key, order)
 
     return order
   }
 
-  async #travel(): Promise<void> {
+  async #simulateNetwork(): Promise<void> {
     const delayMs = this.#delayMs()
     if (delayMs > 0) await new Promise(resolve => setTimeout(resolve, delayMs))
     if (this.remainingFailures === 0) return
@@ -92,8 +92,8 @@ export class FakeShop {
   }
 }
 
-export const defaultProducts: Product[] = ['Tux', 'Whale', 'Elephant'].map((name, at) => ({
+export const defaultProducts: Product[] = ['Tux', 'Whale', 'Elephant'].map((name, index) => ({
   name,
-  price: 10 + at,
+  price: 10 + index,
   quantity: 1000,
 }))

@@ -1,11 +1,11 @@
 import type { LogEntry, LogEvent, OrderLine, OrderLogEvent } from '@bazaar/contract'
 
-/** A log of these facts, from index 1 on. */
-export function buildLog(...facts: readonly LogEvent[]): LogEntry[] {
-  return facts.map((fact, at) => ({ index: at + 1, term: 1, ...fact }))
+/** Builds a log from these events, starting at index 1. */
+export function buildLog(...events: readonly LogEvent[]): LogEntry[] {
+  return events.map((event, index) => ({ index: index + 1, term: 1, ...event }))
 }
 
-/** Index 1 to 4: five Tux at 1, two Kite at 3, and the format that knows baskets. */
+/** The events at indexes 1 to 4: five Tux priced at 1, two Kites priced at 3, and the format that supports carts. */
 export const setupEvents: readonly LogEvent[] = [
   { type: 'noop' },
   { type: 'product', name: 'Tux', price: 1, quantity: 5, key: 'tux' },
@@ -15,12 +15,12 @@ export const setupEvents: readonly LogEvent[] = [
 
 type Line = OrderLine & { stock: number }
 
-/** A line as an entry has it: units, how many have come back, and what the entry adds to the stock. */
+/** Builds an order line. `stock` is how much the entry changes the product's stock. */
 export function buildLine(name: 'Tux' | 'Kite', quantity: number, stock: number, returned = 0): Line {
   return { name, quantity, price: name === 'Tux' ? 1 : 3, returned, stock }
 }
 
-/** Two Tux and a Kite, held at 1000 for two seconds: an entry for index 5. */
+/** The event at index 5: two Tux and a Kite, reserved at time 1000 for two seconds. */
 export const held: OrderLogEvent = {
   type: 'order',
   number: 1,
@@ -36,18 +36,30 @@ export const held: OrderLogEvent = {
   hold: 2,
 }
 
-/** What became of that order, told at index 6 or after `before`. */
-export function buildOrderUpdate(of: Partial<OrderLogEvent>): OrderLogEvent {
-  const { hold: _, ...same } = held
+/** Builds an update to that order. By default it directly follows the reservation, at index 6. */
+export function buildOrderUpdate(overrides: Partial<OrderLogEvent>): OrderLogEvent {
+  const { hold: _, ...base } = held
   const lines = [buildLine('Tux', 2, 0), buildLine('Kite', 1, 0)]
-  return { ...same, at: 2000, held: 0, key: 'b', orderKey: 'a', before: 5, lines, ...of }
+  return { ...base, at: 2000, held: 0, key: 'b', orderKey: 'a', before: 5, lines, ...overrides }
 }
 
-const back = [buildLine('Tux', 2, 2), buildLine('Kite', 1, 1)]
+const releasedLines = [buildLine('Tux', 2, 2), buildLine('Kite', 1, 1)]
 export const paid = buildOrderUpdate({ state: 'placed', until: 0, held: -3, change: { state: 'placed' } })
-export const expired = buildOrderUpdate({ state: 'expired', at: 3000, held: -3, expired: 3, key: '', lines: back })
+export const expired = buildOrderUpdate({
+  state: 'expired',
+  at: 3000,
+  held: -3,
+  expired: 3,
+  key: '',
+  lines: releasedLines,
+})
 
 export const cancelled: OrderLogEvent = {
   ...expired,
-  ...{ state: 'cancelled', until: 0, at: 2000, expired: 0, key: 'c', change: { state: 'cancelled' } },
+  state: 'cancelled',
+  until: 0,
+  at: 2000,
+  expired: 0,
+  key: 'c',
+  change: { state: 'cancelled' },
 }

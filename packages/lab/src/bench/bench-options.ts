@@ -11,19 +11,19 @@ import {
   stringOption,
 } from '@bazaar/cli/terminal'
 
-/** Whether the benchmarked shop's cache is on. `deployed` stands for an existing shop (--url), whose setting is unknown. */
+/** Whether the shop's cache is on. `deployed` stands for an existing shop (--url), whose setting is unknown. */
 export type CacheMode = 'on' | 'off' | 'deployed'
 
 export type BenchOptions = ReturnType<typeof parseBenchOptions>
 
-const probabilitiesMax = 20
-const clientsMax = 1_000
+const maxProbabilities = 20
+const maxClients = 1_000
 
-/** The most iterations of a client in one run, even if the run's length is given in seconds. */
-const iterationsMax = 1_000_000
-const secondsMax = 3_600
-const rateMax = 100_000
-const preloadMax = 20_000_000
+/** The most iterations that a client runs, even if the run's length is given in seconds. */
+const maxIterations = 1_000_000
+const maxSeconds = 3_600
+const maxRatePerSecond = 100_000
+const maxPreloadedOrders = 20_000_000
 export const maxSeed = 2 ** 31 - 1
 
 export const benchDefaults = {
@@ -36,97 +36,117 @@ export const benchDefaults = {
   seconds: 5,
 }
 
-/** The options of `bazaar bench`. Defaults are applied later, so that the check for conflicts sees only what the user typed. */
+/** The options of `bazaar bench`. Defaults are applied later, so that only what the user typed can conflict. */
 export const benchArguments = {
-  url: stringOption('URL', 'measure the shop at this address, not a new test shop; real goods need --p 0'),
-  p: stringOption('LIST', `probabilities that an order follows a look-up (${benchDefaults.p})`),
-  clients: stringOption('N', `how many clients work at the same time (${benchDefaults.clients})`),
+  url: stringOption(
+    'URL',
+    'benchmark the shop at this URL instead of a new test shop; use --p 0 if it sells real items',
+  ),
+  p: stringOption('LIST', `probabilities that a lookup is followed by an order (${benchDefaults.p})`),
+  clients: stringOption('N', `number of concurrent clients (${benchDefaults.clients})`),
   iterations: stringOption(
     'N',
-    `how many look-ups each client makes for each probability, or --replacement in all (${benchDefaults.iterations})`,
+    `lookups per client for each probability, or total lookups with --replacement (${benchDefaults.iterations})`,
   ),
   seconds: stringOption(
     'N',
-    `how long to measure each probability, instead of --iterations; with --limits, --checkout, --against and --evaluation, how long to measure each kind of load (${benchDefaults.seconds})`,
+    `seconds to measure each probability, instead of --iterations; with --limits, --checkout, --against, and --evaluation, seconds to measure each workload (${benchDefaults.seconds})`,
   ),
-  rate: stringOption('N', 'start N look-ups a second, without waiting for earlier answers'),
-  cache: stringOption('on|off|both', `the front-end's cache (${benchDefaults.cache})`),
-  seed: stringOption('N', `the seed of the random choice of products and orders (${benchDefaults.seed})`),
-  preload: stringOption('N', `how many orders are stored before the shop opens (${benchDefaults.preload})`),
-  json: stringOption('FILE', 'write the result as JSON; - means standard output'),
-  csv: stringOption('FILE', 'write a line for each run as CSV; - means standard output'),
-  plot: stringOption('FILE', 'draw a diagram of latency against p, as .svg or .png'),
+  rate: stringOption('N', 'start N lookups per second, without waiting for earlier responses'),
+  cache: stringOption('on|off|both', `whether the frontend cache is enabled (${benchDefaults.cache})`),
+  seed: stringOption('N', `random seed for choosing products and orders (${benchDefaults.seed})`),
+  preload: stringOption('N', `number of orders to store before the shop starts (${benchDefaults.preload})`),
+  json: stringOption('FILE', 'write the results as JSON; use - for standard output'),
+  csv: stringOption('FILE', 'write the results as CSV, one row per run; use - for standard output'),
+  plot: stringOption('FILE', 'plot latency against p, as .svg or .png'),
   limits: booleanOption(
-    'compare the shop with a bare Fastify server and with the speed of the disk; with --preload, also measure the shop with many stored orders',
+    'compare the shop with a bare Fastify server and raw disk speed; with --preload, also measure it with many stored orders',
   ),
-  evaluation: stringOption('FILE.md', 'measure everything and write the results to this document'),
-  checkout: booleanOption('measure orders that are held and then paid, and compare them with plain orders'),
+  evaluation: stringOption('FILE.md', 'run every benchmark and write the results to this Markdown file'),
+  checkout: booleanOption('compare orders that are reserved and then paid with plain orders'),
   against: stringOption(
     'postgres',
-    'compare the shop with a usual order service on PostgreSQL, which must be installed',
+    'compare the shop with a conventional order service on PostgreSQL, which must be installed',
   ),
-  replacement: booleanOption('show which products the cache holds after each look-up'),
+  replacement: booleanOption('show which products are cached after each lookup'),
 }
 
 export type BenchArguments = Partial<ArgumentValues<typeof benchArguments>>
 
-const ofExperiment = ['url', 'p', 'clients', 'iterations', 'rate', 'cache', 'csv', 'plot'] as const
+const experimentOptions = ['url', 'p', 'clients', 'iterations', 'rate', 'cache', 'csv', 'plot'] as const
 
-/** Conflicting options: each entry is an option and the options that cannot be combined with it. */
-const meaningless: [option: keyof BenchArguments, others: (keyof BenchArguments)[]][] = [
+/** Each entry is an option and the options that can't be combined with it. */
+const conflicts: [option: keyof BenchArguments, others: (keyof BenchArguments)[]][] = [
   ['iterations', ['seconds']],
   ['url', ['cache', 'preload']],
-  ['limits', [...ofExperiment, 'replacement', 'evaluation']],
+  ['limits', [...experimentOptions, 'replacement', 'evaluation']],
   ['replacement', ['p', 'clients', 'seconds', 'rate', 'cache', 'csv', 'plot', 'evaluation']],
-  ['checkout', [...ofExperiment, 'preload', 'limits', 'replacement', 'evaluation']],
-  ['against', [...ofExperiment, 'preload', 'limits', 'checkout', 'replacement', 'evaluation']],
-  ['evaluation', [...ofExperiment, 'json']],
+  ['checkout', [...experimentOptions, 'preload', 'limits', 'replacement', 'evaluation']],
+  ['against', [...experimentOptions, 'preload', 'limits', 'checkout', 'replacement', 'evaluation']],
+  ['evaluation', [...experimentOptions, 'json']],
 ]
 
-export function parseBenchOptions(given: BenchArguments) {
-  for (const [option, others] of meaningless) rejectConflictingOptions(option, others, given)
-  if (given.against !== undefined) parseChoiceOption('against', given.against, ['postgres'])
-  const files = {
-    jsonFile: resolveOutputPath('json', given.json),
-    csvFile: resolveOutputPath('csv', given.csv),
-    plotFile: resolveOutputPath('plot', endingIn(['.svg', '.png'], 'plot', given.plot)),
-  }
-  const written = Object.values(files).filter(file => file !== null)
-  const twice = written.find((file, at) => written.indexOf(file) !== at)
-  if (twice !== undefined) throw new CommandLineError(`each result needs a file of its own, got ${twice} twice`)
+export function parseBenchOptions(args: BenchArguments) {
+  for (const [option, others] of conflicts) rejectConflictingOptions(option, others, args)
+  if (args.against !== undefined) parseChoiceOption('against', args.against, ['postgres'])
 
-  const integer = (name: 'iterations' | 'clients' | 'seed' | 'preload', min: number, max: number): number =>
-    parseIntegerOption(name, given[name] ?? String(benchDefaults[name]), min, max)
-  const seconds = given.seconds === undefined ? null : parseNumberOption('seconds', given.seconds, 0.1, secondsMax)
-  const iterations = seconds === null ? integer('iterations', 1, iterationsMax) : iterationsMax
-  const cache = parseChoiceOption('cache', given.cache ?? benchDefaults.cache, ['on', 'off', 'both'])
+  const files = resolveOutputFiles(args)
+
+  const parseInteger = (name: 'iterations' | 'clients' | 'seed' | 'preload', min: number, max: number): number =>
+    parseIntegerOption(name, args[name] ?? String(benchDefaults[name]), min, max)
+  const seconds = args.seconds === undefined ? null : parseNumberOption('seconds', args.seconds, 0.1, maxSeconds)
+  const iterations = seconds === null ? parseInteger('iterations', 1, maxIterations) : maxIterations
+  const cacheModes = parseCacheModes(args)
 
   return {
-    /** The address of the shop to measure; null starts a test shop. */
-    url: given.url === undefined ? null : urlOption(given.url),
-    probabilities: parseListOption('p', given.p ?? benchDefaults.p, probabilitiesMax, text =>
+    /** The URL of the shop to measure, or null to start a test shop. */
+    url: args.url === undefined ? null : parseShopUrl(args.url),
+    probabilities: parseListOption('p', args.p ?? benchDefaults.p, maxProbabilities, text =>
       parseNumberOption('p', text, 0, 1),
     ),
-    clients: integer('clients', 1, clientsMax),
+    clients: parseInteger('clients', 1, maxClients),
     runLength: { iterations, seconds: seconds ?? Number.POSITIVE_INFINITY },
-    /** How long --limits, --checkout, --against and --evaluation measure each kind of load. */
+    /** How long --limits, --checkout, --against, and --evaluation measure each workload. */
     seconds: seconds ?? benchDefaults.seconds,
-    ratePerSecond: given.rate === undefined ? null : parseNumberOption('rate', given.rate, 0.1, rateMax),
-    cacheModes: (given.url !== undefined ? ['deployed'] : cache === 'both' ? ['on', 'off'] : [cache]) as CacheMode[],
-    seed: integer('seed', 0, maxSeed),
-    preload: integer('preload', 0, preloadMax),
+    ratePerSecond: args.rate === undefined ? null : parseNumberOption('rate', args.rate, 0.1, maxRatePerSecond),
+    cacheModes,
+    seed: parseInteger('seed', 0, maxSeed),
+    preload: parseInteger('preload', 0, maxPreloadedOrders),
     ...files,
-    evaluationFile: resolveOutputPath('evaluation', endingIn(['.md'], 'evaluation', given.evaluation)),
+    evaluationFile: resolveOutputPath('evaluation', requireExtension(['.md'], 'evaluation', args.evaluation)),
   }
 }
 
-function urlOption(text: string): string {
-  const url = URL.canParse(text) ? new URL(text) : null
-  if (url !== null && /^https?:$/.test(url.protocol) && url.href === `${url.origin}/`) return url.origin
-  throw new CommandLineError(`--url must be an http or https address without a path, got ${JSON.stringify(text)}`)
+function resolveOutputFiles(args: BenchArguments) {
+  const files = {
+    jsonFile: resolveOutputPath('json', args.json),
+    csvFile: resolveOutputPath('csv', args.csv),
+    plotFile: resolveOutputPath('plot', requireExtension(['.svg', '.png'], 'plot', args.plot)),
+  }
+
+  const paths = Object.values(files).filter(path => path !== null)
+  const duplicate = paths.find((path, index) => paths.indexOf(path) !== index)
+  if (duplicate !== undefined) throw new CommandLineError(`each output needs its own file, got ${duplicate} twice`)
+
+  return files
 }
 
-function endingIn(endings: readonly string[], name: string, file: string | undefined): string | undefined {
-  if (file === undefined || endings.some(ending => file.toLowerCase().endsWith(ending))) return file
-  throw new CommandLineError(`--${name} must be a file ending in ${endings.join(' or ')}, got ${JSON.stringify(file)}`)
+function parseCacheModes(args: BenchArguments): CacheMode[] {
+  if (args.url !== undefined) return ['deployed']
+
+  const cache = parseChoiceOption('cache', args.cache ?? benchDefaults.cache, ['on', 'off', 'both'])
+  return cache === 'both' ? ['on', 'off'] : [cache]
+}
+
+function parseShopUrl(text: string): string {
+  const url = URL.canParse(text) ? new URL(text) : null
+  if (url !== null && /^https?:$/.test(url.protocol) && url.href === `${url.origin}/`) return url.origin
+  throw new CommandLineError(`--url must be an http or https URL without a path, got ${JSON.stringify(text)}`)
+}
+
+function requireExtension(extensions: readonly string[], name: string, file: string | undefined): string | undefined {
+  if (file === undefined || extensions.some(extension => file.toLowerCase().endsWith(extension))) return file
+  throw new CommandLineError(
+    `--${name} must be a file ending in ${extensions.join(' or ')}, got ${JSON.stringify(file)}`,
+  )
 }

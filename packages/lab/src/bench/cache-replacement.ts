@@ -9,7 +9,7 @@ import {
   truncateToWidth,
 } from '@bazaar/cli/terminal'
 import { ConnectionError } from '@bazaar/contract'
-import { orderOneUnit } from '../workload/checkout-client.ts'
+import { orderOneUnit, type Shopper } from '../workload/checkout-client.ts'
 import { withCleanup } from '../workload/cleanup.ts'
 import { createSeededRandom } from '../workload/seeded-random.ts'
 import type { BenchOptions } from './bench-options.ts'
@@ -18,13 +18,13 @@ import { createLabReport, type LabReport } from './report.ts'
 
 export interface CacheReplacementStep {
   name: string
-  /** What happened in this step: a look-up that was a cache `hit` or `miss`, or an `order` of the product. */
+  /** What happened in this step: a lookup that was a cache `hit` or `miss`, or an `order` for the product. */
   event: 'hit' | 'miss' | 'order'
-  /** What an ideal LRU (least recently used) cache predicts for this step. If the step is an order, simply 'order'. */
+  /** What an ideal LRU (least recently used) cache predicts for this step. For an order, it's always 'order'. */
   expected: 'hit' | 'miss' | 'order'
-  /** The products that an LRU cache would hold after this step. The product that was used last comes first. */
+  /** The products that an LRU cache would hold after this step, most recently used first. */
   held: string[]
-  /** The product that an LRU cache would have dropped in this step, or null. */
+  /** The product that an LRU cache would have evicted in this step, or null. */
   evicted: string | null
 }
 
@@ -33,112 +33,123 @@ export type CacheReplacementResult = Awaited<ReturnType<typeof traceCacheReplace
 const orderProbability = 0.125
 
 export function runCacheReplacement(options: BenchOptions): Promise<CacheReplacementResult> {
-  return withCleanup(async cleanUp => {
-    const venue = await openBenchmarkTarget('on', options, cleanUp)
-    // In an existing shop (--url), test orders are placed only if the stock can be restored afterwards.
-    const mayBuy = options.url === null || (await addTemporaryStock(venue, cleanUp)) !== null
-    return traceCacheReplacement(venue, options.runLength.iterations, mayBuy ? orderProbability : 0, options.seed)
+  return withCleanup(async cleanup => {
+    const target = await openBenchmarkTarget('on', options, cleanup)
+    // In an existing shop (--url), test orders are placed only if the stock can be restored afterward.
+    const canOrder = options.url === null || (await addTemporaryStock(target, cleanup)) !== null
+    return traceCacheReplacement(target, options.runLength.iterations, canOrder ? orderProbability : 0, options.seed)
   })
 }
 
 /** Fills the shop's cache, then looks up random products and compares each hit or miss with a simulated LRU cache. */
 export async function traceCacheReplacement(
-  { shopper, initialProducts: before, orders }: BenchmarkTarget,
-  lookups: number,
+  { shopper, initialProducts, orders }: BenchmarkTarget,
+  lookupCount: number,
   p: number,
   seed: number,
 ) {
-  const entriesMax = (await shopper.cacheSize().catch(formatErrorForTerminal)) ?? 'the answer does not say'
-  if (typeof entriesMax !== 'number') {
-    throw new ConnectionError(`--replacement asks GET /cluster how many products the cache holds: ${entriesMax}`)
-  }
-
-  const products = before.map(({ name }) => name)
+  const capacity = await fetchCacheCapacity(shopper)
+  const products = initialProducts.map(({ name }) => name)
   const random = createSeededRandom(seed)
-  const use = createLruModel(entriesMax)
-  progress.startStage('watching the cache', lookups)
+  const touchModel = createLruModel(capacity)
+  progress.startStage('tracing the cache', lookupCount)
 
   for (const name of products) {
     await shopper.lookUp(name)
-    use(name)
+    touchModel(name)
   }
 
   const steps: CacheReplacementStep[] = []
-  for (let lookup = 0; lookup < lookups && !isInterrupted(); lookup += 1) {
+  for (let lookup = 0; lookup < lookupCount && !isInterrupted(); lookup += 1) {
     const name = random.pick(products)
     const { hit, product } = await shopper.lookUp(name)
     if (hit === null) {
-      throw new ConnectionError(
-        'the answers do not say whether they come from the cache: the header Cache-Status is missing',
-      )
+      throw new ConnectionError("can't tell cache hits from misses: the responses have no Cache-Status header")
     }
 
-    const { wasHeld, ...after } = use(name)
-    steps.push({ name, event: hit ? 'hit' : 'miss', expected: wasHeld ? 'hit' : 'miss', ...after })
+    const { wasHeld, ...cacheState } = touchModel(name)
+    steps.push({ name, event: hit ? 'hit' : 'miss', expected: wasHeld ? 'hit' : 'miss', ...cacheState })
     progress.increment()
-    const order = random.next() < p && product.quantity > 0 ? await orderOneUnit(shopper, name, randomUUID()) : null
+
+    const shouldOrder = random.next() < p && product.quantity > 0
+    const order = shouldOrder ? await orderOneUnit(shopper, name, randomUUID()) : null
     if (order === null) continue
 
     orders.push(order)
-    const { held, evicted } = use(name)
+    const { held, evicted } = touchModel(name)
     steps.push({ name, event: 'order', expected: 'order', held, evicted })
   }
 
-  return { products, entriesMax, steps }
+  return { products, entriesMax: capacity, steps }
 }
 
-/** A model of the front-end's cache. It drops the product that was not looked up or ordered for the longest time. */
-export function createLruModel(entriesMax: number) {
+async function fetchCacheCapacity(shopper: Shopper): Promise<number> {
+  const capacityOrError = await shopper.cacheSize().catch(formatErrorForTerminal)
+  if (typeof capacityOrError === 'number') return capacityOrError
+
+  const reason = capacityOrError ?? "the response doesn't include it"
+  throw new ConnectionError(`--replacement needs the cache size from GET /cluster: ${reason}`)
+}
+
+/** Models the frontend cache, which evicts the product that was least recently looked up or ordered. */
+export function createLruModel(capacity: number) {
   let held: string[] = []
   return (name: string) => {
     const wasHeld = held.includes(name)
-    const all = [name, ...held.filter(other => other !== name)]
-    held = all.slice(0, entriesMax)
-    return { wasHeld, held, evicted: all[entriesMax] ?? null }
+    const byRecency = [name, ...held.filter(heldName => heldName !== name)]
+    held = byRecency.slice(0, capacity)
+    return { wasHeld, held, evicted: byRecency[capacity] ?? null }
   }
 }
 
 /** The width of the text diagram in characters. A longer diagram continues in another block below. */
-const widthMax = 80
-const nameLengthMax = 24
+const maxWidth = 80
+const maxLabelWidth = 24
 const gap = '  '
 
 const marks = { hit: '●', miss: '○', order: '×' } as const
 
-/** Draws the cache's contents after each step. The report fails if a hit or miss differs from that of an LRU cache. */
+/** Draws the cache's contents after each step. The report fails if a hit or miss differs from an LRU cache's. */
 export function buildCacheReplacementReport({ products, entriesMax, steps }: CacheReplacementResult): LabReport {
   const lookups = steps.filter(({ event }) => event !== 'order')
-  const hits = lookups.filter(({ event }) => event === 'hit').length
-  const agreeing = lookups.filter(({ event, expected }) => event === expected).length
+  const hitCount = lookups.filter(({ event }) => event === 'hit').length
+  const matchCount = lookups.filter(({ event, expected }) => event === expected).length
+  const total = formatCount(lookups.length)
+
   return createLabReport({
     sections: [
-      `What the cache holds over time: at most ${formatCount(entriesMax)} of ${pluralize(products.length, 'product')}\n` +
-        `${marks.hit} hit   ${marks.miss} miss, now held   ${marks.order} ordered, still held   ─ held   (blank) not held`,
-      ...picture(products, steps),
-      `${formatCount(hits)} of ${formatCount(lookups.length)} look-ups were hits; ` +
-        `${formatCount(agreeing)} of ${formatCount(lookups.length)} are as in an LRU cache of this size`,
+      `Cache contents over time: at most ${formatCount(entriesMax)} of ${pluralize(products.length, 'product')}\n` +
+        `${marks.hit} hit   ${marks.miss} miss (now cached)   ${marks.order} order   ─ cached   (blank) not cached`,
+      ...drawTimeline(products, steps),
+      `${formatCount(hitCount)} of ${total} lookups were hits; ` +
+        `${formatCount(matchCount)} of ${total} match an LRU cache of this size`,
     ],
-    failures: agreeing === lookups.length ? [] : ['the cache did not drop the product that was unused for longest'],
+    failures: matchCount === lookups.length ? [] : ["the cache didn't evict the least recently used product"],
     json: { entriesMax, steps },
   })
 }
 
-/** Draws the cache over time: a row per product, a column per request. ● is a hit, ○ a miss, × an order, ─ still cached. */
-function picture(products: readonly string[], steps: readonly CacheReplacementStep[]): string[] {
-  const labels = products.map(name => truncateToWidth(name, nameLengthMax))
+/** Draws the cache over time, with one row per product and one column per request. */
+function drawTimeline(products: readonly string[], steps: readonly CacheReplacementStep[]): string[] {
+  const labels = products.map(name => truncateToWidth(name, maxLabelWidth))
   const labelWidth = Math.max(...labels.map(getDisplayWidth))
-  const stepsPerBlock = widthMax - labelWidth - gap.length
-  const cell = (product: string, { name, event, held }: CacheReplacementStep): string =>
-    product === name ? marks[event] : held.includes(product) ? '─' : ' '
+  const stepsPerBlock = maxWidth - labelWidth - gap.length
+  const blockCount = Math.ceil(steps.length / stepsPerBlock)
 
-  return Array.from({ length: Math.ceil(steps.length / stepsPerBlock) }, (_, block) => {
-    const shown = steps.slice(block * stepsPerBlock, (block + 1) * stepsPerBlock)
-    const rows = products.map((product, at) => {
-      const label = labels[at] as string
-      const cells = shown.map(step => cell(product, step)).join('')
-      return `${label}${' '.repeat(labelWidth - getDisplayWidth(label))}${gap}${cells}`.trimEnd()
+  return Array.from({ length: blockCount }, (_, block) => {
+    const blockSteps = steps.slice(block * stepsPerBlock, (block + 1) * stepsPerBlock)
+    const rows = products.map((product, index) => {
+      const label = labels[index] as string
+      const padding = ' '.repeat(labelWidth - getDisplayWidth(label))
+      const cells = blockSteps.map(step => drawCell(product, step)).join('')
+      return `${label}${padding}${gap}${cells}`.trimEnd()
     })
 
     return rows.join('\n')
   })
+}
+
+function drawCell(product: string, { name, event, held }: CacheReplacementStep): string {
+  if (product === name) return marks[event]
+  return held.includes(product) ? '─' : ' '
 }

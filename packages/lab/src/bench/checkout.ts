@@ -9,59 +9,69 @@ import { createLabReport, formatLatencyTable, type LabReport } from './report.ts
 
 const connections = 64
 
-/** For how many seconds the shop reserves the units of an order that is not paid yet: longer than any measurement takes. */
-const holdSeconds = 3600
+/** How long an unpaid order stays reserved. No measurement takes this long. */
+const reservationSeconds = 3600
 
-/** Compares the speed of two ways to buy: ordering in one request, and reserving first and paying in a second request. */
+const pageSize = 1000
+
+/** Compares two ways to buy: ordering in one request, and reserving first and then paying in a second request. */
 export function runCheckoutBenchmark(seconds: number): Promise<LabReport> {
-  return withCleanup(async cleanUp => {
-    const { cluster, checkout, products, ...shop } = await startShopUnderTest({}, cleanUp)
+  return withCleanup(async cleanup => {
+    const { cluster, checkout, products, ...shop } = await startShopUnderTest({}, cleanup)
     await waitForCartSupport(checkout)
-    const [token, hold, pay] = [cluster.adminToken, new LatencyRecorder(), new LatencyRecorder()]
+
+    const token = cluster.adminToken
+    const reserveLatency = new LatencyRecorder()
+    const payLatency = new LatencyRecorder()
     let paid = 0
 
-    const checkOut = async (connection: HttpConnection): Promise<void> => {
+    const reserveAndPay = async (connection: HttpConnection): Promise<void> => {
       const startedAt = performance.now()
-      const basket = { lines: [{ name: products[paid++ % products.length], quantity: 1 }], hold: holdSeconds }
-      const held = await fetchResponseBody(connection, {
-        method: 'POST',
-        path: '/orders',
-        json: JSON.stringify(basket),
-        token,
-      })
-      const heldAt = performance.now()
-      const path = `/orders/${/"number":(\d+)/.exec(held)?.[1]}`
+      const cart = { lines: [{ name: products[paid++ % products.length], quantity: 1 }], hold: reservationSeconds }
+      const json = JSON.stringify(cart)
+      const reservation = await fetchResponseBody(connection, { method: 'POST', path: '/orders', json, token })
+      const reservedAt = performance.now()
+
+      const orderNumber = /"number":(\d+)/.exec(reservation)?.[1]
+      const path = `/orders/${orderNumber}`
       await fetchResponseBody(connection, { method: 'PATCH', path, json: '{"state":"placed"}', token })
-      hold.record(heldAt - startedAt)
-      pay.record(performance.now() - heldAt)
+
+      reserveLatency.record(reservedAt - startedAt)
+      payLatency.record(performance.now() - reservedAt)
     }
 
-    const turns = new InterleavedRunner()
-    const plain = turns.add(shop.createOrderLoad(connections, products))
-    const both = turns.add(shop.createLoad(connections, checkOut))
-    await turns.measure(seconds, [hold, pay])
+    const runner = new InterleavedRunner()
+    const plain = runner.add(shop.createOrderLoad(connections, products))
+    const twoStep = runner.add(shop.createLoad(connections, reserveAndPay))
+    await runner.measure(seconds, [reserveLatency, payLatency])
 
-    const placed = (await countPlaced(new FrontendClient(shop.url, 1), token)) - shop.ordered()
-    const checkouts = { hold: hold.summary(), pay: pay.summary(), both, perSecond: both.perSecond }
-    const rows = { 'plain order': plain, 'hold, then pay': both, '  hold': checkouts.hold, '  pay': checkouts.pay }
+    const placed = (await countPlacedOrders(new FrontendClient(shop.url, 1), token)) - shop.getSentOrderCount()
+    const hold = reserveLatency.summary()
+    const pay = payLatency.summary()
+    const checkouts = { hold, pay, both: twoStep, perSecond: twoStep.perSecond }
+    const rows = { 'plain order': plain, 'reserve, then pay': twoStep, '  reserve': hold, '  pay': pay }
+    const throughputRatio = (twoStep.perSecond / plain.perSecond).toFixed(2)
+
     return createLabReport({
       sections: [
-        `Bazaar bench · ${connections} connections, in turns`,
+        `Bazaar bench · ${connections} connections, interleaved`,
         formatLatencyTable(['<'], Object.entries(rows)),
-        `hold and pay together reach ${(both.perSecond / plain.perSecond).toFixed(2)} of the rate of plain orders: they are two requests\n` +
+        `reserving and paying takes two requests and reaches ${throughputRatio} times the throughput of plain orders\n` +
           `${formatCount(placed)} of ${formatCount(paid)} paid orders read back as placed`,
       ],
-      failures: paid === placed ? [] : ['an order that was paid is not placed'],
+      failures: paid === placed ? [] : ["a paid order isn't in the placed state"],
       json: roundDeep({ connections, plain, checkouts, verified: { paid, placed } }),
     })
   })
 }
 
-async function countPlaced(client: FrontendClient, token: string): Promise<number> {
+async function countPlacedOrders(client: FrontendClient, token: string): Promise<number> {
   progress.startStage('reading the orders back', null)
+
   let placed = 0
-  for (let after: number | null = 0; after !== null; ) {
-    const page: OrderList = await client.orders({ after, limit: 1000, state: 'placed' }, token)
+  let after: number | null = 0
+  while (after !== null) {
+    const page: OrderList = await client.orders({ after, limit: pageSize, state: 'placed' }, token)
     placed += page.data.length
     after = page.next
   }

@@ -13,14 +13,14 @@ import { readCpuTimeMs } from './system-info.ts'
 
 export type LoadStats = ReturnType<LoadGenerator['getStats']>
 
-/** A load generator: calls all workers concurrently, each in a loop, and records how long each call takes. */
+/** Calls all workers concurrently, each in a loop, and records how long each call takes. */
 export class LoadGenerator {
   readonly #workers: readonly (() => unknown)[]
   readonly #pids: readonly number[]
   readonly #recorder = new LatencyRecorder()
-  #spent = { elapsedMs: 0, cpuMs: 0, clientCpuMs: 0 }
+  #totals = { elapsedMs: 0, cpuMs: 0, clientCpuMs: 0 }
 
-  /** `pids` are the server's processes. The meter measures their processor time, too. */
+  /** `pids` are the server's processes, whose CPU time is measured too. */
   constructor(workers: readonly (() => unknown)[], pids: readonly number[] = []) {
     this.#workers = workers
     this.#pids = pids
@@ -28,102 +28,111 @@ export class LoadGenerator {
 
   async runFor(durationMs: number): Promise<void> {
     const cpuBeforeMs = readCpuTimeMs(...this.#pids)
-    const clientBefore = process.cpuUsage()
-    const beganAt = performance.now()
+    const clientCpuBefore = process.cpuUsage()
+    const sliceStartedAt = performance.now()
 
-    const repeat = async (work: () => unknown): Promise<void> => {
-      for (let startedAt = performance.now(); startedAt < beganAt + durationMs; startedAt = performance.now()) {
+    const runWorker = async (work: () => unknown): Promise<void> => {
+      for (let startedAt = performance.now(); startedAt < sliceStartedAt + durationMs; startedAt = performance.now()) {
         await work()
         this.#recorder.record(performance.now() - startedAt)
       }
     }
 
-    await Promise.all(this.#workers.map(repeat))
-    this.#spent.elapsedMs += performance.now() - beganAt
-    const { user, system } = process.cpuUsage(clientBefore)
-    this.#spent.clientCpuMs += (user + system) / 1000
-    this.#spent.cpuMs += readCpuTimeMs(...this.#pids) - cpuBeforeMs
+    await Promise.all(this.#workers.map(runWorker))
+
+    this.#totals.elapsedMs += performance.now() - sliceStartedAt
+    const { user, system } = process.cpuUsage(clientCpuBefore)
+    this.#totals.clientCpuMs += (user + system) / 1000
+    this.#totals.cpuMs += readCpuTimeMs(...this.#pids) - cpuBeforeMs
   }
 
   reset(): void {
     this.#recorder.reset()
-    this.#spent = { elapsedMs: 0, cpuMs: 0, clientCpuMs: 0 }
+    this.#totals = { elapsedMs: 0, cpuMs: 0, clientCpuMs: 0 }
   }
 
   /** The results so far. `cpuMs` is the server's CPU time per request, and `clientCpuMs` is this process's. */
   getStats() {
     const { count } = this.#recorder
-    const { elapsedMs, cpuMs, clientCpuMs } = this.#spent
-    const each = { perSecond: (count * 1000) / elapsedMs, cpuMs: cpuMs / count, clientCpuMs: clientCpuMs / count }
-    return { ...this.#recorder.summary(), ...each }
+    const { elapsedMs, cpuMs, clientCpuMs } = this.#totals
+    return {
+      ...this.#recorder.summary(),
+      perSecond: (count * 1000) / elapsedMs,
+      cpuMs: cpuMs / count,
+      clientCpuMs: clientCpuMs / count,
+    }
   }
 }
 
 /** The workloads being compared run in alternating time slices. Each workload gets at least this many slices. */
-const roundsMin = 10
+const minRounds = 10
 
-/** The longest time slice of one workload, in ms. Short, so that the other workloads' idle connections do not time out. */
-const sliceMsMax = 1000
+/** A workload's longest time slice. It's short so that the other workloads' idle connections don't time out. */
+const maxSliceMs = 1000
 
-/** The longest warm-up of a benchmark load, in ms. It gives V8 time to compile the code. */
-const warmUpMsMax = 2000
+/** A workload's longest warm-up, which gives V8 time to compile the code. */
+const maxWarmUpMs = 2000
 
-/** Runs several benchmark loads in short alternating time slices, so that a slow moment of the machine affects all alike. */
+/** Runs several workloads in short, alternating time slices, so that a temporary slowdown affects them all equally. */
 export class InterleavedRunner {
-  readonly #figures = new Map<LoadGenerator, LoadStats>()
+  readonly #statsByGenerator = new Map<LoadGenerator, LoadStats>()
 
   /** Adds a workload to the comparison. Returns an object that `measure` later fills with the workload's results. */
-  add(meter: LoadGenerator): LoadStats {
-    const figures = meter.getStats()
-    this.#figures.set(meter, figures)
-    return figures
+  add(generator: LoadGenerator): LoadStats {
+    const stats = generator.getStats()
+    this.#statsByGenerator.set(generator, stats)
+    return stats
   }
 
-  /** Warms all loads up, then measures each for `seconds`. `recorders` are the caller's histograms, cleared after the warm-up. */
+  /** Warms up all workloads, then measures each for `seconds`. The caller's `recorders` are reset after the warm-up. */
   async measure(seconds: number, recorders: readonly LatencyRecorder[] = []): Promise<void> {
-    const meters = [...this.#figures.keys()]
+    const generators = [...this.#statsByGenerator.keys()]
 
-    const run = async (label: string, rounds: number, sliceMs: number): Promise<void> => {
-      progress.startStage(label, rounds * meters.length)
-      for (let turn = 0; turn < rounds * meters.length; turn += 1, progress.increment()) {
-        await meters[turn % meters.length]?.runFor(sliceMs)
+    const runRounds = async (label: string, rounds: number, sliceMs: number): Promise<void> => {
+      progress.startStage(label, rounds * generators.length)
+      for (let round = 0; round < rounds; round += 1) {
+        for (const generator of generators) {
+          await generator.runFor(sliceMs)
+          progress.increment()
+        }
       }
     }
 
     const durationMs = seconds * 1000
-    await run('warming up', 1, Math.min(warmUpMsMax, durationMs))
-    for (const warm of [...meters, ...recorders]) warm.reset()
-    const rounds = Math.max(roundsMin, Math.ceil(durationMs / sliceMsMax))
-    await run('measuring in turns', rounds, durationMs / rounds)
-    for (const [meter, figures] of this.#figures) Object.assign(figures, meter.getStats())
+    await runRounds('warming up', 1, Math.min(maxWarmUpMs, durationMs))
+    for (const resettable of [...generators, ...recorders]) resettable.reset()
+
+    const rounds = Math.max(minRounds, Math.ceil(durationMs / maxSliceMs))
+    await runRounds('measuring', rounds, durationMs / rounds)
+    for (const [generator, stats] of this.#statsByGenerator) Object.assign(stats, generator.getStats())
   }
 }
 
 export type ServerUnderTest = ReturnType<typeof createServerUnderTest>
 
-/** Returns functions that create benchmark loads for a local server. The CPU time of the processes `pids` is measured. */
+/** Returns functions that create workloads for a local server. `pids` are the processes whose CPU time is measured. */
 export function createServerUnderTest(url: string, pids: readonly number[]) {
   const runId = randomUUID()
-  let ordered = 0
-  const nextKey = (): string => `${runId}-${++ordered}`
+  let sentOrderCount = 0
+  const nextKey = (): string => `${runId}-${++sentOrderCount}`
 
   const createLoad = (connections: number, work: (connection: HttpConnection) => unknown): LoadGenerator => {
-    const all = Array.from({ length: connections }, () => new HttpConnection(url))
-    const workers = all.map(connection => () => work(connection))
+    const pool = Array.from({ length: connections }, () => new HttpConnection(url))
+    const workers = pool.map(connection => () => work(connection))
     return new LoadGenerator(workers, pids)
   }
 
   const createOrderLoad = (connections: number, products: readonly string[]): LoadGenerator => {
     const bodies = products.map(name => JSON.stringify({ name, quantity: 1, type: 'buy' }))
-    const next = () =>
-      ({ method: 'POST', path: '/orders', json: bodies[ordered % bodies.length], key: nextKey() }) as const
-    return createLoad(connections, connection => fetchResponseBody(connection, next()))
+    const buildNextRequest = () =>
+      ({ method: 'POST', path: '/orders', json: bodies[sentOrderCount % bodies.length], key: nextKey() }) as const
+    return createLoad(connections, connection => fetchResponseBody(connection, buildNextRequest()))
   }
 
-  return { url, pids, createLoad, createOrderLoad, nextKey, ordered: () => ordered }
+  return { url, pids, createLoad, createOrderLoad, nextKey, getSentOrderCount: () => sentOrderCount }
 }
 
-/** Sends a request and returns the body unparsed, which leaves more CPU time to the shop. Throws unless the status is 200. */
+/** Sends a request and returns the body unparsed, to leave more CPU for the shop. Throws unless the status is 200. */
 export async function fetchResponseBody(connection: HttpConnection, request: HttpRequest): Promise<string> {
   const { status, body } = await connection.send(request)
   if (status === 200) return body
@@ -132,8 +141,8 @@ export async function fetchResponseBody(connection: HttpConnection, request: Htt
 
 export type ShopUnderTest = Awaited<ReturnType<typeof startShopUnderTest>>
 
-export async function startShopUnderTest(options: TestClusterOptions, cleanUp: CleanupStack) {
-  const cluster = await startTestCluster(options, cleanUp)
+export async function startShopUnderTest(options: TestClusterOptions, cleanup: CleanupStack) {
+  const cluster = await startTestCluster(options, cleanup)
   const pids = (await cluster.status()).processes.flatMap(({ pid }) => pid ?? [])
   const checkout = createCheckoutClient(cluster.url, cluster.adminToken)
   const products = (await checkout.products()).map(({ name }) => name)

@@ -5,7 +5,7 @@ import { isUnreliableRun } from './experiment/benchmark-report.ts'
 import type { LinePlot, PlotSeries } from './line-plot.ts'
 import { hasCpuContention } from './system-info.ts'
 
-const measures = [
+const seriesStyles = [
   { key: 'lookup', name: 'look-up', color: 'blue' },
   { key: 'order', name: 'order', color: 'orange' },
   { key: 'lookupAndOrder', name: 'look-up + order', color: 'green' },
@@ -15,37 +15,43 @@ export function buildBenchmarkPlot({ runs, machine, seed, url, disturbance }: Be
   const clients = pluralize(runs[0]?.clients ?? 0, 'client')
   const iterations = runs.reduce((sum, run) => sum + run.iterations, 0)
   const warning = `Disturbed: other programs took ${formatPercent(disturbance)} of the processor time · `
-  const where = url ?? `${machine.cores} × ${machine.cpu}`
+  const environment = url ?? `${machine.cores} × ${machine.cpu}`
+  const cacheModes = [...new Set(runs.map(run => run.cache))]
 
   return {
     title: 'Average time of a look-up and an order',
     subtitle:
       (hasCpuContention(disturbance) ? warning : '') +
-      `${clients}, ${pluralize(iterations, 'iteration')}, seed ${seed}, bars: 95 % confidence · ${where}`,
+      `${clients}, ${pluralize(iterations, 'iteration')}, seed ${seed}, bars: 95 % confidence · ${environment}`,
     xLabel: 'p, the probability that an order follows a look-up',
     yLabel: 'average latency (ms)',
     xTicks: [...new Set(runs.map(run => run.p))],
-    series: [...new Set(runs.map(run => run.cache))].flatMap(cache => {
-      const shown = runs.filter(run => run.cache === cache)
-      return measures.map(({ key, name, color }): PlotSeries => {
-        const compared = shown.filter(run => key === 'lookup' || !isUnreliableRun(run))
-        const isOff = cache === 'off'
-        return { name: isOff ? `${name}, no cache` : name, color, dashed: isOff, points: pointsOf(compared, key) }
-      })
-    }),
+    series: cacheModes.flatMap(cache => buildSeries(runs, cache)),
   }
 }
 
-function pointsOf(runs: readonly BenchmarkRun[], key: (typeof measures)[number]['key']): PlotSeries['points'] {
-  const points = runs.flatMap(({ p: x, [key]: { mean: y, ci95 } }) => {
-    return y === null ? [] : { x, y, ...(ci95 !== null && { low: Math.max(0, y - ci95), high: y + ci95 }) }
+function buildSeries(allRuns: readonly BenchmarkRun[], cache: BenchmarkRun['cache']): PlotSeries[] {
+  const runs = allRuns.filter(run => run.cache === cache)
+  const isCacheOff = cache === 'off'
+
+  return seriesStyles.map(({ key, name, color }) => {
+    // Failed and sold-out orders don't distort the latency of lookups.
+    const usableRuns = runs.filter(run => key === 'lookup' || !isUnreliableRun(run))
+    const points = usableRuns.flatMap(run => toPoint(run.p, run[key]) ?? []).sort((a, b) => a.x - b.x)
+    return { name: isCacheOff ? `${name}, no cache` : name, color, dashed: isCacheOff, points }
   })
-  return points.sort((a, b) => a.x - b.x)
+}
+
+function toPoint(p: number, { mean, ci95 }: BenchmarkRun['lookup']): PlotSeries['points'][number] | null {
+  if (mean === null) return null
+  if (ci95 === null) return { x: p, y: mean }
+
+  return { x: p, y: mean, low: Math.max(0, mean - ci95), high: mean + ci95 }
 }
 
 export function buildFailoverPlot({ failoversMs, options }: ChaosResult): LinePlot {
   const times = failoversMs.filter(time => time !== null).sort((a, b) => a - b)
-  const points = times.map((time, at) => ({ x: time, y: ((at + 1) / failoversMs.length) * 100 }))
+  const points = times.map((time, index) => ({ x: time, y: ((index + 1) / failoversMs.length) * 100 }))
   return {
     title: 'Failover after a leader’s SIGKILL',
     subtitle: `${pluralize(failoversMs.length, 'kill')}, ${pluralize(options.clients, 'client')} · seed ${options.seed}`,

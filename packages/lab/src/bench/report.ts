@@ -21,18 +21,25 @@ export interface LabReport {
   plot?: LinePlot
 }
 
-type Findings = Pick<LabReport, 'json' | 'failures'> & { sections: readonly string[]; disturbance?: number | null }
+type ReportContent = Pick<LabReport, 'json' | 'failures'> & { sections: readonly string[]; disturbance?: number | null }
 
-export function createLabReport({ sections, json, failures, disturbance = null }: Findings): LabReport {
-  const verdict = failures.length === 0 ? 'all well' : [...failures, 'FAILED'].join('\n')
-  const text = [...sections, ...formatCpuContentionWarning(disturbance), verdict].join('\n\n')
-  return { text, json: { ...json, passed: failures.length === 0 }, failures }
+export const formatVerdict = (passed: boolean): string => (passed ? 'all checks passed' : 'FAILED')
+
+export function createLabReport({ sections, json, failures, disturbance = null }: ReportContent): LabReport {
+  const passed = failures.length === 0
+  const conclusion = [...failures, formatVerdict(passed)].join('\n')
+  const text = [...sections, ...formatCpuContentionWarning(disturbance), conclusion].join('\n\n')
+
+  return { text, json: { ...json, passed }, failures }
 }
 
-/** Where to write a report's files. With the name `-`, the JSON or CSV goes to stdout, and the text report is left out. */
-type Files = Partial<Record<'jsonFile' | 'csvFile' | 'plotFile', string | null>>
+/** Where to write a report. With the name `-`, the JSON or CSV goes to stdout in place of the text report. */
+type OutputFiles = Partial<Record<'jsonFile' | 'csvFile' | 'plotFile', string | null>>
 
-export async function writeLabReport({ text, json, failures, csv, plot }: LabReport, files: Files): Promise<boolean> {
+export async function writeLabReport(
+  { text, json, failures, csv, plot }: LabReport,
+  files: OutputFiles,
+): Promise<boolean> {
   const { jsonFile, csvFile, plotFile } = files
   if (jsonFile !== '-' && csvFile !== '-') console.log(text)
   if (jsonFile) writeOutput(jsonFile, `${JSON.stringify(json, null, 2)}\n`)
@@ -42,10 +49,10 @@ export async function writeLabReport({ text, json, failures, csv, plot }: LabRep
   return failures.length === 0
 }
 
-type Times = LatencySummary & Partial<LoadStats>
+type LatencyStats = LatencySummary & Partial<LoadStats>
 
-/** The columns of a latency table: each has a heading and a function that formats its cell. */
-const figures: readonly (readonly [heading: string, cell: (times: Times) => string | null])[] = [
+/** The columns of a latency table. A column is left out if `format` returns null for every row. */
+const latencyColumns: readonly (readonly [heading: string, format: (stats: LatencyStats) => string | null])[] = [
   ['n', ({ count }) => formatCount(count)],
   ['per second', ({ perSecond }) => (perSecond ? formatCount(perSecond) : null)],
   ['average', ({ mean }) => formatMs(mean)],
@@ -54,36 +61,38 @@ const figures: readonly (readonly [heading: string, cell: (times: Times) => stri
   ['p99', ({ p99 }) => formatMs(p99)],
   ['max', ({ max }) => formatMs(max)],
   ['CPU', ({ cpuMs }) => (cpuMs ? formatMs(cpuMs) : null)],
-  ['client’s', ({ cpuMs, clientCpuMs }) => (cpuMs ? formatMs(clientCpuMs ?? null) : null)],
+  ['client CPU', ({ cpuMs, clientCpuMs }) => (cpuMs ? formatMs(clientCpuMs ?? null) : null)],
 ]
 
-/** A table of measured times in ms. `before` and `after` are the headings of the columns on the left and right of the times. */
+/** Formats a table of latencies in ms. In each row, a string fills one cell, and the statistics expand to several. */
 export function formatLatencyTable(
-  before: string[],
-  rows: readonly (readonly (string | Times)[])[],
-  after: string[] = [],
+  leadingHeadings: string[],
+  rows: readonly (readonly (string | LatencyStats)[])[],
+  trailingHeadings: string[] = [],
 ): string {
-  const all = rows.flat().filter(cell => typeof cell !== 'string')
-  const shown = figures.filter(([, cell]) => all.some(times => cell(times) !== null))
-  const cells = rows.map(row =>
-    row.flatMap(cell => (typeof cell === 'string' ? cell : shown.map(([, figure]) => figure(cell) ?? '–'))),
-  )
+  const allStats = rows.flat().filter(cell => typeof cell !== 'string')
+  const columns = latencyColumns.filter(([, format]) => allStats.some(stats => format(stats) !== null))
+  const expandCell = (cell: string | LatencyStats) =>
+    typeof cell === 'string' ? cell : columns.map(([, format]) => format(cell) ?? '–')
 
-  return formatTextTable([...before, ...shown.map(([heading]) => heading), ...after], cells)
+  const headings = [...leadingHeadings, ...columns.map(([heading]) => heading), ...trailingHeadings]
+  const expandedRows = rows.map(row => row.flatMap(expandCell))
+  return formatTextTable(headings, expandedRows)
 }
 
-/** The scale factor from SVG to PNG. With 2, the picture is sharp on high-density screens. */
-const zoom = 2
+/** The scale factor from SVG to PNG. A factor of 2 keeps the image sharp on high-density screens. */
+const pngScale = 2
 
-/** The files of the font Inter (SIL Open Font License 1.1). With them, every machine draws the same picture. */
+/** The Inter font files (SIL Open Font License 1.1), which make the image look the same on every machine. */
 const fonts = ['400Regular/Inter_400Regular.ttf', '600SemiBold/Inter_600SemiBold.ttf']
 
 export async function writePlot(file: string, spec: LinePlot): Promise<void> {
-  writeOutput(file, (await loadPlotRenderer(file))(spec))
+  const render = await loadPlotRenderer(file)
+  writeOutput(file, render(spec))
 }
 
-const toDraw = ['@observablehq/plot', 'linkedom']
-const forPng = ['@resvg/resvg-js', '@expo-google-fonts/inter']
+const svgPackages = ['@observablehq/plot', 'linkedom']
+const pngPackages = ['@resvg/resvg-js', '@expo-google-fonts/inter']
 
 /** Loads the packages that draw a plot. They are optional, so the error says how to install them. */
 export async function loadPlotRenderer(file: string): Promise<(spec: LinePlot) => string | Buffer> {
@@ -94,19 +103,21 @@ export async function loadPlotRenderer(file: string): Promise<(spec: LinePlot) =
     const toPng = await loadPngRenderer()
     return spec => toPng(renderLinePlotSvg(spec))
   } catch (cause) {
-    const packages = isPng ? [...forPng, ...toDraw] : toDraw
-    const install = isSourceCheckout ? `"npx pnpm install" in ${projectRoot}` : `"npm install ${packages.join(' ')}"`
-    const words = `--plot needs ${packages.join(', ')}, and not all are installed: run ${install}`
-    throw new CommandLineError(`${words}${isPng ? ', or name an .svg file' : ''}`, { cause })
+    const packages = isPng ? [...pngPackages, ...svgPackages] : svgPackages
+    const installCommand = isSourceCheckout
+      ? `"npx pnpm install" in ${projectRoot}`
+      : `"npm install ${packages.join(' ')}"`
+    const message = `--plot needs ${packages.join(', ')}, and at least one is missing: run ${installCommand}`
+    throw new CommandLineError(`${message}${isPng ? ', or name an .svg file' : ''}`, { cause })
   }
 }
 
-/** The part of `@resvg/resvg-js` that is used here. The project must compile without this optional package. */
+/** The part of `@resvg/resvg-js` that is used here, because the project must compile without that package. */
 type Renderer = new (svg: string, options: object) => { render(): { asPng(): Buffer } }
 
 export async function loadPngRenderer(): Promise<(svg: string) => Buffer> {
   const { Resvg }: { Resvg: Renderer } = await import('@resvg/resvg-js' as string)
   const fontFiles = fonts.map(file => fileURLToPath(import.meta.resolve(`@expo-google-fonts/inter/${file}`)))
   const font = { fontFiles, loadSystemFonts: false, defaultFontFamily: 'Inter', sansSerifFamily: 'Inter' }
-  return svg => new Resvg(svg, { font, fitTo: { mode: 'zoom', value: zoom } }).render().asPng()
+  return svg => new Resvg(svg, { font, fitTo: { mode: 'zoom', value: pngScale } }).render().asPng()
 }

@@ -19,42 +19,43 @@ export function formatSystemInfo({ cpu, cores, memoryGiB, system, node }: System
 }
 
 /** If other programs use more than this share of the CPU time, a measurement is reported as unreliable. */
-const disturbanceMax = 0.1
+const maxContention = 0.1
 
-export const hasCpuContention = (disturbance: number | null): boolean =>
-  disturbance !== null && disturbance > disturbanceMax
+export const hasCpuContention = (contention: number | null): boolean =>
+  contention !== null && contention > maxContention
 
-export function formatCpuContentionWarning(disturbance: number | null): string[] {
-  if (!hasCpuContention(disturbance)) return []
+export function formatCpuContentionWarning(contention: number | null): string[] {
+  if (!hasCpuContention(contention)) return []
   return [
-    `Disturbed: other programs took ${formatPercent(disturbance)} of the processor time, so these figures say little.`,
+    `Disturbed: other programs took ${formatPercent(contention)} of the processor time, so these figures say little.`,
   ]
 }
 
 /**
- * Starts to watch the CPU load from other programs and virtual machines. This process, `daemons` and their children are excluded.
- * Returns a function that gives the others' share of the CPU time so far (0 to 1), or null if it is unknown.
+ * Starts monitoring the CPU load from other programs and virtual machines, which excludes this process, `daemons`, and
+ * their children. Returns a function that reports their share of the CPU time so far (0 to 1), or null if it's unknown.
  */
 export function monitorCpuContention(daemons: readonly number[] = []): () => number | null {
-  const before = timesOf(daemons)
+  const before = readMachineCpuTimes(daemons)
   return () => {
-    const now = timesOf(daemons)
+    const now = readMachineCpuTimes(daemons)
     if (before === null || now === null) return null
     const total = now.total - before.total
     return total === 0 ? 0 : Math.max(0, (now.others - before.others) / total)
   }
 }
 
-/** Processor time of the whole machine since its start, in ms, and the part of it that other programs took. */
-function timesOf(daemons: readonly number[]): { total: number; others: number } | null {
+/** Reads the whole machine's CPU time since boot, in ms, and how much of it other programs used. */
+function readMachineCpuTimes(daemons: readonly number[]): { total: number; others: number } | null {
   try {
     // The times in the first line of proc_stat(5): user, nice, system, idle, iowait, irq, softirq, steal.
     const times = readFileSync('/proc/stat', 'latin1').split(/\s+/, 9).slice(1)
-    const [total, idle] = [times, times.slice(3, 5)].map(sumOfTicks) as [number, number]
-    const ours = [process.pid, ...daemons].reduce((sum, pid) => sum + readProcessTreeCpuTimeMs(pid), 0)
-    return { total, others: total - idle - ours }
+    const total = sumTicksAsMs(times)
+    const idle = sumTicksAsMs(times.slice(3, 5))
+    const benchmarkMs = [process.pid, ...daemons].reduce((sum, pid) => sum + readProcessTreeCpuTimeMs(pid), 0)
+    return { total, others: total - idle - benchmarkMs }
   } catch {
-    // There is no /proc on this system, or a process has just ended.
+    // This system has no /proc, or a process has just exited.
     return null
   }
 }
@@ -62,24 +63,29 @@ function timesOf(daemons: readonly number[]): { total: number; others: number } 
 /** The length of a tick, the unit of CPU times in /proc. It is 10 ms regardless of the kernel's timer frequency. */
 export const cpuTickMs = 10
 
-const sumOfTicks = (times: readonly string[]): number =>
+const sumTicksAsMs = (times: readonly string[]): number =>
   times.reduce((sum, ticks) => sum + Number(ticks) * cpuTickMs, 0)
 
-/** Processor time that these processes have used so far, in ms. Throws if one of them has ended. */
+/** Reads the CPU time that these processes have used so far, in ms. Throws if one of them has exited. */
 export function readCpuTimeMs(...pids: readonly number[]): number {
-  return pids.reduce((sum, pid) => sum + sumOfTicks(timesOfProcess(pid).slice(0, 2)), 0)
+  return pids.reduce((sum, pid) => sum + sumTicksAsMs(readProcessTicks(pid).slice(0, 2)), 0)
 }
 
-/** CPU time of a process and its children, in ms. A grandchild's time is included only after it has exited. */
+/** Reads the CPU time of a process and its children, in ms. A grandchild's time counts only after it has exited. */
 export function readProcessTreeCpuTimeMs(parent = process.pid): number {
-  const children = readFileSync(`/proc/${parent}/task/${parent}/children`, 'latin1').split(' ').map(Number)
-  return [parent, ...children].reduce((sum, pid) => sum + (pid === 0 ? 0 : sumOfTicks(timesOfProcess(pid))), 0)
+  const childList = readFileSync(`/proc/${parent}/task/${parent}/children`, 'latin1')
+  const children = childList
+    .split(' ')
+    .map(Number)
+    .filter(pid => pid !== 0)
+
+  return [parent, ...children].reduce((sum, pid) => sum + sumTicksAsMs(readProcessTicks(pid)), 0)
 }
 
-/** The CPU times `utime`, `stime`, `cutime` and `cstime` of a process: fields 14 to 17 of proc_pid_stat(5). */
-function timesOfProcess(pid: number): string[] {
+/** Reads a process's `utime`, `stime`, `cutime`, and `cstime`, which are fields 14 to 17 of proc_pid_stat(5). */
+function readProcessTicks(pid: number): string[] {
   const stat = readFileSync(`/proc/${pid}/stat`, 'latin1')
-  // Skips past the program's name, which is in parentheses and may itself contain spaces.
+  // The fields start after the program's name, which is in parentheses and may contain spaces.
   const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ')
   return fields.slice(11, 15)
 }

@@ -20,58 +20,57 @@ export type ChaosOptions = ReturnType<typeof parseChaosOptions>
 const chaosDefaults = { seconds: '30', clients: '5', target: 'leader,follower,catalog,frontend' } as const
 
 export const chaosArguments = {
-  seconds: stringOption('N', `for how many seconds to cause faults (${chaosDefaults.seconds})`),
-  clients: stringOption('N', `how many clients work at the same time (${chaosDefaults.clients})`),
-  fault: stringOption('LIST', `which faults to cause: ${faultKinds.join(', ')} (all)`),
-  target: stringOption('LIST', `which processes to disturb: ${faultTargets.join(', ')} (${chaosDefaults.target})`),
-  failover: stringOption('N', 'kill the leader N times and measure how soon the shop answers orders again'),
-  database: stringOption('URL', 'keep the orders in this PostgreSQL database, which must be empty'),
-  seed: stringOption('N', 'the seed of the random faults and orders; without this option, a new seed'),
-  json: stringOption('FILE', 'write the result as JSON; - means standard output'),
+  seconds: stringOption('N', `seconds to inject faults for (${chaosDefaults.seconds})`),
+  clients: stringOption('N', `number of concurrent clients (${chaosDefaults.clients})`),
+  fault: stringOption('LIST', `faults to inject: ${faultKinds.join(', ')} (all)`),
+  target: stringOption('LIST', `processes to target: ${faultTargets.join(', ')} (${chaosDefaults.target})`),
+  failover: stringOption('N', 'kill the leader N times and measure how soon the shop accepts orders again'),
+  database: stringOption('URL', 'store the orders in this PostgreSQL database, which must be empty'),
+  seed: stringOption('N', 'random seed for faults and orders; a new one is chosen by default'),
+  json: stringOption('FILE', 'write the results as JSON; use - for standard output'),
 }
 
-const secondsMax = 24 * 3_600
-const clientsMax = 100
-const failoversMax = 10_000
+const maxSeconds = 24 * 3_600
+const maxClients = 100
+const maxFailovers = 10_000
 
 /** Parses the options of `bazaar chaos`. `canFailDisks` checks for strace, which simulates the disk faults. */
 export function parseChaosOptions(
-  given: Partial<ArgumentValues<typeof chaosArguments>>,
-  canFailDisks = canInjectSyscallErrors,
+  args: Partial<ArgumentValues<typeof chaosArguments>>,
+  canInjectDiskFaults = canInjectSyscallErrors,
 ) {
-  const failovers =
-    given.failover === undefined ? null : parseIntegerOption('failover', given.failover, 1, failoversMax)
-  rejectConflictingOptions('failover', ['seconds', 'fault', 'target'], given)
-  const target = failovers === null ? (given.target ?? chaosDefaults.target) : 'leader'
-  const fault = failovers === null ? given.fault : 'kill'
+  const failovers = args.failover === undefined ? null : parseIntegerOption('failover', args.failover, 1, maxFailovers)
+  rejectConflictingOptions('failover', ['seconds', 'fault', 'target'], args)
+  const target = failovers === null ? (args.target ?? chaosDefaults.target) : 'leader'
+  const fault = failovers === null ? args.fault : 'kill'
 
   return {
-    seconds: parseNumberOption('seconds', given.seconds ?? chaosDefaults.seconds, 1, secondsMax),
-    clients: parseIntegerOption('clients', given.clients ?? chaosDefaults.clients, 1, clientsMax),
-    faults: faultOption(fault, canFailDisks, given.database !== undefined),
+    seconds: parseNumberOption('seconds', args.seconds ?? chaosDefaults.seconds, 1, maxSeconds),
+    clients: parseIntegerOption('clients', args.clients ?? chaosDefaults.clients, 1, maxClients),
+    faults: parseFaults(fault, canInjectDiskFaults, args.database !== undefined),
     targets: parseListOption('target', target, faultTargets.length, item =>
       parseChoiceOption('target', item, faultTargets),
     ),
-    /** After how many kills of the leader the run ends; null if the run ends after `seconds`. */
+    /** The number of leader kills after which the run ends, or null if it ends after `seconds`. */
     failovers,
-    ...parseSettingOptions({ database: shopSettings.database }, given),
-    seed: given.seed === undefined ? randomInt(maxSeed) : parseIntegerOption('seed', given.seed, 0, maxSeed),
-    jsonFile: resolveOutputPath('json', given.json),
+    ...parseSettingOptions({ database: shopSettings.database }, args),
+    seed: args.seed === undefined ? randomInt(maxSeed) : parseIntegerOption('seed', args.seed, 0, maxSeed),
+    jsonFile: resolveOutputPath('json', args.json),
   }
 }
 
 const diskFaults: readonly FaultKind[] = ['eio', 'enospc']
 
-function faultOption(text: string | undefined, canFailDisks: () => boolean, isInDatabase: boolean): FaultKind[] {
-  // With a database, the fault `eio` (a failing fdatasync) is impossible, because the replicas sync no files.
-  const possible = faultKinds.filter(fault => fault !== 'eio' || !isInDatabase)
-  if (text === undefined) return possible.filter(fault => !diskFaults.includes(fault) || canFailDisks())
+function parseFaults(text: string | undefined, canInjectDiskFaults: () => boolean, usesDatabase: boolean): FaultKind[] {
+  // With a database, the replicas don't sync any files, so `eio` (a failing fdatasync) can't happen.
+  const possible = faultKinds.filter(fault => fault !== 'eio' || !usesDatabase)
+  if (text === undefined) return possible.filter(fault => !diskFaults.includes(fault) || canInjectDiskFaults())
 
   const faults = parseListOption('fault', text, faultKinds.length, item => parseChoiceOption('fault', item, possible))
-  const needsStrace = faults.find(fault => diskFaults.includes(fault))
-  if (needsStrace === undefined || canFailDisks()) return faults
+  const diskFault = faults.find(fault => diskFaults.includes(fault))
+  if (diskFault === undefined || canInjectDiskFaults()) return faults
 
   throw new CommandLineError(
-    `--fault ${needsStrace} needs strace, which is not installed or may not attach to processes here`,
+    `--fault ${diskFault} needs strace, which isn't installed or isn't allowed to attach to processes here`,
   )
 }

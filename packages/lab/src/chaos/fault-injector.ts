@@ -15,16 +15,17 @@ import { pollUntilReady } from '../workload/test-cluster.ts'
 export const faultKinds = ['kill', 'down', 'pause', 'both', 'eio', 'enospc'] as const
 export type FaultKind = (typeof faultKinds)[number]
 
-/** The processes that a fault can hit. `random` is any process. `rolling` takes one process after the other. */
+/** The processes that a fault can hit. `random` is any process, and `rolling` cycles through all of them. */
 export const faultTargets = ['leader', 'follower', 'catalog', 'frontend', 'random', 'rolling'] as const
 export type FaultTarget = (typeof faultTargets)[number]
 
-type Bounds = readonly [min: number, max: number]
+type Range = readonly [min: number, max: number]
 
-const quietMs: Bounds = [50, 1_000]
+/** The range of the quiet period between two faults. */
+const quietRangeMs: Range = [50, 1_000]
 
 /** The shortest and longest duration of each kind of fault, in ms. */
-const holdsMs: Record<FaultKind, Bounds> = {
+const durationRangesMs: Record<FaultKind, Range> = {
   kill: [0, 0],
   down: [200, 2_000],
   pause: [100, 5_000],
@@ -34,19 +35,20 @@ const holdsMs: Record<FaultKind, Bounds> = {
   enospc: [200, 2_000],
 }
 
-/** A fault that has not begun yet. Its process is chosen only when the fault begins, because the leader may change. */
+/** A fault that hasn't started yet. Its process is chosen only when it starts, because the leader may change. */
 type PlannedFault = { fault: FaultKind; target: FaultTarget; holdMs: number }
 
-/** An endless list of random faults. Each fault is as likely as any other, and so is each target. */
+/** Generates an endless sequence of random faults. All kinds are equally likely, and so are all targets. */
 export function* generateFaultPlan(
   faults: readonly FaultKind[],
   targets: readonly FaultTarget[],
   random: SeededRandom,
 ) {
-  const between = ([min, max]: Bounds) => (max === 0 ? 0 : Math.round(min + random.next() * (max - min)))
+  const pickInRange = ([min, max]: Range) => (max === 0 ? 0 : Math.round(min + random.next() * (max - min)))
   for (;;) {
-    const [fault, target] = [random.pick(faults), random.pick(targets)]
-    yield { fault, target, afterMs: between(quietMs), holdMs: between(holdsMs[fault]) }
+    const fault = random.pick(faults)
+    const target = random.pick(targets)
+    yield { fault, target, afterMs: pickInRange(quietRangeMs), holdMs: pickInRange(durationRangesMs[fault]) }
   }
 }
 
@@ -54,37 +56,37 @@ export interface InjectedFault {
   fault: FaultKind
   /** The kind of process that was actually hit, which may differ from the planned kind. */
   target: FaultTarget
-  /** The names of the processes that the fault hit. If one was killed and another paused, the killed one comes first. */
+  /** The processes that the fault hit. If one was killed and another paused, the killed one comes first. */
   processNames: string[]
   leaderKilled: boolean
   startedAt: number
-  /** When the fault was over and its processes responded again; infinity until then. */
+  /** When the fault was over and its processes were responding again. It's Infinity until then. */
   endedAt: number
 }
 
-/** How long a process may take to answer again after a fault. */
+/** How long a process may take to respond again after a fault. */
 const recoveryTimeoutMs = 30_000
 
-/** A replica must exit after a failed fdatasync, instead of retrying. This is how long the test waits for that exit. */
+/** A replica must exit after a failed fdatasync instead of retrying. The test waits this long for that exit. */
 const crashTimeoutMs = 5_000
-const crashPollMs = 5
-const writes = ['write', 'writev', 'pwrite64', 'pwritev']
+const pollIntervalMs = 5
+const writeSyscalls = ['write', 'writev', 'pwrite64', 'pwritev']
 
-/** Returns a function that injects a fault, records it, and waits up to 30 s for the affected processes to respond again. */
+/** Returns a function that injects a fault, records it, and waits for the affected processes to respond again. */
 export function createFaultInjector(
   cluster: Cluster,
-  names: readonly string[],
+  processNames: readonly string[],
   random: SeededRandom,
-  fail = injectSyscallErrors,
+  injectErrors = injectSyscallErrors,
 ) {
-  const replicas = names.filter(name => name.startsWith('order-'))
-  let rolled = 0
+  const replicas = processNames.filter(name => name.startsWith('order-'))
+  let rollingIndex = 0
 
-  const resolve = (target: FaultTarget, leader: string): string => {
+  const resolveTarget = (target: FaultTarget, leader: string): string => {
     if (target === 'leader') return leader
-    if (target === 'rolling') return names[rolled++ % names.length] as string
+    if (target === 'rolling') return processNames[rollingIndex++ % processNames.length] as string
     if (target === 'follower') return random.pick(replicas.filter(name => name !== leader))
-    return random.pick(target === 'random' ? names : names.filter(name => name.startsWith(`${target}-`)))
+    return random.pick(target === 'random' ? processNames : processNames.filter(name => name.startsWith(`${target}-`)))
   }
 
   const takeDown = async (name: string, holdMs: number): Promise<void> => {
@@ -99,94 +101,104 @@ export function createFaultInjector(
     await cluster.resume(name)
   }
 
-  const failOn = (name: string, calls: readonly string[], error: 'EIO' | 'ENOSPC') => {
+  const failLogSyscalls = (name: string, syscalls: readonly string[], error: 'EIO' | 'ENOSPC') => {
     const paths = [replicaLogPath(cluster.data, name), join(cluster.data, name, 'log.ring')]
-    return fail(cluster.getPid(name), calls, error, paths)
+    return injectErrors(cluster.getPid(name), syscalls, error, paths)
   }
 
   const failSync = async (name: string): Promise<void> => {
     const pid = cluster.getPid(name)
-    const end = await failOn(name, ['fdatasync'], 'EIO')
-    const alive = async () =>
-      cluster.getPid(name) === pid ? `${name} still runs, although its fdatasync failed` : null
-    await pollUntilReady(alive, crashTimeoutMs, crashPollMs)
-    await end()
+    const stopInjecting = await failLogSyscalls(name, ['fdatasync'], 'EIO')
+    const checkExited = async () =>
+      cluster.getPid(name) === pid ? `${name} is still running even though its fdatasync failed` : null
+    await pollUntilReady(checkExited, crashTimeoutMs, pollIntervalMs)
+    await stopInjecting()
   }
 
   const fillDisk = async (holdMs: number): Promise<void> => {
-    const ends = await Promise.all(replicas.map(name => failOn(name, writes, 'ENOSPC')))
+    const stopFunctions = await Promise.all(replicas.map(name => failLogSyscalls(name, writeSyscalls, 'ENOSPC')))
     await sleep(holdMs)
-    await Promise.all(ends.map(end => end()))
+    await Promise.all(stopFunctions.map(stopInjecting => stopInjecting()))
   }
 
-  const answersAgain = (name: string): Promise<void> =>
+  const waitForRecovery = (name: string): Promise<void> =>
     pollUntilReady(async () => {
       const process = (await cluster.status()).processes.find(process => process.name === name)
-      // `rssMiB` (memory use) comes from the process itself, so a value proves that the process responds.
+      // Memory use (`rssMiB`) is reported by the process itself, so a value proves that the process is responding.
       return process?.state === 'up' && process.rssMiB !== null ? null : `${name} is ${process?.state ?? 'gone'}`
     }, recoveryTimeoutMs)
 
   return async (planned: PlannedFault, faults: InjectedFault[]): Promise<void> => {
     const { fault, holdMs } = planned
     const leader = await cluster.leader()
-    const found = resolve(planned.target, leader)
+    const plannedName = resolveTarget(planned.target, leader)
 
-    // Only replicas have to survive a disk error (`eio`). If it was planned for another process, the leader gets it instead.
-    const isSpared = fault === 'eio' && !replicas.includes(found)
-    const [target, name] = isSpared ? (['leader', leader] as const) : [planned.target, found]
-    const beside = fault === 'both' ? [random.pick(names.filter(other => other !== name))] : []
+    // Only replicas have to survive a disk error. If `eio` was planned for another process, it hits the leader instead.
+    const isRedirected = fault === 'eio' && !replicas.includes(plannedName)
+    const target = isRedirected ? 'leader' : planned.target
+    const name = isRedirected ? leader : plannedName
+    const pausedNames = fault === 'both' ? [random.pick(processNames.filter(candidate => candidate !== name))] : []
+
     const injected: InjectedFault = {
       fault,
       target,
-      processNames: fault === 'enospc' ? replicas : [name, ...beside],
+      processNames: fault === 'enospc' ? replicas : [name, ...pausedNames],
       leaderKilled: name === leader && ['kill', 'down', 'both'].includes(fault),
       startedAt: performance.now(),
       endedAt: Number.POSITIVE_INFINITY,
     }
-
     faults.push(injected)
-    const inflict: Record<FaultKind, () => Promise<unknown>> = {
+
+    const actions: Record<FaultKind, () => Promise<unknown>> = {
       kill: () => cluster.kill(name),
       down: () => takeDown(name, holdMs),
       pause: () => pause(name, holdMs),
-      both: () => Promise.all([takeDown(name, holdMs), pause(beside[0] as string, holdMs)]),
+      both: () => Promise.all([takeDown(name, holdMs), pause(pausedNames[0] as string, holdMs)]),
       eio: () => failSync(name),
       enospc: () => fillDisk(holdMs),
     }
 
-    await inflict[fault]()
-    for (const victim of injected.processNames) await answersAgain(victim)
+    await actions[fault]()
+    for (const victim of injected.processNames) await waitForRecovery(victim)
     injected.endedAt = performance.now()
   }
 }
 
 const attachTimeoutMs = 5_000
 
-/** Whether strace is installed and may attach to our processes. */
+/** Checks whether strace is installed and allowed to attach to our processes. */
 export function canInjectSyscallErrors(): boolean {
   return spawnSync('strace', ['-o', '/dev/null', 'true'], { stdio: 'ignore' }).status === 0
 }
 
-/** Uses strace to make a process's system calls on the files in `paths` fail with `error`. Returns a function to stop that. */
+/** Uses strace to make a process's system calls on `paths` fail with `error`. Returns a function that stops it. */
 export async function injectSyscallErrors(
   pid: number | null,
-  calls: readonly string[],
+  syscalls: readonly string[],
   error: string,
   paths: readonly string[],
 ) {
-  const which = [...paths.flatMap(path => ['-P', path]), '-e', `trace=${calls}`, '-e', `inject=${calls}:error=${error}`]
-  const child = spawn('strace', ['-o', '/dev/null', '-f', '-p', `${pid}`, ...which], {
+  const filterArgs = [
+    ...paths.flatMap(path => ['-P', path]),
+    '-e',
+    `trace=${syscalls}`,
+    '-e',
+    `inject=${syscalls}:error=${error}`,
+  ]
+  const child = spawn('strace', ['-o', '/dev/null', '-f', '-p', `${pid}`, ...filterArgs], {
     stdio: ['ignore', 'ignore', 'pipe'],
   })
   const exited = once(child, 'exit')
-  let said = ''
+
+  let stderr = ''
   child.stderr.setEncoding('utf8').on('data', text => {
-    said += text
+    stderr += text
   })
 
-  const attached = async () => (said.includes(' attached') || child.exitCode !== null ? null : 'it is silent')
-  await pollUntilReady(attached, attachTimeoutMs, crashPollMs).catch(() => child.kill('SIGKILL'))
-  if (!said.includes(' attached')) throw new Error(`strace cannot attach to process ${pid}: ${said.trim()}`)
+  const isAttached = () => stderr.includes(' attached')
+  const checkAttached = async () => (isAttached() || child.exitCode !== null ? null : "strace hasn't attached")
+  await pollUntilReady(checkAttached, attachTimeoutMs, pollIntervalMs).catch(() => child.kill('SIGKILL'))
+  if (!isAttached()) throw new Error(`strace cannot attach to process ${pid}: ${stderr.trim()}`)
 
   return async () => {
     child.kill('SIGTERM')

@@ -17,32 +17,33 @@ import { auditLog, hashReplicaLogs, readReplicaLog } from './log-audit.ts'
 
 export type ChaosResult = Awaited<ReturnType<typeof runChaos>>
 
-/** Units of each product: so few that the shop has to refuse some orders. */
-const stock = 100
-const perCustomer = 5
+/** Each product has so few units that the shop has to reject some orders. */
+const initialStock = 100
+const perCustomerLimit = 5
 
-/** For how many ms the clients go on after the last fault, to show that the shop works again. */
-const lastWordsMs = 500
+/** How long the clients keep going after the last fault, to show that the shop works again. */
+const cooldownMs = 500
 
-/** Ids of independent random streams: one plans the faults, one picks their victims, and client n uses `firstClient + n`. */
+/** Independent random streams: one plans the faults, one picks their victims, and client n uses `firstClient + n`. */
 const streams = { plan: 0, victim: 1, firstClient: 2 }
 
-/** Runs the chaos test: injects faults while clients shop, waits for the shop to recover, then verifies every response. */
+/** Runs the chaos test: injects faults while clients shop, waits for recovery, then verifies every response. */
 export function runChaos(options: ChaosOptions) {
-  return withCleanup(async cleanUp => {
-    const cluster = await startTestCluster({ stock, database: options.database }, cleanUp)
-    const checker = createCheckoutClient(cluster.url, cluster.adminToken)
-    await waitForCartSupport(checker)
-    const startedAt = performance.now()
-    const record = await shopUnderFaults(cluster, await checker.products(), options)
-    const endedAt = performance.now()
-    const { faults, acknowledged, lookups, calls } = record
+  return withCleanup(async cleanup => {
+    const cluster = await startTestCluster({ stock: initialStock, database: options.database }, cleanup)
+    const verifier = createCheckoutClient(cluster.url, cluster.adminToken)
+    await waitForCartSupport(verifier)
 
-    progress.startStage('waiting until the shop is at rest', null)
-    const { processes, leader } = await waitForConvergence(cluster, checker)
-    const after = await checker.products()
+    const startedAt = performance.now()
+    const history = await runClientsUnderFaults(cluster, await verifier.products(), options)
+    const endedAt = performance.now()
+    const { faults, acknowledged, lookups, calls } = history
+
+    progress.startStage('waiting for the replicas to converge', null)
+    const { processes, leader } = await waitForConvergence(cluster, verifier)
+    const finalProducts = await verifier.products()
     const orders = acknowledged.map(({ order }) => order)
-    const readBack = await verifyOrders([checker], orders)
+    const readBack = await verifyOrders([verifier], orders)
 
     progress.startStage('checking the logs and the history', null)
     const replicas = processes.map(({ name }) => name).filter(name => name.startsWith('order-'))
@@ -50,63 +51,65 @@ export function runChaos(options: ChaosOptions) {
     const audit = auditLog(log, acknowledged)
 
     return {
-      record,
+      history,
       stallsMs: computeStallTimes(faults, acknowledged, endedAt),
       slowestLookupsMs: computeMaxLookupLatencies(faults, lookups),
       failoversMs: computeFailoverTimes(faults, acknowledged),
       readBack,
       audit,
-      stock: compareStock(audit.stock, after),
+      stock: compareStock(audit.stock, finalProducts),
       sha256: await hashReplicaLogs(cluster.data, replicas),
-      orders: checkLinearizability(log, calls),
-      lookups: checkMonotonicReads(log, lookups, calls),
+      linearizability: checkLinearizability(log, calls),
+      monotonicReads: checkMonotonicReads(log, lookups, calls),
       elapsedMs: endedAt - startedAt,
       options,
     }
   })
 }
 
-async function shopUnderFaults(
+async function runClientsUnderFaults(
   cluster: Cluster,
   products: readonly Product[],
   options: ChaosOptions,
 ): Promise<ChaosHistory> {
-  const record = new ChaosHistory()
-  let over = false
-  const clients = Array.from({ length: options.clients }, (_, at) => ({
+  const history = new ChaosHistory()
+  let isFinished = false
+  const clients = Array.from({ length: options.clients }, (_, index) => ({
     checkout: createCheckoutClient(cluster.url, cluster.adminToken),
-    name: `client-${at + 1}`,
-    random: createSeededRandom(options.seed, streams.firstClient + at),
+    name: `client-${index + 1}`,
+    random: createSeededRandom(options.seed, streams.firstClient + index),
     products: products.map(({ name }) => name),
-    shouldSendLookups: at > 0 || options.clients === 1,
-    record,
-    shouldStop: () => over,
+    shouldSendLookups: index > 0 || options.clients === 1,
+    history: history,
+    shouldStop: () => isFinished,
   }))
 
-  await setPerCustomerLimit(clients[0] as (typeof clients)[number], products.at(-1) as Product, perCustomer)
-  const disturbing = injectFaults(cluster, options, record).finally(() => {
-    over = true
+  await setPerCustomerLimit(clients[0] as (typeof clients)[number], products.at(-1) as Product, perCustomerLimit)
+  const injection = injectFaults(cluster, options, history).finally(() => {
+    isFinished = true
   })
 
-  // Waits for the clients even if injecting a fault throws, so that no client keeps calling a shop that has been stopped.
-  await Promise.all([disturbing.catch(() => {}), ...clients.map(runChaosClient)])
-  await disturbing
-  return record
+  // Wait for the clients even if fault injection throws, so that none of them keeps calling a stopped shop.
+  await Promise.all([injection.catch(() => {}), ...clients.map(runChaosClient)])
+  await injection
+  return history
 }
 
-async function injectFaults(cluster: Cluster, options: ChaosOptions, record: ChaosHistory): Promise<void> {
+async function injectFaults(cluster: Cluster, options: ChaosOptions, history: ChaosHistory): Promise<void> {
   const { seconds, failovers, faults, targets, seed } = options
-  const names = (await cluster.status()).processes.map(({ name }) => name)
-  const inject = createFaultInjector(cluster, names, createSeededRandom(seed, streams.victim))
+  const processNames = (await cluster.status()).processes.map(({ name }) => name)
+  const inject = createFaultInjector(cluster, processNames, createSeededRandom(seed, streams.victim))
   const endsAt = performance.now() + seconds * 1000
-  progress.startStage('causing faults', failovers)
+  progress.startStage('injecting faults', failovers)
 
   for (const planned of generateFaultPlan(faults, targets, createSeededRandom(seed, streams.plan))) {
     await sleep(planned.afterMs)
-    if (failovers === null ? performance.now() >= endsAt : record.faults.length >= failovers) break
-    await inject(planned, record.faults)
+    const isDone = failovers === null ? performance.now() >= endsAt : history.faults.length >= failovers
+    if (isDone) break
+
+    await inject(planned, history.faults)
     progress.increment()
   }
 
-  await sleep(lastWordsMs)
+  await sleep(cooldownMs)
 }

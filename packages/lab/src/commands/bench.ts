@@ -1,5 +1,6 @@
 import { defineCommand, exitCodes } from '@bazaar/cli/terminal'
-import { buildLimitsReport, runLimitsBenchmark } from '../bench/baseline/limits.ts'
+import { runLimitsBenchmark } from '../bench/baseline/limits.ts'
+import { buildLimitsReport } from '../bench/baseline/limits-report.ts'
 import { type BenchArguments, type BenchOptions, benchArguments, parseBenchOptions } from '../bench/bench-options.ts'
 import { buildCacheReplacementReport, runCacheReplacement } from '../bench/cache-replacement.ts'
 import { runCheckoutBenchmark } from '../bench/checkout.ts'
@@ -14,33 +15,34 @@ import { type LabReport, loadPlotRenderer, writeLabReport } from '../bench/repor
 export const benchCommand = defineCommand({
   meta: {
     name: 'bench',
-    description: 'Measures look-ups and orders in the same way as the report of the original\nproject.',
+    description: "Benchmarks lookups and orders, using the same method as the original\nproject's report.",
   },
   args: benchArguments,
   run: async ({ args }) => {
     const options = parseBenchOptions(args)
     const { evaluationFile, plotFile } = options
 
-    // Loads the packages that draw the plot first, so that a missing package is reported before the measurement.
+    // The plotting packages are loaded first, so that a missing one is reported before the measurement starts.
     if (plotFile !== null) await loadPlotRenderer(plotFile)
+
     const passed =
       evaluationFile === null
-        ? await writeLabReport(await measure(args, options), options)
+        ? await writeLabReport(await runSelectedBenchmark(args, options), options)
         : await runEvaluation(evaluationFile, options)
     process.exitCode = passed ? exitCodes.ok : exitCodes.failed
   },
 })
 
-async function measure(args: BenchArguments, options: BenchOptions): Promise<LabReport> {
+async function runSelectedBenchmark(args: BenchArguments, options: BenchOptions): Promise<LabReport> {
   const { seconds, preload } = options
   if (args.checkout) return runCheckoutBenchmark(seconds)
   if (args.against !== undefined) return buildComparisonReport(await runComparison(seconds))
   if (args.replacement) return buildCacheReplacementReport(await runCacheReplacement(options))
-  if (args.limits)
-    return buildLimitsReport(
-      await runLimitsBenchmark(options),
-      preload === 0 ? null : await runGrowthBenchmark(options),
-    )
+  if (args.limits) {
+    const limits = await runLimitsBenchmark(options)
+    const growth = preload === 0 ? null : await runGrowthBenchmark(options)
+    return buildLimitsReport(limits, growth)
+  }
 
   const result = await runBenchmark(options)
   return { ...buildBenchmarkReport(result), csv: formatBenchmarkCsv(result), plot: buildBenchmarkPlot(result) }

@@ -7,12 +7,13 @@ import { runChaos } from '../chaos/run-chaos.ts'
 export const chaosCommand = defineCommand({
   meta: {
     name: 'chaos',
-    description: 'Kills and pauses processes of a test shop while clients are buying,\nthen checks every order.',
+    description: "Kills and pauses a test shop's processes while clients place orders,\nthen verifies every order.",
   },
   args: chaosArguments,
   run: async ({ args }) => {
     const options = parseChaosOptions(args)
-    const passed = await writeLabReport(buildChaosReport(await runChaos(options)), options)
+    const result = await runChaos(options)
+    const passed = await writeLabReport(buildChaosReport(result), options)
     process.exitCode = passed ? exitCodes.ok : exitCodes.failed
   },
 })

@@ -5,7 +5,7 @@ import type { ShopCall } from './shop-call.ts'
 
 type CommandCall = ShopCall & { readonly request: Command }
 
-/** Finds the clients' calls that caused an entry of the log. */
+/** Finds the client calls that caused a log entry. */
 export class CallIndex {
   readonly #callsByKey: ReadonlyMap<string, readonly CommandCall[]>
 
@@ -14,18 +14,18 @@ export class CallIndex {
     this.#callsByKey = Map.groupBy(commands, ({ request }) => request.key)
   }
 
-  /** All client calls, including retries, that sent this entry's command. Idempotency key and content must both match. */
+  /** Finds all calls, including retries, that sent this entry's command. The idempotency key and content must match. */
   findCalls(entry: LogEntry): readonly CommandCall[] {
     if (entry.type === 'noop') return []
 
     const attempts = this.#callsByKey.get(getEventKey(entry)) ?? []
-    return attempts.filter(({ request: asked }) => {
-      const request = normalizeRequest(asked, name => name)
-      return isDeepStrictEqual(request, reconstructRequest(entry, asked))
+    return attempts.filter(({ request }) => {
+      const normalized = normalizeRequest(request, name => name)
+      return isDeepStrictEqual(normalized, reconstructRequest(entry, request))
     })
   }
 
-  /** When the first call that caused this entry began. Minus infinity if no client caused it, as when a reservation expires. */
+  /** Returns when the first call for this entry began, or -Infinity if no client caused it, as with an expiry. */
   getFirstInvocationTime(entry: LogEntry): number {
     const attempts = this.findCalls(entry)
     return attempts.length === 0 ? Number.NEGATIVE_INFINITY : Math.min(...attempts.map(({ invoked }) => invoked))

@@ -3,91 +3,104 @@ import { CallIndex } from './call-index.ts'
 import type { ConsistencyResult, LookupOperation, ShopCall } from './shop-call.ts'
 import { type ModelProduct, ShopModel } from './shop-model.ts'
 
-/** A state of a product that a front-end has shown or confirmed. Later look-ups at that front-end must not show an older state. */
-interface Seen {
+/** A product state that a frontend has shown or acknowledged. Its later lookups must not show an older one. */
+interface Observation {
   readonly frontend: string
   readonly name: string
   readonly returned: number
-  /** The index of the log entry that led to this state; 0 while it is unknown. */
+  /** The index of the log entry that led to this state, or 0 while that is unknown. */
   index: number
   /** A description of this state, for the error message. */
-  readonly what: string
+  readonly description: string
 }
 
 /**
- * Checks for stale reads (invariant I7 in `docs/design.md`). A product look-up must not return older data than the same
- * front-end has already returned, or has confirmed to a writer.
+ * Checks for stale reads (invariant I7 in `docs/design.md`). A product lookup must not return older data than the same
+ * frontend has already returned to a reader or acknowledged to a writer.
  */
 export function checkMonotonicReads(
   log: readonly LogEntry[],
   lookups: readonly LookupOperation[],
   calls: readonly ShopCall[],
 ): ConsistencyResult {
-  const causes = new CallIndex(calls)
-  const versions = Map.groupBy(versionsOf(log, causes), ({ name }) => name)
-  const acknowledged = Map.groupBy(acknowledgementsOf(log, causes), place)
+  const callIndex = new CallIndex(calls)
+  const versions = Map.groupBy(buildProductVersions(log, callIndex), ({ name }) => name)
+  const acknowledged = Map.groupBy(collectAcknowledgments(log, callIndex), getGroupKey)
 
-  for (const [at, group] of Map.groupBy(lookups, place)) {
+  for (const [groupKey, group] of Map.groupBy(lookups, getGroupKey)) {
     const [{ name }] = group as [LookupOperation]
-    const explanation = checkPlace([nothing, ...(versions.get(name) ?? [])], group, acknowledged.get(at) ?? [])
+    const productVersions = [initialVersion, ...(versions.get(name) ?? [])]
+    const explanation = findStaleRead(productVersions, group, acknowledged.get(groupKey) ?? [])
     if (explanation !== null) return { ok: false, explanation }
   }
 
   return { ok: true }
 }
 
-function acknowledgementsOf(log: readonly LogEntry[], causes: CallIndex): Seen[] {
+function collectAcknowledgments(log: readonly LogEntry[], callIndex: CallIndex): Observation[] {
   return log.flatMap(entry => {
-    const names = changedProducts(entry)
-    return causes.findCalls(entry).flatMap(({ frontend, returned, outcome }) => {
+    const names = getChangedProducts(entry)
+    return callIndex.findCalls(entry).flatMap(({ frontend, returned, outcome }) => {
       if (returned === null || outcome === null || 'refused' in outcome) return []
-      return names.map(name => ({ frontend, name, returned, index: entry.index, what: `acknowledged at ${returned}` }))
+
+      const description = `acknowledged at ${returned}`
+      return names.map(name => ({ frontend, name, returned, index: entry.index, description }))
     })
   })
 }
 
-function place({ frontend, name }: { frontend: string; name: string }): string {
+function getGroupKey({ frontend, name }: { frontend: string; name: string }): string {
   return `${frontend} ${name}`
 }
 
-function checkPlace(versions: readonly Version[], lookups: readonly LookupOperation[], acknowledged: readonly Seen[]) {
-  const shown = lookups.map(lookup => ({ ...lookup, index: 0, what: describe(lookup) }))
-  const seen: Seen[] = [...acknowledged, ...shown].sort((a, b) => a.returned - b.returned)
-  let before = 0
-  let newest: Pick<Seen, 'index' | 'what'> = { index: 0, what: 'the start' }
+/** Checks the lookups of one product at one frontend. Returns an explanation of the first stale read, or null. */
+function findStaleRead(
+  versions: readonly ProductVersion[],
+  lookups: readonly LookupOperation[],
+  acknowledged: readonly Observation[],
+) {
+  const reads = lookups.map(lookup => ({ ...lookup, index: 0, description: formatLookup(lookup) }))
+  const observations: Observation[] = [...acknowledged, ...reads].sort((a, b) => a.returned - b.returned)
 
-  /** The position in `versions` of the newest state that a client has seen. */
-  let from = 0
-  for (const lookup of shown.sort((a, b) => a.invoked - b.invoked)) {
-    // Finds the newest state that any client had seen before this look-up began. The look-up must not show an older one.
-    for (let next = seen[before]; next !== undefined && next.returned < lookup.invoked; next = seen[++before]) {
-      if (next.index > newest.index) newest = next
+  let newest: Pick<Observation, 'index' | 'description'> = { index: 0, description: 'the start' }
+  let observationCursor = 0
+  let versionCursor = 0
+
+  for (const read of reads.sort((a, b) => a.invoked - b.invoked)) {
+    // Find the newest state that any client had seen before this lookup began.
+    for (; observationCursor < observations.length; observationCursor += 1) {
+      const observation = observations[observationCursor] as Observation
+      if (observation.returned >= read.invoked) break
+      if (observation.index > newest.index) newest = observation
     }
 
-    while ((versions[from] as Version).index < newest.index) from += 1
-    const index = oldestShowing(versions, from, lookup)
-    if (index === null) return `${lookup.what}: no state from log index ${newest.index} on (${newest.what}) shows that`
+    // The lookup must show that state or a later one.
+    while ((versions[versionCursor] as ProductVersion).index < newest.index) versionCursor += 1
+    const index = findOldestMatchingIndex(versions, versionCursor, read)
+    if (index === null) {
+      return `${read.description}: matches no state from log index ${newest.index} on (${newest.description})`
+    }
 
-    lookup.index = index
+    read.index = index
   }
 
   return null
 }
 
-function describe({ frontend, name, invoked, returned, product }: LookupOperation): string {
+function formatLookup({ frontend, name, invoked, returned, product }: LookupOperation): string {
   const shown = product === null ? 'nothing' : `${product.quantity} at ${product.price}`
-  return `${frontend} ${invoked}–${returned}: look-up of ${name} showed ${shown}`
+  return `${frontend} ${invoked}–${returned}: lookup of ${name} showed ${shown}`
 }
 
 /** The state of a product after the log entry with this `index`. */
-interface Version extends ModelProduct {
+interface ProductVersion extends ModelProduct {
   readonly index: number
-  /** When the client sent the request that produced this version of the product; minus infinity if no request did. */
+  /** When the client sent the request that produced this version, or -Infinity if no request did. */
   readonly invoked: number
 }
 
-/** The state of every product before the first entry of the log. */
-const nothing: Version = {
+/** The state of every product before the first log entry. */
+const initialVersion: ProductVersion = {
   index: 0,
   invoked: Number.NEGATIVE_INFINITY,
   price: 0,
@@ -96,29 +109,33 @@ const nothing: Version = {
   perCustomer: null,
 }
 
-function versionsOf(log: readonly LogEntry[], causes: CallIndex) {
+function buildProductVersions(log: readonly LogEntry[], callIndex: CallIndex) {
   const shop = new ShopModel()
   return log.flatMap(entry => {
     shop.apply(entry)
-    return changedProducts(entry).map(name => {
+    return getChangedProducts(entry).map(name => {
       const product = shop.products.get(name) as ModelProduct
-      return { ...product, name, index: entry.index, invoked: causes.getFirstInvocationTime(entry) }
+      return { ...product, name, index: entry.index, invoked: callIndex.getFirstInvocationTime(entry) }
     })
   })
 }
 
-/** Searches one product's history (`versions`) for the first version that a look-up could have seen. Returns its log index. */
-function oldestShowing(versions: readonly Version[], from: number, { product, returned }: LookupOperation) {
-  for (let at = from; at < versions.length; at++) {
-    const { index, price, quantity, isInactive, invoked } = versions[at] as Version
-    const isShown = isInactive ? product === null : price === product?.price && quantity === product.quantity
-    if (isShown && invoked <= returned) return index
+/** Returns the log index of the oldest version that a lookup could have seen, or null if there is none. */
+function findOldestMatchingIndex(
+  versions: readonly ProductVersion[],
+  startPosition: number,
+  { product, returned }: LookupOperation,
+) {
+  for (let position = startPosition; position < versions.length; position++) {
+    const { index, price, quantity, isInactive, invoked } = versions[position] as ProductVersion
+    const isMatch = isInactive ? product === null : price === product?.price && quantity === product.quantity
+    if (isMatch && invoked <= returned) return index
   }
 
   return null
 }
 
-function changedProducts(entry: LogEntry): readonly string[] {
+function getChangedProducts(entry: LogEntry): readonly string[] {
   if (entry.type === 'product' || entry.type === 'withdrawn') return [entry.name]
   return getStockChanges(entry).flatMap(({ name, stock }) => (stock === 0 ? [] : [name]))
 }

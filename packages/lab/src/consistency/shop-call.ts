@@ -1,22 +1,22 @@
 import type { Command, ErrorDetails, ErrorReason, OrderDetails, OrderQuery, Product } from '@bazaar/contract'
 
 /**
- * One request to the shop as its client saw it: a change, or a query for orders. All times are from one clock, in any unit.
- * `returned` and `outcome` are null if the client never learned whether the request succeeded.
+ * One request to the shop as its client saw it: a command or an order query. All times come from one clock, in any
+ * unit. `returned` and `outcome` are null if the client never learned whether the request succeeded.
  */
 export interface ShopCall {
   readonly client: string
   readonly invoked: number
   readonly returned: number | null
-  /** The name of the front-end process that got the request. A restarted process has a new name. */
+  /** The name of the frontend process that received the request. A restarted process has a new name. */
   readonly frontend: string
   readonly request: Command | OrderQuery
   readonly outcome: ShopOutcome | null
 }
 
 /**
- * The shop's response: an order (null if not found), a list of orders, a plain success (`done`), or the reason for a refusal.
- * Some responses also report a position in the shop's log (`index`).
+ * The shop's response: an order (null if not found), a list of orders, a plain success (`done`), or the reason for a
+ * rejection. Some responses also report a position in the order log (`index`).
  */
 export type ShopOutcome =
   | { readonly order: OrderDetails | null; readonly index?: number }
@@ -24,7 +24,7 @@ export type ShopOutcome =
   | { readonly done: true; readonly index?: number }
   | ({ readonly refused: ErrorReason } & ErrorDetails)
 
-/** A client's look-up of one product, with the response (null if not found). Timed with the same clock as all other calls. */
+/** A client's lookup of one product, with the response (null if not found). It uses the same clock as `ShopCall`. */
 export interface LookupOperation {
   readonly frontend: string
   readonly name: string

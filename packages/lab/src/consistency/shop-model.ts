@@ -1,6 +1,6 @@
 import { getEventKey, getStockChanges, type LogEntry, type OrderRecord, toOrderRecord } from '@bazaar/contract'
 
-/** The state of a product after some entry of the log. */
+/** The state of a product after some log entry. */
 export interface ModelProduct {
   readonly price: number
   /** How many units are for sale, not counting those reserved for unpaid orders. */
@@ -15,9 +15,9 @@ export interface LogViolation {
   readonly text: string
 }
 
-/** Recomputes stock and orders from the log. It is independent of the shop's logic, so it catches lost or invented units. */
+/** Recomputes stock and orders from the log. It doesn't use the shop's logic, so it catches lost or invented units. */
 export class ShopModel {
-  /** The index of the last entry that was applied; 0 before the first. */
+  /** The index of the last applied entry, or 0 before the first. */
   index = 0
   readonly products = new Map<string, ModelProduct>()
   /** All orders, sorted by number: order 1 is at position 0. */
@@ -27,68 +27,73 @@ export class ShopModel {
   /** Applies the next log entry, even if it is wrong. Returns what is wrong with the entry, or null. */
   apply(entry: LogEntry): LogViolation | null {
     const order = toOrderRecord(entry)
-    const text = this.#wrongWithPlace(entry, order) ?? this.#wrongWithStock(entry, order)
+    const problem = this.#findSequenceError(entry, order) ?? this.#findStockError(entry, order)
     const key = getEventKey(entry)
-    const isRepeated = this.#keys.has(key)
+    const isDuplicateKey = this.#keys.has(key)
+
     if (key !== '') this.#keys.add(key)
     this.index = entry.index
-    this.#changeProducts(entry)
+    this.#applyProductChanges(entry)
     if (order !== null) this.orders[order.number - 1] = order
-    if (isRepeated) return { kind: 'duplicated', text: `key ${key} at index ${entry.index}` }
 
-    return text === null ? null : { kind: 'wrong', text: `${text} at index ${entry.index}` }
+    if (isDuplicateKey) return { kind: 'duplicated', text: `key ${key} at index ${entry.index}` }
+    return problem === null ? null : { kind: 'wrong', text: `${problem} at index ${entry.index}` }
   }
 
-  #changeProducts(entry: LogEntry): void {
-    if (entry.type === 'withdrawn') this.#change(entry.name, { isInactive: true })
+  #applyProductChanges(entry: LogEntry): void {
+    if (entry.type === 'withdrawn') this.#updateProduct(entry.name, { isInactive: true })
+
     if (entry.type === 'product') {
       const { name, price, quantity = 0, perCustomer } = entry
-      const known = this.products.get(name) ?? { quantity, perCustomer: null }
-      const limit = perCustomer === undefined ? known.perCustomer : perCustomer
-      this.#change(name, { price, quantity: known.quantity, isInactive: false, perCustomer: limit })
+      const existing = this.products.get(name) ?? { quantity, perCustomer: null }
+      const limit = perCustomer === undefined ? existing.perCustomer : perCustomer
+      this.#updateProduct(name, { price, quantity: existing.quantity, isInactive: false, perCustomer: limit })
     }
 
-    for (const { name, stock } of getStockChanges(entry)) this.#change(name, { quantity: this.#unitsOf(name) + stock })
+    for (const { name, stock } of getStockChanges(entry))
+      this.#updateProduct(name, { quantity: this.#getStock(name) + stock })
   }
 
-  #change(name: string, change: Partial<ModelProduct>): void {
-    const unknown = { price: 0, quantity: 0, isInactive: false, perCustomer: null }
-    this.products.set(name, { ...unknown, ...this.products.get(name), ...change })
+  #updateProduct(name: string, change: Partial<ModelProduct>): void {
+    const defaults = { price: 0, quantity: 0, isInactive: false, perCustomer: null }
+    this.products.set(name, { ...defaults, ...this.products.get(name), ...change })
   }
 
-  #unitsOf(name: string): number {
+  #getStock(name: string): number {
     return this.products.get(name)?.quantity ?? 0
   }
 
-  #wrongWithPlace(entry: LogEntry, order: OrderRecord | null): string | null {
-    if (entry.index !== this.index + 1) return `the log goes on after index ${this.index}`
-    const isNew = !('before' in entry) || entry.before === undefined
-    const last = this.orders.length
-    if (order === null || (isNew ? order.number === last + 1 : order.number <= last)) return null
+  #findSequenceError(entry: LogEntry, order: OrderRecord | null): string | null {
+    if (entry.index !== this.index + 1) return `the log doesn't continue from index ${this.index}`
+    if (order === null) return null
 
-    return `order ${order.number} follows order ${last}`
+    const isNewOrder = !('before' in entry) || entry.before === undefined
+    const lastNumber = this.orders.length
+    const isInSequence = isNewOrder ? order.number === lastNumber + 1 : order.number <= lastNumber
+    return isInSequence ? null : `order ${order.number} follows order ${lastNumber}`
   }
 
-  #wrongWithStock(entry: LogEntry, order: OrderRecord | null): string | null {
-    const isBroken = 'change' in entry && entry.change?.restock === false
+  #findStockError(entry: LogEntry, order: OrderRecord | null): string | null {
+    const skipsRestock = 'change' in entry && entry.change?.restock === false
     for (const { name, stock } of getStockChanges(entry)) {
-      if (!this.products.has(name)) return `${name} is no product`
+      if (!this.products.has(name)) return `${name} is not a product`
 
-      const left = this.#unitsOf(name) + stock
-      if (left < 0) return `${name} has ${left} units in stock`
+      const remaining = this.#getStock(name) + stock
+      if (remaining < 0) return `${name} has ${remaining} units in stock`
       if (order === null) continue
 
-      const back = unitsKept(this.orders[order.number - 1], name) - unitsKept(order, name)
-      const due = isBroken && back > 0 ? 0 : back
-      if (stock !== due) return `order ${order.number} changes the stock of ${name} by ${stock}, not ${due}`
+      const releasedUnits = countUnitsTaken(this.orders[order.number - 1], name) - countUnitsTaken(order, name)
+      const expectedChange = skipsRestock && releasedUnits > 0 ? 0 : releasedUnits
+      if (stock !== expectedChange)
+        return `order ${order.number} changes the stock of ${name} by ${stock}, not ${expectedChange}`
     }
 
     return null
   }
 }
 
-/** How many units of a product an order has taken from the stock. A `sell` order sells to the shop, so it counts negative. */
-function unitsKept(order: OrderRecord | undefined, name: string): number {
+/** Counts the units of a product that an order has taken from stock. A `sell` order adds stock, so it's negative. */
+function countUnitsTaken(order: OrderRecord | undefined, name: string): number {
   const line = order?.lines.find(line => line.name === name)
   if (order === undefined || line === undefined) return 0
   if (order.plain === 'sell') return -line.quantity

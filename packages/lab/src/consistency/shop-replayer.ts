@@ -29,7 +29,7 @@ export class ShopReplayer {
   }
 
   apply(entry: LogEntry): void {
-    const line = new LineCursor(Buffer.from(encodeLogLine(entry.index, entry.term, textOf(entry))))
+    const line = new LineCursor(Buffer.from(encodeLogLine(entry.index, entry.term, encodeEntry(entry))))
     line.next()
     this.#lines.push(line.bytes)
     this.#ledger.apply(line)
@@ -39,75 +39,88 @@ export class ShopReplayer {
   findMismatch(entry: LogEntry, command: Command | InternalCommand): string | null {
     const now = 'at' in entry ? (entry.at ?? 0) : 0
     const zone = ('zone' in entry && entry.zone) || 'UTC'
-    const ruling = new CommandProcessor(this.#ledger, now, { canUpgradeTo: () => true, zone }).process(command)
-    if (ruling.type === 'refuse') return `${ruling.error.reason}, ${ruling.error.message}`
-    if (ruling.type !== 'accept') return 'no entry'
+    const decision = new CommandProcessor(this.#ledger, now, { canUpgradeTo: () => true, zone }).process(command)
+    if (decision.type === 'refuse') return `${decision.error.reason}, ${decision.error.message}`
+    if (decision.type !== 'accept') return 'no entry'
 
-    return isDeepStrictEqual(factOf(ruling.payload), factOf(textOf(entry))) ? null : ruling.payload
+    return isDeepStrictEqual(parseEvent(decision.payload), parseEvent(encodeEntry(entry))) ? null : decision.payload
   }
 
-  /** Whether the shop in its present state would give the answer that the client of this call got. */
+  /** Checks whether the shop in its current state would give the response that this call received. */
   isConsistentWith({ request, outcome }: ShopCall): boolean {
     if (outcome === null) return false
-    if (!('type' in request)) return this.#isAnswer(request, outcome)
+    if (!('type' in request)) return this.#matchesQuery(request, outcome)
 
-    const ruling = new CommandProcessor(this.#ledger, 0).process(request)
-    if (ruling.type === 'refuse') {
-      const { reason, details } = ruling.error
+    const decision = new CommandProcessor(this.#ledger, 0).process(request)
+    if (decision.type === 'refuse') {
+      const { reason, details } = decision.error
       return isDeepStrictEqual(outcome, { refused: reason, ...details })
     }
-    if (ruling.type !== 'confirm' || 'refused' in outcome || 'orders' in outcome) return false
+    if (decision.type !== 'confirm' || 'refused' in outcome || 'orders' in outcome) return false
     if (outcome.index !== undefined && outcome.index < this.index) return false
 
-    const { order, record = order } = ruling.result
-    return 'done' in outcome ? record === undefined : this.#shows(outcome.order, record?.number)
+    const { order, record = order } = decision.result
+    return 'done' in outcome ? record === undefined : this.#matchesOrder(outcome.order, record?.number)
   }
 
-  #isAnswer(asked: OrderQuery, outcome: ShopOutcome): boolean {
-    if ('limit' in asked) {
-      const { orders, next } = listOrders(this.#ledger, asked, 'UTC')
+  #matchesQuery(query: OrderQuery, outcome: ShopOutcome): boolean {
+    if ('limit' in query) {
+      const { orders, next } = listOrders(this.#ledger, query, 'UTC')
       return (
         'orders' in outcome &&
         outcome.next === next &&
         outcome.orders.length === orders.length &&
-        outcome.orders.every((details, at) => isShown(details, orders[at]))
+        outcome.orders.every((details, index) => matchesLoggedOrder(details, orders[index]))
       )
     }
     if (!('order' in outcome)) return false
-    if ('number' in asked) return this.#shows(outcome.order, asked.number)
+    if ('number' in query) return this.#matchesOrder(outcome.order, query.number)
 
-    return 'key' in asked && this.#shows(outcome.order, this.#ledger.findOrderByKey(asked.key)?.number)
+    return 'key' in query && this.#matchesOrder(outcome.order, this.#ledger.findOrderByKey(query.key)?.number)
   }
 
-  /** Whether the `details` that a client received match the order with this number. Null matches only a missing order. */
-  #shows(details: OrderDetails | null, number = 0): boolean {
+  /** Checks whether the `details` that a client received match this order. Null matches only a missing order. */
+  #matchesOrder(details: OrderDetails | null, number = 0): boolean {
     const order = this.#ledger.record(number)
-    return details === null ? order === null : order !== null && isShown(details, order)
+    return details === null ? order === null : order !== null && matchesLoggedOrder(details, order)
   }
 }
 
-function textOf(entry: LogEntry & { readonly crc?: string }): string {
-  const { index: _, term: __, crc: ___, ...fact } = entry
-  return encodeLogEvent(fact)
+function encodeEntry(entry: LogEntry & { readonly crc?: string }): string {
+  const { index: _, term: __, crc: ___, ...event } = entry
+  return encodeLogEvent(event)
 }
 
-const factOf = (text: string): unknown => JSON.parse(`{${text}}`)
+const parseEvent = (text: string): unknown => JSON.parse(`{${text}}`)
 
-/** Whether the details that a client received match the logged order. Compares the idempotency key only if `details` has one. */
-function isShown(details: OrderDetails, order: LoggedOrder | undefined): boolean {
+/** Checks whether the details that a client received match the logged order. The key is compared only if present. */
+function matchesLoggedOrder(details: OrderDetails, order: LoggedOrder | undefined): boolean {
   if (order === undefined) return false
 
-  const { number, state, created, until, key, lines, plain, extras, packed, refunded = 0 } = order
-  const { name, quantity, price } = plain === undefined ? {} : (lines[0] as (typeof lines)[number])
-  const times = { createdAt: dateOf(created), expiresAt: dateOf(until) }
-  const money = { price, extras, total: calculateOrderTotal(order), refunded }
-  const due = { number, state, name, type: plain, quantity, lines, packed, key: details.key && key, ...times, ...money }
+  // Only a plain order repeats its single line at the top level.
+  const plainLine = order.plain === undefined ? undefined : order.lines[0]
+  const expected = {
+    number: order.number,
+    state: order.state,
+    type: order.plain,
+    name: plainLine?.name,
+    quantity: plainLine?.quantity,
+    price: plainLine?.price,
+    lines: order.lines,
+    packed: order.packed,
+    key: details.key && order.key,
+    createdAt: toIsoDate(order.created),
+    expiresAt: toIsoDate(order.until),
+    extras: order.extras,
+    total: calculateOrderTotal(order),
+    refunded: order.refunded ?? 0,
+  }
 
-  // The comparison ignores product titles, because a response shows the current title, which may have changed since the order.
-  const got = { ...details, lines: details.lines.map(({ title: _, ...line }) => line) }
-  return Object.entries(due).every(([name, value]) => isDeepStrictEqual(got[name as keyof OrderDetails], value))
+  // Product titles are ignored, because a response shows the current title, which may have changed since the order.
+  const actual = { ...details, lines: details.lines.map(({ title: _, ...line }) => line) }
+  return Object.entries(expected).every(([name, value]) => isDeepStrictEqual(actual[name as keyof OrderDetails], value))
 }
 
-function dateOf(ms: number): string | null {
+function toIsoDate(ms: number): string | null {
   return ms === 0 ? null : new Date(ms).toISOString()
 }

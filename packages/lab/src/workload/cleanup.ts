@@ -1,25 +1,29 @@
 import { onInterrupt, progress } from '@bazaar/cli/terminal'
 
 export interface CleanupStack {
-  /** Adds a step of the clean-up, such as stopping a server. The step that was added last runs first. */
+  /** Adds a cleanup step, such as stopping a server. Steps run in reverse order. */
   add(step: () => unknown): void
-  /** If true, Ctrl-C lets the running work stop by itself before the clean-up starts. If false, the clean-up starts at once. */
+  /** Whether Ctrl-C waits for the running work to stop by itself before the cleanup starts. */
   shouldWaitForWork: boolean
 }
 
-/** Runs `work`, and then the steps that it has added to `cleanUp`, also after an error or Ctrl-C. */
-export function withCleanup<Result>(work: (cleanUp: CleanupStack) => Promise<Result>): Promise<Result> {
+/** Runs `work` and then the cleanup steps that it added, even after an error or Ctrl-C. */
+export function withCleanup<Result>(work: (cleanup: CleanupStack) => Promise<Result>): Promise<Result> {
   const steps: (() => unknown)[] = []
-  const cleanUp: CleanupStack = { add: step => steps.push(step), shouldWaitForWork: false }
-  let cleaning = Promise.resolve()
+  const cleanup: CleanupStack = { add: step => steps.push(step), shouldWaitForWork: false }
+  let pendingSteps = Promise.resolve()
 
-  const clean = (): Promise<void> => {
+  const runSteps = (): Promise<void> => {
     progress.clear()
-    for (const step of steps.splice(0).reverse()) cleaning = cleaning.finally(step)
-    return cleaning
+    for (const step of steps.splice(0).reverse()) pendingSteps = pendingSteps.finally(step)
+    return pendingSteps
   }
 
-  const forget = onInterrupt(async () => void (await (cleanUp.shouldWaitForWork ? finished : clean())))
-  const finished: Promise<Result> = work(cleanUp).finally(clean)
-  return finished.finally(forget)
+  const removeInterruptHandler = onInterrupt(async () => {
+    if (cleanup.shouldWaitForWork) await finished
+    else await runSteps()
+  })
+
+  const finished: Promise<Result> = work(cleanup).finally(runSteps)
+  return finished.finally(removeInterruptHandler)
 }

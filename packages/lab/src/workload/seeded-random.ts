@@ -1,8 +1,8 @@
 export type SeededRandom = ReturnType<typeof createSeededRandom>
 
 /**
- * A deterministic random generator for test loads, not for secrets. It works like SplitMix (Steele, Lea & Flood, OOPSLA 2014).
- * Each `stream` gives another sequence for the same seed, for example one for each client.
+ * Creates a deterministic random generator for test workloads, not for secrets. It works like SplitMix (Steele, Lea &
+ * Flood, OOPSLA 2014). Each `stream` gives a different sequence for the same seed, for example one per client.
  */
 export function createSeededRandom(seed: number, stream = 0) {
   let state = mix((seed | 0) ^ mix(Math.imul(stream + 1, 0x9e3779b9)))

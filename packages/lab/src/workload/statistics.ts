@@ -4,7 +4,7 @@ import { createHistogram } from 'node:perf_hooks'
 export interface LatencySummary {
   count: number
   mean: number | null
-  /** Half the width of the 95 % confidence interval of the mean; null if there are too few times to tell. */
+  /** Half the width of the mean's 95% confidence interval, or null if there are too few samples. */
   ci95: number | null
   p50: number | null
   p99: number | null
@@ -12,21 +12,26 @@ export interface LatencySummary {
 }
 
 /** No confidence interval is computed from fewer samples than this, because the normal approximation would be poor. */
-const ci95CountMin = 30
+const minSamplesForCi95 = 30
 
-/** The longest time that a histogram can hold: an hour. */
-const longestNs = 3_600_000_000_000
+/** The z-score of a two-sided 95% confidence interval. */
+const z95 = 1.96
 
-/** Collects any number of latencies in a histogram of fixed size. Its statistics are accurate to 0.1 %. */
+const nsPerMs = 1e6
+
+/** The longest time that a histogram can hold, one hour. */
+const maxLatencyNs = 3_600_000_000_000
+
+/** Collects any number of latencies in a fixed-size histogram. Its statistics are accurate to 0.1%. */
 export class LatencyRecorder {
-  readonly #histogram = createHistogram({ figures: 3, highest: longestNs })
+  readonly #histogram = createHistogram({ figures: 3, highest: maxLatencyNs })
 
   get count(): number {
     return this.#histogram.count
   }
 
   record(milliseconds: number): void {
-    this.#histogram.record(Math.min(longestNs, Math.max(1, Math.round(milliseconds * 1e6))))
+    this.#histogram.record(Math.min(maxLatencyNs, Math.max(1, Math.round(milliseconds * nsPerMs))))
   }
 
   reset(): void {
@@ -36,10 +41,15 @@ export class LatencyRecorder {
   summary(): LatencySummary {
     const { count, mean, stddev, max } = this.#histogram
     if (count === 0) return { count, mean: null, ci95: null, p50: null, p99: null, max: null }
-    const [p50, p99] = [50, 99].map(percent => this.#histogram.percentile(percent) / 1e6) as [number, number]
-    const ci95 = count < ci95CountMin ? null : (1.96 * stddev) / Math.sqrt(count) / 1e6
 
-    return { count, mean: mean / 1e6, ci95, p50, p99, max: max / 1e6 }
+    return {
+      count,
+      mean: mean / nsPerMs,
+      ci95: count < minSamplesForCi95 ? null : (z95 * stddev) / Math.sqrt(count) / nsPerMs,
+      p50: this.#histogram.percentile(50) / nsPerMs,
+      p99: this.#histogram.percentile(99) / nsPerMs,
+      max: max / nsPerMs,
+    }
   }
 }
 

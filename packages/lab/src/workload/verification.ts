@@ -2,40 +2,42 @@ import { formatErrorForTerminal, isInterrupted, pluralize, progress } from '@baz
 import type { Order, Product } from '@bazaar/contract'
 import { nullOnReason, type Shopper } from './checkout-client.ts'
 
-/** An order to verify. For a basket order, only the order number is compared, because its items may change until payment. */
-type ReadOrder = Pick<Order, 'number'> & Partial<Order>
+/** An order to verify. For a cart, only the order number is compared, because its items can change until payment. */
+type VerifiableOrder = Pick<Order, 'number'> & Partial<Order>
 
-const examplesMax = 5
+const maxExamples = 5
 
 /** The verification gives up after this many failed reads. */
-const unansweredMax = 20
+const maxFailedReads = 20
 
-/** Reads each confirmed order back from the shop and compares it with the confirmation. The `shoppers` read in parallel. */
-export async function verifyOrders(shoppers: readonly Shopper[], acknowledged: readonly ReadOrder[]) {
+/** Reads each acknowledged order back from the shop and compares the two. The `shoppers` read in parallel. */
+export async function verifyOrders(shoppers: readonly Shopper[], acknowledged: readonly VerifiableOrder[]) {
   progress.startStage('reading every order back', acknowledged.length)
-  const doubles = acknowledged.length - new Set(acknowledged.map(order => order.number)).size
-  const examples = doubles === 0 ? [] : [`${pluralize(doubles, 'order')} had the number of another`]
+  const duplicateCount = acknowledged.length - new Set(acknowledged.map(order => order.number)).size
+  const examples = duplicateCount === 0 ? [] : [`${pluralize(duplicateCount, 'order')} had a duplicate number`]
 
-  /** `mismatches`: how many orders are missing, differ from their confirmation, or have the number of another order. */
-  const counts = { orders: 0, mismatches: doubles, unread: 0 }
+  // `mismatches` counts the orders that are missing, differ from their acknowledgment, or have a duplicate number.
+  const counts = { orders: 0, mismatches: duplicateCount, unread: 0 }
 
-  const complain = (kind: keyof typeof counts, { number }: ReadOrder, text: string): void => {
+  const reportProblem = (kind: keyof typeof counts, { number }: VerifiableOrder, text: string): void => {
     counts[kind] += 1
-    if (examples.length < examplesMax) examples.push(`order ${number}: ${text}`)
+    if (examples.length < maxExamples) examples.push(`order ${number}: ${text}`)
   }
 
-  const waiting = acknowledged.values()
+  // All readers share this iterator, so each order is read only once.
+  const pendingOrders = acknowledged.values()
 
   const readBack = async (shopper: Shopper): Promise<void> => {
-    for (const order of waiting) {
-      if (counts.unread >= unansweredMax || isInterrupted()) return
+    for (const order of pendingOrders) {
+      if (counts.unread >= maxFailedReads || isInterrupted()) return
 
       try {
-        const found = describe(await shopper.findOrder(order.number).catch(nullOnReason('ORDER_NOT_FOUND')))
+        const actual = formatOrder(await shopper.findOrder(order.number).catch(nullOnReason('ORDER_NOT_FOUND')))
         counts.orders += 1
-        if (found !== describe(order)) complain('mismatches', order, `acknowledged ${describe(order)}, read ${found}`)
+        if (actual !== formatOrder(order))
+          reportProblem('mismatches', order, `acknowledged ${formatOrder(order)}, read ${actual}`)
       } catch (error) {
-        complain('unread', order, formatErrorForTerminal(error))
+        reportProblem('unread', order, formatErrorForTerminal(error))
       }
 
       progress.increment()
@@ -46,25 +48,28 @@ export async function verifyOrders(shoppers: readonly Shopper[], acknowledged: r
   return { ...counts, unread: acknowledged.length - counts.orders, examples }
 }
 
-const describe = (order: ReadOrder | null): string =>
+const formatOrder = (order: VerifiableOrder | null): string =>
   order === null ? 'nothing' : JSON.stringify(order, ['number', 'name', 'type', 'quantity', 'price'])
 
-/** The expected stock of each product after these orders, if nobody else ordered or restocked. */
-export function computeExpectedStock(before: readonly Product[], orders: readonly Order[]): Map<string, number> {
-  const left = new Map(before.map(({ name, quantity }) => [name, quantity]))
+/** Computes each product's stock after these orders, assuming that nobody else ordered or restocked. */
+export function computeExpectedStock(
+  initialProducts: readonly Product[],
+  orders: readonly Order[],
+): Map<string, number> {
+  const stock = new Map(initialProducts.map(({ name, quantity }) => [name, quantity]))
   for (const { name, type, quantity } of orders) {
-    left.set(name, (left.get(name) ?? 0) + (type === 'buy' ? -quantity : quantity))
+    stock.set(name, (stock.get(name) ?? 0) + (type === 'buy' ? -quantity : quantity))
   }
 
-  return left
+  return stock
 }
 
-/** Compares actual with expected stock. Returns the total units of both, and in `wrong` how many products differ. */
+/** Compares the actual stock with the expected. Returns both totals, and in `wrong`, how many products differ. */
 export function compareStock(expected: ReadonlyMap<string, number>, products: readonly Product[]) {
   const actual = computeExpectedStock(products, [])
-  const unitsOf = (stock: ReadonlyMap<string, number>) => [...stock.values()].reduce((sum, units) => sum + units, 0)
+  const sumUnits = (stock: ReadonlyMap<string, number>) => [...stock.values()].reduce((sum, units) => sum + units, 0)
   const names = [...new Set([...expected.keys(), ...actual.keys()])]
   const wrong = names.filter(name => expected.get(name) !== actual.get(name)).length
 
-  return { expected: unitsOf(expected), actual: unitsOf(actual), wrong }
+  return { expected: sumUnits(expected), actual: sumUnits(actual), wrong }
 }

@@ -6,7 +6,7 @@ import {
 } from '../../src/bench/comparison/comparison.ts'
 import { findPostgresBinDirectory, PostgresServer } from '../../src/bench/comparison/postgres-server.ts'
 
-const measured = (perSecond: number) => {
+const buildStats = (perSecond: number) => {
   const times = { count: 100, mean: 1, ci95: 0.1, p50: 1000 / perSecond, p90: 2, p99: 3, max: 4 }
   return { ...times, perSecond, cpuMs: 1, clientCpuMs: 0.1 }
 }
@@ -16,10 +16,10 @@ const result: ComparisonResult = {
     {
       connections: 64,
       products: 1,
-      usual: { ...measured(1000), poolSize: 4 },
-      usualOnTwo: { ...measured(500), poolSize: 4 },
-      bazaar: measured(9500),
-      onPostgres: measured(8000),
+      usual: { ...buildStats(1000), poolSize: 4 },
+      usualOnTwo: { ...buildStats(500), poolSize: 4 },
+      bazaar: buildStats(9500),
+      onPostgres: buildStats(8000),
     },
   ],
   orders: { acknowledged: 700, counted: 700 },
@@ -28,18 +28,18 @@ const result: ComparisonResult = {
   seconds: 5,
 }
 
-t.test('the report says how many times as many orders the shop takes', async t => {
+t.test("the report shows Bazaar's speedup over the reference service", async t => {
   const { text, json } = buildComparisonReport(result)
   t.match(text, /64 connections, one hot product +9,500 +1,000 +9\.5 +500 +19\.0 +8,000 +8\.0\n/)
   t.match(json, { loads: [{ times: { bazaar: 9.5, bazaarOnTwo: 19, onPostgres: 8 } }], passed: true })
-  t.notMatch(JSON.stringify(json), /cpuMs/i, 'the processor time of the database is not known')
+  t.notMatch(JSON.stringify(json), /cpuMs/i, "the database's CPU time is unknown")
 
   const doubled = { ...result, orders: { acknowledged: 700, counted: 701 } }
-  t.match(buildComparisonReport(doubled), { text: /FAILED$/, failures: [/not taken each order once/] })
+  t.match(buildComparisonReport(doubled), { text: /FAILED$/, failures: [/didn't store each order exactly once/] })
 })
 
 t.test(
-  'the usual service sells what there is, and each order once',
+  'the reference service never oversells, and places each order once',
   { skip: findPostgresBinDirectory() === null && 'no PostgreSQL' },
   async t => {
     const database = await PostgresServer.create()
@@ -52,13 +52,13 @@ t.test(
 
     const order = async (key: string, quantity: number, name = 'Tux') => {
       const headers = { 'content-type': 'application/json', 'idempotency-key': key }
-      const answer = await fetch(`${service?.url}/orders`, {
+      const response = await fetch(`${service?.url}/orders`, {
         method: 'POST',
         headers,
         body: JSON.stringify({ name, quantity }),
       })
 
-      return { status: answer.status, body: await answer.json() }
+      return { status: response.status, body: await response.json() }
     }
 
     const orders = [await order('a', 2), await order('a', 2), await order('b', 2), await order('c', 1)]
@@ -71,10 +71,10 @@ t.test(
 
     database.sql("UPDATE products SET stock = 20 WHERE name = 'Whale'", 'usual')
     // 30 customers want 20 units at once, and each sends the same order twice.
-    const keys = Array.from({ length: 60 }, (_, at) => `whale-${at % 30}`)
+    const keys = Array.from({ length: 60 }, (_, index) => `whale-${index % 30}`)
     const rush = await Promise.all(keys.map(key => order(key, 1, 'Whale')))
     t.equal(rush.filter(({ status }) => status === 200).length, 40)
-    t.strictSame(rush.slice(0, 30), rush.slice(30), 'both answers to a customer are the same')
+    t.strictSame(rush.slice(0, 30), rush.slice(30), 'each customer gets the same response twice')
 
     const sold = "SELECT (SELECT stock FROM products WHERE name = 'Whale'), count(*) FROM orders WHERE name = 'Whale'"
     t.equal(database.sql(sold, 'usual'), '0|20')

@@ -5,33 +5,82 @@
  * Make sure to inspect the output below.  Do not ignore changes!
  */
 'use strict'
-exports[`packages/lab/test/bench.test.ts > TAP > a cache that is off holds nothing, and what was seen is told > must match snapshot 1`] = `
-What the cache holds over time: at most 0 of 3 products
-● hit   ○ miss, now held   × ordered, still held   ─ held   (blank) not held
+exports[`packages/lab/test/bench.test.ts > TAP > a disabled cache holds nothing, and the report shows the observed hits > must match snapshot 1`] = `
+Cache contents over time: at most 0 of 3 products
+● hit   ○ miss (now cached)   × order   ─ cached   (blank) not cached
 
 Tux           ○○   ○○   ○  ○    ○  ○     ○○ ○×
 Whale     ○○○    ○×       ○  ○×○ ○×  ○×○   ○
 Elephant     ○  ○    ○○× ○  ○       ○   ○
 
-0 of 30 look-ups were hits; 30 of 30 are as in an LRU cache of this size
+0 of 30 lookups were hits; 30 of 30 match an LRU cache of this size
 
-all well
+all checks passed
 `
 
-exports[`packages/lab/test/bench.test.ts > TAP > an LRU of the right size agrees every time, and the picture shows what it holds > must match snapshot 1`] = `
-What the cache holds over time: at most 2 of 3 products
-● hit   ○ miss, now held   × ordered, still held   ─ held   (blank) not held
+exports[`packages/lab/test/bench.test.ts > TAP > an LRU cache of the right size always matches the model, and the diagram shows its contents > must match snapshot 1`] = `
+Cache contents over time: at most 2 of 3 products
+● hit   ○ miss (now cached)   × order   ─ cached   (blank) not cached
 
 Tux           ○●─  ○●───●─ ○─   ○──●─    ○●─●×
 Whale     ●●●─   ○×──     ○─ ○×●─●×─ ○×●─  ○──
 Elephant  ───●──●──  ○●×─●─ ○───    ○───●──
 
-17 of 30 look-ups were hits; 30 of 30 are as in an LRU cache of this size
+17 of 30 lookups were hits; 30 of 30 match an LRU cache of this size
 
-all well
+all checks passed
 `
 
-exports[`packages/lab/test/bench.test.ts > TAP > the evaluation tells what a reader wants to know first, in few words > must match snapshot 1`] = `
+exports[`packages/lab/test/bench.test.ts > TAP > the benchmark report matches its snapshot > must match snapshot 1`] = `
+Bazaar bench · 5 clients · 12 products · seed 1
+2 × Test CPU, 4 GiB, Linux, Node 24
+network round trip 0.090 ms (p50 of 3 connections); 40,000 warm-up iterations not counted
+
+Average time of a lookup and, with probability p, an order (ms)
+
+  p  cache      n  average  ± 95 %    p50   p99   max  original (overseas)
+──────────────────────────────────────────────────────────────────────────
+  0  on     1,000    0.310   0.010  0.310  1.24  6.20                45.98
+  0  off    1,000    0.620   0.010  0.620  2.48  12.4                45.98
+0.8  on     1,000     1.62   0.010   1.62  6.48  32.4               111.17
+0.8  off    1,000     1.97   0.010   1.97  7.86  39.3               111.17
+original: the 2023 report, measured over the internet from a laptop to a shop in us-east-1
+± 95 %: applies to this run only; another run may differ by more
+
+Lookups only (ms)
+
+  p  cache      n  average  ± 95 %    p50   p99   max
+─────────────────────────────────────────────────────
+  0  on     1,000    0.310   0.010  0.310  1.24  6.20
+  0  off    1,000    0.620   0.010  0.620  2.48  12.4
+0.8  on     1,000    0.420   0.010  0.420  1.68  8.40
+0.8  off    1,000    0.750   0.010  0.750  3.00  15.0
+
+Orders only (ms)
+
+  p  cache      n  average  ± 95 %   p50   p99   max
+────────────────────────────────────────────────────
+  0  on         0        –       –     –     –     –
+  0  off        0        –       –     –     –     –
+0.8  on     1,000     1.50   0.010  1.50  6.00  30.0
+0.8  off    1,000     1.52   0.010  1.52  6.08  30.4
+
+Throughput, cache hits, and failures
+
+  p  cache  requests/s  hits  rejected  sold out  errors
+────────────────────────────────────────────────────────
+  0  on          3,600  83 %         0         0       0
+  0  off         3,600   0 %         0         0       0
+0.8  on          3,600  83 %         0         0       0
+0.8  off         3,600   0 %         0         0       0
+
+verified: 21,656 orders read back (20,056 from the warm-up), 0 differ
+stock: 23,998,400 units, as expected
+
+all checks passed
+`
+
+exports[`packages/lab/test/bench.test.ts > TAP > the evaluation matches its snapshot and stays short > must match snapshot 1`] = `
 # Evaluation
 
 Is Bazaar fast enough for your shop? Read its figures here, or measure them on your machine:
@@ -113,88 +162,40 @@ The leader was killed 3 times while 5 clients shopped. The next order was answer
 
 `
 
-exports[`packages/lab/test/bench.test.ts > TAP > the limits are told beside each other, and to programs as ratios to the bare server > must match snapshot 1`] = `
-Bazaar bench --limits · 5 s of each kind, in turns · 2 × Test CPU, 4 GiB, Linux, Node 24
+exports[`packages/lab/test/bench.test.ts > TAP > the limits report compares the servers, and its JSON has ratios to the bare server > must match snapshot 1`] = `
+Bazaar bench --limits · 5 s per workload, interleaved · 2 × Test CPU, 4 GiB, Linux, Node 24
 
-request                         server            n  per second  average  ± 95 %    p50    p99   max    CPU  client’s
-─────────────────────────────────────────────────────────────────────────────────────────────────────────────────────
-cached look-up, 50 connections  Bazaar        1,000       8,000     1.20   0.010   1.20   4.80  24.0  0.100     0.030
-                                bare Fastify  1,000      10,000    0.400   0.010  0.400   1.60  8.00  0.050     0.030
-order, 64 connections           Bazaar        1,000       8,000     1.20   0.010   1.20   4.80  24.0  0.100     0.030
-                                bare chain    1,000       9,000     1.00   0.010   1.00   4.00  20.0  0.080     0.030
-                                bare Fastify  1,000      10,000    0.400   0.010  0.400   1.60  8.00  0.050     0.030
-order, 5 connections            Bazaar        1,000       8,000     1.20   0.010   1.20   4.80  24.0  0.100     0.030
-                                bare chain    1,000       9,000     1.00   0.010   1.00   4.00  20.0  0.080     0.030
-                                bare Fastify  1,000      10,000    0.400   0.010  0.400   1.60  8.00  0.050     0.030
-order, 1 connection             Bazaar        1,000       8,000     1.20   0.010   1.20   4.80  24.0  0.100     0.030
-                                bare chain    1,000       9,000     1.00   0.010   1.00   4.00  20.0  0.080     0.030
-                                bare Fastify  1,000      10,000    0.400   0.010  0.400   1.60  8.00  0.050     0.030
-append + fdatasync, 200 bytes   the disk      1,000           –    0.200   0.010  0.200  0.800  4.00      –         –
-The bare Fastify has Bazaar’s requests and answers, but stores nothing.
-The bare chain passes each order to two more processes, which both sync it: Bazaar’s steps without log, stock, key or election.
+request                        server            n  per second  average  ± 95 %    p50    p99   max    CPU  client CPU
+──────────────────────────────────────────────────────────────────────────────────────────────────────────────────────
+cached lookup, 50 connections  Bazaar        1,000       8,000     1.20   0.010   1.20   4.80  24.0  0.100       0.030
+                               bare Fastify  1,000      10,000    0.400   0.010  0.400   1.60  8.00  0.050       0.030
+order, 64 connections          Bazaar        1,000       8,000     1.20   0.010   1.20   4.80  24.0  0.100       0.030
+                               bare chain    1,000       9,000     1.00   0.010   1.00   4.00  20.0  0.080       0.030
+                               bare Fastify  1,000      10,000    0.400   0.010  0.400   1.60  8.00  0.050       0.030
+order, 5 connections           Bazaar        1,000       8,000     1.20   0.010   1.20   4.80  24.0  0.100       0.030
+                               bare chain    1,000       9,000     1.00   0.010   1.00   4.00  20.0  0.080       0.030
+                               bare Fastify  1,000      10,000    0.400   0.010  0.400   1.60  8.00  0.050       0.030
+order, 1 connection            Bazaar        1,000       8,000     1.20   0.010   1.20   4.80  24.0  0.100       0.030
+                               bare chain    1,000       9,000     1.00   0.010   1.00   4.00  20.0  0.080       0.030
+                               bare Fastify  1,000      10,000    0.400   0.010  0.400   1.60  8.00  0.050       0.030
+append + fdatasync, 200 bytes  disk          1,000           –    0.200   0.010  0.200  0.800  4.00      –           –
+Bare Fastify has the same requests and responses as Bazaar, but stores nothing.
+The bare chain passes each order to two more processes, which both sync it to disk.
+It takes Bazaar's steps, but has no order log, stock, idempotency keys, or elections.
 
-Average of look-up plus order at p = 0.8 with five clients (ms): Bazaar 1.50 ± 0.020, bare chain 1.20 ± 0.020
+Average of lookup plus order at p = 0.8 with five clients (ms): Bazaar 1.50 ± 0.020, bare chain 1.20 ± 0.020
 
-Where the time of one client’s order goes (medians)
+Latency breakdown of an order with one client (medians)
 
-part              measured as                                                           ms  share
-─────────────────────────────────────────────────────────────────────────────────────────────────
-public HTTP       a bare Fastify POST                                                0.400   33 %
-front-end         the order − public HTTP − an order given to the leader itself      0.300   25 %
-hop               a call to the leader and its answer, when nothing is to be stored  0.100    8 %
-judge, answer     one of a hundred orders with known keys in such a call             0.050    4 %
-disk              one line written and synced in a file that has its length          0.200   17 %
-replicate, apply  an order given to the leader itself − hop, judge and disk          0.150   13 %
-order             through the front-end                                               1.20  100 %
+phase              measured as                                                           ms  share
+──────────────────────────────────────────────────────────────────────────────────────────────────
+public HTTP        a bare Fastify POST                                                0.400   33 %
+frontend           total − public HTTP − an order sent directly to the leader         0.300   25 %
+leader call        a round trip to the leader that stores nothing                     0.100    8 %
+validate, respond  one of 100 retried orders in such a call                           0.050    4 %
+disk               writing and syncing one line in a preallocated file                0.200   17 %
+replicate, apply   an order sent directly to the leader − call, validation, and disk  0.150   13 %
+total              an order sent through the frontend                                  1.20  100 %
 
-all well
-`
-
-exports[`packages/lab/test/bench.test.ts > TAP > the text reads well > must match snapshot 1`] = `
-Bazaar bench · 5 clients · 12 products · seed 1
-2 × Test CPU, 4 GiB, Linux, Node 24
-network round trip 0.090 ms (p50 of 3 connections); 40,000 iterations to warm up are not counted
-
-Average time of a look-up and, with probability p, an order (ms)
-
-  p  cache      n  average  ± 95 %    p50   p99   max  original, over an ocean
-──────────────────────────────────────────────────────────────────────────────
-  0  on     1,000    0.310   0.010  0.310  1.24  6.20                    45.98
-  0  off    1,000    0.620   0.010  0.620  2.48  12.4                    45.98
-0.8  on     1,000     1.62   0.010   1.62  6.48  32.4                   111.17
-0.8  off    1,000     1.97   0.010   1.97  7.86  39.3                   111.17
-original: the report of 2023, measured from a laptop over the internet, with the shop in us-east-1
-± 95 %: for this run alone; another run may differ by more
-
-Look-ups alone (ms)
-
-  p  cache      n  average  ± 95 %    p50   p99   max
-─────────────────────────────────────────────────────
-  0  on     1,000    0.310   0.010  0.310  1.24  6.20
-  0  off    1,000    0.620   0.010  0.620  2.48  12.4
-0.8  on     1,000    0.420   0.010  0.420  1.68  8.40
-0.8  off    1,000    0.750   0.010  0.750  3.00  15.0
-
-Orders alone (ms)
-
-  p  cache      n  average  ± 95 %   p50   p99   max
-────────────────────────────────────────────────────
-  0  on         0        –       –     –     –     –
-  0  off        0        –       –     –     –     –
-0.8  on     1,000     1.50   0.010  1.50  6.00  30.0
-0.8  off    1,000     1.52   0.010  1.52  6.08  30.4
-
-Throughput, cache and failures
-
-  p  cache  requests/s  hits  refused  sold out  errors
-───────────────────────────────────────────────────────
-  0  on          3,600  83 %        0         0       0
-  0  off         3,600   0 %        0         0       0
-0.8  on          3,600  83 %        0         0       0
-0.8  off         3,600   0 %        0         0       0
-
-verified: 21,656 orders read back, 20,056 of them placed to warm up, 0 differ
-stock: 23,998,400 units, as the orders leave it
-
-all well
+all checks passed
 `

@@ -3,33 +3,33 @@ import type { OrderRequest } from '@bazaar/contract'
 import { createBaselineOrder, createRingWriter, onSocketLine, sendAddressToParent } from './helpers.ts'
 
 /**
- * A minimal replica, to measure the bare cost of writing each order to disk in two processes, a leader and a follower.
- * The leader is started with NEXT, the path of the follower's socket. It responds once both have synced the order.
+ * A minimal replica that measures the bare cost of writing each order to disk in two processes, a leader and a
+ * follower. The leader is started with the path of the follower's socket, and responds once both have synced the order.
  *
- * Usage: bare-replica.js SOCKET FILE [NEXT]
+ * Usage: bare-replica.js SOCKET FILE [FOLLOWER_SOCKET]
  */
-const [socketPath, file, nextPath] = process.argv.slice(2) as [string, string, string?]
+const [socketPath, file, followerPath] = process.argv.slice(2) as [string, string, string?]
 
-const write = createRingWriter(file)
-const follower = nextPath === undefined ? null : connect(nextPath)
-let number = 0
+const writeAndSync = createRingWriter(file)
+const follower = followerPath === undefined ? null : connect(followerPath)
+let lastOrderNumber = 0
 
-/** Gives each order in a batch (`line`, a JSON array) a number, stores the batch here and on the follower, then responds. */
-function lead(line: string, peer: Socket, follower: Socket): void {
+/** Numbers the orders in a batch (`line`, a JSON array), stores the batch here and on the follower, then responds. */
+function handleAsLeader(line: string, peer: Socket, follower: Socket): void {
   const requests: OrderRequest[] = JSON.parse(line)
-  const orders = `${JSON.stringify(requests.map(request => createBaselineOrder(request, ++number)))}\n`
+  const orders = `${JSON.stringify(requests.map(request => createBaselineOrder(request, ++lastOrderNumber)))}\n`
   follower.once('data', () => peer.write(orders))
   follower.write(orders)
-  write(Buffer.from(orders))
+  writeAndSync(Buffer.from(orders))
 }
 
-function follow(line: string, peer: Socket): void {
-  write(Buffer.from(`${line}\n`))
+function handleAsFollower(line: string, peer: Socket): void {
+  writeAndSync(Buffer.from(`${line}\n`))
   peer.write('\n')
 }
 
 const server = createServer(peer =>
-  onSocketLine(peer, line => (follower === null ? follow(line, peer) : lead(line, peer, follower))),
+  onSocketLine(peer, line => (follower === null ? handleAsFollower(line, peer) : handleAsLeader(line, peer, follower))),
 )
 
 server.listen(socketPath, () => sendAddressToParent(socketPath))

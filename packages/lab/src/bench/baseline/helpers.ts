@@ -9,33 +9,33 @@ export function createBaselineOrder({ name, quantity, type = 'buy' }: OrderReque
   return { number, name, type, quantity, price: 25.99, order_number: number, transaction_number: number }
 }
 
-/** Sends the server's address to the parent process (the benchmark), and makes this process exit when the parent does. */
+/** Sends the server's address to the parent process (the benchmark), and makes this process exit with the parent. */
 export function sendAddressToParent(address: string): void {
   process.on('disconnect', () => process.exit()).send?.(address)
 }
 
-export function onSocketLine(socket: Socket, take: (line: string) => void): void {
+export function onSocketLine(socket: Socket, onLine: (line: string) => void): void {
   const splitter = new LineSplitter(maxRpcMessageBytes)
   socket.on('data', chunk => {
-    for (const line of splitter.push(chunk)) take(line)
+    for (const line of splitter.push(chunk)) onLine(line)
   })
 }
 
 const ringBytes = 1024 * 1024
 
 /**
- * Returns a function that writes bytes to a file and syncs them. The file is a ring buffer of fixed size, like that of Bazaar's
- * replicas, because syncing a file that does not grow is faster.
+ * Returns a function that writes bytes to a file and syncs them. The file is a fixed-size ring buffer, as in Bazaar's
+ * replicas, because syncing is faster when the file doesn't grow.
  */
 export function createRingWriter(path: string): (bytes: Uint8Array) => void {
-  const file = openSync(path, 'w', 0o600)
-  writeSync(file, Buffer.alloc(ringBytes, '\n'))
-  fsyncSync(file)
-  let at = 0
+  const fd = openSync(path, 'w', 0o600)
+  writeSync(fd, Buffer.alloc(ringBytes, '\n'))
+  fsyncSync(fd)
+  let offset = 0
 
   return bytes => {
-    if (at + bytes.length > ringBytes) at = 0
-    at += writeSync(file, bytes, 0, bytes.length, at)
-    fdatasyncSync(file)
+    if (offset + bytes.length > ringBytes) offset = 0
+    offset += writeSync(fd, bytes, 0, bytes.length, offset)
+    fdatasyncSync(fd)
   }
 }

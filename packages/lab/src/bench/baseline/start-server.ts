@@ -4,17 +4,18 @@ import { resolveLabModule } from '@bazaar/cli/terminal'
 import type { CleanupStack } from '../../workload/cleanup.ts'
 import { createServerUnderTest, type ServerUnderTest } from '../load-generator.ts'
 
-/** Starts a baseline server as a child process, and waits until it reports its address: a URL or a unix socket path. */
+/** Starts a baseline server as a child process and waits until it reports its address: a URL or a Unix socket path. */
 export async function startBaselineServer(
   module: string,
   args: readonly string[],
-  cleanUp: CleanupStack,
+  cleanup: CleanupStack,
 ): Promise<ServerUnderTest> {
   const child = fork(resolveLabModule(`bench/${module}`), args, { execArgv: [] })
   const exited = once(child, 'exit')
-  cleanUp.add(() => child.kill() && exited)
+  cleanup.add(() => child.kill() && exited)
+
   const [url] = await Promise.race([once(child, 'message'), exited.then(() => [])])
-  if (url === undefined) throw new Error('a server to compare with ended before it listened')
+  if (url === undefined) throw new Error('a baseline server exited before it started listening')
 
   return createServerUnderTest(url, [child.pid as number])
 }

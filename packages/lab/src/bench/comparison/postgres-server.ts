@@ -4,37 +4,39 @@ import { createServer } from 'node:net'
 import { tmpdir } from 'node:os'
 import { delimiter, join } from 'node:path'
 
-/** Where Debian installs the programs of PostgreSQL, in a folder for each version. They are not on the PATH. */
-const debianFolder = '/usr/lib/postgresql'
+/** Debian installs the PostgreSQL binaries here, in one directory per version. They aren't on the PATH. */
+const debianInstallRoot = '/usr/lib/postgresql'
 
 export function findPostgresBinDirectory(): string | null {
-  const versions = existsSync(debianFolder) ? readdirSync(debianFolder).map(Number) : []
-  const folders = versions.sort((one, other) => other - one).map(version => join(debianFolder, `${version}`, 'bin'))
-  return [...folders, ...(process.env.PATH ?? '').split(delimiter)].find(has => existsSync(join(has, 'initdb'))) ?? null
+  const versions = existsSync(debianInstallRoot) ? readdirSync(debianInstallRoot).map(Number) : []
+  const debianDirectories = versions.sort((a, b) => b - a).map(version => join(debianInstallRoot, `${version}`, 'bin'))
+  const pathDirectories = (process.env.PATH ?? '').split(delimiter)
+
+  return [...debianDirectories, ...pathDirectories].find(directory => existsSync(join(directory, 'initdb'))) ?? null
 }
 
-/** PostgreSQL refuses to run as root. If we are root, it is started as the user `postgres`, with its data in /tmp. */
+/** PostgreSQL refuses to run as root, so root starts it as the user `postgres`, with its data in /tmp. */
 const isRoot = process.getuid?.() === 0
-const asUser = isRoot ? ['runuser', '-u', 'postgres', '--'] : []
-const temporaryFolder = isRoot ? '/tmp' : tmpdir()
+const runAsPrefix = isRoot ? ['runuser', '-u', 'postgres', '--'] : []
+const tempRoot = isRoot ? '/tmp' : tmpdir()
 
-/** A PostgreSQL server on this machine, in a temporary folder of its own. */
+/** A local PostgreSQL server in its own temporary directory. */
 export class PostgresServer {
   readonly port: number
   protected readonly dataDirectory: string
-  readonly #home: string
-  readonly #programs: string
+  readonly #tempDirectory: string
+  readonly #binDirectory: string
 
   protected constructor(port: number) {
-    const programs = findPostgresBinDirectory()
-    if (programs === null) throw new Error('PostgreSQL is not installed: its program initdb is not found')
+    const binDirectory = findPostgresBinDirectory()
+    if (binDirectory === null) throw new Error("PostgreSQL is not installed: can't find initdb")
 
-    this.#programs = programs
+    this.#binDirectory = binDirectory
     this.port = port
-    this.#home = mkdtempSync(join(temporaryFolder, 'bazaar-postgres-'))
-    this.dataDirectory = join(this.#home, 'server')
-    if (isRoot) execFileSync('chown', ['postgres', this.#home])
-    chmodSync(this.#home, 0o700)
+    this.#tempDirectory = mkdtempSync(join(tempRoot, 'bazaar-postgres-'))
+    this.dataDirectory = join(this.#tempDirectory, 'server')
+    if (isRoot) execFileSync('chown', ['postgres', this.#tempDirectory])
+    chmodSync(this.#tempDirectory, 0o700)
   }
 
   static async create(settings: Readonly<Record<string, string>> = {}): Promise<PostgresServer> {
@@ -48,26 +50,14 @@ export class PostgresServer {
   }
 
   protected initialize(settings: Readonly<Record<string, string>> = {}): void {
-    this.run(
-      'initdb',
-      '-D',
-      this.dataDirectory,
-      '-U',
-      'bazaar',
-      '-A',
-      'trust',
-      '-E',
-      'UTF8',
-      '--locale',
-      'C',
-      '--no-sync',
-    )
+    const options = ['--username=bazaar', '--auth=trust', '--encoding=UTF8', '--locale=C', '--no-sync']
+    this.run('initdb', '-D', this.dataDirectory, ...options)
     this.configure({ max_wal_size: '4GB', ...settings })
     this.start()
     this.sql('CREATE DATABASE shop', 'postgres')
   }
 
-  /** Starts a standby, a second server with the same data. From now on, each commit of this server waits for the standby. */
+  /** Starts a standby, a second server with the same data. From then on, every commit waits for the standby. */
   async standby(): Promise<this> {
     const standby = new (this.constructor as new (port: number) => this)(await findAvailablePort())
     standby.follow(this)
@@ -77,10 +67,11 @@ export class PostgresServer {
   /** Deletes this server's data and makes it the standby of `primary`, whose commits then wait for it. */
   follow(primary: PostgresServer): void {
     rmSync(this.dataDirectory, { recursive: true, force: true })
-    const from = `host=127.0.0.1 port=${primary.port} user=bazaar application_name=standby`
-    this.run('pg_basebackup', '-D', this.dataDirectory, '-d', from, '-R', '-c', 'fast', '--no-sync')
+    const connectionString = `host=127.0.0.1 port=${primary.port} user=bazaar application_name=standby`
+    this.run('pg_basebackup', '-D', this.dataDirectory, '-d', connectionString, '-R', '-c', 'fast', '--no-sync')
     this.configure({ synchronous_standby_names: '' })
     this.start()
+
     primary.configure({ synchronous_standby_names: 'standby' })
     primary.run('pg_ctl', '-D', primary.dataDirectory, 'reload')
   }
@@ -92,20 +83,31 @@ export class PostgresServer {
   }
 
   start(): void {
-    const place = `-c unix_socket_directories='' -c listen_addresses=127.0.0.1 -c port=${this.port}`
-    this.run('pg_ctl', '-D', this.dataDirectory, '-l', join(this.#home, 'log'), '-o', place, '-w', 'start')
+    const listenOptions = `-c unix_socket_directories='' -c listen_addresses=127.0.0.1 -c port=${this.port}`
+    this.run(
+      'pg_ctl',
+      '-D',
+      this.dataDirectory,
+      '-l',
+      join(this.#tempDirectory, 'log'),
+      '-o',
+      listenOptions,
+      '-w',
+      'start',
+    )
   }
 
-  /** The process id of the postmaster, the parent of all the server's other processes. */
+  /** The process ID of the postmaster, the parent of all the server's other processes. */
   get pid(): number {
     return Number.parseInt(readFileSync(join(this.dataDirectory, 'postmaster.pid'), 'latin1'), 10)
   }
 
-  /** Kills all processes of the server at once, as a power cut would. */
+  /** Kills all of the server's processes at once, as a power failure would. */
   kill(): void {
-    const { pid: first } = this
-    const others = spawnSync('ps', ['-o', 'pid=', '--ppid', `${first}`], { encoding: 'latin1' }).stdout.split('\n')
-    for (const pid of [first, ...others.map(Number)]) {
+    const postmasterPid = this.pid
+    const { stdout } = spawnSync('ps', ['-o', 'pid=', '--ppid', `${postmasterPid}`], { encoding: 'latin1' })
+    const childPids = stdout.split('\n').map(Number)
+    for (const pid of [postmasterPid, ...childPids]) {
       if (pid > 0) killQuietly(pid)
     }
 
@@ -114,20 +116,20 @@ export class PostgresServer {
 
   /** Runs SQL. Returns each row as a line, with `|` between the columns. */
   sql(text: string, database = 'shop'): string {
-    const place = ['-h', '127.0.0.1', '-p', `${this.port}`, '-U', 'bazaar', '-At', '-v', 'ON_ERROR_STOP=1', '-c', text]
+    const args = ['-h', '127.0.0.1', '-p', `${this.port}`, '-U', 'bazaar', '-At', '-v', 'ON_ERROR_STOP=1', '-c', text]
     const options = { encoding: 'utf8', maxBuffer: 2 ** 30 } as const
-    return execFileSync(join(this.#programs, 'psql'), [...place, database], options).trim()
+    return execFileSync(join(this.#binDirectory, 'psql'), [...args, database], options).trim()
   }
 
   destroy(): void {
     if (existsSync(join(this.dataDirectory, 'postmaster.pid'))) this.kill()
-    rmSync(this.#home, { recursive: true, maxRetries: 5 })
+    rmSync(this.#tempDirectory, { recursive: true, maxRetries: 5 })
   }
 
-  protected run(program: string, ...words: string[]): void {
-    const [first = '', ...rest] = [...asUser, join(this.#programs, program), ...words]
-    // The output is not piped: the database server would inherit the pipe, and this call would block until the server exits.
-    execFileSync(first, rest, { cwd: '/', stdio: ['ignore', 'ignore', 'inherit'] })
+  protected run(program: string, ...args: string[]): void {
+    const [command = '', ...commandArgs] = [...runAsPrefix, join(this.#binDirectory, program), ...args]
+    // The output isn't piped, because the server would inherit the pipe and this call would block until it exits.
+    execFileSync(command, commandArgs, { cwd: '/', stdio: ['ignore', 'ignore', 'inherit'] })
   }
 }
 
@@ -144,6 +146,6 @@ function killQuietly(pid: number): void {
   try {
     process.kill(pid, 'SIGKILL')
   } catch {
-    // The process has already ended.
+    // The process has already exited.
   }
 }

@@ -5,17 +5,19 @@ import pg from 'pg'
 import { createBaselineOrder, sendAddressToParent } from '../baseline/helpers.ts'
 
 /**
- * A conventional order service on Fastify and PostgreSQL, which `bazaar bench --against postgres` compares Bazaar with. It takes
- * the same order requests as Bazaar, and needs one SQL statement for each.
+ * A conventional order service on Fastify and PostgreSQL, the baseline for `bazaar bench --against postgres`. It
+ * accepts the same order requests as Bazaar and runs one SQL statement for each.
  *
  * Usage: reference-service.js DATABASE CONNECTIONS
  */
-const [connectionString, max] = process.argv.slice(2)
+const [connectionString, poolSize] = process.argv.slice(2)
 
-const pool = new pg.Pool({ connectionString, max: Number(max) })
+const pool = new pg.Pool({ connectionString, max: Number(poolSize) })
 
-/** Reduces the stock and inserts the order, unless its idempotency key is known. Returns no row if the stock is too low. */
-const order = {
+const uniqueViolation = '23505'
+
+/** Reduces the stock and inserts the order, unless its idempotency key exists. Returns no row if stock is too low. */
+const placeOrderQuery = {
   name: 'order',
   text: `WITH known AS (SELECT number FROM orders WHERE key = $1),
     taken AS (
@@ -27,13 +29,13 @@ const order = {
     TABLE known UNION ALL TABLE placed`,
 }
 
-async function place({ name, quantity }: OrderRequest, key: string): Promise<number | null> {
+async function placeOrder({ name, quantity }: OrderRequest, key: string): Promise<number | null> {
   try {
-    const { rows } = await pool.query({ ...order, values: [key, name, quantity] })
+    const { rows } = await pool.query({ ...placeOrderQuery, values: [key, name, quantity] })
     return rows.length === 0 ? null : Number(rows[0].number)
   } catch (error) {
-    // A unique violation: a concurrent request with the same idempotency key was faster. The retry returns its order.
-    if ((error as { code?: string }).code === '23505') return place({ name, quantity }, key)
+    // A concurrent request with the same idempotency key won the race. The retry returns its order.
+    if ((error as { code?: string }).code === uniqueViolation) return placeOrder({ name, quantity }, key)
     throw error
   }
 }
@@ -42,10 +44,10 @@ const app = fastify({ ajv: { customOptions: { coerceTypes: false, removeAddition
 
 app.post<{ Body: OrderRequest }>('/orders', { schema: { body: OrderRequest } }, async ({ body, headers }, reply) => {
   const key = headers['idempotency-key']
-  const number = await place(body, typeof key === 'string' ? key : randomUUID())
-  return number === null
+  const orderNumber = await placeOrder(body, typeof key === 'string' ? key : randomUUID())
+  return orderNumber === null
     ? reply.code(409).send({ error: { reason: 'OUT_OF_STOCK' } })
-    : { data: createBaselineOrder(body, number) }
+    : { data: createBaselineOrder(body, orderNumber) }
 })
 
 sendAddressToParent(await app.listen({ host: '127.0.0.1', port: 0 }))

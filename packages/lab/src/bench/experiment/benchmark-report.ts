@@ -4,7 +4,7 @@ import { createLabReport, formatLatencyTable, type LabReport } from '../report.t
 import { formatSystemInfo } from '../system-info.ts'
 import type { BenchmarkResult, BenchmarkRun } from './benchmark.ts'
 
-/** Results of Bazaar's 2023 predecessor, for comparison. Maps the probability of ordering to the mean latency in ms. */
+/** The results of Bazaar's 2023 predecessor, for comparison. Maps the order probability to the mean latency in ms. */
 export const originalReportMs: Readonly<Record<number, number>> = {
   0: 45.98,
   0.2: 57.47,
@@ -13,141 +13,173 @@ export const originalReportMs: Readonly<Record<number, number>> = {
   0.8: 111.17,
 }
 
-/** A benchmark run is left out of comparisons if more than this share of its iterations fail or find the product sold out. */
-const lackMax = 0.01
+/** A run is left out of comparisons if more than this share of its iterations fail or find the product sold out. */
+const maxFailureShare = 0.01
 
 export function buildBenchmarkReport(result: BenchmarkResult): LabReport {
   const { disturbance, ratePerSecond } = result
-  // Sorts by p, the probability of an order, so that the runs with and without cache are in adjacent rows.
-  const runs = result.runs.toSorted((one, other) => one.p - other.p)
-  const rowsOf = (part: 'lookup' | 'order') => runs.map(run => [String(run.p), run.cache, run[part]])
-  const sums = runs.map(run => [
-    String(run.p),
-    run.cache,
-    run.lookupAndOrder,
-    originalReportMs[run.p]?.toFixed(2) ?? '–',
-  ])
+  // Sorting by order probability puts the runs with and without the cache in adjacent rows.
+  const runs = result.runs.toSorted((a, b) => a.p - b.p)
 
-  const openLoop = `each time is measured from when the iteration should have started, except for delays of a timer up to ${maxTimerDelayMs} ms`
-  const notes = [...formatUnreliableRunNotes(result), ...(ratePerSecond === null ? [] : [openLoop])]
+  const notes = formatUnreliableRunNotes(result)
+  if (ratePerSecond !== null) {
+    notes.push(
+      `latency is measured from each iteration's scheduled start, ignoring timer delays of up to ${maxTimerDelayMs} ms`,
+    )
+  }
+
   return createLabReport({
     sections: [
-      headLines(result),
-      `Average time of a look-up and, with probability p, an order (ms)\n\n` +
-        `${formatLatencyTable(['p', '<cache'], sums, ['original, over an ocean'])}\n` +
-        'original: the report of 2023, measured from a laptop over the internet, with the shop in us-east-1\n' +
-        '± 95 %: for this run alone; another run may differ by more',
+      formatHeader(result),
+      formatLookupAndOrderSection(runs),
       ...(notes.length === 0 ? [] : [notes.join('\n')]),
-      `Look-ups alone (ms)\n\n${formatLatencyTable(['p', '<cache'], rowsOf('lookup'))}`,
-      `Orders alone (ms)\n\n${formatLatencyTable(['p', '<cache'], rowsOf('order'))}`,
-      `Throughput, cache and failures\n\n${countsTable(runs, ratePerSecond !== null)}`,
-      checkLines(result),
+      `Lookups only (ms)\n\n${formatRequestTable(runs, 'lookup')}`,
+      `Orders only (ms)\n\n${formatRequestTable(runs, 'order')}`,
+      `Throughput, cache hits, and failures\n\n${formatCountsTable(runs, ratePerSecond !== null)}`,
+      formatVerification(result),
     ],
     disturbance,
-    failures: failuresOf(result),
-    json: jsonOf(result),
+    failures: collectFailures(result),
+    json: buildJson(result),
   })
 }
 
-function failuresOf({ runs, warmUp, verified, stock }: BenchmarkResult): string[] {
-  const errors = [warmUp, ...runs].reduce((sum, run) => sum + run.errors, 0)
-  const messages = new Set([warmUp, ...runs].flatMap(({ errorMessages }) => errorMessages))
-  return [
-    ...(errors === 0 ? [] : [`${pluralize(errors, 'request')} failed`]),
-    ...Array.from(messages, message => `error: ${message}`),
-    ...(verified.mismatches + verified.unread === 0 ? [] : ['an order is not as it was acknowledged']),
-    ...(stock === null || stock.wrong === 0 ? [] : ['the stock is not as the orders leave it']),
-  ]
+function formatLookupAndOrderSection(runs: readonly BenchmarkRun[]): string {
+  const rows = runs.map(({ p, cache, lookupAndOrder }) => [
+    String(p),
+    cache,
+    lookupAndOrder,
+    originalReportMs[p]?.toFixed(2) ?? '–',
+  ])
+
+  return (
+    `Average time of a lookup and, with probability p, an order (ms)\n\n` +
+    `${formatLatencyTable(['p', '<cache'], rows, ['original (overseas)'])}\n` +
+    'original: the 2023 report, measured over the internet from a laptop to a shop in us-east-1\n' +
+    '± 95 %: applies to this run only; another run may differ by more'
+  )
 }
 
-function countsTable(runs: readonly BenchmarkRun[], isOpen: boolean): string {
-  const rows = runs.map(
-    ({ p, cache, perSecond, cacheHitRatio, refused, soldOut, errors, lateStarts, missedStarts }) => {
-      const rate = perSecond < 10 ? formatRate(perSecond) : formatCount(perSecond)
-      const counts = [refused, soldOut, errors, ...(isOpen ? [lateStarts, missedStarts] : [])].map(formatCount)
-      return [String(p), cache, rate, formatPercent(cacheHitRatio), ...counts]
-    },
-  )
+function formatRequestTable(runs: readonly BenchmarkRun[], request: 'lookup' | 'order'): string {
+  const rows = runs.map(run => [String(run.p), run.cache, run[request]])
+  return formatLatencyTable(['p', '<cache'], rows)
+}
 
-  return formatTextTable(
-    ['p', '<cache', 'requests/s', 'hits', 'refused', 'sold out', 'errors', ...(isOpen ? ['late', 'never'] : [])],
-    rows,
-  )
+function collectFailures({ runs, warmUp, verified, stock }: BenchmarkResult): string[] {
+  const phases = [warmUp, ...runs]
+  const errorCount = phases.reduce((sum, phase) => sum + phase.errors, 0)
+  const errorMessages = new Set(phases.flatMap(phase => phase.errorMessages))
+
+  const failures: string[] = []
+  if (errorCount > 0) failures.push(`${pluralize(errorCount, 'request')} failed`)
+  for (const message of errorMessages) failures.push(`error: ${message}`)
+  if (verified.mismatches + verified.unread > 0) failures.push("an order doesn't match its acknowledgment")
+  if (stock !== null && stock.wrong !== 0) failures.push("the stock doesn't match the orders")
+
+  return failures
+}
+
+function formatCountsTable(runs: readonly BenchmarkRun[], isOpenLoop: boolean): string {
+  const headings = ['p', '<cache', 'requests/s', 'hits', 'rejected', 'sold out', 'errors']
+  if (isOpenLoop) headings.push('late', 'missed')
+
+  const rows = runs.map(run => {
+    const rate = run.perSecond < 10 ? formatRate(run.perSecond) : formatCount(run.perSecond)
+    const counts = [run.refused, run.soldOut, run.errors]
+    if (isOpenLoop) counts.push(run.lateStarts, run.missedStarts)
+
+    return [String(run.p), run.cache, rate, formatPercent(run.cacheHitRatio), ...counts.map(formatCount)]
+  })
+
+  return formatTextTable(headings, rows)
 }
 
 /** True if so many iterations failed or found no stock that the run's mean latency is misleading. */
 export const isUnreliableRun = ({ soldOut, refused, errors, iterations, givenUp }: BenchmarkRun): boolean =>
-  givenUp || soldOut + refused + errors > lackMax * iterations
+  givenUp || soldOut + refused + errors > maxFailureShare * iterations
 
 export function formatUnreliableRunNotes({ runs }: BenchmarkResult): string[] {
   return runs.filter(isUnreliableRun).map(run => {
-    const lacking = formatCount(run.soldOut + run.refused + run.errors)
-    const at = run.cache === 'deployed' ? `p ${run.p}` : `p ${run.p} cache ${run.cache}`
-    return `at ${at}, ${lacking} of ${pluralize(run.iterations, 'iteration')} were sold out or failed: the average is not compared`
+    const failedCount = formatCount(run.soldOut + run.refused + run.errors)
+    const label = run.cache === 'deployed' ? `p ${run.p}` : `p ${run.p} cache ${run.cache}`
+    return `at ${label}, ${failedCount} of ${pluralize(run.iterations, 'iteration')} were sold out or failed: the average is not compared`
   })
 }
 
 const formatRate = (perSecond: number): string => Number(perSecond.toPrecision(4)).toLocaleString('en-US')
 
-function headLines(result: BenchmarkResult): string {
+function formatHeader(result: BenchmarkResult): string {
   const { url, runs, ratePerSecond, preload, products, seed, machine, network, warmUp } = result
-  const rate = ratePerSecond === null ? '' : ` at ${formatRate(ratePerSecond)} a second (open loop)`
-  const stored = preload === 0 ? '' : `, ${pluralize(preload, 'order')} stored before`
+  const clients = pluralize(runs[0]?.clients ?? 0, 'client')
+  const rate = ratePerSecond === null ? '' : ` at ${formatRate(ratePerSecond)} per second (open loop)`
+  const preloaded = preload === 0 ? '' : `, ${pluralize(preload, 'order')} preloaded`
+  const target = url === null ? '' : `${url}, from clients on `
+
   return (
-    `Bazaar bench · ${pluralize(runs[0]?.clients ?? 0, 'client')}${rate} · ${pluralize(products, 'product')} · seed ${seed}${stored}\n` +
-    `${url === null ? '' : `${url}, from clients on `}${formatSystemInfo(machine)}\n` +
+    `Bazaar bench · ${clients}${rate} · ${pluralize(products, 'product')} · seed ${seed}${preloaded}\n` +
+    `${target}${formatSystemInfo(machine)}\n` +
     `network round trip ${formatMs(network.p50)} ms (p50 of ${network.count} connections); ` +
-    `${pluralize(warmUp.iterations, 'iteration')} to warm up ${warmUp.iterations === 1 ? 'is' : 'are'} not counted`
+    `${pluralize(warmUp.iterations, 'warm-up iteration')} not counted`
   )
 }
 
-function checkLines({ verified: { orders, mismatches, unread, examples }, warmUp, stock }: BenchmarkResult): string {
-  const before = warmUp.orders === 0 ? '' : `, ${formatCount(warmUp.orders)} of them placed to warm up`
-  const untold = unread === 0 ? '' : `, ${formatCount(unread)} could not be read`
+function formatVerification({ verified, warmUp, stock }: BenchmarkResult): string {
+  const { orders, mismatches, unread, examples } = verified
+  const warmUpNote = warmUp.orders === 0 ? '' : ` (${formatCount(warmUp.orders)} from the warm-up)`
+  const unreadNote = unread === 0 ? '' : `, ${formatCount(unread)} could not be read`
   const lines = [
-    `verified: ${pluralize(orders, 'order')} read back${before}, ${formatCount(mismatches)} differ${untold}`,
+    `verified: ${pluralize(orders, 'order')} read back${warmUpNote}, ${formatCount(mismatches)} differ${unreadNote}`,
     ...examples.map(example => `  ${example}`),
   ]
-  if (stock === null) return lines.join('\n')
+  if (stock !== null) lines.push(`stock: ${formatStockCheck(stock)}`)
 
-  const { actual, expected, wrong } = stock
-  const verdict =
-    wrong === 0
-      ? 'as the orders leave it'
-      : `but ${formatCount(expected)} expected, wrong for ${pluralize(wrong ?? 0, 'product')}`
-  const units = actual === null ? 'could not be read' : `${formatCount(actual)} units, ${verdict}`
-
-  return [...lines, `stock: ${units}`].join('\n')
+  return lines.join('\n')
 }
 
-/** The benchmark's result as JSON. Measurements are rounded, but inputs such as the order probability `p` stay exact. */
-function jsonOf(result: BenchmarkResult): object {
+function formatStockCheck({ actual, expected, wrong }: NonNullable<BenchmarkResult['stock']>): string {
+  if (actual === null) return 'could not be read'
+  if (wrong === 0) return `${formatCount(actual)} units, as expected`
+
+  return `${formatCount(actual)} units, but ${formatCount(expected)} expected, wrong for ${pluralize(wrong ?? 0, 'product')}`
+}
+
+/** Measurements are rounded in the JSON report, but inputs such as the order probability `p` stay exact. */
+function buildJson(result: BenchmarkResult): object {
   const { runs, network, machine, disturbance, ...rest } = result
+  return { ...rest, runs: runs.map(buildRunJson), ...roundDeep({ networkMs: network, machine, disturbance }) }
+}
+
+function buildRunJson(run: BenchmarkRun): object {
+  const { p, cache, clients, iterations: _, ...measurements } = run
   return {
-    ...rest,
-    runs: runs.map(run => {
-      const { p, cache, clients, iterations: _, ...measured } = run
-      const original = isUnreliableRun(run) ? null : (originalReportMs[p] ?? null)
-      return { p, cache, clients, iterations: iterationsEach(run), ...roundDeep(measured), originalReportMs: original }
-    }),
-    ...roundDeep({ networkMs: network, machine, disturbance }),
+    p,
+    cache,
+    clients,
+    iterations: getIterationsPerClient(run),
+    ...roundDeep(measurements),
+    originalReportMs: isUnreliableRun(run) ? null : (originalReportMs[p] ?? null),
   }
 }
 
-/** The average number of iterations per client, rounded. It is at least 1 if there was any iteration. */
-const iterationsEach = ({ iterations, clients }: BenchmarkRun): number =>
-  Math.max(Math.min(1, iterations), Math.round(iterations / clients))
+/** Returns the rounded average, which is at least 1 if any iteration ran. */
+function getIterationsPerClient({ iterations, clients }: BenchmarkRun): number {
+  return iterations === 0 ? 0 : Math.max(1, Math.round(iterations / clients))
+}
 
 export function formatBenchmarkCsv({ runs }: BenchmarkResult): string {
-  const measures = ['lookup', 'order', 'lookupAndOrder'] as const
-  const figures = ['count', 'mean', 'ci95', 'p50', 'p99', 'max'] as const
-  const names = measures.flatMap(measure => figures.map(figure => `${measure}_${figure}`))
-  const ends = ['perSecond', 'cacheHitRatio', 'refused', 'soldOut', 'errors', 'lateStarts', 'missedStarts'] as const
+  const requests = ['lookup', 'order', 'lookupAndOrder'] as const
+  const statistics = ['count', 'mean', 'ci95', 'p50', 'p99', 'max'] as const
+  const totals = ['perSecond', 'cacheHitRatio', 'refused', 'soldOut', 'errors', 'lateStarts', 'missedStarts'] as const
+
+  const latencyColumns = requests.flatMap(request => statistics.map(statistic => `${request}_${statistic}`))
+  const header = ['p', 'cache', 'clients', 'iterations', ...latencyColumns, ...totals]
+
   const rows = runs.map(run => {
-    const times = measures.flatMap(measure => figures.map(figure => run[measure][figure]))
-    const measured = [...times, ...ends.map(end => run[end])].map(value => (value === null ? '' : roundDeep(value)))
-    return [run.p, run.cache, run.clients, iterationsEach(run), ...measured]
+    const latencies = requests.flatMap(request => statistics.map(statistic => run[request][statistic]))
+    const values = [...latencies, ...totals.map(column => run[column])]
+    const cells = values.map(value => (value === null ? '' : roundDeep(value)))
+    return [run.p, run.cache, run.clients, getIterationsPerClient(run), ...cells]
   })
 
-  return [['p', 'cache', 'clients', 'iterations', ...names, ...ends], ...rows].map(row => `${row.join(',')}\n`).join('')
+  return [header, ...rows].map(row => `${row.join(',')}\n`).join('')
 }

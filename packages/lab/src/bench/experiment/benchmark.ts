@@ -11,115 +11,123 @@ import { addTemporaryStock, type BenchmarkTarget, openBenchmarkTarget } from './
 export type BenchmarkResult = Awaited<ReturnType<typeof runBenchmark>>
 export type BenchmarkRun = Awaited<ReturnType<typeof runExperiment>> & { p: number; cache: CacheMode; clients: number }
 
-/** Warm-up iterations for a new test shop, in total. Until V8 has compiled the code, requests take twice as long. */
-const warmUpIterationsOwn = 20_000
+/** Total warm-up iterations for a new test shop. Until V8 has compiled the code, requests take twice as long. */
+const testShopWarmUpIterations = 20_000
 
-/** Warm-up iterations per client for a shop given with `--url`. That shop is already running, so it needs little warm-up. */
-const warmUpIterationsDeployed = 200
-const warmUpSecondsMax = 10
+/** Warm-up iterations per client for an existing shop (--url), which is already running and needs only a few. */
+const deployedWarmUpIterations = 200
+const maxWarmUpSeconds = 10
 
-/** The benchmark aborts after this many ms without a successful response. 30 s is long enough to survive a shop restart. */
-const silenceMaxMs = { warmUp: 1_000, run: 30_000 }
+/** A run is aborted after this long without a successful response. 30 s is enough to survive a shop restart. */
+const stallTimeoutsMs = { warmUp: 1_000, run: 30_000 }
 
 /**
- * Runs the benchmark for each order probability, then verifies the orders and the stock. With `--cache both`, it alternates
- * between two shops, so that a slow moment of the machine affects both.
+ * Runs the benchmark for each order probability, then verifies the orders and the stock. With `--cache both`, it
+ * alternates between two shops, so that a temporary slowdown of the machine affects both.
  */
-export function runBenchmark(options: BenchOptions, open = openBenchmarkTarget) {
+export function runBenchmark(options: BenchOptions, openTarget = openBenchmarkTarget) {
   const { url, seed, ratePerSecond, preload, probabilities, cacheModes } = options
-  return withCleanup(async cleanUp => {
-    const visits = []
-    for (const cache of cacheModes) visits.push(await visit(await open(cache, options, cleanUp), options, cleanUp))
-
-    // Watches for CPU load from other programs. Skipped for a local --url, whose shop would itself count as another program.
-    const watch = url !== null && isLocalMachineAddress(new URL(url).hostname) ? null : monitorCpuContention()
-    const runs: BenchmarkRun[] = []
-    for (const p of probabilities) {
-      for (const { measure } of visits) runs.push(await measure(p))
+  return withCleanup(async cleanup => {
+    const sessions = []
+    for (const cache of cacheModes) {
+      const target = await openTarget(cache, options, cleanup)
+      sessions.push(await startSession(target, options, cleanup))
     }
 
-    const disturbance = watch?.() ?? null
+    // CPU contention can't be measured with a local --url, because that shop would count as another program.
+    const isLocalUrl = url !== null && isLocalMachineAddress(new URL(url).hostname)
+    const getContention = isLocalUrl ? null : monitorCpuContention()
+    const runs: BenchmarkRun[] = []
+    for (const p of probabilities) {
+      for (const { measure } of sessions) runs.push(await measure(p))
+    }
+
+    const disturbance = getContention?.() ?? null
     const checks = []
-    for (const { check } of visits) checks.push(await check())
-    const { network, initialProducts: before } = visits[0] as BenchmarkTarget
+    for (const { check } of sessions) checks.push(await check())
+    const { network, initialProducts } = sessions[0] as BenchmarkTarget
 
     return {
       url,
       runs: cacheModes.flatMap(mode => runs.filter(({ cache }) => cache === mode)),
       /** The counters of the warm-up phase, whose latencies are not reported. */
-      warmUp: addUp(visits.map(({ warmUp }) => warmUp)),
-      verified: addUp(checks.map(({ verified }) => verified)),
-      /** The actual and the expected stock. Null with --url, because other customers may have ordered, too. */
-      stock: url === null ? addUp(checks.map(({ stock }) => stock)) : null,
+      warmUp: sumFields(sessions.map(({ warmUp }) => warmUp)),
+      verified: sumFields(checks.map(({ verified }) => verified)),
+      /** The actual and expected stock. Null with --url, because other customers may have ordered too. */
+      stock: url === null ? sumFields(checks.map(({ stock }) => stock)) : null,
       network,
       machine: getSystemInfo(),
       disturbance,
       seed,
       ratePerSecond,
       preload,
-      products: before.length,
+      products: initialProducts.length,
     }
   })
 }
 
-/** Warms a shop up. Returns two functions: `measure` benchmarks the shop, and `check` verifies its orders and stock. */
-async function visit(venue: BenchmarkTarget, options: BenchOptions, cleanUp: CleanupStack) {
-  const { cache, shopper, shoppers, initialProducts: before, orders } = venue
+/** Warms a shop up. The session's `measure` then benchmarks the shop, and `check` verifies its orders and stock. */
+async function startSession(target: BenchmarkTarget, options: BenchOptions, cleanup: CleanupStack) {
+  const { cache, shopper, shoppers, initialProducts, orders } = target
   const { url, probabilities, clients, runLength, seed } = options
-  const isBuying = probabilities.some(p => p > 0)
-  const giveBack = url !== null && isBuying ? await addTemporaryStock(venue, cleanUp) : async () => {}
-  if (giveBack === null) {
-    const why = 'it takes nothing back, so the benchmark would really buy its products'
-    throw new ConnectionError(`${url} is not measured: ${why}. With --p 0, only look-ups are measured`)
+  const placesOrders = probabilities.some(p => p > 0)
+  const restoreStock = url !== null && placesOrders ? await addTemporaryStock(target, cleanup) : async () => {}
+  if (restoreStock === null) {
+    throw new ConnectionError(
+      `can't benchmark ${url}: it doesn't accept returns, so the benchmark would buy its products for real. ` +
+        'Use --p 0 to measure only lookups',
+    )
   }
 
-  const run = (label: string, how: Omit<ExperimentOptions, 'seed' | 'products' | 'orders'>) => {
-    if (how.runLength === runLength && Number.isFinite(runLength.seconds))
-      progress.startTimedStage(label, runLength.seconds)
-    else progress.startStage(label, how.runLength.iterations * clients)
-    return runExperiment(shoppers, { ...how, seed, products: before.map(({ name }) => name), orders })
+  const runStage = (label: string, settings: Omit<ExperimentOptions, 'seed' | 'products' | 'orders'>) => {
+    const isTimed = settings.runLength === runLength && Number.isFinite(runLength.seconds)
+    if (isTimed) progress.startTimedStage(label, runLength.seconds)
+    else progress.startStage(label, settings.runLength.iterations * clients)
+
+    return runExperiment(shoppers, { ...settings, seed, products: initialProducts.map(({ name }) => name), orders })
   }
 
-  const warmUpIterations = url === null ? Math.ceil(warmUpIterationsOwn / clients) : warmUpIterationsDeployed
-  const { order, givenUp, errors, errorMessages, iterations } = await run('warming up', {
-    p: isBuying ? 0.5 : 0,
-    runLength: { iterations: warmUpIterations, seconds: warmUpSecondsMax },
+  const warmUpIterations = url === null ? Math.ceil(testShopWarmUpIterations / clients) : deployedWarmUpIterations
+  const { order, givenUp, errors, errorMessages, iterations } = await runStage('warming up', {
+    p: placesOrders ? 0.5 : 0,
+    runLength: { iterations: warmUpIterations, seconds: maxWarmUpSeconds },
     ratePerSecond: null,
-    stallTimeoutMs: silenceMaxMs.warmUp,
+    stallTimeoutMs: stallTimeoutsMs.warmUp,
   })
   if (givenUp) throw new ConnectionError(`the shop failed while warming up: ${errorMessages[0]}`)
 
   const measure = async (p: number) => {
     const label = url === null ? `p = ${p}, cache ${cache}` : `p = ${p}`
-    return { p, cache, clients, ...(await run(label, { ...options, p, stallTimeoutMs: silenceMaxMs.run })) }
+    return { p, cache, clients, ...(await runStage(label, { ...options, p, stallTimeoutMs: stallTimeoutsMs.run })) }
   }
 
   const check = async () => {
-    const trouble = await giveBack().then(() => null, formatErrorForTerminal)
+    const restoreError = await restoreStock().then(() => null, formatErrorForTerminal)
     const verified = await verifyOrders(shoppers, orders)
-    if (trouble !== null) {
+    if (restoreError !== null) {
       verified.mismatches += 1
-      verified.examples.push(`not everything could be given back: ${trouble}`)
+      verified.examples.push(`couldn't restore the stock: ${restoreError}`)
     }
 
     // A failed request for the final stock is ignored, so that the report still shows the measurements.
-    const after = await shopper.products().catch(() => null)
-    const { expected, actual, wrong } = compareStock(computeExpectedStock(before, orders), after ?? [])
-    return { verified, stock: { expected, actual: after && actual, wrong: after && wrong } }
+    const finalProducts = await shopper.products().catch(() => null)
+    const { expected, actual, wrong } = compareStock(computeExpectedStock(initialProducts, orders), finalProducts ?? [])
+    const stock = finalProducts === null ? { expected, actual: null, wrong: null } : { expected, actual, wrong }
+    return { verified, stock }
   }
 
-  return { ...venue, warmUp: { iterations, orders: order.count, errors, errorMessages }, measure, check }
+  return { ...target, warmUp: { iterations, orders: order.count, errors, errorMessages }, measure, check }
 }
 
-/** Merges objects field by field: numbers are added and lists are joined. A field that is null in any object stays null. */
-function addUp<Part extends object>(parts: readonly Part[]): Part {
-  const add = (one: unknown, other: unknown) => {
-    if (Array.isArray(one)) return one.concat(other)
-    return one === null || other === null ? null : Number(one) + Number(other)
+/** Merges objects field by field: numbers are added, lists are concatenated, and null in any object wins. */
+function sumFields<Totals extends object>(objects: readonly Totals[]): Totals {
+  const add = (a: unknown, b: unknown) => {
+    if (Array.isArray(a)) return a.concat(b)
+    return a === null || b === null ? null : Number(a) + Number(b)
   }
 
-  return parts.reduce((sum, part) => {
-    const fields = Object.entries(part).map(([name, value]) => [name, add(sum[name as keyof Part], value)])
+  return objects.reduce((sum, object) => {
+    const fields = Object.entries(object).map(([name, value]) => [name, add(sum[name as keyof Totals], value)])
     return Object.fromEntries(fields)
   })
 }

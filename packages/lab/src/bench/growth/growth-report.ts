@@ -1,0 +1,104 @@
+import { formatCount, formatTextTable, pluralize, type Table } from '@bazaar/cli/terminal'
+import { formatLatencyTable } from '../report.ts'
+import { formatCpuContentionWarning, hasCpuContention } from '../system-info.ts'
+import type { GrowthResult, LargeShopResult } from './growth.ts'
+
+type Rating = ReturnType<typeof rateAgainstGoal>
+
+/** Memory use grows with each order, so it's checked against its goal only up to this many stored orders. */
+const maxOrdersForMemoryGoal = 1_000_000
+
+/** Catch-up speed is checked only with at least this many orders. With fewer, the replica's startup time dominates. */
+const minOrdersForCatchUpGoal = 100_000
+
+/** Rates each measurement against its performance goal. The keys are members of the JSON report. */
+export function evaluateGrowthTargets(result: GrowthResult | LargeShopResult): Record<string, Rating> {
+  const { stored, restartMs, memory } = result
+  const restartGoalSeconds = stored > maxOrdersForMemoryGoal ? 15 : 2.5
+  const sizeRatings = {
+    growthRestart: rateAgainstGoal('a replica’s restart, s', restartMs / 1000, 'below', restartGoalSeconds),
+    ...(stored <= maxOrdersForMemoryGoal && {
+      growthReplica: rateAgainstGoal('a replica’s memory, MiB', memory.replica, 'below', 150),
+      growthStore: rateAgainstGoal('the shop’s memory, MiB', memory.store, 'below', 600),
+    }),
+  }
+  if (!('order' in result)) return sizeRatings
+
+  const { order, query, catchUp } = result
+  const catchUpThroughputRatio = catchUp.ordersPerSecond.meanwhile / catchUp.ordersPerSecond.without
+
+  return {
+    growthOrder: rateAgainstGoal('an order’s median, × a new shop’s', computeSlowdown(order, 'p50'), 'below', 1.1),
+    growthOrderCpu: rateAgainstGoal('its processor time, ×', computeSlowdown(order, 'cpuMs'), 'below', 1.1),
+    growthQuery: rateAgainstGoal('a query’s median, ×', computeSlowdown(query, 'p50'), 'below', 1.1),
+    ...sizeRatings,
+    ...(stored >= minOrdersForCatchUpGoal && {
+      growthCatchUp: rateAgainstGoal(
+        'orders a second that an empty replica copies',
+        catchUp.perSecond,
+        'above',
+        100_000,
+      ),
+      growthMeanwhile: rateAgainstGoal('clients’ orders meanwhile, ×', catchUpThroughputRatio, 'above', 0.8),
+    }),
+  }
+}
+
+/** Divides a metric of the preloaded shop (`many` orders) by that of the empty shop (`none`). */
+function computeSlowdown({ none, many }: GrowthResult['order'], metric: 'p50' | 'cpuMs'): number {
+  return (many[metric] ?? Number.NaN) / Number(none[metric])
+}
+
+function rateAgainstGoal(label: string, value: number, better: 'above' | 'below', goal: number) {
+  const timesWorse = better === 'above' ? goal / value : value / goal
+  return { what: label, value, goal, better, met: timesWorse <= 1, verdict: getVerdict(timesWorse) }
+}
+
+/** `MISSED` means that the value is more than twice as bad as its goal, or couldn't be measured (NaN). */
+function getVerdict(timesWorse: number): 'met' | 'missed' | 'MISSED' {
+  if (timesWorse <= 1) return 'met'
+  return timesWorse <= 2 ? 'missed' : 'MISSED'
+}
+
+export function buildGrowthTable(result: GrowthResult): Table {
+  const format = (value: number) => (value >= 1000 ? formatCount(value) : String(Number(value.toFixed(2))))
+  const rows = Object.values(evaluateGrowthTargets(result)).map(({ what, value, goal, better, verdict }) => {
+    const operator = better === 'above' ? '≥' : '≤'
+    return [what, format(value), `${operator}${format(goal)}, ${verdict}`]
+  })
+
+  return [[`<with ${pluralize(result.stored, 'order')} stored`, 'measured', '<goal'], rows]
+}
+
+/** Returns a message for each badly missed goal, unless other programs competed with the benchmark for the CPU. */
+export function getGrowthFailures(result: GrowthResult | LargeShopResult): string[] {
+  if (hasCpuContention(result.disturbance)) return []
+
+  return Object.values(evaluateGrowthTargets(result))
+    .filter(({ verdict }) => verdict === 'MISSED')
+    .map(({ what }) => `MISSED, over twice as bad as its goal with ${pluralize(result.stored, 'order')}: ${what}`)
+}
+
+export function formatShopSizeNote({ stored, restartMs, memory }: LargeShopResult): string {
+  return (
+    `With ${pluralize(stored, 'order')}, a replica restarts in ${(restartMs / 1000).toFixed(1)} s ` +
+    `and takes ${formatCount(memory.replica)} MiB, the whole shop ${formatCount(memory.store)} MiB.`
+  )
+}
+
+export function formatGrowthSections(result: GrowthResult): string[] {
+  const { stored, order, query, catchUp, disturbance } = result
+  const rows = Object.entries({ order, 'order query': query }).flatMap(([name, { none, many }]) => [
+    [name, '0', none],
+    ['', formatCount(stored), many],
+  ])
+  const catchUpSeconds = (catchUp.elapsedMs / 1000).toFixed(1)
+
+  return [
+    formatLatencyTable(['<Growth, 5 connections', 'orders stored'], rows),
+    `An empty replica fetched ${pluralize(catchUp.orders, 'order')} in ${catchUpSeconds} s, including startup.\n` +
+      formatShopSizeNote(result),
+    formatTextTable(...buildGrowthTable(result)),
+    ...formatCpuContentionWarning(disturbance).map(warning => `${warning}\nThe growth goals aren't enforced.`),
+  ]
+}

@@ -1,0 +1,51 @@
+import type { LogEntry } from '@bazaar/contract'
+import { checkMonotonicReads, type ShopCall } from '@bazaar/lab'
+import t from 'tap'
+
+t.test('lookups may lag, but never behind what their frontend has shown or acknowledged', async t => {
+  const log: LogEntry[] = [
+    { index: 1, term: 1, type: 'noop' },
+    { index: 2, term: 1, type: 'product', name: 'Tux', price: 1, quantity: 5, key: 'p' },
+    { index: 3, term: 1, type: 'buy', number: 1, name: 'Tux', quantity: 1, price: 1, key: 'a' },
+    { index: 4, term: 1, type: 'stock', name: 'Tux', quantity: 1, key: 's' },
+    { index: 5, term: 1, type: 'buy', number: 2, name: 'Tux', quantity: 2, price: 1, key: 'b' },
+  ]
+
+  const buildPurchase = (key: string, quantity: number, invoked: number): ShopCall => {
+    const request = { type: 'buy', key, name: 'Tux', quantity } as const
+    return { client: 'c', frontend: 'f', request: request, invoked, returned: invoked + 10, outcome: { done: true } }
+  }
+
+  const acknowledged = [buildPurchase('a', 1, 0), buildPurchase('b', 2, 20)]
+
+  const lookup = (invoked: number, quantity: number | null, frontend = 'f') => {
+    const product = quantity === null ? null : { name: 'Tux', price: 1, quantity }
+    return { frontend, name: 'Tux', invoked, returned: invoked + 5, product }
+  }
+
+  const validHistories = {
+    'the state before an in-flight order': [lookup(6, 5), lookup(12, 4)],
+    'a recurring state counts as the newer one': [lookup(6, 5), lookup(12, 5)],
+    'another frontend may lag': [lookup(40, 5, 'g')],
+    'concurrent lookups may differ': [lookup(11, 5), lookup(12, 4)],
+    'a lookup that starts as another returns is concurrent with it': [lookup(11, 5), lookup(16, 4)],
+    'not found before the product was created': [lookup(1, null, 'g'), lookup(11, 5, 'g')],
+  }
+
+  for (const [name, lookups] of Object.entries(validHistories)) {
+    t.same(checkMonotonicReads(log, lookups, acknowledged), { ok: true }, name)
+  }
+
+  const invalidHistories = {
+    'older than an acknowledged order': [lookup(31, 5)],
+    'back in time': [lookup(11, 5), lookup(17, 4)],
+    'back to a state that an overlapping lookup showed': [lookup(11, 5), lookup(13, 4), lookup(19, 4)],
+    'a state that never existed': [lookup(11, 7)],
+    'a state from the future': [lookup(1, 3)],
+    'not found after the product was seen': [lookup(11, 5, 'g'), lookup(17, null, 'g')],
+  }
+
+  for (const [name, lookups] of Object.entries(invalidHistories)) {
+    t.match(checkMonotonicReads(log, lookups, acknowledged), { ok: false }, name)
+  }
+})
