@@ -12,36 +12,39 @@ import type { Transport } from '../../apps/order/src/raft-log/transport.ts'
 import type { InjectedBug } from './injected-bug.ts'
 
 /**
- * The mistakes that the simulator must find. None of them is in the product: each is put around or in place of a part.
- * Where a change makes a seed find its bug no more, the test says which seed does.
+ * The bugs that the simulator must find. None is in the product: each one wraps or replaces a component. If a code
+ * change stops a seed from finding its bug, the test prints a seed that does.
  */
 export const injectedBugs: Readonly<Record<string, InjectedBug>> = {
-  'no fsync': { seed: 52, disk: disk => withFiles(disk, file => ({ sync: async () => void file.size })) },
-  'acknowledge before a majority': { seed: 6, transport: sentIsStored },
-  'leader is simply the highest id, without a vote': { seed: 136, transport: selfElecting },
+  'no fsync': { seed: 52, disk: disk => withFileOverrides(disk, file => ({ sync: async () => void file.size })) },
+  'acknowledge before a majority': { seed: 6, transport: acknowledgeOnSend },
+  'leader is simply the highest id, without a vote': { seed: 136, transport: grantAllVotes },
   'no key memory': {
     seed: 1,
     ledger: { findEntryByKey: () => null },
   },
-  'a deposed leader still answers': { seed: 58, log: selfAssured, readLog: selfAssured },
+  'a deposed leader still answers': { seed: 58, log: trustOwnLeadership, readLog: trustOwnLeadership },
   'a cache fill without lease': {
     seed: 75,
     cache: class extends ProductCache {
-      /** Forgets the changes that were heard of while the product was on its way. */
+      /** Ignores the changes that arrived while the product was being fetched. */
       protected override canCache(name: string, fetch: PendingFetch, index: number): boolean {
         fetch.minCacheableIndex = fetch.minIndex
         return super.canCache(name, fetch, index)
       }
     },
   },
-  'a miss answered without ReadIndex': { seed: 141, readLog: log => overriding(log, { readBarrier: async () => {} }) },
-  'a follower acknowledges before its fsync': { seed: 6, disk: eagerFollowerSync },
-  'truncation of a committed entry': { seed: 15, disk: cutOnOpen },
+  'a miss answered without ReadIndex': {
+    seed: 141,
+    readLog: log => withOverrides(log, { readBarrier: async () => {} }),
+  },
+  'a follower acknowledges before its fsync': { seed: 6, disk: skipFollowerSyncWait },
+  'truncation of a committed entry': { seed: 15, disk: truncateOnOpen },
   'a start does not look into the ring': {
     seed: 23,
-    disk: disk => withFiles(disk, (_, path) => (path.endsWith('.ring') ? { read: () => Buffer.alloc(0) } : {})),
+    disk: disk => withFileOverrides(disk, (_, path) => (path.endsWith('.ring') ? { read: () => Buffer.alloc(0) } : {})),
   },
-  'a request for a pre-vote counts as word of the leader': { seed: 8, transport: leaderEcho },
+  'a request for a pre-vote counts as word of the leader': { seed: 8, transport: replayHeartbeatOnPreVote },
   'a wiped replica votes': {
     seed: 22,
     afterRecovery: async ({ logFile, stateFile }) => {
@@ -51,7 +54,7 @@ export const injectedBugs: Readonly<Record<string, InjectedBug>> = {
   'the end of a hold overtakes its payment': {
     seed: 41,
     CommandProcessor: class extends CommandProcessor {
-      /** Takes a paid order for what it was when its end was asked for. */
+      /** Expires an order that has been paid since its expiry was requested. */
       protected override computeTransition(order: LoggedOrder, change: OrderChange | null) {
         const isOvertaken = change === null && order.state === 'placed'
         return super.computeTransition(isOvertaken ? { ...order, state: 'held' } : order, change)
@@ -62,37 +65,37 @@ export const injectedBugs: Readonly<Record<string, InjectedBug>> = {
     seed: 3,
     CommandProcessor: class extends CommandProcessor {
       protected override computeTransition(order: LoggedOrder, change: OrderChange | null) {
-        const step = super.computeTransition(order, change)
-        if (order.state !== 'expired' || step === null) return step
-        return { ...step, lines: step.lines.map(line => ({ ...line, stock: 2 * line.stock })) }
+        const transition = super.computeTransition(order, change)
+        if (order.state !== 'expired' || transition === null) return transition
+        return { ...transition, lines: transition.lines.map(line => ({ ...line, stock: 2 * line.stock })) }
       }
     },
   },
   'half a basket': {
     seed: 2,
     CommandProcessor: class extends CommandProcessor {
-      /** Leaves out what there is too little of. */
+      /** Drops the lines that are out of stock. */
       override process(command: Command | InternalCommand) {
-        const ruling = super.process(command)
-        if (command.type !== 'order' || ruling.type !== 'refuse') return ruling
-        const missing = ruling.error.details.short?.map(({ name }) => name) ?? []
+        const decision = super.process(command)
+        if (command.type !== 'order' || decision.type !== 'refuse') return decision
+        const missing = decision.error.details.short?.map(({ name }) => name) ?? []
         const lines = command.lines.filter(({ name }) => !missing.includes(name))
 
-        return missing.length === 0 || lines.length === 0 ? ruling : super.process({ ...command, lines })
+        return missing.length === 0 || lines.length === 0 ? decision : super.process({ ...command, lines })
       }
     },
   },
   'a return is counted twice': {
     seed: 21,
     CommandProcessor: class extends CommandProcessor {
-      /** Takes what has come back in all for what comes back now. */
+      /** Mistakes the total number of returned units for the number returned now. */
       protected override computeTransition(order: LoggedOrder, change: OrderChange | null) {
         if (change?.lines?.[0]?.returned === undefined) return super.computeTransition(order, change)
 
-        const back = new Map(order.lines.map(({ name, returned }) => [name, returned]))
+        const alreadyReturned = new Map(order.lines.map(({ name, returned }) => [name, returned]))
         const lines = change.lines.map(({ name, returned = 0 }) => ({
           name,
-          returned: returned + (back.get(name) ?? 0),
+          returned: returned + (alreadyReturned.get(name) ?? 0),
         }))
 
         return super.computeTransition(order, { ...change, lines })
@@ -102,30 +105,30 @@ export const injectedBugs: Readonly<Record<string, InjectedBug>> = {
   'a conditional change is judged on old state': {
     seed: 72,
     CommandProcessor: class extends CommandProcessor {
-      readonly #applied: Ledger
+      readonly #ledger: Ledger
 
       constructor(ledger: Ledger, now: number, formats?: LogFormatPolicy) {
         super(ledger, now, formats)
-        this.#applied = ledger
+        this.#ledger = ledger
       }
 
-      /** Looks at the order as it was before this batch. */
+      /** Checks the condition against the order as it was before this batch. */
       protected override computeTransition(order: LoggedOrder, change: OrderChange | null) {
-        const { ifState, ...asked } = change ?? {}
-        const isMet = ifState !== undefined && this.#applied.record(order.number)?.state === ifState
-        return super.computeTransition(order, isMet ? asked : change)
+        const { ifState, ...unconditional } = change ?? {}
+        const isMet = ifState !== undefined && this.#ledger.record(order.number)?.state === ifState
+        return super.computeTransition(order, isMet ? unconditional : change)
       }
     },
   },
   'a third ticket through two tabs': {
     seed: 35,
-    /** Goes by what the customer had when somebody last looked. */
+    /** Uses the customer's count from the previous check. */
     replica({ ledger: { purchaseLimits } }) {
       const seen = new Map<string, number>()
-      const unitsOf = purchaseLimits.getCustomerUnits.bind(purchaseLimits)
+      const getCustomerUnits = purchaseLimits.getCustomerUnits.bind(purchaseLimits)
       purchaseLimits.getCustomerUnits = (name, customer) => {
         const before = seen.get(`${name} ${customer}`) ?? 0
-        seen.set(`${name} ${customer}`, unitsOf(name, customer))
+        seen.set(`${name} ${customer}`, getCustomerUnits(name, customer))
         return before
       }
     },
@@ -133,10 +136,12 @@ export const injectedBugs: Readonly<Record<string, InjectedBug>> = {
   'a basket loses units while it changes': {
     seed: 21,
     CommandProcessor: class extends CommandProcessor {
-      /** Forgets what is taken out of the basket whole. */
+      /** Forgets the lines that are removed from the cart entirely. */
       protected override computeTransition(order: LoggedOrder, change: OrderChange | null) {
-        const step = super.computeTransition(order, change)
-        return step === null ? null : { ...step, lines: step.lines.filter(({ quantity }) => quantity > 0) }
+        const transition = super.computeTransition(order, change)
+        return transition === null
+          ? null
+          : { ...transition, lines: transition.lines.filter(({ quantity }) => quantity > 0) }
       }
     },
   },
@@ -144,70 +149,64 @@ export const injectedBugs: Readonly<Record<string, InjectedBug>> = {
     seed: 1,
     HistoryReader: class extends StockHistoryReader {
       protected override toStockChange(entry: LogEntry, product: StoredProduct) {
-        const told = super.toStockChange(entry, product)
-        return told?.what === 'expired' ? null : told
+        const change = super.toStockChange(entry, product)
+        return change?.what === 'expired' ? null : change
       }
     },
   },
   'an answer shows what others did after it': {
     seed: 152,
     CommandProcessor: class extends CommandProcessor {
-      readonly #applied: Ledger
+      readonly #ledger: Ledger
 
       constructor(ledger: Ledger, now: number, formats?: LogFormatPolicy) {
         super(ledger, now, formats)
-        this.#applied = ledger
+        this.#ledger = ledger
       }
 
-      /** Reads an order that is as asked for already once the whole batch is applied. */
+      /** Reads an unchanged order only after the whole batch has been applied. */
       override process(command: Command | InternalCommand): Decision {
-        const ruling = super.process(command)
-        if (ruling.type !== 'confirm' || command.type !== 'change') return ruling
+        const decision = super.process(command)
+        if (decision.type !== 'confirm' || command.type !== 'change') return decision
 
         const read = () => ({
-          index: this.#applied.appliedIndex,
-          record: this.#applied.record(command.number) as LoggedOrder,
+          index: this.#ledger.appliedIndex,
+          record: this.#ledger.record(command.number) as LoggedOrder,
         })
 
-        return Object.defineProperty({ ...ruling }, 'result', { get: read })
+        return Object.defineProperty({ ...decision }, 'result', { get: read })
       }
     },
   },
   'a request that changes nothing is forgotten': {
     seed: 2,
     CommandProcessor: class extends CommandProcessor {
-      readonly #applied: Ledger
+      readonly #ledger: Ledger
 
       constructor(ledger: Ledger, now: number, formats?: LogFormatPolicy) {
         super(ledger, now, formats)
-        this.#applied = ledger
+        this.#ledger = ledger
       }
 
       override process(command: Command | InternalCommand): Decision {
-        const record = command.type === 'change' ? this.#applied.record(command.number) : null
-        const isNew = 'key' in command && this.#applied.findEntryByKey(command.key) === null
-        if (
-          command.type !== 'change' ||
-          record === null ||
-          !isNew ||
-          this.computeTransition(record, command.change) !== null
-        ) {
-          return super.process(command)
-        }
+        const record = command.type === 'change' ? this.#ledger.record(command.number) : null
+        const isNew = 'key' in command && this.#ledger.findEntryByKey(command.key) === null
+        if (command.type !== 'change' || record === null || !isNew) return super.process(command)
+        if (this.computeTransition(record, command.change) !== null) return super.process(command)
 
-        return { type: 'confirm', result: { index: this.#applied.appliedIndex, record } }
+        return { type: 'confirm', result: { index: this.#ledger.appliedIndex, record } }
       }
     },
   },
   'a repeated message with other data is a second sale': {
     seed: 174,
     CommandProcessor: class extends CommandProcessor {
-      /** Does not note that the order was paid before. */
+      /** Doesn't record that the order was already paid. */
       override process(command: Command | InternalCommand): Decision {
-        const ruling = super.process(command)
+        const decision = super.process(command)
         const isPayment = command.type === 'change' && command.change.state === 'placed'
-        if (ruling.type !== 'accept' || !isPayment) return ruling
-        return { ...ruling, payload: ruling.payload.replace(/,"paid":\d+/, '') }
+        if (decision.type !== 'accept' || !isPayment) return decision
+        return { ...decision, payload: decision.payload.replace(/,"paid":\d+/, '') }
       }
     },
   },
@@ -216,8 +215,8 @@ export const injectedBugs: Readonly<Record<string, InjectedBug>> = {
     CommandProcessor: class extends CommandProcessor {
       protected override computeTransition(order: LoggedOrder, change: OrderChange | null) {
         if (change?.refunded === undefined) return super.computeTransition(order, change)
-        const { refunded: _, ...unsaid } = order
-        return super.computeTransition(unsaid, change)
+        const { refunded: _, ...withoutRefund } = order
+        return super.computeTransition(withoutRefund, change)
       }
     },
   },
@@ -225,9 +224,9 @@ export const injectedBugs: Readonly<Record<string, InjectedBug>> = {
     seed: 5,
     CommandProcessor: class extends CommandProcessor {
       override process(command: Command | InternalCommand): Decision {
-        const ruling = super.process(command)
-        if (ruling.type !== 'accept' || command.type !== 'change' || command.change.packed !== true) return ruling
-        return { ...ruling, payload: ruling.payload.replace(/,"toPack":\[[^\]]*\]/, '') }
+        const decision = super.process(command)
+        if (decision.type !== 'accept' || command.type !== 'change' || command.change.packed !== true) return decision
+        return { ...decision, payload: decision.payload.replace(/,"toPack":\[[^\]]*\]/, '') }
       }
     },
   },
@@ -235,16 +234,16 @@ export const injectedBugs: Readonly<Record<string, InjectedBug>> = {
     seed: 322,
     CommandProcessor: class extends CommandProcessor {
       protected override computeTransition(order: LoggedOrder, change: OrderChange | null) {
-        const step = super.computeTransition(order, change)
-        if (step === null || change?.lines === undefined || order.extras === undefined) return step
-        return { ...step, extras: order.extras }
+        const transition = super.computeTransition(order, change)
+        if (transition === null || change?.lines === undefined || order.extras === undefined) return transition
+        return { ...transition, extras: order.extras }
       }
     },
   },
   'half a payment': {
     seed: 3,
     CommandProcessor: class extends CommandProcessor {
-      /** Forgets what was to change together with the payment. */
+      /** Drops the changes that were sent along with the payment. */
       protected override computeTransition(order: LoggedOrder, change: OrderChange | null) {
         if (change?.state !== 'placed') return super.computeTransition(order, change)
         const { lines: _, extras: __, ...rest } = change
@@ -257,38 +256,38 @@ export const injectedBugs: Readonly<Record<string, InjectedBug>> = {
     replica({ log, ledger }) {
       const { onLeadershipChange } = log
       log.onLeadershipChange = leadership => {
-        if (leadership.isLeader) ledger.reservations.clear()
+        if (leadership.isLeader) ledger.reservations.takeDue(Number.MAX_VALUE, Number.POSITIVE_INFINITY)
         onLeadershipChange(leadership)
       }
     },
   },
 }
 
-/** The object with some of its methods, or what it hears by them, replaced. */
-function overriding<T extends object>(original: T, replaced: Partial<T>): T {
+/** Returns a proxy of the object with some of its methods or callbacks replaced. */
+function withOverrides<T extends object>(original: T, overrides: Partial<T>): T {
   return new Proxy(original, {
     get(target, name) {
-      const own = Reflect.get(replaced, name)
-      if (own !== undefined) return own
+      const override = Reflect.get(overrides, name)
+      if (override !== undefined) return override
       const value = Reflect.get(target, name, target)
       return typeof value === 'function' ? value.bind(target) : value
     },
-    set: (target, name, value) => Reflect.set(name in replaced ? replaced : target, name, value),
+    set: (target, name, value) => Reflect.set(name in overrides ? overrides : target, name, value),
   })
 }
 
-function withFiles(disk: Disk, change: (file: DiskFile, path: string) => Partial<DiskFile>): Disk {
-  return overriding(disk, {
+function withFileOverrides(disk: Disk, change: (file: DiskFile, path: string) => Partial<DiskFile>): Disk {
+  return withOverrides(disk, {
     open: async path => {
       const file = await disk.open(path)
-      return overriding(file, change(file, path))
+      return withOverrides(file, change(file, path))
     },
   })
 }
 
-/** Takes what was sent to a follower for stored there. */
-function sentIsStored(transport: Transport): Transport {
-  return overriding(transport, {
+/** Treats entries as stored on a follower as soon as they are sent. */
+function acknowledgeOnSend(transport: Transport): Transport {
+  return withOverrides(transport, {
     send: (message, lines) => {
       transport.send(message, lines)
       if (message.type !== 'appendRequest' || message.count === 0) return
@@ -299,10 +298,10 @@ function sentIsStored(transport: Transport): Transport {
   })
 }
 
-/** Once it has begun to lead, takes its word for it that it still does. */
-function selfAssured(log: ReplicatedLog): ReplicatedLog {
+/** Confirms its leadership only once per term, and assumes from then on that it's still the leader. */
+function trustOwnLeadership(log: ReplicatedLog): ReplicatedLog {
   let confirmedTerm = 0
-  return overriding(log, {
+  return withOverrides(log, {
     readBarrier: async () => {
       const { isLeader, term } = log.leadership
       if (isLeader && term === confirmedTerm) return
@@ -312,10 +311,10 @@ function selfAssured(log: ReplicatedLog): ReplicatedLog {
   })
 }
 
-/** Counts everybody's vote as given when the highest member asks for it. */
-function selfElecting(transport: Transport, id: number, members: number): Transport {
-  if (id !== members) return transport
-  return overriding(transport, {
+/** Grants every vote that the member with the highest ID requests. */
+function grantAllVotes(transport: Transport, id: number, memberCount: number): Transport {
+  if (id !== memberCount) return transport
+  return withOverrides(transport, {
     send: (message, lines) => {
       transport.send(message, lines)
       if (message.type !== 'preVoteRequest' && message.type !== 'voteRequest') return
@@ -326,34 +325,34 @@ function selfElecting(transport: Transport, id: number, members: number): Transp
   })
 }
 
-/** Whoever is asked for a pre-vote has just heard its leader once more. */
-function leaderEcho(transport: Transport): Transport {
-  let heard: Message | null = null
-  return overriding(transport, {
-    set onMessage(hear: Transport['onMessage']) {
+/** Replays the leader's last heartbeat whenever a pre-vote request arrives. */
+function replayHeartbeatOnPreVote(transport: Transport): Transport {
+  let lastHeartbeat: Message | null = null
+  return withOverrides(transport, {
+    set onMessage(listener: Transport['onMessage']) {
       transport.onMessage = message => {
-        if (message.type === 'appendRequest') heard = { ...message, count: 0, entries: [] }
-        if (message.type === 'preVoteRequest' && heard !== null) hear(heard)
-        hear(message)
+        if (message.type === 'appendRequest') lastHeartbeat = { ...message, count: 0, entries: [] }
+        if (message.type === 'preVoteRequest' && lastHeartbeat !== null) listener(lastHeartbeat)
+        listener(message)
       }
     },
   })
 }
 
-function eagerFollowerSync(disk: Disk, leads: () => boolean): Disk {
-  return withFiles(disk, file => ({
+function skipFollowerSyncWait(disk: Disk, isLeader: () => boolean): Disk {
+  return withFileOverrides(disk, file => ({
     sync: () => {
       const done = file.sync()
-      if (leads()) return done
+      if (isLeader()) return done
       done?.catch(() => {})
       return Promise.resolve()
     },
   }))
 }
 
-/** Recovery that takes the last line of any log for torn. */
-function cutOnOpen(disk: Disk): Disk {
-  return withFiles(disk, file => {
+/** Makes recovery treat the last line of every log as torn. */
+function truncateOnOpen(disk: Disk): Disk {
+  return withFileOverrides(disk, file => {
     const bytes = file.read(0, file.size)
     file.truncate(bytes.lastIndexOf('\n', bytes.length - 2) + 1)
     return {}

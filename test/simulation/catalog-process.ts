@@ -19,19 +19,20 @@ export interface CatalogProcessOptions {
   readonly instance: ProcessInstance
   readonly diskHealth: DiskHealth
   readonly products: readonly Product[]
-  /** 0 is never. */
+  /** How often to restock, or 0 to never restock. */
   readonly restockIntervalMs: number
-  /** The process cannot go on. */
+  /** Called when the process can't continue. */
   readonly onFatalError: (error: Error) => void
 }
 
-/** Puts a catalog together as its `main` does, but over simulated ports, and starts it. */
+/** Assembles and starts a catalog as its `main` does, but with a simulated disk, network, and clock. */
 export async function startCatalogProcess(options: CatalogProcessOptions): Promise<void> {
-  const { world, instance, diskHealth, products: initial, restockIntervalMs, onFatalError } = options
+  const { world, instance, diskHealth, products, restockIntervalMs, onFatalError } = options
   const { clock, name } = instance
   const random = world.random.fork(`${name} at ${world.scheduler.now}`)
   const disk = new SimulatedDisk({ files: world.files, instance, health: diskHealth, random })
   const warn = (message: string): void => world.trace.log(`${name}: ${message}`)
+
   const replicas = new Map(world.replicas.map(replica => [replica, createReplicaClient(world, instance, replica)]))
   const catalog = new Catalog(new ProductStore(), new ChangeFeed(clock), clock)
   const follower = new LogFollower(replicas, catalog, clock, warn)
@@ -44,8 +45,8 @@ export async function startCatalogProcess(options: CatalogProcessOptions): Promi
   })
 
   const commands = new CatalogCommandSender(replicas, clock)
-  const seed = new ProductSeeder({ catalog, commands, clock, products: initial })
-  catalog.onReady = () => void seed.run().catch(onFatalError)
+  const seeder = new ProductSeeder({ catalog, commands, clock, products })
+  catalog.onReady = () => void seeder.run().catch(onFatalError)
 
   const service = {
     product: (product: string, index: number) => catalog.lookup({ name: product, index }),
@@ -65,8 +66,7 @@ export async function startCatalogProcess(options: CatalogProcessOptions): Promi
   void follower.run().catch(onFatalError)
   snapshotFile.start()
 
-  const levelOf = restockAllPolicy(initial, 0)
-  if (restockIntervalMs > 0)
-    startRestocking({ catalog, commands, clock, intervalMs: restockIntervalMs, policy: levelOf })
-  world.trace.log(`${name} runs from index ${catalog.products.appliedIndex}`)
+  const policy = restockAllPolicy(products, 0)
+  if (restockIntervalMs > 0) startRestocking({ catalog, commands, clock, intervalMs: restockIntervalMs, policy })
+  world.trace.log(`${name} started at index ${catalog.products.appliedIndex}`)
 }

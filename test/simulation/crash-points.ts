@@ -23,98 +23,101 @@ import { SimulatedSupervisor } from './supervisor.ts'
 import { Trace } from './trace.ts'
 import { createWorld, type World } from './world.ts'
 
-/** What was acknowledged, by key, in its order. */
-type Acknowledged = ReadonlyMap<string, { command: Command; order: Answer }>
+/** The acknowledged commands by idempotency key, in the order of their acknowledgment. */
+type Acknowledgments = ReadonlyMap<string, { command: Command; order: OrderResponse }>
 
-/** An order as the leader tells it. */
-type Answer = SimpleOrder | OrderRecord
+/** An order as the leader returns it. */
+type OrderResponse = SimpleOrder | OrderRecord
 
 /** The disks of all replicas just before a write, and what had been acknowledged by then. */
 interface CrashPoint {
   readonly files: SimulatedFileSystem
-  readonly acknowledged: Acknowledged
+  readonly acknowledged: Acknowledgments
 }
 
 export interface CrashPointsResult {
-  /** Moments at which something was about to be written. */
+  /** The number of moments at which something was about to be written. */
   readonly points: number
-  /** Different contents of the disks that a power cut may have left at one of them. */
+  /** The number of distinct disk images that a power failure could have left at those moments. */
   readonly images: number
 }
 
 const replicaNames = ['order-1', 'order-2', 'order-3']
-const folders = replicaNames.map(getProcessDirectory)
-const settleMsMax = 10_000
-const lookMs = 10
+const directories = replicaNames.map(getProcessDirectory)
+const settleTimeoutMs = 10_000
+const pollIntervalMs = 10
 
 /**
- * Runs a script against three replicas and cuts the power of all before every single write, keeping every subset of what
- * was not synced (see `survivals`); then starts the replicas on what is left. They must start, agree, and have every
- * order that was acknowledged before (I1), once (I2). Of the disks that are left, one in `every` is tried.
+ * Runs a script against three replicas and simulates a power failure before every write, with every combination of lost
+ * unsynced data (see `enumeratePowerLossOutcomes`). The replicas then restart on what is left. They must start, agree,
+ * and have every acknowledged order (I1) exactly once (I2). Only one disk image in `sampleInterval` is tested.
  *
  * @throws Violation
  */
-export async function testCrashPoints(bug: InjectedBug = {}, every = 1): Promise<CrashPointsResult> {
+export async function testCrashPoints(bug: InjectedBug = {}, sampleInterval = 1): Promise<CrashPointsResult> {
   const { points, answers } = await recordScript(bug)
-  const isPlanted = Object.keys(bug).length > 0
-  const tried = new Set<string>()
+  const hasBug = Object.keys(bug).length > 0
+  const seenDigests = new Set<string>()
 
   for (const { files, acknowledged } of points) {
-    // A mistake shows in what is lost, which takes something to lose.
-    if (isPlanted && acknowledged.size === 0) continue
-    for (const image of imagesAfterPowerCut(files)) {
-      // What was acknowledged belongs to it: less may be there on the same disks.
+    // An injected bug shows up as a lost order, so there has to be an order to lose.
+    if (hasBug && acknowledged.size === 0) continue
+    for (const image of generateDiskImages(files)) {
+      // The same disks must be tested again once more orders have been acknowledged, as those may be missing.
       const digest = `${image.digest} ${acknowledged.size}`
-      if (tried.has(digest)) continue
+      if (seenDigests.has(digest)) continue
 
-      tried.add(digest)
-      if (tried.size % every !== 0) continue
-      await recoverAndCheck(image.make(), acknowledged, answers, bug)
+      seenDigests.add(digest)
+      if (seenDigests.size % sampleInterval !== 0) continue
+      await recoverAndCheck(image.build(), acknowledged, answers, bug)
     }
   }
 
-  return { points: points.length, images: Math.floor(tried.size / every) }
+  return { points: points.length, images: Math.floor(seenDigests.size / sampleInterval) }
 }
 
 /**
- * The same loss on all disks, and each loss on one disk while the others lose all or nothing. Most images are alike, so each
- * comes as a fingerprint, and is made only if it is tried.
+ * Generates the disk images that a power failure can leave: the same loss on all disks, and each loss on one disk while
+ * the others lose everything or nothing. Most images are identical, so each comes as a digest and is built on demand.
  */
-function* imagesAfterPowerCut(files: SimulatedFileSystem): Generator<{ digest: string; make(): SimulatedFileSystem }> {
-  const stakes = folders.map(folder => files.countUnsynced(folder))
-  const pages = Math.max(...stakes.map(stake => stake.pages))
-  const names = Math.max(...stakes.map(stake => stake.names))
+function* generateDiskImages(files: SimulatedFileSystem): Generator<{ digest: string; build(): SimulatedFileSystem }> {
+  const unsynced = directories.map(directory => files.countUnsynced(directory))
+  const pages = Math.max(...unsynced.map(counts => counts.pages))
+  const names = Math.max(...unsynced.map(counts => counts.names))
 
-  const after = (survivalOf: (folder: string) => PowerLossOutcome): SimulatedFileSystem => {
+  const buildImage = (getOutcome: (directory: string) => PowerLossOutcome): SimulatedFileSystem => {
     const image = files.clone()
-    for (const folder of folders) image.applyPowerLoss(folder, survivalOf(folder))
+    for (const directory of directories) image.applyPowerLoss(directory, getOutcome(directory))
     return image
   }
 
-  const lossOf = (survival: PowerLossOutcome) => {
-    const image = after(() => survival)
-    return { survival, digests: new Map(folders.map(folder => [folder, image.hashDirectory(folder)])) }
+  const prepareLoss = (outcome: PowerLossOutcome) => {
+    const image = buildImage(() => outcome)
+    return { outcome, digests: new Map(directories.map(directory => [directory, image.hashDirectory(directory)])) }
   }
 
-  const extremes = [noDataLost, allUnsyncedDataLost].map(lossOf)
-  for (const survival of enumeratePowerLossOutcomes(pages, names)) {
-    const loss = lossOf(survival)
-    for (const elsewhere of [loss, ...extremes]) {
-      for (const here of elsewhere === loss ? [null] : folders) {
-        const lossIn = (folder: string) => (folder === here ? loss : elsewhere)
-        const digest = folders.map(folder => lossIn(folder).digests.get(folder)).join()
-        yield { digest, make: () => after(folder => lossIn(folder).survival) }
-      }
+  const combine = (getLoss: (directory: string) => ReturnType<typeof prepareLoss>) => ({
+    digest: directories.map(directory => getLoss(directory).digests.get(directory)).join(),
+    build: () => buildImage(directory => getLoss(directory).outcome),
+  })
+
+  const extremes = [noDataLost, allUnsyncedDataLost].map(prepareLoss)
+  for (const outcome of enumeratePowerLossOutcomes(pages, names)) {
+    const loss = prepareLoss(outcome)
+    yield combine(() => loss)
+
+    for (const extreme of extremes) {
+      for (const affected of directories) yield combine(directory => (directory === affected ? loss : extreme))
     }
   }
 }
 
-/** Three replicas and a client, without faults other than the script's. */
+/** Three replicas and a client. The only faults are the ones in the script. */
 class Cluster {
   readonly world: World
-  readonly hosts: SimulatedSupervisor
-  readonly acknowledged = new Map<string, { command: Command; order: Answer }>()
-  readonly #orders: CommandSender
+  readonly supervisor: SimulatedSupervisor
+  readonly acknowledged = new Map<string, { command: Command; order: OrderResponse }>()
+  readonly #commandSender: CommandSender
   readonly #queries: OrderQueries
 
   constructor(bug: InjectedBug, files?: SimulatedFileSystem) {
@@ -123,60 +126,61 @@ class Cluster {
     const trace = new Trace(() => scheduler.now, false)
     const random = new Random(1)
     this.world = createWorld({ scheduler, random, quality, trace, replicas: 3, catalogs: 0, ...(files && { files }) })
-    this.hosts = new SimulatedSupervisor(this.world)
+    this.supervisor = new SimulatedSupervisor(this.world)
 
     for (const name of this.world.replicas) {
-      this.hosts.add(name, (life, health, fatal) =>
-        startOrderProcess({ world: this.world, instance: life, diskHealth: health, bug, onFatalError: fatal }),
+      this.supervisor.add(name, (instance, diskHealth, onFatalError) =>
+        startOrderProcess({ world: this.world, instance, diskHealth, bug, onFatalError }),
       )
-      this.hosts.start(name)
+      this.supervisor.start(name)
     }
 
     const client = new ProcessInstance('client', scheduler)
     const replicas = new Map(this.world.replicas.map(name => [name, createReplicaClient(this.world, client, name)]))
     const leader = new LeaderTracker(replicas, client.clock)
     this.#queries = new OrderQueries({ replicas, leader, clock: client.clock })
-    this.#orders = new CommandSender({ replicas, leader, clock: client.clock, onResult: () => {} })
+    this.#commandSender = new CommandSender({ replicas, leader, clock: client.clock, onResult: () => {} })
   }
 
   async submit(command: Command): Promise<void> {
-    const result: CommandResult | BazaarError = await this.#orders.submit(command).catch(error => error)
+    const result: CommandResult | BazaarError = await this.#commandSender.submit(command).catch(error => error)
     if (result instanceof BazaarError || result.error !== undefined) return
     const order = result.record ?? result.order
     if (order !== undefined) this.acknowledged.set(command.key, { command, order })
   }
 
-  async read(number: number): Promise<Answer | null> {
+  async read(number: number): Promise<OrderResponse | null> {
     return this.#queries.execute({ number, withKey: false }).catch(() => null)
   }
 
-  /** Lets time pass until what was begun is done. */
-  async finish(what: string, work: Promise<unknown>): Promise<void> {
+  /** Advances time until `work` is done. */
+  async finish(description: string, work: Promise<unknown>): Promise<void> {
     let done = false
     void work.then(() => {
       done = true
     })
-    await this.until(what, () => done)
+    await this.waitUntil(description, () => done)
   }
 
-  async until(what: string, condition: () => boolean): Promise<void> {
+  async waitUntil(description: string, condition: () => boolean): Promise<void> {
     const { scheduler, safetyMonitor } = this.world
-    const deadline = scheduler.now + settleMsMax
+    const deadline = scheduler.now + settleTimeoutMs
     while (!condition()) {
-      if (scheduler.now >= deadline) throw new Violation(`liveness: ${settleMsMax} ms were not enough until ${what}`)
-      await scheduler.run(scheduler.now + lookMs, () => safetyMonitor.violation !== null)
+      if (scheduler.now >= deadline)
+        throw new Violation(`liveness: timed out after ${settleTimeoutMs} ms waiting until ${description}`)
+      await scheduler.run(scheduler.now + pollIntervalMs, () => safetyMonitor.violation !== null)
       if (safetyMonitor.violation !== null) throw safetyMonitor.violation
     }
   }
 }
 
 /**
- * Orders one by one and together, a held basket and its payment, a refusal, a repeated key, a leader killed, and one whose
- * tail is overwritten.
+ * Runs the script and records a crash point before each write. The script covers single and batched orders, a reserved
+ * cart and its payment, a rejection, a retry, a killed leader, and a leader whose last entries are overwritten.
  */
-async function recordScript(bug: InjectedBug): Promise<{ points: CrashPoint[]; answers: Acknowledged }> {
+async function recordScript(bug: InjectedBug): Promise<{ points: CrashPoint[]; answers: Acknowledgments }> {
   const cluster = new Cluster(bug)
-  const { world, hosts, acknowledged } = cluster
+  const { world, supervisor, acknowledged } = cluster
   const points: CrashPoint[] = []
   world.files.beforeWrite = () => points.push({ files: world.files.clone(), acknowledged: new Map(acknowledged) })
 
@@ -185,96 +189,96 @@ async function recordScript(bug: InjectedBug): Promise<{ points: CrashPoint[]; a
     'Tux is a product',
     cluster.submit({ type: 'product', key: 'p', name: 'Tux', price: 1, quantity: 9 }),
   )
-  await cluster.finish('order a', buy('a'))
-  await cluster.until('baskets are taken', () =>
+  await cluster.finish('order a is placed', buy('a'))
+  await cluster.waitUntil('carts are supported', () =>
     world.safetyMonitor.lines.some(line => line.includes('"type":"format"')),
   )
 
   const lines = [{ name: 'Tux', quantity: 2 }]
-  await cluster.finish('basket b is held', cluster.submit({ type: 'order', key: 'b', lines, hold: 900 }))
-  await cluster.finish('two at once', Promise.all([buy('c'), buy('d'), buy('f', 100), buy('a')]))
-  hosts.kill(leaderOf(world), 100)
+  await cluster.finish('cart b is reserved', cluster.submit({ type: 'order', key: 'b', lines, hold: 900 }))
+  await cluster.finish('a batch is placed', Promise.all([buy('c'), buy('d'), buy('f', 100), buy('a')]))
+  supervisor.kill(findLeader(world), 100)
 
   const payment: Command = { type: 'change', key: 'g', number: 2, change: { state: 'placed' } }
-  await cluster.finish('the next leader hears of the payment', cluster.submit(payment))
-  await cluster.until('all run', () => world.probes.size === 3)
-  const leader = leaderOf(world)
+  await cluster.finish('the next leader accepts the payment', cluster.submit(payment))
+  await cluster.waitUntil('all replicas are running', () => world.probes.size === 3)
 
-  for (const other of world.replicas) {
-    if (other === leader) continue
-    world.network.block(leader, other)
-    world.network.block(other, leader)
+  const leader = findLeader(world)
+  for (const replica of world.replicas) {
+    if (replica === leader) continue
+    world.network.block(leader, replica)
+    world.network.block(replica, leader)
   }
 
-  // The leader appends it and cannot commit it; the next leader's entries overwrite it.
-  await cluster.finish('an order of the majority', buy('h'))
+  // The isolated leader appends this order but can't commit it, so the next leader's entries overwrite it.
+  await cluster.finish('the majority accepts an order', buy('h'))
   world.network.heal()
-  const agree = () =>
+  const haveConverged = () =>
     [...world.probes.values()].every(probe => probe.appliedIndex() === world.safetyMonitor.lines.length)
-  await cluster.until('all agree', agree)
-  await cluster.finish('a last order', buy('i'))
+  await cluster.waitUntil('all replicas agree', haveConverged)
+  await cluster.finish('the last order is placed', buy('i'))
 
   return { points, answers: acknowledged }
 }
 
-/** What "acknowledged" means (I1), before any recovery has its chance to be lucky: on the disks of a majority. */
-function expectOnMajority(files: SimulatedFileSystem, acknowledged: Acknowledged): void {
-  const textOf = (path: string): string => {
+/** Checks that each acknowledged order is on a majority of disks (I1), before a lucky recovery can hide a loss. */
+function assertOnMajority(files: SimulatedFileSystem, acknowledged: Acknowledgments): void {
+  const readText = (path: string): string => {
     const file = files.find(path)
     return file === null ? '' : file.read(0, file.size).toString('latin1')
   }
 
-  const logs = replicaNames.map(name => textOf(getLogPath(name)) + textOf(getRingBufferPath(name)))
+  const logs = replicaNames.map(name => readText(getLogPath(name)) + readText(getRingBufferPath(name)))
   for (const key of acknowledged.keys()) {
     const copies = logs.filter(log => log.includes(`"key":"${key}"`)).length
     if (copies < 2) throw new Violation(`I1: the acknowledged order ${key} is on ${copies} of 3 disks`)
   }
 }
 
-/** `script` has all answers that the whole script got. */
+/** `scriptResponses` has the responses of the whole script, including those after the crash point. */
 async function recoverAndCheck(
   files: SimulatedFileSystem,
-  acknowledged: Acknowledged,
-  script: Acknowledged,
+  acknowledged: Acknowledgments,
+  scriptResponses: Acknowledgments,
   bug: InjectedBug,
 ): Promise<void> {
-  expectOnMajority(files, acknowledged)
+  assertOnMajority(files, acknowledged)
   const cluster = new Cluster(bug, files)
-  const before = new Map(acknowledged)
-  await cluster.until('a leader is there', () => {
+  const beforeCrash = new Map(acknowledged)
+  await cluster.waitUntil('a leader is elected', () => {
     return [...cluster.world.probes.values()].some(probe => probe.leadership().isLeader)
   })
 
-  const numbers = [...new Set(Array.from(before.values(), ({ order }) => order.number))]
-  const found = new Map<number, Answer | null>()
-  const read = numbers.map(async number => found.set(number, await cluster.read(number)))
-  await cluster.finish('everything is read back', Promise.all(read))
+  const numbers = [...new Set(Array.from(beforeCrash.values(), ({ order }) => order.number))]
+  const recovered = new Map<number, OrderResponse | null>()
+  const reads = numbers.map(async number => recovered.set(number, await cluster.read(number)))
+  await cluster.finish('everything is read back', Promise.all(reads))
 
-  for (const [number, now] of found) {
-    // What was told last holds, unless what came after it had got as far as the disks.
-    const answers = [...script.values()].filter(({ order }) => order.number === number)
-    const possible = answers.slice(answers.findLastIndex(({ command }) => before.has(command.key)))
-    if (!possible.some(({ order }) => isDeepStrictEqual(now, order))) {
-      throw new Violation(`I1: ${JSON.stringify(possible[0]?.order)} became ${JSON.stringify(now)}`)
+  for (const [number, actual] of recovered) {
+    // The last acknowledged state must hold, unless a later change had already reached the disks.
+    const responses = [...scriptResponses.values()].filter(({ order }) => order.number === number)
+    const possible = responses.slice(responses.findLastIndex(({ command }) => beforeCrash.has(command.key)))
+    if (!possible.some(({ order }) => isDeepStrictEqual(actual, order))) {
+      throw new Violation(`I1: ${JSON.stringify(possible[0]?.order)} became ${JSON.stringify(actual)}`)
     }
   }
 
-  const again = [...before.values()].map(({ command }) => cluster.submit(command))
-  await cluster.finish('everything is ordered again', Promise.all(again))
-  for (const [key, { order }] of before) {
-    const now = cluster.acknowledged.get(key)?.order
-    if (!isDeepStrictEqual(now, found.get(order.number))) {
-      throw new Violation(`I2: ${key} got ${JSON.stringify(now)}, before ${JSON.stringify(order)}`)
+  const retries = [...beforeCrash.values()].map(({ command }) => cluster.submit(command))
+  await cluster.finish('every command is retried', Promise.all(retries))
+  for (const [key, { order }] of beforeCrash) {
+    const retried = cluster.acknowledged.get(key)?.order
+    if (!isDeepStrictEqual(retried, recovered.get(order.number))) {
+      throw new Violation(`I2: ${key} got ${JSON.stringify(retried)}, before ${JSON.stringify(order)}`)
     }
   }
 
   const keys = cluster.world.safetyMonitor.lines.flatMap(
     line => (JSON.parse(line) as LogEntry & { key?: string }).key ?? [],
   )
-  if (new Set(keys).size < keys.length) throw new Violation(`I2: a key stands twice in the log: ${keys}`)
+  if (new Set(keys).size < keys.length) throw new Violation(`I2: a key appears twice in the log: ${keys}`)
 }
 
-function leaderOf({ probes }: World): string {
+function findLeader({ probes }: World): string {
   const leader = [...probes].find(([, probe]) => probe.leadership().isLeader)
   return leader?.[0] as string
 }

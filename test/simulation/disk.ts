@@ -6,15 +6,15 @@ import { createSystemError, type SimulatedFileSystem } from './file-system.ts'
 import type { ProcessInstance } from './process-instance.ts'
 import type { Random } from './random.ts'
 
-/** What may be wrong with a process's disk. It outlives the process. */
+/** The faults of a process's disk. They outlast the process. */
 export interface DiskHealth {
-  /** No room: writes fail with ENOSPC. */
+  /** If true, writes fail with ENOSPC. */
   isFull: boolean
-  /** Syncs that fail with EIO from now on. */
+  /** How many of the next syncs fail with EIO. */
   failingSyncs: number
-  /** How many times slower than usual. */
+  /** How many times slower than normal the disk is. */
   slowdownFactor: number
-  /** Told when a sync failed. */
+  /** Called when a sync fails. */
   onFailedSync: () => void
 }
 
@@ -25,19 +25,19 @@ export interface DiskOptions {
   readonly random: Random
 }
 
-/** Milliseconds that a sync takes, and any other call that waits. */
-const syncMs = [0.2, 1] as const
-const callMs = [0.01, 0.1] as const
+/** The ranges of how long a sync takes, and how long any other asynchronous call takes. */
+const syncRangeMs = [0.2, 1] as const
+const callRangeMs = [0.01, 0.1] as const
 
-/** Both ports that the processes have to their disk, over one file system. A dead process's calls do nothing. */
+/** Implements both disk interfaces of a process on one simulated file system. A dead process's calls do nothing. */
 export class SimulatedDisk {
   readonly #options: DiskOptions
-  /** Half of the processes find their disk so quick that the log is synced in place, while it is not slow. */
-  readonly #isQuick: boolean
+  /** Half of the processes get a disk so fast that the log is synced synchronously, unless a fault slows it down. */
+  readonly #isFast: boolean
 
   constructor(options: DiskOptions) {
     this.#options = options
-    this.#isQuick = options.random.chance(0.5)
+    this.#isFast = options.random.chance(0.5)
   }
 
   get logDisk(): Disk {
@@ -45,13 +45,13 @@ export class SimulatedDisk {
     return {
       open: async path => {
         const file = await this.#call(() => files.openOrCreate(path))
-        await this.#syncFolder(dirname(path))
-        return this.#logFile(path, file)
+        await this.#syncDirectory(dirname(path))
+        return this.#wrapLogFile(path, file)
       },
       exists: path => this.#call(() => files.find(path) !== null),
       rename: async (from, to) => {
         await this.#call(() => files.rename(from, to))
-        await this.#syncFolder(dirname(to))
+        await this.#syncDirectory(dirname(to))
       },
       getFreeBytes: () => this.#call(() => (this.#options.health.isFull ? 0 : Number.POSITIVE_INFINITY)),
     }
@@ -64,7 +64,7 @@ export class SimulatedDisk {
       create: async (path, text) => {
         const file = await this.#call(() => files.create(path))
         await this.#call(() => {
-          this.#needRoom(path)
+          this.#throwIfFull(path)
           file.append(Buffer.from(text, 'utf8'))
         })
         await this.#sync(path, file)
@@ -74,11 +74,11 @@ export class SimulatedDisk {
     }
   }
 
-  #logFile(path: string, file: SimulatedFile): DiskFile {
+  #wrapLogFile(path: string, file: SimulatedFile): DiskFile {
     const { files, health, instance } = this.#options
     let lastRead: Buffer = Buffer.alloc(0)
 
-    // What was read is good until the next call; who uses it longer finds nonsense, as it may on a real disk.
+    // A read's result is valid only until the next read. It's overwritten then, to expose code that keeps it longer.
     const read = (offset: number, length: number): Buffer => {
       const bytes = file.read(offset, length)
       lastRead.fill('?')
@@ -92,19 +92,18 @@ export class SimulatedDisk {
       },
       append: bytes => {
         if (!instance.beginIo()) return
-        this.#needRoom(path)
+        this.#throwIfFull(path)
         files.beforeWrite()
         file.append(bytes)
       },
-      // Needs no room: the blocks are there.
+      // Overwriting works on a full disk, because the blocks are already allocated.
       write: (offset, bytes) => {
         if (!instance.beginIo()) return
         files.beforeWrite()
         file.write(bytes, offset)
       },
       read,
-      sync: () =>
-        this.#isQuick && health.slowdownFactor === 1 ? this.#syncInPlace(path, file) : this.#sync(path, file),
+      sync: () => (this.#isFast && health.slowdownFactor === 1 ? this.#syncNow(path, file) : this.#sync(path, file)),
       syncInBackground: () => this.#sync(path, file),
       truncate: size => {
         if (!instance.beginIo()) return
@@ -120,19 +119,19 @@ export class SimulatedDisk {
     }
   }
 
-  #syncInPlace(path: string, file: SimulatedFile): null {
-    if (this.#options.instance.beginIo()) this.#endSync(path, file, file.startSync())
+  #syncNow(path: string, file: SimulatedFile): null {
+    if (this.#options.instance.beginIo()) this.#finishSync(path, file, file.startSync())
     return null
   }
 
   #sync(path: string, file: SimulatedFile): Promise<void> {
     const { instance } = this.#options
     if (!instance.beginIo()) return new Promise(() => {})
-    const done = file.startSync()
-    return instance.resolveAfter(this.#delay(syncMs), () => this.#endSync(path, file, done))
+    const commit = file.startSync()
+    return instance.resolveAfter(this.#sampleDelayMs(syncRangeMs), () => this.#finishSync(path, file, commit))
   }
 
-  #endSync(path: string, file: SimulatedFile, done: () => void): void {
+  #finishSync(path: string, file: SimulatedFile, commit: () => void): void {
     const { files, health } = this.#options
     if (health.failingSyncs > 0) {
       file.failSync()
@@ -140,18 +139,18 @@ export class SimulatedDisk {
     }
 
     files.beforeWrite()
-    done()
+    commit()
   }
 
-  #syncFolder(folder: string): Promise<void> {
+  #syncDirectory(directory: string): Promise<void> {
     const { files, health, instance } = this.#options
     if (!instance.beginIo()) return new Promise(() => {})
 
-    const done = files.startDirectorySync(folder)
-    return instance.resolveAfter(this.#delay(syncMs), () => {
-      if (health.failingSyncs > 0) this.#failSync(folder)
+    const commit = files.startDirectorySync(directory)
+    return instance.resolveAfter(this.#sampleDelayMs(syncRangeMs), () => {
+      if (health.failingSyncs > 0) this.#failSync(directory)
       files.beforeWrite()
-      done()
+      commit()
     })
   }
 
@@ -164,19 +163,19 @@ export class SimulatedDisk {
 
   #call<T>(run: () => T): Promise<T> {
     const { files, instance } = this.#options
-    return instance.resolveAfter(this.#delay(callMs), () => {
-      // A process that dies of the call does not see it through.
+    return instance.resolveAfter(this.#sampleDelayMs(callRangeMs), () => {
+      // If the process crashes during this call, the call has no effect.
       if (!instance.beginIo()) return new Promise<T>(() => {})
       files.beforeWrite()
       return run()
     }) as Promise<T>
   }
 
-  #needRoom(path: string): void {
+  #throwIfFull(path: string): void {
     if (this.#options.health.isFull) throw createSystemError('ENOSPC', `write to ${path}`)
   }
 
-  #delay([low, high]: readonly [number, number]): number {
+  #sampleDelayMs([low, high]: readonly [number, number]): number {
     const { health, random } = this.#options
     return random.between(low, high) * health.slowdownFactor
   }

@@ -7,19 +7,21 @@ import type { Random } from './random.ts'
 import type { SimulatedSupervisor } from './supervisor.ts'
 import type { World } from './world.ts'
 
-/** Carries faults out. */
+type Partition = Fault & { type: 'split' | 'oneWay' | 'ring' }
+
+/** Applies faults to the simulated world. */
 export class FaultInjector {
   readonly #world: World
-  readonly #hosts: SimulatedSupervisor
+  readonly #supervisor: SimulatedSupervisor
   readonly #random: Random
-  /** The replica whose data was destroyed and that does not vote again yet. */
-  #damaged: string | null = null
-  /** The replicas that vote, or did when they were seen last. A new cluster's begin without a vote. */
+  /** The replica whose data was destroyed and that isn't voting again yet. */
+  #damagedReplica: string | null = null
+  /** The replicas that have been seen voting. In a new cluster, all replicas start as non-voting. */
   readonly #voters = new Set<string>()
 
-  constructor(world: World, hosts: SimulatedSupervisor, random: Random) {
+  constructor(world: World, supervisor: SimulatedSupervisor, random: Random) {
     this.#world = world
-    this.#hosts = hosts
+    this.#supervisor = supervisor
     this.#random = random
   }
 
@@ -28,128 +30,139 @@ export class FaultInjector {
     trace.log(`fault ${JSON.stringify(fault)}`)
     switch (fault.type) {
       case 'kill':
-        this.#hosts.kill(this.#who(fault.who), fault.downMs)
+        this.#supervisor.kill(this.#resolveTarget(fault.target), fault.downMs)
         break
       case 'crash':
         this.#crash(fault)
         break
       case 'powerCut':
-        for (const name of this.#whom(fault.who)) {
-          this.#hosts.cutPower(name, this.#downMs(fault.downMs), this.#survival())
+        for (const name of this.#resolveTargets(fault.target)) {
+          this.#supervisor.cutPower(name, this.#jitterDowntime(fault.downMs), this.#drawPowerLossOutcome())
         }
         break
       case 'pause':
-        this.#pause(this.#who(fault.who), fault.forMs)
+        this.#pause(this.#resolveTarget(fault.target), fault.durationMs)
         break
       case 'jump':
-        this.#hosts.instance(this.#who(fault.who))?.jumpClock(fault.byMs)
+        this.#supervisor.instance(this.#resolveTarget(fault.target))?.jumpClock(fault.byMs)
         break
       case 'setClock':
-        this.#world.wallClocks.adjust(this.#who(fault.who), fault.byMs)
+        this.#world.wallClocks.adjust(this.#resolveTarget(fault.target), fault.byMs)
         break
       case 'slow':
-        this.#slow(this.#who(fault.who), fault.times, fault.forMs)
+        this.#slowDown(this.#resolveTarget(fault.target), fault.factor, fault.durationMs)
         break
       case 'cut':
-        this.#world.network.disconnect(fault.one, fault.other)
+        this.#world.network.disconnect(fault.first, fault.second)
         break
       case 'split':
       case 'oneWay':
       case 'ring':
-        this.#block(fault, fault.forMs)
+        this.#partition(fault, fault.durationMs)
         break
       case 'slowDisk':
       case 'fullDisk':
-        this.#ail(fault)
+        this.#degradeDisk(fault)
         break
       case 'eio':
-        this.#hosts.health(this.#who(fault.who)).failingSyncs = 1
+        this.#supervisor.health(this.#resolveTarget(fault.target)).failingSyncs = 1
         break
       case 'flip':
-      case 'removeFolder':
-        this.#destroy(fault)
+      case 'removeDirectory':
+        this.#destroyData(fault)
     }
   }
 
-  /** Everything works again from now on. */
+  /** Ends all faults and restarts every process that is down. */
   heal(): void {
     this.#world.network.heal()
-    for (const name of this.#hosts.names) {
-      Object.assign(this.#hosts.health(name), { full: false, failingSyncs: 0, slowness: 1 })
-      this.#hosts.start(name)
-      const life = this.#hosts.instance(name) as ProcessInstance
-      life.crashAfterCalls(Number.POSITIVE_INFINITY, () => {})
-      life.setSlowdownFactor(1)
-      if (life.isPaused) this.#hosts.resume(name)
+    for (const name of this.#supervisor.names) {
+      Object.assign(this.#supervisor.health(name), { isFull: false, failingSyncs: 0, slowdownFactor: 1 })
+      this.#supervisor.start(name)
+      const instance = this.#supervisor.instance(name) as ProcessInstance
+      instance.crashAfterCalls(Number.POSITIVE_INFINITY, () => {})
+      instance.setSlowdownFactor(1)
+      if (instance.isPaused) this.#supervisor.resume(name)
     }
   }
 
-  #crash({ who, calls, powerCut, downMs }: Fault & { type: 'crash' }): void {
-    const name = this.#who(who)
-    this.#hosts.crashAfterCalls(name, calls, () => {
-      if (powerCut) this.#hosts.cutPower(name, downMs, this.#survival())
-      else this.#hosts.kill(name, downMs)
+  #crash({ target, calls, powerCut, downMs }: Fault & { type: 'crash' }): void {
+    const name = this.#resolveTarget(target)
+    this.#supervisor.crashAfterCalls(name, calls, () => {
+      if (powerCut) this.#supervisor.cutPower(name, downMs, this.#drawPowerLossOutcome())
+      else this.#supervisor.kill(name, downMs)
     })
   }
 
-  /** Processes that lose power together come back one after the other. */
-  #downMs(downMs: number): number {
+  /** Varies the downtime, so that processes that lose power together restart one at a time. */
+  #jitterDowntime(downMs: number): number {
     return this.#random.between(0.5, 1.5) * downMs
   }
 
-  #pause(name: string, forMs: number): void {
-    const life = this.#hosts.instance(name)
-    if (life === null || life.isPaused) return
+  #pause(name: string, durationMs: number): void {
+    const instance = this.#supervisor.instance(name)
+    if (instance === null || instance.isPaused) return
 
-    this.#hosts.pause(name)
-    this.#world.scheduler.after(forMs, () => {
-      if (this.#hosts.instance(name) === life) this.#hosts.resume(name)
+    this.#supervisor.pause(name)
+    this.#world.scheduler.after(durationMs, () => {
+      if (this.#supervisor.instance(name) === instance) this.#supervisor.resume(name)
     })
   }
 
-  #slow(name: string, times: number, forMs: number): void {
-    const life = this.#hosts.instance(name)
-    if (life === null) return
+  #slowDown(name: string, factor: number, durationMs: number): void {
+    const instance = this.#supervisor.instance(name)
+    if (instance === null) return
 
-    life.setSlowdownFactor(times)
-    this.#world.scheduler.after(forMs, () => {
-      life.setSlowdownFactor(1)
+    instance.setSlowdownFactor(factor)
+    this.#world.scheduler.after(durationMs, () => {
+      instance.setSlowdownFactor(1)
     })
   }
 
-  #block(fault: Fault & { type: 'split' | 'oneWay' | 'ring' }, forMs: number): void {
-    const { network, scheduler, replicas } = this.#world
-    const pairs: [string, string][] = []
-    if (fault.type === 'oneWay') {
-      pairs.push([fault.from, fault.to])
-    } else if (fault.type === 'ring') {
-      // Each replica hears only the one before it.
-      for (const [at, from] of replicas.entries()) {
+  #partition(fault: Partition, durationMs: number): void {
+    const { network, scheduler } = this.#world
+    const links = this.#findLinksToBlock(fault)
+
+    for (const [from, to] of links) network.block(from, to)
+    scheduler.after(durationMs, () => network.unblock(links))
+  }
+
+  #findLinksToBlock(fault: Partition): [from: string, to: string][] {
+    if (fault.type === 'oneWay') return [[fault.from, fault.to]]
+
+    const { replicas } = this.#world
+    const links: [string, string][] = []
+    if (fault.type === 'ring') {
+      // Each replica can reach only the next one.
+      for (const [index, from] of replicas.entries()) {
+        const next = replicas[(index + 1) % replicas.length]
         for (const to of replicas) {
-          if (to !== from && to !== replicas[(at + 1) % replicas.length]) pairs.push([from, to])
+          if (to !== from && to !== next) links.push([from, to])
         }
       }
-    } else {
-      const minority = fault.minority.map(name => this.#who(name))
-      for (const inside of minority) {
-        for (const outside of fault.ordersOnly ? this.#world.replicas : this.#hosts.names) {
-          if (!minority.includes(outside)) pairs.push([inside, outside], [outside, inside])
-        }
+
+      return links
+    }
+
+    const minority = fault.minority.map(name => this.#resolveTarget(name))
+    const affected = fault.replicasOnly ? replicas : this.#supervisor.names
+    for (const inside of minority) {
+      for (const outside of affected) {
+        if (!minority.includes(outside)) links.push([inside, outside], [outside, inside])
       }
     }
 
-    for (const [from, to] of pairs) network.block(from, to)
-    scheduler.after(forMs, () => network.unblock(pairs))
+    return links
   }
 
-  #ail(fault: Fault & { type: 'slowDisk' | 'fullDisk' }): void {
+  #degradeDisk(fault: Fault & { type: 'slowDisk' | 'fullDisk' }): void {
     const { scheduler } = this.#world
-    for (const name of this.#whom(fault.who)) {
-      const health = this.#hosts.health(name)
-      if (fault.type === 'slowDisk') health.slowdownFactor = fault.times
+    for (const name of this.#resolveTargets(fault.target)) {
+      const health = this.#supervisor.health(name)
+      if (fault.type === 'slowDisk') health.slowdownFactor = fault.factor
       else health.isFull = true
 
-      scheduler.after(fault.forMs, () => {
+      scheduler.after(fault.durationMs, () => {
         if (fault.type === 'slowDisk') health.slowdownFactor = 1
         else health.isFull = false
       })
@@ -157,45 +170,46 @@ export class FaultInjector {
   }
 
   /**
-   * Destroys data that was on disk: only what a replica had noted as synced, and only while the other replicas have
-   * theirs; more is not survivable.
+   * Destroys data on a replica's disk. To stay survivable, it damages only data that the replica has recorded as
+   * synced, and only while all the other replicas are intact.
    */
-  #destroy({ type, who, downMs, ...flip }: Fault & { type: 'flip' | 'removeFolder' }): void {
+  #destroyData({ type, target, downMs, ...flip }: Fault & { type: 'flip' | 'removeDirectory' }): void {
     const { files, probes, trace } = this.#world
-    const name = this.#who(who)
+    const name = this.#resolveTarget(target)
     const probe = probes.get(name)
-    if (this.#damaged !== null && probes.get(this.#damaged)?.isVoting() === true) this.#damaged = null
+    if (this.#damagedReplica !== null && probes.get(this.#damagedReplica)?.isVoting() === true)
+      this.#damagedReplica = null
 
     for (const [replica, { isVoting }] of probes) {
       if (isVoting()) this.#voters.add(replica)
     }
 
-    if (this.#damaged !== null || probe === undefined || this.#voters.size < this.#world.replicas.length) {
-      trace.log('  not now')
+    if (this.#damagedReplica !== null || probe === undefined || this.#voters.size < this.#world.replicas.length) {
+      trace.log('  skipped')
       return
     }
 
-    const noted = probe.recordedSyncedBytes()
-    this.#hosts.kill(name, downMs)
-    this.#damaged = name
-    if (type === 'removeFolder') files.removeDirectory(getProcessDirectory(name))
-    else this.#flip(name, noted, flip as Fault & { type: 'flip' })
+    const syncedBytes = probe.recordedSyncedBytes()
+    this.#supervisor.kill(name, downMs)
+    this.#damagedReplica = name
+    if (type === 'removeDirectory') files.removeDirectory(getProcessDirectory(name))
+    else this.#flipBit(name, syncedBytes, flip as Fault & { type: 'flip' })
   }
 
-  #flip(name: string, noted: number, { place, state }: Fault & { type: 'flip' }): void {
-    const file = this.#world.files.find(state ? getStatePath(name) : getLogPath(name))
-    const length = state ? (file?.size ?? 0) : noted
-    if (length > 0) file?.flipBit(Math.floor(place * length), Math.floor(place * 1000) % 8)
+  #flipBit(name: string, syncedBytes: number, { position, inStateFile }: Fault & { type: 'flip' }): void {
+    const file = this.#world.files.find(inStateFile ? getStatePath(name) : getLogPath(name))
+    const length = inStateFile ? (file?.size ?? 0) : syncedBytes
+    if (length > 0) file?.flipBit(Math.floor(position * length), Math.floor(position * 1000) % 8)
   }
 
-  #who(name: string): string {
+  #resolveTarget(name: string): string {
     const { replicas } = this.#world
-    if (name === 'leader') return this.#leader()
+    if (name === 'leader') return this.#findLeader()
     if (!name.startsWith('follower-')) return name
-    return replicas.filter(replica => replica !== this.#leader())[parseReplicaId(name) - 1] as string
+    return replicas.filter(replica => replica !== this.#findLeader())[parseReplicaId(name) - 1] as string
   }
 
-  #leader(): string {
+  #findLeader(): string {
     const { probes, replicas } = this.#world
     let leader = replicas.at(-1) as string
     let term = -1
@@ -211,20 +225,25 @@ export class FaultInjector {
     return leader
   }
 
-  #whom(name: string): readonly string[] {
-    return name === 'all orders' ? this.#world.replicas : [this.#who(name)]
+  #resolveTargets(name: string): readonly string[] {
+    return name === 'all orders' ? this.#world.replicas : [this.#resolveTarget(name)]
   }
 
-  /** A power cut of its own kind: some keep nearly all, some nearly nothing, some anything. */
-  #survival(): PowerLossOutcome {
+  /** Draws a random power failure. Some keep nearly all unsynced data, some nearly none, and some about half. */
+  #drawPowerLossOutcome(): PowerLossOutcome {
     const random = this.#random
-    const kept = random.pick([0, 0.5, 1])
+    const keepProbability = random.pick([0, 0.5, 1])
     return {
-      keptPageBytes: () =>
-        random.chance(0.2) ? random.nextInt(pageSizeBytes + 1) : random.chance(kept) ? pageSizeBytes : 0,
-      length: (onDisk, last) => {
-        const draw = random.next()
-        return draw < 0.4 ? onDisk : draw < 0.8 ? last : Math.round(onDisk + random.next() * (last - onDisk))
+      keptPageBytes: () => {
+        const isTorn = random.chance(0.2)
+        if (isTorn) return random.nextInt(pageSizeBytes + 1)
+        return random.chance(keepProbability) ? pageSizeBytes : 0
+      },
+      length: (onDisk, inCache) => {
+        const roll = random.next()
+        if (roll < 0.4) return onDisk
+        if (roll < 0.8) return inCache
+        return Math.round(onDisk + random.next() * (inCache - onDisk))
       },
       keptDirectoryChanges: pending => random.nextInt(pending + 1),
     }

@@ -1,53 +1,58 @@
 import type { Fault, PlannedFault } from './faults.ts'
 import type { Random } from './random.ts'
 
-/** A combination of faults around `at` that a protocol must be sound to survive; single faults seldom meet like this. */
+/** Generates a combination of faults that only a sound protocol survives. Single faults rarely line up like this. */
 export function generateFaultScenario(
   random: Random,
   at: number,
-  orders: readonly string[],
-  others: readonly string[],
+  replicas: readonly string[],
+  otherProcesses: readonly string[],
 ): PlannedFault[] {
-  return random.chance(0.5) ? laggardsDecide(random, at, orders) : staleLeader(random, at, others)
+  return random.chance(0.5) ? planLaggingQuorum(random, at, replicas) : planStaleLeader(random, at, otherProcesses)
 }
 
 /**
- * A minority misses what the others commit. Then it comes back, as many go away for long, and the one left between them
- * is hit so that it may have forgotten: whether anything is lost is up to that one.
+ * A minority of replicas misses some commits. As they come back, the same number of up-to-date replicas go down for a
+ * long time, and the one in the middle gets a fault that could make it forget. It alone decides whether data is lost.
  */
-function laggardsDecide(random: Random, at: number, orders: readonly string[]): PlannedFault[] {
-  const followers = orders.slice(1).map((_, place) => `follower-${place + 1}`)
-  // Most often the leader is among those who go away: it is the one that surely knows.
+function planLaggingQuorum(random: Random, at: number, replicas: readonly string[]): PlannedFault[] {
+  const followers = replicas.slice(1).map((_, index) => `follower-${index + 1}`)
+  // The leader usually goes down, because it's the one replica that certainly has every commit.
   const roles = random.chance(0.7) ? [...followers, 'leader'] : ['leader', ...followers]
-  const minority = Math.floor(orders.length / 2)
-  const laggards = roles.slice(0, minority)
-  const hit = roles[minority] as string
-  const away = roles.slice(minority + 1)
-  const forMs = random.between(100, 800)
-  const then = at + forMs * random.between(0.8, 1.1)
+  const minoritySize = Math.floor(replicas.length / 2)
+  const laggards = roles.slice(0, minoritySize)
+  const pivot = roles[minoritySize] as string
+  const departing = roles.slice(minoritySize + 1)
+  const durationMs = random.between(100, 800)
+  const switchAt = at + durationMs * random.between(0.8, 1.1)
   const downMs = random.between(10, 60)
-  const hits: Fault[] = [
-    { type: 'powerCut', who: hit, downMs },
-    { type: 'powerCut', who: hit, downMs },
-    { type: 'removeFolder', who: hit, downMs },
-    { type: 'kill', who: hit, downMs },
-    { type: 'eio', who: hit },
+  const pivotFaults: Fault[] = [
+    { type: 'powerCut', target: pivot, downMs },
+    { type: 'powerCut', target: pivot, downMs },
+    { type: 'removeDirectory', target: pivot, downMs },
+    { type: 'kill', target: pivot, downMs },
+    { type: 'eio', target: pivot },
   ]
 
   return [
-    { at, fault: { type: 'split', minority: laggards, ordersOnly: random.chance(0.5), forMs } },
-    ...(random.chance(0.6) ? [{ at, fault: { type: 'slowDisk', who: hit, times: 100, forMs } } as const] : []),
-    { at: then, fault: random.pick(hits) },
-    ...away.map(who => ({ at: then, fault: { type: 'powerCut', who, downMs: random.between(800, 2500) } as const })),
+    { at, fault: { type: 'split', minority: laggards, replicasOnly: random.chance(0.5), durationMs } },
+    ...(random.chance(0.6)
+      ? [{ at, fault: { type: 'slowDisk', target: pivot, factor: 100, durationMs } } as const]
+      : []),
+    { at: switchAt, fault: random.pick(pivotFaults) },
+    ...departing.map(target => ({
+      at: switchAt,
+      fault: { type: 'powerCut', target, downMs: random.between(800, 2500) } as const,
+    })),
   ]
 }
 
-/** The leader and one of its clients are cut off from the others, and it is too slow to notice soon. */
-function staleLeader(random: Random, at: number, others: readonly string[]): PlannedFault[] {
-  const forMs = random.between(400, 2000)
-  const minority = ['leader', random.pick(others.filter(name => name.startsWith('frontend')))]
+/** The leader and one frontend are cut off from the rest, and the leader is too slow to notice quickly. */
+function planStaleLeader(random: Random, at: number, otherProcesses: readonly string[]): PlannedFault[] {
+  const durationMs = random.between(400, 2000)
+  const minority = ['leader', random.pick(otherProcesses.filter(name => name.startsWith('frontend')))]
   return [
-    { at, fault: { type: 'split', minority, ordersOnly: false, forMs } },
-    { at, fault: { type: 'slow', who: 'leader', times: random.between(2, 8), forMs } },
+    { at, fault: { type: 'split', minority, replicasOnly: false, durationMs } },
+    { at, fault: { type: 'slow', target: 'leader', factor: random.between(2, 8), durationMs } },
   ]
 }

@@ -2,32 +2,32 @@ import { generateFaultScenario } from './fault-scenarios.ts'
 import type { Random } from './random.ts'
 
 /**
- * What can go wrong. `who` may be `leader`: whoever leads then; `follower-n`: the n-th of the other replicas; or `all
- * orders`. Times are in ms; after `downMs` a process that ended is started again.
+ * A fault to inject. `target` is a process name, `leader` (whichever replica leads at that moment), `follower-n` (the
+ * nth of the other replicas), or `all orders` (every replica). A process that exits is restarted after `downMs`.
  */
 export type Fault =
-  | { type: 'kill'; who: string; downMs: number }
-  /** Dies in the middle of what it does: in its n-th call to the disk or the network. */
-  | { type: 'crash'; who: string; calls: number; powerCut: boolean; downMs: number }
-  | { type: 'powerCut'; who: string; downMs: number }
-  | { type: 'pause'; who: string; forMs: number }
-  /** What the process takes for the time that has passed. */
-  | { type: 'jump'; who: string; byMs: number }
-  /** Somebody sets the clock on the machine's wall, forwards or back; nothing else there notices. */
-  | { type: 'setClock'; who: string; byMs: number }
-  /** Its timers take so many times as long, as in a process that gets little of the CPU. */
-  | { type: 'slow'; who: string; times: number; forMs: number }
-  /** With `ordersOnly`, front-ends and catalogs reach both sides. */
-  | { type: 'split'; minority: readonly string[]; ordersOnly: boolean; forMs: number }
-  | { type: 'oneWay'; from: string; to: string; forMs: number }
-  | { type: 'ring'; forMs: number }
-  | { type: 'cut'; one: string; other: string }
-  | { type: 'slowDisk'; who: string; times: number; forMs: number }
-  | { type: 'eio'; who: string }
-  | { type: 'fullDisk'; who: string; forMs: number }
-  /** A bit of the log, or of `state.json`, that stood on disk; `place` is uniform in [0, 1). */
-  | { type: 'flip'; who: string; place: number; state: boolean; downMs: number }
-  | { type: 'removeFolder'; who: string; downMs: number }
+  | { type: 'kill'; target: string; downMs: number }
+  /** The process dies in the middle of its work, after `calls` more calls to the disk or network. */
+  | { type: 'crash'; target: string; calls: number; powerCut: boolean; downMs: number }
+  | { type: 'powerCut'; target: string; downMs: number }
+  | { type: 'pause'; target: string; durationMs: number }
+  /** The process's monotonic clock jumps ahead. */
+  | { type: 'jump'; target: string; byMs: number }
+  /** The machine's wall clock is set forward or back, which doesn't affect timers. */
+  | { type: 'setClock'; target: string; byMs: number }
+  /** The process's timers take `factor` times as long, as if it were starved of CPU. */
+  | { type: 'slow'; target: string; factor: number; durationMs: number }
+  /** A network partition. With `replicasOnly`, frontends and catalogs can reach both sides. */
+  | { type: 'split'; minority: readonly string[]; replicasOnly: boolean; durationMs: number }
+  | { type: 'oneWay'; from: string; to: string; durationMs: number }
+  | { type: 'ring'; durationMs: number }
+  | { type: 'cut'; first: string; second: string }
+  | { type: 'slowDisk'; target: string; factor: number; durationMs: number }
+  | { type: 'eio'; target: string }
+  | { type: 'fullDisk'; target: string; durationMs: number }
+  /** Flips a bit of the log or of `state.json` on disk. `position` is a fraction of the file's length, in [0, 1). */
+  | { type: 'flip'; target: string; position: number; inStateFile: boolean; downMs: number }
+  | { type: 'removeDirectory'; target: string; downMs: number }
 
 export interface PlannedFault {
   readonly at: number
@@ -42,8 +42,8 @@ export interface FaultPlanOptions {
   readonly count: number
 }
 
-/** How often each fault is drawn; a run draws its own favourites on top. */
-const weights: Readonly<Record<Fault['type'], number>> = {
+/** How often each fault is drawn. Each run also scales these weights randomly. */
+const baseWeights: Readonly<Record<Fault['type'], number>> = {
   kill: 10,
   crash: 8,
   powerCut: 8,
@@ -59,75 +59,81 @@ const weights: Readonly<Record<Fault['type'], number>> = {
   eio: 4,
   fullDisk: 3,
   flip: 3,
-  removeFolder: 3,
+  removeDirectory: 3,
 }
 
-/** The faults of a run, by time: alone, in bursts, and in the combinations that hurt most. */
+/** Plans a run's faults, sorted by time. They come alone, in bursts, and in the most dangerous combinations. */
 export function planFaults({ random, replicas, otherProcesses, durationMs, count }: FaultPlanOptions): PlannedFault[] {
-  const favourites = { ...weights }
-  for (const type of Object.keys(weights) as Fault['type'][]) favourites[type] *= random.pick([0, 1, 1, 3])
-  if (Object.values(favourites).every(weight => weight === 0)) favourites.kill = 1
+  const weights = { ...baseWeights }
+  for (const type of Object.keys(baseWeights) as Fault['type'][]) weights[type] *= random.pick([0, 1, 1, 3])
+  if (Object.values(weights).every(weight => weight === 0)) weights.kill = 1
+
   const plan: PlannedFault[] = []
   let at = 0
 
   while (plan.length < count) {
     at = random.chance(0.4) ? at + random.between(0, 150) : random.between(0, durationMs)
     if (random.chance(0.5)) plan.push(...generateFaultScenario(random, at, replicas, otherProcesses))
-    else plan.push({ at, fault: drawFault(random, random.pickWeighted(favourites), replicas, otherProcesses) })
+    else plan.push({ at, fault: drawFault(random, random.pickWeighted(weights), replicas, otherProcesses) })
   }
 
   return plan.filter(planned => planned.at < durationMs).sort((a, b) => a.at - b.at)
 }
 
-function drawFault(random: Random, type: Fault['type'], orders: readonly string[], others: readonly string[]): Fault {
-  const order = random.chance(0.4) ? 'leader' : random.pick(orders)
-  const anyone = random.chance(0.7) ? order : random.pick(others)
-  const forMs = random.chance(0.5) ? random.between(20, 400) : random.between(400, 3000)
+function drawFault(
+  random: Random,
+  type: Fault['type'],
+  replicas: readonly string[],
+  otherProcesses: readonly string[],
+): Fault {
+  const replica = random.chance(0.4) ? 'leader' : random.pick(replicas)
+  const anyProcess = random.chance(0.7) ? replica : random.pick(otherProcesses)
+  const durationMs = random.chance(0.5) ? random.between(20, 400) : random.between(400, 3000)
   const downMs = random.chance(0.6) ? random.between(10, 300) : random.between(300, 2500)
-  const [one, other] = twoOf(random, [...orders, ...others])
+  const [first, second] = pickTwo(random, [...replicas, ...otherProcesses])
 
   switch (type) {
     case 'kill':
-      return { type, who: anyone, downMs }
+      return { type, target: anyProcess, downMs }
     case 'crash':
-      return { type, who: anyone, calls: random.nextInt(40), powerCut: random.chance(0.5), downMs }
+      return { type, target: anyProcess, calls: random.nextInt(40), powerCut: random.chance(0.5), downMs }
     case 'powerCut':
-      return { type, who: random.chance(0.4) ? 'all orders' : anyone, downMs }
+      return { type, target: random.chance(0.4) ? 'all orders' : anyProcess, downMs }
     case 'pause':
-      return { type, who: anyone, forMs }
+      return { type, target: anyProcess, durationMs }
     case 'jump':
-      return { type, who: anyone, byMs: random.between(10, 2000) }
+      return { type, target: anyProcess, byMs: random.between(10, 2000) }
     case 'setClock':
-      return { type, who: order, byMs: random.pick([-1, 1]) * random.pick([5, 300, 2000, 3_600_000]) }
+      return { type, target: replica, byMs: random.pick([-1, 1]) * random.pick([5, 300, 2000, 3_600_000]) }
     case 'slow':
-      return { type, who: order, times: random.between(1.2, 5), forMs }
+      return { type, target: replica, factor: random.between(1.2, 5), durationMs }
     case 'split':
       return {
         type,
-        minority: random.chance(0.7) ? [order] : twoOf(random, [...orders, ...others]),
-        ordersOnly: random.chance(0.5),
-        forMs,
+        minority: random.chance(0.7) ? [replica] : pickTwo(random, [...replicas, ...otherProcesses]),
+        replicasOnly: random.chance(0.5),
+        durationMs,
       }
     case 'oneWay':
-      return { type, from: one, to: other, forMs }
+      return { type, from: first, to: second, durationMs }
     case 'ring':
-      return { type, forMs }
+      return { type, durationMs }
     case 'cut':
-      return { type, one, other }
+      return { type, first: first, second: second }
     case 'slowDisk':
-      return { type, who: order, times: random.pick([10, 100, 500]), forMs }
+      return { type, target: replica, factor: random.pick([10, 100, 500]), durationMs }
     case 'eio':
-      return { type, who: order }
+      return { type, target: replica }
     case 'fullDisk':
-      return { type, who: random.chance(0.3) ? 'all orders' : order, forMs }
+      return { type, target: random.chance(0.3) ? 'all orders' : replica, durationMs }
     case 'flip':
-      return { type, who: order, place: random.next(), state: random.chance(0.2), downMs }
-    case 'removeFolder':
-      return { type, who: order, downMs }
+      return { type, target: replica, position: random.next(), inStateFile: random.chance(0.2), downMs }
+    case 'removeDirectory':
+      return { type, target: replica, downMs }
   }
 }
 
-function twoOf(random: Random, names: readonly string[]): [string, string] {
-  const one = random.pick(names)
-  return [one, random.pick(names.filter(name => name !== one))]
+function pickTwo(random: Random, names: readonly string[]): [string, string] {
+  const first = random.pick(names)
+  return [first, random.pick(names.filter(name => name !== first))]
 }

@@ -2,118 +2,120 @@ import { createHash } from 'node:crypto'
 import { dirname } from 'node:path'
 import { type FilePowerLossOutcome, SimulatedFile } from './file.ts'
 
-/** A change of a folder that a power cut may undo, together with all later ones of that folder. */
-interface NameChange {
-  readonly folder: string
-  /** The name that goes, if any; then the name that comes with its file, if any. */
+/** A change to a directory. A power failure may undo it, along with all later changes to that directory. */
+interface DirectoryChange {
+  readonly directory: string
+  /** The path that is removed, if any. This happens before `added` is applied. */
   readonly removed: string | null
   readonly added: { readonly path: string; readonly file: SimulatedFile } | null
 }
 
-/** What a power cut leaves: of the files, and how many of a folder's `pending` last changes of names. */
+/** What a power failure leaves of the files, and how many of a directory's `pending` changes it keeps. */
 export interface PowerLossOutcome extends FilePowerLossOutcome {
   keptDirectoryChanges(pending: number): number
 }
 
 /**
- * The files of one machine's folders by path. New names, renames and removals are seen at once but are on disk only
- * after `syncFolder`; a power cut keeps them in the order in which they were made, up to some point, as a journal does.
+ * A simulated file system. Creating, renaming, and removing a file is visible at once, but durable only after a
+ * directory sync. Like a journal, a power failure keeps these changes in order, up to some point.
  */
 export class SimulatedFileSystem {
-  readonly #names = new Map<string, SimulatedFile>()
-  readonly #namesOnDisk = new Map<string, SimulatedFile>()
-  #pending: NameChange[] = []
-  /** Called before anything is changed or put on disk. */
+  readonly #files = new Map<string, SimulatedFile>()
+  readonly #filesOnDisk = new Map<string, SimulatedFile>()
+  #pending: DirectoryChange[] = []
+  /** Called before anything is changed or written to disk. */
   beforeWrite: () => void = () => {}
 
   find(path: string): SimulatedFile | null {
-    return this.#names.get(path) ?? null
+    return this.#files.get(path) ?? null
   }
 
   paths(): string[] {
-    return [...this.#names.keys()].sort()
+    return [...this.#files.keys()].sort()
   }
 
-  /** The file, created if it is not there. */
   openOrCreate(path: string): SimulatedFile {
-    return this.#names.get(path) ?? this.create(path)
+    return this.#files.get(path) ?? this.create(path)
   }
 
-  /** A new empty file, in place of any other. */
+  /** Creates an empty file, replacing any existing one. */
   create(path: string): SimulatedFile {
     const file = new SimulatedFile()
-    this.#change({ folder: dirname(path), removed: null, added: { path, file } })
+    this.#recordChange({ directory: dirname(path), removed: null, added: { path, file } })
     return file
   }
 
   /** @throws Error with code ENOENT */
   rename(from: string, to: string): void {
     const file = this.getOrThrow(from)
-    this.#change({ folder: dirname(to), removed: from, added: { path: to, file } })
+    this.#recordChange({ directory: dirname(to), removed: from, added: { path: to, file } })
   }
 
   /** @throws Error with code ENOENT */
   unlink(path: string): void {
     this.getOrThrow(path)
-    this.#change({ folder: dirname(path), removed: path, added: null })
+    this.#recordChange({ directory: dirname(path), removed: path, added: null })
   }
 
   /** @throws Error with code ENOENT */
   getOrThrow(path: string): SimulatedFile {
-    const file = this.#names.get(path)
+    const file = this.#files.get(path)
     if (file === undefined) throw createSystemError('ENOENT', `no such file: ${path}`)
     return file
   }
 
-  /** Takes the folder's changes so far; calling the result puts them on disk. */
-  startDirectorySync(folder: string): () => void {
-    const taken = new Set(this.#pending.filter(change => change.folder === folder))
+  /** Snapshots the directory's pending changes. The returned function makes them durable. */
+  startDirectorySync(directory: string): () => void {
+    const snapshot = new Set(this.#pending.filter(change => change.directory === directory))
     return () => {
       for (const change of this.#pending) {
-        if (taken.has(change)) apply(change, this.#namesOnDisk)
+        if (snapshot.has(change)) applyChange(change, this.#filesOnDisk)
       }
-      this.#pending = this.#pending.filter(change => !taken.has(change))
+      this.#pending = this.#pending.filter(change => !snapshot.has(change))
     }
   }
 
-  /** Somebody removes the folder with all that is in it, for good. */
-  removeDirectory(folder: string): void {
-    this.#pending = this.#pending.filter(change => change.folder !== folder)
-    for (const names of [this.#names, this.#namesOnDisk]) {
-      for (const path of [...names.keys()]) {
-        if (dirname(path) === folder) names.delete(path)
+  /** Permanently removes a directory and everything in it. */
+  removeDirectory(directory: string): void {
+    this.#pending = this.#pending.filter(change => change.directory !== directory)
+    for (const files of [this.#files, this.#filesOnDisk]) {
+      for (const path of [...files.keys()]) {
+        if (dirname(path) === directory) files.delete(path)
       }
     }
   }
 
-  /** A power cut: what is in the folder and not on disk survives as `survival` has it. */
-  applyPowerLoss(folder: string, survival: PowerLossOutcome): void {
-    const pending = this.#pending.filter(change => change.folder === folder)
-    for (const change of pending.slice(0, survival.keptDirectoryChanges(pending.length)))
-      apply(change, this.#namesOnDisk)
-    this.#pending = this.#pending.filter(change => change.folder !== folder)
+  /** Simulates a power failure. `outcome` decides which of the directory's unsynced data survives. */
+  applyPowerLoss(directory: string, outcome: PowerLossOutcome): void {
+    const pending = this.#pending.filter(change => change.directory === directory)
+    const keptChanges = pending.slice(0, outcome.keptDirectoryChanges(pending.length))
+    for (const change of keptChanges) applyChange(change, this.#filesOnDisk)
+    this.#pending = this.#pending.filter(change => change.directory !== directory)
 
-    for (const path of [...this.#names.keys()]) {
-      if (dirname(path) === folder) this.#names.delete(path)
+    for (const path of [...this.#files.keys()]) {
+      if (dirname(path) === directory) this.#files.delete(path)
     }
 
-    for (const [path, file] of this.#namesOnDisk) {
-      if (dirname(path) !== folder) continue
-      file.applyPowerLoss(survival)
-      this.#names.set(path, file)
+    for (const [path, file] of this.#filesOnDisk) {
+      if (dirname(path) !== directory) continue
+      file.applyPowerLoss(outcome)
+      this.#files.set(path, file)
     }
   }
 
-  /** How much of a folder a power cut may lose: dirty pages, of the file that has the most, and changes of names. */
-  countUnsynced(folder: string): { pages: number; names: number } {
-    const pages = [...this.#names].map(([path, file]) => (dirname(path) === folder ? file.dirtyPageCount : 0))
-    return { pages: Math.max(0, ...pages), names: this.#pending.filter(change => change.folder === folder).length }
+  /** Counts what a power failure could lose: the most dirty pages in any one file, and the directory changes. */
+  countUnsynced(directory: string): { pages: number; names: number } {
+    const pages = [...this.#files].map(([path, file]) => (dirname(path) === directory ? file.dirtyPageCount : 0))
+    return {
+      pages: Math.max(0, ...pages),
+      names: this.#pending.filter(change => change.directory === directory).length,
+    }
   }
 
-  /** A fingerprint of the names and contents in a folder, as processes see them. */
-  hashDirectory(folder: string): string {
+  /** Hashes the names and contents of a directory's files, as processes see them. */
+  hashDirectory(directory: string): string {
     const hash = createHash('sha1')
-    for (const path of this.paths().filter(path => dirname(path) === folder)) {
+    for (const path of this.paths().filter(path => dirname(path) === directory)) {
       const file = this.getOrThrow(path)
       hash.update(`${path} ${file.size}\n`).update(file.read(0, file.size))
     }
@@ -121,35 +123,35 @@ export class SimulatedFileSystem {
     return hash.digest('hex')
   }
 
-  /** An independent copy of everything, in the cache and on disk. */
+  /** Makes an independent copy of everything, both in the cache and on disk. */
   clone(): SimulatedFileSystem {
     const copies = new Map<SimulatedFile, SimulatedFile>()
 
-    const copyOf = (file: SimulatedFile): SimulatedFile => {
+    const copyFile = (file: SimulatedFile): SimulatedFile => {
       const copy = copies.get(file) ?? new SimulatedFile(file)
       copies.set(file, copy)
       return copy
     }
 
     const clone = new SimulatedFileSystem()
-    for (const [path, file] of this.#names) clone.#names.set(path, copyOf(file))
-    for (const [path, file] of this.#namesOnDisk) clone.#namesOnDisk.set(path, copyOf(file))
+    for (const [path, file] of this.#files) clone.#files.set(path, copyFile(file))
+    for (const [path, file] of this.#filesOnDisk) clone.#filesOnDisk.set(path, copyFile(file))
     clone.#pending = this.#pending.map(({ added, ...rest }) => {
-      return { ...rest, added: added && { path: added.path, file: copyOf(added.file) } }
+      return { ...rest, added: added && { path: added.path, file: copyFile(added.file) } }
     })
 
     return clone
   }
 
-  #change(change: NameChange): void {
-    apply(change, this.#names)
+  #recordChange(change: DirectoryChange): void {
+    applyChange(change, this.#files)
     this.#pending.push(change)
   }
 }
 
-function apply({ removed, added }: NameChange, names: Map<string, SimulatedFile>): void {
-  if (removed !== null) names.delete(removed)
-  if (added !== null) names.set(added.path, added.file)
+function applyChange({ removed, added }: DirectoryChange, files: Map<string, SimulatedFile>): void {
+  if (removed !== null) files.delete(removed)
+  if (added !== null) files.set(added.path, added.file)
 }
 
 export function createSystemError(code: 'ENOENT' | 'EIO' | 'ENOSPC', message: string): NodeJS.ErrnoException {

@@ -1,36 +1,36 @@
 import { ResizableBuffer } from './resizable-buffer.ts'
 
-/** What may be torn apart by a power cut: a real page has 4096 bytes, but our files are small. */
+/** The unit that a power failure can lose or tear. A real page has 4096 bytes, but the simulated files are small. */
 export const pageSizeBytes = 128
 
-/** Stands for the file's length among its pages: it is synced and lost like one. */
+/** A pseudo-page for the file's length, which is synced and lost like any other page. */
 const lengthPage = -1
 
-/** What a power cut leaves of the unsynced parts of a file. */
+/** What a power failure leaves of a file's unsynced data. */
 export interface FilePowerLossOutcome {
-  /** How many bytes at the start of the n-th unsynced page of a file are the new ones; the others are the old ones. */
-  keptPageBytes(place: number): number
-  /** The file's length: that on disk, the last one, or one between. */
-  length(onDisk: number, last: number): number
+  /** How many leading bytes of the nth dirty page reach the disk. The rest of the page keeps its old contents. */
+  keptPageBytes(index: number): number
+  /** The file's resulting length: the one on disk, the one in the cache, or something in between. */
+  length(onDisk: number, inCache: number): number
 }
 
 /**
- * A file under a page cache: the cache is what processes see, the disk is what a power cut is sure to leave. In between
- * are the dirty pages, each of which a power cut leaves new, old or torn.
+ * A file behind a page cache. Processes see the cache, and only the disk is certain to survive a power failure. The
+ * difference is the dirty pages, each of which a power failure leaves new, old, or torn.
  */
 export class SimulatedFile {
   readonly #cache: ResizableBuffer
   readonly #disk: ResizableBuffer
-  /** Version of each page that is dirty. Versions rise with every change. */
+  /** The version of each dirty page. Versions increase with every change. */
   readonly #dirty: Map<number, number>
-  /** Version of each page that is on disk. */
+  /** The version of each page on disk. */
   readonly #synced = new Map<number, number>()
   #version = 0
 
-  constructor(of?: SimulatedFile) {
-    this.#cache = new ResizableBuffer(of === undefined ? undefined : of.#cache.slice(0, of.#cache.length))
-    this.#disk = new ResizableBuffer(of === undefined ? undefined : of.#disk.slice(0, of.#disk.length))
-    this.#dirty = new Map(of === undefined ? [] : of.#dirty)
+  constructor(source?: SimulatedFile) {
+    this.#cache = new ResizableBuffer(source === undefined ? undefined : source.#cache.slice(0, source.#cache.length))
+    this.#disk = new ResizableBuffer(source === undefined ? undefined : source.#disk.slice(0, source.#disk.length))
+    this.#dirty = new Map(source === undefined ? [] : source.#dirty)
   }
 
   get size(): number {
@@ -43,41 +43,41 @@ export class SimulatedFile {
 
   write(bytes: Uint8Array, offset: number): void {
     this.#cache.write(bytes, offset)
-    this.#touch(offset, offset + bytes.length)
+    this.#markDirty(offset, offset + bytes.length)
   }
 
   truncate(size: number): void {
     const end = this.#cache.length
     this.#cache.resize(size)
-    this.#touch(size, end)
+    this.#markDirty(size, end)
   }
 
-  /** How many pages a power cut may lose. */
+  /** How many pages a power failure could lose. */
   get dirtyPageCount(): number {
     return this.#dirty.size - (this.#dirty.has(lengthPage) ? 1 : 0)
   }
 
-  /** Makes what stands from `offset` on dirty again. */
+  /** Marks everything from `offset` on as dirty again. */
   rewrite(offset: number): void {
-    if (offset < this.#cache.length) this.#touch(offset, this.#cache.length)
+    if (offset < this.#cache.length) this.#markDirty(offset, this.#cache.length)
   }
 
   read(offset: number, length: number): Buffer {
     return Buffer.from(this.#cache.slice(offset, offset + length))
   }
 
-  /** Rot: a bit changes, in the cache and on disk. */
+  /** Simulates bit rot, both in the cache and on disk. */
   flipBit(offset: number, bit: number): void {
     this.#cache.flipBit(offset, bit)
     this.#disk.flipBit(offset, bit)
   }
 
-  /** Takes what is dirty now; calling the result puts it on disk, unless something newer is there already. */
+  /** Snapshots the dirty pages. The returned function writes them to disk, unless newer versions are already there. */
   startSync(): () => void {
     const { length } = this.#cache
-    const taken = Array.from(this.#dirty, ([page, version]) => ({ page, version, bytes: this.#pageOf(page) }))
+    const snapshot = Array.from(this.#dirty, ([page, version]) => ({ page, version, bytes: this.#copyPage(page) }))
     return () => {
-      for (const { page, version, bytes } of taken) {
+      for (const { page, version, bytes } of snapshot) {
         if ((this.#synced.get(page) ?? 0) >= version) continue
         this.#synced.set(page, version)
         if (this.#dirty.get(page) === version) this.#dirty.delete(page)
@@ -87,18 +87,17 @@ export class SimulatedFile {
     }
   }
 
-  /** A failed sync: Linux marks the pages clean although they are not on disk, and does not write them again. */
+  /** After a failed sync, Linux marks the pages clean even though they aren't on disk, and never writes them again. */
   failSync(): void {
     this.#dirty.clear()
   }
 
-  /** A power cut. */
-  applyPowerLoss(survival: FilePowerLossOutcome): void {
+  applyPowerLoss(outcome: FilePowerLossOutcome): void {
     if (this.#dirty.size > 0) {
-      const length = survival.length(this.#disk.length, this.#cache.length)
+      const length = outcome.length(this.#disk.length, this.#cache.length)
       const pages = [...this.#dirty.keys()].filter(page => page !== lengthPage).sort((a, b) => a - b)
-      for (const [place, page] of pages.entries()) {
-        this.#disk.write(this.#pageOf(page).subarray(0, survival.keptPageBytes(place)), page * pageSizeBytes)
+      for (const [index, page] of pages.entries()) {
+        this.#disk.write(this.#copyPage(page).subarray(0, outcome.keptPageBytes(index)), page * pageSizeBytes)
       }
 
       this.#disk.resize(length)
@@ -109,14 +108,15 @@ export class SimulatedFile {
     this.#cache.write(this.#disk.slice(0, this.#disk.length), 0)
   }
 
-  #touch(start: number, end: number): void {
+  #markDirty(start: number, end: number): void {
     this.#version++
     this.#dirty.set(lengthPage, this.#version)
-    for (let page = Math.floor(start / pageSizeBytes); page * pageSizeBytes < end; page++)
+    for (let page = Math.floor(start / pageSizeBytes); page * pageSizeBytes < end; page++) {
       this.#dirty.set(page, this.#version)
+    }
   }
 
-  #pageOf(page: number): Buffer {
+  #copyPage(page: number): Buffer {
     return Buffer.from(this.#cache.slice(page * pageSizeBytes, (page + 1) * pageSizeBytes))
   }
 }

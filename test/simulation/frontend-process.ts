@@ -16,11 +16,11 @@ export interface FrontendProcessOptions {
   readonly instance: ProcessInstance
   readonly maxCacheEntries: number
   readonly bug: InjectedBug
-  /** The process cannot go on. */
+  /** Called when the process can't continue. */
   readonly onFatalError: (error: Error) => void
 }
 
-/** Puts a front-end together as `buildFrontend` does, without HTTP, over simulated ports, and starts it. */
+/** Assembles and starts a frontend as `buildFrontend` does, but without HTTP and on the simulated network. */
 export function startFrontendProcess({
   world,
   instance,
@@ -32,12 +32,12 @@ export function startFrontendProcess({
   const replicas = new Map(world.replicas.map(replica => [replica, createReplicaClient(world, instance, replica)]))
   const catalogs = world.catalogNames.map(catalog => createCatalogClient(world, instance, catalog))
   const leader = new LeaderTracker(replicas, clock)
-  const cache = new (bug.cache ?? ProductCache)(new CatalogPool(catalogs, clock), clock, {
-    maxEntries: maxCacheEntries,
-  })
+
+  const Cache = bug.cache ?? ProductCache
+  const cache = new Cache(new CatalogPool(catalogs, clock), clock, { maxEntries: maxCacheEntries })
   const orders = new CommandSender({ replicas, leader, clock, onResult: cache.applyCommandResult.bind(cache) })
   const queries = new OrderQueries({ replicas, leader, clock })
-  const feedHeard = new FeedWatch(clock)
+  const feedMonitor = new FeedMonitor(clock)
   const { signal } = new AbortController()
 
   world.frontendRpc.serve(instance, {
@@ -46,19 +46,22 @@ export function startFrontendProcess({
       const placed = record ?? order
       return placed === undefined ? { done: true, index } : { order: toOrderDetails(placed, true, ''), index }
     },
-    async ask(question: OrderQuery) {
-      if ('limit' in question) {
-        const { orders: page, next } = await queries.execute(question)
+    async query(query: OrderQuery) {
+      if ('limit' in query) {
+        const { orders: page, next } = await queries.execute(query)
         return { orders: page.map(order => toOrderDetails(order, true, '')), next }
       }
 
-      const order = await queries.execute(question)
-      return { order: order === null ? null : toOrderDetails(order, !('withKey' in question) || question.withKey, '') }
+      const order = await queries.execute(query)
+      const includeKey = !('withKey' in query) || query.withKey
+      return { order: order === null ? null : toOrderDetails(order, includeKey, '') }
     },
     async product(product: string) {
       const hit = cache.get(product)
-      if (hit !== undefined && !feedHeard.recent)
-        world.safetyMonitor.reportViolation(`I7: ${name} used its cache with the feed down`)
+      if (hit !== undefined && !feedMonitor.isAlive) {
+        world.safetyMonitor.reportViolation(`I7: ${name} used its cache while the feed was down`)
+      }
+
       const json = hit ?? (await cache.fetch(product))
       return json === null ? null : (JSON.parse(json) as { data: Product }).data
     },
@@ -69,35 +72,35 @@ export function startFrontendProcess({
   const run = async (): Promise<void> => {
     cache.open((await fetchReadIndex(replicas, clock, signal)) as number)
     const { feedTimeoutMs } = defaultCacheLimits
-    await consumeChangeFeed({ catalogs, clock, listeners: [cache, feedHeard], feedTimeoutMs, signal })
+    await consumeChangeFeed({ catalogs, clock, listeners: [cache, feedMonitor], feedTimeoutMs, signal })
   }
 
   void run().catch(onFatalError)
-  world.trace.log(`${name} runs`)
+  world.trace.log(`${name} started`)
 }
 
-/** Remembers, apart from the cache, when the push feed was heard last. */
-class FeedWatch {
+/** Tracks when the change feed was last heard from, independently of the cache. */
+class FeedMonitor {
   readonly #clock: ProcessInstance['clock']
-  #heardAt = Number.NEGATIVE_INFINITY
+  #lastMessageAt = Number.NEGATIVE_INFINITY
 
   constructor(clock: ProcessInstance['clock']) {
     this.#clock = clock
   }
 
-  get recent(): boolean {
-    return this.#clock.now() - this.#heardAt <= defaultCacheLimits.feedTimeoutMs
+  get isAlive(): boolean {
+    return this.#clock.now() - this.#lastMessageAt <= defaultCacheLimits.feedTimeoutMs
   }
 
   onFeedConnected(): void {
-    this.#heardAt = this.#clock.now()
+    this.#lastMessageAt = this.#clock.now()
   }
 
   onChange(): void {
-    this.#heardAt = this.#clock.now()
+    this.#lastMessageAt = this.#clock.now()
   }
 
   onFeedDisconnected(): void {
-    this.#heardAt = Number.NEGATIVE_INFINITY
+    this.#lastMessageAt = Number.NEGATIVE_INFINITY
   }
 }

@@ -9,26 +9,24 @@ import type { StateFile } from '../../apps/order/src/raft-log/recovery.ts'
 import type { Transport } from '../../apps/order/src/raft-log/transport.ts'
 import type { Replica } from '../../apps/order/src/replica.ts'
 
-/** Where a bug may be put in: in place of a part, or around one. Without any, the system is as it ships. */
+/** The hooks through which a bug replaces or wraps a component. Without any, the system runs as it ships. */
 export interface InjectedBug {
-  /** A run that finds it, where the usual search begins. */
+  /** A seed that is known to expose the bug. The test starts its search there. */
   readonly seed?: number
-  /** In place of methods of the ledger. */
+  /** Replaces methods of the ledger. */
   readonly ledger?: Partial<Ledger>
-  /** In place of what decides about commands. */
   readonly CommandProcessor?: typeof CommandProcessor
-  /** In place of what tells how a product's stock came about. */
   readonly HistoryReader?: typeof StockHistoryReader
-  /** After the replica was put together. */
+  /** Called after the replica has been assembled. */
   readonly replica?: (replica: Replica) => void
-  /** `leads` says whether the replica leads at the moment. */
-  readonly disk?: (disk: Disk, leads: () => boolean) => Disk
-  /** After recovery, before the replica joins. */
+  /** Wraps the disk. `isLeader` returns whether the replica is currently the leader. */
+  readonly disk?: (disk: Disk, isLeader: () => boolean) => Disk
+  /** Called after recovery, before the replica joins the cluster. */
   readonly afterRecovery?: (files: { logFile: LogFile; stateFile: StateFile }) => Promise<void>
   readonly transport?: (transport: Transport, id: number, members: number) => Transport
-  /** As the sequencer sees it. */
+  /** Wraps the log that the sequencer uses. */
   readonly log?: (log: ReplicatedLog) => ReplicatedLog
-  /** As order queries see it. */
+  /** Wraps the log that order queries use. */
   readonly readLog?: (log: ReplicatedLog) => ReplicatedLog
   readonly cache?: typeof ProductCache
 }

@@ -4,73 +4,84 @@ import { checkLinearizability, checkMonotonicReads, ShopModel } from '@bazaar/la
 import type { History } from './history.ts'
 import { getLogPath } from './order-process.ts'
 import { Violation } from './safety-monitor.ts'
-import type { World } from './world.ts'
+import type { ReplicaProbe, World } from './world.ts'
 
-/**
- * The checks that end every run, once the system has settled. Each throws a Violation that names its invariants.
- */
+/** Runs the final checks, once the system has settled. Each throws a `Violation` that names the broken invariant. */
 export function checkInvariants(world: World, history: History): void {
   const log = world.safetyMonitor.lines.map(line => JSON.parse(line) as LogEntry)
-  const calls = checkLinearizability(log, history.calls)
-  if (!calls.ok) throw new Violation(`I1–I4: ${calls.explanation}`)
+  const linearizability = checkLinearizability(log, history.calls)
+  if (!linearizability.ok) throw new Violation(`I1–I4: ${linearizability.explanation}`)
 
   checkLedgers(log, world)
   checkFiles(world)
-  const lookups = checkMonotonicReads(log, history.lookups, history.calls)
-  if (!lookups.ok) throw new Violation(`I7: ${lookups.explanation}`)
+
+  const monotonicReads = checkMonotonicReads(log, history.lookups, history.calls)
+  if (!monotonicReads.ok) throw new Violation(`I7: ${monotonicReads.explanation}`)
 }
 
-/** I3: every replica's ledger has the stock, and counts the units that are held, as the log has them. */
+/** I3: every replica's stock, reserved units, and sales totals match the log. */
 function checkLedgers(log: readonly LogEntry[], { probes }: World): void {
-  const shop = new ShopModel()
-  const money = { charged: 0, refunded: 0 }
-  for (const entry of log) {
-    const before = 'number' in entry ? shop.orders[entry.number - 1] : undefined
-    shop.apply(entry)
-    const now = 'number' in entry ? shop.orders[entry.number - 1] : undefined
-    if (now === undefined) continue
-
-    // An order is sold when it becomes `placed`, and at no other time.
-    if (now.state === 'placed' && before?.state !== 'placed' && now.plain !== 'sell')
-      money.charged += calculateOrderTotal(now)
-    money.refunded += (now.refunded ?? 0) - (before?.refunded ?? 0)
-  }
-
-  const products = [...shop.products].flatMap(([name, { price, quantity, isInactive, perCustomer }]) => {
-    return isInactive ? [] : [{ name, price, quantity, ...(perCustomer !== null && { perCustomer }) }]
-  })
-  const held = shop.orders
-    .filter(({ state }) => state === 'held')
-    .flatMap(({ lines }) => lines)
-    .reduce((sum, { quantity }) => sum + quantity, 0)
-  const cents = (amount: number) => Math.round(100 * amount)
-  const expected = { products, held, charged: cents(money.charged), refunded: cents(money.refunded) }
+  const expected = computeExpectedTotals(log)
 
   for (const [replica, probe] of probes) {
-    const parts = probe.sales()
-    const sold = parts.flatMap(({ sales }) => sales.map(sale => sale.price * sale.sold))
-    const extras = parts.flatMap(part => [part.otherExtras, ...part.extras.map(({ total }) => total)])
-    const found = {
-      ...{ products: probe.products(), held: probe.reservedUnits() },
-      ...{
-        charged: cents(sumAmounts([...sold, ...extras])),
-        refunded: cents(sumAmounts(parts.map(part => part.refunded))),
-      },
-    }
-    if (!isDeepStrictEqual(found, expected)) {
-      throw new Violation(`I3: ${replica} has ${JSON.stringify(found)}, not ${JSON.stringify(expected)}`)
+    const actual = readTotals(probe)
+    if (!isDeepStrictEqual(actual, expected)) {
+      throw new Violation(`I3: ${replica} has ${JSON.stringify(actual)}, not ${JSON.stringify(expected)}`)
     }
 
-    for (const { name } of products) {
-      const first = probe.getStockHistory(name).at(-1)
-      if (first === undefined || first.quantity !== first.change) {
-        throw new Violation(`I3: the history of ${name} at ${replica} begins with ${JSON.stringify(first)}`)
+    for (const { name } of expected.products) {
+      const oldest = probe.getStockHistory(name).at(-1)
+      if (oldest === undefined || oldest.quantity !== oldest.change) {
+        throw new Violation(`I3: the history of ${name} at ${replica} begins with ${JSON.stringify(oldest)}`)
       }
     }
   }
 }
 
-/** I5: the files of all replicas are one and the same. */
+const toCents = (amount: number): number => Math.round(100 * amount)
+
+function computeExpectedTotals(log: readonly LogEntry[]) {
+  const shop = new ShopModel()
+  let charged = 0
+  let refunded = 0
+
+  for (const entry of log) {
+    const before = 'number' in entry ? shop.orders[entry.number - 1] : undefined
+    shop.apply(entry)
+    const after = 'number' in entry ? shop.orders[entry.number - 1] : undefined
+    if (after === undefined) continue
+
+    // An order counts as a sale exactly when it becomes `placed`.
+    const isSale = after.state === 'placed' && before?.state !== 'placed' && after.plain !== 'sell'
+    if (isSale) charged += calculateOrderTotal(after)
+    refunded += (after.refunded ?? 0) - (before?.refunded ?? 0)
+  }
+
+  const products = [...shop.products].flatMap(([name, { price, quantity, isInactive, perCustomer }]) => {
+    return isInactive ? [] : [{ name, price, quantity, ...(perCustomer !== null && { perCustomer }) }]
+  })
+  const reserved = shop.orders
+    .filter(({ state }) => state === 'held')
+    .flatMap(({ lines }) => lines)
+    .reduce((sum, { quantity }) => sum + quantity, 0)
+
+  return { products, reserved, charged: toCents(charged), refunded: toCents(refunded) }
+}
+
+function readTotals(probe: ReplicaProbe) {
+  const pages = probe.sales()
+  const sales = pages.flatMap(page => page.sales.map(sale => sale.price * sale.sold))
+  const adjustments = pages.flatMap(page => [page.otherExtras, ...page.extras.map(({ total }) => total)])
+
+  return {
+    products: probe.products(),
+    reserved: probe.reservedUnits(),
+    charged: toCents(sumAmounts([...sales, ...adjustments])),
+    refunded: toCents(sumAmounts(pages.map(page => page.refunded))),
+  }
+}
+
+/** I5: the log files of all replicas are identical. */
 function checkFiles({ files, replicas, safetyMonitor }: World): void {
   const expected = safetyMonitor.lines.join('')
   for (const replica of replicas) {

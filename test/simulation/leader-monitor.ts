@@ -1,104 +1,104 @@
 import type { SimulatedSupervisor } from './supervisor.ts'
 import type { World } from './world.ts'
 
-/** How often the watch looks for a leader, in ms. */
-const lookMs = 10
+const checkIntervalMs = 10
 
 /**
- * How long a majority that is well, and whose members hear each other, may be without a leader. A leader that is cut off notices
- * this after an election timeout (1 s). Its followers stand for election after another one, and up to 150 ms for rank and jitter.
- * All that may happen twice, since votes may be split. In 1,500 runs the longest time was 2,060 ms.
+ * How long a healthy, connected majority may be without a leader. An isolated leader steps down after one election
+ * timeout (1 s). Its followers start an election after another, plus up to 150 ms for rank and jitter. A split vote can
+ * make all of this happen twice. The longest gap in 1,500 runs was 2,060 ms.
  */
-const leaderlessMsMax = 4300
+const maxLeaderlessMs = 4300
 
-/** How many times longer that may take where many messages are lost, as votes are lost, too: 6,200 ms was the longest time. */
-const lossyTimes = 2
+/** A lossy network also loses votes, so elections may take this many times longer. The longest took 6,200 ms. */
+const lossyNetworkFactor = 2
 
-/** More messages lost than this are many. */
-const lossMax = 0.01
+/** A network that loses more than this share of its messages counts as lossy. */
+const lossyThreshold = 0.01
 
-/** A leader that can do its work, and since when: it and a majority are well, and hear each other. */
+/** A leader that belongs to a healthy, connected majority, and since when it has. */
 export interface ActiveLeader {
   readonly leader: string
   readonly since: number
 }
 
 /**
- * Sees to it that the shop is never closed for long while a majority could keep it open (liveness): faults that leave
- * a majority alone must not cost more than an election.
+ * Checks liveness: the shop must not be unavailable for long while a majority could serve it. A fault that leaves a
+ * majority intact must cost no more than an election.
  */
 export class LeaderMonitor {
   readonly #world: World
-  readonly #hosts: SimulatedSupervisor
+  readonly #supervisor: SimulatedSupervisor
   readonly #limitMs: number
   readonly #majorities: readonly (readonly string[])[]
-  /** When each majority was last seen in trouble. */
-  readonly #troubledAt: number[]
-  #ledAt = 0
-  #reign: ActiveLeader | null = null
+  /** When each majority was last seen unhealthy or disconnected. */
+  readonly #lastUnhealthyAt: number[]
+  #lastLeaderSeenAt = 0
+  #activeLeader: ActiveLeader | null = null
 
-  constructor(world: World, hosts: SimulatedSupervisor) {
+  constructor(world: World, supervisor: SimulatedSupervisor) {
     this.#world = world
-    this.#hosts = hosts
-    this.#limitMs = leaderlessMsMax * (world.network.quality.lossRate > lossMax ? lossyTimes : 1)
-    this.#majorities = subsets(world.replicas, Math.floor(world.replicas.length / 2) + 1)
-    this.#troubledAt = this.#majorities.map(() => 0)
+    this.#supervisor = supervisor
+    this.#limitMs = maxLeaderlessMs * (world.network.quality.lossRate > lossyThreshold ? lossyNetworkFactor : 1)
+    this.#majorities = combinations(world.replicas, Math.floor(world.replicas.length / 2) + 1)
+    this.#lastUnhealthyAt = this.#majorities.map(() => 0)
   }
 
-  /** The leader of now, or null while there is none. */
+  /** The current leader, or null while there is none. */
   get activeLeader(): ActiveLeader | null {
-    return this.#reign
+    return this.#activeLeader
   }
 
-  /** Looks again and again, as long as the run lasts. */
+  /** Checks periodically for the rest of the run. */
   start(): void {
-    this.#look()
-    this.#world.scheduler.after(lookMs, () => this.start())
+    this.#check()
+    this.#world.scheduler.after(checkIntervalMs, () => this.start())
   }
 
-  #look(): void {
+  #check(): void {
     const { scheduler, safetyMonitor } = this.#world
     const { now } = scheduler
     let leader: string | undefined
 
-    for (const [at, members] of this.#majorities.entries()) {
-      const isWell = members.every(name => this.#isWell(name)) && this.#hearEachOther(members)
-      if (!isWell) this.#troubledAt[at] = now
-      if (members.some(name => this.#leads(name)) && this.#hearEachOther(members)) this.#ledAt = now
-      if (isWell) leader ??= members.find(name => this.#leads(name))
+    for (const [index, members] of this.#majorities.entries()) {
+      const isHealthy = members.every(name => this.#isHealthy(name)) && this.#areConnected(members)
+      if (!isHealthy) this.#lastUnhealthyAt[index] = now
+      if (members.some(name => this.#isLeader(name)) && this.#areConnected(members)) this.#lastLeaderSeenAt = now
+      if (isHealthy) leader ??= members.find(name => this.#isLeader(name))
     }
 
-    if (leader === undefined) this.#reign = null
-    else if (leader !== this.#reign?.leader) this.#reign = { leader, since: now }
+    if (leader === undefined) this.#activeLeader = null
+    else if (leader !== this.#activeLeader?.leader) this.#activeLeader = { leader, since: now }
 
-    const aloneSince = Math.max(this.#ledAt, Math.min(...this.#troubledAt))
-    if (now - aloneSince > this.#limitMs) {
+    const leaderlessSince = Math.max(this.#lastLeaderSeenAt, Math.min(...this.#lastUnhealthyAt))
+    if (now - leaderlessSince > this.#limitMs) {
       safetyMonitor.reportViolation(
-        `liveness: no leader for ${Math.round(now - aloneSince)} ms though a majority is well`,
+        `liveness: no leader for ${Math.round(now - leaderlessSince)} ms even though a majority is healthy`,
       )
     }
   }
 
-  #isWell(name: string): boolean {
-    const life = this.#hosts.instance(name)
-    const { isFull, failingSyncs, slowdownFactor } = this.#hosts.health(name)
-    const isQuick = life !== null && !life.isPaused && !life.isSlow && slowdownFactor === 1
-    return isQuick && !isFull && failingSyncs === 0 && this.#world.probes.get(name)?.isVoting() === true
+  #isHealthy(name: string): boolean {
+    const instance = this.#supervisor.instance(name)
+    const { isFull, failingSyncs, slowdownFactor } = this.#supervisor.health(name)
+    const isResponsive = instance !== null && !instance.isPaused && !instance.isSlow && slowdownFactor === 1
+    return isResponsive && !isFull && failingSyncs === 0 && this.#world.probes.get(name)?.isVoting() === true
   }
 
-  #leads(name: string): boolean {
+  #isLeader(name: string): boolean {
     return (
-      this.#hosts.instance(name)?.isPaused === false && this.#world.probes.get(name)?.leadership().isLeader === true
+      this.#supervisor.instance(name)?.isPaused === false &&
+      this.#world.probes.get(name)?.leadership().isLeader === true
     )
   }
 
-  #hearEachOther(members: readonly string[]): boolean {
+  #areConnected(members: readonly string[]): boolean {
     const { network } = this.#world
     return members.every(from => members.every(to => !network.isBlocked(from, to)))
   }
 }
 
-function subsets<T>(items: readonly T[], size: number): T[][] {
+function combinations<T>(items: readonly T[], size: number): T[][] {
   if (size === 0) return [[]]
-  return items.flatMap((item, at) => subsets(items.slice(at + 1), size - 1).map(rest => [item, ...rest]))
+  return items.flatMap((item, index) => combinations(items.slice(index + 1), size - 1).map(rest => [item, ...rest]))
 }

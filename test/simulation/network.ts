@@ -1,38 +1,38 @@
 import type { ProcessInstance } from './process-instance.ts'
 import type { Random } from './random.ts'
 
-/** How bad the network is, for a whole run. */
+/** How unreliable the network is. It stays the same for a whole run. */
 export interface NetworkQuality {
-  /** Milliseconds a message takes, at least and at most. */
+  /** The minimum and maximum delay of a message. */
   readonly delayMs: readonly [number, number]
-  /** Probability that a message between replicas gets lost, comes twice, or is overtaken by later ones. */
+  /** The probabilities that a message between replicas is lost, duplicated, or overtaken by later ones. */
   readonly lossRate: number
   readonly duplicationRate: number
   readonly reorderRate: number
 }
 
-/** A message that is overtaken is late by so much at most. */
-const overtakenMs = 20
+/** The longest extra delay of a message that is overtaken. */
+const maxReorderDelayMs = 20
 
-/** Which processes run, and which messages arrive when. Processes go by their names. */
+/** Tracks which processes are running, by name, and decides whether and when their messages arrive. */
 export class SimulatedNetwork {
   readonly quality: NetworkQuality
   readonly #random: Random
   readonly #running = new Map<string, ProcessInstance>()
-  /** Ordered pairs `from>to` that nothing passes. */
+  /** The blocked links, each written as `from>to`. */
   readonly #blocked = new Set<string>()
-  readonly #cutListeners = new Set<(one: string, other: string) => void>()
+  readonly #disconnectListeners = new Set<(first: string, second: string) => void>()
 
   constructor(quality: NetworkQuality, random: Random) {
     this.quality = quality
     this.#random = random
   }
 
-  /** The process listens from now on, until its life ends. */
-  listen(life: ProcessInstance): void {
-    this.#running.set(life.name, life)
-    life.onExit(() => {
-      if (this.#running.get(life.name) === life) this.#running.delete(life.name)
+  /** Makes a process reachable until it exits. */
+  listen(instance: ProcessInstance): void {
+    this.#running.set(instance.name, instance)
+    instance.onExit(() => {
+      if (this.#running.get(instance.name) === instance) this.#running.delete(instance.name)
     })
   }
 
@@ -57,13 +57,13 @@ export class SimulatedNetwork {
   }
 
   /** Closes the connections between two processes. */
-  disconnect(one: string, other: string): void {
-    for (const listener of [...this.#cutListeners]) listener(one, other)
+  disconnect(first: string, second: string): void {
+    for (const listener of [...this.#disconnectListeners]) listener(first, second)
   }
 
-  onDisconnect(life: ProcessInstance, listener: (one: string, other: string) => void): void {
-    this.#cutListeners.add(listener)
-    life.onExit(() => this.#cutListeners.delete(listener))
+  onDisconnect(instance: ProcessInstance, listener: (first: string, second: string) => void): void {
+    this.#disconnectListeners.add(listener)
+    instance.onExit(() => this.#disconnectListeners.delete(listener))
   }
 
   sampleDelayMs(): number {
@@ -71,13 +71,15 @@ export class SimulatedNetwork {
     return this.#random.between(low, high)
   }
 
-  /** The delays after which a message between replicas arrives: none when it is lost, several when it is doubled. */
+  /** Draws the deliveries of a message between replicas: none if it's lost, and two if it's duplicated. */
   sampleDeliveries(): { delayMs: number; overtaken: boolean }[] {
     const { lossRate, duplicationRate, reorderRate } = this.quality
-    const copies = this.#random.chance(lossRate) ? 0 : this.#random.chance(duplicationRate) ? 2 : 1
+    if (this.#random.chance(lossRate)) return []
+
+    const copies = this.#random.chance(duplicationRate) ? 2 : 1
     return Array.from({ length: copies }, (_, copy) => {
       const overtaken = copy > 0 || this.#random.chance(reorderRate)
-      return { delayMs: this.sampleDelayMs() + (overtaken ? this.#random.between(0, overtakenMs) : 0), overtaken }
+      return { delayMs: this.sampleDelayMs() + (overtaken ? this.#random.between(0, maxReorderDelayMs) : 0), overtaken }
     })
   }
 }

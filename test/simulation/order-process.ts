@@ -22,55 +22,54 @@ export interface OrderProcessOptions {
   readonly instance: ProcessInstance
   readonly diskHealth: DiskHealth
   readonly bug: InjectedBug
-  /** The process cannot go on. */
+  /** Called when the process can't continue. */
   readonly onFatalError: (error: Error) => void
 }
 
 export const dataDirectory = '/data'
 
-/** Files of an order replica. */
 export const getLogPath = (name: string): string => join(dataDirectory, name, 'log.jsonl')
 export const getRingBufferPath = (name: string): string => join(dataDirectory, name, 'log.ring')
-
-/** Three or four orders: so few that the simulated logs go round it many times. */
-const ringBytes = 512
-
-/** A few lines each: so few that much is read from the file, and that memory is soon used for something else. */
-const recentSizes = { minLines: 4, initialBytes: 256 }
-
-/** More keys than any run has. With the usual limits, each start of a replica would fill 2 MB with zeros. */
-const keyLimits = { minEntries: 4096, maxEntries: 1_000_000 }
 export const getStatePath = (name: string): string => join(dataDirectory, name, 'state.json')
 
-/** Puts an order replica together as its `main` does, but over simulated ports, and starts it. */
+/** The ring buffer holds only three or four orders, so that it wraps around many times. */
+const ringBytes = 512
+
+/** The cache holds only a few lines, so that many reads go to the file and its memory is soon reused. */
+const tailCacheSizes = { minLines: 4, initialBytes: 256 }
+
+/** No run has this many keys. With the default limits, every replica start would zero 2 MB of memory. */
+const keyLimits = { minEntries: 4096, maxEntries: 1_000_000 }
+
+/** Assembles and starts an order replica as its `main` does, but with a simulated disk, network, and clock. */
 export async function startOrderProcess(options: OrderProcessOptions): Promise<void> {
   const { world, instance, diskHealth, bug, onFatalError } = options
   const { files, random, scheduler, safetyMonitor, trace } = world
   const { name } = instance
   const id = parseReplicaId(name)
-  const source = random.fork(`${name} at ${scheduler.now}`)
-  const disk = new SimulatedDisk({ files, instance, health: diskHealth, random: source.fork('disk') })
-  const opened: Partial<Opened> = {}
-  const leads = (): boolean => opened.log?.leadership.isLeader === true
-  let folded = 0
+  const processRandom = random.fork(`${name} at ${scheduler.now}`)
+  const disk = new SimulatedDisk({ files, instance, health: diskHealth, random: processRandom.fork('disk') })
+  const internals: Partial<LogInternals> = {}
+  const isLeader = (): boolean => internals.log?.leadership.isLeader === true
+  let replayedCount = 0
 
-  const openLog: LogOpener = async fold => {
+  const openLog: LogOpener = async stateMachine => {
     const { logFile, stateFile } = await recoverReplica({
-      disk: bug.disk?.(disk.logDisk, leads) ?? disk.logDisk,
+      disk: bug.disk?.(disk.logDisk, isLeader) ?? disk.logDisk,
       logPath: getLogPath(name),
       ringPath: getRingBufferPath(name),
       ringSizeBytes: ringBytes,
-      tailCache: recentSizes,
+      tailCache: tailCacheSizes,
       stateAdapter: new DurableJSONFile<StoredReplicaState | null>(getStatePath(name), disk.documentDisk),
       replicaCount: world.replicas.length,
       stateMachine: {
         apply: line => {
-          safetyMonitor.recordCommit(name, ++folded, line.text)
-          fold.apply(line)
+          safetyMonitor.recordCommit(name, ++replayedCount, line.text)
+          stateMachine.apply(line)
         },
         reset: () => {
-          folded = 0
-          fold.reset()
+          replayedCount = 0
+          stateMachine.reset()
         },
       },
       getTimestamp: () => String(scheduler.now),
@@ -97,15 +96,15 @@ export async function startOrderProcess(options: OrderProcessOptions): Promise<v
       stateFile,
       transport: bug.transport?.(transport, id, world.replicas.length) ?? transport,
       clock: instance.clock,
-      random: source.fork('raft').next,
+      random: processRandom.fork('raft').next,
       onFatalError,
     })
 
-    Object.assign(opened, { log, logFile, stateFile })
+    Object.assign(internals, { log, logFile, stateFile })
     return bug.log?.(log) ?? log
   }
 
-  const seed = source.nextInt(2 ** 32)
+  const seed = processRandom.nextInt(2 ** 32)
   const replica = await buildReplica({
     name,
     openLog,
@@ -122,15 +121,15 @@ export async function startOrderProcess(options: OrderProcessOptions): Promise<v
   const { ledger, sequencer, feed, getStatus: status } = replica
   Object.assign(ledger, bug.ledger)
   bug.replica?.(replica)
-  const { log, logFile, stateFile } = opened as Opened
-  observe(log, name, world)
+  const { log, logFile, stateFile } = internals as LogInternals
+  monitorLog(log, name, world)
 
   const reader = bug.readLog === undefined ? replica.reader : new OrderReader(bug.readLog(log), ledger)
-  const history = new (bug.HistoryReader ?? StockHistoryReader)(log, ledger)
+  const HistoryReader = bug.HistoryReader ?? StockHistoryReader
+  const history = new HistoryReader(log, ledger)
   const service = {
     execute: sequencer.execute.bind(sequencer),
-    ask: <Question extends OrderQuery>(question: Question) =>
-      reader.read(question) as Promise<OrderQueryResult<Question>>,
+    query: <Query extends OrderQuery>(query: Query) => reader.read(query) as Promise<OrderQueryResult<Query>>,
     status,
     log: (after: number, sink: object) => feed.subscribe(sink as Parameters<LogFeed['subscribe']>[0], after),
   }
@@ -149,50 +148,57 @@ export async function startOrderProcess(options: OrderProcessOptions): Promise<v
     recordedSyncedBytes: () => (stateFile.isSaved ? stateFile.state.syncedBytes : 0),
     products: () => ledger.listActiveProducts(),
     reservedUnits: () => ledger.units.held,
-    sales: () => salesOf(log, ledger),
+    sales: () => readAllSales(log, ledger),
     getStockHistory: product => history.read(product, Number.POSITIVE_INFINITY)?.changes ?? [],
   })
 
   instance.onExit(() => world.probes.delete(name))
   await log.start()
-  trace.log(`${name} runs with ${logFile.lastIndex} entries${stateFile.state.voting ? '' : ', without a vote'}`)
+  trace.log(`${name} started with ${logFile.lastIndex} entries${stateFile.state.voting ? '' : ', non-voting'}`)
 }
 
-/** All that the log tells of money, part by part. */
-function salesOf(log: RaftLog, ledger: Ledger): SalesReportPage[] {
-  const parts: SalesReportPage[] = []
-  for (let after: string | null | undefined; after !== null; after = parts.at(-1)?.next) {
-    const question = { soldFrom: '1970-01-01', soldTo: '2100-01-01', ...(after !== undefined && { after }) }
-    parts.push(readSales(log, ledger, 'UTC', question))
+/** Reads every page of the sales report, for all dates. */
+function readAllSales(log: RaftLog, ledger: Ledger): SalesReportPage[] {
+  const pages: SalesReportPage[] = []
+  let after: string | null | undefined
+  while (after !== null) {
+    const query = { soldFrom: '1970-01-01', soldTo: '2100-01-01', ...(after !== undefined && { after }) }
+    const page = readSales(log, ledger, 'UTC', query)
+    pages.push(page)
+    after = page.next
   }
 
-  return parts
+  return pages
 }
 
-/** What the run looks at and the replica itself need not know. */
-interface Opened {
+/** The log's internals, which the simulator inspects but the replica doesn't expose. */
+interface LogInternals {
   readonly log: RaftLog
   readonly logFile: LogFile
   readonly stateFile: StateFile
 }
 
-/** Listens between the log and whoever hears of it. */
-function observe(log: RaftLog, name: string, { safetyMonitor, trace }: World): void {
+/** Intercepts the log's callbacks to report commits and elections to the safety monitor. */
+function monitorLog(log: RaftLog, name: string, { safetyMonitor, trace }: World): void {
   const { onCommitted, onLeadershipChange } = log
   log.onCommitted = lines => {
-    const heard = new LineCursor(lines.bytes)
+    const cursor = new LineCursor(lines.bytes)
     const texts: string[] = []
-    while (heard.next()) texts.push(heard.text)
-    const before = log.appliedIndex - texts.length
-    for (const [place, text] of texts.entries()) safetyMonitor.recordCommit(name, before + place + 1, text)
+    while (cursor.next()) texts.push(cursor.text)
+
+    const previousIndex = log.appliedIndex - texts.length
+    for (const [offset, text] of texts.entries()) safetyMonitor.recordCommit(name, previousIndex + offset + 1, text)
     onCommitted(lines)
   }
 
   log.onLeadershipChange = leadership => {
     const { isLeader, leader, term } = leadership
-    if (isLeader) safetyMonitor.recordLeader(name, term)
-    if (isLeader) trace.log(`${name} leads in term ${term}`)
-    else trace.logMessage(`${name} follows ${leader} in term ${term}`)
+    if (isLeader) {
+      safetyMonitor.recordLeader(name, term)
+      trace.log(`${name} leads in term ${term}`)
+    } else {
+      trace.logMessage(`${name} follows ${leader} in term ${term}`)
+    }
 
     onLeadershipChange(leadership)
   }

@@ -3,15 +3,15 @@ import { encodeRaftMessage, MessageReader, type Transport } from '../../apps/ord
 import type { SimulatedNetwork } from './network.ts'
 import type { ProcessInstance } from './process-instance.ts'
 
-const reconnectMs = 20
+const reconnectDelayMs = 20
 
 interface Connection {
   readonly peer: PeerTransport
-  /** When the last message that keeps its place arrives. */
+  /** When the last in-order message arrives. */
   lastArrival: number
   closed: boolean
-  /** The other side has heard who is speaking. */
-  known: boolean
+  /** Whether the peer has received a message, and so knows who is on this connection. */
+  isIdentified: boolean
 }
 
 export interface PeerTransportOptions {
@@ -20,14 +20,14 @@ export interface PeerTransportOptions {
   readonly getMemberName: (id: MemberId) => string
   readonly instance: ProcessInstance
   readonly network: SimulatedNetwork
-  /** All transports that are up, by member. */
+  /** All running transports, by member. */
   readonly peers: Map<MemberId, PeerTransport>
-  /** The time by which arrivals are ordered. */
+  /** The global clock that orders the arrivals. */
   readonly now: () => number
   readonly trace: (text: string) => void
 }
 
-/** What unix sockets do for replicas, with the real wire format, over the simulated network. */
+/** Simulates the Unix sockets between replicas, using the real wire format. */
 export class PeerTransport implements Transport {
   readonly #options: PeerTransportOptions
   readonly #outgoing = new Map<MemberId, Connection>()
@@ -44,11 +44,11 @@ export class PeerTransport implements Transport {
     if (!instance.beginIo()) return
 
     peers.set(id, this)
-    instance.onExit(() => this.#end())
-    network.onDisconnect(instance, (one, other) => {
+    instance.onExit(() => this.#shutDown())
+    network.onDisconnect(instance, (first, second) => {
       for (const member of members) {
         const pair = [getMemberName(id), getMemberName(member)]
-        if (pair.includes(one) && pair.includes(other) && one !== other) this.#close(member)
+        if (pair.includes(first) && pair.includes(second) && first !== second) this.#close(member)
       }
     })
 
@@ -58,7 +58,7 @@ export class PeerTransport implements Transport {
   }
 
   async stop(): Promise<void> {
-    this.#end()
+    this.#shutDown()
   }
 
   async releaseLock(): Promise<void> {}
@@ -68,7 +68,8 @@ export class PeerTransport implements Transport {
     const connection = this.#outgoing.get(message.to)
     if (!instance.beginIo() || connection === undefined || connection.closed) return
 
-    const [from, to] = [getMemberName(id), getMemberName(message.to)]
+    const from = getMemberName(id)
+    const to = getMemberName(message.to)
     trace(`${from} → ${to} ${JSON.stringify(message)}`)
     if (network.isBlocked(from, to)) return
 
@@ -84,7 +85,7 @@ export class PeerTransport implements Transport {
     const { instance } = this.#options
     instance.after(delayMs, () => {
       if (connection.closed) return
-      connection.known = true
+      connection.isIdentified = true
       for (const message of new MessageReader().read(chunk)) this.onMessage(message)
     })
   }
@@ -92,21 +93,22 @@ export class PeerTransport implements Transport {
   #connect(member: MemberId): void {
     const { network, getMemberName, instance, peers, id } = this.#options
     instance.after(network.sampleDelayMs(), () => {
-      const [from, to] = [getMemberName(id), getMemberName(member)]
+      const from = getMemberName(id)
+      const to = getMemberName(member)
       const peer = peers.get(member)
 
-      // A paused process accepts connections: its system does that for it.
+      // A paused process still accepts connections, because the kernel does that for it.
       if (peer === undefined || network.isBlocked(from, to) || network.isBlocked(to, from)) {
-        instance.after(reconnectMs, () => this.#connect(member))
+        instance.after(reconnectDelayMs, () => this.#connect(member))
         return
       }
 
-      this.#outgoing.set(member, { peer, lastArrival: 0, closed: false, known: false })
+      this.#outgoing.set(member, { peer, lastArrival: 0, closed: false, isIdentified: false })
       this.onConnected(member)
     })
   }
 
-  /** The connection to the member closes: both sides notice. */
+  /** Closes the connection to a member. Both sides notice. */
   #close(member: MemberId): void {
     const { instance, network, id } = this.#options
     const connection = this.#outgoing.get(member)
@@ -114,12 +116,12 @@ export class PeerTransport implements Transport {
 
     this.#outgoing.delete(member)
     connection.closed = true
-    const { peer, known } = connection
-    if (known) peer.#options.instance.after(network.sampleDelayMs(), () => peer.onDisconnected(id))
-    instance.after(reconnectMs, () => this.#connect(member))
+    const { peer, isIdentified } = connection
+    if (isIdentified) peer.#options.instance.after(network.sampleDelayMs(), () => peer.onDisconnected(id))
+    instance.after(reconnectDelayMs, () => this.#connect(member))
   }
 
-  #end(): void {
+  #shutDown(): void {
     const { id, peers } = this.#options
     if (peers.get(id) !== this) return
     peers.delete(id)

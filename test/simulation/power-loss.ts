@@ -1,15 +1,15 @@
 import { pageSizeBytes } from './file.ts'
 import type { PowerLossOutcome } from './file-system.ts'
 
-/** Up to so many dirty pages, every subset of them is tried; above it, every prefix and every suffix. */
-const subsetPagesMax = 4
+/** With up to this many dirty pages, every subset is tried. With more, only every prefix and suffix is. */
+const maxPagesForAllSubsets = 4
 
-/** Where the first page that is lost may be torn instead: only the bytes before it are new. */
-const tears = [0, 1, pageSizeBytes / 2, pageSizeBytes - 1]
+/** The offsets at which the first lost page may be torn. Only the bytes before the offset are new. */
+const tearOffsets = [0, 1, pageSizeBytes / 2, pageSizeBytes - 1]
 
 export const noDataLost: PowerLossOutcome = {
   keptPageBytes: () => pageSizeBytes,
-  length: (_, last) => last,
+  length: (_, inCache) => inCache,
   keptDirectoryChanges: pending => pending,
 }
 
@@ -20,35 +20,44 @@ export const allUnsyncedDataLost: PowerLossOutcome = {
 }
 
 /**
- * The ways in which a power cut may treat `pages` dirty pages of a file and `names` pending changes of a folder: which
- * pages are kept and where the first lost one is torn, the old or the new length, how many of the names.
+ * Enumerates what a power failure can do to `pages` dirty pages and `names` pending directory changes: which pages are
+ * kept, where the first lost one is torn, whether the file has its old or new length, and how many changes are kept.
  */
 export function* enumeratePowerLossOutcomes(pages: number, names: number): Generator<PowerLossOutcome> {
-  for (const kept of keptPages(pages)) {
-    for (const torn of kept.includes(false) ? tears : [0]) {
-      for (const newLength of [false, true]) {
-        for (let keptNames = 0; keptNames <= names; keptNames++) yield survival(kept, torn, newLength, keptNames)
+  for (const kept of enumerateKeptPages(pages)) {
+    for (const tearOffset of kept.includes(false) ? tearOffsets : [0]) {
+      for (const keepsNewLength of [false, true]) {
+        for (let keptNames = 0; keptNames <= names; keptNames++)
+          yield createOutcome(kept, tearOffset, keepsNewLength, keptNames)
       }
     }
   }
 }
 
-function survival(kept: readonly boolean[], torn: number, newLength: boolean, keptNames: number): PowerLossOutcome {
+function createOutcome(
+  kept: readonly boolean[],
+  tearOffset: number,
+  keepsNewLength: boolean,
+  keptNames: number,
+): PowerLossOutcome {
   const firstLost = kept.indexOf(false)
   return {
-    keptPageBytes: place => (kept[place] === true ? pageSizeBytes : place === firstLost ? torn : 0),
-    length: (onDisk, last) => (newLength ? last : onDisk),
+    keptPageBytes: index => {
+      if (kept[index] === true) return pageSizeBytes
+      return index === firstLost ? tearOffset : 0
+    },
+    length: (onDisk, inCache) => (keepsNewLength ? inCache : onDisk),
     keptDirectoryChanges: pending => Math.min(keptNames, pending),
   }
 }
 
-function keptPages(pages: number): boolean[][] {
-  const places = Array.from({ length: pages }, (_, place) => place)
-  if (pages <= subsetPagesMax) {
-    return Array.from({ length: 2 ** pages }, (_, subset) => places.map(place => (subset & (1 << place)) !== 0))
+function enumerateKeptPages(pages: number): boolean[][] {
+  const indexes = Array.from({ length: pages }, (_, index) => index)
+  if (pages <= maxPagesForAllSubsets) {
+    return Array.from({ length: 2 ** pages }, (_, subset) => indexes.map(index => (subset & (1 << index)) !== 0))
   }
 
-  const prefixes = [...places, pages].map(count => places.map(place => place < count))
-  const suffixes = [...places, pages].map(count => places.map(place => place >= count))
+  const prefixes = [...indexes, pages].map(count => indexes.map(index => index < count))
+  const suffixes = [...indexes, pages].map(count => indexes.map(index => index >= count))
   return [...prefixes, ...suffixes]
 }

@@ -2,25 +2,25 @@ import type { Clock, Timer } from '@bazaar/contract'
 import type { ScheduledEvent, Scheduler } from './scheduler.ts'
 
 /**
- * One life of a process, from its start to its end. Everything that reaches the process passes through here, so a dead
- * one hears nothing, a paused one hears it later, and nothing that a dead one still computes has an effect.
+ * One run of a process, from start to exit. Every event reaches the process through this class, so a dead process
+ * receives nothing, a paused one receives it later, and whatever a dead one still computes has no effect.
  */
 export class ProcessInstance {
   readonly name: string
   readonly #scheduler: Scheduler
-  readonly #timers = new Set<LifeTimer>()
-  readonly #endings = new Set<() => void>()
-  /** How many times as long as others' its milliseconds are. */
-  #slowness = 1
-  /** Its clock's time when the slowness was set, and the scheduler's. */
-  #slowSince = { ownMs: 0, ms: 0 }
+  readonly #timers = new Set<ProcessTimer>()
+  readonly #exitListeners = new Set<() => void>()
+  /** How many times slower than normal the process's clock runs. */
+  #slowdownFactor = 1
+  /** The process's time and the scheduler's time when the slowdown factor last changed. */
+  #clockBase = { localMs: 0, schedulerMs: 0 }
   #dead = false
   #paused = false
   #backlog: (() => void)[] = []
   #skewMs = 0
-  /** Calls to a port after which the process dies; null: it lives on. */
+  /** How many more I/O calls succeed before the process crashes, or null if no crash is planned. */
   #callsLeft: number | null = null
-  #dieByItself: () => void = () => {}
+  #crash: () => void = () => {}
 
   constructor(name: string, scheduler: Scheduler) {
     this.name = name
@@ -35,36 +35,36 @@ export class ProcessInstance {
     return this.#paused
   }
 
-  /** Whether its time passes more slowly than that of others. */
+  /** Whether the process's clock runs slower than normal. */
   get isSlow(): boolean {
-    return this.#slowness > 1
+    return this.#slowdownFactor > 1
   }
 
-  /** What the process takes for the time: monotonic, but it may jump ahead. */
+  /** The process's own clock. It's monotonic, but it may jump ahead. */
   readonly clock: Clock = {
     now: () => this.#now(),
     setTimer: (callback, delayMs) => this.#setTimer(callback, delayMs),
-    clearTimer: timer => this.#clearTimer(timer as LifeTimer | undefined),
+    clearTimer: timer => this.#clearTimer(timer as ProcessTimer | undefined),
   }
 
-  /** Lets the process hear of something `delayMs` from now, if it is alive then. */
+  /** Delivers an event after `delayMs`, if the process is still alive then. */
   after(delayMs: number, run: () => void): void {
     this.#scheduler.after(delayMs, () => this.deliver(run))
   }
 
-  /** Lets the process hear of something now, or when it is resumed. */
+  /** Delivers an event now, or when the process is resumed. */
   deliver(run: () => void): void {
     if (this.#dead) return
     if (this.#paused) this.#backlog.push(run)
     else run()
   }
 
-  /** A promise of something that happens to the process `delayMs` from now; it never settles if the process is dead then. */
-  resolveAfter<T>(delayMs: number, make: () => T): Promise<T> {
+  /** Resolves with the result of `compute` after `delayMs`. Never settles if the process is dead by then. */
+  resolveAfter<T>(delayMs: number, compute: () => T): Promise<T> {
     return new Promise((resolve, reject) => {
       this.after(delayMs, () => {
         try {
-          resolve(make())
+          resolve(compute())
         } catch (error) {
           reject(error)
         }
@@ -73,22 +73,27 @@ export class ProcessInstance {
   }
 
   /**
-   * To be called by every port before it does what the process asks. False: the process is dead, do nothing. It may die
-   * of this very call, when `crashAfterCalls` said so.
+   * Must be called before every simulated I/O operation. Returns false if the process is dead, in which case the
+   * operation must be skipped. This very call may kill the process, if `crashAfterCalls` has arranged that.
    */
   beginIo(): boolean {
     if (this.#dead) return false
-    if (this.#callsLeft === null || this.#callsLeft-- > 0) return true
+    if (this.#callsLeft === null) return true
+    if (this.#callsLeft > 0) {
+      this.#callsLeft -= 1
+      return true
+    }
+
     this.#callsLeft = null
-    this.#dieByItself()
+    this.#crash()
 
     return false
   }
 
-  /** Dies in its n-th call to a port from now on, by `die`. */
-  crashAfterCalls(calls: number, die: () => void): void {
+  /** Lets `calls` more I/O calls succeed, and calls `crash` during the next one. */
+  crashAfterCalls(calls: number, crash: () => void): void {
     this.#callsLeft = calls
-    this.#dieByItself = die
+    this.#crash = crash
   }
 
   pause(): void {
@@ -100,20 +105,20 @@ export class ProcessInstance {
     const backlog = this.#backlog
     this.#backlog = []
 
-    // One event each: promises settle in between, as they would in a process that wakes up.
+    // Each gets its own event, so that promises settle in between, as they would in a real process that wakes up.
     for (const run of backlog) this.after(0, run)
   }
 
-  /** Its clock jumps ahead; timers that are overdue then fire at once. */
+  /** Advances the clock. Timers that become overdue fire immediately. */
   jumpClock(ms: number): void {
     this.#skewMs += ms
-    for (const timer of this.#timers) this.#reschedule(timer, leftMs => leftMs - ms * this.#slowness)
+    for (const timer of this.#timers) this.#reschedule(timer, remainingMs => remainingMs - ms * this.#slowdownFactor)
   }
 
-  /** Calls `ending` when the process ends; the result takes that back. */
-  onExit(ending: () => void): () => void {
-    this.#endings.add(ending)
-    return () => this.#endings.delete(ending)
+  /** Calls `listener` when the process exits. Returns a function that removes the listener. */
+  onExit(listener: () => void): () => void {
+    this.#exitListeners.add(listener)
+    return () => this.#exitListeners.delete(listener)
   }
 
   exit(): void {
@@ -123,20 +128,20 @@ export class ProcessInstance {
     this.#backlog = []
     for (const timer of this.#timers) this.#scheduler.cancel(timer.scheduled)
     this.#timers.clear()
-    for (const ending of this.#endings) ending()
+    for (const listener of this.#exitListeners) listener()
   }
 
-  /** Its clock runs so much slower from now on, and what it waits for by it comes so much later. */
-  setSlowdownFactor(slowness: number): void {
-    const times = slowness / this.#slowness
-    this.#slowSince = { ownMs: this.#now() - this.#skewMs, ms: this.#scheduler.now }
-    this.#slowness = slowness
-    for (const timer of this.#timers) this.#reschedule(timer, leftMs => leftMs * times)
+  /** Slows the clock down by this factor from now on. Pending timers are delayed to match. */
+  setSlowdownFactor(factor: number): void {
+    const ratio = factor / this.#slowdownFactor
+    this.#clockBase = { localMs: this.#now() - this.#skewMs, schedulerMs: this.#scheduler.now }
+    this.#slowdownFactor = factor
+    for (const timer of this.#timers) this.#reschedule(timer, remainingMs => remainingMs * ratio)
   }
 
   #now(): number {
-    const { ownMs, ms } = this.#slowSince
-    return ownMs + (this.#scheduler.now - ms) / this.#slowness + this.#skewMs
+    const { localMs, schedulerMs } = this.#clockBase
+    return localMs + (this.#scheduler.now - schedulerMs) / this.#slowdownFactor + this.#skewMs
   }
 
   #setTimer(callback: () => void, delayMs: number): Timer {
@@ -149,17 +154,21 @@ export class ProcessInstance {
       })
     }
 
-    const timer: LifeTimer = { scheduled: this.#scheduler.after(delayMs * this.#slowness, fire), fire, cleared: false }
+    const timer: ProcessTimer = {
+      scheduled: this.#scheduler.after(delayMs * this.#slowdownFactor, fire),
+      fire,
+      cleared: false,
+    }
     this.#timers.add(timer)
     return timer
   }
 
-  #reschedule(timer: LifeTimer, change: (leftMs: number) => number): void {
+  #reschedule(timer: ProcessTimer, adjust: (remainingMs: number) => number): void {
     this.#scheduler.cancel(timer.scheduled)
-    timer.scheduled = this.#scheduler.after(change(timer.scheduled.at - this.#scheduler.now), timer.fire)
+    timer.scheduled = this.#scheduler.after(adjust(timer.scheduled.at - this.#scheduler.now), timer.fire)
   }
 
-  #clearTimer(timer: LifeTimer | undefined): void {
+  #clearTimer(timer: ProcessTimer | undefined): void {
     if (timer === undefined) return
     timer.cleared = true
     this.#scheduler.cancel(timer.scheduled)
@@ -167,7 +176,7 @@ export class ProcessInstance {
   }
 }
 
-interface LifeTimer {
+interface ProcessTimer {
   scheduled: ScheduledEvent
   readonly fire: () => void
   cleared: boolean

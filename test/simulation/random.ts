@@ -1,6 +1,6 @@
 import { mulberry32 } from '../../packages/lab/test/random.ts'
 
-/** Randomness from a seed. Each part of the simulator draws from a fork of its own, so one does not shift another. */
+/** A seeded random generator. Each part of the simulator has its own fork, so its draws don't affect the others. */
 export class Random {
   readonly #seed: number
   /** Uniform in [0, 1). */
@@ -9,14 +9,14 @@ export class Random {
   constructor(seed: number) {
     this.#seed = seed
     this.next = mulberry32(seed)
-    // The first numbers of neighbouring seeds look alike.
+    // Neighboring seeds start with similar numbers, so the first few are discarded.
     for (let skipped = 0; skipped < 4; skipped++) this.next()
   }
 
-  /** An independent source that depends on the seed and the name only. */
+  /** Creates an independent generator that depends only on the seed and the name, which are hashed with FNV-1a. */
   fork(name: string): Random {
     let hash = this.#seed ^ 0x811c9dc5
-    for (let at = 0; at < name.length; at++) hash = Math.imul(hash ^ name.charCodeAt(at), 0x01000193)
+    for (let index = 0; index < name.length; index++) hash = Math.imul(hash ^ name.charCodeAt(index), 0x01000193)
     return new Random(hash)
   }
 
@@ -37,13 +37,13 @@ export class Random {
     return values[this.nextInt(values.length)] as T
   }
 
-  /** One of the keys, each with its weight; at least one weight is above 0. */
+  /** Picks a key with a probability proportional to its weight. At least one weight must be positive. */
   pickWeighted<K extends string>(weights: Readonly<Record<K, number>>): K {
     const entries = Object.entries(weights) as [K, number][]
-    let left = this.next() * entries.reduce((sum, [, weight]) => sum + weight, 0)
+    let remaining = this.next() * entries.reduce((sum, [, weight]) => sum + weight, 0)
     for (const [key, weight] of entries) {
-      left -= weight
-      if (left < 0) return key
+      remaining -= weight
+      if (remaining < 0) return key
     }
 
     return (entries.at(-1) as [K, number])[0]

@@ -12,10 +12,10 @@ import { seedCounts } from './seeds.ts'
 
 const usage = `./node_modules/.bin/node test/simulation/reliability.ts [--seeds N] [--chaos FILE.json]… [--out FILE]
 
-Writes what was tried, how often, and what came of it. Uses all processor cores.
-  --seeds N          simulated runs (${seedCounts.knownInSoak})
-  --chaos FILE.json  what bazaar chaos --json wrote; may be given more than once
-  --out FILE         where to write (docs/reliability.md)`
+Runs the fault tests on all CPU cores and writes a report of the results.
+  --seeds N          number of simulated runs (${seedCounts.knownInSoak})
+  --chaos FILE.json  output of bazaar chaos --json; can be repeated
+  --out FILE         where to write the report (docs/reliability.md)`
 
 const { values } = parseArgs({
   options: {
@@ -33,8 +33,8 @@ if (values.help || !Number.isSafeInteger(seeds) || seeds < 1) {
   process.exit(values.help ? 0 : 2)
 }
 
-/** What each kind of fault befalls, and what it is called there. */
-const faultNames: Readonly<Record<Fault['type'], readonly [place: string, name: string]>> = {
+/** The category and name of each kind of fault in the report. */
+const faultNames: Readonly<Record<Fault['type'], readonly [category: string, name: string]>> = {
   kill: ['Processes', 'killed'],
   crash: ['Processes', 'killed in a write or call'],
   pause: ['Processes', 'paused'],
@@ -50,11 +50,11 @@ const faultNames: Readonly<Record<Fault['type'], readonly [place: string, name: 
   eio: ['Disks', 'fsync fails'],
   fullDisk: ['Disks', 'full'],
   flip: ['Disks', 'bit flipped'],
-  removeFolder: ['Disks', 'folder deleted'],
+  removeDirectory: ['Disks', 'folder deleted'],
 }
 
-/** What `bazaar chaos --json` writes, as far as it is told here. */
-interface Chaos {
+/** The members of the `bazaar chaos --json` output that the report uses. */
+interface ChaosReport {
   faults: Record<string, number>
   requests: number
   failed: number
@@ -64,8 +64,8 @@ interface Chaos {
   passed: boolean
 }
 
-// Reads the files first, so that a wrong name is reported before the long runs.
-const chaos: Chaos[] = values.chaos.map(path => JSON.parse(readFileSync(path, 'utf8')))
+// The files are checked first, so that a wrong path is reported before the long runs.
+const chaosReports: ChaosReport[] = values.chaos.map(path => JSON.parse(readFileSync(path, 'utf8')))
 accessSync(dirname(values.out), constants.W_OK)
 
 const threads = Array.from(
@@ -75,12 +75,12 @@ const threads = Array.from(
 
 const bugs = Object.keys(injectedBugs)
 
-const runsToFind = await shareOut('findBug', bugs)
-const [cuts = { points: 0, images: 0 }] = await shareOut('crashPoints', [null])
+const runsToFind = await runInParallel('findBug', bugs)
+const [crashPoints = { points: 0, images: 0 }] = await runInParallel('crashPoints', [null])
 
-const runs = await shareOut(
+const runs = await runInParallel(
   'run',
-  Array.from({ length: seeds }, (_, at) => at + 1),
+  Array.from({ length: seeds }, (_, index) => index + 1),
 )
 
 await Promise.all(threads.map(thread => thread.terminate()))
@@ -89,51 +89,52 @@ const violations = runs.flatMap(({ seed, violation }) =>
   violation === null ? [] : `seed ${seed}: ${violation.split('\n')[0]}`,
 )
 
-const missed = bugs.filter((_, at) => runsToFind[at] === null)
-writeFileSync(values.out, page())
-const isWell = violations.length + missed.length === 0 && chaos.every(({ passed }) => passed)
-console.log(`${values.out} is written\n${isWell ? 'all well' : 'FAILED'}`)
-process.exitCode = isWell ? 0 : 1
+const missedBugs = bugs.filter((_, index) => runsToFind[index] === null)
+writeFileSync(values.out, renderReport())
+const passed = violations.length + missedBugs.length === 0 && chaosReports.every(({ passed }) => passed)
+console.log(`wrote ${values.out}\n${passed ? 'all checks passed' : 'FAILED'}`)
+process.exitCode = passed ? 0 : 1
 
-/** Does a task for each input, on whichever thread is free. The results are in the order of the inputs. */
-async function shareOut<Task extends keyof Tasks>(task: Task, inputs: readonly Parameters<Tasks[Task]>[0][]) {
+/** Runs a task for each input, on whichever thread is free. The results are in the order of the inputs. */
+async function runInParallel<Task extends keyof Tasks>(task: Task, inputs: readonly Parameters<Tasks[Task]>[0][]) {
   const results: Awaited<ReturnType<Tasks[Task]>>[] = []
-  const waiting = inputs.entries()
+  const queue = inputs.entries()
 
   const work = async (thread: Worker): Promise<void> => {
-    for (const [at, input] of waiting) {
+    for (const [index, input] of queue) {
       thread.postMessage([task, input])
-      results[at] = (await once(thread, 'message'))[0]
+      results[index] = (await once(thread, 'message'))[0]
       progress.increment()
     }
   }
 
-  const began = performance.now()
+  const startedAt = performance.now()
   progress.startStage(task, inputs.length)
   await Promise.all(threads.map(work))
   progress.clear()
-  console.log(`${task}: ${formatCount(inputs.length)} in ${((performance.now() - began) / 1000).toFixed(1)} s`)
+  console.log(`${task}: ${formatCount(inputs.length)} in ${((performance.now() - startedAt) / 1000).toFixed(1)} s`)
 
   return results
 }
 
-function page(): string {
+function renderReport(): string {
   const faults = runs.flatMap(run => run.faults)
-  const sum = (figure: 'operations' | 'orders') => formatCount(runs.reduce((sum, run) => sum + run[figure], 0))
-  const places = Map.groupBy(Object.entries(faultNames), ([, [place]]) => place)
-  const faultLines = Array.from(places, ([place, kinds]) => {
+  const formatTotal = (metric: 'operations' | 'orders') =>
+    formatCount(runs.reduce((formatTotal, run) => formatTotal + run[metric], 0))
+  const categories = Map.groupBy(Object.entries(faultNames), ([, [category]]) => category)
+  const faultLines = Array.from(categories, ([category, kinds]) => {
     const counts = kinds.map(
       ([type, [, name]]) => `${name} ${formatCount(faults.filter(fault => fault === type).length)}`,
     )
-    return `- **${place}:** ${counts.join(', ')}`
+    return `- **${category}:** ${counts.join(', ')}`
   })
 
   const outcome =
     violations.length === 0 ? 'I1–I7 held in all.' : `**${violations.length} FAILED:** ${violations.join('; ')}`
-  const found =
-    missed.length === 0
+  const bugSummary =
+    missedBugs.length === 0
       ? `Each was found within ${Math.max(...runsToFind.map(Number))} runs.`
-      : `**NOT FOUND:** ${missed.join('; ')}.`
+      : `**NOT FOUND:** ${missedBugs.join('; ')}.`
   const { known, knownInSoak, fresh } = seedCounts
 
   return `# Reliability
@@ -144,15 +145,15 @@ Can you trust Bazaar with your orders? See what was tried to break its [invarian
 
 The simulator runs the code of all processes with a simulated disk, network and clock. Customers buy while it causes faults. Then it repairs everything and reads back every order. A number, the seed, repeats a run exactly.
 
-${formatCount(seeds)} runs with ${formatCount(faults.length)} faults, ${sum('operations')} requests and ${sum('orders')} orders: ${outcome}
+${formatCount(seeds)} runs with ${formatCount(faults.length)} faults, ${formatTotal('operations')} requests and ${formatTotal('orders')} orders: ${outcome}
 
 ${faultLines.join('\n')}
 
-**Power cuts** before each of a run's ${formatCount(cuts.points)} writes left ${formatCount(cuts.images)} different disks. None lost or doubled a confirmed order.
+**Power cuts** before each of a run's ${formatCount(crashPoints.points)} writes left ${formatCount(crashPoints.images)} different disks. None lost or doubled a confirmed order.
 
-**Do the checks work?** ${bugs.length} mistakes, such as a missing fsync, were planted one at a time. ${found}
+**Do the checks work?** ${bugs.length} mistakes, such as a missing fsync, were planted one at a time. ${bugSummary}
 
-${chaos.length === 0 ? '' : realProcesses()}## Repeat it
+${chaosReports.length === 0 ? '' : renderChaosSection()}## Repeat it
 
 \`\`\`sh
 ./bin/bazaar test --soak    # ${formatCount(knownInSoak)} known seeds and ${fresh} new seeds; otherwise ${known} and ${fresh}
@@ -171,9 +172,9 @@ With \`replay.ts\`, \`--shrink\` reduces a failing run to the faults it needs, a
 `
 }
 
-function realProcesses(): string {
-  const rows = chaos.map(({ seed, faults, requests, failed, acknowledged, stallMs, passed }) => {
-    const kinds = Object.entries(faults).map(([name, times]) => `${times} ${name}`)
+function renderChaosSection(): string {
+  const rows = chaosReports.map(({ seed, faults, requests, failed, acknowledged, stallMs, passed }) => {
+    const kinds = Object.entries(faults).map(([name, count]) => `${count} ${name}`)
     const counts = [requests, failed, acknowledged, stallMs.max].map(formatCount)
     return [String(seed), kinds.join(', '), ...counts, passed ? 'held' : '**BROKEN**']
   })

@@ -5,11 +5,11 @@ import { type SimulationResult, simulate } from './simulation.ts'
 
 const usage = `./node_modules/.bin/node test/simulation/replay.ts SEED [--to SEED] [--trace] [--messages] [--shrink] [--bug NAME]
 
-Replays a run, or all up to another seed.
-  --trace     everything that happened
-  --messages  the messages between replicas too
-  --shrink    if it fails: with as few faults as will do
-  --bug NAME  with a planted bug: ${Object.keys(injectedBugs).join('; ')}`
+Replays the run with this seed, or every run up to the seed given with --to.
+  --trace     print everything that happened
+  --messages  also print the messages between replicas
+  --shrink    reduce a failing run to as few faults as possible
+  --bug NAME  inject a bug: ${Object.keys(injectedBugs).join('; ')}`
 
 const { values, positionals } = parseArgs({
   allowPositionals: true,
@@ -28,37 +28,38 @@ if (values.help) {
   process.exit()
 }
 
-const first = Number(positionals[0])
-const last = Number(values.to ?? first)
+const firstSeed = Number(positionals[0])
+const lastSeed = Number(values.to ?? firstSeed)
 const bug = values.bug === undefined ? {} : injectedBugs[values.bug]
 
-if (!Number.isSafeInteger(first) || !Number.isSafeInteger(last) || bug === undefined) {
+if (!Number.isSafeInteger(firstSeed) || !Number.isSafeInteger(lastSeed) || bug === undefined) {
   console.error(usage)
   process.exit(2)
 }
 
 const totals = { seeds: 0, failed: 0, events: 0, operations: 0, orders: 0 }
 
-for (let seed = first; seed <= last; seed++) {
+for (let seed = firstSeed; seed <= lastSeed; seed++) {
   const options = { seed, bug, withMessages: values.messages }
-  let outcome = await simulate(options)
-  if (outcome.violation !== null && values.shrink) outcome = await shrink(outcome, options)
-  if (last === first || outcome.violation !== null) print(outcome)
+  let result = await simulate(options)
+  if (result.violation !== null && values.shrink) result = await shrink(result, options)
+  if (lastSeed === firstSeed || result.violation !== null) printResult(result)
+
   totals.seeds++
-  totals.failed += outcome.violation === null ? 0 : 1
-  for (const name of ['events', 'operations', 'orders'] as const) totals[name] += outcome[name]
+  if (result.violation !== null) totals.failed++
+  for (const name of ['events', 'operations', 'orders'] as const) totals[name] += result[name]
 }
 
 const seconds = process.cpuUsage().user / 1e6
-if (last > first) console.log(`${JSON.stringify(totals)} in ${seconds.toFixed(1)} s of one core`)
+if (lastSeed > firstSeed) console.log(`${JSON.stringify(totals)} in ${seconds.toFixed(1)} s of CPU time`)
 process.exitCode = totals.failed === 0 ? 0 : 1
 
-function print({ seed, violation, plan, trace, digest, events, operations, orders }: SimulationResult): void {
+function printResult({ seed, violation, plan, trace, digest, events, operations, orders }: SimulationResult): void {
   if (values.trace || values.messages) for (const line of trace) console.log(line)
   if (values.shrink) {
     for (const { at, fault } of plan) console.log(`${at.toFixed(3).padStart(10)} ${JSON.stringify(fault)}`)
   }
 
-  console.log(`seed ${seed}: ${violation ?? 'all holds'}`)
+  console.log(`seed ${seed}: ${violation ?? 'all invariants hold'}`)
   console.log(`digest ${digest}, ${events} events, ${operations} operations, ${orders} orders, ${plan.length} faults`)
 }

@@ -2,66 +2,67 @@ import type { LogEntry } from '@bazaar/contract'
 import type { LeaderMonitor } from './leader-monitor.ts'
 import type { World } from './world.ts'
 
-/** How often it looks, in ms. */
-const lookMs = 10
+const checkIntervalMs = 10
 
-/** A hold may outlive its time by so long, by the leader's clock, while there is a leader that can end it. */
-const overdueMsMax = 1000
+/** How long a reservation may outlast its deadline, by the leader's clock, while there is a leader to expire it. */
+const maxOverdueMs = 1000
 
-/** An order that is held, until when by the clock on its leader's wall, and when it was seen to be. */
-interface Hold {
+/** `until` is the deadline by the leader's wall clock, and `seenAt` is when the monitor saw the reservation. */
+interface Reservation {
   readonly until: number
   readonly seenAt: number
 }
 
-/** Sees to it that holds end: units that are kept for somebody who will not pay are lost to the shop. */
+/** Checks that reservations expire. Otherwise, the shop could never sell units reserved by someone who doesn't pay. */
 export class ReservationMonitor {
   readonly #world: World
-  readonly #leaders: LeaderMonitor
-  readonly #holds = new Map<number, Hold>()
-  /** Entries of the committed log that it has read. */
-  #read = 0
+  readonly #leaderMonitor: LeaderMonitor
+  readonly #reservations = new Map<number, Reservation>()
+  /** How many entries of the committed log have been read. */
+  #readCount = 0
 
-  constructor(world: World, leaders: LeaderMonitor) {
+  constructor(world: World, leaderMonitor: LeaderMonitor) {
     this.#world = world
-    this.#leaders = leaders
+    this.#leaderMonitor = leaderMonitor
   }
 
-  /** Looks again and again, as long as the run lasts. */
+  /** Checks periodically for the rest of the run. */
   start(): void {
-    this.#look()
-    this.#world.scheduler.after(lookMs, () => this.start())
+    this.#check()
+    this.#world.scheduler.after(checkIntervalMs, () => this.start())
   }
 
-  /** Whether a hold ends within a second by the leader's clock, or should have ended. */
+  /** Whether a reservation is overdue, or expires within a second by the leader's clock. */
   get isExpiryPending(): boolean {
-    const { activeLeader } = this.#leaders
+    const { activeLeader } = this.#leaderMonitor
     if (activeLeader === null) return true
-    const soon = this.#world.wallClocks.now(activeLeader.leader) + overdueMsMax
-    return [...this.#holds.values()].some(({ until }) => until <= soon)
+    const soon = this.#world.wallClocks.now(activeLeader.leader) + maxOverdueMs
+    return [...this.#reservations.values()].some(({ until }) => until <= soon)
   }
 
-  #look(): void {
+  #check(): void {
     const { scheduler, safetyMonitor, wallClocks } = this.#world
-    for (; this.#read < safetyMonitor.lines.length; this.#read++) this.#note(safetyMonitor.lines[this.#read] as string)
-    const { activeLeader } = this.#leaders
+    for (const line of safetyMonitor.lines.slice(this.#readCount)) this.#trackEntry(line)
+    this.#readCount = safetyMonitor.lines.length
+
+    const { activeLeader } = this.#leaderMonitor
     if (activeLeader === null) return
 
-    const clock = wallClocks.now(activeLeader.leader)
-    const ableSince = Math.max(activeLeader.since, wallClocks.lastAdjustedAt(activeLeader.leader))
-    for (const [number, { until, seenAt }] of this.#holds) {
-      const overdueMs = Math.min(clock - until, scheduler.now - Math.max(ableSince, seenAt))
-      if (overdueMs <= overdueMsMax) continue
+    const leaderTime = wallClocks.now(activeLeader.leader)
+    const canExpireSince = Math.max(activeLeader.since, wallClocks.lastAdjustedAt(activeLeader.leader))
+    for (const [number, { until, seenAt }] of this.#reservations) {
+      const overdueMs = Math.min(leaderTime - until, scheduler.now - Math.max(canExpireSince, seenAt))
+      if (overdueMs <= maxOverdueMs) continue
       safetyMonitor.reportViolation(
-        `liveness: order ${number} is held ${Math.round(overdueMs)} ms after its time, and ${activeLeader.leader} leads`,
+        `liveness: order ${number} is still reserved ${Math.round(overdueMs)} ms after its deadline, while ${activeLeader.leader} leads`,
       )
     }
   }
 
-  #note(line: string): void {
+  #trackEntry(line: string): void {
     if (!line.includes('"type":"order"')) return
     const { number, state, until } = JSON.parse(line) as LogEntry & { type: 'order' }
-    if (state === 'held') this.#holds.set(number, { until, seenAt: this.#world.scheduler.now })
-    else this.#holds.delete(number)
+    if (state === 'held') this.#reservations.set(number, { until, seenAt: this.#world.scheduler.now })
+    else this.#reservations.delete(number)
   }
 }

@@ -1,4 +1,4 @@
-/** Bytes whose length may change; new ones are zero. */
+/** A buffer that can grow and shrink. New bytes are zero. */
 export class ResizableBuffer {
   #buffer: Buffer
   #length: number
@@ -29,7 +29,7 @@ export class ResizableBuffer {
     this.#buffer.set(bytes, offset)
   }
 
-  /** A view; it is good until the next change. */
+  /** Returns a view, which is valid until the next change. */
   slice(start: number, end: number): Buffer {
     return this.#buffer.subarray(Math.min(start, this.#length), Math.min(end, this.#length))
   }

@@ -3,8 +3,8 @@ import type { SimulatedNetwork } from './network.ts'
 import type { ProcessInstance } from './process-instance.ts'
 
 /**
- * Requests from process to process, as undici and a unix socket carry them: an answer, an error of the contract, or a
- * ConnectionError when the other end is not there, goes away, or is not heard of in time.
+ * Simulates requests between processes. A call ends with a response, a `BazaarError`, or a `ConnectionError` if the
+ * server is down, exits, or doesn't respond in time.
  */
 export class SimulatedRpc<Service> {
   readonly #network: SimulatedNetwork
@@ -14,47 +14,52 @@ export class SimulatedRpc<Service> {
     this.#network = network
   }
 
-  /** The process answers with this service until its life ends. */
-  serve(life: ProcessInstance, service: Service): void {
-    this.#services.set(life, service)
-    life.onExit(() => this.#services.delete(life))
+  /** Serves requests to this process with `service` until the process exits. */
+  serve(instance: ProcessInstance, service: Service): void {
+    this.#services.set(instance, service)
+    instance.onExit(() => this.#services.delete(instance))
   }
 
-  call<T>(from: ProcessInstance, to: string, timeoutMs: number, ask: (service: Service) => Promise<T> | T): Promise<T> {
+  call<T>(
+    from: ProcessInstance,
+    to: string,
+    timeoutMs: number,
+    invoke: (service: Service) => Promise<T> | T,
+  ): Promise<T> {
     return new Promise((resolve, reject) => {
       if (!from.beginIo()) return
 
       const network = this.#network
-      let open = true
-      let leave = (): void => {}
+      let isPending = true
+      let removeExitListener = (): void => {}
 
-      const close = (settle: () => void): void => {
-        if (!open) return
-        open = false
-        leave()
+      const finish = (settle: () => void): void => {
+        if (!isPending) return
+        isPending = false
+        removeExitListener()
         from.clock.clearTimer(timer)
         settle()
       }
 
       const fail = (reason: string): void =>
-        close(() => reject(new ConnectionError(`${from.name} to ${to}: ${reason}`)))
-      const timer = from.clock.setTimer(() => fail(`no answer within ${timeoutMs} ms`), timeoutMs)
+        finish(() => reject(new ConnectionError(`${from.name} to ${to}: ${reason}`)))
+      const timer = from.clock.setTimer(() => fail(`no response within ${timeoutMs} ms`), timeoutMs)
 
-      const answer = (settle: () => void): void => {
-        if (!network.isBlocked(to, from.name)) from.after(network.sampleDelayMs(), () => close(settle))
+      const respond = (settle: () => void): void => {
+        if (!network.isBlocked(to, from.name)) from.after(network.sampleDelayMs(), () => finish(settle))
       }
 
       if (network.isBlocked(from.name, to)) return
       from.after(network.sampleDelayMs(), () => {
-        const life = network.findProcess(to)
-        const service = life === null ? undefined : this.#services.get(life)
-        if (life === null || service === undefined) return fail('connection refused')
+        const server = network.findProcess(to)
+        const service = server === null ? undefined : this.#services.get(server)
+        if (server === null || service === undefined) return fail('connection refused')
 
-        leave = life.onExit(() => from.after(network.sampleDelayMs(), () => fail('connection closed')))
-        life.deliver(() => {
-          void handle(service, ask).then(
-            value => answer(() => resolve(value)),
-            error => answer(() => reject(error)),
+        removeExitListener = server.onExit(() => from.after(network.sampleDelayMs(), () => fail('connection closed')))
+        server.deliver(() => {
+          void handleRequest(service, invoke).then(
+            value => respond(() => resolve(value)),
+            error => respond(() => reject(error)),
           )
         })
       })
@@ -62,14 +67,14 @@ export class SimulatedRpc<Service> {
   }
 }
 
-/** The answer as it is after its way through JSON: nothing is shared between processes. */
-async function handle<Service, T>(service: Service, ask: (service: Service) => Promise<T> | T): Promise<T> {
+/** Calls the service and passes its response through JSON, so that processes never share objects. */
+async function handleRequest<Service, T>(service: Service, invoke: (service: Service) => Promise<T> | T): Promise<T> {
   try {
-    const value = await ask(service)
+    const value = await invoke(service)
     return value === undefined ? value : (JSON.parse(JSON.stringify(value)) as T)
   } catch (error) {
     if (error instanceof BazaarError) throw BazaarError.from(error.toBody()) as BazaarError
-    // What is not in the catalogue becomes a 500 of the service.
+    // A real service turns any unknown error into a 500.
     throw new BazaarError('INTERNAL', String(error))
   }
 }

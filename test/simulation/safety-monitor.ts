@@ -1,15 +1,12 @@
-/** A promise of the system was broken. The message begins with the invariant's name. */
+/** Thrown when the system breaks an invariant. The message begins with the invariant's name. */
 export class Violation extends Error {
   override readonly name = 'Violation'
 }
 
-/**
- * Sees everything that replicas commit and who leads, while the run lasts (I5, I6), and keeps the committed log for the
- * checks at the end.
- */
+/** Checks every commit (I5) and election (I6) during a run, and keeps the committed log for the final checks. */
 export class SafetyMonitor {
   readonly #lines: string[] = []
-  readonly #leaders = new Map<number, string>()
+  readonly #leaderByTerm = new Map<number, string>()
   /** The first violation of the run. */
   violation: Violation | null = null
 
@@ -18,22 +15,23 @@ export class SafetyMonitor {
     return this.#lines
   }
 
-  /** A replica's log says that this line is committed at `index`. */
+  /** Records that a replica has committed this line at `index`. */
   recordCommit(replica: string, index: number, line: string): void {
-    const known = this.#lines[index - 1]
-    if (known === undefined && index === this.#lines.length + 1) {
+    const committed = this.#lines[index - 1]
+    if (committed === undefined && index === this.#lines.length + 1) {
       this.#lines.push(line)
-    } else if (known !== line) {
+    } else if (committed !== line) {
       this.reportViolation(
-        `I5: ${replica} committed ${line.trim()} at index ${index}, others ${known?.trim() ?? 'nothing yet'}`,
+        `I5: ${replica} committed ${line.trim()} at index ${index}, others ${committed?.trim() ?? 'nothing yet'}`,
       )
     }
   }
 
   recordLeader(replica: string, term: number): void {
-    const known = this.#leaders.get(term)
-    if (known === undefined) this.#leaders.set(term, replica)
-    else if (known !== replica) this.reportViolation(`I6: ${replica} and ${known} both lead in term ${term}`)
+    const existingLeader = this.#leaderByTerm.get(term)
+    if (existingLeader === undefined) this.#leaderByTerm.set(term, replica)
+    else if (existingLeader !== replica)
+      this.reportViolation(`I6: ${replica} and ${existingLeader} both lead in term ${term}`)
   }
 
   reportViolation(message: string): void {

@@ -5,67 +5,66 @@ export interface ScheduledEvent {
 }
 
 /**
- * Virtual time: a queue of events, one after the other, those of one moment in the order in which they were scheduled.
- * After each event all promises settle before the next, and nothing but an event can start anything, so a run depends on
- * nothing but what was scheduled.
+ * Runs events in virtual time, one at a time. Simultaneous events run in the order in which they were scheduled. All
+ * promises settle between two events, and only an event can start work, so a run is fully deterministic.
  */
 export class Scheduler {
   readonly #heap: ScheduledEvent[] = []
   #now = 0
-  #scheduled = 0
-  #events = 0
+  #nextSequence = 0
+  #eventCount = 0
 
   /** Milliseconds since the start of the run. */
   get now(): number {
     return this.#now
   }
 
-  /** Events so far. */
+  /** How many events have run so far. */
   get eventCount(): number {
-    return this.#events
+    return this.#eventCount
   }
 
   after(delayMs: number, run: () => void): ScheduledEvent {
-    const scheduled: ScheduledEvent = { at: this.#now + Math.max(0, delayMs), sequence: this.#scheduled++, run }
-    this.#push(scheduled)
-    return scheduled
+    const event: ScheduledEvent = { at: this.#now + Math.max(0, delayMs), sequence: this.#nextSequence++, run }
+    this.#push(event)
+    return event
   }
 
-  cancel(scheduled: ScheduledEvent): void {
-    scheduled.run = null
+  cancel(event: ScheduledEvent): void {
+    event.run = null
   }
 
-  /** Runs events until the condition holds (asked after each) or the clock would pass `until`. */
-  async run(until: number, enough: () => boolean = () => false): Promise<void> {
-    await settle()
+  /** Runs events until `shouldStop`, which is checked after each one, returns true or the clock would pass `until`. */
+  async run(until: number, shouldStop: () => boolean = () => false): Promise<void> {
+    await flushMicrotasks()
     for (let next = this.#heap[0]; next !== undefined && next.at <= until; next = this.#heap[0]) {
       this.#pop()
       const { run } = next
       if (run === null) continue
 
       this.#now = next.at
-      this.#events++
+      this.#eventCount++
       run()
-      await settle()
-      if (enough()) return
+      await flushMicrotasks()
+      if (shouldStop()) return
     }
 
     if (this.#now < until) this.#now = until
   }
 
-  #push(scheduled: ScheduledEvent): void {
+  #push(event: ScheduledEvent): void {
     const heap = this.#heap
-    let at = heap.length
-    heap.push(scheduled)
+    let index = heap.length
+    heap.push(event)
 
-    while (at > 0) {
-      const parent = (at - 1) >> 1
-      if (!earlier(scheduled, heap[parent] as ScheduledEvent)) break
-      heap[at] = heap[parent] as ScheduledEvent
-      at = parent
+    while (index > 0) {
+      const parent = (index - 1) >> 1
+      if (!isEarlier(event, heap[parent] as ScheduledEvent)) break
+      heap[index] = heap[parent] as ScheduledEvent
+      index = parent
     }
 
-    heap[at] = scheduled
+    heap[index] = event
   }
 
   #pop(): void {
@@ -73,27 +72,28 @@ export class Scheduler {
     const last = heap.pop() as ScheduledEvent
     if (heap.length === 0) return
 
-    let at = 0
+    let index = 0
     for (;;) {
-      let child = 2 * at + 1
+      let child = 2 * index + 1
       if (child >= heap.length) break
 
-      if (child + 1 < heap.length && earlier(heap[child + 1] as ScheduledEvent, heap[child] as ScheduledEvent)) child++
-      if (!earlier(heap[child] as ScheduledEvent, last)) break
+      if (child + 1 < heap.length && isEarlier(heap[child + 1] as ScheduledEvent, heap[child] as ScheduledEvent))
+        child++
+      if (!isEarlier(heap[child] as ScheduledEvent, last)) break
 
-      heap[at] = heap[child] as ScheduledEvent
-      at = child
+      heap[index] = heap[child] as ScheduledEvent
+      index = child
     }
 
-    heap[at] = last
+    heap[index] = last
   }
 }
 
-function earlier(one: ScheduledEvent, other: ScheduledEvent): boolean {
-  return one.at < other.at || (one.at === other.at && one.sequence < other.sequence)
+function isEarlier(a: ScheduledEvent, b: ScheduledEvent): boolean {
+  return a.at < b.at || (a.at === b.at && a.sequence < b.sequence)
 }
 
-/** Node runs a tick only after the queue of promise reactions is empty, so this resolves when all promises have settled. */
-function settle(): Promise<void> {
+/** Resolves once all promises have settled, because Node runs the next tick only when the microtask queue is empty. */
+function flushMicrotasks(): Promise<void> {
   return new Promise(resolve => process.nextTick(resolve))
 }

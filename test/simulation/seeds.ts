@@ -1,5 +1,5 @@
-/** How many runs test/simulation/simulation.test.ts makes. The known seeds are those from 1 on; the new ones nobody has tried yet. */
+/** How many runs simulation.test.ts makes. The known seeds count up from 1, and the fresh ones are chosen at random. */
 export const seedCounts = { known: 50, knownInSoak: 10_000, fresh: 30 }
 
-/** How many runs may be needed to find a planted bug. */
+/** The most runs that it may take to find an injected bug. */
 export const maxRunsPerBug = 500

@@ -5,14 +5,14 @@ import type { ProcessInstance } from './process-instance.ts'
 import type { Random } from './random.ts'
 import type { World } from './world.ts'
 
-/** Every request ends within the front-end's order deadline plus a second. */
-const answerMsMax = 11_000
+/** Every request must end within the frontend's order deadline plus a second. */
+const maxResponseMs = 11_000
 
-/** A little more than that, so that a late answer is told from none. */
-const patienceMs = 12_000
+/** The client waits a little longer than that, to tell a late response from a missing one. */
+const timeoutMs = 12_000
 
-/** Errors that leave open what became of a request, or may become of it. */
-const retryable: ReadonlySet<string> = new Set<ErrorReason>(['NO_QUORUM', 'OVERLOADED'])
+/** The errors that leave a request's outcome unknown. */
+const retryableReasons: ReadonlySet<string> = new Set<ErrorReason>(['NO_QUORUM', 'OVERLOADED'])
 
 export interface ShopClientOptions {
   readonly world: World
@@ -20,11 +20,11 @@ export interface ShopClientOptions {
   readonly random: Random
   readonly history: History
   readonly frontends: readonly string[]
-  /** A request got no answer in time. */
+  /** Called when a request got no response in time. */
   readonly onTimeout: (frontend: string, sinceMs: number) => void
 }
 
-/** A customer's way into the shop: asks any of the front-ends, and keeps in the history what was asked and answered. */
+/** A customer's API client. It calls random frontends, and records the requests and responses in the history. */
 export class ShopClient {
   readonly #options: ShopClientOptions
 
@@ -32,51 +32,53 @@ export class ShopClient {
     this.#options = options
   }
 
-  /** Has the command carried out; null: its fate is open. */
+  /** Executes a command. Returns null if the outcome is unknown. */
   execute(command: Command): Promise<ShopOutcome | null> {
-    return this.#call(command, service => service.submit(command))
+    return this.#sendAndRecord(command, service => service.submit(command))
   }
 
-  /** Reads orders; null: nobody could say. */
-  queryOrders(question: OrderQuery): Promise<ShopOutcome | null> {
-    return this.#call(question, service => service.ask(question))
+  /** Queries orders. Returns null if the shop is unavailable. */
+  queryOrders(query: OrderQuery): Promise<ShopOutcome | null> {
+    return this.#sendAndRecord(query, service => service.query(query))
   }
 
-  /** Undefined: nobody could say. */
-  async getProduct(name: string, frontend = this.#frontend()): Promise<Product | null | undefined> {
+  /** Looks up a product. Returns null if it doesn't exist, and undefined if the shop is unavailable. */
+  async getProduct(name: string, frontend = this.#pickFrontend()): Promise<Product | null | undefined> {
     const { history, world } = this.#options
     const invoked = world.scheduler.now
-    const answer = await this.#look(frontend, `${name}?`, async service => ({ product: await service.product(name) }))
-    if (answer === undefined) return undefined
+    const response = await this.#sendLookup(frontend, `${name}?`, async service => ({
+      product: await service.product(name),
+    }))
+    if (response === undefined) return undefined
 
-    history.lookups.push({ frontend, name, invoked, returned: world.scheduler.now, product: answer.product })
-    return answer.product
+    history.lookups.push({ frontend, name, invoked, returned: world.scheduler.now, product: response.product })
+    return response.product
   }
 
-  /** Looks at all products at once. */
+  /** Looks up all products at once. */
   async listProducts(names: readonly string[]): Promise<void> {
     const { history, world } = this.#options
-    const frontend = this.#frontend()
+    const frontend = this.#pickFrontend()
     const invoked = world.scheduler.now
-    const answer = await this.#look(frontend, 'all products?', service => service.products())
-    if (answer === undefined) return
+    const response = await this.#sendLookup(frontend, 'all products?', service => service.products())
+    if (response === undefined) return
 
     const returned = world.scheduler.now
     for (const name of names) {
-      const product = answer.find(each => each.name === name) ?? null
+      const product = response.find(candidate => candidate.name === name) ?? null
       history.lookups.push({ frontend, name, invoked, returned, product })
     }
   }
 
-  /** As `list`, so many at a time; those that are not on a page may be off sale, or on another. */
+  /** Lists the products page by page. A missing product isn't recorded, because it may be on another page. */
   async listProductsPaginated(limit: number): Promise<void> {
     const { history, world } = this.#options
-    const frontend = this.#frontend()
+    const frontend = this.#pickFrontend()
     let after: string | undefined
 
     do {
       const invoked = world.scheduler.now
-      const page = await this.#look(frontend, `${limit} products after ${after}?`, service =>
+      const page = await this.#sendLookup(frontend, `${limit} products after ${after}?`, service =>
         service.page(after, limit),
       )
       if (page === undefined) return
@@ -90,56 +92,62 @@ export class ShopClient {
     } while (after !== undefined)
   }
 
-  #frontend(): string {
+  #pickFrontend(): string {
     return this.#options.random.pick(this.#options.frontends)
   }
 
-  /** Undefined: nobody could say. No other error has a place in the answer to a look-up. */
-  async #look<T>(frontend: string, what: string, ask: (service: Frontend) => Promise<T>): Promise<T | undefined> {
-    const answer = await this.#answer(frontend, what, ask)
-    if (answer === null) return undefined
-    if (!(answer instanceof BazaarError)) return answer
-    if (!retryable.has(answer.reason))
-      this.#options.world.safetyMonitor.reportViolation(`${frontend} answered ${what} with ${answer}`)
+  /** Returns undefined if the shop is unavailable. Any other error in response to a lookup is a violation. */
+  async #sendLookup<T>(
+    frontend: string,
+    description: string,
+    invoke: (service: Frontend) => Promise<T>,
+  ): Promise<T | undefined> {
+    const response = await this.#send(frontend, description, invoke)
+    if (response === null) return undefined
+    if (!(response instanceof BazaarError)) return response
+    if (!retryableReasons.has(response.reason)) {
+      this.#options.world.safetyMonitor.reportViolation(`${frontend} responded to ${description} with ${response}`)
+    }
 
     return undefined
   }
 
-  async #call(
-    asked: Command | OrderQuery,
-    ask: (service: Frontend) => Promise<ShopOutcome>,
+  async #sendAndRecord(
+    request: Command | OrderQuery,
+    invoke: (service: Frontend) => Promise<ShopOutcome>,
   ): Promise<ShopOutcome | null> {
     const { history, instance } = this.#options
-    const frontend = this.#frontend()
-    const told = history.beginCall({ client: instance.name, frontend, request: asked })
-    const answer = await this.#answer(frontend, JSON.stringify(asked), ask)
-    if (answer === null || (answer instanceof BazaarError && retryable.has(answer.reason))) return null
+    const frontend = this.#pickFrontend()
+    const recordOutcome = history.beginCall({ client: instance.name, frontend, request: request })
+    const response = await this.#send(frontend, JSON.stringify(request), invoke)
+    if (response === null || (response instanceof BazaarError && retryableReasons.has(response.reason))) return null
 
-    // Whether a refusal is true, the check of the history says.
-    const outcome = answer instanceof BazaarError ? { refused: answer.reason, ...answer.details } : answer
-    told(outcome)
+    // The linearizability check decides later whether a rejection was justified.
+    const outcome = response instanceof BazaarError ? { refused: response.reason, ...response.details } : response
+    recordOutcome(outcome)
     return outcome
   }
 
-  /** The answer, an error of the contract, or null when the connection failed. */
-  async #answer<T>(
+  /** Returns the response, a `BazaarError`, or null if the connection failed. */
+  async #send<T>(
     frontend: string,
-    what: string,
-    ask: (service: Frontend) => Promise<T>,
+    description: string,
+    invoke: (service: Frontend) => Promise<T>,
   ): Promise<T | BazaarError | null> {
     const { world, instance, onTimeout } = this.#options
-    const since = world.scheduler.now
-    const told = (result: string): void => world.trace.log(`${instance.name} at ${frontend}: ${what} → ${result}`)
+    const startedAt = world.scheduler.now
+    const traceResult = (result: string): void =>
+      world.trace.log(`${instance.name} at ${frontend}: ${description} → ${result}`)
 
     try {
-      const answer = await world.frontendRpc.call(instance, frontend, patienceMs, ask)
-      told(JSON.stringify(answer))
-      return answer
+      const response = await world.frontendRpc.call(instance, frontend, timeoutMs, invoke)
+      traceResult(JSON.stringify(response))
+      return response
     } catch (error) {
-      told(String(error))
+      traceResult(String(error))
       return error instanceof BazaarError ? error : null
     } finally {
-      if (world.scheduler.now - since > answerMsMax) onTimeout(frontend, since)
+      if (world.scheduler.now - startedAt > maxResponseMs) onTimeout(frontend, startedAt)
     }
   }
 }

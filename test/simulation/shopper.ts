@@ -6,29 +6,33 @@ import type { Random } from './random.ts'
 import type { ShopClient } from './shop-client.ts'
 import type { WallClocks } from './wall-clocks.ts'
 
-/**
- * Weights. `order`: of one product; `basket`: of several, or held; `alter`: pay, hold, cancel or return an order; `repeat`:
- * any of these once more with its key; `reuse`: the key with another order; `stock`: more or less of it, or another price,
- * which puts a product back on sale; `limit`: each customer gets only so many; `withdraw`: takes one off sale; `orders`: a page
- * of the list, or the order of a key.
- */
-export type ActionWeights = Readonly<
-  Record<
-    | 'order'
-    | 'basket'
-    | 'alter'
-    | 'repeat'
-    | 'reuse'
-    | 'stock'
-    | 'limit'
-    | 'withdraw'
-    | 'lookup'
-    | 'list'
-    | 'query'
-    | 'orders',
-    number
-  >
->
+/** The relative frequency of each shopper action. */
+export interface ActionWeights {
+  /** Place a plain order for one product. */
+  readonly order: number
+  /** Order a cart, usually with a reservation. */
+  readonly cart: number
+  /** Pay, reserve, cancel, return, or otherwise change an order. */
+  readonly changeOrder: number
+  /** Send an earlier command again with the same idempotency key. */
+  readonly retry: number
+  /** Send a different order with an earlier idempotency key. */
+  readonly reuseKey: number
+  /** Change a product's stock or price. Setting the price also reactivates the product. */
+  readonly stock: number
+  /** Set or remove a per-customer limit. */
+  readonly limit: number
+  /** Deactivate a product. */
+  readonly withdraw: number
+  /** Look up one product. */
+  readonly lookup: number
+  /** List all products. */
+  readonly list: number
+  /** Read an order by its number. */
+  readonly query: number
+  /** Read a page of orders, or an order by its idempotency key. */
+  readonly listOrders: number
+}
 
 export interface ShopperOptions {
   readonly shop: ShopClient
@@ -37,105 +41,106 @@ export interface ShopperOptions {
   readonly history: History
   readonly wallClocks: WallClocks
   readonly productNames: readonly string[]
-  /** How often it does what. */
   readonly actionWeights: ActionWeights
-  /** Share of its orders of one product that sell. */
+  /** The share of plain orders that sell units back to the shop. */
   readonly returnRate: number
-  /** Milliseconds between two requests, on average. */
+  /** The average pause between requests. */
   readonly thinkTimeMs: number
 }
 
-/** Attempts at a command whose fate stays open, each with the same key, at any front-end. */
-const attemptsMax = 4
+/** The most attempts at a command whose outcome stays unknown. All use the same key, but any frontend. */
+const maxAttempts = 4
 
-/** Seconds for which a basket is held; the last outlives the run. */
-const holds = [1, 1, 1, 2, 900]
+/** The reservation lengths to pick from, in seconds. The last one outlasts the run. */
+const reservationSeconds = [1, 1, 1, 2, 900]
 
-/** Who orders, in however many shoppers at once: accounts of the shop, or nobody that it knows. */
+/** The customer accounts, which all shoppers share. `undefined` is an anonymous customer. */
 const customers = ['ann', 'bob', undefined]
 
-/** How far from the end of its hold a customer pays who waits until then, in ms. */
+/** How close to a reservation's deadline a last-moment payment is sent. */
 const lastMomentMs = 5
 
-/** What orders cost beside their products; the last is more than most of them. */
-const extras = [
+/** The adjustments to pick from. The last discount exceeds most order totals. */
+const adjustments = [
   { title: 'Shipping', price: 4.9 },
   { title: 'Code', price: -1.5 },
   { title: 'Gift', price: -90 },
 ]
 
-/** How late those pay whose hold has expired, in ms. */
-const lateMsMax = 800
+/** The longest time after a reservation's deadline that a late payment is sent. */
+const maxLatenessMs = 800
 
-/** A customer: looks products up, orders, pays in time or late, sends things back, and repeats what failed with its key. */
+/** A simulated customer who looks up products, orders, pays on time or late, returns items, and retries failures. */
 export class Shopper {
   readonly #options: ShopperOptions
-  /** Commands that it has given. */
-  readonly #given: Command[] = []
-  /** Those that it was told were carried out. */
-  readonly #done: Command[] = []
-  /** Its orders as it saw them last. */
+  /** The commands sent so far. */
+  readonly #sentCommands: Command[] = []
+  /** The commands that were acknowledged. */
+  readonly #acknowledgedCommands: Command[] = []
+  /** The last known state of each of this shopper's orders. */
   readonly #orders = new Map<number, OrderDetails>()
-  /** What it saw that products cost. */
+  /** The last known price of each product. */
   readonly #prices = new Map<string, number>()
-  #keys = 0
+  #keyCount = 0
   #stopped = false
-  /** Commands, and turns of its own, that are not over. */
-  #underWay = 0
+  /** The number of commands in flight, plus one while the main loop is running. */
+  #inFlight = 0
 
   constructor(options: ShopperOptions) {
     this.#options = options
   }
 
-  /** Finishes what is under way and leaves. */
+  /** Stops the shopper once its current requests have finished. */
   stop(): void {
     this.#stopped = true
   }
 
-  /** It has left the shop: nothing of its is under way. */
+  /** Whether the shopper has stopped and has no requests in flight. */
   get isFinished(): boolean {
-    return this.#stopped && this.#underWay === 0
+    return this.#stopped && this.#inFlight === 0
   }
 
   async run(): Promise<void> {
     const { instance, random, thinkTimeMs } = this.#options
-    this.#underWay++
+    this.#inFlight++
     while (!this.#stopped) {
-      await instance.resolveAfter(-Math.log(1 - random.next()) * thinkTimeMs, () => undefined)
-      await this.#act()
+      // Exponentially distributed pauses make the requests a Poisson process.
+      const pauseMs = -Math.log(1 - random.next()) * thinkTimeMs
+      await instance.resolveAfter(pauseMs, () => undefined)
+      await this.#performAction()
     }
 
-    this.#underWay--
+    this.#inFlight--
   }
 
-  async #act(): Promise<unknown> {
+  async #performAction(): Promise<unknown> {
     const { random, productNames, shop, actionWeights } = this.#options
-    const draw = random.pickWeighted(actionWeights)
-    switch (draw) {
+    const action = random.pickWeighted(actionWeights)
+    switch (action) {
       case 'lookup':
         return this.#lookUp(random.pick(productNames))
       case 'list':
         return random.chance(0.5) ? shop.listProducts(productNames) : shop.listProductsPaginated(2)
       case 'stock':
-        return shop.execute(this.#newStock())
+        return shop.execute(this.#createStockChange())
       case 'limit':
-        return shop.execute(this.#newLimit())
+        return shop.execute(this.#createLimitChange())
       case 'withdraw':
-        return shop.execute({ type: 'withdraw', key: this.#newKey(), name: random.pick(productNames) })
+        return shop.execute({ type: 'withdraw', key: this.#nextKey(), name: random.pick(productNames) })
       case 'query':
-        return shop.queryOrders({ number: this.#numberToAskFor(), withKey: random.chance(0.5) })
-      case 'orders':
-        return shop.queryOrders(this.#listQuestion())
-      case 'reuse':
-        return this.#reuse()
-      case 'repeat':
-        return this.#give(this.#given.length > 0 ? random.pick(this.#given) : this.#newOrder())
-      case 'basket':
-        return this.#holdBasket()
-      case 'alter':
-        return this.#alter()
+        return shop.queryOrders({ number: this.#pickOrderNumber(), withKey: random.chance(0.5) })
+      case 'listOrders':
+        return shop.queryOrders(this.#createListQuery())
+      case 'reuseKey':
+        return this.#reuseKey()
+      case 'retry':
+        return this.#send(this.#sentCommands.length > 0 ? random.pick(this.#sentCommands) : this.#createPlainOrder())
+      case 'cart':
+        return this.#orderCart()
+      case 'changeOrder':
+        return this.#changeOrder()
       case 'order':
-        return this.#give(this.#newOrder())
+        return this.#send(this.#createPlainOrder())
     }
   }
 
@@ -144,54 +149,55 @@ export class Shopper {
     if (product) this.#prices.set(name, product.price)
   }
 
-  #newKey(): string {
-    return `${this.#options.instance.name}-${++this.#keys}`
+  #nextKey(): string {
+    return `${this.#options.instance.name}-${++this.#keyCount}`
   }
 
-  /** Any number up to a little more than there are, but mostly a recent one. */
-  #numberToAskFor(): number {
+  /** Picks an order number, often a recent one. It may be slightly higher than any that exists. */
+  #pickOrderNumber(): number {
     const { random, history } = this.#options
     const next = history.highestOrderNumber + 2
     return random.chance(0.5) ? 1 + random.nextInt(next) : Math.max(1, next - random.nextInt(6))
   }
 
-  #listQuestion(): OrderQuery {
+  #createListQuery(): OrderQuery {
     const { random, history } = this.#options
-    if (this.#given.length > 0 && random.chance(0.5)) return { key: random.pick(this.#given).key }
+    if (this.#sentCommands.length > 0 && random.chance(0.5)) return { key: random.pick(this.#sentCommands).key }
 
-    const from = random.chance(0.5)
+    const cursor = random.chance(0.5)
       ? { after: random.nextInt(history.highestOrderNumber + 1) }
       : { before: 1 + random.nextInt(history.highestOrderNumber + 1) }
     const state = random.pick([undefined, 'held', 'placed', 'expired', 'cancelled'] as const)
     const packed = random.chance(0.2) ? { packed: false as const } : {}
 
-    return { ...from, limit: 1 + random.nextInt(10), ...(state !== undefined && { state }), ...packed }
+    return { ...cursor, limit: 1 + random.nextInt(10), ...(state !== undefined && { state }), ...packed }
   }
 
-  /** Changes the stock or a price, as the shop's owner does. */
-  #newStock(): Command {
+  /** Creates a command that changes a product's stock or price, as the shop's owner would. */
+  #createStockChange(): Command {
     const { random, productNames } = this.#options
     const name = random.pick(productNames)
-    if (random.chance(0.5)) return { type: 'product', key: this.#newKey(), name, price: 1 + random.nextInt(100) }
+    if (random.chance(0.5)) return { type: 'product', key: this.#nextKey(), name, price: 1 + random.nextInt(100) }
 
     const quantity = 1 + random.nextInt(5)
-    if (random.chance(0.7)) return { type: 'stock', key: this.#newKey(), name, quantity }
-    return { type: 'stock', key: this.#newKey(), name, quantity: -quantity, reason: 'damaged' }
+    if (random.chance(0.7)) return { type: 'stock', key: this.#nextKey(), name, quantity }
+    return { type: 'stock', key: this.#nextKey(), name, quantity: -quantity, reason: 'damaged' }
   }
 
-  #newLimit(): Command {
+  #createLimitChange(): Command {
     const { random, productNames } = this.#options
-    const [name, perCustomer] = [random.pick(productNames), random.chance(0.8) ? 1 + random.nextInt(3) : null]
-    return { type: 'product', key: this.#newKey(), name, price: 1 + random.nextInt(100), perCustomer }
+    const name = random.pick(productNames)
+    const perCustomer = random.chance(0.8) ? 1 + random.nextInt(3) : null
+    return { type: 'product', key: this.#nextKey(), name, price: 1 + random.nextInt(100), perCustomer }
   }
 
-  #newOrder(): Command {
+  #createPlainOrder(): Command {
     const { random, productNames, returnRate } = this.#options
     const type = random.chance(returnRate) ? 'sell' : 'buy'
-    return { type, key: this.#newKey(), name: random.pick(productNames), quantity: 1 + random.nextInt(4) }
+    return { type, key: this.#nextKey(), name: random.pick(productNames), quantity: 1 + random.nextInt(4) }
   }
 
-  #newBasket(): Command {
+  #createCart(): Command {
     const { random, productNames } = this.#options
     const names = new Set(Array.from({ length: 1 + random.nextInt(3) }, () => random.pick(productNames)))
     const lines = Array.from(names, name => {
@@ -201,62 +207,66 @@ export class Shopper {
     const customer = this.#options.actionWeights.limit > 0 ? random.pick(customers) : undefined
 
     return {
-      ...{ type: 'order', key: this.#newKey(), lines },
-      ...(random.chance(0.8) && { hold: random.pick(holds) }),
+      type: 'order',
+      key: this.#nextKey(),
+      lines,
+      ...(random.chance(0.8) && { hold: random.pick(reservationSeconds) }),
       ...(customer !== undefined && { customer }),
-      ...(random.chance(0.2) && { extras: this.#newExtras() }),
+      ...(random.chance(0.2) && { extras: this.#pickAdjustments() }),
       ...(random.chance(0.3) && { packed: false }),
     }
   }
 
-  #newExtras(): typeof extras {
-    return extras.filter(() => this.#options.random.chance(0.4))
+  #pickAdjustments(): typeof adjustments {
+    return adjustments.filter(() => this.#options.random.chance(0.4))
   }
 
-  /** That the order is paid, now and then with all that the shop has to say of it. */
-  #newPayment(lines: OrderDetails['lines']): OrderChange {
+  /** Creates a payment, which sometimes also attaches data or changes the order's lines and adjustments. */
+  #createPayment(lines: OrderDetails['lines']): OrderChange {
     const { random } = this.#options
     const payment: OrderChange = { state: 'placed' }
-    if (random.chance(0.3)) payment.data = { payment: this.#newKey() }
-    if (random.chance(0.2)) Object.assign(payment, { lines: this.#newSizes(lines), extras: this.#newExtras() })
+    if (random.chance(0.3)) payment.data = { payment: this.#nextKey() }
+    if (random.chance(0.2))
+      Object.assign(payment, { lines: this.#pickQuantities(lines), extras: this.#pickAdjustments() })
 
     return payment
   }
 
-  /** Gives a command until its fate is known, or it loses heart. */
-  async #give(command: Command): Promise<ShopOutcome | null> {
+  /** Sends a command until its outcome is known or the shopper gives up. */
+  async #send(command: Command): Promise<ShopOutcome | null> {
     const { random, shop } = this.#options
-    this.#given.push(command)
-    this.#underWay++
+    this.#sentCommands.push(command)
+    this.#inFlight++
     let outcome: ShopOutcome | null = null
 
-    for (let attempt = 0; attempt < attemptsMax && outcome === null; attempt++) {
+    for (let attempt = 0; attempt < maxAttempts && outcome === null; attempt++) {
       if (attempt > 0 && random.chance(0.2)) break
       outcome = await shop.execute(command)
     }
 
-    this.#underWay--
+    this.#inFlight--
     if (outcome !== null && 'order' in outcome && outcome.order !== null) {
       this.#orders.set(outcome.order.number, outcome.order)
-      this.#done.push(command)
+      this.#acknowledgedCommands.push(command)
     }
 
     return outcome
   }
 
-  async #holdBasket(): Promise<void> {
-    const outcome = await this.#give(this.#newBasket())
-    if (outcome !== null && 'order' in outcome && outcome.order?.state === 'held') void this.#comeBack(outcome.order)
+  async #orderCart(): Promise<void> {
+    const outcome = await this.#send(this.#createCart())
+    if (outcome !== null && 'order' in outcome && outcome.order?.state === 'held')
+      void this.#followUpOnReservation(outcome.order)
   }
 
   /**
-   * What becomes of a held order: paid soon, at the very last moment or too late, given up, held for longer, or forgotten.
-   * Payment services send their message twice now and then.
+   * Decides what happens to a reservation: it's paid early, at the last moment, or too late, or it's canceled, resized,
+   * extended, or forgotten. Like a payment provider's webhooks, some changes are sent twice.
    */
-  async #comeBack({ number, expiresAt, lines }: OrderDetails): Promise<void> {
+  async #followUpOnReservation({ number, expiresAt, lines }: OrderDetails): Promise<void> {
     const { random, instance, wallClocks } = this.#options
-    const leftMs = Date.parse(expiresAt as string) - wallClocks.now()
-    const fate = random.pickWeighted({
+    const remainingMs = Date.parse(expiresAt as string) - wallClocks.now()
+    const plan = random.pickWeighted({
       soon: 2,
       last: 4,
       late: 4,
@@ -266,90 +276,99 @@ export class Shopper {
       resizes: 2,
       longer: 1,
     })
-    if (fate === 'never') return
+    if (plan === 'never') return
 
     const waitMs = {
-      soon: random.next() * leftMs,
-      last: leftMs + random.between(-lastMomentMs, lastMomentMs),
-      late: leftMs + random.between(0, lateMsMax),
-      cancels: random.next() * leftMs,
-      fails: leftMs * random.between(0, 1.5),
-      resizes: random.next() * leftMs,
-      longer: leftMs - random.between(0, lastMomentMs),
-    }[fate]
+      soon: random.next() * remainingMs,
+      last: remainingMs + random.between(-lastMomentMs, lastMomentMs),
+      late: remainingMs + random.between(0, maxLatenessMs),
+      cancels: random.next() * remainingMs,
+      fails: remainingMs * random.between(0, 1.5),
+      resizes: random.next() * remainingMs,
+      longer: remainingMs - random.between(0, lastMomentMs),
+    }[plan]
 
     await instance.resolveAfter(waitMs, () => undefined)
     if (this.#stopped) return
 
-    const wishes: Partial<Record<typeof fate, OrderChange>> = {
+    const changeByPlan: Partial<Record<typeof plan, OrderChange>> = {
       cancels: { state: 'cancelled' },
       fails: { state: 'cancelled', ifState: 'held' },
-      resizes: { lines: this.#newSizes(lines) },
+      resizes: { lines: this.#pickQuantities(lines) },
       longer: { hold: 1 },
     }
 
-    const message = (change = this.#newPayment(lines)): Command => {
-      return { type: 'change', key: this.#newKey(), number, change }
+    const createCommand = (change = this.#createPayment(lines)): Command => {
+      return { type: 'change', key: this.#nextKey(), number, change }
     }
 
-    const asked = Array(random.chance(0.3) ? 2 : 1).fill(message(wishes[fate]))
-    // A first card was refused, and the second one pays: the messages come together, and in any order. Some come twice.
-    if (fate === 'fails' || fate === 'resizes') asked.unshift(message())
-    if (fate === 'cancels') asked.unshift(message({ state: 'placed' }), message({ state: 'placed' }))
-    await Promise.all(asked.map(each => this.#give(each)))
+    const copies = random.chance(0.3) ? 2 : 1
+    const commands = Array(copies).fill(createCommand(changeByPlan[plan]))
+
+    // These changes race with a payment, as when one card is declined and a second succeeds.
+    if (plan === 'fails' || plan === 'resizes') commands.unshift(createCommand())
+    if (plan === 'cancels') commands.unshift(createCommand({ state: 'placed' }), createCommand({ state: 'placed' }))
+    await Promise.all(commands.map(command => this.#send(command)))
   }
 
-  /** Other units of what the basket has, none perhaps, and of another product. */
-  #newSizes(lines: OrderDetails['lines']): NonNullable<OrderChange['lines']> {
+  /** Picks new quantities, possibly zero, for the cart's products and one random product. */
+  #pickQuantities(lines: OrderDetails['lines']): NonNullable<OrderChange['lines']> {
     const { random, productNames } = this.#options
     const names = new Set([...lines.map(({ name }) => name), random.pick(productNames)])
     return Array.from(names, name => ({ name, quantity: random.nextInt(4) }))
   }
 
-  /** Changes one of its orders in any way, the impossible included. */
-  async #alter(): Promise<void> {
+  /** Sends a random change to one of this shopper's orders, which may be invalid. */
+  async #changeOrder(): Promise<void> {
     const { random } = this.#options
     if (this.#orders.size === 0) return
 
     const [number, order] = random.pick([...this.#orders])
-    const kinds = { returned: 6, placed: 1, held: 1, cancelled: 2, resized: 1, packed: 3, refunded: 2, extras: 1 }
-    const draw = random.pickWeighted(kinds)
-    const restock = random.chance(0.3) ? { restock: random.chance(0.5) } : {}
-    const change: OrderChange =
-      draw === 'packed'
-        ? { packed: random.chance(0.8) }
-        : draw === 'refunded'
-          ? { refunded: Math.round(random.next() * 110 * order.total) / 100 }
-          : draw === 'extras'
-            ? { extras: this.#newExtras() }
-            : draw === 'returned'
-              ? { lines: this.#linesToReturn(order), ...restock }
-              : draw === 'held'
-                ? { hold: random.pick(holds) }
-                : draw === 'resized'
-                  ? { lines: this.#newSizes(order.lines) }
-                  : {
-                      state: draw,
-                      ...restock,
-                      ...(random.chance(0.3) && { ifState: random.pick(['held', 'placed'] as const) }),
-                    }
-
-    await this.#give({ type: 'change', key: this.#newKey(), number, change })
+    const change = this.#pickChange(order)
+    await this.#send({ type: 'change', key: this.#nextKey(), number, change })
   }
 
-  /** Mostly a little more than came back before; now and then less, or more than there is. */
-  #linesToReturn({ lines }: OrderDetails): NonNullable<OrderChange['lines']> {
+  #pickChange(order: OrderDetails): OrderChange {
     const { random } = this.#options
-    const some = lines.filter(() => random.chance(0.7)).slice(0, linesMax)
-    return (some.length > 0 ? some : lines.slice(0, 1)).map(({ name, quantity, returned }) => {
-      const more = random.chance(0.1) ? random.between(-1, 2) : random.next() * (quantity - returned)
-      return { name, returned: Math.max(0, returned + Math.round(more)) }
+    const weights = { returned: 6, placed: 1, held: 1, cancelled: 2, resized: 1, packed: 3, refunded: 2, extras: 1 }
+    const kind = random.pickWeighted(weights)
+    const restock = random.chance(0.3) ? { restock: random.chance(0.5) } : {}
+
+    switch (kind) {
+      case 'packed':
+        return { packed: random.chance(0.8) }
+      case 'refunded':
+        return { refunded: Math.round(random.next() * 110 * order.total) / 100 }
+      case 'extras':
+        return { extras: this.#pickAdjustments() }
+      case 'returned':
+        return { lines: this.#pickReturns(order), ...restock }
+      case 'held':
+        return { hold: random.pick(reservationSeconds) }
+      case 'resized':
+        return { lines: this.#pickQuantities(order.lines) }
+      case 'placed':
+      case 'cancelled': {
+        const condition = random.chance(0.3) ? { ifState: random.pick(['held', 'placed'] as const) } : {}
+        return { state: kind, ...restock, ...condition }
+      }
+    }
+  }
+
+  /** Usually returns a few more units than before, but sometimes fewer, or more than were ordered. */
+  #pickReturns({ lines }: OrderDetails): NonNullable<OrderChange['lines']> {
+    const { random } = this.#options
+    const picked = lines.filter(() => random.chance(0.7)).slice(0, linesMax)
+    return (picked.length > 0 ? picked : lines.slice(0, 1)).map(({ name, quantity, returned }) => {
+      const extraUnits = random.chance(0.1) ? random.between(-1, 2) : random.next() * (quantity - returned)
+      return { name, returned: Math.max(0, returned + Math.round(extraUnits)) }
     })
   }
 
-  /** The key of a command that was carried out, with another one: never accepted (I2). */
-  async #reuse(): Promise<void> {
+  /** Sends a different order with the key of an acknowledged command, which must never be accepted (I2). */
+  async #reuseKey(): Promise<void> {
     const { random, shop } = this.#options
-    if (this.#done.length > 0) await shop.execute({ ...this.#newOrder(), key: random.pick(this.#done).key })
+    if (this.#acknowledgedCommands.length > 0)
+      await shop.execute({ ...this.#createPlainOrder(), key: random.pick(this.#acknowledgedCommands).key })
   }
 }

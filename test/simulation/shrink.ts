@@ -1,28 +1,30 @@
 import type { PlannedFault } from './faults.ts'
 import { type SimulationOptions, type SimulationResult, simulate } from './simulation.ts'
 
-/** Runs that shrinking may take. */
-const runsMax = 150
+/** The most runs to spend on shrinking. */
+const maxRuns = 150
 
 /**
- * Leaves out as many faults of a failing run as it can, by ever smaller groups (Zeller & Hildebrandt, "Simplifying and
- * isolating failure-inducing input", 2002), and returns the run with those that are needed. The violation may be another
- * one by then.
+ * Removes as many faults from a failing run as possible, in smaller and smaller groups (Zeller & Hildebrandt,
+ * "Simplifying and isolating failure-inducing input", 2002). The resulting run may fail with a different violation.
  */
 export async function shrink(failing: SimulationResult, options: SimulationOptions): Promise<SimulationResult> {
   let best = failing
   let runs = 0
-  for (let size = Math.ceil(best.plan.length / 2); size >= 1 && runs < runsMax; ) {
+  let groupSize = Math.ceil(best.plan.length / 2)
+
+  while (groupSize >= 1 && runs < maxRuns) {
     let smaller: SimulationResult | null = null
-    for (let start = 0; start < best.plan.length && smaller === null && runs < runsMax; start += size) {
+    for (let start = 0; start < best.plan.length && smaller === null && runs < maxRuns; start += groupSize) {
       runs++
-      const plan: PlannedFault[] = best.plan.toSpliced(start, size)
-      const outcome = await simulate({ ...options, plan })
-      if (outcome.violation !== null) smaller = outcome
+      const plan: PlannedFault[] = best.plan.toSpliced(start, groupSize)
+      const result = await simulate({ ...options, plan })
+      if (result.violation !== null) smaller = result
     }
 
     if (smaller !== null) best = smaller
-    else size = size === 1 ? 0 : Math.ceil(size / 2)
+    else if (groupSize === 1) break
+    else groupSize = Math.ceil(groupSize / 2)
   }
 
   return best

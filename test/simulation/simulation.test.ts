@@ -7,66 +7,67 @@ import { shrink } from './shrink.ts'
 import { type SimulationResult, simulate } from './simulation.ts'
 
 const isSoak = process.env.BAZAAR_SOAK === '1'
-const knownSeeds = isSoak ? seedCounts.knownInSoak : seedCounts.known
+const knownSeedCount = isSoak ? seedCounts.knownInSoak : seedCounts.known
 
-/** Seeds that nobody has tried yet, since a fault may need a run that the known seeds do not make. */
-const newSeeds = seedCounts.fresh
+/** Random seeds are tried too, because a bug may need a run that none of the known seeds produces. */
+const freshSeedCount = seedCounts.fresh
 
-/** The ordinary run tries one of this many different disks that a power cut may leave. */
-const imagesPerTrial = 10
+/** Outside of soak tests, only one in this many disk images is tested. */
+const imageSampleInterval = 10
 
-/** Lines of the trace that a failure shows. */
+/** How many lines of the trace a failure shows. */
 const traceLinesShown = 40
 
-t.test('a run of one seed twice is one and the same, message by message', async t => {
+const range = (start: number, length: number): number[] => Array.from({ length }, (_, index) => start + index)
+
+t.test('the same seed produces the same run, message for message', async t => {
   for (let seed = 1; seed <= 5; seed++) {
-    const [one, other] = [await simulate({ seed }), await simulate({ seed })]
-    t.same([other.trace, other.digest, other.events], [one.trace, one.digest, one.events], `seed ${seed}`)
+    const first = await simulate({ seed })
+    const second = await simulate({ seed })
+    t.same([second.trace, second.digest, second.events], [first.trace, first.digest, first.events], `seed ${seed}`)
   }
 })
 
-t.test('I1–I7 hold and progress is made in runs with faults of every kind', async t => {
-  const firstNew = randomInt(1_000_000, 1_000_000_000)
-  // The runner shows what a test writes to stderr, also when the test succeeds.
-  console.error(`simulation: new seeds ${firstNew} to ${firstNew + newSeeds - 1}`)
-  const seeds = Array.from({ length: knownSeeds + newSeeds }, (_, at) =>
-    at < knownSeeds ? at + 1 : firstNew + at - knownSeeds,
-  )
+t.test('I1–I7 hold and the shop makes progress under every kind of fault', async t => {
+  const firstFreshSeed = randomInt(1_000_000, 1_000_000_000)
+  // The runner shows stderr even when a test passes.
+  console.error(`simulation: new seeds ${firstFreshSeed} to ${firstFreshSeed + freshSeedCount - 1}`)
+  const seeds = [...range(1, knownSeedCount), ...range(firstFreshSeed, freshSeedCount)]
   const totals = { events: 0, operations: 0, orders: 0, faults: 0 }
 
   for (const seed of seeds) {
-    const outcome = await simulate({ seed })
-    totals.events += outcome.events
-    totals.operations += outcome.operations
-    totals.orders += outcome.orders
-    totals.faults += outcome.plan.length
-    if (outcome.violation !== null) await explain(t, outcome)
+    const result = await simulate({ seed })
+    totals.events += result.events
+    totals.operations += result.operations
+    totals.orders += result.orders
+    totals.faults += result.plan.length
+    if (result.violation !== null) await reportFailure(t, result)
   }
 
   const { operations, orders, faults, events } = totals
   t.comment(`${seeds.length} seeds: ${operations} operations, ${orders} orders, ${faults} faults, ${events} events`)
-  t.ok(orders > seeds.length * 20 && faults > seeds.length * 5, 'the runs were worth their while')
+  t.ok(orders > seeds.length * 20 && faults > seeds.length * 5, 'the runs had enough orders and faults to matter')
 })
 
-t.test(`every planted bug is found within ${maxRunsPerBug} seeds`, async t => {
+t.test(`every injected bug is found within ${maxRunsPerBug} seeds`, async t => {
   for (const [name, bug] of Object.entries(injectedBugs)) {
-    // Under soak, whether it is found by chance; else, that what finds it has not changed.
-    const first = isSoak ? 1 : (bug.seed ?? 1)
-    let seed = first
-    let outcome = await simulate({ seed, bug })
+    // A soak test checks that a blind search finds the bug. A normal test starts at the seed that is known to find it.
+    const firstSeed = isSoak ? 1 : (bug.seed ?? 1)
+    let seed = firstSeed
+    let result = await simulate({ seed, bug })
 
-    while (outcome.violation === null && seed < first + maxRunsPerBug - 1) {
-      outcome = await simulate({ seed: ++seed, bug })
+    while (result.violation === null && seed < firstSeed + maxRunsPerBug - 1) {
+      result = await simulate({ seed: ++seed, bug })
     }
 
-    const found = outcome.violation?.split('\n')[0]?.slice(0, 100)
-    t.ok(found, `${name}: seed ${seed}${seed === first ? '' : `, not ${first}`} finds ${found}`)
+    const violation = result.violation?.split('\n')[0]?.slice(0, 100)
+    t.ok(violation, `${name}: seed ${seed}${seed === firstSeed ? '' : `, not ${firstSeed}`} finds ${violation}`)
   }
 })
 
-t.test('a power cut before any write of a script, whatever it leaves, loses and doubles no order', async t => {
-  const { points, images } = await testCrashPoints({}, isSoak ? 1 : imagesPerTrial)
-  t.comment(`${points} moments, ${images} different disks`)
+t.test('a power failure before any write never loses or duplicates an order', async t => {
+  const { points, images } = await testCrashPoints({}, isSoak ? 1 : imageSampleInterval)
+  t.comment(`${points} crash points, ${images} disk images`)
   t.ok(points > 100 && images > 500)
 
   for (const name of [
@@ -75,12 +76,12 @@ t.test('a power cut before any write of a script, whatever it leaves, loses and 
     'truncation of a committed entry',
     'a start does not look into the ring',
   ]) {
-    await t.rejects(testCrashPoints(injectedBugs[name], imagesPerTrial), { name: 'Violation' }, `${name} is found`)
+    await t.rejects(testCrashPoints(injectedBugs[name], imageSampleInterval), { name: 'Violation' }, `${name} is found`)
   }
 })
 
-/** What somebody needs who is to mend it: the faults it takes, the end of the trace, the command. */
-async function explain(t: Test, { seed, violation }: SimulationResult): Promise<void> {
+/** Fails the test and prints what is needed for debugging: the minimal faults, the end of the trace, and a command. */
+async function reportFailure(t: Test, { seed, violation }: SimulationResult): Promise<void> {
   const smallest = await shrink(await simulate({ seed }), { seed })
   const faults = smallest.plan.map(({ at, fault }) => `${at.toFixed(3)} ${JSON.stringify(fault)}`)
   for (const line of [...faults, ...smallest.trace.slice(-traceLinesShown)]) t.comment(line)

@@ -23,7 +23,7 @@ import { createWorld, type World } from './world.ts'
 export interface SimulationOptions {
   readonly seed: number
   readonly bug?: InjectedBug
-  /** In place of the faults that the seed draws. */
+  /** Replaces the faults that the seed would produce. */
   readonly plan?: readonly PlannedFault[]
   /** Traces every message between replicas. */
   readonly withMessages?: boolean
@@ -31,11 +31,11 @@ export interface SimulationOptions {
 
 export interface SimulationResult {
   readonly seed: number
-  /** What was broken, or null. */
+  /** The invariant that was broken, or null. */
   readonly violation: string | null
   readonly plan: readonly PlannedFault[]
   readonly trace: readonly string[]
-  /** Of all that happened: equal for two runs of one seed. */
+  /** A checksum of everything that happened. It's the same for two runs with the same seed. */
   readonly digest: string
   readonly events: number
   readonly operations: number
@@ -43,12 +43,12 @@ export interface SimulationResult {
 }
 
 /** How long the system may take to start, and to settle after the last fault, in ms. */
-const settleMsMax = 30_000
-const lookMs = 20
+const settleTimeoutMs = 30_000
+const pollIntervalMs = 20
 
-/** One run: a shop opens, customers come, things go wrong, all is repaired, everything is checked. */
+/** Simulates one run: starts a shop, injects faults while customers shop, repairs everything, and checks the result. */
 export async function simulate(options: SimulationOptions): Promise<SimulationResult> {
-  const run = new Run(options)
+  const run = new SimulationRun(options)
   const onRejection = (error: unknown): void =>
     run.world.safetyMonitor.reportViolation(`unhandled: ${(error as Error).stack}`)
   process.on('unhandledRejection', onRejection)
@@ -73,17 +73,17 @@ export async function simulate(options: SimulationOptions): Promise<SimulationRe
     digest: world.trace.digest,
     events: world.scheduler.eventCount,
     operations: history.calls.length + history.lookups.length,
-    orders: ordersIn(lines),
+    orders: countOrders(lines),
   }
 }
 
-class Run {
+class SimulationRun {
   readonly world: World
   readonly history: History
   readonly plan: readonly PlannedFault[]
   readonly #profile: SimulationProfile
   readonly #random: Random
-  readonly #hosts: SimulatedSupervisor
+  readonly #supervisor: SimulatedSupervisor
   readonly #injector: FaultInjector
   readonly #frontends: readonly string[]
 
@@ -94,49 +94,50 @@ class Run {
     const trace = new Trace(() => scheduler.now, withMessages)
     this.#random = random
     this.#profile = profile
-    this.#frontends = Array.from({ length: profile.frontends }, (_, at) => `frontend-${at + 1}`)
+    this.#frontends = Array.from({ length: profile.frontends }, (_, index) => `frontend-${index + 1}`)
     this.world = createWorld({ ...profile, scheduler, random, trace })
     this.history = new History(() => scheduler.now)
-    this.#hosts = new SimulatedSupervisor(this.world)
-    this.#injector = new FaultInjector(this.world, this.#hosts, random.fork('injector'))
+    this.#supervisor = new SimulatedSupervisor(this.world)
+    this.#injector = new FaultInjector(this.world, this.#supervisor, random.fork('injector'))
 
-    const { replicas: orders, catalogNames } = this.world
-    const others = [...catalogNames, ...this.#frontends]
-    const { loadDurationMs: untilMs, faultCount: count } = profile
     this.plan =
       plan ??
       planFaults({
         random: random.fork('faults'),
-        replicas: orders,
-        otherProcesses: others,
-        durationMs: untilMs,
-        count,
+        replicas: this.world.replicas,
+        otherProcesses: [...this.world.catalogNames, ...this.#frontends],
+        durationMs: profile.loadDurationMs,
+        count: profile.faultCount,
       })
     this.#addProcesses(bug)
     trace.log(`seed ${seed}: ${JSON.stringify(profile)}`)
   }
 
   async perform(): Promise<void> {
-    for (const name of this.#hosts.names) this.#hosts.start(name)
-    await this.#until('the shop opens', () => this.world.safetyMonitor.lines.some(line => line.includes('"seeded"')))
+    for (const name of this.#supervisor.names) this.#supervisor.start(name)
+    await this.#waitUntil('the shop opens', () =>
+      this.world.safetyMonitor.lines.some(line => line.includes('"seeded"')),
+    )
     if (!this.#profile.startsBeforeFormatUpgrade) {
-      await this.#until('the log has its newest format', () => this.world.safetyMonitor.lines.some(isUsualFormat))
+      await this.#waitUntil('the log supports carts', () => this.world.safetyMonitor.lines.some(isCartFormatEntry))
     }
 
-    const leaders = new LeaderMonitor(this.world, this.#hosts)
-    leaders.start()
-    const holds = new ReservationMonitor(this.world, leaders)
-    holds.start()
+    const leaderMonitor = new LeaderMonitor(this.world, this.#supervisor)
+    leaderMonitor.start()
+    const reservationMonitor = new ReservationMonitor(this.world, leaderMonitor)
+    reservationMonitor.start()
     await this.#fillLog()
 
-    const shoppers = this.#sendShoppers()
-    await this.#bringTrouble()
+    const shoppers = this.#startShoppers()
+    await this.#injectFaults()
     for (const shopper of shoppers) shopper.stop()
-    await this.#until('every customer is served', () => shoppers.every(({ isFinished }) => isFinished))
-    await this.#until('the holds have ended', () => !holds.isExpiryPending)
-    await this.#until('the replicas agree', () => this.#settled())
-    await this.#inspect()
-    await this.#until('the replicas agree again', () => this.#settled())
+
+    await this.#waitUntil('every customer is served', () => shoppers.every(({ isFinished }) => isFinished))
+    await this.#waitUntil('the due reservations have expired', () => !reservationMonitor.isExpiryPending)
+    await this.#waitUntil('the replicas agree', () => this.#isSettled())
+
+    await this.#verifyAvailability()
+    await this.#waitUntil('the replicas agree again', () => this.#isSettled())
     checkInvariants(this.world, this.history)
   }
 
@@ -144,32 +145,32 @@ class Run {
     const { world } = this
     const { products, restockIntervalMs, maxCacheEntries } = this.#profile
     for (const name of world.replicas) {
-      this.#hosts.add(name, (life, health, fatal) =>
-        startOrderProcess({ world, instance: life, diskHealth: health, bug, onFatalError: fatal }),
+      this.#supervisor.add(name, (instance, diskHealth, onFatalError) =>
+        startOrderProcess({ world, instance: instance, diskHealth: diskHealth, bug, onFatalError: onFatalError }),
       )
     }
 
     for (const name of world.catalogNames) {
-      this.#hosts.add(name, (life, health, fatal) =>
+      this.#supervisor.add(name, (instance, diskHealth, onFatalError) =>
         startCatalogProcess({
           world,
-          instance: life,
-          diskHealth: health,
+          instance: instance,
+          diskHealth: diskHealth,
           products,
           restockIntervalMs,
-          onFatalError: fatal,
+          onFatalError: onFatalError,
         }),
       )
     }
 
     for (const name of this.#frontends) {
-      this.#hosts.add(name, (life, _, fatal) =>
-        startFrontendProcess({ world, instance: life, maxCacheEntries, bug, onFatalError: fatal }),
+      this.#supervisor.add(name, (instance, _, onFatalError) =>
+        startFrontendProcess({ world, instance: instance, maxCacheEntries, bug, onFatalError: onFatalError }),
       )
     }
   }
 
-  /** Fills the log before anything else happens: adds one to the stock, again and again, at the leader itself. */
+  /** Grows the log before the load starts, by sending many one-unit stock changes directly to the leader. */
   async #fillLog(): Promise<void> {
     const { world, history } = this
     const { initialLogEntries, products } = this.#profile
@@ -177,36 +178,36 @@ class Run {
     if (initialLogEntries === 0 || leader === undefined) return
 
     const owner = new ProcessInstance('owner', world.scheduler)
-    let left = initialLogEntries
+    let remaining = initialLogEntries
 
     const fill = async (): Promise<void> => {
-      while (left > 0) {
-        const commands = Array.from({ length: Math.min(left, maxCommandsPerRequest) }, (_, at) => {
-          const { name } = products[at % products.length] as Product
-          return { type: 'stock' as const, key: `${owner.name}-${left - at}`, name, quantity: 1 }
+      while (remaining > 0) {
+        const commands = Array.from({ length: Math.min(remaining, maxCommandsPerRequest) }, (_, index) => {
+          const { name } = products[index % products.length] as Product
+          return { type: 'stock' as const, key: `${owner.name}-${remaining - index}`, name, quantity: 1 }
         })
-        for (const asked of commands) history.beginCall({ client: owner.name, frontend: leader, request: asked })
-        await world.orderRpc.call(owner, leader, settleMsMax, service => service.execute(commands))
-        left -= commands.length
+        for (const command of commands) history.beginCall({ client: owner.name, frontend: leader, request: command })
+        await world.orderRpc.call(owner, leader, settleTimeoutMs, service => service.execute(commands))
+        remaining -= commands.length
       }
     }
 
     void fill()
-    await this.#until('the log is filled', () => left === 0)
+    await this.#waitUntil('the log is filled', () => remaining === 0)
   }
 
-  #sendShoppers(): Shopper[] {
+  #startShoppers(): Shopper[] {
     const { world, history } = this
     const { products, thinkTimeMs, returnRate, actionWeights } = this.#profile
     const productNames = products.map(product => product.name)
-    return Array.from({ length: this.#profile.shoppers }, (_, at) => {
-      const life = new ProcessInstance(`client-${at + 1}`, world.scheduler)
-      const random = this.#random.fork(life.name)
-      const shop = this.#newClient(life, random)
+    return Array.from({ length: this.#profile.shoppers }, (_, index) => {
+      const instance = new ProcessInstance(`client-${index + 1}`, world.scheduler)
+      const random = this.#random.fork(instance.name)
+      const shop = this.#createClient(instance, random)
       const { wallClocks } = world
       const shopper = new Shopper({
         shop,
-        instance: life,
+        instance: instance,
         random,
         history,
         wallClocks,
@@ -221,67 +222,70 @@ class Run {
     })
   }
 
-  #newClient(life: ProcessInstance, random: Random): ShopClient {
+  #createClient(instance: ProcessInstance, random: Random): ShopClient {
     const { world, history } = this
     return new ShopClient({
       world,
-      instance: life,
+      instance: instance,
       random,
       history,
       frontends: this.#frontends,
       onTimeout: (frontend, since) => {
-        if (this.#hosts.hasRunUninterruptedSince(frontend, since))
-          world.safetyMonitor.reportViolation(`${frontend} gave no answer in time`)
+        if (this.#supervisor.hasRunUninterruptedSince(frontend, since))
+          world.safetyMonitor.reportViolation(`${frontend} didn't respond in time`)
       },
     })
   }
 
-  async #bringTrouble(): Promise<void> {
+  async #injectFaults(): Promise<void> {
     const { scheduler } = this.world
     const start = scheduler.now
     for (const { at, fault } of this.plan) {
-      await this.#run(start + at)
+      await this.#advanceTo(start + at)
       this.#injector.inject(fault)
     }
 
-    await this.#run(start + this.#profile.loadDurationMs)
+    await this.#advanceTo(start + this.#profile.loadDurationMs)
     this.#injector.heal()
-    this.world.trace.log('all is well again')
+    this.world.trace.log('all faults are healed')
   }
 
-  /** Each front-end still takes orders, every order can be read back, and look-ups show the stock. */
-  async #inspect(): Promise<void> {
+  /** Checks that the shop still accepts orders, every frontend serves lookups, and every order can be read back. */
+  async #verifyAvailability(): Promise<void> {
     const { world } = this
-    const inspector = this.#newClient(new ProcessInstance('inspector', world.scheduler), this.#random.fork('inspector'))
-    let failed: string | null = null
+    const inspector = this.#createClient(
+      new ProcessInstance('inspector', world.scheduler),
+      this.#random.fork('inspector'),
+    )
+    let failedRequest: string | null = null
     let done = false
 
-    const inspect = async (): Promise<void> => {
-      for (const [at, { name }] of this.#profile.products.entries()) {
-        const command = { type: 'sell' as const, key: `inspector-${at}`, name, quantity: 1 }
-        if ((await inspector.execute(command)) === null) failed = `selling ${name} back`
+    const sendRequests = async (): Promise<void> => {
+      for (const [index, { name }] of this.#profile.products.entries()) {
+        const command = { type: 'sell' as const, key: `inspector-${index}`, name, quantity: 1 }
+        if ((await inspector.execute(command)) === null) failedRequest = `selling ${name} back`
         for (const frontend of this.#frontends) {
-          if ((await inspector.getProduct(name, frontend)) === undefined) failed = `a look-up of ${name}`
+          if ((await inspector.getProduct(name, frontend)) === undefined) failedRequest = `a lookup of ${name}`
         }
       }
 
-      const numbers = Array.from({ length: ordersIn(world.safetyMonitor.lines) + 1 }, (_, at) => at + 1)
+      const numbers = Array.from({ length: countOrders(world.safetyMonitor.lines) + 1 }, (_, index) => index + 1)
       const orders = await Promise.all(numbers.map(number => inspector.queryOrders({ number, withKey: true })))
-      if (orders.includes(null)) failed = 'reading an order'
+      if (orders.includes(null)) failedRequest = 'reading an order'
       done = true
     }
 
-    void inspect()
-    await this.#until('everything is looked at', () => done)
-    if (failed !== null) throw new Violation(`liveness: ${failed} failed although all is well`)
+    void sendRequests()
+    await this.#waitUntil('the final requests are done', () => done)
+    if (failedRequest !== null) throw new Violation(`liveness: ${failedRequest} failed after all faults were healed`)
   }
 
-  /** Every process runs, one replica leads, and all of them vote and have applied all there is. */
-  #settled(): boolean {
+  /** True if every process is running, there is one leader, and all replicas are voting and fully caught up. */
+  #isSettled(): boolean {
     const { probes, replicas, safetyMonitor } = this.world
     const running = replicas.map(name => probes.get(name))
     return (
-      this.#hosts.names.every(name => this.#hosts.instance(name) !== null) &&
+      this.#supervisor.names.every(name => this.#supervisor.instance(name) !== null) &&
       running.filter(probe => probe?.leadership().isLeader).length === 1 &&
       running.every(probe => {
         if (probe === undefined || !probe.isVoting()) return false
@@ -291,27 +295,28 @@ class Run {
     )
   }
 
-  async #until(what: string, condition: () => boolean): Promise<void> {
+  async #waitUntil(description: string, condition: () => boolean): Promise<void> {
     const { scheduler } = this.world
-    const deadline = scheduler.now + settleMsMax
+    const deadline = scheduler.now + settleTimeoutMs
     while (!condition()) {
-      if (scheduler.now >= deadline) throw new Violation(`liveness: ${settleMsMax} ms were not enough until ${what}`)
-      await this.#run(scheduler.now + lookMs)
+      if (scheduler.now >= deadline)
+        throw new Violation(`liveness: timed out after ${settleTimeoutMs} ms waiting until ${description}`)
+      await this.#advanceTo(scheduler.now + pollIntervalMs)
     }
   }
 
-  async #run(until: number): Promise<void> {
+  async #advanceTo(until: number): Promise<void> {
     const { scheduler, safetyMonitor } = this.world
     await scheduler.run(until, () => safetyMonitor.violation !== null)
     if (safetyMonitor.violation !== null) throw safetyMonitor.violation
   }
 }
 
-function isUsualFormat(line: string): boolean {
+function isCartFormatEntry(line: string): boolean {
   return line.includes(`"type":"format","version":2`)
 }
 
-/** How many orders were made: each has one entry that does not go back to an earlier one. */
-function ordersIn(lines: readonly string[]): number {
+/** Counts the orders in a log. Each order has exactly one entry that doesn't refer to an earlier one. */
+function countOrders(lines: readonly string[]): number {
   return lines.filter(line => line.includes('"number":') && !line.includes('"before":')).length
 }

@@ -4,130 +4,143 @@ import { getProcessDirectory } from './order-process.ts'
 import { ProcessInstance } from './process-instance.ts'
 import type { World } from './world.ts'
 
-/** How long the supervisor takes to start a process again that gave up, in ms. */
-const giveUpDownMs = 100
+/** How long the supervisor takes to restart a process that exited with a fatal error. */
+const restartDelayMs = 100
 
-/** A process that has to end takes no longer, in ms. */
-const endMsMax = 50
+/** How long a process may take to exit after a failed sync. */
+const maxExitDelayMs = 50
 
-interface Host {
+interface ManagedProcess {
   readonly name: string
-  readonly start: (life: ProcessInstance, health: DiskHealth, fatal: (error: Error) => void) => Promise<void> | void
+  readonly start: (
+    instance: ProcessInstance,
+    health: DiskHealth,
+    onFatalError: (error: Error) => void,
+  ) => Promise<void> | void
   readonly health: DiskHealth
-  life: ProcessInstance | null
-  /** Disk failures in this life: it may give up because of them. */
+  instance: ProcessInstance | null
+  /** The failed syncs of the current instance, which justify a fatal error. */
   failedSyncs: number
   /** When the process was last killed, paused or resumed. */
   disturbedAt: number
 }
 
-/** The processes: starts them, ends them, and starts them again as the supervisor does. */
+/** Starts, kills, and restarts the simulated processes, as the real supervisor does. */
 export class SimulatedSupervisor {
   readonly #world: World
-  readonly #hosts = new Map<string, Host>()
+  readonly #processes = new Map<string, ManagedProcess>()
 
   constructor(world: World) {
     this.#world = world
   }
 
-  add(name: string, start: Host['start']): void {
-    const onFailedSync = (): void => this.#expectEnd(host)
+  add(name: string, start: ManagedProcess['start']): void {
+    const onFailedSync = (): void => this.#expectExit(managed)
     const health: DiskHealth = { isFull: false, failingSyncs: 0, slowdownFactor: 1, onFailedSync }
-    const host: Host = { name, start, health, life: null, failedSyncs: 0, disturbedAt: 0 }
-    this.#hosts.set(name, host)
+    const managed: ManagedProcess = { name, start, health, instance: null, failedSyncs: 0, disturbedAt: 0 }
+    this.#processes.set(name, managed)
   }
 
   get names(): string[] {
-    return [...this.#hosts.keys()]
+    return [...this.#processes.keys()]
   }
 
   health(name: string): DiskHealth {
-    return this.#host(name).health
+    return this.#getProcess(name).health
   }
 
   instance(name: string): ProcessInstance | null {
-    return this.#host(name).life
+    return this.#getProcess(name).instance
   }
 
-  /** Whether the process ran undisturbed since `time`. */
+  /** Checks whether the process has been running without interruption since `time`. */
   hasRunUninterruptedSince(name: string, time: number): boolean {
-    const { life, disturbedAt } = this.#host(name)
-    return life !== null && !life.isPaused && disturbedAt < time
+    const { instance, disturbedAt } = this.#getProcess(name)
+    return instance !== null && !instance.isPaused && disturbedAt < time
   }
 
   start(name: string): void {
-    const host = this.#host(name)
-    if (host.life !== null) return
+    const managed = this.#getProcess(name)
+    if (managed.instance !== null) return
 
-    const life = new ProcessInstance(name, this.#world.scheduler)
-    host.life = life
-    host.failedSyncs = 0
-    host.disturbedAt = this.#world.scheduler.now
-    this.#world.network.listen(life)
+    const instance = new ProcessInstance(name, this.#world.scheduler)
+    managed.instance = instance
+    managed.failedSyncs = 0
+    managed.disturbedAt = this.#world.scheduler.now
+    this.#world.network.listen(instance)
 
     const start = async (): Promise<void> =>
-      host.start(life, host.health, error => this.#giveUp(host, life, error, false))
-    void start().catch(error => this.#giveUp(host, life, error, true))
+      managed.start(instance, managed.health, error => this.#handleFatalError(managed, instance, error, false))
+    void start().catch(error => this.#handleFatalError(managed, instance, error, true))
   }
 
-  /** SIGKILL: what it wrote stays in the page cache. It is started again after `downMs`. */
+  /** Simulates SIGKILL, so the process's writes stay in the page cache. It's restarted after `downMs`. */
   kill(name: string, downMs: number): void {
-    const host = this.#host(name)
-    if (host.life === null) return
+    const managed = this.#getProcess(name)
+    if (managed.instance === null) return
     this.#world.trace.log(`${name} is killed`)
-    this.#ended(host, host.life, downMs)
+    this.#terminate(managed, managed.instance, downMs)
   }
 
-  /** The power of its machine fails: what was not synced survives as `survival` has it. */
-  cutPower(name: string, downMs: number, survival: PowerLossOutcome): void {
+  /** Simulates a power failure on the process's machine. `outcome` decides which unsynced data survives. */
+  cutPower(name: string, downMs: number, outcome: PowerLossOutcome): void {
     this.kill(name, downMs)
-    this.#world.files.applyPowerLoss(getProcessDirectory(name), survival)
+    this.#world.files.applyPowerLoss(getProcessDirectory(name), outcome)
   }
 
-  /** The process dies in the n-th call to a port from now on, by `die`. */
-  crashAfterCalls(name: string, calls: number, die: () => void): void {
-    this.#host(name).life?.crashAfterCalls(calls, die)
+  /** Lets `calls` more I/O calls of the process succeed, and calls `crash` during the next one. */
+  crashAfterCalls(name: string, calls: number, crash: () => void): void {
+    this.#getProcess(name).instance?.crashAfterCalls(calls, crash)
   }
 
   pause(name: string): void {
-    const host = this.#host(name)
-    host.disturbedAt = this.#world.scheduler.now
-    host.life?.pause()
+    const managed = this.#getProcess(name)
+    managed.disturbedAt = this.#world.scheduler.now
+    managed.instance?.pause()
   }
 
   resume(name: string): void {
-    const host = this.#host(name)
-    host.disturbedAt = this.#world.scheduler.now
-    if (host.life?.isPaused) host.life.resume()
+    const managed = this.#getProcess(name)
+    managed.disturbedAt = this.#world.scheduler.now
+    if (managed.instance?.isPaused) managed.instance.resume()
   }
 
-  /** After a failed sync nobody knows what is on disk: the process may do nothing but end. */
-  #expectEnd(host: Host): void {
-    host.failedSyncs++
-    const { life } = host
-    life?.after(endMsMax, () => this.#world.safetyMonitor.reportViolation(`${host.name} went on after a failed sync`))
+  /** After a failed sync, the disk's contents are unknown, so the process must exit. */
+  #expectExit(managed: ManagedProcess): void {
+    managed.failedSyncs++
+    const { instance } = managed
+    instance?.after(maxExitDelayMs, () =>
+      this.#world.safetyMonitor.reportViolation(`${managed.name} kept running after a failed sync`),
+    )
   }
 
-  /** The process ends itself. Without a reason that is a violation, whatever it says. */
-  #giveUp(host: Host, life: ProcessInstance, error: NodeJS.ErrnoException, starting: boolean): void {
-    if (life.isDead) return
+  /** Handles a process that exits with a fatal error. That is a violation unless a disk fault explains it. */
+  #handleFatalError(
+    managed: ManagedProcess,
+    instance: ProcessInstance,
+    error: NodeJS.ErrnoException,
+    isStarting: boolean,
+  ): void {
+    if (instance.isDead) return
 
     const { trace, safetyMonitor } = this.#world
-    trace.log(`${host.name} gives up: ${error.message}`)
-    const cannotStart = starting && error.code === 'ENOSPC'
-    if (host.failedSyncs === 0 && !cannotStart)
-      safetyMonitor.reportViolation(`${host.name} gave up without need: ${error.stack}`)
-    this.#ended(host, life, giveUpDownMs)
+    trace.log(`${managed.name} exits: ${error.message}`)
+    const cannotStart = isStarting && error.code === 'ENOSPC'
+    if (managed.failedSyncs === 0 && !cannotStart) {
+      safetyMonitor.reportViolation(`${managed.name} exited without cause: ${error.stack}`)
+    }
+
+    this.#terminate(managed, instance, restartDelayMs)
   }
 
-  #ended(host: Host, life: ProcessInstance, downMs: number): void {
-    host.life = null
-    host.disturbedAt = this.#world.scheduler.now
-    life.exit()
-    this.#world.scheduler.after(downMs, () => this.start(host.name))
+  #terminate(managed: ManagedProcess, instance: ProcessInstance, downMs: number): void {
+    managed.instance = null
+    managed.disturbedAt = this.#world.scheduler.now
+    instance.exit()
+    this.#world.scheduler.after(downMs, () => this.start(managed.name))
   }
 
-  #host(name: string): Host {
-    return this.#hosts.get(name) as Host
+  #getProcess(name: string): ManagedProcess {
+    return this.#processes.get(name) as ManagedProcess
   }
 }

@@ -1,19 +1,19 @@
 import { crc32 } from 'node:zlib'
 
-/** What happened, for people. Two runs of one seed give the same digest. */
+/** A human-readable record of a run. Two runs with the same seed have the same digest. */
 export class Trace {
   readonly #now: () => number
   readonly #withMessages: boolean
   readonly lines: string[] = []
   #digest = 0
 
-  /** With `withMessages`, every message between replicas has a line too. */
+  /** With `withMessages`, every message between replicas also gets a line. */
   constructor(now: () => number, withMessages: boolean) {
     this.#now = now
     this.#withMessages = withMessages
   }
 
-  /** A fingerprint of all that happened, messages included. */
+  /** A checksum of everything that happened, including the messages. */
   get digest(): string {
     return this.#digest.toString(16).padStart(8, '0')
   }
@@ -24,7 +24,7 @@ export class Trace {
     this.lines.push(line)
   }
 
-  /** Made only for its digest, unless messages are wanted. */
+  /** Adds a message to the digest. It gets a line only with `withMessages`. */
   logMessage(text: string): void {
     this.#digest = crc32(`${this.#now()} ${text}`, this.#digest)
     if (this.#withMessages) this.lines.push(`${this.#now().toFixed(3).padStart(10)}   ${text}`)

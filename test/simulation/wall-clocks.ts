@@ -1,30 +1,30 @@
-/** What the clocks on the walls show when a run begins, in ms since 1970. */
+/** The wall-clock time at the start of a run, in ms since 1970. */
 const startMs = Date.UTC(2030, 0)
 
-/** The clock on each machine's wall, that orders are stamped with. People set it, so it may be wrong, and jump either way. */
+/** Each machine's wall clock, which timestamps orders. People can set it, so it may be wrong and jump either way. */
 export class WallClocks {
   readonly #now: () => number
-  /** How far each clock is ahead that was set, and when it was, in ms since the start of the run. */
-  readonly #set = new Map<string, { readonly aheadMs: number; readonly at: number }>()
+  /** For each adjusted clock, how far ahead it is, and when it was last set, in ms since the start of the run. */
+  readonly #adjustments = new Map<string, { readonly aheadMs: number; readonly at: number }>()
 
   /** `now` is the time since the start of the run, in ms. */
   constructor(now: () => number) {
     this.#now = now
   }
 
-  /** In whole ms since 1970, as `Date.now` has it; without a machine's name the right time. */
+  /** Returns a machine's time as `Date.now` would. Without a machine, returns the true time. */
   now(machine?: string): number {
-    const aheadMs = machine === undefined ? 0 : (this.#set.get(machine)?.aheadMs ?? 0)
+    const aheadMs = machine === undefined ? 0 : (this.#adjustments.get(machine)?.aheadMs ?? 0)
     return Math.floor(startMs + this.#now() + aheadMs)
   }
 
-  /** When a machine's clock was last set, in ms since the start of the run; 0 is never. */
+  /** Returns when a machine's clock was last set, in ms since the start of the run, or 0 if it never was. */
   lastAdjustedAt(machine: string): number {
-    return this.#set.get(machine)?.at ?? 0
+    return this.#adjustments.get(machine)?.at ?? 0
   }
 
-  /** Sets a machine's clock forwards, or back. */
+  /** Sets a machine's clock forward or back. */
   adjust(machine: string, byMs: number): void {
-    this.#set.set(machine, { aheadMs: (this.#set.get(machine)?.aheadMs ?? 0) + byMs, at: this.#now() })
+    this.#adjustments.set(machine, { aheadMs: (this.#adjustments.get(machine)?.aheadMs ?? 0) + byMs, at: this.#now() })
   }
 }

@@ -23,15 +23,15 @@ import { SimulatedStreams, type Sink } from './streams.ts'
 import type { Trace } from './trace.ts'
 import { WallClocks } from './wall-clocks.ts'
 
-/** What an order replica answers to other processes. */
+/** The API that an order replica offers to other processes. */
 interface OrderService {
   execute(commands: readonly Command[]): Promise<CommandResult[]>
-  ask<Question extends OrderQuery>(question: Question): Promise<OrderQueryResult<Question>>
+  query<Query extends OrderQuery>(query: Query): Promise<OrderQueryResult<Query>>
   status(): OrderStatus
   log(after: number, sink: Sink): void
 }
 
-/** Some products, behind the one that is named. */
+/** Requests up to `limit` products, starting after the one named by `after`. */
 export interface ProductPageQuery {
   readonly index: number
   readonly after?: string | undefined
@@ -40,7 +40,7 @@ export interface ProductPageQuery {
 
 export type ProductPage = ReadResult<Product[]> & { next: string | null }
 
-/** What a catalog answers. */
+/** The API of a catalog. */
 interface CatalogService {
   product(name: string, index: number): Promise<ReadResult<Product | null>>
   list(index: number): Promise<ReadResult<string>>
@@ -49,48 +49,47 @@ interface CatalogService {
   changes(sink: Sink): void
 }
 
-/** An answer to a command: the log index, and the order if it is about one. */
-type Accepted = Extract<ShopOutcome, { order: unknown } | { done: true }>
+/** The response to a command: the log index, and the order if the command concerns one. */
+type CommandResponse = Extract<ShopOutcome, { order: unknown } | { done: true }>
 
-/** An answer to a question about orders: one, or a page of the list. */
-type Answered = Extract<ShopOutcome, { order: unknown } | { orders: unknown }>
+/** The response to an order query: one order, or a page of orders. */
+type QueryResponse = Extract<ShopOutcome, { order: unknown } | { orders: unknown }>
 
-/** What a front-end answers to the shop's customers. */
+/** The API that a frontend offers to customers. */
 interface FrontendService {
-  submit(command: Command): Promise<Accepted>
-  ask(question: OrderQuery): Promise<Answered>
+  submit(command: Command): Promise<CommandResponse>
+  query(query: OrderQuery): Promise<QueryResponse>
   product(name: string): Promise<Product | null>
   products(): Promise<Product[]>
   page(after: string | undefined, limit: number): Promise<{ data: Product[]; next: string | null }>
 }
 
-/** A look into a running replica, for faults and checks; not for other processes. */
-interface ReplicaProbe {
+/** Lets faults and checks inspect a running replica. Other processes must not use it. */
+export interface ReplicaProbe {
   leadership(): Leadership
   isVoting(): boolean
-  /** Index up to which its log is on disk. */
+  /** The index up to which the log is on disk. */
   durableIndex(): number
   lastIndex(): number
   appliedIndex(): number
-  /** Length of the log that its `state.json` notes as synced. */
+  /** The log length that `state.json` records as synced. */
   recordedSyncedBytes(): number
-  /** The stock that its ledger knows. */
+  /** The active products in the ledger, with their stock. */
   products(): Product[]
-  /** The units that it knows to be held. */
   reservedUnits(): number
-  /** What it tells of the money of all days. */
+  /** The sales report for all dates. */
   sales(): readonly SalesReportPage[]
-  /** How a product's stock came about, the newest change first. */
+  /** A product's stock changes, newest first. */
   getStockHistory(name: string): readonly ProductChange[]
 }
 
-/** Everything around the processes. It outlives each of them. */
+/** The environment in which the processes run. It outlives all of them. */
 export interface World {
   readonly scheduler: Scheduler
   readonly random: Random
   readonly network: SimulatedNetwork
   readonly files: SimulatedFileSystem
-  /** Of the replicas that run. */
+  /** The probes of the running replicas, by name. */
   readonly probes: Map<string, ReplicaProbe>
   readonly peers: Map<number, PeerTransport>
   readonly orderRpc: SimulatedRpc<OrderService>
@@ -101,7 +100,7 @@ export interface World {
   readonly safetyMonitor: SafetyMonitor
   readonly wallClocks: WallClocks
   readonly trace: Trace
-  /** Names of the order replicas and the catalogs. */
+  /** The names of the order replicas. */
   readonly replicas: readonly string[]
   readonly catalogNames: readonly string[]
 }
@@ -113,7 +112,7 @@ export interface WorldOptions {
   readonly trace: Trace
   readonly replicas: number
   readonly catalogs: number
-  /** What stands on the disks at the beginning. */
+  /** The initial contents of the disks. */
   readonly files?: SimulatedFileSystem
 }
 
@@ -121,7 +120,8 @@ export function createWorld(options: WorldOptions): World {
   const { scheduler, random, quality, trace, replicas, catalogs, files = new SimulatedFileSystem() } = options
   const network = new SimulatedNetwork(quality, random.fork('network'))
   const now = (): number => scheduler.now
-  const named = (kind: string, count: number): string[] => Array.from({ length: count }, (_, at) => `${kind}-${at + 1}`)
+  const createNames = (kind: string, count: number): string[] =>
+    Array.from({ length: count }, (_, index) => `${kind}-${index + 1}`)
 
   return {
     scheduler,
@@ -138,7 +138,7 @@ export function createWorld(options: WorldOptions): World {
     safetyMonitor: new SafetyMonitor(),
     wallClocks: new WallClocks(now),
     trace,
-    replicas: named('order', replicas),
-    catalogNames: named('catalog', catalogs),
+    replicas: createNames('order', replicas),
+    catalogNames: createNames('catalog', catalogs),
   }
 }
