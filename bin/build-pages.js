@@ -1,6 +1,6 @@
 /**
- * Builds the store, the owner's page and the page of a class. Each is one compressed HTML file for each language, with its styles
- * and its script inside, and a policy that lets a browser run only this script.
+ * Builds the storefront, the admin, the classroom demo, and the API docs. Each page becomes one compressed HTML file
+ * per language, with its styles and script inlined, and a Content-Security-Policy that lists their hashes.
  */
 import { hash } from 'node:crypto'
 import { readFileSync, writeFileSync } from 'node:fs'
@@ -9,31 +9,91 @@ import { brotliCompressSync, gzipSync } from 'node:zlib'
 import { build } from 'esbuild'
 import { createTranslator, languages } from './translate.js'
 
-const source = join(import.meta.dirname, '../packages/web/src')
+const sourceDirectory = join(import.meta.dirname, '../packages/web/src')
+const etagLength = 22
 
-/** Writes the pages into this folder. Returns esbuild's lists of the files that they were made of. */
-export async function buildPages(folder) {
-  // Customers and students have phones that are older than an owner's browser.
-  const older = ['chrome103', 'firefox102', 'safari16']
-  const made = []
+// Customers' and students' phones can be older than the browsers that staff use.
+const olderBrowsers = ['chrome103', 'firefox102', 'safari16']
+const recentBrowsers = ['chrome123', 'firefox120', 'safari17.5']
+
+/** The Preact apps. `name` is the prefix of the output files, which the frontend looks up in `http/pages.ts`. */
+const apps = [
+  {
+    name: 'store',
+    entryPoints: ['storefront/main.tsx', 'storefront/storefront.css'],
+    target: olderBrowsers,
+    languages,
+  },
+  { name: 'page', entryPoints: ['admin/main.tsx', 'admin/admin.css'], target: recentBrowsers, languages },
+  {
+    name: 'class',
+    entryPoints: ['classroom/main.tsx', 'classroom/classroom.css'],
+    target: olderBrowsers,
+    languages: ['en'],
+  },
+]
+
+/** Writes the pages to this directory. Returns esbuild's metafiles, which list the sources that went into them. */
+export async function buildPages(outputDirectory) {
+  const metafiles = []
   for (const language of languages) {
     const translator = createTranslator(language)
-    const add = async (name, sources, target) =>
-      made.push(await buildPage(join(folder, `${name}.${language}`), sources, target, language, translator))
-    await add('store', ['storefront/main.tsx', 'storefront/storefront.css'], older)
-    await add('page', ['admin/main.tsx', 'admin/admin.css'], ['chrome123', 'firefox120', 'safari17.5'])
-    if (language === 'en') await add('class', ['classroom/main.tsx', 'classroom/classroom.css'], older)
+    for (const app of apps) {
+      if (app.languages.includes(language)) metafiles.push(await buildApp(outputDirectory, app, language, translator))
+    }
     translator.finish()
   }
 
-  return made
+  metafiles.push(await buildApiDocs(outputDirectory))
+  return metafiles
 }
 
-async function buildPage(path, sources, target, language, { plugin, sentence }) {
+async function buildApp(outputDirectory, { name, entryPoints, target }, language, translator) {
+  const { script, style, metafile } = await bundle(entryPoints, target, [translator.plugin])
+  const template = readFileSync(join(sourceDirectory, 'index.html'), 'utf8')
+    .replace('lang="en"', `lang="${language}" data-languages="${languages.join(' ')}"`)
+    .replace(/(?<=<noscript>).*(?=<)/, translator.sentence)
+
+  writePage(join(outputDirectory, `${name}.${language}`), inlineAssets(template, script, style), [
+    "default-src 'none'",
+    `script-src ${toHashSource(script)}`,
+    `style-src ${toHashSource(style)}`,
+    "connect-src 'self'",
+    "img-src 'self' data:",
+    "base-uri 'none'",
+    "form-action 'none'",
+    "frame-ancestors 'none'",
+    "require-trusted-types-for 'script'",
+  ])
+
+  return metafile
+}
+
+/** The API docs have a looser policy, because RapiDoc loads as a separate script and uses `style` attributes. */
+async function buildApiDocs(outputDirectory) {
+  const { script, style, metafile } = await bundle(['api-docs/main.ts', 'api-docs/api-docs.css'], olderBrowsers)
+  const template = readFileSync(join(sourceDirectory, 'api-docs/index.html'), 'utf8')
+
+  writePage(join(outputDirectory, 'api-docs.en'), inlineAssets(template, script, style), [
+    "default-src 'none'",
+    `script-src 'self' ${toHashSource(script)}`,
+    `style-src 'self' ${toHashSource(style)}`,
+    "style-src-attr 'unsafe-inline'",
+    "img-src 'self' data:",
+    "connect-src 'self'",
+    "base-uri 'none'",
+    "form-action 'none'",
+    "frame-ancestors 'none'",
+  ])
+
+  return metafile
+}
+
+async function bundle(entryPoints, target, plugins = []) {
   const { outputFiles, metafile } = await build({
     metafile: true,
-    entryPoints: sources.map(file => join(source, file)),
-    outdir: source,
+    entryPoints: entryPoints.map(file => join(sourceDirectory, file)),
+    outdir: sourceDirectory,
     bundle: true,
     write: false,
     minify: true,
@@ -41,36 +101,31 @@ async function buildPage(path, sources, target, language, { plugin, sentence }) 
     target,
     jsx: 'automatic',
     jsxImportSource: 'preact',
-    plugins: [plugin],
+    plugins,
     logLevel: 'warning',
   })
 
-  const textOf = ending => outputFiles.find(({ path }) => path.endsWith(ending)).text.trim()
-  const script = textOf('.js')
-  const style = textOf('.css')
+  const getOutput = extension => outputFiles.find(({ path }) => path.endsWith(extension)).text.trim()
+  return { script: getOutput('.js'), style: getOutput('.css'), metafile }
+}
 
-  // A function, because `$&` in the script would mean something in a replacement.
-  const html = readFileSync(join(source, 'index.html'), 'utf8')
-    .replace('lang="en"', `lang="${language}" data-languages="${languages.join(' ')}"`)
-    .replace(/(?<=<noscript>).*(?=<)/, sentence)
+function inlineAssets(template, script, style) {
+  // The replacements are functions, because `$&` has a special meaning in a replacement string.
+  return template
     .replace('<!-- style -->', () => `<style>${style}</style>`)
     .replace('<!-- script -->', () => `<script type="module">${script}</script>`)
-  const policy = [
-    "default-src 'none'",
-    `script-src 'sha256-${hash('sha256', script, 'base64')}'`,
-    `style-src 'sha256-${hash('sha256', style, 'base64')}'`,
-    "connect-src 'self'",
-    "img-src 'self' data:",
-    "base-uri 'none'",
-    "form-action 'none'",
-    "frame-ancestors 'none'",
-    "require-trusted-types-for 'script'",
-  ].join('; ')
+}
 
-  writeFileSync(`${path}.html`, html)
-  writeFileSync(`${path}.html.br`, brotliCompressSync(html))
-  writeFileSync(`${path}.html.gz`, gzipSync(html, { level: 9 }))
-  writeFileSync(`${path}.json`, JSON.stringify({ etag: `"${hash('sha256', html, 'base64url').slice(0, 22)}"`, policy }))
+function toHashSource(content) {
+  return `'sha256-${hash('sha256', content, 'base64')}'`
+}
 
-  return metafile
+/** Writes the HTML in each encoding, and a JSON file with the page's ETag and Content-Security-Policy. */
+function writePage(basePath, html, policyDirectives) {
+  const etag = `"${hash('sha256', html, 'base64url').slice(0, etagLength)}"`
+
+  writeFileSync(`${basePath}.html`, html)
+  writeFileSync(`${basePath}.html.br`, brotliCompressSync(html))
+  writeFileSync(`${basePath}.html.gz`, gzipSync(html, { level: 9 }))
+  writeFileSync(`${basePath}.json`, JSON.stringify({ etag, policy: policyDirectives.join('; ') }))
 }

@@ -17,24 +17,24 @@ export interface FrontendSettings {
   access: AccessControl
   dataDirectory: string
   priceDecimals: number
-  /** The currency's code (ISO 4217), or '' if the shop has set none. */
+  /** The ISO 4217 currency code, or '' if the shop hasn't set one. */
   currency: string
-  /** The socket of the supervisor, through which the web UI kills processes; null if the web UI may not kill any. */
+  /** The supervisor's socket, which lets the admin kill processes. Null if that isn't allowed. */
   supervisorSocket: string | null
   /** Returns the URL that students open on their phones in a classroom demo; null in other shops. */
   getClassroomUrl: (() => string) | null
-  /** The number of this machine, if the shop runs on several. Machine 2 runs `order-2`, `catalog-2` and so on. */
+  /** This node's number in a multi-node cluster. Node 2 runs `order-2`, `catalog-2`, and so on. */
   nodeNumber?: number | undefined
   http: Partial<HttpSettings>
 }
 
-/** The owner's settings for requests, such as the rate limit. A setting that is missing is off. */
+/** The owner's HTTP settings, such as the rate limit. A missing setting turns the feature off. */
 interface HttpSettings extends SettingValues<typeof frontendSettings> {
   keyPair: KeyPairFiles | null
 }
 
 export interface AppDeps extends FrontendSettings {
-  /** The online store where customers order and pay; null in a classroom demo and in some tests. */
+  /** The online store, where customers order and pay. Null in a classroom demo and in some tests. */
   services: StoreServices | null
   cache: ProductCache
   commands: CommandSender

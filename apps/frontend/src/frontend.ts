@@ -34,100 +34,103 @@ export interface FrontendDeps extends FrontendSettings {
 export interface Frontend {
   publicApp: Service
   internalApp: Service
-  /** Starts serving, and keeps the product cache up to date until `stop` is called. Throws if the process must restart. */
+  /** Starts serving and keeps the product cache current until `stop` is called. Throws if the process must restart. */
   run(): Promise<void>
   stop(): Promise<void>
 }
 
-export function buildFrontend(parts: FrontendDeps): Frontend {
-  const { name, replicas, catalogs, clock, currency, nodeNumber } = parts
+export function buildFrontend(deps: FrontendDeps): Frontend {
+  const { name, replicas, catalogs, clock, currency, nodeNumber } = deps
   const leader = new LeaderTracker(replicas, clock)
-  const catalogReads = new CatalogPool([...catalogs.values()], clock, parts.catalogLimits)
-  catalogReads.getPartitionError = () => leader.partitionError
+  const catalogPool = new CatalogPool([...catalogs.values()], clock, deps.catalogLimits)
+  catalogPool.getPartitionError = () => leader.partitionError
 
-  const limits = { ...defaultCacheLimits, ...parts.cacheLimits }
-  const cache = new ProductCache(catalogReads, clock, limits)
-  const onAnswer = cache.applyCommandResult.bind(cache)
-  const commands = new CommandSender({ replicas, leader, clock, onResult: onAnswer, limits: parts.orderLimits })
-  const queries = new OrderQueries({ replicas, leader, clock, limits: parts.orderLimits })
+  const limits = { ...defaultCacheLimits, ...deps.cacheLimits }
+  const cache = new ProductCache(catalogPool, clock, limits)
+  const onResult = cache.applyCommandResult.bind(cache)
+  const commands = new CommandSender({ replicas, leader, clock, onResult, limits: deps.orderLimits })
+  const queries = new OrderQueries({ replicas, leader, clock, limits: deps.orderLimits })
+
   const changedSince = async (index: number) =>
-    catalogReads.read(
+    catalogPool.read(
       catalog => catalog.changedSince(index, { timeoutMs: productListTimeoutMs }),
-      catalogReads.createDeadline(),
+      catalogPool.createDeadline(),
     )
   const positions = new PositionTracker(replicas, clock)
   const events = new EventBroadcaster({ clock, changedSince, positions })
   const orderEvents = new OrderEventReader({ replicas, leader, clock, currency, positions })
 
-  const status = (): FrontendStatus => {
+  const getStatus = (): FrontendStatus => {
     const { size, hits, misses } = cache
     const hitRatio = hits === 0 ? 0 : hits / (hits + misses)
     const feed = cache.isFeedConnected ? 'up' : 'down'
-    const { maxEntries } = limits
 
     return {
       name,
       leader: leader.name,
-      cache: { entriesMax: maxEntries, entries: size, hits, misses, hitRatio, feed },
+      cache: { entriesMax: limits.maxEntries, entries: size, hits, misses, hitRatio, feed },
       rssMiB: getRssMiB(),
     }
   }
 
-  const cluster = new ClusterMonitor({ replicas, catalogs, cache, getFrontendStatus: status, leader })
-  const requests = new RequestDurationMetrics()
-  const underKey = createIdempotencyKeyWrapper(parts.generateIdempotencyKey, parts.access)
+  const cluster = new ClusterMonitor({ replicas, catalogs, cache, getFrontendStatus: getStatus, leader })
+  const requestDurations = new RequestDurationMetrics()
+  const withIdempotencyKey = createIdempotencyKeyWrapper(deps.generateIdempotencyKey, deps.access)
   const warn = (message: string) => publicApp.log.warn(message)
-  const services = parts.store ? storeServices(parts.store, { commands, queries, cache }, warn) : null
-  const ownReplicas = new Map(
-    [...replicas].filter(([each]) => nodeNumber === undefined || each === `order-${nodeNumber}`),
+  const services = deps.store ? storeServices(deps.store, { commands, queries, cache }, warn) : null
+
+  const localReplicas = new Map(
+    [...replicas].filter(([replicaName]) => nodeNumber === undefined || replicaName === `order-${nodeNumber}`),
   )
-  const hooks = new WebhookDispatcher({
-    dataDirectory: parts.dataDirectory,
+  const webhooks = new WebhookDispatcher({
+    dataDirectory: deps.dataDirectory,
     orderEvents,
     positions,
     clock,
-    waitForLocalLeader: createLocalLeaderWaiter(replicas, ownReplicas, clock),
+    waitForLocalLeader: createLocalLeaderWaiter(replicas, localReplicas, clock),
     warn,
   })
 
-  const shared = {
-    ...parts,
+  const appDeps = {
+    ...deps,
     services,
-    webhooks: hooks,
+    webhooks: webhooks,
     cache,
     commands,
     queries,
     cluster,
     events,
     orderEvents,
-    requestDurations: requests,
-    withIdempotencyKey: underKey,
+    requestDurations: requestDurations,
+    withIdempotencyKey: withIdempotencyKey,
   }
 
-  const own: MetricsSource = { metrics: async () => (await internalApp.inject('/metrics')).body }
-  // Each machine reports only the metrics of its own processes, so that a sum over all machines counts nothing twice.
-  const measured = new Map<string, MetricsSource>([...ownReplicas, ...catalogs, [name, own]])
-  const metrics = new CoalescedCall(() => collectClusterMetrics(measured, cluster, name))
-  const stopping = new AbortController()
-  const publicApp = buildPublicApp({ ...shared, metrics })
-  const certificate = parts.http.keyPair ? watchCertificate(publicApp, parts.http.keyPair) : null
-  const internalApp = buildInternalApp(shared, status, certificate)
+  const ownMetrics: MetricsSource = { metrics: async () => (await internalApp.inject('/metrics')).body }
+  // Each node reports only its own processes, so a sum over all nodes counts nothing twice.
+  const metricsSources = new Map<string, MetricsSource>([...localReplicas, ...catalogs, [name, ownMetrics]])
+  const metrics = new CoalescedCall(() => collectClusterMetrics(metricsSources, cluster, name))
+
+  const shutdown = new AbortController()
+  const publicApp = buildPublicApp({ ...appDeps, metrics })
+  const certificate = deps.http.keyPair ? watchCertificate(publicApp, deps.http.keyPair) : null
+  const internalApp = buildInternalApp(appDeps, getStatus, certificate)
 
   return {
     publicApp,
     internalApp,
     async run() {
-      const { signal } = stopping
-      if (nodeNumber !== undefined) void watchForPartition(parts, leader, signal)
-      const index = await fetchReadIndex(replicas, clock, signal)
-      if (index === null) return
+      const { signal } = shutdown
+      if (nodeNumber !== undefined) void watchForPartition(deps, leader, signal)
 
-      await positions.load(index, signal)
-      cache.open(index)
-      hooks.start(signal)
+      const readIndex = await fetchReadIndex(replicas, clock, signal)
+      if (readIndex === null) return
+
+      await positions.load(readIndex, signal)
+      cache.open(readIndex)
+      webhooks.start(signal)
       void services?.upkeep.run(signal)
 
-      const following = consumeChangeFeed({
+      const changeFeed = consumeChangeFeed({
         catalogs: [...catalogs.values()],
         clock,
         listeners: [cache, events],
@@ -136,10 +139,10 @@ export function buildFrontend(parts: FrontendDeps): Frontend {
         isPartitioned: () => leader.partitionError !== null,
       })
 
-      await Promise.all([following, positions.watchForDataLoss(signal)])
+      await Promise.all([changeFeed, positions.watchForDataLoss(signal)])
     },
     async stop() {
-      stopping.abort()
+      shutdown.abort()
       services?.letters.close()
       await Promise.all([...replicas.values(), ...catalogs.values()].map(client => client.close()))
     },

@@ -12,27 +12,37 @@ import { openStore } from './store/services.ts'
 await runMain(async () => {
   const config = readFrontendConfig()
   const { host, port, keyPair, BAZAAR_INHERITED_SOCKETS: inherited } = config
-  const socket = (name: string) => socketPath(config.BAZAAR_DATA, name)
+  const isClassroom = config.BAZAAR_CLASS === 1
+  const getSocketPath = (name: string) => socketPath(config.BAZAAR_DATA, name)
   const access = new AccessControl(undefined, {
     ordersRequireToken: config.orders === 'token',
     hasOwnProducts: config.BAZAAR_OWN_PRODUCTS === 1,
-    isClassroom: config.BAZAAR_CLASS === 1,
+    isClassroom,
   })
 
   // A classroom demo has no online store, because nobody pays there.
-  const store =
-    config.BAZAAR_CLASS === 1
-      ? null
-      : await openStore(config.BAZAAR_DATA, { currency: config.currency, stripeUrl: config.BAZAAR_STRIPE_URL })
+  const store = isClassroom
+    ? null
+    : await openStore(config.BAZAAR_DATA, { currency: config.currency, stripeUrl: config.BAZAAR_STRIPE_URL })
   const currency = store?.store.currency ?? config.currency
   access.hasOnlineStore = () => store?.store.exists === true
 
-  const machine = config.BAZAAR_ON_MACHINES === 1 ? Number(config.BAZAAR_NAME.split('-')[1]) : undefined
+  const nodeNumber = config.BAZAAR_ON_MACHINES === 1 ? Number(config.BAZAAR_NAME.split('-')[1]) : undefined
   const frontend = buildFrontend({
     name: config.BAZAAR_NAME,
-    nodeNumber: machine,
-    replicas: named('order', 1, config.BAZAAR_REPLICAS, name => new OrderClient(socket(name), machine !== undefined)),
-    catalogs: named('catalog', machine ?? 1, config.catalogs, name => new CatalogClient(socket(name))),
+    nodeNumber: nodeNumber,
+    replicas: createClients(
+      'order',
+      1,
+      config.BAZAAR_REPLICAS,
+      name => new OrderClient(getSocketPath(name), nodeNumber !== undefined),
+    ),
+    catalogs: createClients(
+      'catalog',
+      nodeNumber ?? 1,
+      config.catalogs,
+      name => new CatalogClient(getSocketPath(name)),
+    ),
     clock: systemClock,
     generateIdempotencyKey: randomUUID,
     access,
@@ -40,18 +50,19 @@ await runMain(async () => {
     priceDecimals: getCurrencyDecimals(currency) ?? 2,
     currency,
     store,
-    supervisorSocket: config.BAZAAR_SUPERVISOR === '' ? null : socket(config.BAZAAR_SUPERVISOR),
-    getClassroomUrl: config.BAZAAR_CLASS === 1 ? () => getNetworkUrls(host, port, keyPair !== null)[0] ?? '' : null,
+    supervisorSocket: config.BAZAAR_SUPERVISOR === '' ? null : getSocketPath(config.BAZAAR_SUPERVISOR),
+    getClassroomUrl: isClassroom ? () => getNetworkUrls(host, port, keyPair !== null)[0] ?? '' : null,
     http: config,
     cacheLimits: { maxEntries: config.cache },
   })
 
   const warn = (message: string) => frontend.publicApp.log.warn(message)
   await new SessionStore(config.BAZAAR_DATA).watch(access, config.ADMIN_TOKEN, warn)
+
   await startService({
     listeners: [
       { app: frontend.publicApp, listen: inherited > 0 ? { inherited } : { host, port } },
-      { app: frontend.internalApp, listen: { socket: socket(config.BAZAAR_NAME) } },
+      { app: frontend.internalApp, listen: { socket: getSocketPath(config.BAZAAR_NAME) } },
     ],
     isSupervised: config.BAZAAR_SUPERVISED === 1,
     onStop: () => frontend.stop(),
@@ -60,7 +71,13 @@ await runMain(async () => {
   await frontend.run()
 })
 
-function named<T>(kind: string, first: number, count: number, connect: (name: string) => T): Map<string, T> {
-  const names = Array.from({ length: count }, (_, at) => `${kind}-${first + at}`)
+/** Creates clients for `count` processes with consecutive numbers, such as `order-1` to `order-3`. */
+function createClients<Client>(
+  kind: string,
+  firstNumber: number,
+  count: number,
+  connect: (name: string) => Client,
+): Map<string, Client> {
+  const names = Array.from({ length: count }, (_, offset) => `${kind}-${firstNumber + offset}`)
   return new Map(names.map(name => [name, connect(name)]))
 }

@@ -9,10 +9,10 @@ import { ownerHeaders, ownerToken, setUpFrontend } from './fixtures/frontend.ts'
 import { listRoutes } from './fixtures/openapi-validator.ts'
 
 /**
- * Every route, and who may use it: `-` nobody without a token, `?` an unknown token, `x` a removed one, `o`, `s`, `r` a token for
- * orders, stock and reading, `a` the owner. Where a shop is open, `-` in brackets is let in, too.
+ * Every route and who can use it: `-` no token, `?` an unknown token, `x` a removed token, `o`, `s`, and `r` a token
+ * for orders, stock, and reading, and `a` the owner. A `-` in brackets only applies if ordering is public.
  */
-const table = `
+const permissionsTable = `
   GET    /                              -     o s r a
   GET    /page/shop                     - ? x o s r a
   GET    /page/cluster                  -     o s r a
@@ -80,13 +80,13 @@ const table = `
     return { method, url, who }
   })
 
-/** A front-end with the tokens of a folder: one for each right. */
-async function guarded(t: Parameters<typeof setUpFrontend>[0], openness: AccessPolicy, parts: object = {}) {
+/** Starts a frontend whose data directory has one token for each permission. */
+async function setUpShopWithTokens(t: Parameters<typeof setUpFrontend>[0], openness: AccessPolicy, parts: object = {}) {
   const access = new AccessControl(ownerToken, openness)
   const shop = await setUpFrontend(t, { access, supervisorSocket: '/nowhere', ...parts })
   const { app } = shop
   const { dataDirectory } = shop.cluster
-  const named: Record<string, { authorization?: string }> = {
+  const tokenHeaders: Record<string, { authorization?: string }> = {
     '-': {},
     '?': { authorization: 'Bearer nobody-has-this' },
     x: { authorization: `Bearer ${await addToken(dataDirectory, 'removed', ['orders', 'stock'])}` },
@@ -98,77 +98,80 @@ async function guarded(t: Parameters<typeof setUpFrontend>[0], openness: AccessP
     ['s', 'stock'],
     ['r', 'read'],
   ] as const) {
-    named[sign] = { authorization: `Bearer ${await addToken(dataDirectory, `for-${right}`, [right])}` }
+    tokenHeaders[sign] = { authorization: `Bearer ${await addToken(dataDirectory, `for-${right}`, [right])}` }
   }
 
   await new SessionStore(dataDirectory).watch(access, ownerToken, t.fail)
-  const removed = () => app.inject({ url: '/orders', headers: named.x ?? {} })
+  const removed = () => app.inject({ url: '/orders', headers: tokenHeaders.x ?? {} })
   t.equal((await removed()).statusCode, 200)
 
   await removeToken(dataDirectory, 'removed')
   await waitFor('the removed token is refused', async () => (await removed()).statusCode === 401)
-  return { ...shop, named }
+  return { ...shop, named: tokenHeaders }
 }
 
-for (const ordersNeedToken of [false, true]) {
-  tap.test(`who may do what in ${ordersNeedToken ? 'a closed' : 'an open'} shop`, async t => {
-    const { app, named } = await guarded(t, { ordersRequireToken: ordersNeedToken })
-    for (const { method, url, who } of table) {
-      const letIn = ordersNeedToken ? who.replaceAll(/\(.*?\)/g, '') : who
-      for (const [sign, headers] of Object.entries(named)) {
-        // Events go on for ever, and a HEAD is answered at once. No body is one that could be carried out.
-        const asked = url.startsWith('/events') ? 'HEAD' : method
-        const answer = await app.inject({ method: asked as 'GET', url, headers })
+for (const requiresToken of [false, true]) {
+  tap.test(
+    `each route enforces its permissions when orders are ${requiresToken ? 'restricted' : 'public'}`,
+    async t => {
+      const { app, named: tokenHeaders } = await setUpShopWithTokens(t, { ordersRequireToken: requiresToken })
+      for (const { method, url, who } of permissionsTable) {
+        const allowed = requiresToken ? who.replaceAll(/\(.*?\)/g, '') : who
+        for (const [sign, headers] of Object.entries(tokenHeaders)) {
+          // Event streams never end, but HEAD returns immediately. None of the bodies is valid, so nothing is executed.
+          const asked = url.startsWith('/events') ? 'HEAD' : method
+          const response = await app.inject({ method: asked as 'GET', url, headers })
 
-        // There the code of the link is what is refused.
-        const statusCode = url === '/sessions' && method === 'POST' ? 400 : answer.statusCode
-        const refusal = '-?x'.includes(sign) ? 401 : 403
-        t.equal(
-          statusCode === 401 || statusCode === 403 ? statusCode : 0,
-          letIn.includes(sign) ? 0 : refusal,
-          `${sign} ${method} ${url}`,
-        )
+          // On this route, it's the link's code that gets rejected.
+          const statusCode = url === '/sessions' && method === 'POST' ? 400 : response.statusCode
+          const rejection = '-?x'.includes(sign) ? 401 : 403
+          t.equal(
+            statusCode === 401 || statusCode === 403 ? statusCode : 0,
+            allowed.includes(sign) ? 0 : rejection,
+            `${sign} ${method} ${url}`,
+          )
+        }
       }
-    }
-  })
+    },
+  )
 }
 
-tap.test('no route is missing in the table', async t => {
-  const { app } = await guarded(t, {})
+tap.test('the permissions table covers every route', async t => {
+  const { app } = await setUpShopWithTokens(t, {})
 
-  const isIn = (route: string) => {
+  const isAllowed = (route: string) => {
     const pattern = new RegExp(`^${route.replaceAll(/:\w+/g, '[^/]+')}$`)
-    return table.some(({ method, url }) => pattern.test(`${method} ${url}`))
+    return permissionsTable.some(({ method, url }) => pattern.test(`${method} ${url}`))
   }
 
   t.same(
-    listRoutes(app).filter(route => !isIn(route)),
+    listRoutes(app).filter(route => !isAllowed(route)),
     [],
   )
 })
 
-tap.test('a program whose token is missing does not order as a stranger', async t => {
-  const { post } = await guarded(t, {})
+tap.test('a client with an invalid token is rejected instead of ordering anonymously', async t => {
+  const { post } = await setUpShopWithTokens(t, {})
   const order = async (authorization: string) =>
     (await post('/orders', { name: 'Tux', quantity: 1 }, { authorization })).statusCode
   for (const given of ['Bearer', 'bearer ', 'Bearer\tx', 'Bearer:x']) t.equal(await order(given), 401, given)
   for (const other of ['Basic eA==', 'Bearer-2 x']) t.equal(await order(other), 200, `${other} is for a proxy`)
 })
 
-tap.test('who loses the token is shut out within 1.5 s, and nobody else notices', async t => {
-  const { app, cluster, named } = await guarded(t, { ordersRequireToken: true })
-  const till = { authorization: `Bearer ${await addToken(cluster.dataDirectory, 'till', ['stock'])}` }
+tap.test('a removed token stops working within 1.5 s, without affecting other tokens', async t => {
+  const { app, cluster, named: tokenHeaders } = await setUpShopWithTokens(t, { ordersRequireToken: true })
+  const registerHeaders = { authorization: `Bearer ${await addToken(cluster.dataDirectory, 'till', ['stock'])}` }
 
-  const place = async (headers: object) =>
+  const placeOrder = async (headers: object) =>
     (await app.inject({ method: 'POST', url: '/orders', headers, payload: { name: 'Tux', quantity: 1, type: 'sell' } }))
       .statusCode
 
-  t.equal(await place(till), 200, 'a token works from the moment it is made')
+  t.equal(await placeOrder(registerHeaders), 200, 'a token works as soon as it is created')
   const others = new Set<number>()
   let removedAtMs = Number.POSITIVE_INFINITY
   const clients = Array.from({ length: 20 }, async () => {
-    while ((await place(till)) === 200) {
-      others.add(await place(named.s as object))
+    while ((await placeOrder(registerHeaders)) === 200) {
+      others.add(await placeOrder(tokenHeaders.s as object))
       others.add((await app.inject('/products/Tux')).statusCode)
     }
 
@@ -177,27 +180,27 @@ tap.test('who loses the token is shut out within 1.5 s, and nobody else notices'
 
   await removeToken(cluster.dataDirectory, 'TILL')
   removedAtMs = performance.now()
-  const shutOutMs = await Promise.all(clients)
-  t.ok(Math.max(...shutOutMs) < 1500, `${Math.max(...shutOutMs).toFixed()} ms`)
-  t.ok(Math.min(...shutOutMs) > 0)
+  const lockoutDelaysMs = await Promise.all(clients)
+  t.ok(Math.max(...lockoutDelaysMs) < 1500, `${Math.max(...lockoutDelaysMs).toFixed()} ms`)
+  t.ok(Math.min(...lockoutDelaysMs) > 0)
   t.same([...others], [200])
 })
 
-tap.test('each named token has keys of its own, and a history says who did what', async t => {
-  const { get, post, patch, cluster, named } = await guarded(t, {})
+tap.test('idempotency keys are scoped to each token, and the history records who made each change', async t => {
+  const { get, post, patch, cluster, named: tokenHeaders } = await setUpShopWithTokens(t, {})
   const key = { 'idempotency-key': 'cart-7' }
   const anna = { authorization: `Bearer ${await addToken(cluster.dataDirectory, 'anna', ['orders'])}` }
   const basket = { lines: [{ name: 'Tux', quantity: 2 }], hold: 900 }
   t.equal((await post('/orders', { name: 'Tux', quantity: 1 }, key)).statusCode, 200, 'a stranger')
 
-  const held = (await post('/orders', basket, { ...key, ...named.o })).json().data
+  const held = (await post('/orders', basket, { ...key, ...tokenHeaders.o })).json().data
   t.match(held, { number: 2, state: 'held', key: 'cart-7' })
   t.equal(
     (await post('/orders', basket, { ...key, ...ownerHeaders })).json().error.reason,
     'KEY_REUSED',
     'the owner shares with strangers',
   )
-  t.match((await get('/orders?key=cart-7', named.o)).json(), { data: [{ number: 2 }] })
+  t.match((await get('/orders?key=cart-7', tokenHeaders.o)).json(), { data: [{ number: 2 }] })
   t.match((await get('/orders?key=cart-7', ownerHeaders)).json(), { data: [{ number: 1 }] })
 
   await patch('/orders/2', { state: 'placed' }, anna)
@@ -213,63 +216,63 @@ tap.test('each named token has keys of its own, and a history says who did what'
   )
 })
 
-tap.test('only sample products are taken back from anybody', async t => {
-  const { app, post } = await guarded(t, {})
+tap.test('only sample products can be sold to the shop without a token', async t => {
+  const { app, post } = await setUpShopWithTokens(t, {})
   await app.inject({ method: 'PUT', url: '/products/Tea', headers: ownerHeaders, payload: { price: 3 } })
   const sell = async (name: string) => (await post('/orders', { name, quantity: 1, type: 'sell' })).statusCode
   t.same([await sell('Tux'), await sell('Tea')], [200, 401])
 })
 
-tap.test('in a shop with own products nobody gives goods back without a token for the stock', async t => {
-  const { post, named } = await guarded(t, { hasOwnProducts: true })
-  const sell = (sign: string) => post('/orders', { name: 'Tux', quantity: 1_000_000, type: 'sell' }, named[sign])
+tap.test('in a shop with its own products, selling requires the stock permission', async t => {
+  const { post, named: tokenHeaders } = await setUpShopWithTokens(t, { hasOwnProducts: true })
+  const sell = (sign: string) => post('/orders', { name: 'Tux', quantity: 1_000_000, type: 'sell' }, tokenHeaders[sign])
   t.match(
     await Promise.all(['-', 'o', 's', 'a'].map(async sign => (await sell(sign)).statusCode)),
     [401, 403, 200, 200],
   )
 })
 
-tap.test('a closed shop tells strangers no number that grows with its orders', async t => {
-  const { get, named } = await guarded(t, { ordersRequireToken: true })
+tap.test('a shop that requires tokens hides order counts from unauthenticated clients', async t => {
+  const { get, named: tokenHeaders } = await setUpShopWithTokens(t, { ordersRequireToken: true })
   for (const path of ['/cluster', '/page/cluster']) {
-    const state = async (sign: string) => (await get(path, named[sign])).json().data
+    const state = async (sign: string) => (await get(path, tokenHeaders[sign])).json().data
     t.notMatch(JSON.stringify(await state('-')), /"(orders|units|\w+Index|steps)"/)
     t.match(await state('r'), { replicas: [{ orders: Number, commitIndex: Number }] })
   }
 })
 
-tap.test('who takes units back needs a token for the stock in a closed shop, and no other', async t => {
-  const { post, named } = await guarded(t, { ordersRequireToken: true, hasOwnProducts: true })
+tap.test('in a shop that requires tokens, selling requires the stock permission and no other', async t => {
+  const { post, named: tokenHeaders } = await setUpShopWithTokens(t, { ordersRequireToken: true, hasOwnProducts: true })
   const order = async (type: string, sign: string) =>
-    (await post('/orders', { name: 'Tux', quantity: 1, type }, named[sign])).statusCode
+    (await post('/orders', { name: 'Tux', quantity: 1, type }, tokenHeaders[sign])).statusCode
   const all = ['-', 'o', 's', 'r', 'a']
   t.same(await Promise.all(all.map(sign => order('sell', sign))), [401, 403, 200, 403, 200])
   t.same(await Promise.all(all.map(sign => order('buy', sign))), [401, 200, 403, 403, 200])
 })
 
-tap.test('a link signs in once, and the session ends with its token', async t => {
-  const { app, get, post, cluster } = await guarded(t, {})
+tap.test('a sign-in link works once, and its session ends with its token', async t => {
+  const { app, get, post, cluster } = await setUpShopWithTokens(t, {})
   const invite = async (body: object) => (await post('/invitations', body, ownerHeaders)).json().data
-  const enter = (code: string, key: string) =>
+  const signIn = (code: string, key: string) =>
     post('/sessions', { code, device: 'a phone' }, { 'idempotency-key': key })
   const { code, until } = await invite({ name: 'anna', may: ['orders'] })
   t.ok(Math.abs(Date.parse(until) - Date.now() - 86_400_000) < 10_000, 'it works for a day')
   t.match((await get('/sessions', ownerHeaders)).json(), { data: [], invitations: [{ name: 'anna' }] })
 
-  // Two people open it at once, and the first asks again, since the answer was lost.
-  const [first, second] = await Promise.all([enter(code, 'one'), enter(code, 'two')])
+  // Two people open the link at once, and the first one retries because the response was lost.
+  const [first, second] = await Promise.all([signIn(code, 'one'), signIn(code, 'two')])
   t.same([first.statusCode, second.statusCode].sort(), [200, 401])
   const [won, key] = first.statusCode === 200 ? [first, 'one'] : [second, 'two']
   const { token } = won.json().data
-  t.equal((await enter(code, key)).json().data.token, token)
-  t.equal((await enter(code, 'late')).statusCode, 401)
+  t.equal((await signIn(code, key)).json().data.token, token)
+  t.equal((await signIn(code, 'late')).statusCode, 401)
 
   const anna = { authorization: `Bearer ${token}` }
   t.equal((await get('/orders', anna)).statusCode, 200)
   t.match((await get('/page/shop', anna)).json().data, { by: 'anna', may: ['orders', 'read'], session: String })
   t.notMatch(readFileSync(join(cluster.dataDirectory, 'sessions.json'), 'utf8'), new RegExp(`${token}|${code}`))
 
-  const own = (await enter((await invite({})).code, 'owner')).json().data
+  const own = (await signIn((await invite({})).code, 'owner')).json().data
   const owner = { authorization: `Bearer ${own.token}` }
   t.match((await get('/sessions', owner)).json().data, [{ name: 'anna', device: 'a phone' }, { name: null }])
 
@@ -281,14 +284,14 @@ tap.test('a link signs in once, and the session ends with its token', async t =>
   t.equal((await leave(id, ownerHeaders)).statusCode, 200)
   t.match((await get('/orders', anna)).json(), { error: { reason: 'UNAUTHORIZED', ended: /^20/ } })
 
-  const back = (await enter((await invite({ name: 'Anna' })).code, 'again')).json().data
+  const back = (await signIn((await invite({ name: 'Anna' })).code, 'again')).json().data
   await app.inject({ method: 'DELETE', url: '/tokens/anna', headers: ownerHeaders })
   t.match((await get('/products', { authorization: `Bearer ${back.token}` })).json(), { error: { ended: /^20/ } })
   t.match((await post('/invitations', { name: 'anna' }, ownerHeaders)).json(), { error: { reason: 'TOKEN_NOT_FOUND' } })
 })
 
-tap.test('a link ends with its token, also before anybody has used it', async t => {
-  const { app, get, post } = await guarded(t, {})
+tap.test('an unused sign-in link stops working along with its token', async t => {
+  const { app, get, post } = await setUpShopWithTokens(t, {})
   const invite = async (body: object) => (await post('/invitations', body, ownerHeaders)).json().data
   const first = await invite({ name: 'anna', may: ['orders'] })
   await post('/tokens/anna/renew', {}, ownerHeaders)
@@ -301,8 +304,12 @@ tap.test('a link ends with its token, also before anybody has used it', async t 
   t.match((await post('/sessions', { code: second.code })).json(), { error: { reason: 'UNAUTHORIZED' } })
 })
 
-tap.test('the wall of a class signs in with a link, and may do nothing else', async t => {
-  const { app, post, named } = await guarded(t, { isClassroom: true }, { phonesUrl: () => '' })
+tap.test('the projector view signs in with a link and has no other permissions', async t => {
+  const {
+    app,
+    post,
+    named: tokenHeaders,
+  } = await setUpShopWithTokens(t, { isClassroom: true }, { getClassroomUrl: () => '' })
   const { code } = (await post('/invitations', { wall: true }, ownerHeaders)).json().data
   const { pass } = (await post('/class/wall', { code })).json().data
   t.equal((await post('/class/wall', { code })).statusCode, 401, 'the link works once')
@@ -313,7 +320,7 @@ tap.test('the wall of a class signs in with a link, and may do nothing else', as
   t.equal((await challenge(wall)).statusCode, 200)
   t.equal((await app.inject({ url: '/orders', headers: wall })).statusCode, 401)
 
-  const phone = (await post('/class/customers', {}, named['?'])).json().data
+  const phone = (await post('/class/customers', {}, tokenHeaders['?'])).json().data
   const asPhone = { authorization: `Bearer ${phone.pass}` }
   t.equal((await challenge(asPhone)).statusCode, 403)
   t.match((await post('/class/customers', {}, asPhone)).json().data, { customer: phone.customer, isNew: false })
@@ -323,8 +330,8 @@ tap.test('the wall of a class signs in with a link, and may do nothing else', as
   t.same([(await buy(asPhone)).statusCode, (await buy({})).statusCode], [200, 401])
 })
 
-tap.test('a stream of events ends with its token, and others go on', async t => {
-  const { app, cluster, named } = await guarded(t, {})
+tap.test('an event stream closes when its token is removed, and other streams stay open', async t => {
+  const { app, cluster, named: tokenHeaders } = await setUpShopWithTokens(t, {})
   const url = await app.listen({ port: 0, host: '127.0.0.1' })
   const old = await addToken(cluster.dataDirectory, 'leaving', ['orders'])
   const renewed = await rotateToken(cluster.dataDirectory, 'leaving', 1)
@@ -346,24 +353,24 @@ tap.test('a stream of events ends with its token, and others go on', async t => 
     ),
   )
 
-  const stranger = await fetch(`${url}/events`)
+  const anonymous = await fetch(`${url}/events`)
   const open = () => streams.map(({ isOpen }) => isOpen)
   await waitFor('that of the old token ends', () => open().join() === 'false,true,false,true')
   await removeToken(cluster.dataDirectory, 'leaving')
   await Promise.all(streams.map(({ over }) => over))
-  t.equal((await fetch(`${url}/orders`, { headers: named.o as HeadersInit })).status, 200)
+  t.equal((await fetch(`${url}/orders`, { headers: tokenHeaders.o as HeadersInit })).status, 200)
 
-  const reader = stranger.body?.getReader()
+  const reader = anonymous.body?.getReader()
   t.equal((await reader?.read())?.done, false)
   await reader?.cancel()
 })
 
 tap.test(
-  'tokens over HTTP: each is told once, the one before it may stay good, and names are taken whatever their case',
+  'the token API shows each token once, supports a grace period, and treats names as case-insensitive',
   async t => {
-    const { app, get, post, cluster } = await guarded(t, {})
-    const made = (await post('/tokens', { name: 'Till', may: ['orders'] }, ownerHeaders)).json().data
-    t.match(made, { name: 'Till', may: ['orders'], token: /^\S{32}$/ })
+    const { app, get, post, cluster } = await setUpShopWithTokens(t, {})
+    const created = (await post('/tokens', { name: 'Till', may: ['orders'] }, ownerHeaders)).json().data
+    t.match(created, { name: 'Till', may: ['orders'], token: /^\S{32}$/ })
 
     for (const name of ['till', 'admin', 'a b', '', 'x'.repeat(33)]) {
       t.match(
@@ -375,19 +382,19 @@ tap.test(
 
     t.match((await post('/tokens', { name: 'two', may: ['all'] }, ownerHeaders)).json(), { error: { message: /may/ } })
     const renewed = (await post('/tokens/till/renew', { keepOldFor: 60 }, ownerHeaders)).json().data
-    for (const { token } of [made, renewed]) {
+    for (const { token } of [created, renewed]) {
       await waitFor(
         'both are good',
         async () => (await get('/orders', { authorization: `bearer ${token}` })).statusCode === 200,
       )
     }
 
-    const again = (await post('/tokens/till/renew', {}, ownerHeaders)).json().data
+    const retry = (await post('/tokens/till/renew', {}, ownerHeaders)).json().data
     await waitFor(
       'only the newest is good',
       async () => (await get('/orders', { authorization: `Bearer ${renewed.token}` })).statusCode === 401,
     )
-    t.equal((await get('/orders', { authorization: `Bearer ${again.token}` })).statusCode, 200)
+    t.equal((await get('/orders', { authorization: `Bearer ${retry.token}` })).statusCode, 200)
 
     const today = new Date().toISOString().slice(0, 10)
     t.match((await get('/tokens', ownerHeaders)).json().data.at(-1), {
@@ -396,7 +403,7 @@ tap.test(
       since: String,
       lastUsed: today,
     })
-    t.notMatch(readFileSync(tokenFilePath(cluster.dataDirectory), 'utf8'), again.token)
+    t.notMatch(readFileSync(tokenFilePath(cluster.dataDirectory), 'utf8'), retry.token)
     t.equal((await app.inject({ method: 'DELETE', url: '/tokens/till', headers: ownerHeaders })).statusCode, 200)
     t.match((await app.inject({ method: 'DELETE', url: '/tokens/till', headers: ownerHeaders })).json(), {
       error: { reason: 'TOKEN_NOT_FOUND' },

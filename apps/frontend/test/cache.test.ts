@@ -19,21 +19,21 @@ const tux = (quantity: number): Product => ({ name: 'Tux', price: 25.99, quantit
 const json = (product: Product) => JSON.stringify({ data: product })
 const buyTux = { type: 'buy', key: 'k', name: 'Tux', quantity: 1 } as const
 
-/** An order's answer at this index, with what is left of the product, or without: the key is a repeated one. */
+/** An order's result at this log index. It has the remaining stock, unless the order was a retry. */
 const bought = (index: number, stock?: number, name = 'Tux'): CommandSuccess => {
   const order = { number: 1, name, type: 'buy', quantity: 1, price: 25.99 } as const
   return stock === undefined ? { index, order } : { index, order, stock }
 }
 
-/** A cache that is open at index 10 and fed from 10 on. */
-function fedCache(limits: Partial<CacheLimits> = {}) {
+/** Creates a cache that opens at index 10, with a change feed that starts there. */
+function setUpCache(limits: Partial<CacheLimits> = {}) {
   const clock = new FakeClock()
   const catalog = new FakeCatalog()
   const cache = new ProductCache(new CatalogPool([catalog], clock), clock, limits)
   cache.open(10)
   cache.onFeedConnected({ index: 10 })
 
-  /** Looks the product up, through the cache or the catalog; undefined while the catalog has not answered. */
+  /** Looks up the product in the cache or the catalog. The result is undefined until the catalog responds. */
   const look = (name = 'Tux') => {
     const hit = cache.get(name)
     return hit === undefined ? cache.fetch(name) : Promise.resolve(hit)
@@ -49,23 +49,23 @@ function fedCache(limits: Partial<CacheLimits> = {}) {
 }
 
 tap.test('a product is fetched once and then served from the cache', async t => {
-  const { cache, catalog, fill } = fedCache()
+  const { cache, catalog, fill } = setUpCache()
   t.equal(await fill(10, tux(5)), json(tux(5)))
   t.equal(cache.get('Tux'), json(tux(5)))
   t.equal(catalog.requests.length, 1)
   t.match(cache, { hits: 1, misses: 1, size: 1 })
 })
 
-tap.test('a product that does not exist is not kept', async t => {
-  const { cache, catalog } = fedCache()
+tap.test('a nonexistent product is not cached', async t => {
+  const { cache, catalog } = setUpCache()
   const answer = cache.fetch('Yeti')
   catalog.lastRequest('Yeti').respond({ index: 10, data: null })
   t.equal(await answer, null)
   t.equal(cache.size, 0)
 })
 
-tap.test('the least recently used product gives way', async t => {
-  const { cache, fill } = fedCache({ maxEntries: 2 })
+tap.test('the least recently used product is evicted', async t => {
+  const { cache, fill } = setUpCache({ maxEntries: 2 })
   for (const name of ['A', 'B']) await fill(10, { ...tux(1), name })
   cache.get('A')
   await fill(10, { ...tux(1), name: 'C' })
@@ -73,17 +73,17 @@ tap.test('the least recently used product gives way', async t => {
   t.equal(cache.get('B'), undefined)
 })
 
-tap.test('with no entries allowed, every look-up goes to the catalog', async t => {
-  const { cache, fill } = fedCache({ maxEntries: 0 })
+tap.test('with a cache size of zero, every lookup goes to the catalog', async t => {
+  const { cache, fill } = setUpCache({ maxEntries: 0 })
   await fill(10, tux(5))
   cache.applyCommandResult(buyTux, bought(11, 4))
   t.equal(cache.get('Tux'), undefined)
 })
 
 tap.test(
-  'an order of our own that does not tell the stock drops the product; the next look-up asks for its index',
+  'a local order result without the stock evicts the product, and the next lookup requests its index',
   async t => {
-    const { cache, catalog, fill, look } = fedCache()
+    const { cache, catalog, fill, look } = setUpCache()
     await fill(10, tux(5))
     cache.applyCommandResult(buyTux, bought(11))
     t.equal(cache.get('Tux'), undefined)
@@ -93,45 +93,42 @@ tap.test(
   },
 )
 
-tap.test(
-  'an order of our own that tells the stock is kept like a look-up, unless something newer is known',
-  async t => {
-    const { cache, catalog, look } = fedCache()
-    cache.applyCommandResult(buyTux, bought(11, 6))
-    t.equal(cache.get('Tux'), json(tux(6)))
+tap.test('a local order result with the stock is cached like a lookup, unless newer data is known', async t => {
+  const { cache, catalog, look } = setUpCache()
+  cache.applyCommandResult(buyTux, bought(11, 6))
+  t.equal(cache.get('Tux'), json(tux(6)))
 
-    cache.onChange({ index: 13, name: 'Tux' })
-    t.equal(cache.get('Tux'), undefined)
-    cache.applyCommandResult(buyTux, bought(13, 4))
-    t.equal(cache.get('Tux'), json(tux(4)))
+  cache.onChange({ index: 13, name: 'Tux' })
+  t.equal(cache.get('Tux'), undefined)
+  cache.applyCommandResult(buyTux, bought(13, 4))
+  t.equal(cache.get('Tux'), json(tux(4)))
 
-    cache.onChange({ index: 13, name: 'Tux' })
-    t.equal(cache.get('Tux'), json(tux(4)), 'its own change comes late')
-    cache.applyCommandResult(buyTux, bought(12, 5))
-    t.equal(cache.get('Tux'), json(tux(4)), 'so does the answer to an order before it')
+  cache.onChange({ index: 13, name: 'Tux' })
+  t.equal(cache.get('Tux'), json(tux(4)), 'the matching change arrives late')
+  cache.applyCommandResult(buyTux, bought(12, 5))
+  t.equal(cache.get('Tux'), json(tux(4)), 'so does the result of an earlier order')
 
-    cache.applyCommandResult({ type: 'stock', key: 'k', name: 'Tux', quantity: 5 }, { index: 14, product: tux(9) })
-    t.equal(cache.get('Tux'), json(tux(9)))
-    cache.onChange({ index: 15, name: 'Tux' })
-    cache.applyCommandResult(buyTux, bought(14, 8))
-    t.equal(cache.get('Tux'), undefined, 'somebody else changed it later')
+  cache.applyCommandResult({ type: 'stock', key: 'k', name: 'Tux', quantity: 5 }, { index: 14, product: tux(9) })
+  t.equal(cache.get('Tux'), json(tux(9)))
+  cache.onChange({ index: 15, name: 'Tux' })
+  cache.applyCommandResult(buyTux, bought(14, 8))
+  t.equal(cache.get('Tux'), undefined, 'another client changed it later')
 
-    void look()
-    t.equal(catalog.lastRequest('Tux').index, 15)
-    catalog.lastRequest('Tux').respond({ index: 15, data: tux(7) })
-    await flushPromises()
-    cache.onFeedDisconnected()
-    cache.applyCommandResult(buyTux, bought(16, 6))
-    t.equal(cache.size, 0, 'without a feed nothing is kept')
+  void look()
+  t.equal(catalog.lastRequest('Tux').index, 15)
+  catalog.lastRequest('Tux').respond({ index: 15, data: tux(7) })
+  await flushPromises()
+  cache.onFeedDisconnected()
+  cache.applyCommandResult(buyTux, bought(16, 6))
+  t.equal(cache.size, 0, 'nothing is cached without a feed')
 
-    cache.onFeedConnected({ index: 20 })
-    cache.applyCommandResult(buyTux, bought(19, 3))
-    t.equal(cache.size, 0, 'a change between the order and the feed would be missed')
-  },
-)
+  cache.onFeedConnected({ index: 20 })
+  cache.applyCommandResult(buyTux, bought(19, 3))
+  t.equal(cache.size, 0, 'a change between the order and the feed would be missed')
+})
 
-tap.test('what a change tells of a product is not asked for again', async t => {
-  const { cache, catalog } = fedCache()
+tap.test('a product state from the change feed is not fetched again', async t => {
+  const { cache, catalog } = setUpCache()
   cache.applyCommandResult(buyTux, bought(11, 6))
   cache.onChange({ index: 12, name: 'Tux', title: 'Tux, the penguin', price: 25.99, quantity: 5, perCustomer: 2 })
   t.equal(cache.get('Tux'), json({ name: 'Tux', title: 'Tux, the penguin', price: 25.99, quantity: 5, perCustomer: 2 }))
@@ -139,44 +136,41 @@ tap.test('what a change tells of a product is not asked for again', async t => {
   cache.onChange({ index: 11, name: 'Tux', price: 25.99, quantity: 6 })
   t.match(cache.get('Tux'), '"quantity":5', 'an older change comes late')
   cache.onChange({ index: 13, name: 'Fox', price: 1, quantity: 1 })
-  t.equal(cache.size, 1, 'what nobody has looked up takes no place')
+  t.equal(cache.size, 1, 'a product that nobody looked up is not cached')
 
   cache.onChange({ index: 14, name: 'Tux' })
-  t.equal(cache.get('Tux'), undefined, 'it went off sale')
+  t.equal(cache.get('Tux'), undefined, 'it was deactivated')
   t.equal(catalog.requests.length, 0)
 })
 
-tap.test(
-  'a look-up waits for the changes of its own product, of every product that was listed, and no others',
-  async t => {
-    const { cache, catalog, look } = fedCache()
-    cache.applyCommandResult(buyTux, bought(20))
-    cache.onChange({ index: 30, name: 'Fox' })
-    cache.onChange({ index: 40 })
+tap.test('a lookup only waits for changes to its own product and for lists that were served', async t => {
+  const { cache, catalog, look } = setUpCache()
+  cache.applyCommandResult(buyTux, bought(20))
+  cache.onChange({ index: 30, name: 'Fox' })
+  cache.onChange({ index: 40 })
 
-    for (const [name, index] of [
-      ['Tux', 20],
-      ['Fox', 30],
-      ['Yak', 10],
-    ] as const) {
-      void look(name)
-      t.equal(catalog.lastRequest(name).index, index, name)
-    }
+  for (const [name, index] of [
+    ['Tux', 20],
+    ['Fox', 30],
+    ['Yak', 10],
+  ] as const) {
+    void look(name)
+    t.equal(catalog.lastRequest(name).index, index, name)
+  }
 
-    const list = cache.getListJson()
-    await flushPromises()
-    t.equal(catalog.lastRequest(null).index, 40, 'a list is as new as anything heard of')
+  const list = cache.getListJson()
+  await flushPromises()
+  t.equal(catalog.lastRequest(null).index, 40, 'a list is as new as the latest known change')
 
-    catalog.lastRequest(null).respondWithList({ index: 41, data: [tux(1)] })
-    await list
-    void look('Owl')
-    t.equal(catalog.lastRequest('Owl').index, 41)
-  },
-)
+  catalog.lastRequest(null).respondWithList({ index: 41, data: [tux(1)] })
+  await list
+  void look('Owl')
+  t.equal(catalog.lastRequest('Owl').index, 41)
+})
 
-tap.test('more products than are remembered one by one are all looked up as they were last', async t => {
-  const { cache, catalog, look } = fedCache()
-  for (let at = 1; at <= 5000; at++) cache.onChange({ index: 100 + at, name: `P${at}` })
+tap.test('lookups stay current when there are too many products to track individually', async t => {
+  const { cache, catalog, look } = setUpCache()
+  for (let index = 1; index <= 5000; index++) cache.onChange({ index: 100 + index, name: `P${index}` })
   void look('P1')
   t.ok((catalog.lastRequest('P1').index ?? 0) > 100 + 4000)
 
@@ -184,38 +178,38 @@ tap.test('more products than are remembered one by one are all looked up as they
   t.equal(catalog.lastRequest('P5000').index, 5100)
 })
 
-tap.test('what makes room for one more product is as new as the newest of those that were remembered', async t => {
-  const { cache, catalog, look } = fedCache()
+tap.test('when tracking overflows, the common index is the newest one that was tracked', async t => {
+  const { cache, catalog, look } = setUpCache()
   const list = cache.getListJson()
   await flushPromises()
-  for (let at = 1; at <= 4096; at++) cache.onChange({ index: 100 + at, name: `P${at}` })
+  for (let index = 1; index <= 4096; index++) cache.onChange({ index: 100 + index, name: `P${index}` })
   cache.applyCommandResult({ ...buyTux, name: 'late' }, bought(50, undefined, 'late'))
   catalog.lastRequest(null).respondWithList({ index: 60, data: [] })
   await list
   void look('P4096')
-  t.equal(catalog.lastRequest('P4096').index, 4196, 'also after a list from before')
+  t.equal(catalog.lastRequest('P4096').index, 4196, 'even after an older list')
 })
 
-tap.test('a refusal drops the product, too', async t => {
-  const { cache, fill } = fedCache()
+tap.test('a rejected order also evicts the product', async t => {
+  const { cache, fill } = setUpCache()
   await fill(10, tux(5))
   cache.applyCommandResult(buyTux, null)
   t.equal(cache.get('Tux'), undefined)
 })
 
-/** The answer to a basket, or to what became of it, with the products that it touched. */
+/** The result of a cart or a change to it, with the products that it affected. */
 const record = (names: readonly string[]): OrderRecord => ({
   ...{ number: 1, state: 'placed', until: 0, created: 0, key: 'k' },
   lines: names.map(name => ({ name, quantity: 1, price: 25.99, returned: 0 })),
 })
 
 const named = (name: string, quantity: number): Product => ({ ...tux(quantity), name })
-const basket: Command = { type: 'order', key: 'k', lines: ['Tux', 'Fox'].map(name => ({ name, quantity: 1 })) }
+const cart: Command = { type: 'order', key: 'k', lines: ['Tux', 'Fox'].map(name => ({ name, quantity: 1 })) }
 const payment: Command = { type: 'change', key: 'k', number: 1, change: { state: 'placed' } }
 
-tap.test('a basket, and each change of an order, tells what is left of every product that it touched', async t => {
-  for (const command of [basket, payment]) {
-    const { cache, catalog, fill, look } = fedCache()
+tap.test('carts and order changes update the stock of every product they affect', async t => {
+  for (const command of [cart, payment]) {
+    const { cache, catalog, fill, look } = setUpCache()
     for (const name of ['Tux', 'Fox', 'Yak']) await fill(10, named(name, 5))
     cache.applyCommandResult(command, {
       index: 11,
@@ -238,12 +232,12 @@ tap.test('a basket, and each change of an order, tells what is left of every pro
     t.equal(catalog.lastRequest('Fox').index, 12)
     const withoutYak: Command = { ...payment, change: { lines: [{ name: 'Yak', quantity: 0 }] } }
     cache.applyCommandResult(withoutYak, { index: 13, record: record(['Tux']) })
-    t.equal(cache.get('Yak'), undefined, 'also of a product that the command took out of the basket')
+    t.equal(cache.get('Yak'), undefined, 'including a product that the command removed from the cart')
   }
 })
 
-tap.test('a product that went off sale is not shown again', async t => {
-  const { cache, catalog, fill, look } = fedCache()
+tap.test('a deactivated product is not served again', async t => {
+  const { cache, catalog, fill, look } = setUpCache()
   await fill(10, tux(5))
   cache.applyCommandResult({ type: 'withdraw', key: 'k', name: 'Tux' }, { index: 11, gone: tux(5) })
   t.equal(cache.get('Tux'), undefined)
@@ -254,56 +248,56 @@ tap.test('a product that went off sale is not shown again', async t => {
   t.equal(await answer, null)
 
   cache.applyCommandResult({ type: 'product', key: 'k', name: 'Tux', price: 1 }, { index: 12, product: tux(5) })
-  t.equal(cache.get('Tux'), json(tux(5)), 'until it is put back')
+  t.equal(cache.get('Tux'), json(tux(5)), 'until it is reactivated')
 })
 
-tap.test('a refusal drops every product of which it tells', async t => {
-  const { cache, fill } = fedCache()
+tap.test('a rejected order evicts every product that its error names', async t => {
+  const { cache, fill } = setUpCache()
   const names = ['Tux', 'Fox', 'Yak', 'Zoë', 'Owl']
   for (const name of names) await fill(10, named(name, 5))
-  const kept = () => names.filter(name => cache.get(name) !== undefined)
+  const cached = () => names.filter(name => cache.get(name) !== undefined)
   cache.applyCommandResult({ ...buyTux, name: 'Zoe\u0308' }, null, new BazaarError('PRODUCT_NOT_FOUND', 'none'))
-  t.same(kept(), ['Tux', 'Fox', 'Yak', 'Owl'], 'however its name was typed')
+  t.same(cached(), ['Tux', 'Fox', 'Yak', 'Owl'], 'however its name was typed')
 
   cache.applyCommandResult(
     payment,
     null,
     new BazaarError('OUT_OF_STOCK', 'late', undefined, { short: [{ name: 'Yak', stock: 0 }] }),
   )
-  t.same(kept(), ['Tux', 'Fox', 'Owl'], 'the request itself named none')
+  t.same(cached(), ['Tux', 'Fox', 'Owl'], 'the request itself named none')
 
-  cache.applyCommandResult(basket, null, new BazaarError('KEY_REUSED', 'used'))
-  t.same(kept(), ['Owl'])
+  cache.applyCommandResult(cart, null, new BazaarError('KEY_REUSED', 'used'))
+  t.same(cached(), ['Owl'])
   cache.applyCommandResult(
     payment,
     null,
     new BazaarError('PRICE_CHANGED', 'now', undefined, { prices: [{ name: 'Owl', price: 1 }] }),
   )
-  t.same(kept(), [])
+  t.same(cached(), [])
 })
 
-tap.test('a look-up by another spelling is no older than what was shown of the product', async t => {
-  const { cache, catalog, look } = fedCache({ maxEntries: 0 })
-  const typed = 'Zoe\u0308'
+tap.test('a lookup by another spelling is no older than what was already served', async t => {
+  const { cache, catalog, look } = setUpCache({ maxEntries: 0 })
+  const spelling = 'Zoe\u0308'
   cache.applyCommandResult(
-    { type: 'product', key: 'k', name: typed, price: 1 },
+    { type: 'product', key: 'k', name: spelling, price: 1 },
     { index: 20, product: named('Zoë', 0) },
   )
 
   for (const behind of [null, named('Zoë', 9)]) {
-    const answer = look(typed)
-    catalog.lastRequest(typed).respond({ index: 15, data: behind })
+    const answer = look(spelling)
+    catalog.lastRequest(spelling).respond({ index: 15, data: behind })
     await flushPromises()
-    t.equal(catalog.lastRequest(typed).index, 20, 'the catalog had not heard of it')
+    t.equal(catalog.lastRequest(spelling).index, 20, 'the catalog was behind')
 
-    catalog.lastRequest(typed).respond({ index: 20, data: named('Zoë', 0) })
+    catalog.lastRequest(spelling).respond({ index: 20, data: named('Zoë', 0) })
     t.equal(await answer, json(named('Zoë', 0)))
   }
 })
 
-tap.test('a fill that a change overtook is served but not kept (lease)', async t => {
+tap.test('a fetch that is overtaken by a change is served but not cached', async t => {
   for (const overtake of ['feed', 'order'] as const) {
-    const { cache, catalog, look } = fedCache()
+    const { cache, catalog, look } = setUpCache()
     const answer = look()
     if (overtake === 'feed') cache.onChange({ index: 12, name: 'Tux' })
     else cache.applyCommandResult(buyTux, bought(12))
@@ -314,17 +308,17 @@ tap.test('a fill that a change overtook is served but not kept (lease)', async t
   }
 })
 
-tap.test('a fill that is older than what an order left is served but takes nothing from the cache', async t => {
-  const { cache, catalog, look } = fedCache()
+tap.test('a fetch that is older than an order result is served but does not replace the cache entry', async t => {
+  const { cache, catalog, look } = setUpCache()
   const answer = look()
   cache.applyCommandResult(buyTux, bought(12, 4))
   catalog.lastRequest('Tux').respond({ index: 11, data: tux(5) })
-  t.equal(await answer, json(tux(5)), 'it was asked for before the order was answered')
+  t.equal(await answer, json(tux(5)), 'it was requested before the order completed')
   t.equal(cache.get('Tux'), json(tux(4)))
 })
 
-tap.test('a fill that already contains the change that overtook it is kept', async t => {
-  const { cache, catalog, look } = fedCache()
+tap.test('a fetch that already includes the change that overtook it is cached', async t => {
+  const { cache, catalog, look } = setUpCache()
   const answer = look()
   cache.onChange({ index: 12, name: 'Tux' })
   catalog.lastRequest('Tux').respond({ index: 12, data: tux(4) })
@@ -335,8 +329,8 @@ tap.test('a fill that already contains the change that overtook it is kept', asy
   t.equal(cache.get('Tux'), json(tux(4)), 'a late change of the same index drops nothing')
 })
 
-tap.test('look-ups at the same time share one fetch, unless a change came in between', async t => {
-  const { cache, catalog, look } = fedCache()
+tap.test('concurrent lookups share one fetch, unless the product changes in between', async t => {
+  const { cache, catalog, look } = setUpCache()
   const first = [look(), look()]
   t.equal(catalog.requests.length, 1)
 
@@ -352,11 +346,11 @@ tap.test('look-ups at the same time share one fetch, unless a change came in bet
   t.same(await Promise.all(second), [json(tux(4)), json(tux(4))])
   catalog.requests[0]?.respond({ index: 10, data: tux(5) })
   t.same(await Promise.all(first), [json(tux(5)), json(tux(5))])
-  t.equal(cache.get('Tux'), json(tux(4)), 'the older fill does not replace the newer one')
+  t.equal(cache.get('Tux'), json(tux(4)), 'the older fetch does not replace the newer one')
 })
 
-tap.test('an answer that was shown but not kept still forbids older ones', async t => {
-  const { cache, catalog, look } = fedCache()
+tap.test('a response that was served but not cached still rules out older ones', async t => {
+  const { cache, catalog, look } = setUpCache()
   const first = look()
   cache.applyCommandResult(buyTux, bought(11))
   const second = look()
@@ -365,15 +359,15 @@ tap.test('an answer that was shown but not kept still forbids older ones', async
 
   catalog.requests[1]?.respond({ index: 11, data: tux(4) })
   await second
-  t.equal(cache.get('Tux'), undefined, 'index 13 has been shown, so 11 must not be kept')
+  t.equal(cache.get('Tux'), undefined, 'index 13 has been served, so 11 must not be cached')
 
   const third = look()
   catalog.lastRequest('Tux').respond({ index: 12, data: tux(3) })
   t.equal(await third, json(tux(2)))
 })
 
-tap.test('a miss does not wait for a catalog to hear of an order whose answer told the stock', async t => {
-  const { cache, catalog, fill, look } = fedCache({ maxEntries: 1 })
+tap.test('a cache miss does not wait for the catalog when an order result included the stock', async t => {
+  const { cache, catalog, fill, look } = setUpCache({ maxEntries: 1 })
 
   const missed = () => {
     const answer = look()
@@ -388,12 +382,12 @@ tap.test('a miss does not wait for a catalog to hear of an order whose answer to
 
   behind.catalog.respond({ index: 11, data: tux(7) })
   t.equal(await behind.answer, json(tux(6)), 'the order is newer than the catalog')
-  t.equal(cache.get('Tux'), json(tux(6)), 'and is kept')
+  t.equal(cache.get('Tux'), json(tux(6)), 'and is cached')
 
   await others()
   const unknown = missed()
   unknown.catalog.respond({ index: 11, data: null })
-  t.equal(await unknown.answer, json(tux(6)), 'the catalog has not even heard of the product')
+  t.equal(await unknown.answer, json(tux(6)), 'the catalog does not know the product yet')
 
   await others()
   const ahead = missed()
@@ -404,13 +398,13 @@ tap.test('a miss does not wait for a catalog to hear of an order whose answer to
   const overtaken = missed()
   cache.onChange({ index: 15, name: 'Tux' })
   overtaken.catalog.respond({ index: 11, data: tux(7) })
-  t.equal(await overtaken.answer, json(tux(5)), 'a change meanwhile makes it no older')
-  t.equal(cache.get('Tux'), undefined, 'and leaves nothing to keep')
+  t.equal(await overtaken.answer, json(tux(5)), 'a concurrent change does not make it older')
+  t.equal(cache.get('Tux'), undefined, 'and nothing is cached')
   t.equal(missed().catalog.index, 15, 'only a catalog knows that state')
 })
 
-tap.test('a list asks for the seen index, refreshes what is kept, and overtakes what is on its way', async t => {
-  const { cache, catalog, fill, look } = fedCache()
+tap.test('a list requests the highest seen index, refreshes the cache, and overtakes pending fetches', async t => {
+  const { cache, catalog, fill, look } = setUpCache()
   await fill(10, tux(5))
   const fox = look('Fox')
   cache.applyCommandResult({ ...buyTux, name: 'Other' }, bought(12, undefined, 'Other'))
@@ -421,11 +415,11 @@ tap.test('a list asks for the seen index, refreshes what is kept, and overtakes 
 
   catalog.lastRequest(null).respondWithList({ index: 14, data: [tux(3), { ...tux(1), name: 'Fox' }] })
   t.same(JSON.parse(String(await list)), { data: [tux(3), { ...tux(1), name: 'Fox' }] })
-  t.equal(cache.get('Tux'), json(tux(3)), 'the kept product is as new as the list')
+  t.equal(cache.get('Tux'), json(tux(3)), 'the cached product is as new as the list')
 
   catalog.requests[1]?.respond({ index: 11, data: { ...tux(9), name: 'Fox' } })
   await fox
-  t.equal(cache.get('Fox'), undefined, 'older than the list: served, not kept')
+  t.equal(cache.get('Fox'), undefined, 'older than the list: served, but not cached')
 
   cache.onChange({ index: 13, name: 'Tux' })
   t.equal(cache.get('Tux'), json(tux(3)))
@@ -440,8 +434,8 @@ tap.test('a list asks for the seen index, refreshes what is kept, and overtakes 
   t.equal(cache.get('Tux'), json(tux(2)), 'an order that is newer than the list stays')
 })
 
-tap.test('as long as nothing changes, everybody gets the same bytes of a list', async t => {
-  const { cache, catalog } = fedCache()
+tap.test('all clients share the same list buffer until a product changes', async t => {
+  const { cache, catalog } = setUpCache()
   const list = cache.getListJson()
   await flushPromises()
   catalog.lastRequest(null).respondWithList({ index: 12, data: [tux(5)] })
@@ -457,8 +451,8 @@ tap.test('as long as nothing changes, everybody gets the same bytes of a list', 
   t.not(await next, bytes)
 })
 
-tap.test('a list is read once for all who wait, and anew for who comes meanwhile', async t => {
-  const { cache, catalog } = fedCache()
+tap.test('concurrent list requests share one read, and later ones start a new read', async t => {
+  const { cache, catalog } = setUpCache()
   const first = [cache.getListJson(), cache.getListJson()]
   await flushPromises()
   cache.applyCommandResult(buyTux, bought(11, 4))
@@ -470,15 +464,15 @@ tap.test('a list is read once for all who wait, and anew for who comes meanwhile
   catalog.lastRequest(null).respondWithList({ index: 10, data: [tux(5)] })
   t.strictSame((await Promise.all(first)).map(String), Array(2).fill(JSON.stringify({ data: [tux(5)] })))
   await flushPromises()
-  t.equal(catalog.lastRequest(null).index, 11, 'whoever ordered sees the order')
+  t.equal(catalog.lastRequest(null).index, 11, 'the client sees its own order')
 
   catalog.lastRequest(null).respondWithList({ index: 11, data: [tux(4)] })
   t.strictSame((await Promise.all(later)).map(String), Array(2).fill(JSON.stringify({ data: [tux(4)] })))
   t.equal(catalog.requests.length, 2)
 })
 
-tap.test('a page of the list is as new as anything shown, and no later look-up is older', async t => {
-  const { cache, catalog, fill, look } = fedCache()
+tap.test('a page of products is as new as anything served, and later lookups are no older', async t => {
+  const { cache, catalog, fill, look } = setUpCache()
   await fill(10, tux(5))
   await fill(10, named('Fox', 5))
   cache.onChange({ index: 12, name: 'Yak' })
@@ -494,8 +488,8 @@ tap.test('a page of the list is as new as anything shown, and no later look-up i
   t.equal(catalog.lastRequest('Tux').index, 14)
 })
 
-tap.test('a fill from before the feed began is not kept', async t => {
-  const { cache, catalog, look } = fedCache()
+tap.test('a fetch from before the change feed connected is not cached', async t => {
+  const { cache, catalog, look } = setUpCache()
   const answer = look()
   cache.onFeedDisconnected()
   cache.onFeedConnected({ index: 20 })
@@ -505,7 +499,7 @@ tap.test('a fill from before the feed began is not kept', async t => {
 })
 
 tap.test('while the feed is down or silent, nothing is served from the cache', async t => {
-  const { clock, cache, fill } = fedCache({ feedTimeoutMs: 500 })
+  const { clock, cache, fill } = setUpCache({ feedTimeoutMs: 500 })
   await fill(10, tux(5))
   await clock.advance(499)
   t.ok(cache.get('Tux'))
@@ -520,20 +514,20 @@ tap.test('while the feed is down or silent, nothing is served from the cache', a
   t.equal(cache.size, 0)
 
   await fill(10, tux(5))
-  t.equal(cache.size, 0, 'nothing is kept without a feed')
+  t.equal(cache.size, 0, 'nothing is cached without a feed')
 })
 
-tap.test('the feed of one catalog is followed, and another when it breaks', async t => {
+tap.test('the change feed fails over to another catalog when it breaks', async t => {
   const clock = new FakeClock()
   const catalogs = [new FakeCatalog(), new FakeCatalog()] as const
-  const stopping = new AbortController()
-  const heard: unknown[] = []
+  const controller = new AbortController()
+  const received: unknown[] = []
   const listener = {
-    onFeedConnected: (change: unknown) => heard.push(['up', change]),
-    onChange: (change: unknown) => heard.push(['feed', change]),
-    onFeedDisconnected: () => heard.push(['down']),
+    onFeedConnected: (change: unknown) => received.push(['up', change]),
+    onChange: (change: unknown) => received.push(['feed', change]),
+    onFeedDisconnected: () => received.push(['down']),
   }
-  const signal = stopping.signal
+  const signal = controller.signal
   const over = consumeChangeFeed({ catalogs, clock, listeners: [listener], feedTimeoutMs: 500, signal })
   await flushPromises()
   catalogs[0].push({ index: 4 }, { index: 5, name: 'Tux' })
@@ -552,9 +546,9 @@ tap.test('the feed of one catalog is followed, and another when it breaks', asyn
 
   catalogs[1].push({ index: 7 })
   await flushPromises()
-  stopping.abort()
+  controller.abort()
   await over
-  t.same(heard, [
+  t.same(received, [
     ['up', { index: 4 }],
     ['feed', { index: 5, name: 'Tux' }],
     ['down'],
@@ -565,7 +559,7 @@ tap.test('the feed of one catalog is followed, and another when it breaks', asyn
   ])
 })
 
-tap.test('a restarted front-end looks nothing up before it knows what was acknowledged', async t => {
+tap.test('a restarted frontend serves no lookups until it knows what was acknowledged', async t => {
   const clock = new FakeClock()
   const catalog = new FakeCatalog()
   const cache = new ProductCache(new CatalogPool([catalog], clock, { lookupDeadlineMs: 1000 }), clock)
@@ -590,12 +584,12 @@ tap.test('a restarted front-end looks nothing up before it knows what was acknow
   catalog.lastRequest(null).respondWithList({ index: 30, data: [] })
   await list
   const never = new ProductCache(new CatalogPool([catalog], clock, { lookupDeadlineMs: 1000 }), clock)
-  const refused = t.rejects(never.getListJson(), { name: 'BazaarError', reason: 'NO_QUORUM' })
+  const rejected = t.rejects(never.getListJson(), { name: 'BazaarError', reason: 'NO_QUORUM' })
   await clock.advance(1100)
-  await refused
+  await rejected
 })
 
-tap.test('a look-up asks the next catalog when one fails, until its deadline', async t => {
+tap.test('a lookup fails over to the next catalog until its deadline', async t => {
   const clock = new FakeClock()
   const catalogs = [new FakeCatalog(), new FakeCatalog()] as const
   const cache = new ProductCache(new CatalogPool(catalogs, clock, { lookupDeadlineMs: 1000 }), clock)
@@ -608,12 +602,12 @@ tap.test('a look-up asks the next catalog when one fails, until its deadline', a
   t.equal(await answer, json(tux(5)))
 
   void cache.fetch('Fox')
-  t.equal(catalogs[1].requests.length, 2, 'the one that answered is asked first')
+  t.equal(catalogs[1].requests.length, 2, 'the catalog that responded is tried first')
 
-  const refused = t.rejects(cache.fetch('Whale'), {
+  const rejected = t.rejects(cache.fetch('Whale'), {
     name: 'BazaarError',
     reason: 'NO_QUORUM',
-    message: /no catalog answered within 1 s/,
+    message: /no catalog responded within 1 s/,
   })
 
   for (let passed = 0; passed < 1100; passed += 5) {
@@ -621,17 +615,17 @@ tap.test('a look-up asks the next catalog when one fails, until its deadline', a
     for (const { requests } of catalogs) requests.at(-1)?.fail(new ConnectionError('killed'))
   }
 
-  await refused
+  await rejected
 })
 
-tap.test('each catalog is asked once without a pause, and one that fails late is not what others go by', async t => {
+tap.test('each catalog is tried once without delay, and a late failure does not affect other lookups', async t => {
   const clock = new FakeClock()
   const catalogs = [new FakeCatalog(), new FakeCatalog(), new FakeCatalog()] as const
   const cache = new ProductCache(new CatalogPool(catalogs, clock), clock)
   cache.open(1)
 
-  const fail = async (at: 0 | 1 | 2, name: string) => {
-    catalogs[at].requests.find(asked => asked.name === name)?.fail(new ConnectionError('killed'))
+  const fail = async (index: 0 | 1 | 2, name: string) => {
+    catalogs[index].requests.find(asked => asked.name === name)?.fail(new ConnectionError('killed'))
     await flushPromises()
   }
 
@@ -645,27 +639,27 @@ tap.test('each catalog is asked once without a pause, and one that fails late is
   catalogs[2].lastRequest('Late').respond({ index: 1, data: null })
   await late
   void cache.fetch('Fox')
-  for (const at of [2, 0, 1] as const) await fail(at, 'Fox')
-  t.equal(catalogs[2].requests.length, 3, 'not at once again')
+  for (const index of [2, 0, 1] as const) await fail(index, 'Fox')
+  t.equal(catalogs[2].requests.length, 3, 'the retry is delayed')
 
   await clock.advance(100)
   t.equal(catalogs[2].requests.length, 4)
 })
 
-tap.test('a bounded number of look-ups waits for a catalog', async t => {
-  const { cache, catalog } = fedCache({ maxPendingFetches: 2 })
-  const answers = ['A', 'B'].map(name => cache.fetch(name))
+tap.test('the number of lookups waiting for a catalog is bounded', async t => {
+  const { cache, catalog } = setUpCache({ maxPendingFetches: 2 })
+  const responses = ['A', 'B'].map(name => cache.fetch(name))
   await t.rejects(cache.fetch('C'), { name: 'BazaarError', reason: 'OVERLOADED' })
   await t.rejects(cache.getListJson(), { name: 'BazaarError', reason: 'OVERLOADED' })
 
   for (const { respond } of catalog.requests) respond({ index: 10, data: null })
-  await Promise.all(answers)
+  await Promise.all(responses)
   const fetched = cache.fetch('C')
   catalog.lastRequest('C').fail(new BazaarError('INVALID', 'what a catalog answers for good is passed on'))
   await t.rejects(fetched, { name: 'BazaarError', reason: 'INVALID' })
 })
 
-tap.test('the index at the start is one that a majority confirms', async t => {
+tap.test('the starting index is confirmed by a majority', async t => {
   const clock = new FakeClock()
   const states = {
     'order-1': { role: 'follower', leader: 'order-2', term: 3, lastIndex: 8, commitIndex: 8 },

@@ -20,17 +20,17 @@ import { CommandSender, maxCommandBatchSize, type OrderLimits } from '../src/ord
 import { maxPendingOrderQueries, OrderQueries } from '../src/orders/queries.ts'
 import { FakeCluster } from './fixtures/fake-cluster.ts'
 
-let keys = 0
+let keyCount = 0
 const order = (number: number) => ({ number, withKey: false })
-const buy = (quantity = 1, name = 'Tux'): Command => ({ type: 'buy', key: `key-${keys++}`, name, quantity })
+const buy = (quantity = 1, name = 'Tux'): Command => ({ type: 'buy', key: `key-${keyCount++}`, name, quantity })
 
-async function store(t: Test, limits: Partial<OrderLimits> = {}) {
+async function setUpSender(t: Test, limits: Partial<OrderLimits> = {}) {
   const cluster = await FakeCluster.start()
   const replicas = cluster.createReplicaClients()
   const leader = new LeaderTracker(replicas, systemClock)
   const answers: (CommandSuccess | null)[] = []
-  const onAnswer = (_command: Command, accepted: CommandSuccess | null) => answers.push(accepted)
-  const parts = { replicas, leader, clock: systemClock, limits: { attemptTimeoutMs: 60, ...limits } }
+  const onResult = (_command: Command, success: CommandSuccess | null) => answers.push(success)
+  const deps = { replicas, leader, clock: systemClock, limits: { attemptTimeoutMs: 60, ...limits } }
   t.teardown(async () => {
     await Promise.all([...replicas.values()].map(replica => replica.close()))
     await cluster.stop()
@@ -40,13 +40,13 @@ async function store(t: Test, limits: Partial<OrderLimits> = {}) {
     cluster,
     leader,
     answers,
-    orders: new CommandSender({ ...parts, onResult: onAnswer }),
-    queries: new OrderQueries(parts),
+    orders: new CommandSender({ ...deps, onResult: onResult }),
+    queries: new OrderQueries(deps),
   }
 }
 
-/** Makes the leader wait before it answers, until `release`. */
-function heldBack(cluster: FakeCluster): { release: () => void } {
+/** Makes the leader delay its responses until `release` is called. */
+function holdResponses(cluster: FakeCluster): { release: () => void } {
   let release = () => {}
   const held = new Promise<void>(resolve => {
     release = resolve
@@ -56,9 +56,9 @@ function heldBack(cluster: FakeCluster): { release: () => void } {
   return { release }
 }
 
-tap.test('orders that arrive while a request is under way travel together in the next', async t => {
-  const { cluster, orders, answers } = await store(t, { attemptTimeoutMs: 5000 })
-  const { release } = heldBack(cluster)
+tap.test('orders that arrive during a request are batched into the next one', async t => {
+  const { cluster, orders, answers } = await setUpSender(t, { attemptTimeoutMs: 5000 })
+  const { release } = holdResponses(cluster)
   const all = Array.from({ length: 20 }, () => orders.submit(buy()))
   await waitFor('the first request', () => cluster.batches.length === 1)
   release()
@@ -66,7 +66,7 @@ tap.test('orders that arrive while a request is under way travel together in the
   const numbers = (await Promise.all(all)).map(({ order }) => order?.number)
   t.same(
     numbers,
-    Array.from({ length: 20 }, (_, at) => at + 1),
+    Array.from({ length: 20 }, (_, index) => index + 1),
   )
   t.same(
     cluster.batches.map(batch => batch.length),
@@ -76,9 +76,9 @@ tap.test('orders that arrive while a request is under way travel together in the
   t.equal(orders.pendingCount, 0)
 })
 
-tap.test('of a crowd of orders only so many travel together', async t => {
-  const { cluster, orders } = await store(t, { attemptTimeoutMs: 5000 })
-  const { release } = heldBack(cluster)
+tap.test('the number of orders in a batch is limited', async t => {
+  const { cluster, orders } = await setUpSender(t, { attemptTimeoutMs: 5000 })
+  const { release } = holdResponses(cluster)
   const all = Array.from({ length: maxCommandBatchSize + 2 }, () => orders.submit(buy()))
   await waitFor('the first request', () => cluster.batches.length === 1)
   release()
@@ -89,22 +89,27 @@ tap.test('of a crowd of orders only so many travel together', async t => {
   )
 })
 
-tap.test('no more lines travel together than fit a request, however long their names are', async t => {
-  const { cluster, orders } = await store(t, { attemptTimeoutMs: 5000 })
+tap.test('a batch always fits in a request, even with the longest product names', async t => {
+  const { cluster, orders } = await setUpSender(t, { attemptTimeoutMs: 5000 })
 
-  const basket = (lines: number): Command => {
-    const names = Array.from({ length: lines }, (_, at) => `${'🦊'.repeat(nameLengthMax - 3)}${100 + at}`)
-    const asked = names.map(name => ({ name, quantity: quantityMax, price: 999_999.99 }))
-    return { type: 'order', key: `${keys++}${'"'.repeat(keyLengthMax - 8)}`, lines: asked, hold: holdSecondsMax }
+  const cart = (lines: number): Command => {
+    const names = Array.from({ length: lines }, (_, index) => `${'🦊'.repeat(nameLengthMax - 3)}${100 + index}`)
+    const lineItems = names.map(name => ({ name, quantity: quantityMax, price: 999_999.99 }))
+    return {
+      type: 'order',
+      key: `${keyCount++}${'"'.repeat(keyLengthMax - 8)}`,
+      lines: lineItems,
+      hold: holdSecondsMax,
+    }
   }
 
-  const { release } = heldBack(cluster)
+  const { release } = holdResponses(cluster)
   const first = orders.submit(buy())
   await waitFor('the first request', () => cluster.batches.length === 1)
-  const baskets = Array.from({ length: 50 }, () => orders.submit(basket(linesMax)))
-  const small = Array.from({ length: 2 * maxCommandsPerRequest }, () => orders.submit(basket(2)))
+  const carts = Array.from({ length: 50 }, () => orders.submit(cart(linesMax)))
+  const small = Array.from({ length: 2 * maxCommandsPerRequest }, () => orders.submit(cart(2)))
   release()
-  t.match(await Promise.allSettled([first, ...baskets]), [
+  t.match(await Promise.allSettled([first, ...carts]), [
     { status: 'fulfilled' },
     ...Array(50).fill({ status: 'rejected' }),
   ])
@@ -121,9 +126,9 @@ tap.test('no more lines travel together than fit a request, however long their n
   }
 })
 
-tap.test('clients that order again at once travel together, also when they began apart', async t => {
-  const { cluster, orders } = await store(t, { attemptTimeoutMs: 5000 })
-  const { release } = heldBack(cluster)
+tap.test('clients that reorder immediately end up in the same batch', async t => {
+  const { cluster, orders } = await setUpSender(t, { attemptTimeoutMs: 5000 })
+  const { release } = holdResponses(cluster)
 
   const client = async () => {
     for (let ordered = 0; ordered < 20; ordered++) await orders.submit(buy())
@@ -140,7 +145,7 @@ tap.test('clients that order again at once travel together, also when they began
   )
 })
 
-tap.test('an order waits for clients that were answered, but not long, not often, and never for itself', async t => {
+tap.test('a batch waits briefly for returning clients, backs off, and never delays a single client', async t => {
   const timers: { callback: () => void; delayMs: number }[] = []
   let ended = 0
   const clock: Clock = {
@@ -148,66 +153,66 @@ tap.test('an order waits for clients that were answered, but not long, not often
     setTimer: (callback, delayMs) => timers.push({ callback, delayMs }),
     clearTimer: () => timers.pop(),
   }
-  const gathering = new BatchWindow(clock, () => ended++)
-  gathering.open(1, 0)
-  t.notOk(gathering.shouldWait(1), 'a single client')
+  const batchWindow = new BatchWindow(clock, () => ended++)
+  batchWindow.open(1, 0)
+  t.notOk(batchWindow.shouldWait(1), 'a single client')
 
-  gathering.open(1, 64)
-  gathering.open(65, 0)
+  batchWindow.open(1, 64)
+  batchWindow.open(65, 0)
   t.same(timers, [], 'a large batch')
 
-  gathering.open(2, 1)
+  batchWindow.open(2, 1)
   t.same(
-    [0, 1, 2, 3].map(waiting => gathering.shouldWait(waiting)),
+    [0, 1, 2, 3].map(waiting => batchWindow.shouldWait(waiting)),
     [true, true, true, false],
   )
-  t.same(timers, [], 'all are there')
+  t.same(timers, [], 'all expected commands have arrived')
 
-  const timesFor = [2, 20, 21, 64].map(answered => {
-    gathering.open(answered, 0)
+  const windowDurations = [2, 20, 21, 64].map(completedCount => {
+    batchWindow.open(completedCount, 0)
     const [timer] = timers
-    gathering.shouldWait(answered)
+    batchWindow.shouldWait(completedCount)
     return timer?.delayMs
   })
-  t.same(timesFor, [2, 2, 21 * 0.1, 6.4], 'ms')
-  t.notOk(gathering.shouldWait(1), 'and it is over')
+  t.same(windowDurations, [2, 2, 21 * 0.1, 6.4], 'ms')
+  t.notOk(batchWindow.shouldWait(1), 'and the window is closed')
 
-  gathering.open(2, 0)
-  gathering.open(3, 0)
-  t.equal(timers.length, 1, 'one wait at a time')
+  batchWindow.open(2, 0)
+  batchWindow.open(3, 0)
+  t.equal(timers.length, 1, 'only one window is open at a time')
 
-  gathering.shouldWait(2)
+  batchWindow.shouldWait(2)
 
-  const batchesUntilTheNext = () => {
+  const countBatchesUntilNextWindow = () => {
     for (let batches = 1; ; batches++) {
-      gathering.open(2, 0)
-      if (gathering.shouldWait(1)) return batches
+      batchWindow.open(2, 0)
+      if (batchWindow.shouldWait(1)) return batches
     }
   }
 
   const leave = () => timers.pop()?.callback()
   const batches = Array.from({ length: 9 }, () => {
-    const count = batchesUntilTheNext()
+    const count = countBatchesUntilNextWindow()
     leave()
-    t.notOk(gathering.shouldWait(0), 'the time is up')
+    t.notOk(batchWindow.shouldWait(0), 'the time is up')
     return count
   })
-  t.same(batches, [1, 2, 3, 5, 9, 17, 33, 65, 65], 'clients that stay away are waited for ever more rarely')
+  t.same(batches, [1, 2, 3, 5, 9, 17, 33, 65, 65], 'the window backs off when clients do not return')
   t.equal(ended, 9)
 
   for (const expected of [65, 1, 1]) {
-    t.equal(batchesUntilTheNext(), expected, 'until they come back')
-    t.notOk(gathering.shouldWait(2))
+    t.equal(countBatchesUntilNextWindow(), expected, 'until they come back')
+    t.notOk(batchWindow.shouldWait(2))
   }
 
-  gathering.open(2, 0)
+  batchWindow.open(2, 0)
   leave()
-  t.equal(batchesUntilTheNext(), 2, 'and then as at first')
+  t.equal(countBatchesUntilNextWindow(), 2, 'and then the backoff resets')
 })
 
-tap.test('each order of a batch gets its own answer', async t => {
-  const { cluster, orders } = await store(t, { attemptTimeoutMs: 5000 })
-  const { release } = heldBack(cluster)
+tap.test('each order in a batch gets its own result', async t => {
+  const { cluster, orders } = await setUpSender(t, { attemptTimeoutMs: 5000 })
+  const { release } = holdResponses(cluster)
   const first = orders.submit(buy())
   await waitFor('the first request', () => cluster.batches.length === 1)
 
@@ -223,7 +228,7 @@ tap.test('each order of a batch gets its own answer', async t => {
   release()
   await first
   t.match(await settled, [
-    { status: 'rejected', reason: { reason: 'OUT_OF_STOCK', message: 'Tux: 1000 asked, 99 in stock' } },
+    { status: 'rejected', reason: { reason: 'OUT_OF_STOCK', message: 'Tux: 1000 requested, 99 in stock' } },
     { status: 'fulfilled', value: { order: { number: 2 } } },
     { status: 'rejected', reason: { reason: 'PRODUCT_NOT_FOUND' } },
     { status: 'rejected', reason: { reason: 'KEY_REUSED' } },
@@ -231,8 +236,8 @@ tap.test('each order of a batch gets its own answer', async t => {
   ])
 })
 
-tap.test('the hint of a replica that does not lead is followed', async t => {
-  const { cluster, orders, leader } = await store(t)
+tap.test('the leader hint from a follower is followed', async t => {
+  const { cluster, orders, leader } = await setUpSender(t)
   await orders.submit(buy())
   t.equal(leader.name, 'order-3')
 
@@ -242,19 +247,19 @@ tap.test('the hint of a replica that does not lead is followed', async t => {
   t.equal(leader.name, 'order-1')
 })
 
-tap.test('a hint that leads nowhere does not make a loop', async t => {
-  const { cluster, orders } = await store(t, { orderDeadlineMs: 300 })
+tap.test('a wrong leader hint does not cause a loop', async t => {
+  const { cluster, orders } = await setUpSender(t, { orderDeadlineMs: 300 })
   await orders.submit(buy())
   cluster.leader = null
   cluster.getLeaderHint = name => (name === 'order-1' ? 'order-2' : 'order-1')
   await t.rejects(orders.submit(buy()), { name: 'BazaarError', reason: 'NO_QUORUM' })
 })
 
-tap.test('when the leader is killed, the order goes to its successor with the same key, and once', async t => {
-  const attemptTimeoutMs = 5_000
-  const { cluster, orders } = await store(t, { attemptTimeoutMs })
+tap.test('when the leader is killed, the order is retried on its successor and placed exactly once', async t => {
+  // The attempt timeout exceeds the order deadline, so the orders only succeed if the closed connection is noticed.
+  const { cluster, orders } = await setUpSender(t, { attemptTimeoutMs: 60_000, orderDeadlineMs: 20_000 })
   await orders.submit(buy())
-  const { release } = heldBack(cluster)
+  const { release } = holdResponses(cluster)
   const waiting = [orders.submit(buy()), orders.submit(buy())]
   await waitFor('the second request', () => cluster.batches.length === 2)
   cluster.peer('order-3').kill()
@@ -264,18 +269,16 @@ tap.test('when the leader is killed, the order goes to its successor with the sa
     cluster.term++
   }, 40)
 
-  const before = performance.now()
   release()
   t.same(
     (await Promise.all(waiting)).map(({ order }) => order?.number),
     [2, 3],
   )
-  t.ok(performance.now() - before < attemptTimeoutMs, 'its connection was closed: nobody waits for the attempt to end')
   t.equal(cluster.orders, 3)
 })
 
-tap.test('a paused leader keeps its connections open, but holds nobody up for longer than an attempt', async t => {
-  const { cluster, orders } = await store(t)
+tap.test('a paused leader delays orders for no longer than one attempt', async t => {
+  const { cluster, orders } = await setUpSender(t)
   await orders.submit(buy())
   cluster.peer('order-3').isPaused = true
   const first = orders.submit(buy())
@@ -289,71 +292,71 @@ tap.test('a paused leader keeps its connections open, but holds nobody up for lo
   t.same(numbers.sort(), [2, 3], 'in whichever order they reach the next leader')
 })
 
-tap.test('an order that is sent again holds no other up', async t => {
-  const { cluster, orders } = await store(t, { attemptTimeoutMs: 5000 })
-  const repeated = buy()
+tap.test('retrying an order does not delay other orders', async t => {
+  const { cluster, orders } = await setUpSender(t, { attemptTimeoutMs: 5000 })
+  const retried = buy()
   const { promise: held, resolve: release } = Promise.withResolvers<void>()
-  let asked = 0
+  let lineItems = 0
   cluster.beforeResponse = async ([command]) => {
-    if (command?.key !== repeated.key) return
-    if (asked++ === 0) throw new BazaarError('NO_QUORUM', 'nobody follows')
+    if (command?.key !== retried.key) return
+    if (lineItems++ === 0) throw new BazaarError('NO_QUORUM', 'nobody follows')
     await held
   }
 
-  const first = orders.submit(repeated)
-  await waitFor('to be asked again', () => asked === 2)
+  const first = orders.submit(retried)
+  await waitFor('to be asked again', () => lineItems === 2)
   t.equal((await orders.submit(buy())).order?.number, 1)
 
   release()
   t.equal((await first).order?.number, 2)
 })
 
-tap.test('an order that may be under way is not refused for want of room, but sent until it is answered', async t => {
-  const { cluster, orders } = await store(t)
+tap.test('an order that may have been placed is retried after OVERLOADED until it gets a result', async t => {
+  const { cluster, orders } = await setUpSender(t)
   await orders.submit(buy())
-  const refusal = new BazaarError('OVERLOADED', 'the disk is full')
-  cluster.beforeResponse = () => Promise.reject(refusal)
-  await t.rejects(orders.submit(buy()), refusal, 'one that was never sent is refused at once')
+  const rejection = new BazaarError('OVERLOADED', 'the disk is full')
+  cluster.beforeResponse = () => Promise.reject(rejection)
+  await t.rejects(orders.submit(buy()), rejection, 'an order that was never sent is rejected immediately')
 
-  let asked = 0
+  let attempts = 0
   cluster.beforeResponse = async () => {
-    asked++
-    if (asked === 1) await new Promise(() => undefined)
-    if (asked < 4) throw refusal
+    attempts++
+    if (attempts === 1) await new Promise(() => undefined)
+    if (attempts < 4) throw rejection
   }
   t.equal((await orders.submit(buy())).order?.number, 2)
-  t.equal(asked, 4)
+  t.equal(attempts, 4)
 })
 
-tap.test('without a majority an order is refused at its deadline, and nobody hangs', async t => {
-  const { cluster, orders, queries } = await store(t, { orderDeadlineMs: 150 })
+tap.test('without a majority, orders are rejected at their deadline instead of hanging', async t => {
+  const { cluster, orders, queries } = await setUpSender(t, { orderDeadlineMs: 150 })
   for (const name of ['order-1', 'order-2', 'order-3']) cluster.peer(name).kill()
-  const before = performance.now()
-  const refused = await Promise.allSettled([orders.submit(buy()), orders.submit(buy()), queries.execute(order(1))])
-  t.match(refused, Array(3).fill({ status: 'rejected', reason: { reason: 'NO_QUORUM' } }))
-  t.ok(performance.now() - before < 1150)
+  const startedAtMs = performance.now()
+  const rejected = await Promise.allSettled([orders.submit(buy()), orders.submit(buy()), queries.execute(order(1))])
+  t.match(rejected, Array(3).fill({ status: 'rejected', reason: { reason: 'NO_QUORUM' } }))
+  t.ok(performance.now() - startedAtMs < 1150)
   t.equal(orders.pendingCount, 0)
 })
 
-tap.test('a leader that says it has no majority, or a bug, is asked again', async t => {
-  const { cluster, orders } = await store(t)
-  const refusals = ['NO_QUORUM', 'INTERNAL', 'NO_QUORUM'] as const
-  let asked = 0
+tap.test('an order is retried after NO_QUORUM or INTERNAL', async t => {
+  const { cluster, orders } = await setUpSender(t)
+  const rejections = ['NO_QUORUM', 'INTERNAL', 'NO_QUORUM'] as const
+  let lineItems = 0
   cluster.beforeResponse = async () => {
-    const refusal = refusals[asked++]
-    if (refusal !== undefined) throw new BazaarError(refusal, 'not now')
+    const rejection = rejections[lineItems++]
+    if (rejection !== undefined) throw new BazaarError(rejection, 'not now')
   }
   t.equal((await orders.submit(buy())).order?.number, 1)
-  t.equal(asked, 4)
+  t.equal(lineItems, 4)
 })
 
-tap.test('an order of which the leader says that it was deposed goes to the next', async t => {
-  const asked: string[] = []
+tap.test('an order is retried on the new leader when the old one was deposed', async t => {
+  const lineItems: string[] = []
 
   const replica = (name: string, role: string, result: unknown) => ({
     status: async () => ({ name, role, term: 1 }),
     execute: async () => {
-      asked.push(name)
+      lineItems.push(name)
       return [result]
     },
   })
@@ -365,14 +368,18 @@ tap.test('an order of which the leader says that it was deposed goes to the next
   const leader = new LeaderTracker(replicas, systemClock)
   const orders = new CommandSender({ replicas, leader, clock: systemClock, onResult: () => {} })
   t.match(await orders.submit(buy()), { index: 7 })
-  t.same(asked, ['order-1', 'order-2'])
+  t.same(lineItems, ['order-1', 'order-2'])
 })
 
-tap.test('OVERLOADED goes back to the client, from the leader and from the queue', async t => {
-  const { cluster, orders } = await store(t, { maxPendingOrders: 2, attemptTimeoutMs: 5000 })
-  const { release } = heldBack(cluster)
+tap.test('OVERLOADED is passed to the client, whether from the leader or from the queue', async t => {
+  const { cluster, orders } = await setUpSender(t, { maxPendingOrders: 2, attemptTimeoutMs: 5000 })
+  const { release } = holdResponses(cluster)
   const waiting = [orders.submit(buy()), orders.submit(buy())]
-  await t.rejects(orders.submit(buy()), { name: 'BazaarError', reason: 'OVERLOADED', message: /2 orders are waiting/ })
+  await t.rejects(orders.submit(buy()), {
+    name: 'BazaarError',
+    reason: 'OVERLOADED',
+    message: /2 orders are already waiting/,
+  })
 
   release()
   await Promise.all(waiting)
@@ -382,42 +389,42 @@ tap.test('OVERLOADED goes back to the client, from the leader and from the queue
   await t.rejects(orders.submit(buy()), { name: 'BazaarError', reason: 'OVERLOADED', message: 'too much' })
 })
 
-tap.test('why the leader does not read an order is told', async t => {
-  const { leader } = await store(t)
-  const failing = { ask: () => Promise.reject(new BazaarError('OVERLOADED', 'too much')) }
+tap.test('an OVERLOADED error from a query is passed to the client', async t => {
+  const { leader } = await setUpSender(t)
+  const failing = { query: () => Promise.reject(new BazaarError('OVERLOADED', 'too much')) }
   const replicas = new Map([['order-3', failing]]) as unknown as ReplicaClients<'query'>
   const queries = new OrderQueries({ replicas, leader, clock: systemClock })
   await t.rejects(queries.execute(order(1)), { reason: 'OVERLOADED', message: 'too much' })
 })
 
-tap.test('so many queries at a time, and no more', async t => {
-  const { leader } = await store(t)
+tap.test('the number of pending queries is bounded', async t => {
+  const { leader } = await setUpSender(t)
   const { promise: held, resolve: release } = Promise.withResolvers<null>()
   const replicas = new Map([['order-3', { query: () => held }]]) as unknown as ReplicaClients<'query'>
   const queries = new OrderQueries({ replicas, leader, clock: systemClock })
-  const asked = Array.from({ length: maxPendingOrderQueries }, () => queries.execute(order(1)))
+  const lineItems = Array.from({ length: maxPendingOrderQueries }, () => queries.execute(order(1)))
   await t.rejects(queries.execute(order(1)), {
     reason: 'OVERLOADED',
-    message: `${maxPendingOrderQueries} order queries are waiting already`,
+    message: `${maxPendingOrderQueries} order queries are already waiting`,
   })
 
   release(null)
-  await Promise.all(asked)
+  await Promise.all(lineItems)
   t.equal(await queries.execute(order(1)), null)
 })
 
-tap.test('an order is read from the leader, and that there is none only the leader may say', async t => {
-  const { cluster, orders, queries } = await store(t)
+tap.test('orders are read from the leader, and only the leader can report one as missing', async t => {
+  const { cluster, orders, queries } = await setUpSender(t)
   await orders.submit(buy())
   t.match(await queries.execute(order(1)), { number: 1, name: 'Tux' })
   t.equal(await queries.execute(order(2)), null)
 
   cluster.peer('order-3').kill()
-  const asked = queries.execute(order(1))
+  const lineItems = queries.execute(order(1))
   setTimeout(() => {
     cluster.leader = 'order-2'
     cluster.term++
   }, 20)
-  t.match(await asked, { number: 1 })
+  t.match(await lineItems, { number: 1 })
   t.equal(await queries.execute(order(2)), null)
 })

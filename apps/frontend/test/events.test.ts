@@ -8,7 +8,7 @@ import { waitFor } from '../../../test/support/wait.ts'
 import { EventBroadcaster, maxEventSubscribers, maxSubscriberBufferBytes } from '../src/events/broadcaster.ts'
 import { ownerHeaders, setUpFrontend } from './fixtures/frontend.ts'
 
-tap.test('events tell of changed products and of the cluster', async t => {
+tap.test('the event stream reports product and cluster changes', async t => {
   const { cluster, app, internalApp, post } = await setUpFrontend(t, { http: { trustProxy: ['127.0.0.0/8'] } })
   await app.listen({ port: 0, host: '127.0.0.1' })
   const { port } = app.server.address() as { port: number }
@@ -42,30 +42,34 @@ tap.test('events tell of changed products and of the cluster', async t => {
   const [head] = (await once(request({ port, path: '/events', method: 'HEAD', agent: false }).end(), 'response')) as [
     IncomingMessage,
   ]
-  t.match(head.headers, { 'content-type': 'text/event-stream' }, 'as GET, and without an end to wait for')
+  t.match(
+    head.headers,
+    { 'content-type': 'text/event-stream' },
+    'HEAD has the same headers as GET and returns immediately',
+  )
 
   await once(head.resume(), 'end')
 
-  const refusalOf = async (address: string) =>
+  const getRejection = async (address: string) =>
     (await app.inject({ url: '/events', headers: { 'x-forwarded-for': address } })).json().error
   for (let count = 1; count < maxEventSubscribers / 2; count++) listen()
-  await waitFor('half of the places', () => open === maxEventSubscribers / 2)
-  t.match(await refusalOf('127.0.0.1'), { code: 503, reason: 'OVERLOADED', message: /from this address/ })
+  await waitFor('half of the slots', () => open === maxEventSubscribers / 2)
+  t.match(await getRejection('127.0.0.1'), { code: 503, reason: 'OVERLOADED', message: /from this IP address/ })
 
   for (let count = 0; count < maxEventSubscribers / 4; count++) listen({ 'x-forwarded-for': '192.0.2.1' })
   await waitFor('the places of strangers', () => open === (maxEventSubscribers * 3) / 4)
-  t.match(await refusalOf('192.0.2.2'), { code: 503, reason: 'OVERLOADED' })
+  t.match(await getRejection('192.0.2.2'), { code: 503, reason: 'OVERLOADED' })
 
   for (let count = 0; count < maxEventSubscribers / 4; count++) listen(ownerHeaders)
   await waitFor('those of the owner', () => open === maxEventSubscribers)
 
-  // Long before a heartbeat would tell.
+  // This happens long before a heartbeat would reveal it.
   reader.destroy()
   const left = `bazaar_event_subscribers ${maxEventSubscribers - 1}\n`
   await waitFor('one reader to have left', async () => (await internalApp.inject('/metrics')).body.includes(left))
 })
 
-tap.test('what is sent behind a request for the events, and could never be answered, is not carried out', async t => {
+tap.test('a request pipelined after an event stream is not executed', async t => {
   const { app, internalApp, get } = await setUpFrontend(t)
   await app.listen({ port: 0, host: '127.0.0.1' })
   const { port } = app.server.address() as { port: number }
@@ -88,8 +92,8 @@ tap.test('what is sent behind a request for the events, and could never be answe
   t.equal((await get('/orders/2')).statusCode, 404)
 })
 
-/** Events on a clock of their own, from a catalog that answers when the test says so. */
-function eventsOn(clock = new FakeClock()) {
+/** Creates a broadcaster with a fake clock and a catalog that responds when the test tells it to. */
+function setUpBroadcaster(clock = new FakeClock()) {
   const asked: { index: number; answer: (reading: ReadResult<CatalogChange[]>) => void }[] = []
 
   const changedSince = (index: number) => {
@@ -98,7 +102,7 @@ function eventsOn(clock = new FakeClock()) {
 
   const events = new EventBroadcaster({ clock, changedSince, positions: new PositionMap() })
 
-  /** What a reader was told, without the frame. */
+  /** The events that a subscriber received, without the SSE framing. */
   const reader = (writableLength = 0) => {
     const written: string[] = []
     const sink = {
@@ -121,20 +125,20 @@ function eventsOn(clock = new FakeClock()) {
 
 const tux = (index: number): CatalogChange => ({ index, name: 'Tux', price: 1, quantity: index })
 
-tap.test('a reader of events that does not keep up is cut off, the others go on', async t => {
-  const { clock, events, reader } = eventsOn()
+tap.test('a slow subscriber is disconnected without affecting the others', async t => {
+  const { clock, events, reader } = setUpBroadcaster()
   const slow = reader(maxSubscriberBufferBytes + 1)
-  const quick = reader(maxSubscriberBufferBytes)
+  const fast = reader(maxSubscriberBufferBytes)
   await events.subscribe(slow)
-  await events.subscribe(quick)
+  await events.subscribe(fast)
   events.onChange(tux(3))
   await clock.advance(0)
   events.sendHeartbeat()
   events.onChange({ index: 4 })
-  t.same([slow.isCut, quick.isCut, events.subscriberCount], [true, false, 1])
+  t.same([slow.isCut, fast.isCut, events.subscriberCount], [true, false, 1])
 
   const told = 'id: 3\nevent: product\ndata: {"name":"Tux","index":3,"price":1,"quantity":3}\n\n'
-  t.same(quick.written, ['retry: 1000\n\n', 'id: 0\n\n', told, ':\n\n'])
+  t.same(fast.written, ['retry: 1000\n\n', 'id: 0\n\n', told, ':\n\n'])
   t.same(slow.written, ['retry: 1000\n\n', 'id: 0\n\n'])
 
   events.close()
@@ -143,17 +147,17 @@ tap.test('a reader of events that does not keep up is cut off, the others go on'
   t.same(
     [late.isCut, events.subscriberCount],
     [true, 0],
-    'a browser that comes back does not keep the front-end from stopping',
+    'a browser that comes back does not keep the frontend from stopping',
   )
 })
 
-tap.test('of many changes in a moment a reader is told the latest of each product', async t => {
-  const { clock, events, reader } = eventsOn()
+tap.test('a burst of changes is coalesced into the latest state of each product', async t => {
+  const { clock, events, reader } = setUpBroadcaster()
   const sink = reader()
   await events.subscribe(sink)
   events.onChange(tux(1))
   await clock.advance(0)
-  t.same(sink.told(), [1], 'the first at once')
+  t.same(sink.told(), [1], 'the first change is sent immediately')
 
   for (let index = 2; index <= 100; index++)
     events.onChange(index % 10 === 0 ? { ...tux(index), name: 'Fox' } : tux(index))
@@ -170,9 +174,9 @@ tap.test('of many changes in a moment a reader is told the latest of each produc
 })
 
 tap.test(
-  'where too much changes for all readers, each product has its turn, and who comes back misses nothing',
+  'when changes exceed the broadcast limit, each product gets a turn and a resuming client misses nothing',
   async t => {
-    const { clock, events, reader } = eventsOn()
+    const { clock, events, reader } = setUpBroadcaster()
     const readers = Array.from({ length: 256 }, () => reader())
     for (const sink of readers) await events.subscribe(sink)
     const names = Array.from({ length: 1000 }, (_, at) => `P${at}`)
@@ -190,11 +194,11 @@ tap.test(
     let told = 0
 
     for (let turn = 0; turn < 40; turn++) {
-      // One sells all the time, and still has its turn.
+      // One product sells constantly and still gets its turn.
       if (turn < 10) for (let times = 0; times < 5; times++) change('P999')
       await clock.advance(200)
       const text = written.splice(0).join('')
-      t.ok(text.length < 20_000, 'a reader gets little at a time')
+      t.ok(text.length < 20_000, 'each broadcast is limited in size')
 
       for (const [, id, data] of text.matchAll(/^id: (\d+)\nevent: product\ndata: (.*)$/gm)) {
         const product = JSON.parse(data as string)
@@ -210,19 +214,19 @@ tap.test(
   },
 )
 
-tap.test('a reader that comes back is told of every product that has changed since', async t => {
-  const { clock, events, asked, reader } = eventsOn()
+tap.test('a resuming subscriber gets every product that has changed since', async t => {
+  const { clock, events, asked, reader } = setUpBroadcaster()
   await events.subscribe(reader())
   const back = reader()
   const subscribed = events.subscribe(back, 7)
   t.equal(asked[0]?.index, 7)
 
-  // The catalog has answered, and the next change overtakes its answer.
+  // The catalog has responded, but the next change overtakes its response.
   events.onChange(tux(11))
   await clock.advance(0)
   asked[0]?.answer({ index: 10, data: [{ ...tux(9), name: 'Fox' }] })
   await clock.advance(200)
-  t.equal(asked[1]?.index, 10, 'what was told meanwhile is not missing')
+  t.equal(asked[1]?.index, 10, 'changes broadcast in the meantime are included')
 
   asked[1]?.answer({ index: 11, data: [tux(11)] })
   await subscribed
@@ -234,12 +238,12 @@ tap.test('a reader that comes back is told of every product that has changed sin
   events.close()
 })
 
-tap.test('what changes while the feed is down is told when it is up again', async t => {
-  const { clock, events, asked, reader } = eventsOn()
+tap.test('changes made while the change feed is down are sent when it reconnects', async t => {
+  const { clock, events, asked, reader } = setUpBroadcaster()
   const sink = reader()
   await events.subscribe(sink)
   events.onFeedConnected({ index: 5 })
-  t.equal(asked.length, 0, 'nothing was told before the first feed')
+  t.equal(asked.length, 0, 'nothing was sent before the first feed')
 
   events.onFeedDisconnected()
   events.onFeedConnected({ index: 9 })
@@ -252,17 +256,17 @@ tap.test('what changes while the feed is down is told when it is up again', asyn
   events.close()
 })
 
-tap.test('the events about orders need the token, and begin where the reader says', async t => {
+tap.test('order events require a token and start at the requested position', async t => {
   const { get } = await setUpFrontend(t)
   t.equal((await get('/events?orders')).statusCode, 401)
   for (const id of ['x', '-1', '1.5']) {
     const answer = await get('/events?orders', { ...ownerHeaders, 'last-event-id': id })
-    t.match(answer.json(), { error: { code: 400, message: /Last-Event-ID must be an index of the log/ } }, id)
-    t.match((await get(`/events?after=${id}`)).json(), { error: { message: /after must be an index of the log/ } })
+    t.match(answer.json(), { error: { code: 400, message: /Last-Event-ID must be an event ID/ } }, id)
+    t.match((await get(`/events?after=${id}`)).json(), { error: { message: /after must be an event ID/ } })
   }
 })
 
-tap.test('a reader that begins with 0 is told of all there is, and goes on where it was cut off', async t => {
+tap.test('a subscriber that starts at 0 gets every product and can resume after a disconnect', async t => {
   const { cluster, app, post } = await setUpFrontend(t)
   await app.listen({ port: 0, host: '127.0.0.1' })
   const { port } = app.server.address() as { port: number }
@@ -286,5 +290,5 @@ tap.test('a reader that begins with 0 is told of all there is, and goes on where
   t.match(await read('/events?after=0', { 'last-event-id': last }, '}'), `id: ${cluster.index}\nevent: product`)
 
   const orders = await read('/events?orders', ownerHeaders, 'id: ')
-  t.match(orders, /^id: \d+\n\n$/m, 'who is cut off before the first order misses none either')
+  t.match(orders, /^id: \d+\n\n$/m, 'a client that disconnects before the first order misses nothing')
 })

@@ -6,7 +6,7 @@ import { readFrontendConfig } from '../src/config.ts'
 import { parseIdempotencyKey } from '../src/http/idempotency-key.ts'
 import { ownerHeaders, ownerToken, setUpFrontend, shortTimeouts, startFrontend } from './fixtures/frontend.ts'
 
-tap.test('clients of every edition of the course run unchanged', async t => {
+tap.test('clients from every edition of the course work unchanged', async t => {
   const { get, post } = await setUpFrontend(t)
   for (const path of ['/stocks/Tux', '/products/Tux']) {
     const { statusCode, headers, json } = await get(path)
@@ -34,7 +34,7 @@ tap.test('clients of every edition of the course run unchanged', async t => {
   t.same((await get('/stocks/Tux')).json().data.quantity, 98)
 })
 
-tap.test('look-ups say where they come from, and never show a stock from before an own order', async t => {
+tap.test('lookups report their cache status and reflect earlier orders', async t => {
   const { get, post } = await setUpFrontend(t)
   t.equal((await get('/products/Tux')).headers['cache-status'], 'bazaar; fwd=miss')
   t.equal((await get('/products/Tux')).headers['cache-status'], 'bazaar; hit')
@@ -46,7 +46,7 @@ tap.test('look-ups say where they come from, and never show a stock from before 
   t.equal(after.json().data.quantity, 99)
 })
 
-tap.test('every mistake of a client has its answer', async t => {
+tap.test('every kind of invalid request gets the right error', async t => {
   const { app, get, post } = await setUpFrontend(t)
   const order = { name: 'Tux', quantity: 1 }
   const long = 'x'.repeat(256)
@@ -90,11 +90,11 @@ tap.test('every mistake of a client has its answer', async t => {
       'type must be "buy" or "sell", got "lend"',
     ],
     ['an array', post('/orders', [order]), 400, 'INVALID', /body must be an object/],
-    ['NaN', post('/orders', '{"name":"Tux","quantity":NaN}'), 400, 'INVALID', 'body must be JSON, and is not'],
-    ['half a body', post('/orders', '{"name":'), 400, 'INVALID', 'body must be JSON, and is not'],
+    ['NaN', post('/orders', '{"name":"Tux","quantity":NaN}'), 400, 'INVALID', 'body must be valid JSON'],
+    ['half a body', post('/orders', '{"name":'), 400, 'INVALID', 'body must be valid JSON'],
     ['an empty object', post('/orders', {}), 400, 'INVALID', 'name is missing'],
     ['a colon in a name', post('/orders', { ...order, name: 'a:"b' }), 404, 'PRODUCT_NOT_FOUND', /a:\\"b/],
-    ['no body', post('/orders', ''), 400, 'INVALID', 'body must be JSON, and is empty'],
+    ['no body', post('/orders', ''), 400, 'INVALID', 'body must be JSON, but it is empty'],
     [
       'no list',
       app.inject({ method: 'PUT', url: '/products', headers: ownerHeaders }),
@@ -121,7 +121,7 @@ tap.test('every mistake of a client has its answer', async t => {
       post('/orders', '{"name":"Tux","quantity":1,"quantity":2}'),
       400,
       'INVALID',
-      'body must name each field once',
+      'body must not have duplicate fields',
     ],
     ['a deep body', post('/orders', '['.repeat(8000) + ']'.repeat(8000)), 400, 'INVALID', /nested too deeply/],
     [
@@ -143,14 +143,14 @@ tap.test('every mistake of a client has its answer', async t => {
       post('/orders', 'a=1', { 'content-type': 'application/x-www-form-urlencoded' }),
       400,
       'INVALID',
-      'body must be JSON, and is not',
+      'body must be valid JSON',
     ],
     [
       'a packed body',
       post('/orders', order, { 'content-encoding': 'gzip' }),
       415,
       'UNSUPPORTED_MEDIA_TYPE',
-      'body must come without a content-encoding, got "gzip"',
+      'body must not have a content-encoding, got "gzip"',
     ],
     [
       'a packed transfer',
@@ -171,7 +171,7 @@ tap.test('every mistake of a client has its answer', async t => {
       post('/orders', { ...order, quantity: 101 }),
       409,
       'OUT_OF_STOCK',
-      'Tux: 101 asked, 100 in stock',
+      'Tux: 101 requested, 100 in stock',
     ],
     ['an unknown product', post('/orders', { ...order, name: 'Yeti' }), 404, 'PRODUCT_NOT_FOUND', /Yeti/],
     ['an unknown product', get('/products/Yeti'), 404, 'PRODUCT_NOT_FOUND', 'Yeti: no such product'],
@@ -190,15 +190,15 @@ tap.test('every mistake of a client has its answer', async t => {
       app.inject({ method: 'DELETE', url: '/orders/1' }),
       405,
       'METHOD_NOT_ALLOWED',
-      /takes GET, HEAD, PATCH, not DELETE/,
+      /supports GET, HEAD, PATCH, not DELETE/,
     ],
   ]
 
   for (const [what, asked, status, reason, message] of cases) {
-    const answer = await asked
-    t.match(answer.json(), { error: { code: status, reason, message } }, `${what}: ${answer.body.slice(0, 120)}`)
-    t.equal(answer.statusCode, status)
-    t.equal(answer.headers['cache-control'], 'no-store', what)
+    const response = await asked
+    t.match(response.json(), { error: { code: status, reason, message } }, `${what}: ${response.body.slice(0, 120)}`)
+    t.equal(response.statusCode, status)
+    t.equal(response.headers['cache-control'], 'no-store', what)
   }
 
   for (const url of ['/orders', '//orders/']) {
@@ -206,7 +206,7 @@ tap.test('every mistake of a client has its answer', async t => {
   }
 })
 
-tap.test('a path may have a slash too many, and a name what a path may not', async t => {
+tap.test('paths tolerate an extra slash, and names can contain reserved URL characters', async t => {
   const { cluster, get, post } = await setUpFrontend(t, {}, 3)
   const name = 'a?b#c%2F; d'
   await cluster.shop.execute({ type: 'product', key: 'new', name, price: 1, quantity: 1 })
@@ -228,12 +228,12 @@ tap.test('a path may have a slash too many, and a name what a path may not', asy
   t.match((await get('/products?name=a%2Fb&name=none&name=Tux')).json(), { data: [{ name: 'a/b' }, { name: 'Tux' }] })
 })
 
-tap.test('JSON is read whatever it is called, unless a page of another site sends it', async t => {
+tap.test('a body is parsed as JSON regardless of content type, except from a cross-origin page', async t => {
   const { app } = await setUpFrontend(t)
   await app.listen({ port: 0, host: '127.0.0.1' })
   const { port } = app.server.address() as { port: number }
 
-  /** Over a socket, since `fetch` and `inject` give every body a type. */
+  /** Uses a raw socket, because `fetch` and `inject` add a content type to every body. */
   const order = async (...headers: string[]): Promise<number> => {
     const body = '{"name":"Tux","quantity":1}'
     const socket = connect({ port, host: '127.0.0.1' }).setEncoding('utf8')
@@ -250,22 +250,22 @@ tap.test('JSON is read whatever it is called, unless a page of another site send
   t.equal(await order(), 200, 'no type')
 
   const own = `Origin: http://127.0.0.1:${port}`
-  t.equal(await order(own), 200, 'its own page')
-  for (const foreign of ['Origin: https://shop.example', 'Origin: null', 'Origin: http://127.0.0.1:1']) {
-    t.equal(await order(foreign, 'Content-Type: application/json; charset=utf8'), 200, foreign)
-    t.equal(await order(foreign), 415, `${foreign}, no type`)
-    for (const type of [...simple, ...broken]) t.equal(await order(foreign, `Content-Type: ${type}`), 415, type)
+  t.equal(await order(own), 200, 'a same-origin page')
+  for (const crossOrigin of ['Origin: https://shop.example', 'Origin: null', 'Origin: http://127.0.0.1:1']) {
+    t.equal(await order(crossOrigin, 'Content-Type: application/json; charset=utf8'), 200, crossOrigin)
+    t.equal(await order(crossOrigin), 415, `${crossOrigin}, no type`)
+    for (const type of [...simple, ...broken]) t.equal(await order(crossOrigin, `Content-Type: ${type}`), 415, type)
   }
 })
 
-tap.test('a body may say that it is plain, and in pieces', async t => {
+tap.test('identity and chunked encodings are accepted', async t => {
   const { post } = await setUpFrontend(t)
   for (const headers of [{ 'content-encoding': 'Identity' }, { 'transfer-encoding': 'Chunked' }]) {
     t.equal((await post('/orders', { name: 'Tux', quantity: 1 }, headers)).statusCode, 200, JSON.stringify(headers))
   }
 })
 
-tap.test('names in any script are found, and HEAD is answered', async t => {
+tap.test('names in any script can be looked up, and HEAD is supported', async t => {
   const { cluster, app, get } = await setUpFrontend(t)
   await cluster.shop.execute({ type: 'product', key: 'new', name: 'Ünïcörn 🦄', price: 1, quantity: 1 })
   t.equal((await get(`/products/${encodeURIComponent('Ünïcörn 🦄')}`)).json().data.price, 1)
@@ -274,19 +274,22 @@ tap.test('names in any script are found, and HEAD is answered', async t => {
   t.match(head, { statusCode: 200, body: '' })
 })
 
-tap.test('a repeated key gives the same order, in quotes or bare, and another body is refused', async t => {
-  const { post } = await setUpFrontend(t)
-  const order = { name: 'Tux', quantity: 1 }
-  const numbers = []
+tap.test(
+  'a retry with the same key, quoted or not, returns the same order, and a different body is rejected',
+  async t => {
+    const { post } = await setUpFrontend(t)
+    const order = { name: 'Tux', quantity: 1 }
+    const numbers = []
 
-  for (const key of ['abc', '"abc"', 'abc']) {
-    numbers.push((await post('/orders', order, { 'idempotency-key': key })).json().data.number)
-  }
+    for (const key of ['abc', '"abc"', 'abc']) {
+      numbers.push((await post('/orders', order, { 'idempotency-key': key })).json().data.number)
+    }
 
-  t.same(numbers, [1, 1, 1])
-  const other = await post('/orders', { ...order, quantity: 2 }, { 'idempotency-key': 'abc' })
-  t.match(other.json(), { error: { code: 422, reason: 'KEY_REUSED' } })
-})
+    t.same(numbers, [1, 1, 1])
+    const other = await post('/orders', { ...order, quantity: 2 }, { 'idempotency-key': 'abc' })
+    t.match(other.json(), { error: { code: 422, reason: 'KEY_REUSED' } })
+  },
+)
 
 tap.test('an idempotency key is 1–255 visible characters', async t => {
   t.equal(parseIdempotencyKey(undefined), null)
@@ -299,20 +302,20 @@ tap.test('an idempotency key is 1–255 visible characters', async t => {
   }
 })
 
-tap.test('products are changed by whoever has the token', async t => {
+tap.test('changing products requires a token', async t => {
   const { app, get, post } = await setUpFrontend(t)
   const put = (headers = {}) => app.inject({ method: 'PUT', url: '/products/Fox', headers, payload: { price: 9.5 } })
   for (const headers of [{}, { authorization: 'Bearer wrong' }, { authorization: 'Basic secret' }]) {
-    const answer = await put(headers)
-    t.match(answer.json(), { error: { code: 401, reason: 'UNAUTHORIZED' } })
-    t.equal(answer.headers['www-authenticate'], 'Bearer')
+    const response = await put(headers)
+    t.match(response.json(), { error: { code: 401, reason: 'UNAUTHORIZED' } })
+    t.equal(response.headers['www-authenticate'], 'Bearer')
   }
 
   t.match((await put(ownerHeaders)).json(), { data: { name: 'Fox', price: 9.5, quantity: 0 } })
   t.equal((await put({ authorization: `bearer ${ownerToken}` })).statusCode, 200, 'RFC 9110, 11.1: in any case')
   const added = () => post('/stocks/Fox/stock', { quantity: 50 }, { ...ownerHeaders, 'idempotency-key': 'more' })
   t.match((await added()).json(), { data: { name: 'Fox', quantity: 50 } })
-  t.match((await added()).json(), { data: { quantity: 50 } }, 'the key makes it once')
+  t.match((await added()).json(), { data: { quantity: 50 } }, 'a retry with the same key has no effect')
   t.equal((await get('/products/Fox')).json().data.quantity, 50)
 
   for (const reason of ['', 'a\u0000', 'half \ud83d']) {
@@ -332,36 +335,36 @@ tap.test('products are changed by whoever has the token', async t => {
   }
 })
 
-tap.test('without a token of the owner nobody changes products', async t => {
+tap.test('products cannot be changed if the shop has no owner token', async t => {
   const { app } = await setUpFrontend(t, { access: new AccessControl(undefined) })
-  const answer = await app.inject({
+  const response = await app.inject({
     method: 'PUT',
     url: '/products/Fox',
     headers: ownerHeaders,
     payload: { price: 9.5 },
   })
-  t.match(answer.json(), { error: { code: 401, reason: 'UNAUTHORIZED' } })
+  t.match(response.json(), { error: { code: 401, reason: 'UNAUTHORIZED' } })
 })
 
-tap.test('without the other processes a request is refused in time, with Retry-After', async t => {
+tap.test('when the other processes are down, requests fail promptly with Retry-After', async t => {
   const { cluster, get, post } = await setUpFrontend(t, shortTimeouts)
   await get('/products/Tux')
   for (const name of ['order-1', 'order-2', 'order-3', 'catalog-1']) cluster.peer(name).kill()
-  const answers = await Promise.all([
+  const responses = await Promise.all([
     post('/orders', { name: 'Tux', quantity: 1 }),
     get('/orders/1'),
     get('/products/Yeti'),
     get('/products'),
   ])
 
-  for (const answer of answers) {
-    t.match(answer.json(), { error: { code: 503, reason: 'NO_QUORUM' } })
-    t.equal(answer.headers['retry-after'], '1')
+  for (const response of responses) {
+    t.match(response.json(), { error: { code: 503, reason: 'NO_QUORUM' } })
+    t.equal(response.headers['retry-after'], '1')
   }
 
   t.equal((await get('/health')).statusCode, 200)
   t.match((await get('/ready')).json(), {
-    error: { code: 503, message: /^no majority .*: order-1 is down, order-2 is down, order-3 is down$/ },
+    error: { code: 503, message: /^too few order replicas .*: order-1 is down, order-2 is down, order-3 is down$/ },
   })
 
   const { data } = (await get('/cluster')).json()
@@ -372,44 +375,45 @@ tap.test('without the other processes a request is refused in time, with Retry-A
   })
 })
 
-tap.test('a store that cannot take an order is not ready, and says why', async t => {
+tap.test('a shop that cannot take orders is not ready and reports why', async t => {
   const { cluster, get } = await setUpFrontend(t)
-  const why = async () => (await get('/ready')).json().error?.message ?? null
+  const readinessProblem = async () => (await get('/ready')).json().error?.message ?? null
   cluster.replicasWithFullDisk.add('order-1')
-  t.equal(await why(), null, 'two of three are a majority')
+  t.equal(await readinessProblem(), null, 'two of three are a majority')
 
   cluster.replicasWithFullDisk.add('order-2')
-  const none = 'no majority of order replicas takes orders'
-  t.equal(await why(), `${none}: the disk of order-1 is full, the disk of order-2 is full`)
+  const noMajority = 'too few order replicas are available for a majority'
+  t.equal(await readinessProblem(), `${noMajority}: the disk of order-1 is full, the disk of order-2 is full`)
 
   cluster.replicasWithFullDisk.delete('order-2')
   cluster.peer('order-2').kill()
-  t.equal(await why(), `${none}: order-2 is down, the disk of order-1 is full`)
+  t.equal(await readinessProblem(), `${noMajority}: order-2 is down, the disk of order-1 is full`)
 
   await cluster.peer('order-2').start()
   cluster.replicasWithFullDisk.clear()
   cluster.replicasWithFullDisk.add('order-3')
-  t.equal(await why(), 'the disk of order-3, which leads, is full')
+  t.equal(await readinessProblem(), 'the disk of the leader, order-3, is full')
 
   cluster.replicasWithFullDisk.clear()
   const leader = cluster.leader
   cluster.leader = null
-  t.equal(await why(), 'no order replica leads')
+  t.equal(await readinessProblem(), 'the order replicas have no leader')
 
   cluster.leader = leader
-  t.equal(await why(), null)
+  t.equal(await readinessProblem(), null)
 })
 
-tap.test('a front-end that starts while no order can be stored says why it does not open', async t => {
+tap.test('a frontend that starts while orders cannot be stored reports why it is not ready', async t => {
   const { cluster } = await setUpFrontend(t)
   cluster.leader = null
   cluster.replicasWithFullDisk.add('order-1').add('order-2')
   const later = startFrontend(t, cluster)
-  const why = /^no majority .* takes orders: the disk of order-1 is full, the disk of order-2 is full$/
-  await waitFor('why', async () => why.test((await later.publicApp.inject('/ready')).json().error.message))
+  const readinessProblem =
+    /^too few order replicas .* majority: the disk of order-1 is full, the disk of order-2 is full$/
+  await waitFor('why', async () => readinessProblem.test((await later.publicApp.inject('/ready')).json().error.message))
 })
 
-tap.test('a look-up recovers when the catalog comes back, and the cache with the feed', async t => {
+tap.test('lookups recover with the catalog, and the cache recovers with the change feed', async t => {
   const { cluster, get, feed } = await setUpFrontend(t)
   await get('/products/Tux')
   cluster.peer('catalog-1').kill()
@@ -423,7 +427,7 @@ tap.test('a look-up recovers when the catalog comes back, and the cache with the
   await waitFor('a hit', async () => (await get('/products/Tux')).headers['cache-status'] === 'bazaar; hit')
 })
 
-tap.test('the cluster is shown as it is', async t => {
+tap.test('the cluster status reflects the state of each process', async t => {
   const { get, internalApp } = await setUpFrontend(t)
   await get('/products/Tux')
   await get('/products/Tux')
@@ -440,41 +444,47 @@ tap.test('the cluster is shown as it is', async t => {
   t.match((await internalApp.inject('/metrics')).body, /bazaar_cache_hits_total 1\n/)
 })
 
-tap.test('an order that came whole is answered, whatever follows it on its connection', async t => {
+tap.test('a complete order gets a response, whatever follows it on the connection', async t => {
   const { app, post } = await setUpFrontend(t)
   await app.listen({ port: 0, host: '127.0.0.1' })
   const { port } = app.server.address() as { port: number }
   const body = JSON.stringify({ name: 'Tux', quantity: 1 })
-  const whole = `POST /orders HTTP/1.1\r\nhost: a\r\ncontent-type: application/json\r\ncontent-length: ${body.length}\r\n\r\n${body}`
+  const completeRequest = `POST /orders HTTP/1.1\r\nhost: a\r\ncontent-type: application/json\r\ncontent-length: ${body.length}\r\n\r\n${body}`
 
-  const answersTo = async (text: string, end = false): Promise<string[]> => {
+  const getStatusCodes = async (text: string, end = false): Promise<string[]> => {
     const socket = connect({ port, host: '127.0.0.1', allowHalfOpen: true }).setEncoding('utf8')
     socket.write(text, 'latin1')
     if (end) socket.end()
-    const answers = (await socket.toArray()).join('')
+    const responses = (await socket.toArray()).join('')
     socket.destroy()
 
-    return [...answers.matchAll(/HTTP\/1\.1 (\d+) /g)].map(([, status]) => status as string)
+    return [...responses.matchAll(/HTTP\/1\.1 (\d+) /g)].map(([, status]) => status as string)
   }
 
-  t.same(await answersTo('GET / HTTP/9.9\r\nbroken\r\n\r\n'), ['400'])
-  t.same(await answersTo(`${whole}x`), ['200', '400'], 'a byte more than was said')
-  t.same(await answersTo(`${whole}${whole}GET / HTTP/9.9\r\n\r\n`), ['200', '200', '400'], 'each in its turn')
-  t.same(await answersTo(`${whole.replace('\r\n\r\n', '\r\nconnection: close\r\n\r\n')}x`), ['200'])
-  t.same(await answersTo(whole, true), ['200'], 'the client closes its side')
+  t.same(await getStatusCodes('GET / HTTP/9.9\r\nbroken\r\n\r\n'), ['400'])
+  t.same(await getStatusCodes(`${completeRequest}x`), ['200', '400'], 'one byte more than the content length')
+  t.same(
+    await getStatusCodes(`${completeRequest}${completeRequest}GET / HTTP/9.9\r\n\r\n`),
+    ['200', '200', '400'],
+    'each in its turn',
+  )
+  t.same(await getStatusCodes(`${completeRequest.replace('\r\n\r\n', '\r\nconnection: close\r\n\r\n')}x`), ['200'])
+  t.same(await getStatusCodes(completeRequest, true), ['200'], 'the client closes its side')
 
-  const chunked = whole.replace(/content-length: \d+/, 'transfer-encoding: chunked').replace(body, 'no length\r\n')
-  t.same(await answersTo(chunked), ['400'], 'what did not come whole is not waited for')
-  t.same(await answersTo(whole.replace('Tux', 'T\xffx'), true), ['400'], 'a name that is not UTF-8')
+  const chunked = completeRequest
+    .replace(/content-length: \d+/, 'transfer-encoding: chunked')
+    .replace(body, 'no length\r\n')
+  t.same(await getStatusCodes(chunked), ['400'], 'an incomplete request is not waited for')
+  t.same(await getStatusCodes(completeRequest.replace('Tux', 'T\xffx'), true), ['400'], 'a name that is not UTF-8')
   t.equal((await post('/orders', { name: 'Tux', quantity: 1 })).json().data.number, 6, 'all others were placed')
 })
 
-tap.test('the configuration has defaults and says what is wrong', async t => {
-  // A supervisor of another release starts it during an upgrade, and names what is off.
+tap.test('the configuration has defaults and reports invalid values', async t => {
+  // During an upgrade, a supervisor from another release starts the frontend and lists the disabled settings.
   const off = { BAZAAR_RATE_LIMIT: '0', BAZAAR_CORS: '', BAZAAR_TLS_CERT: '' }
   const environment = { BAZAAR_NAME: 'frontend-1', BAZAAR_DATA: '/data', ...off }
-  const usual = { port: 8080, cache: 10, catalogs: 1, host: '127.0.0.1', rateLimit: 0, keyPair: null }
-  t.match(readFrontendConfig(environment), usual)
+  const defaults = { port: 8080, cache: 10, catalogs: 1, host: '127.0.0.1', rateLimit: 0, keyPair: null }
+  t.match(readFrontendConfig(environment), defaults)
   t.throws(() => readFrontendConfig({ ...environment, BAZAAR_CACHE: 'many' }), {
     message: /BAZAAR_CACHE must be an integer 0\.\.1000000, got "many"/,
   })

@@ -14,14 +14,14 @@ import { createHostValidator } from '../src/http/browser-security.ts'
 import { getClientKey, limitConnections, maxRateLimitClients, RateLimiter } from '../src/http/rate-limit.ts'
 import { ownerHeaders, setUpFrontend } from './fixtures/frontend.ts'
 
-async function openShop(t: Test, guard: object): Promise<{ port: number; server: Server }> {
-  const { app } = await setUpFrontend(t, { http: guard })
+async function startShop(t: Test, http: object): Promise<{ port: number; server: Server }> {
+  const { app } = await setUpFrontend(t, { http })
   await app.listen({ port: 0, host: '127.0.0.1' })
   return { port: (app.server.address() as { port: number }).port, server: app.server }
 }
 
-tap.test('pages of other origins may use the shop where its owner says so, and read every answer', async t => {
-  const { port } = await openShop(t, { cors: ['https://shop.example'] })
+tap.test('allowed origins can call the API and read every response', async t => {
+  const { port } = await startShop(t, { cors: ['https://shop.example'] })
 
   const ask = async (method: string, path: string, headers: object): Promise<IncomingMessage> => {
     const asked = request({ port, method, path, headers: { ...headers }, agent: false }).end()
@@ -46,132 +46,136 @@ tap.test('pages of other origins may use the shop where its owner says so, and r
   t.equal((await ask('OPTIONS', '/orders/1', { origin: 'https://other.example', ...first })).statusCode, 405)
 })
 
-tap.test('without it no other page may', async t => {
+tap.test('CORS is off by default', async t => {
   const { app } = await setUpFrontend(t)
   const headers = { origin: 'https://shop.example', 'access-control-request-method': 'POST' }
   t.equal((await app.inject({ method: 'OPTIONS', url: '/orders', headers })).statusCode, 405)
 })
 
-tap.test('an address has its share of requests, and the owner as many as it likes', async t => {
+tap.test('each IP address is rate limited, but the owner is not', async t => {
   const { get } = await setUpFrontend(t, { http: { rateLimit: 20, trustProxy: ['127.0.0.0/8'] } })
   const from = (address: string, headers = {}) => get('/products/Tux', { 'x-forwarded-for': address, ...headers })
-  const answers = await Promise.all(Array.from({ length: 60 }, () => from('6.6.6.6, 2001:db8::1')))
-  const refused = answers.filter(({ statusCode }) => statusCode === 429)
-  t.ok(refused.length >= 30 && refused.length <= 40, `${refused.length} of 60 were refused`)
-  t.match(refused[0]?.headers, { 'retry-after': '1' })
-  t.match(refused[0]?.json(), { error: { reason: 'TOO_MANY_REQUESTS' } })
+  const responses = await Promise.all(Array.from({ length: 60 }, () => from('6.6.6.6, 2001:db8::1')))
+  const rejected = responses.filter(({ statusCode }) => statusCode === 429)
+  t.ok(rejected.length >= 30 && rejected.length <= 40, `${rejected.length} of 60 were refused`)
+  t.match(rejected[0]?.headers, { 'retry-after': '1' })
+  t.match(rejected[0]?.json(), { error: { reason: 'TOO_MANY_REQUESTS' } })
   t.equal((await from('2001:db8:0:1::1')).statusCode, 200, 'another network')
   t.equal((await from('2001:db8::1', ownerHeaders)).statusCode, 200, 'the owner')
 })
 
-tap.test('an address is taken from a proxy that is trusted alone', async t => {
+tap.test('forwarded addresses are only accepted from trusted proxies', async t => {
   const { get } = await setUpFrontend(t, { http: { rateLimit: 1, trustProxy: ['10.0.0.0/8'] } })
   await get('/products/Tux', { 'x-forwarded-for': '1.1.1.1' })
   t.equal((await get('/products/Tux', { 'x-forwarded-for': '2.2.2.2' })).statusCode, 429)
 })
 
-tap.test('requests are counted in little memory, whoever comes', async t => {
+tap.test('the rate limiter uses bounded memory for any number of clients', async t => {
   const limit = new RateLimiter(3)
-  const admitted = [0, 0, 0, 0, 200, 340, 340, 2000, 2000, 2000, 2000].map(now => limit.tryAcquire('a', now))
-  t.same(admitted, [true, true, true, false, false, true, false, true, true, true, false])
+  const allowedCount = [0, 0, 0, 0, 200, 340, 340, 2000, 2000, 2000, 2000].map(now => limit.tryAcquire('a', now))
+  t.same(allowedCount, [true, true, true, false, false, true, false, true, true, true, false])
 
-  for (let at = 0; at < 2 * maxRateLimitClients; at++) limit.tryAcquire(`${at}`, 0)
+  for (let index = 0; index < 2 * maxRateLimitClients; index++) limit.tryAcquire(`${index}`, 0)
   t.equal(limit.clientCount, maxRateLimitClients)
   const [one, ...others] = ['2001:db8::1', '2001:DB8:0:0:ffff::', '[2001:db8::2]:443'].map(getClientKey)
-  t.same(others, [one, one], 'of IPv6 the network counts')
+  t.same(others, [one, one], 'IPv6 addresses are grouped by network')
   t.not(getClientKey('2001:db8:0:1::1'), one)
   t.same(['1.2.3.4', '::ffff:1.2.3.4', '1.2.3.4:80'].map(getClientKey), Array(3).fill('1.2.3.4'))
   t.same(['', 'unknown', undefined].map(getClientKey), ['', '', ''])
 })
 
-tap.test('a new certificate is shown to new clients, and nobody is cut off', { skip: opensslSkipReason }, async t => {
-  const folder = mkdtempSync(join(tmpdir(), 'bazaar-tls-'))
-  t.teardown(() => rmSync(folder, { recursive: true }))
-  const path = (name: string) => join(folder, name)
+tap.test(
+  'new connections get a renewed certificate, and existing ones stay open',
+  { skip: opensslSkipReason },
+  async t => {
+    const directory = mkdtempSync(join(tmpdir(), 'bazaar-tls-'))
+    t.teardown(() => rmSync(directory, { recursive: true }))
+    const path = (name: string) => join(directory, name)
 
-  /** As certificate tools do: a new link takes the place of the old one. */
-  const link = (name: string, kind: string) => {
-    symlinkSync(`${name}.${kind}`, path('new'))
-    renameSync(path('new'), path(`live.${kind}`))
-  }
+    /** Replaces the old symlink with a new one, as certificate tools do. */
+    const link = (name: string, kind: string) => {
+      symlinkSync(`${name}.${kind}`, path('new'))
+      renameSync(path('new'), path(`live.${kind}`))
+    }
 
-  for (const name of ['first', 'second']) createSelfSignedCertificate(folder, name)
-  for (const kind of ['pem', 'key']) link('first', kind)
-  const { port, server } = await openShop(t, { keyPair: { cert: path('live.pem'), key: path('live.key') } })
+    for (const name of ['first', 'second']) createSelfSignedCertificate(directory, name)
+    for (const kind of ['pem', 'key']) link('first', kind)
+    const { port, server } = await startShop(t, { keyPair: { cert: path('live.pem'), key: path('live.key') } })
 
-  const shown = async () => {
-    const socket = connectSecurely({ port, host: '127.0.0.1', rejectUnauthorized: false })
-    await once(socket, 'secureConnect')
-    const { subject } = socket.getPeerCertificate()
-    socket.destroy()
+    const getServedCertificate = async () => {
+      const socket = connectSecurely({ port, host: '127.0.0.1', rejectUnauthorized: false })
+      await once(socket, 'secureConnect')
+      const { subject } = socket.getPeerCertificate()
+      socket.destroy()
 
-    return subject.CN
-  }
+      return subject.CN
+    }
 
-  const agent = new Agent({ keepAlive: true, maxSockets: 1, rejectUnauthorized: false })
-  t.teardown(() => agent.destroy())
+    const agent = new Agent({ keepAlive: true, maxSockets: 1, rejectUnauthorized: false })
+    t.teardown(() => agent.destroy())
 
-  const lookUp = async (): Promise<TLSSocket> => {
-    const [answer] = (await once(
-      getSecurely({ port, host: '127.0.0.1', path: '/products/Tux', agent }),
-      'response',
-    )) as [IncomingMessage]
-    t.match(JSON.parse(await text(answer)), { data: { name: 'Tux' } })
+    const lookUp = async (): Promise<TLSSocket> => {
+      const [answer] = (await once(
+        getSecurely({ port, host: '127.0.0.1', path: '/products/Tux', agent }),
+        'response',
+      )) as [IncomingMessage]
+      t.match(JSON.parse(await text(answer)), { data: { name: 'Tux' } })
 
-    return answer.socket as TLSSocket
-  }
+      return answer.socket as TLSSocket
+    }
 
-  const socket = await lookUp()
-  t.equal(await shown(), 'first')
-  link('second', 'pem')
-  t.equal(await shown(), 'first', 'half a pair is none')
+    const socket = await lookUp()
+    t.equal(await getServedCertificate(), 'first')
+    link('second', 'pem')
+    t.equal(await getServedCertificate(), 'first', 'half a pair is none')
 
-  link('second', 'key')
-  await waitFor('the second certificate', async () => (await shown()) === 'second')
-  t.equal(await lookUp(), socket, 'who is connected goes on')
+    link('second', 'key')
+    await waitFor('the second certificate', async () => (await getServedCertificate()) === 'second')
+    t.equal(await lookUp(), socket, 'existing connections stay open')
 
-  const plain = connect(port, '127.0.0.1')
-  plain.write('GET / HTTP/1.1\r\nhost: a\r\n\r\n')
-  t.same(await plain.toArray(), [], 'who does not speak TLS is not kept waiting')
+    const plain = connect(port, '127.0.0.1')
+    plain.write('GET / HTTP/1.1\r\nhost: a\r\n\r\n')
+    t.same(await plain.toArray(), [], 'a client without TLS is disconnected')
 
-  const beganAt = performance.now()
-  const connections = () => new Promise(resolve => server.getConnections((_error, count) => resolve(count)))
-  await waitFor('all have left but one', async () => (await connections()) === 1)
-  t.ok(performance.now() - beganAt < 5000, 'who leaves during the handshake is not waited for')
-})
+    const startedAtMs = performance.now()
+    const connections = () => new Promise(resolve => server.getConnections((_error, count) => resolve(count)))
+    await waitFor('all have left but one', async () => (await connections()) === 1)
+    t.ok(performance.now() - startedAtMs < 5000, 'a connection abandoned during the handshake is closed promptly')
+  },
+)
 
-tap.test('on the machine itself a page of another name is refused, unless its owner allows it', async t => {
-  const answerTo = async (host: string, port: number): Promise<unknown[]> => {
+tap.test('on loopback, an unknown host name is rejected unless the owner allows it', async t => {
+  const getResponse = async (host: string, port: number): Promise<unknown[]> => {
     const asked = request({ port, path: '/products/Tux', headers: { host }, agent: false }).end()
     const [answer] = (await once(asked, 'response')) as [IncomingMessage]
     const body = JSON.parse(await text(answer))
     return [answer.statusCode, body.error?.reason]
   }
 
-  const { port } = await openShop(t, { cors: ['http://allowed.example:5173'] })
+  const { port } = await startShop(t, { cors: ['http://allowed.example:5173'] })
   const own = ['127.0.0.1', 'localhost', '[::1]', 'shop', 'shop.test', 'SHOP.local', hostname()]
-  for (const name of own) t.same(await answerTo(`${name}:${port}`, port), [200, undefined], name)
-  t.same(await answerTo(`other.example:${port}`, port), [421, 'WRONG_HOST'])
+  for (const name of own) t.same(await getResponse(`${name}:${port}`, port), [200, undefined], name)
+  t.same(await getResponse(`other.example:${port}`, port), [421, 'WRONG_HOST'])
 
   for (const host of ['shop.example', 'shop.example:8443', 'allowed.example:5173']) {
-    t.same(await answerTo(host, port), [200, undefined], `${host}, as a proxy names its public port`)
+    t.same(await getResponse(host, port), [200, undefined], `${host}, as a proxy names its public port`)
   }
 })
 
-tap.test('a foreign name is refused on the usual port too, and whoever came by another way before', async t => {
-  const admits = createHostValidator([])
-  const at = (localAddress: string, localPort: number) => ({ localAddress, localPort }) as Socket
-  t.equal(admits('other.example', at('127.0.0.1', 80)), false)
-  t.equal(admits('other.example', at('192.168.1.5', 80)), true, 'from the network')
-  t.equal(admits('other.example', at('127.0.0.1', 80)), false, 'and then from this machine')
-  t.equal(createHostValidator([])('other.example', at('127.0.0.1', 8080)), true, 'a proxy names its own port')
+tap.test('an unknown host name is also rejected on the default port, regardless of earlier requests', async t => {
+  const isAllowed = createHostValidator([])
+  const index = (localAddress: string, localPort: number) => ({ localAddress, localPort }) as Socket
+  t.equal(isAllowed('other.example', index('127.0.0.1', 80)), false)
+  t.equal(isAllowed('other.example', index('192.168.1.5', 80)), true, 'from the network')
+  t.equal(isAllowed('other.example', index('127.0.0.1', 80)), false, 'and then from this machine')
+  t.equal(createHostValidator([])('other.example', index('127.0.0.1', 8080)), true, 'a proxy names its own port')
 
-  const secure = Object.assign(at('127.0.0.1', 443), { encrypted: true })
-  t.equal(admits('other.example', secure), false)
-  t.equal(admits('localhost', secure), true)
+  const secure = Object.assign(index('127.0.0.1', 443), { encrypted: true })
+  t.equal(isAllowed('other.example', secure), false)
+  t.equal(isAllowed('localhost', secure), true)
 })
 
-tap.test('no address takes all connections, unless it is that of a trusted proxy', async t => {
+tap.test('one IP address cannot take all connections, unless it is a trusted proxy', async t => {
   const server = createServer()
   limitConnections(server, 6, ['127.0.0.3'])
   server.listen(0, '127.0.0.1')
@@ -188,18 +192,18 @@ tap.test('no address takes all connections, unless it is that of a trusted proxy
     await once(socket, 'connect')
   }
 
-  for (let at = 0; at < 5; at++) await come('127.0.0.1')
+  for (let index = 0; index < 5; index++) await come('127.0.0.1')
   await waitFor('the last two are closed', () => open.size === 3)
   await come('127.0.0.2')
   for (const socket of open) socket.destroy()
   await waitFor('all have left', () => open.size === 0)
-  for (let at = 0; at < 7; at++) await come('127.0.0.3')
+  for (let index = 0; index < 7; index++) await come('127.0.0.3')
   await waitFor('the last is closed', () => open.size === 6)
   for (const socket of open) socket.destroy()
 })
 
-tap.test('headers that are too long are told the limit', async t => {
-  const { port } = await openShop(t, {})
+tap.test('the error for oversized headers states the limit', async t => {
+  const { port } = await startShop(t, {})
   const socket = connect(port, '127.0.0.1')
   socket.write(`GET /products HTTP/1.1\r\nhost: x\r\nx: ${'x'.repeat(20_000)}\r\n\r\n`)
   t.match(Buffer.concat(await socket.toArray()).toString(), /^HTTP\/1\.1 431 .*headers must be at most 16384 bytes/s)

@@ -3,7 +3,7 @@ import type { ServerResponse } from 'node:http'
 import tap from 'tap'
 import { ListDownloadTracker } from '../src/products/list-download-tracker.ts'
 
-class Answer extends EventEmitter {
+class FakeResponse extends EventEmitter {
   closed = false
 
   destroy(): void {
@@ -13,61 +13,63 @@ class Answer extends EventEmitter {
   }
 }
 
-const answer = () => new Answer() as unknown as ServerResponse
+const createResponse = () => new FakeResponse() as unknown as ServerResponse
 
-tap.test('readers of old lists make room for those of new ones', async t => {
-  const lists = new ListDownloadTracker()
-  const cutOff: number[] = []
+tap.test('downloads of old lists are aborted to make room for new ones', async t => {
+  const tracker = new ListDownloadTracker()
+  const aborted: number[] = []
 
   const read = (list: Buffer, name: number) =>
-    lists.scheduleSend(
+    tracker.scheduleSend(
       list,
-      answer().once('close', () => cutOff.push(name)),
+      createResponse().once('close', () => aborted.push(name)),
     )
 
   const [first, second, third] = [20, 20, 20].map(size => Buffer.alloc(size * 1024 * 1024)) as [Buffer, Buffer, Buffer]
   for (const [name, list] of [first, first, second].entries()) await read(list, name)
-  t.same(cutOff, [])
+  t.same(aborted, [])
 
   await read(third, 3)
-  t.same(cutOff, [0, 1])
+  t.same(aborted, [0, 1])
   await read(second, 4)
-  t.same(cutOff, [0, 1], 'a list that is on its way costs nothing')
+  t.same(aborted, [0, 1], 'a list that is already being sent uses no extra memory')
 })
 
-tap.test('an address reads some long lists at a time, and as many short ones as it likes', async t => {
-  const lists = new ListDownloadTracker()
-  const answers = Array.from({ length: 8 }, answer)
-  for (const each of answers) lists.startDownload('a', each)
-  lists.startDownload('a', answer())
-  await lists.scheduleSend(Buffer.alloc(1024 * 1024), answer())
-  t.throws(() => lists.startDownload('a', answer()), { reason: 'OVERLOADED' })
-  t.doesNotThrow(() => lists.startDownload('b', answer()))
+tap.test('an IP address can download a limited number of large lists and any number of small ones', async t => {
+  const tracker = new ListDownloadTracker()
+  const responses = Array.from({ length: 8 }, createResponse)
+  for (const response of responses) tracker.startDownload('a', response)
+  tracker.startDownload('a', createResponse())
+  await tracker.scheduleSend(Buffer.alloc(1024 * 1024), createResponse())
+  t.throws(() => tracker.startDownload('a', createResponse()), { reason: 'OVERLOADED' })
+  t.doesNotThrow(() => tracker.startDownload('b', createResponse()))
 
-  for (const each of answers.slice(0, 2)) each.destroy()
-  t.doesNotThrow(() => lists.startDownload('a', answer()))
+  for (const response of responses.slice(0, 2)) response.destroy()
+  t.doesNotThrow(() => tracker.startDownload('a', createResponse()))
 })
 
-tap.test('who left before the list was made takes no room from those who read', async t => {
-  const lists = new ListDownloadTracker()
+tap.test('a client that disconnects before its list is ready uses no memory', async t => {
+  const tracker = new ListDownloadTracker()
   const list = () => Buffer.alloc(20 * 1024 * 1024)
-  const reader = answer()
-  await lists.scheduleSend(list(), reader)
+  const reader = createResponse()
+  await tracker.scheduleSend(list(), reader)
 
   for (let left = 0; left < 3; left++) {
-    const gone = answer()
-    gone.destroy()
-    await lists.scheduleSend(list(), gone)
+    const disconnected = createResponse()
+    disconnected.destroy()
+    await tracker.scheduleSend(list(), disconnected)
   }
 
   t.equal(reader.closed, false)
 })
 
-tap.test('of many who ask for a long list together, one is served in each turn of the event loop', async t => {
-  const lists = new ListDownloadTracker()
+tap.test('concurrent downloads of a large list start one per event loop turn', async t => {
+  const tracker = new ListDownloadTracker()
   const list = Buffer.alloc(1024 * 1024)
   let served = 0
-  const all = Promise.all(Array.from({ length: 5 }, () => lists.scheduleSend(list, answer()).then(() => served++)))
+  const all = Promise.all(
+    Array.from({ length: 5 }, () => tracker.scheduleSend(list, createResponse()).then(() => served++)),
+  )
 
   for (let turn = 1, before = 0; served < 5; turn++, before = served) {
     await new Promise(done => setImmediate(done))

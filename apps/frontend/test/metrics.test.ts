@@ -1,7 +1,7 @@
 import tap from 'tap'
 import { ownerHeaders, setUpFrontend } from './fixtures/frontend.ts'
 
-tap.test('the metrics of all processes are one text, and a process that is silent is told as down', async t => {
+tap.test('metrics from all processes are merged, and an unresponsive process is reported as down', async t => {
   const { cluster, app, get } = await setUpFrontend(t)
   await app.listen({ port: 0, host: '127.0.0.1' })
   const { port } = app.server.address() as { port: number }
@@ -18,7 +18,7 @@ tap.test('the metrics of all processes are one text, and a process that is silen
 
   const all = await metrics()
   const names = all.flatMap(line => /^# TYPE (\S+)/.exec(line)?.[1] ?? [])
-  t.equal(new Set(names).size, names.length, 'each metric stands in one place')
+  t.equal(new Set(names).size, names.length, 'the samples of each metric are grouped')
 
   const processes = ['order-1', 'order-2', 'order-3', 'catalog-1', 'frontend-1']
   const up = (lines: string[]) => lines.filter(line => line.startsWith('bazaar_process_up{'))
@@ -43,12 +43,12 @@ tap.test('the metrics of all processes are one text, and a process that is silen
 
   cluster.peer('order-1').kill()
   cluster.peer('catalog-1').isPaused = true
-  const began = performance.now()
-  const [one, other] = await Promise.all([metrics(), metrics()])
-  t.ok(performance.now() - began < 3000, 'nobody is waited for')
+  const startedAtMs = performance.now()
+  const [first, second] = await Promise.all([metrics(), metrics()])
+  t.ok(performance.now() - startedAtMs < 3000, 'unresponsive processes do not block the response')
   t.same(
-    up(one),
+    up(first),
     processes.map(name => `bazaar_process_up{process="${name}"} ${/order-[23]|frontend/.test(name) ? 1 : 0}`),
   )
-  t.same(one, other)
+  t.same(first, second)
 })

@@ -9,17 +9,17 @@ import {
   undocumentedRoutePattern,
 } from './fixtures/openapi-validator.ts'
 
-tap.test('the document has every route, and no other', async t => {
+tap.test('the OpenAPI document lists exactly the public routes', async t => {
   const { app, get } = await setUpFrontend(t)
   t.same(Object.keys((await get('/openapi.json')).json().paths), Object.keys(openApiDocument.paths))
-  const described = Object.entries(openApiDocument.paths).flatMap(([path, methods]) =>
+  const documentedRoutes = Object.entries(openApiDocument.paths).flatMap(([path, methods]) =>
     Object.keys(methods).map(method => `${method.toUpperCase()} ${path.replaceAll(/\{(\w+)\}/g, ':$1')}`),
   )
   const routes = listRoutes(app).filter(route => !undocumentedRoutePattern.test(route.replace(/^\w+ /, '')))
-  t.same(routes.sort(), described.sort())
+  t.same(routes.sort(), documentedRoutes.sort())
 })
 
-tap.test('every reason that a client can be told has an example', async t => {
+tap.test('every public error reason has an example', async t => {
   const reasons = Object.keys(httpStatusByReason).filter(reason => reason !== 'NOT_LEADER')
   t.same(Object.keys(openApiDocument.components.examples).sort(), reasons.sort())
   for (const [reason, { value }] of Object.entries(openApiDocument.components.examples)) {
@@ -27,24 +27,24 @@ tap.test('every reason that a client can be told has an example', async t => {
   }
 })
 
-tap.test('an answer that does not fit the document is found', async t => {
+tap.test('the validator detects a response that does not match the document', async t => {
   const product = { name: 'Tux', price: 25.99, quantity: 100 }
 
-  const answer = (body: object, statusCode = 200) => {
+  const validateResponse = (body: object, statusCode = 200) => {
     const headers = { 'content-type': 'application/json', 'x-request-id': '1' }
     return () =>
       assertResponseMatchesSpec('GET', '/products/:name', { statusCode, headers, body: JSON.stringify(body) })
   }
 
-  t.doesNotThrow(answer({ data: product }))
-  t.throws(answer({ data: { ...product, quantity: '100' } }), /must be integer/)
-  t.throws(answer({ data: { ...product, colour: 'black' } }), /must NOT have additional properties/)
-  t.throws(answer({ data: { name: 'Tux' } }), /must have required property/)
-  t.throws(answer({ data: product }, 201), /no such answer/)
-  t.throws(answer({ error: { code: 404, reason: 'ORDER_NOT_FOUND', message: '' } }, 404), /no such reason/)
+  t.doesNotThrow(validateResponse({ data: product }))
+  t.throws(validateResponse({ data: { ...product, quantity: '100' } }), /must be integer/)
+  t.throws(validateResponse({ data: { ...product, colour: 'black' } }), /must NOT have additional properties/)
+  t.throws(validateResponse({ data: { name: 'Tux' } }), /must have required property/)
+  t.throws(validateResponse({ data: product }, 201), /no such answer/)
+  t.throws(validateResponse({ error: { code: 404, reason: 'ORDER_NOT_FOUND', message: '' } }, 404), /no such reason/)
 })
 
-tap.test('the page that shows the document takes everything from this server', async t => {
+tap.test('the API docs page loads everything from this server', async t => {
   const { app, get } = await setUpFrontend(t)
   const page = await get('/docs')
   t.match(page.headers['content-security-policy'], /^default-src 'none'; script-src 'self' 'sha256-/)
@@ -52,6 +52,6 @@ tap.test('the page that shows the document takes everything from this server', a
   const [, script = ''] = /<script type="module" src="([^"]+)"/.exec(page.body) ?? []
   const { headers, rawPayload } = await app.inject(`/${script}`)
   t.match(headers, { 'content-type': /^text\/javascript/, 'content-encoding': 'gzip' })
-  t.equal(Number(headers['content-length']), rawPayload.length, 'sent whole, from the bytes that all readers share')
+  t.equal(Number(headers['content-length']), rawPayload.length, 'it is sent in one piece from a shared buffer')
   t.match(gunzipSync(rawPayload).toString(), 'rapi-doc')
 })

@@ -7,14 +7,14 @@ const started = Date.UTC(2026, 0, 1)
 const date = (seconds: number): string => new Date(started + 1000 * seconds).toISOString()
 const tux = (quantity: number, returned = 0) => ({ name: 'Tux', quantity, price, returned })
 
-/** The order of an answer, whose version is that of the header. */
-function orderIn(answer: { json(): { data: { version?: string } }; headers: Record<string, unknown> }): object {
-  const { version, ...order } = answer.json().data
-  tap.equal(version, answer.headers.etag)
+/** Returns the order in a response, after checking that its version matches the ETag. */
+function readOrder(response: { json(): { data: { version?: string } }; headers: Record<string, unknown> }): object {
+  const { version, ...order } = response.json().data
+  tap.equal(version, response.headers.etag)
   return order
 }
 
-/** A shop that has Kites, too, and the owner's way to ask it. */
+/** Starts a shop that also sells kites, with helpers for making requests as the owner. */
 async function shop(...parts: Parameters<typeof setUpFrontend>) {
   const built = await setUpFrontend(...parts)
   const { cluster, app, get, post, patch } = built
@@ -32,7 +32,7 @@ async function shop(...parts: Parameters<typeof setUpFrontend>) {
   return { ...built, owner }
 }
 
-tap.test('a basket is held, paid, partly returned, and read as one order', async t => {
+tap.test('a cart can be reserved, paid, partly returned, and read as one order', async t => {
   const { owner, get } = await shop(t)
   const lines = [
     { name: 'Tux', quantity: 2 },
@@ -45,24 +45,24 @@ tap.test('a basket is held, paid, partly returned, and read as one order', async
   }
 
   for (const time of ['first', 'second']) {
-    const answer = await owner.post('/orders', { lines, hold: 900 }, 'cart-8812')
-    t.same([answer.statusCode, orderIn(answer)], [200, order], `the ${time} time`)
+    const response = await owner.post('/orders', { lines, hold: 900 }, 'cart-8812')
+    t.same([response.statusCode, readOrder(response)], [200, order], `the ${time} time`)
   }
 
-  t.equal((await get('/products/Tux')).json().data.quantity, 98, 'held units cannot be had')
+  t.equal((await get('/products/Tux')).json().data.quantity, 98, 'reserved units are not available')
   const paid = { ...order, state: 'placed', expiresAt: null, paidAt: date(0) }
-  t.same(orderIn(await owner.patch('/orders/1', { state: 'placed' })), paid)
+  t.same(readOrder(await owner.patch('/orders/1', { state: 'placed' })), paid)
 
   const back = await owner.patch('/orders/1', { lines: [{ name: 'Tux', returned: 1 }], restock: false })
   const returned = { ...paid, lines: [tux(2, 1), paid.lines[1]], refund: 25.99 }
-  t.same(orderIn(back), returned)
-  t.same(orderIn(await owner.get('/orders/1')), returned)
+  t.same(readOrder(back), returned)
+  t.same(readOrder(await owner.get('/orders/1')), returned)
   t.equal((await get('/products/Tux')).json().data.quantity, 98)
   t.equal((await owner.patch('/orders/1', { state: 'cancelled' })).json().data.state, 'cancelled')
   t.equal((await get('/products/Tux')).json().data.quantity, 99)
 })
 
-tap.test('an order is paid with its extras, packed, and refunded', async t => {
+tap.test('an order can be paid with adjustments, shipped, and refunded', async t => {
   const { owner, patch, get } = await shop(t, {}, 4)
   const extras = [
     { title: '10 % off', price: -5.2 },
@@ -93,55 +93,62 @@ tap.test('an order is paid with its extras, packed, and refunded', async t => {
   const third = await owner.post('/orders', { lines, extras: [{ title: 'x', price: 0.001 }] })
   t.match(third.json(), { error: { message: 'extras.price must have at most 2 decimals, got 0.001' } })
   t.match((await owner.patch('/orders/1', { packed: true, hold: 60 })).json(), {
-    error: { message: 'hold and packed must come in two requests' },
+    error: { message: 'hold and packed must be sent in separate requests' },
   })
   t.equal((await get('/orders?packed=true', ownerHeaders)).statusCode, 400)
 })
 
-tap.test('an order of one product can be held, too', async t => {
+tap.test('a single-product order can also be reserved', async t => {
   const { owner } = await shop(t)
   const held = await owner.post('/orders', { name: 'Tux', quantity: 1, type: 'buy', hold: 60 }, 'k')
   const order = { number: 1, state: 'held', createdAt: date(0), expiresAt: date(60), key: 'k', lines: [tux(1)] }
   const money = { total: 25.99, refund: 0, refunded: 0, currency: null }
-  t.same(orderIn(held), { ...order, ...money, paidAt: null, updatedAt: date(0) })
+  t.same(readOrder(held), { ...order, ...money, paidAt: null, updatedAt: date(0) })
 })
 
-tap.test('strangers see orders of one product, without their keys, and change none', async t => {
-  const { owner, get, post, patch } = await shop(t)
-  const bought = (await post('/orders', { name: 'Tux', quantity: 2 }, { 'idempotency-key': 'mine' })).json().data
-  const { order_number, transaction_number, ...order } = bought
-  t.same([order_number, transaction_number], [1, 1])
-  t.same((await get('/orders/1')).json(), { data: order })
-  t.same(orderIn(await owner.get('/orders/1')), { ...order, key: 'mine' })
+tap.test(
+  'unauthenticated clients can read single-product orders without their keys, but cannot change them',
+  async t => {
+    const { owner, get, post, patch } = await shop(t)
+    const bought = (await post('/orders', { name: 'Tux', quantity: 2 }, { 'idempotency-key': 'mine' })).json().data
+    const { order_number, transaction_number, ...order } = bought
+    t.same([order_number, transaction_number], [1, 1])
+    t.same((await get('/orders/1')).json(), { data: order })
+    t.same(readOrder(await owner.get('/orders/1')), { ...order, key: 'mine' })
 
-  await owner.patch('/orders/1', { lines: [{ name: 'Tux', returned: 1 }] })
-  const changed = { ...order, lines: [tux(2, 1)], refund: 25.99 }
-  t.same((await get('/orders/1')).json(), { data: changed })
+    await owner.patch('/orders/1', { lines: [{ name: 'Tux', returned: 1 }] })
+    const changed = { ...order, lines: [tux(2, 1)], refund: 25.99 }
+    t.same((await get('/orders/1')).json(), { data: changed })
 
-  const again = await post('/orders', { name: 'Tux', quantity: 2 }, { 'idempotency-key': 'mine' })
-  t.same(again.json(), { data: { ...changed, order_number, transaction_number } }, 'a repeated key tells it as it is')
+    const retry = await post('/orders', { name: 'Tux', quantity: 2 }, { 'idempotency-key': 'mine' })
+    t.same(
+      retry.json(),
+      { data: { ...changed, order_number, transaction_number } },
+      'a retry returns the current state',
+    )
 
-  const lines = [{ name: 'Tux', quantity: 1 }]
-  await owner.post('/orders', { lines })
-  const refused = [
-    post('/orders', { lines }),
-    post('/orders', { name: 'Tux', quantity: 1, hold: 60 }),
-    patch('/orders/1', { state: 'cancelled' }),
-    get('/orders'),
-    get('/orders?key=mine'),
-    get('/orders/2'),
-    get('/orders/2', { authorization: 'Bearer wrong' }),
-  ]
+    const lines = [{ name: 'Tux', quantity: 1 }]
+    await owner.post('/orders', { lines })
+    const rejected = [
+      post('/orders', { lines }),
+      post('/orders', { name: 'Tux', quantity: 1, hold: 60 }),
+      patch('/orders/1', { state: 'cancelled' }),
+      get('/orders'),
+      get('/orders?key=mine'),
+      get('/orders/2'),
+      get('/orders/2', { authorization: 'Bearer wrong' }),
+    ]
 
-  for (const [at, answer] of (await Promise.all(refused)).entries()) {
-    t.match(answer.json(), { error: { code: 401, reason: 'UNAUTHORIZED' } }, `request ${at}`)
-    t.equal(answer.headers['www-authenticate'], 'Bearer')
-  }
+    for (const [at, response] of (await Promise.all(rejected)).entries()) {
+      t.match(response.json(), { error: { code: 401, reason: 'UNAUTHORIZED' } }, `request ${at}`)
+      t.equal(response.headers['www-authenticate'], 'Bearer')
+    }
 
-  t.equal((await owner.get('/orders')).json().data.length, 2)
-})
+    t.equal((await owner.get('/orders')).json().data.length, 2)
+  },
+)
 
-tap.test('a shop that is closed takes orders from its owner alone, and shows its products to all', async t => {
+tap.test('a shop that requires tokens rejects anonymous orders but still lists its products', async t => {
   const { owner, get, post } = await shop(t, { access: new AccessControl(ownerToken, { ordersRequireToken: true }) })
   const order = { name: 'Tux', quantity: 1 }
   t.equal((await post('/orders', order)).statusCode, 401)
@@ -153,7 +160,7 @@ tap.test('a shop that is closed takes orders from its owner alone, and shows its
 
 const texts = (count: number) => Object.fromEntries(Array.from({ length: count }, (_, at) => [`t${at}`, '']))
 
-tap.test('an order shows its owner what the shop knows it by, and changes only as it was seen', async t => {
+tap.test('the owner sees the private fields of an order, and If-Match guards changes', async t => {
   const { owner, get, patch } = await shop(t, { currency: 'EUR' }, 3)
   const carried = { reference: 'WEB-8812', customer: 'c_481', data: { channel: 'web' } }
   const held = await owner.post('/orders', { name: 'Tux', quantity: 3, hold: 60, ...carried })
@@ -167,7 +174,7 @@ tap.test('an order shows its owner what the shop knows it by, and changes only a
   t.match(changed.json().data, { total: 25.99, lines: [{ quantity: 1 }] })
   t.match((await change({ state: 'placed' })).json(), { error: { code: 412, reason: 'CHANGED' } })
 
-  // As nginx has it, once it has compressed the answer.
+  // nginx weakens the ETag like this when it compresses the response.
   t.match((await change({ state: 'placed' }, `W/${changed.headers.etag}`)).json(), { data: { state: 'placed' } })
   t.match((await owner.patch('/orders/1', { state: 'cancelled', ifState: 'held' })).json(), {
     error: { code: 409, reason: 'WRONG_STATE', state: 'placed' },
@@ -186,28 +193,25 @@ tap.test('an order shows its owner what the shop knows it by, and changes only a
   t.equal((await get('/orders?reference=WEB-8812')).statusCode, 401)
 })
 
-tap.test(
-  'a version still holds after requests that changed nothing, and not after a change that was undone',
-  async t => {
-    const { owner, patch } = await shop(t, {}, 3)
-    const { etag } = (await owner.post('/orders', { name: 'Tux', quantity: 1, data: { note: 'a' } })).headers
-    const note = (note: string, ifMatch = '*') =>
-      patch('/orders/1', { data: { note } }, { ...ownerHeaders, 'if-match': ifMatch })
-    const [same] = [await note('a'), await note('a')]
-    t.not(same.headers.etag, etag, 'the log has an entry for the key')
+tap.test('an ETag stays valid after requests that change nothing, but not after a change that is undone', async t => {
+  const { owner, patch } = await shop(t, {}, 3)
+  const { etag } = (await owner.post('/orders', { name: 'Tux', quantity: 1, data: { note: 'a' } })).headers
+  const note = (note: string, ifMatch = '*') =>
+    patch('/orders/1', { data: { note } }, { ...ownerHeaders, 'if-match': ifMatch })
+  const [same] = [await note('a'), await note('a')]
+  t.not(same.headers.etag, etag, 'the log has an entry for the key')
 
-    const both = await Promise.all([note('b', `${etag}`), note('c', `${same.headers.etag}`)])
-    t.same(both.map(({ statusCode }) => statusCode).sort(), [200, 412], 'of two who change it, one is first')
-    const { etag: before } = (await note('d')).headers
-    await note('d')
-    t.equal((await note('e', `${before}`)).statusCode, 200)
+  const both = await Promise.all([note('b', `${etag}`), note('c', `${same.headers.etag}`)])
+  t.same(both.map(({ statusCode }) => statusCode).sort(), [200, 412], 'only one of two concurrent changes succeeds')
+  const { etag: before } = (await note('d')).headers
+  await note('d')
+  t.equal((await note('e', `${before}`)).statusCode, 200)
 
-    await note('d')
-    t.equal((await note('f', `${before}`)).statusCode, 412)
-  },
-)
+  await note('d')
+  t.equal((await note('f', `${before}`)).statusCode, 412)
+})
 
-tap.test('no text turns the direction of those around it', async t => {
+tap.test('bidirectional control characters are stripped from text', async t => {
   const { owner } = await shop(t, {}, 3)
   const turn = '\u202e'
   const order = {
@@ -221,7 +225,7 @@ tap.test('no text turns the direction of those around it', async t => {
   t.match((await owner.get(`/orders?reference=A-1${encodeURIComponent(turn)}`)).json(), { data: [{ number: 1 }] })
 })
 
-tap.test('what cannot be done says why, and what there is', async t => {
+tap.test('a rejected request explains the problem and includes the details', async t => {
   const { owner } = await shop(t)
   const one = { name: 'Tux', quantity: 1 }
   await owner.post('/orders', { lines: [one], hold: 60 }, 'used')
@@ -246,18 +250,23 @@ tap.test('what cannot be done says why, and what there is', async t => {
     ],
     [post({ ...one, reference: '' }), 400, 'INVALID', { message: /^reference must be 1–255 characters .*, got ""/ }],
     [post({ ...one, customer: 'a\nb' }), 400, 'INVALID', { message: /^customer must be 1–255 .*, got "a\\nb"/ }],
-    [post({ ...one, type: 'sell', reference: 'r' }), 400, 'INVALID', { message: /^reference must be left out/ }],
+    [post({ ...one, type: 'sell', reference: 'r' }), 400, 'INVALID', { message: /^reference must be omitted/ }],
     [post({ ...one, data: { n: 1 } }), 400, 'INVALID', { message: 'data.n must be text, got 1' }],
-    [post({ ...one, data: texts(21) }), 400, 'INVALID', { message: /^data must be an object with at most 20 texts/ }],
+    [post({ ...one, data: texts(21) }), 400, 'INVALID', { message: /^data must be an object with at most 20 strings/ }],
     [post({ lines: [{ ...one, quantity: 0 }] }), 400, 'INVALID', { message: /lines.*quantity must be .* got 0/ }],
     [post({ lines: [{ ...one, price: -1 }] }), 400, 'INVALID', { message: /lines.*price must be .* got -1/ }],
     [post({ lines: [{ ...one, returned: 1 }] }), 400, 'INVALID', { message: /returned is not a known field/ }],
     [post({ lines: [one], ...one }), 400, 'INVALID', { message: /is not a known field/ }],
     [post({ lines: [one], hold: 0 }), 400, 'INVALID', { message: 'hold must be 1..2592000, got 0' }],
     [post({ ...one, hold: 2_592_001 }), 400, 'INVALID', { message: 'hold must be 1..2592000, got 2592001' }],
-    [post({ ...one, type: 'sell', hold: 60 }), 400, 'INVALID', { message: /^hold must be left out/ }],
-    [post(`{"lines":[{"name":"Tux","quantity":1,"quantity":2}]}`), 400, 'INVALID', { message: /each field once/ }],
-    [post(`{"lines":[{"name":"Tux","quantity":1}],"hold":1,"hold":9}`), 400, 'INVALID', { message: /each field once/ }],
+    [post({ ...one, type: 'sell', hold: 60 }), 400, 'INVALID', { message: /^hold must be omitted/ }],
+    [post(`{"lines":[{"name":"Tux","quantity":1,"quantity":2}]}`), 400, 'INVALID', { message: /duplicate fields/ }],
+    [
+      post(`{"lines":[{"name":"Tux","quantity":1}],"hold":1,"hold":9}`),
+      400,
+      'INVALID',
+      { message: /duplicate fields/ },
+    ],
     [post({ lines: [one], hold: 61 }, 'used'), 422, 'KEY_REUSED', {}],
     [post({ lines: [{ name: 'Yeti', quantity: 1 }] }), 404, 'PRODUCT_NOT_FOUND', { message: /"Yeti"/ }],
     [
@@ -271,38 +280,48 @@ tap.test('what cannot be done says why, and what there is', async t => {
     [post({ ...one, price: 20 }), 409, 'PRICE_CHANGED', { prices: [{ name: 'Tux', price }] }],
     [patch({}), 400, 'INVALID', { message: oneOf }],
     [patch({ restock: false }), 400, 'INVALID', { message: oneOf }],
-    [patch({ state: 'placed', hold: 60 }), 400, 'INVALID', { message: 'state and hold must come in two requests' }],
+    [
+      patch({ state: 'placed', hold: 60 }),
+      400,
+      'INVALID',
+      { message: 'state and hold must be sent in separate requests' },
+    ],
     [patch({ state: 'expired' }), 400, 'INVALID', { message: /state must be "placed" or "cancelled"/ }],
-    [patch({ state: 'placed', restock: false }), 400, 'INVALID', { message: /^restock must be left out/ }],
-    [patch({ hold: 60, restock: true }), 400, 'INVALID', { message: /^restock must be left out/ }],
+    [patch({ state: 'placed', restock: false }), 400, 'INVALID', { message: /^restock must be omitted/ }],
+    [patch({ hold: 60, restock: true }), 400, 'INVALID', { message: /^restock must be omitted/ }],
     [patch({ lines: [{ name: 'Tux', returned: -1 }] }), 400, 'INVALID', { message: /returned must be/ }],
-    [patch({ data: {} }), 400, 'INVALID', { message: /^data must be an object with texts .* got {}/ }],
-    [patch({ data: texts(21) }), 400, 'INVALID', { message: 'data must have at most 20 texts, got 21' }],
+    [
+      patch({ data: {} }),
+      400,
+      'INVALID',
+      { message: /^data must be an object with a string for each field .* got {}/ },
+    ],
+    [patch({ data: texts(21) }), 400, 'INVALID', { message: 'data must have at most 20 fields, got 21' }],
     [patch({ state: 'placed', ifState: 'paid' }), 400, 'INVALID', { message: /^ifState must be "held" or .* "paid"/ }],
     [
       owner.get('/orders?from=yesterday'),
       400,
       'INVALID',
-      { message: /^from must be a day such as .*, got "yesterday"/ },
+      { message: /^from must be a date such as .*, got "yesterday"/ },
     ],
-    [owner.get('/orders?to=2026-02-30'), 400, 'INVALID', { message: /^to must be a day .*, got "2026-02-30"/ }],
+    [owner.get('/orders?to=2026-02-30'), 400, 'INVALID', { message: /^to must be a date .*, got "2026-02-30"/ }],
     [owner.get('/orders?to=2026-02-03T10:00'), 400, 'INVALID', { message: /a time with its offset/ }],
     [patch({ state: 'placed' }, '01'), 400, 'INVALID', { message: /^number must be/ }],
     [patch({ state: 'placed' }, 9), 404, 'ORDER_NOT_FOUND', { message: '9: no such order' }],
     [patch({ lines: [{ name: 'Tux', returned: 1 }] }), 409, 'WRONG_STATE', { message: /order 1 is held/ }],
-    [patch({ state: 'cancelled' }, 2), 409, 'WRONG_STATE', { message: /order 2 bought goods back/ }],
+    [patch({ state: 'cancelled' }, 2), 409, 'WRONG_STATE', { message: /order 2 is a buyback/ }],
   ]
 
   for (const [asked, code, reason, more] of cases) {
-    const answer = await asked
-    t.match(answer.json(), { error: { code, reason, ...more } }, answer.body.slice(0, 160))
-    t.equal(answer.statusCode, code)
+    const response = await asked
+    t.match(response.json(), { error: { code, reason, ...more } }, response.body.slice(0, 160))
+    t.equal(response.statusCode, code)
   }
 
   t.equal((await owner.get('/products/Tux')).json().data.quantity, 100, 'nothing was taken')
 })
 
-tap.test('the list of orders goes page by page', async t => {
+tap.test('the order list is paginated', async t => {
   const { owner } = await shop(t)
   for (const [at, hold] of [60, undefined, 60, undefined, 60].entries()) {
     await owner.post('/orders', { lines: [{ name: 'Tux', quantity: 1 }], hold }, `cart-${at}`)
@@ -333,11 +352,11 @@ tap.test('the list of orders goes page by page', async t => {
   }
 })
 
-tap.test('an answer that leaves the outcome open carries the key to ask again with', async t => {
+tap.test('a response with an unknown outcome includes the idempotency key for a retry', async t => {
   const { cluster, owner, post } = await shop(t, shortTimeouts)
   for (const name of ['order-1', 'order-2', 'order-3']) cluster.peer(name).kill()
   const lines = [{ name: 'Tux', quantity: 1 }]
-  const made = await Promise.all([
+  const created = await Promise.all([
     post('/orders', { name: 'Tux', quantity: 1 }),
     owner.post('/orders', { lines }),
     owner.patch('/orders/1', { state: 'placed' }),
@@ -346,31 +365,31 @@ tap.test('an answer that leaves the outcome open carries the key to ask again wi
     owner.remove('/products/Tux'),
   ])
 
-  const own = made.map(({ headers }) => headers['idempotency-key'])
-  t.match(own, Array(made.length).fill(/^own-\d$/))
-  t.equal(new Set(own).size, made.length, 'each its own')
+  const own = created.map(({ headers }) => headers['idempotency-key'])
+  t.match(own, Array(created.length).fill(/^own-\d$/))
+  t.equal(new Set(own).size, created.length, 'each request gets its own key')
 
   const given = await owner.post('/orders', { lines }, 'mine')
   t.same([given.statusCode, given.headers['idempotency-key']], [503, 'mine'])
 })
 
-tap.test('while a shop is being upgraded, it says what has to wait', async t => {
+tap.test('during an upgrade, the shop reports which requests must wait', async t => {
   const { owner, post } = await shop(t, {}, 1)
   t.equal((await post('/orders', { name: 'Tux', quantity: 1 })).statusCode, 200)
-  const refused = await Promise.all([
+  const rejected = await Promise.all([
     owner.post('/orders', { lines: [{ name: 'Tux', quantity: 1 }] }),
     owner.patch('/orders/1', { state: 'cancelled' }),
     owner.remove('/products/Tux'),
     owner.post('/products/Tux/stock', { quantity: -1 }),
   ])
 
-  for (const answer of refused) {
-    t.match(answer.json(), { error: { code: 503, reason: 'UPGRADING' } })
-    t.equal(answer.headers['retry-after'], '1')
+  for (const response of rejected) {
+    t.match(response.json(), { error: { code: 503, reason: 'UPGRADING' } })
+    t.equal(response.headers['retry-after'], '1')
   }
 })
 
-tap.test('a new shop takes a basket as soon as all its replicas read it', async t => {
+tap.test('a new shop accepts a cart as soon as all its replicas support it', async t => {
   const { owner, cluster } = await shop(t, {}, 1)
   let asked = 0
   cluster.shop.formatPolicy.canUpgradeTo = () => ++asked > 2
@@ -378,18 +397,18 @@ tap.test('a new shop takes a basket as soon as all its replicas read it', async 
   t.equal(asked, 3)
 })
 
-tap.test('a product is taken off sale, and put back', async t => {
+tap.test('a product can be deactivated and reactivated', async t => {
   const { owner, get, post } = await shop(t)
   await get('/products/Kite')
   t.equal((await post('/products/Kite', {})).statusCode, 405)
 
   const gone = { data: { name: 'Kite', price: 12, quantity: 3 } }
   t.same((await owner.remove('/products/Kite', 'off')).json(), gone)
-  t.same((await owner.remove('/products/Kite', 'off')).json(), gone, 'a repeated key')
+  t.same((await owner.remove('/products/Kite', 'off')).json(), gone, 'a retry with the same key')
   t.equal((await get('/products/Kite')).statusCode, 404)
   t.same((await get('/products')).json().data.length, 1)
   t.same((await get('/products?offSale', ownerHeaders)).json(), { data: [{ ...gone.data, onShelf: 3 }], next: null })
-  t.equal((await get('/products/Kite')).statusCode, 404, 'whoever has no token still does not see it')
+  t.equal((await get('/products/Kite')).statusCode, 404, 'unauthenticated clients still cannot see it')
   t.equal((await owner.remove('/products/Kite')).statusCode, 404)
   t.equal((await owner.post('/products/Kite/stock', { quantity: 1 })).statusCode, 404)
   t.same((await owner.put('/products/Kite', { price: 9 }, 'on')).json(), {
@@ -398,12 +417,12 @@ tap.test('a product is taken off sale, and put back', async t => {
   t.equal((await get('/products/Kite')).json().data.price, 9)
 
   await owner.remove('/products/Kite')
-  const again = await owner.put('/products/Kite', { price: 9 }, 'on')
-  t.same(again.json(), { data: { name: 'Kite', price: 9, quantity: 3 } }, 'its key made it once')
+  const retry = await owner.put('/products/Kite', { price: 9 }, 'on')
+  t.same(retry.json(), { data: { name: 'Kite', price: 9, quantity: 3 } }, 'the retry had no effect')
   t.equal((await get('/products/Kite')).statusCode, 404)
 })
 
-tap.test('a price has no more decimals than the currency, and a name no more characters than any', async t => {
+tap.test('prices are limited to the decimals of the currency, and names to the maximum length', async t => {
   const { owner } = await shop(t)
   for (const [price, status] of [
     [0.1, 200],
@@ -437,7 +456,7 @@ tap.test('a price has no more decimals than the currency, and a name no more cha
   })
 })
 
-tap.test('in a list of products each is refused for itself, whatever its name is', async t => {
+tap.test('in a bulk update, each product is rejected individually, whatever its name is', async t => {
   const { app } = await shop(t)
   const deep = '['.repeat(100_000) + ']'.repeat(100_000)
   const payload = `[{"name":${deep},"price":1},null,{"name":"Fox","price":-1},{"name":"Yak","price":1}]`

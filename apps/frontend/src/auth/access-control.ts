@@ -12,74 +12,80 @@ import type { Service } from '@bazaar/service'
 import type { FastifyReply, FastifyRequest } from 'fastify'
 import { type AccessRequirement, getRouteMetadata } from '../http/route-options.ts'
 
-type Right = TokenPermission | 'owner'
+type Permission = TokenPermission | 'owner'
 
 /** A participant in a classroom demo: a customer's number, or `wall` for the page that the teacher projects. */
 export type ClassroomParticipant = number | 'wall'
 
 /** The sender of a request, identified by its token. */
 export interface Caller {
-  /** The name of the token; undefined for the owner and for people without a token. */
+  /** The token's name. Undefined for the owner and for unauthenticated clients. */
   readonly tokenName?: string
-  readonly permissions: readonly Right[]
-  /** When the token expires, in ms since 1970. Only set for an old token that was replaced by a new one. */
+  readonly permissions: readonly Permission[]
+  /** When the token expires, in Unix milliseconds. Only set for a rotated token during its grace period. */
   readonly expiresAt?: number
   readonly sessionId?: string
   readonly participant?: ClassroomParticipant
 }
 
-/** The session of a browser that has signed in with a link. It has its own secret, but gets its rights from an API token. */
+/** The session of a browser that signed in with a link. It has its own secret, but inherits a token's permissions. */
 export interface StoredSession {
   readonly id: string
   readonly digest: string
-  /** The digest of the token whose rights the session has. When this token stops working, the session ends. */
+  /** The hash of the token whose permissions the session inherits. The session ends when that token stops working. */
   readonly of: string
-  /** The name of the token whose rights the session has; null for the owner's token. */
+  /** That token's name, or null for the owner's token. */
   readonly name: string | null
   readonly since: number
   readonly device?: string
-  /** True for the session of the teacher's screen in a classroom demo. It may kill replicas, but has no other rights. */
+  /** True for the projector view in a classroom demo. It can kill replicas, but has no other permissions. */
   readonly isWall?: true
   endedAt?: number
 }
 
 export interface AccessPolicy {
   readonly ordersRequireToken?: boolean
-  /** True in a real shop. False in a demo shop with sample products, where visitors may even add stock without a token. */
+  /** True in a real shop. False in a demo with sample products, where visitors can even add stock without a token. */
   readonly hasOwnProducts?: boolean
-  /** True in a classroom demo. Customers without a token can then buy only one unit per order, and cannot sell goods back. */
+  /** True in a classroom demo, where unauthenticated clients can buy only one unit per order and can't sell any. */
   readonly isClassroom?: boolean
 }
 
 const sampleNames = new Set(sampleProducts.map(({ name }) => name))
-const anybody: Caller = { permissions: [] }
+const anonymousCaller: Caller = { permissions: [] }
 
-/** Matches `Bearer` in upper or lower case (RFC 9110, 11.1) and the token after it. Some programs send no token after it. */
-const bearer = /^bearer(?![\w-])\s*(.*)$/i
+/** The parts of a process's status that reveal how much the shop sells. */
+const confidentialStatusFields = new Set(['orders', 'units', 'lastIndex', 'commitIndex', 'appliedIndex', 'steps'])
 
-/** Authenticates requests and checks their rights. The owner may do everything; each other token has its own list of rights. */
+/** Matches `Bearer` in any case (RFC 9110, 11.1) and the token after it, which some clients leave empty. */
+const bearerPattern = /^bearer(?![\w-])\s*(.*)$/i
+
+/** Authenticates requests and checks permissions. The owner can do everything; other tokens list their permissions. */
 export class AccessControl {
-  readonly #openness: AccessPolicy
+  readonly #policy: AccessPolicy
   /** The callers by the hash of their token. Looking up a hash keeps timing attacks from revealing the token. */
   #callers: ReadonlyMap<string, Caller> = new Map()
+  /** When each ended session was ended, by the hash of its secret. */
+  #sessionEndTimes: ReadonlyMap<string, number> = new Map()
+  readonly #reloader = new CoalescedCall(() => this.loadCredentials())
   ownerTokenHash = ''
-  #ended: ReadonlyMap<string, number> = new Map()
+
   /** Called with the token's name for each request that uses a token other than the owner's. */
   onTokenUsed: (name: string) => void = () => {}
-  /** Loads the tokens from the data folder. This is a placeholder, which `sessions.ts` replaces at startup. */
+  /** Loads the tokens from the data directory. `SessionStore.watch` sets this at startup. */
   loadCredentials: () => Promise<void> = async () => {}
-  readonly #reading = new CoalescedCall(() => this.loadCredentials())
-  /** Whether the shop has a storefront with payments. Ordering through the API then needs a token, so nobody skips paying. */
+  /** Whether the shop has an online store. If so, the order API requires a token, so nobody can skip paying. */
   hasOnlineStore: () => boolean = () => false
+  /** Identifies a classroom participant by their pass. The classroom routes set this. */
   findParticipant: (pass: string) => ClassroomParticipant | null = () => null
 
-  constructor(ownerToken: string | undefined, openness: AccessPolicy = {}) {
-    this.#openness = openness
+  constructor(ownerToken: string | undefined, policy: AccessPolicy = {}) {
+    this.#policy = policy
     this.setCredentials(ownerToken, [])
   }
 
   get ordersRequireToken(): boolean {
-    return this.#openness.ordersRequireToken === true || this.hasOnlineStore()
+    return this.#policy.ordersRequireToken === true || this.hasOnlineStore()
   }
 
   /** Replaces all valid tokens and sessions. */
@@ -90,155 +96,163 @@ export class AccessControl {
   ): void {
     const callers = new Map<string, Caller>()
     for (const { name, may, digest, old } of tokens) {
-      const caller = { tokenName: name, permissions: [...new Set<Right>([...may, 'read'])] }
+      const caller = { tokenName: name, permissions: [...new Set<Permission>([...may, 'read'])] }
       if (old !== undefined) callers.set(old.digest, { ...caller, expiresAt: old.until })
       callers.set(digest, caller)
     }
 
     this.ownerTokenHash = ownerToken === undefined ? '' : hashToken(ownerToken)
     if (ownerToken !== undefined) callers.set(this.ownerTokenHash, { permissions: [...tokenPermissions, 'owner'] })
-    const ended = new Map<string, number>()
 
-    for (const { id, digest, of, isWall, endedAt } of sessions) {
-      const caller = callers.get(of)
-      if (endedAt !== undefined) {
-        ended.set(digest, endedAt)
-      } else if (caller !== undefined) {
-        callers.set(
-          digest,
-          isWall ? { permissions: [], sessionId: id, participant: 'wall' } : { ...caller, sessionId: id },
-        )
-      }
+    const sessionEndTimes = new Map<string, number>()
+    for (const session of sessions) {
+      const tokenCaller = callers.get(session.of)
+      if (session.endedAt !== undefined) sessionEndTimes.set(session.digest, session.endedAt)
+      else if (tokenCaller !== undefined) callers.set(session.digest, toSessionCaller(session, tokenCaller))
     }
 
     this.#callers = callers
-    this.#ended = ended
+    this.#sessionEndTimes = sessionEndTimes
   }
 
-  /** Reloads the tokens from the data folder. Resolves when they are in effect. */
+  /** Reloads the tokens from the data directory. Resolves when they're in effect. */
   reload(): Promise<void> {
-    return this.#reading.run()
+    return this.#reloader.run()
   }
 
   isValidTokenHash(digest: string): boolean {
-    return this.#callerWith(digest) !== undefined
+    return this.#findCaller(digest) !== undefined
   }
 
   getCaller(request: Pick<FastifyRequest, 'headers'>): Caller {
-    const caller = this.#known(request) ?? anybody
+    const caller = this.#authenticate(request) ?? anonymousCaller
     if (caller.tokenName !== undefined) this.onTokenUsed(caller.tokenName)
     return caller
   }
 
   /** Whether the request has a valid token, or the pass that a phone gets in a classroom demo. */
   isAuthenticated(request: Pick<FastifyRequest, 'headers'>): boolean {
-    return this.#known(request) !== undefined
+    return this.#authenticate(request) !== undefined
   }
 
-  hasPermission(right: Right, request: FastifyRequest): boolean {
-    return this.getCaller(request).permissions.includes(right)
+  hasPermission(permission: Permission, request: FastifyRequest): boolean {
+    return this.getCaller(request).permissions.includes(permission)
   }
 
-  /** Throws BazaarError UNAUTHORIZED without a token, and FORBIDDEN if the token has none of these rights. */
-  requirePermission(rights: Right | readonly Right[], request: FastifyRequest, reply: FastifyReply): void {
+  /** Throws UNAUTHORIZED if there's no token, and FORBIDDEN if the token has none of these permissions. */
+  requirePermission(required: Permission | readonly Permission[], request: FastifyRequest, reply: FastifyReply): void {
     const { tokenName, permissions } = this.getCaller(request)
-    const enough = [rights].flat()
-    if (enough.some(right => permissions.includes(right))) return
-    if (tokenName !== undefined) {
-      const needed = enough.map(right => (right === 'owner' ? "the owner's token" : right)).join(' or ')
-      throw new BazaarError(
-        'FORBIDDEN',
-        `the token ${tokenName} is for ${permissions.join(' and ')}, and this needs ${needed}`,
-      )
-    }
+    const accepted = [required].flat()
+    if (accepted.some(permission => permissions.includes(permission))) return
+    if (tokenName === undefined) throw this.#createUnauthorizedError(request, reply)
 
-    throw this.#unauthorized(request, reply)
+    const granted = permissions.join(' and ')
+    const needed = accepted.map(permission => (permission === 'owner' ? "the owner's token" : permission)).join(' or ')
+    throw new BazaarError('FORBIDDEN', `the token ${tokenName} allows ${granted}, but this request requires ${needed}`)
   }
 
-  /** Returns the cluster status for this caller. If ordering needs a token, anonymous callers do not see order counts. */
-  redactClusterStatus(status: ClusterStatus, { permissions }: Caller = anybody): object {
+  /** Hides order counts from unauthenticated clients if ordering requires a token. */
+  redactClusterStatus(status: ClusterStatus, { permissions }: Caller = anonymousCaller): object {
     if (!this.ordersRequireToken || permissions.length > 0) return status
-    const secret = new Set(['orders', 'units', 'lastIndex', 'commitIndex', 'appliedIndex', 'steps'])
-    const without = (processes: readonly object[]) =>
-      processes.map(process => Object.fromEntries(Object.entries(process).filter(([name]) => !secret.has(name))))
 
-    return { ...status, replicas: without(status.replicas), catalogs: without(status.catalogs) }
+    return {
+      ...status,
+      replicas: status.replicas.map(omitConfidentialFields),
+      catalogs: status.catalogs.map(omitConfidentialFields),
+    }
   }
 
-  /** Whether the caller may sell this product back to the shop. Anonymous callers may only do so with sample products. */
+  /** Whether the caller can sell this product back to the shop. Without a token, that only works for samples. */
   canSell(name: string, request: FastifyRequest): boolean {
-    const { hasOwnProducts, isClassroom } = this.#openness
-    const isOpen = !hasOwnProducts && !isClassroom && !this.ordersRequireToken
-    return (isOpen && sampleNames.has(normalizeProductName(name))) || this.hasPermission('stock', request)
+    const { hasOwnProducts, isClassroom } = this.#policy
+    const isPublic = !hasOwnProducts && !isClassroom && !this.ordersRequireToken
+    return (isPublic && sampleNames.has(normalizeProductName(name))) || this.hasPermission('stock', request)
   }
 
   canBuy(quantity: number, request: FastifyRequest): boolean {
-    const isOpen = !this.ordersRequireToken && (!this.#openness.isClassroom || quantity === 1)
-    return isOpen || this.hasPermission('orders', request)
+    const isPublic = !this.ordersRequireToken && (!this.#policy.isClassroom || quantity === 1)
+    return isPublic || this.hasPermission('orders', request)
   }
 
   /**
-   * Adds a token check to all routes that are registered later; it runs before the body is read. An unknown token is refused,
-   * because a client with an expired token would otherwise order anonymously without noticing.
+   * Adds a token check, which runs before the body is read, to all routes that are registered later. An unknown token
+   * is rejected, because a client with an expired token would otherwise order anonymously without noticing.
    */
   protectRoutes(app: Service): void {
     app.addHook('onRoute', route => {
       const { requires, ignoresInvalidToken = false } = getRouteMetadata(route)
 
-      const check = (request: FastifyRequest, reply: FastifyReply) => {
-        const rights = this.#rightsFor(requires)
-        if (!ignoresInvalidToken && this.#isUnknown(request)) throw this.#unauthorized(request, reply)
-        if (rights.length > 0) this.requirePermission(rights, request, reply)
+      const authorize = (request: FastifyRequest, reply: FastifyReply) => {
+        const required = this.#getRequiredPermissions(requires)
+        if (!ignoresInvalidToken && this.#hasUnknownToken(request)) throw this.#createUnauthorizedError(request, reply)
+        if (required.length > 0) this.requirePermission(required, request, reply)
       }
 
-      const ask = (request: FastifyRequest, reply: FastifyReply, done: (error?: Error) => void): void => {
-        // An unknown token may have just been created, so reload the tokens before refusing it.
-        if (request.headers.authorization !== undefined && this.#isUnknown(request)) {
-          const checked = this.reload().then(() => check(request, reply))
+      const onRequest = (request: FastifyRequest, reply: FastifyReply, done: (error?: Error) => void): void => {
+        // An unknown token may have just been created, so reload the tokens before rejecting it.
+        if (request.headers.authorization !== undefined && this.#hasUnknownToken(request)) {
+          const checked = this.reload().then(() => authorize(request, reply))
           checked.then(() => done(), done)
         } else {
-          check(request, reply)
+          authorize(request, reply)
           done()
         }
       }
 
-      route.onRequest = [...[route.onRequest ?? []].flat(), ask]
+      route.onRequest = [...[route.onRequest ?? []].flat(), onRequest]
     })
   }
 
-  #rightsFor(needs: AccessRequirement): readonly Right[] {
-    if (needs === 'nothing') return []
-    if (needs === 'orders where closed') return this.ordersRequireToken ? ['orders'] : []
-    if (needs === 'orders or stock where closed') return this.ordersRequireToken ? ['orders', 'stock'] : []
-    return [needs]
+  /** Returns the permissions that satisfy a route's requirement. Any one is enough; none means the route is public. */
+  #getRequiredPermissions(requirement: AccessRequirement): readonly Permission[] {
+    if (requirement === 'nothing') return []
+    if (requirement === 'orders where closed') return this.ordersRequireToken ? ['orders'] : []
+    if (requirement === 'orders or stock where closed') return this.ordersRequireToken ? ['orders', 'stock'] : []
+    return [requirement]
   }
 
-  #known({ headers: { authorization } }: Pick<FastifyRequest, 'headers'>): Caller | undefined {
-    const given = authorization === undefined ? undefined : bearer.exec(authorization)?.[1]
-    if (given === undefined) return undefined
-    const visitor = this.findParticipant(given)
-    return visitor === null ? this.#callerWith(hashToken(given)) : { permissions: [], participant: visitor }
+  #authenticate(request: Pick<FastifyRequest, 'headers'>): Caller | undefined {
+    const token = getBearerToken(request)
+    if (token === undefined) return undefined
+
+    const participant = this.findParticipant(token)
+    return participant === null ? this.#findCaller(hashToken(token)) : { permissions: [], participant: participant }
   }
 
-  #callerWith(digest: string): Caller | undefined {
+  #findCaller(digest: string): Caller | undefined {
     const caller = this.#callers.get(digest)
-    return caller?.expiresAt !== undefined && caller.expiresAt < Date.now() ? undefined : caller
+    const isExpired = caller?.expiresAt !== undefined && caller.expiresAt < Date.now()
+    return isExpired ? undefined : caller
   }
 
-  /** Whether the request has an unknown `Bearer` token. Other schemes, such as `Basic`, are meant for a proxy and ignored. */
-  #isUnknown(request: FastifyRequest): boolean {
-    return bearer.test(request.headers.authorization ?? '') && this.#known(request) === undefined
+  /** Whether the request has an unknown `Bearer` token. Other schemes, like `Basic`, are for proxies and ignored. */
+  #hasUnknownToken(request: FastifyRequest): boolean {
+    return bearerPattern.test(request.headers.authorization ?? '') && this.#authenticate(request) === undefined
   }
 
-  #unauthorized({ headers }: FastifyRequest, reply: FastifyReply): BazaarError {
+  #createUnauthorizedError(request: FastifyRequest, reply: FastifyReply): BazaarError {
     reply.header('www-authenticate', 'Bearer')
-    const given = bearer.exec(headers.authorization ?? '')?.[1]
-    const endedAt = given === undefined ? undefined : this.#ended.get(hashToken(given))
+
+    const token = getBearerToken(request)
+    const endedAt = token === undefined ? undefined : this.#sessionEndTimes.get(hashToken(token))
     if (endedAt === undefined) {
-      return new BazaarError('UNAUTHORIZED', 'Authorization must be Bearer with a token of this shop')
+      return new BazaarError('UNAUTHORIZED', 'Authorization must be Bearer with a valid token for this shop')
     }
 
     const ended = new Date(endedAt).toISOString()
     return new BazaarError('UNAUTHORIZED', `the owner ended this session at ${ended}`, undefined, { ended })
   }
+}
+
+function getBearerToken({ headers: { authorization } }: Pick<FastifyRequest, 'headers'>): string | undefined {
+  return authorization === undefined ? undefined : bearerPattern.exec(authorization)?.[1]
+}
+
+function toSessionCaller({ id, isWall }: StoredSession, tokenCaller: Caller): Caller {
+  if (isWall) return { permissions: [], sessionId: id, participant: 'wall' }
+  return { ...tokenCaller, sessionId: id }
+}
+
+function omitConfidentialFields(status: object): object {
+  return Object.fromEntries(Object.entries(status).filter(([field]) => !confidentialStatusFields.has(field)))
 }

@@ -15,12 +15,13 @@ import {
 } from '@bazaar/data-directory'
 import type { AccessControl, StoredSession } from './access-control.ts'
 
-/** How often the files of tokens and sessions are checked for changes, in ms. A removed token stops working within a second. */
-const lookMs = 500
-const sessionsMax = 1000
+/** How often to check the token and session files for changes, so that a removed token stops working in a second. */
+const filePollIntervalMs = 500
+const maxSessions = 1000
+const sessionIdLength = 8
 
-/** How long an ended session is kept, in ms, so that the 401 response can say at what time the user was signed out. */
-const endedKeptMs = 30 * 24 * 60 * 60 * 1000
+/** How long an ended session is kept, so that the 401 response can say when the user was signed out. */
+const endedSessionRetentionMs = 30 * 24 * 60 * 60 * 1000
 
 interface Invitation extends Pick<StoredSession, 'digest' | 'of' | 'name' | 'isWall'> {
   readonly until: number
@@ -31,122 +32,143 @@ interface SessionFile {
   invitations: Invitation[]
 }
 
-/** Stores browser sessions and unused sign-in links in a file of the data folder. */
+/** Stores browser sessions and unused sign-in links in a file in the data directory. */
 export class SessionStore {
-  readonly #data: string
+  readonly #dataDirectory: string
   readonly #path: string
 
-  constructor(data: string) {
-    this.#data = data
-    this.#path = join(data, 'sessions.json')
+  constructor(dataDirectory: string) {
+    this.#dataDirectory = dataDirectory
+    this.#path = join(dataDirectory, 'sessions.json')
   }
 
   read(): Promise<SessionFile> {
     return readJsonFile<SessionFile>(this.#path, { sessions: [], invitations: [] })
   }
 
+  /** Stores an invitation and returns the code for its sign-in link. Only the code's hash is stored. */
   async createInvitation(invitation: Omit<Invitation, 'digest'>): Promise<string> {
     const code = generateToken()
-    await this.#change(({ invitations }) => void invitations.push({ ...invitation, digest: hashToken(code) }))
+    await this.#update(({ invitations }) => void invitations.push({ ...invitation, digest: hashToken(code) }))
     return code
   }
 
   /**
-   * Redeems the `code` of a sign-in link and returns the new session's secret. A retry with the same `key` returns the same
-   * secret. Throws BazaarError UNAUTHORIZED if the code is used, expired or wrong.
+   * Redeems the `code` of a sign-in link and returns the new session's secret. A retry with the same `key` returns the
+   * same secret. Throws UNAUTHORIZED if the code is used, expired, or wrong.
    */
   redeemInvitation(code: string, key: string, device?: string): Promise<string> {
     const secret = hash('sha256', `${code} ${key}`, 'base64url')
     const digest = hashToken(secret)
-    return this.#change(({ sessions, invitations }) => {
+
+    return this.#update(({ sessions, invitations }) => {
       if (sessions.some(session => session.digest === digest && session.endedAt === undefined)) return secret
 
-      const at = invitations.findIndex(invitation => invitation.digest === hashToken(code))
-      const [invitation] = at === -1 ? [] : invitations.splice(at, 1)
-      if (invitation === undefined) throw new BazaarError('UNAUTHORIZED', 'this link was used already, or is too old')
+      const index = invitations.findIndex(invitation => invitation.digest === hashToken(code))
+      const invitation = invitations[index]
+      if (invitation === undefined) throw new BazaarError('UNAUTHORIZED', 'this link was used already or has expired')
+      invitations.splice(index, 1)
 
-      const { until: _, ...known } = invitation
-      const id = generateToken().slice(0, 8)
-      sessions.push({ ...known, id, digest, since: Date.now(), device })
-      const ended = sessions.findIndex(({ endedAt }) => endedAt !== undefined)
-      if (sessions.length > sessionsMax) sessions.splice(Math.max(0, ended), 1)
+      const { until: _, ...grant } = invitation
+      const id = generateToken().slice(0, sessionIdLength)
+      sessions.push({ ...grant, id, digest, since: Date.now(), device })
+      if (sessions.length > maxSessions) evictSession(sessions)
 
       return secret
     })
   }
 
-  revoke(isChosen: (session: StoredSession) => boolean): Promise<number> {
-    return this.#change(({ sessions }) => {
-      const chosen = sessions.filter(session => session.endedAt === undefined && isChosen(session))
-      for (const session of chosen) session.endedAt = Date.now()
-      return chosen.length
+  /** Ends the active sessions that match and returns how many there were. */
+  revoke(matches: (session: StoredSession) => boolean): Promise<number> {
+    return this.#update(({ sessions }) => {
+      const revoked = sessions.filter(session => session.endedAt === undefined && matches(session))
+      for (const session of revoked) session.endedAt = Date.now()
+      return revoked.length
     })
   }
 
-  /** Keeps `access` up to date with the files of tokens and sessions, and notes on which day each token was last used. */
+  /** Keeps `access` in sync with the token and session files, and records the date each token was last used. */
   async watch(access: AccessControl, ownerToken: string | undefined, warn: (message: string) => void): Promise<void> {
-    const data = this.#data
-    const ownerFile = join(data, 'admin-token')
-    const files = [ownerFile, tokenFilePath(data), this.#path]
-    let known = ''
+    const ownerTokenPath = join(this.#dataDirectory, 'admin-token')
+    const paths = [ownerTokenPath, tokenFilePath(this.#dataDirectory), this.#path]
+    let loadedVersion = ''
 
-    const admit = async () => {
-      const owner = ownerToken ?? (await readFile(ownerFile, 'utf8').catch(unlessMissing)).trim()
-      const [tokens, { sessions }] = await Promise.all([readTokens(data), this.read()])
+    const applyCredentials = async () => {
+      const owner = ownerToken ?? (await readFile(ownerTokenPath, 'utf8').catch(ignoreMissingFile)).trim()
+      const [tokens, { sessions }] = await Promise.all([readTokens(this.#dataDirectory), this.read()])
       access.setCredentials(owner === '' ? undefined : owner, tokens, sessions)
       return sessions
     }
 
-    const isOver = ({ of, endedAt }: StoredSession) => endedAt === undefined && !access.isValidTokenHash(of)
+    // A session is orphaned when the token that it gets its permissions from has been removed or rotated.
+    const isOrphaned = (session: StoredSession) => session.endedAt === undefined && !access.isValidTokenHash(session.of)
+
     access.loadCredentials = async () => {
       try {
-        const versions = (await Promise.all(files.map(versionOfFile))).join()
-        if (known === versions) return
+        const version = (await Promise.all(paths.map(getFileVersion))).join()
+        if (version === loadedVersion) return
 
-        if ((await admit()).some(isOver)) {
-          await this.revoke(isOver)
-          await admit()
+        const sessions = await applyCredentials()
+        if (sessions.some(isOrphaned)) {
+          await this.revoke(isOrphaned)
+          await applyCredentials()
         }
 
-        known = versions
+        loadedVersion = version
       } catch (error) {
-        warn(`the shop keeps using the old tokens: ${(error as Error).message}`)
+        warn(`can't reload the tokens, so the previous ones stay in effect: ${(error as Error).message}`)
       }
     }
 
-    for (const file of files) watchFile(file, { interval: lookMs, persistent: false }, () => access.reload())
-    const days = await readTokenUsage(data)
-    access.onTokenUsed = name => {
-      const day = new Date().toISOString().slice(0, 10)
-      if (days[name] === day) return
-      days[name] = day
-      writeFile(tokenUsageFilePath(data), JSON.stringify(days), { mode: 0o600 }).catch(error => warn(error.message))
-    }
-
+    for (const path of paths)
+      watchFile(path, { interval: filePollIntervalMs, persistent: false }, () => access.reload())
+    await this.#trackTokenUsage(access, warn)
     await access.reload()
   }
 
-  #change<Result>(edit: (file: SessionFile) => Result): Promise<Result> {
+  async #trackTokenUsage(access: AccessControl, warn: (message: string) => void): Promise<void> {
+    const path = tokenUsageFilePath(this.#dataDirectory)
+    const lastUsedDates = await readTokenUsage(this.#dataDirectory)
+
+    access.onTokenUsed = name => {
+      const today = new Date().toISOString().slice(0, 10)
+      if (lastUsedDates[name] === today) return
+
+      lastUsedDates[name] = today
+      writeFile(path, JSON.stringify(lastUsedDates), { mode: 0o600 }).catch(error => warn(error.message))
+    }
+  }
+
+  /** Edits the session file, after dropping expired invitations and sessions that ended long ago. */
+  #update<Result>(edit: (file: SessionFile) => Result): Promise<Result> {
     return updateJsonFile(
       this.#path,
       () => this.read(),
       file => {
         const now = Date.now()
         file.invitations = file.invitations.filter(({ until }) => until > now)
-        file.sessions = file.sessions.filter(({ endedAt }) => endedAt === undefined || now - endedAt < endedKeptMs)
+        file.sessions = file.sessions.filter(
+          ({ endedAt }) => endedAt === undefined || now - endedAt < endedSessionRetentionMs,
+        )
         return edit(file)
       },
     )
   }
 }
 
-/** A text that changes whenever the file is replaced. */
-async function versionOfFile(path: string): Promise<string> {
-  const file = await stat(path).catch(unlessMissing)
-  return typeof file === 'string' ? file : `${file.ino} ${file.size} ${file.mtimeMs}`
+/** Makes room by removing the oldest ended session, or the oldest session if none has ended. */
+function evictSession(sessions: StoredSession[]): void {
+  const endedIndex = sessions.findIndex(({ endedAt }) => endedAt !== undefined)
+  sessions.splice(endedIndex === -1 ? 0 : endedIndex, 1)
 }
 
-function unlessMissing(error: NodeJS.ErrnoException): string {
+/** Returns a string that changes whenever the file is replaced. It's empty if the file doesn't exist. */
+async function getFileVersion(path: string): Promise<string> {
+  const stats = await stat(path).catch(ignoreMissingFile)
+  return typeof stats === 'string' ? stats : `${stats.ino} ${stats.size} ${stats.mtimeMs}`
+}
+
+function ignoreMissingFile(error: NodeJS.ErrnoException): string {
   if (error.code === 'ENOENT') return ''
   throw error
 }

@@ -1,26 +1,28 @@
 import type { EventEmitter } from 'node:events'
-import { findHighestTermLeader } from '@bazaar/client'
+import { type ClusterStatus, findHighestTermLeader } from '@bazaar/client'
 import { BazaarError, type ClassroomFault, type ClassroomState, type OrderStatus } from '@bazaar/contract'
 import type { ClassroomFile } from '@bazaar/data-directory'
 import type { ClassroomParticipant } from '../auth/access-control.ts'
 import { type ClusterMonitor, isPostgresBacked } from '../cluster/monitor.ts'
-import type { SupervisorClient } from '../cluster/supervisor-client.ts'
+import type { SupervisedProcessStatus, SupervisorClient } from '../cluster/supervisor-client.ts'
 import { ConnectionCounter } from '../http/connection-counter.ts'
 
 /** How often to poll the replicas after a kill or pause. A longer interval could miss the leader election. */
-const lookMs = 100
-const quietSlowdown = 4
+const pollIntervalMs = 100
 
-/** How long a killed replica stays down, so that everybody sees that two of three replicas are enough. */
-const downMs = 2500
+/** While all replicas are healthy, they're only polled on every this many ticks. */
+const healthyTicksPerPoll = 4
 
-/** In the classroom game, students take turns at killing a replica. This is how long one turn lasts. */
-const turnMs = 20_000
+/** How long a killed replica stays down, so everyone can see that two out of three replicas are enough. */
+const restartDelayMs = 2500
 
-/** The shortest time for which the teacher's screen shows the latest order, so that students can read it. */
-const tellMs = 2000
-const faultsKept = 5
-const recentKept = 5
+/** In the challenge, students take turns killing a replica. This is how long a turn lasts. */
+const turnDurationMs = 20_000
+
+/** The minimum time the projector view shows an order, so students can read it. */
+const minOrderDisplayMs = 2000
+const maxFaults = 5
+const maxRecentOrders = 5
 
 export interface ClassroomDemoDeps {
   stateFile: ClassroomFile
@@ -30,44 +32,46 @@ export interface ClassroomDemoDeps {
   publish: (state: ClassroomState) => void
 }
 
-type Known = Pick<ClassroomState, 'leader' | 'isInDatabase' | 'replicas' | 'orders'>
+type ClusterSnapshot = Pick<ClassroomState, 'leader' | 'isInDatabase' | 'replicas' | 'orders'>
 
+/** Tracks the state of a classroom demo (orders, replicas, and faults) and publishes it whenever it changes. */
 export class ClassroomDemo {
-  readonly #parts: ClassroomDemoDeps
-  readonly #readers = new ConnectionCounter<ClassroomParticipant | undefined>()
-  readonly #lost = new Set<number>()
-  /** Students' phones check that their orders still exist. These are the order numbers checked since the last outage. */
-  readonly #asked = new Set<number>()
-  #known: Known = { leader: null, isInDatabase: false, replicas: [], orders: 0 }
+  readonly #deps: ClassroomDemoDeps
+  readonly #subscribers = new ConnectionCounter<ClassroomParticipant | undefined>()
+  readonly #lostOrders = new Set<number>()
+  /** Students' phones check that their orders still exist. These are the orders checked since the last fault. */
+  readonly #checkedOrders = new Set<number>()
+  #snapshot: ClusterSnapshot = { leader: null, isInDatabase: false, replicas: [], orders: 0 }
   /** The last known leader, kept during elections. It is used to decide whether a killed replica was the leader. */
   #lastLeader: string | null = null
   #pids = new Map<string, number | null>()
   #faults: ClassroomFault[] = []
   /** When a replica was last found killed or paused, as a `performance.now()` time. */
-  #faultAtMs = 0
-  #last: ClassroomState['last'] = null
-  #lastAtMs = 0
-  #recent: ClassroomState['recent'] = []
+  #lastFaultAtMs = 0
+  #featuredOrder: ClassroomState['last'] = null
+  #featuredAtMs = 0
+  #recentOrders: ClassroomState['recent'] = []
   #challenge: ClassroomState['challenge'] = null
   #lastTurn = 0
-  #turnAtMs = 0
-  #told = ''
+  #turnStartedAtMs = 0
+  /** The last published state, as JSON. */
+  #publishedJson = ''
 
-  constructor(parts: ClassroomDemoDeps) {
-    this.#parts = parts
+  constructor(deps: ClassroomDemoDeps) {
+    this.#deps = deps
   }
 
   addCustomer(): number {
-    this.#parts.stateFile.update(notes => {
-      notes.customers++
+    this.#deps.stateFile.update(state => {
+      state.customers++
     })
-    return this.#parts.stateFile.data.customers
+    return this.#deps.stateFile.data.customers
   }
 
-  addSubscriber(visitor: ClassroomParticipant | undefined, stream: EventEmitter): void {
-    // Forgets the last state sent, so that the next poll sends the state again and the new subscriber gets it.
-    this.#told = ''
-    this.#readers.track(visitor, stream)
+  addSubscriber(participant: ClassroomParticipant | undefined, stream: EventEmitter): void {
+    // Forget the last published state, so the next poll publishes it again and the new subscriber gets it.
+    this.#publishedJson = ''
+    this.#subscribers.track(participant, stream)
   }
 
   /** Records the longest time that a student's phone has waited for a response during the current replica outage. */
@@ -77,149 +81,177 @@ export class ClassroomDemo {
   }
 
   recordOrder(customer: number, name: string, number: number): void {
-    // Avoids listing an order twice, because a phone may retry the same order while there is no leader.
-    const others = this.#recent.filter(order => order.number !== number)
-    this.#recent = [...others, { name, number }].slice(-recentKept)
-    if (performance.now() - this.#lastAtMs < tellMs) return
+    // Avoid listing an order twice: a phone may retry the same order while there's no leader.
+    const others = this.#recentOrders.filter(order => order.number !== number)
+    this.#recentOrders = [...others, { name, number }].slice(-maxRecentOrders)
+    if (performance.now() - this.#featuredAtMs < minOrderDisplayMs) return
 
-    this.#lastAtMs = performance.now()
-    this.#last = { customer, name, number }
+    this.#featuredAtMs = performance.now()
+    this.#featuredOrder = { customer, name, number }
   }
 
-  /** Records a phone's check that its `orders` still exist. `gone` has the order numbers that the shop could not find. */
-  recordOrderCheck(orders: readonly { number: number }[], gone: readonly number[]): void {
-    for (const { number } of orders) this.#asked.add(number)
+  /** Records a phone's check that its `orders` still exist. `lostNumbers` are those the shop couldn't find. */
+  recordOrderCheck(orders: readonly { number: number }[], lostNumbers: readonly number[]): void {
+    for (const { number } of orders) this.#checkedOrders.add(number)
     const [fault] = this.#faults
-    if (fault !== undefined) fault.checked = this.#asked.size
-    for (const number of gone) this.#lost.add(number)
+    if (fault !== undefined) fault.checked = this.#checkedOrders.size
+    for (const number of lostNumbers) this.#lostOrders.add(number)
   }
 
-  set isChallengeEnabled(isOn: boolean) {
-    this.#challenge = isOn ? { kills: 0, turn: null } : null
-    this.#tell()
+  set isChallengeEnabled(isEnabled: boolean) {
+    this.#challenge = isEnabled ? { kills: 0, turn: null } : null
+    this.#publishIfChanged()
   }
 
-  /** Kills a replica and restarts it after `downMs`. A student may do this only when it is his turn. */
-  async killReplica(name: string, visitor: ClassroomParticipant): Promise<void> {
-    if (!/^order-\d$/.test(name)) throw new BazaarError('INVALID', `name must be that of a replica, got ${name}`)
+  /** Kills a replica and restarts it after `restartDelayMs`. A student can only do this on their turn. */
+  async killReplica(name: string, participant: ClassroomParticipant): Promise<void> {
+    if (!/^order-\d$/.test(name)) throw new BazaarError('INVALID', `name must be a replica's name, got ${name}`)
 
     const challenge = this.#challenge
-    if (visitor !== 'wall') {
-      if (challenge?.turn !== visitor) throw new BazaarError('FORBIDDEN', 'it is not your turn to kill')
+    if (participant !== 'wall') {
+      if (challenge?.turn !== participant) throw new BazaarError('FORBIDDEN', "it's not your turn to kill a replica")
       challenge.turn = null
     }
 
-    await this.#parts.supervisor.controlProcess(name, 'kill', { keepDown: true })
+    await this.#deps.supervisor.controlProcess(name, 'kill', { keepDown: true })
     if (challenge !== null) challenge.kills++
-    this.#noticed(name, 'killed', visitor)
-    this.#tell()
+    this.#recordFault(name, 'killed', participant)
+    this.#publishIfChanged()
 
-    // This fails if somebody has started the replica in the meantime, which does no harm.
-    setTimeout(() => void this.#parts.supervisor.controlProcess(name, 'start').catch(() => {}), downMs)
+    // This fails if someone has started the replica in the meantime, which is harmless.
+    setTimeout(() => void this.#deps.supervisor.controlProcess(name, 'start').catch(() => {}), restartDelayMs)
   }
 
-  /** Polls the state of the processes while any browser has the event stream open. Returns a function that stops the polling. */
+  /** Polls the processes while any browser has the event stream open. Returns a function that stops the polling. */
   startPolling(): () => void {
-    let isLooking = false
-    let looks = 0
-    const timer = setInterval(async () => {
-      const isQuiet = this.#faults.every(({ isOver }) => isOver) && looks++ % quietSlowdown > 0
-      if (isLooking || isQuiet || this.#readers.total === 0) return
+    let isPolling = false
+    let healthyTicks = 0
 
-      isLooking = true
-      // Errors are ignored here, because the supervisor does not answer while it is stopping.
-      await this.#look().catch(() => {})
-      isLooking = false
-    }, lookMs)
+    const timer = setInterval(async () => {
+      const isHealthy = this.#faults.every(({ isOver }) => isOver)
+      if (isHealthy) {
+        const shouldSkip = healthyTicks % healthyTicksPerPoll !== 0
+        healthyTicks++
+        if (shouldSkip) return
+      }
+      if (isPolling || this.#subscribers.total === 0) return
+
+      isPolling = true
+      // Ignore errors, because the supervisor doesn't respond while it's stopping.
+      await this.#poll().catch(() => {})
+      isPolling = false
+    }, pollIntervalMs)
 
     return () => clearInterval(timer)
   }
 
-  async #look(): Promise<void> {
-    const beganMs = performance.now()
-    const { cluster, supervisor } = this.#parts
+  async #poll(): Promise<void> {
+    const startedAtMs = performance.now()
+    const { cluster, supervisor } = this.#deps
     const [processes, { replicas }] = await Promise.all([supervisor.listProcesses(), cluster.status()])
-    const known = new Map(this.#known.replicas.map(replica => [replica.name, replica]))
-    const up = replicas.filter((replica): replica is OrderStatus & { lag: number } => replica.role !== 'down')
 
-    for (const { name, pid, state } of processes.filter(({ name }) => known.has(name))) {
-      const before = this.#pids.get(name)
-      if (state === 'paused' && known.get(name)?.isUp) this.#noticed(name, 'paused', null)
-      else if (pid !== before && before != null) this.#noticed(name, 'killed', null)
+    this.#detectFaults(processes)
+    this.#updateSnapshot(replicas)
+    // A poll that started before the latest fault may not reflect it yet.
+    if (startedAtMs > this.#lastFaultAtMs) this.#updateOngoingFaults()
+    this.#passTurn()
+    this.#publishIfChanged()
+  }
+
+  /** Notices replicas that were paused or killed since the last poll, including from outside the demo. */
+  #detectFaults(processes: readonly SupervisedProcessStatus[]): void {
+    for (const { name, pid, state } of processes) {
+      const replica = this.#findReplica(name)
+      if (replica === undefined) continue
+
+      const previousPid = this.#pids.get(name) ?? null
+      if (state === 'paused' && replica.isUp) this.#recordFault(name, 'paused', null)
+      else if (previousPid !== null && pid !== previousPid) this.#recordFault(name, 'killed', null)
     }
 
     this.#pids = new Map(processes.map(({ name, pid }) => [name, pid]))
-    const leader = findHighestTermLeader(up)?.name ?? null
+  }
+
+  #updateSnapshot(replicas: ClusterStatus['replicas']): void {
+    const running = replicas.filter((replica): replica is OrderStatus & { lag: number } => replica.role !== 'down')
+    const leader = findHighestTermLeader(running)?.name ?? null
+
     this.#lastLeader = leader ?? this.#lastLeader
-    this.#known = {
+    this.#snapshot = {
       leader,
-      isInDatabase: this.#known.isInDatabase || isPostgresBacked(up),
-      orders: Math.max(this.#known.orders, ...up.map(({ orders }) => orders)),
+      isInDatabase: this.#snapshot.isInDatabase || isPostgresBacked(running),
+      orders: Math.max(this.#snapshot.orders, ...running.map(({ orders }) => orders)),
       replicas: replicas.map(({ name, ...status }) => {
-        if (status.role === 'down') return { name, isUp: false, orders: known.get(name)?.orders ?? 0 }
+        if (status.role === 'down') return { name, isUp: false, orders: this.#findReplica(name)?.orders ?? 0 }
         return { name, isUp: true, orders: status.orders }
       }),
     }
-
-    // Marks outages as over once all replicas are up and have a leader. A poll that began before the latest outage is ignored.
-    for (const fault of beganMs > this.#faultAtMs ? this.#faults : []) {
-      if (fault.isOver) continue
-      fault.leader = leader
-      fault.isOver = leader !== null && this.#known.replicas.every(({ isUp }) => isUp)
-    }
-
-    this.#passTurn()
-    this.#tell()
   }
 
-  #noticed(name: string, how: ClassroomFault['how'], by: ClassroomFault['by']): void {
-    const known = this.#faults.find(fault => fault.name === name && !fault.isOver)
-    // Both the `kill` method and the polling report a killed replica. The second report only fills in who killed it.
-    if (known !== undefined) {
-      known.by ??= by
+  #findReplica(name: string): ClassroomState['replicas'][number] | undefined {
+    return this.#snapshot.replicas.find(replica => replica.name === name)
+  }
+
+  /** Marks faults as over once all replicas are up and have a leader. */
+  #updateOngoingFaults(): void {
+    const { leader, replicas } = this.#snapshot
+    for (const fault of this.#faults) {
+      if (fault.isOver) continue
+      fault.leader = leader
+      fault.isOver = leader !== null && replicas.every(({ isUp }) => isUp)
+    }
+  }
+
+  #recordFault(name: string, how: ClassroomFault['how'], by: ClassroomFault['by']): void {
+    const ongoing = this.#faults.find(fault => fault.name === name && !fault.isOver)
+    // Both `killReplica` and the polling report a killed replica. The second report only fills in who killed it.
+    if (ongoing !== undefined) {
+      ongoing.by ??= by
       return
     }
 
     const wasLeader = this.#lastLeader === name
-    const leader = wasLeader ? null : this.#known.leader
+    const leader = wasLeader ? null : this.#snapshot.leader
     const id = Date.now()
     this.#faults.unshift({ id, name, how, by, wasLeader, leader, waitMs: null, checked: 0, isOver: false })
-    this.#faults.length = Math.min(this.#faults.length, faultsKept)
-    this.#faultAtMs = performance.now()
-    this.#asked.clear()
+    this.#faults.length = Math.min(this.#faults.length, maxFaults)
+
+    this.#lastFaultAtMs = performance.now()
+    this.#checkedOrders.clear()
   }
 
+  /** Gives the turn to the next connected student when the current one has used it, left, or run out of time. */
   #passTurn(): void {
     const challenge = this.#challenge
     if (challenge === null || this.#faults.some(({ isOver }) => !isOver)) return
 
-    const isHere = challenge.turn !== null && this.#readers.get(challenge.turn) > 0
-    if (isHere && performance.now() - this.#turnAtMs < turnMs) return
+    const isConnected = challenge.turn !== null && this.#subscribers.get(challenge.turn) > 0
+    if (isConnected && performance.now() - this.#turnStartedAtMs < turnDurationMs) return
 
-    const waiting = [...this.#readers.counts.keys()]
-      .filter(visitor => typeof visitor === 'number')
-      .sort((one, other) => one - other)
-    challenge.turn = waiting.find(customer => customer > this.#lastTurn) ?? waiting[0] ?? null
+    const customers = [...this.#subscribers.counts.keys()]
+      .filter(participant => typeof participant === 'number')
+      .sort((a, b) => a - b)
+    challenge.turn = customers.find(customer => customer > this.#lastTurn) ?? customers[0] ?? null
     this.#lastTurn = challenge.turn ?? 0
-    this.#turnAtMs = performance.now()
+    this.#turnStartedAtMs = performance.now()
   }
 
-  #tell(): void {
+  #publishIfChanged(): void {
     const state: ClassroomState = {
-      ...this.#known,
-      url: this.#parts.getUrl(),
-      customers: this.#parts.stateFile.data.customers,
-      lost: this.#lost.size,
-      last: this.#last,
-      recent: this.#recent,
+      ...this.#snapshot,
+      url: this.#deps.getUrl(),
+      customers: this.#deps.stateFile.data.customers,
+      lost: this.#lostOrders.size,
+      last: this.#featuredOrder,
+      recent: this.#recentOrders,
       faults: this.#faults,
       challenge: this.#challenge,
     }
 
-    const text = JSON.stringify(state)
-    if (text === this.#told) return
+    const json = JSON.stringify(state)
+    if (json === this.#publishedJson) return
 
-    this.#told = text
-    this.#parts.publish(state)
+    this.#publishedJson = json
+    this.#deps.publish(state)
   }
 }

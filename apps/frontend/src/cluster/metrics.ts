@@ -12,77 +12,102 @@ export interface MetricsSource {
   metrics(options: { timeoutMs: number }): Promise<string>
 }
 
-const beginOfSample = /^([^#\s{][^\s{]*)(?:\{(.*)\})? (?=\S+$)/
+interface GaugeSample {
+  process: string
+  value: number
+}
+
+/** Matches the start of a sample line, capturing the metric's name and its labels. */
+const samplePrefixPattern = /^([^#\s{][^\s{]*)(?:\{(.*)\})? (?=\S+$)/
 
 /** Merges the Prometheus metrics of all processes into one text, with a label for the process on each sample. */
 export async function collectClusterMetrics(
   processes: ReadonlyMap<string, MetricsSource>,
   cluster: ClusterMonitor,
-  own: string,
+  frontendName: string,
 ): Promise<string> {
-  const asked = Array.from(processes, async ([name, process]) => {
-    const text = await process.metrics({ timeoutMs: metricsTimeoutMs }).catch(rethrowUnexpected)
-    return { name, text }
+  const scrapes = Array.from(processes, async ([process, source]) => {
+    const text = await source.metrics({ timeoutMs: metricsTimeoutMs }).catch(rethrowUnexpected)
+    return { process, text }
   })
-  const [status, obstacle, ...all] = await Promise.all([cluster.status(), cluster.getReadinessError(), ...asked])
-  const metrics = new Map<string, string[]>()
-  for (const { name, text = '' } of all) addTo(metrics, name, text)
-  const up = all.map(({ name, text }) => ({ name, value: text === undefined ? 0 : 1 }))
-  const lags = [...status.replicas, ...status.catalogs].flatMap(process =>
-    process.role === 'down' || !processes.has(process.name) ? [] : [{ name: process.name, value: process.lag }],
-  )
-  const one = (value: boolean) => [{ name: own, value: value ? 1 : 0 }]
+  const [status, readinessError, results] = await Promise.all([
+    cluster.status(),
+    cluster.getReadinessError(),
+    Promise.all(scrapes),
+  ])
 
+  const linesByMetric = new Map<string, string[]>()
+  for (const { process, text = '' } of results) addProcessMetrics(linesByMetric, process, text)
+
+  const upSamples = results.map(({ process, text }) => toBooleanSample(process, text !== undefined))
+  const lagSamples: GaugeSample[] = []
+  for (const process of [...status.replicas, ...status.catalogs]) {
+    if (process.role === 'down' || !processes.has(process.name)) continue
+    lagSamples.push({ process: process.name, value: process.lag })
+  }
+
+  const readySample = toBooleanSample(frontendName, readinessError === null)
+  const standbySample = toBooleanSample(frontendName, readinessError?.reason === 'STANDBY')
   return [
-    gauge('bazaar_ready', '1 while the shop answers look-ups and orders.', one(obstacle === null)),
-    gauge('bazaar_standby', '1 while another machine sells.', one(obstacle?.reason === 'STANDBY')),
-    gauge('bazaar_process_up', '1 while the process answers.', up),
-    gauge('bazaar_log_lag', 'Log entries that the process is behind the longest log.', lags),
-    ...[...metrics.values()].flat(),
+    formatGauge('bazaar_ready', '1 while the shop serves lookups and orders.', [readySample]),
+    formatGauge('bazaar_standby', '1 while another server is the active one.', [standbySample]),
+    formatGauge('bazaar_process_up', '1 while the process responds.', upSamples),
+    formatGauge('bazaar_log_lag', 'How many entries the process is behind the longest order log.', lagSamples),
+    ...[...linesByMetric.values()].flat(),
     '',
   ].join('\n')
 }
 
-/** Adds the metrics of a process. Prometheus wants all samples of a metric together, below one description. */
-function addTo(metrics: Map<string, string[]>, process: string, text: string): void {
+function toBooleanSample(process: string, isTrue: boolean): GaugeSample {
+  return { process, value: isTrue ? 1 : 0 }
+}
+
+/** Adds a process's metrics. Prometheus requires all samples of a metric to be grouped under one description. */
+function addProcessMetrics(linesByMetric: Map<string, string[]>, process: string, text: string): void {
   for (const metric of text.split(/^(?=# HELP )/m)) {
     const [, name] = /^# HELP (\S+)/.exec(metric) ?? []
     if (name === undefined) continue
 
     const lines = metric.trim().split('\n')
-    const labelled = lines.map(line =>
-      line.replace(
-        beginOfSample,
-        (_, sample, labels) => `${sample}{process="${process}"${labels ? `,${labels}` : ''}} `,
-      ),
-    )
+    const labeledLines = lines.map(line => addProcessLabel(line, process))
 
-    const known = metrics.get(name)
-    if (known === undefined) metrics.set(name, labelled)
-    else known.push(...labelled.filter(line => !line.startsWith('#')))
+    const existingLines = linesByMetric.get(name)
+    if (existingLines === undefined) linesByMetric.set(name, labeledLines)
+    else existingLines.push(...labeledLines.filter(line => !line.startsWith('#')))
   }
 }
 
-function gauge(metric: string, help: string, values: readonly { name: string; value: number }[]): string {
-  const samples = values.map(({ name, value }) => `${metric}{process="${name}"} ${value}`)
+function addProcessLabel(line: string, process: string): string {
+  return line.replace(samplePrefixPattern, (_, name, labels) => {
+    const otherLabels = labels ? `,${labels}` : ''
+    return `${name}{process="${process}"${otherLabels}} `
+  })
+}
+
+function formatGauge(metric: string, help: string, values: readonly GaugeSample[]): string {
+  const samples = values.map(({ process, value }) => `${metric}{process="${process}"} ${value}`)
   return [`# HELP ${metric} ${help}`, `# TYPE ${metric} gauge`, ...samples].join('\n')
 }
 
-/** Adds gauges for the TLS certificate and the last backup. A gauge is omitted if there is no certificate or no backup. */
+/** Adds gauges for the last backup and the TLS certificate. Each is omitted if there's no backup or no certificate. */
 export function registerMaintenanceMetrics(
-  { gauge }: Pick<MetricsRegistry, 'gauge'>,
+  registry: Pick<MetricsRegistry, 'gauge'>,
   certificate: CertificateState | null,
 ): void {
-  gauge('bazaar_last_backup_timestamp_seconds', 'When bazaar backup made its last copy.', () => {
-    const lastCopy = statSync(lastBackupFile, { throwIfNoEntry: false })
-    return lastCopy === undefined ? [] : lastCopy.mtimeMs / 1000
+  registry.gauge('bazaar_last_backup_timestamp_seconds', 'When bazaar backup last completed.', () => {
+    const stats = statSync(lastBackupFile, { throwIfNoEntry: false })
+    return stats === undefined ? [] : stats.mtimeMs / 1000
   })
   if (certificate === null) return
 
-  const seconds = (time: 'validFrom' | 'validTo') => () => Date.parse(certificate.current[time]) / 1000
-  gauge('bazaar_certificate_begin_timestamp_seconds', 'Since when the served certificate holds.', seconds('validFrom'))
-  gauge('bazaar_certificate_end_timestamp_seconds', 'When the served certificate ends.', seconds('validTo'))
-  gauge('bazaar_certificate_unusable', '1 while certificate and key do not fit.', () =>
-    Number(certificate.reloadError !== null),
+  const toUnixSeconds = (date: string) => Date.parse(date) / 1000
+  registry.gauge('bazaar_certificate_begin_timestamp_seconds', 'When the served certificate became valid.', () =>
+    toUnixSeconds(certificate.current.validFrom),
+  )
+  registry.gauge('bazaar_certificate_end_timestamp_seconds', 'When the served certificate expires.', () =>
+    toUnixSeconds(certificate.current.validTo),
+  )
+  registry.gauge('bazaar_certificate_unusable', "1 while the certificate and key don't match.", () =>
+    certificate.reloadError === null ? 0 : 1,
   )
 }

@@ -17,7 +17,7 @@ import {
 import type { ProductCache } from '../products/cache.ts'
 import { createStandbyError } from './retry.ts'
 
-/** The timeout for a process's status. A process that misses it is shown as down. */
+/** The timeout for a status request. A process that misses it is shown as down. */
 export const clusterStatusTimeoutMs = 300
 
 export interface ClusterMonitorDeps {
@@ -29,42 +29,42 @@ export interface ClusterMonitorDeps {
 }
 
 /** Whether the orders are stored in PostgreSQL. Only then does a replica's status have the field `confirmed`. */
-export const isPostgresBacked = (up: readonly Pick<OrderStatus, 'confirmed'>[]): boolean =>
-  up.some(({ confirmed }) => confirmed !== undefined)
+export const isPostgresBacked = (running: readonly Pick<OrderStatus, 'confirmed'>[]): boolean =>
+  running.some(({ confirmed }) => confirmed !== undefined)
 
-/** Collects the status of all processes of the shop. Concurrent callers share one result. */
+/** Collects the status of all of the shop's processes. Concurrent callers share one result. */
 export class ClusterMonitor {
-  readonly #parts: ClusterMonitorDeps
-  #asking: Promise<ClusterStatus> | null = null
+  readonly #deps: ClusterMonitorDeps
+  #pendingStatus: Promise<ClusterStatus> | null = null
 
-  constructor(parts: ClusterMonitorDeps) {
-    this.#parts = parts
+  constructor(deps: ClusterMonitorDeps) {
+    this.#deps = deps
   }
 
   get partitionError(): BazaarError | null {
-    return this.#parts.leader.partitionError
+    return this.#deps.leader.partitionError
   }
 
-  /** Returns the status of all processes, for `GET /cluster`. Waits at most `clusterStatusTimeoutMs` for their answers. */
+  /** Returns the status of all processes, for `GET /cluster`. Waits at most `clusterStatusTimeoutMs`. */
   status(): Promise<ClusterStatus> {
-    this.#asking ??= this.#ask().finally(() => {
-      this.#asking = null
+    this.#pendingStatus ??= this.#fetchStatus().finally(() => {
+      this.#pendingStatus = null
     })
-    return this.#asking
+    return this.#pendingStatus
   }
 
-  async #ask(): Promise<ClusterStatus> {
-    const { replicas, catalogs, getFrontendStatus } = this.#parts
+  async #fetchStatus(): Promise<ClusterStatus> {
+    const { replicas, catalogs, getFrontendStatus } = this.#deps
     const [orderStatuses, catalogStatuses] = await Promise.all([
       fetchStatuses(replicas, clusterStatusTimeoutMs),
       fetchStatuses(catalogs, clusterStatusTimeoutMs),
     ])
-    const up = [...orderStatuses.values()]
-    const lastIndex = Math.max(0, ...up.map(status => status.lastIndex))
+    const running = [...orderStatuses.values()]
+    const lastIndex = Math.max(0, ...running.map(status => status.lastIndex))
 
     return {
-      leader: findHighestTermLeader(up)?.name ?? null,
-      term: Math.max(0, ...up.map(({ term }) => term)),
+      leader: findHighestTermLeader(running)?.name ?? null,
+      term: Math.max(0, ...running.map(({ term }) => term)),
       replicas: Array.from(replicas.keys(), name => {
         const status = orderStatuses.get(name)
         if (status === undefined) return { name, role: 'down' }
@@ -79,47 +79,53 @@ export class ClusterMonitor {
     }
   }
 
-  /** Returns the votes that each replica has granted or refused in leader elections. */
+  /** Returns the votes that each replica has granted or denied in leader elections. */
   async getVotes(): Promise<Record<string, readonly VoteRecord[]>> {
-    const asked = Array.from(this.#parts.replicas, async ([name, replica]) => {
-      return [name, await replica.votes({ timeoutMs: clusterStatusTimeoutMs }).catch(() => [])] as const
+    const requests = Array.from(this.#deps.replicas, async ([name, replica]) => {
+      const votes = await replica.votes({ timeoutMs: clusterStatusTimeoutMs }).catch(() => [])
+      return [name, votes] as const
     })
-    return Object.fromEntries(await Promise.all(asked))
+    return Object.fromEntries(await Promise.all(requests))
   }
 
-  /** Why the shop cannot sell at the moment; null if it can. */
+  /** Returns the reason the shop can't take orders right now, or null if it can. */
   async getReadinessError(): Promise<BazaarError | null> {
     const status = await this.status()
     if (this.partitionError !== null) return this.partitionError
 
-    const up = status.replicas.filter(replica => replica.role !== 'down')
-    if (status.leader === null && up.some(({ leader }) => leader === remoteLeaderName)) return createStandbyError()
+    const running = status.replicas.filter(replica => replica.role !== 'down')
+    if (status.leader === null && running.some(({ leader }) => leader === remoteLeaderName)) return createStandbyError()
 
-    const obstacle = this.#obstacleIn(status, isPostgresBacked(up))
-    return obstacle === null ? null : new BazaarError('NO_QUORUM', obstacle)
+    const problem = this.#findReadinessProblem(status, isPostgresBacked(running))
+    return problem === null ? null : new BazaarError('NO_QUORUM', problem)
   }
 
-  #obstacleIn({ leader, replicas, catalogs }: ClusterStatus, isInDatabase: boolean): string | null {
-    const down = replicas.flatMap(({ name, role }) => (role === 'down' ? `${name} is down` : []))
-    const full = replicas.flatMap(replica => (replica.role !== 'down' && replica.diskFull ? replica.name : []))
-    const unable = [...down, ...full.map(name => `the disk of ${name} is full`)]
-    if (!isInDatabase && unable.length >= replicas.length / 2) {
-      return `no majority of order replicas takes orders: ${unable.join(', ')}`
+  /** Describes the most fundamental problem first, because the later ones are often its consequences. */
+  #findReadinessProblem({ leader, replicas, catalogs }: ClusterStatus, isInDatabase: boolean): string | null {
+    const running = replicas.filter(replica => replica.role !== 'down')
+    const down = replicas.filter(({ role }) => role === 'down').map(({ name }) => name)
+    const withFullDisk = running.filter(({ diskFull }) => diskFull).map(({ name }) => name)
+    const outages = [...down.map(name => `${name} is down`), ...withFullDisk.map(name => `the disk of ${name} is full`)]
+    if (!isInDatabase && outages.length >= replicas.length / 2) {
+      return `too few order replicas are available for a majority: ${outages.join(', ')}`
     }
 
-    const [trouble] = replicas.flatMap(replica =>
-      replica.role !== 'down' && (leader === null || replica.name === leader) ? (replica.trouble ?? []) : [],
-    )
-    if (trouble !== undefined) return trouble
+    // If there's a leader, a problem that only a follower reports doesn't keep the shop from selling.
+    const relevantReplicas = leader === null ? running : running.filter(({ name }) => name === leader)
+    const [reportedProblem] = relevantReplicas.flatMap(replica => replica.trouble ?? [])
+    if (reportedProblem !== undefined) return reportedProblem
+
     if (leader === null) {
       const learners = replicas.filter(({ role }) => role === 'learner').map(({ name }) => name)
-      const why = learners.length === 0 ? '' : `; without a vote yet: ${learners.join(', ')}`
-      return `no order replica leads${why}`
+      const detail = learners.length === 0 ? '' : `; still non-voting: ${learners.join(', ')}`
+      return `the order replicas have no leader${detail}`
     }
-    if (replicas.some(replica => replica.name === leader && 'isOpening' in replica)) return 'the shop is about to open'
-    if (full.includes(leader)) return `the disk of ${leader}, which leads, is full`
-    if (!this.#parts.cache.isOpen) return 'no majority of order replicas has been heard from yet'
 
-    return catalogs.some(catalog => catalog.role === 'catalog' && catalog.ready) ? null : 'no catalog is ready'
+    if (replicas.some(replica => replica.name === leader && 'isOpening' in replica)) return 'the shop is about to open'
+    if (withFullDisk.includes(leader)) return `the disk of the leader, ${leader}, is full`
+    if (!this.#deps.cache.isOpen) return "this frontend hasn't heard from a majority of order replicas yet"
+
+    const hasReadyCatalog = catalogs.some(catalog => catalog.role === 'catalog' && catalog.ready)
+    return hasReadyCatalog ? null : 'no catalog is ready'
   }
 }

@@ -13,20 +13,20 @@ import {
 import { isTransientUpstreamError, upstreamBackoff } from '../cluster/retry.ts'
 import { toOrderDetails } from '../orders/order-details.ts'
 
-/** How long a replica's log stream may be silent before the reader switches replicas. Heartbeats come much more often. */
-const silenceMs = 1000
+/** How long a replica's log stream can be idle before the reader switches replicas. Heartbeats are more frequent. */
+const idleTimeoutMs = 1000
 
-type Source = Pick<OrderClient, 'log' | 'query'>
+type LogSource = Pick<OrderClient, 'log' | 'query'>
 
 export interface OrderEventReaderDeps {
-  replicas: ReplicaClients<keyof Source>
+  replicas: ReplicaClients<keyof LogSource>
   leader: Pick<LeaderTracker, 'name'>
   clock: Clock
   currency: string
   positions: PositionMap
 }
 
-/** The order events from one chunk of the log. `last` is the log index at which the chunk ends. */
+/** The order events from one chunk of the log. `lastIndex` is the log index at which the chunk ends. */
 interface OrderEventBatch {
   changes: { entry: LogEntry; event: OrderEvent }[]
   lastIndex: number
@@ -34,25 +34,26 @@ interface OrderEventBatch {
 
 /** Reads all order changes from the log, each once and in sequence, starting at any index. */
 export class OrderEventReader {
-  readonly #parts: OrderEventReaderDeps
+  readonly #deps: OrderEventReaderDeps
 
-  constructor(parts: OrderEventReaderDeps) {
-    this.#parts = parts
+  constructor(deps: OrderEventReaderDeps) {
+    this.#deps = deps
   }
 
-  /** Yields the order changes after this log index, in chunks, until the signal aborts. An idle log yields empty chunks. */
+  /** Yields batches of the order changes after this log index, until aborted. An idle log yields empty batches. */
   async *readAfter(index: number, signal: AbortSignal): AsyncGenerator<OrderEventBatch> {
-    let last = index
+    let lastIndex = index
     for (let failures = 0; !signal.aborted; failures++) {
-      if (failures > 0) await sleep(this.#parts.clock, backoffDelayMs(failures, upstreamBackoff), signal)
+      if (failures > 0) await sleep(this.#deps.clock, backoffDelayMs(failures, upstreamBackoff), signal)
+
       try {
-        const replica = this.#replica(failures)
-        for await (const lines of await replica.log(last, { idleMs: silenceMs, signal })) {
+        const replica = this.#pickReplica(failures)
+        for await (const lines of await replica.log(lastIndex, { idleMs: idleTimeoutMs, signal })) {
           const entries = splitLines(lines).flatMap(line => (line === '' ? [] : decodeLogLine(line)))
-          const changes = await this.#changesIn(entries, replica)
-          last = entries.at(-1)?.index ?? last
+          const changes = await this.#toOrderChanges(entries, replica)
+          lastIndex = entries.at(-1)?.index ?? lastIndex
           failures = 0
-          yield { changes, lastIndex: last }
+          yield { changes, lastIndex: lastIndex }
         }
       } catch (error) {
         if (!signal.aborted) rethrowUnexpected(error)
@@ -60,31 +61,33 @@ export class OrderEventReader {
     }
   }
 
-  /** The replica to read from: the leader, because it knows every order first. After failures, the replicas take turns. */
-  #replica(failures: number): Source {
-    const { replicas, leader } = this.#parts
-    const all = [...replicas.values()]
-    const known = failures === 0 && leader.name !== null ? replicas.get(leader.name) : undefined
-    return known ?? (all[failures % all.length] as Source)
+  /** Prefers the leader, because it sees every order first. After failures, it rotates through the replicas. */
+  #pickReplica(failures: number): LogSource {
+    const { replicas, leader } = this.#deps
+    const clients = [...replicas.values()]
+    const leaderClient = failures === 0 && leader.name !== null ? replicas.get(leader.name) : undefined
+    return leaderClient ?? (clients[failures % clients.length] as LogSource)
   }
 
-  async #changesIn(entries: readonly LogEntry[], replica: Source): Promise<OrderEventBatch['changes']> {
-    const { currency, positions } = this.#parts
-    const changes = entries.flatMap(entry => {
+  async #toOrderChanges(entries: readonly LogEntry[], replica: LogSource): Promise<OrderEventBatch['changes']> {
+    const { currency, positions } = this.#deps
+    const changes: OrderEventBatch['changes'] = []
+    for (const entry of entries) {
       const order = toLoggedOrder(entry)
-      return order === null
-        ? []
-        : { entry, event: { ...toOrderDetails(order, true, currency), position: positions.toPosition(entry.index) } }
-    })
+      if (order === null) continue
+
+      const event = { ...toOrderDetails(order, true, currency), position: positions.toPosition(entry.index) }
+      changes.push({ entry, event })
+    }
 
     const lines = changes.flatMap(({ event }) => event.lines)
     if (lines.length === 0) return changes
 
-    // During an upgrade, a replica of the older release refuses this query. The order lines then get no product titles.
+    // During an upgrade, a replica on the older release rejects this query. The line items then have no titles.
     const titles = await replica
       .query({ titlesOf: lines.map(({ name }) => name) })
       .catch(error => (isTransientUpstreamError(error) ? Promise.reject(error) : []))
-    for (const [at, line] of lines.entries()) line.title = titles[at] ?? undefined
+    for (const [index, line] of lines.entries()) line.title = titles[index] ?? undefined
 
     return changes
   }

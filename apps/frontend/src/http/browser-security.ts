@@ -3,65 +3,70 @@ import type { Socket } from 'node:net'
 import { hostname } from 'node:os'
 import type { Service } from '@bazaar/service'
 
-/** Matches host names that an attacker cannot register: names without a dot, and reserved endings such as `.local`. */
-const ownName = /^([^.]+|.*\.(localhost|local|test|internal))$/
-const ipAddress = /^(\d+(\.\d+){3}|\[.*\])$/
+/** Matches host names that an attacker can't register: names without a dot, and reserved suffixes like `.local`. */
+const localNamePattern = /^([^.]+|.*\.(localhost|local|test|internal))$/
+const ipAddressPattern = /^(\d+(\.\d+){3}|\[.*\])$/
+const loopbackAddressPattern = /^(127\.|::1$|::ffff:127\.)/
 
 /**
- * Returns a check against DNS rebinding, where an attacker's domain resolves to 127.0.0.1. On loopback connections it refuses
- * a `Host` header that has an unknown domain and this server's port. Any other port means a reverse proxy, and passes.
+ * Returns a check against DNS rebinding, where an attacker's domain resolves to 127.0.0.1. On loopback connections, it
+ * rejects a `Host` header with an unknown domain and this server's port. Any other port implies a reverse proxy.
  *
  * @param origins other origins whose pages may use the shop, or `*` for all
  */
 export function createHostValidator(origins: readonly string[]): (host: string, socket: Socket) => boolean {
-  const admitted = new Set(origins.map(origin => origin.replace(/^https?:\/\//, '')))
-  const machine = hostname().toLowerCase()
+  const allowedHosts = new Set(origins.map(origin => origin.replace(/^https?:\/\//, '')))
+  const ownHostname = hostname().toLowerCase()
 
-  const isForeign = (host: string): boolean => {
+  const isUnknownHost = (host: string): boolean => {
+    if (allowedHosts.has(host) || allowedHosts.has('*')) return false
+
     const name = host.replace(/:\d+$/, '')
-    return !ipAddress.test(name) && !ownName.test(name) && name !== machine && !admitted.has(host) && !admitted.has('*')
+    return !ipAddressPattern.test(name) && !localNamePattern.test(name) && name !== ownHostname
   }
 
-  /** The last `Host` that was allowed. Most requests have the same one, so they need no further check. */
-  let last = ''
-  return (given, socket) => {
+  // Most requests have the same `Host` as the last allowed one, so they need no further check.
+  let lastAllowedHost = ''
+
+  return (hostHeader, socket) => {
     const { localAddress = '', localPort } = socket
-    if (!/^(127\.|::1$|::ffff:127\.)/.test(localAddress) || given === last) return true
+    if (!loopbackAddressPattern.test(localAddress) || hostHeader === lastAllowedHost) return true
 
-    const host = given.toLowerCase()
-    const port = /:(\d+)$/.exec(host)?.[1] ?? ('encrypted' in socket ? '443' : '80')
-    if (Number(port) === localPort && isForeign(host)) return false
+    const host = hostHeader.toLowerCase()
+    const defaultPort = 'encrypted' in socket ? '443' : '80'
+    const port = /:(\d+)$/.exec(host)?.[1] ?? defaultPort
+    if (Number(port) === localPort && isUnknownHost(host)) return false
 
-    last = given
+    lastAllowedHost = hostHeader
     return true
   }
 }
 
-const preflight = {
+const preflightHeaders = {
   'access-control-allow-methods': 'GET, HEAD, POST, PUT, PATCH, DELETE',
   'access-control-allow-headers': 'Authorization, *',
   // How long a browser may cache this CORS preflight response, in seconds. Chromium allows two hours at most.
   'access-control-max-age': '7200',
 }
 
-/** Enables CORS for these origins, or for all with `*` (Fetch Standard, 3.2). This is safe, because the shop uses no cookies. */
+/** Enables CORS for these origins, or for all with `*` (Fetch Standard, 3.2). It's safe: the shop uses no cookies. */
 export function enableCors(app: Service, origins: readonly string[]): void {
-  const admitted = new Set(origins)
-  const admits = (origin: string | undefined): origin is string =>
-    origin !== undefined && (admitted.has(origin) || admitted.has('*'))
+  const allowedOrigins = new Set(origins)
+  const isAllowed = (origin: string | undefined): origin is string =>
+    origin !== undefined && (allowedOrigins.has(origin) || allowedOrigins.has('*'))
 
-  // Sets the CORS headers on the raw server, because headers from Fastify hooks are lost for event streams and malformed paths.
+  // Set the headers on the raw server, because headers from Fastify hooks are lost for streams and malformed paths.
   app.server.prependListener('request', ({ headers: { origin } }: IncomingMessage, response: ServerResponse) => {
     response.setHeader('vary', 'Origin')
-    if (!admits(origin)) return
+    if (!isAllowed(origin)) return
     response.setHeader('access-control-allow-origin', origin)
     response.setHeader('access-control-expose-headers', '*')
   })
 
   app.addHook('onRequest', ({ method, headers }, reply, done) => {
-    const asksFirst = method === 'OPTIONS' && headers['access-control-request-method'] !== undefined
-    if (!asksFirst || !admits(headers.origin)) return done()
-    reply.code(204).headers(preflight).send()
+    const isPreflight = method === 'OPTIONS' && headers['access-control-request-method'] !== undefined
+    if (!isPreflight || !isAllowed(headers.origin)) return done()
+    reply.code(204).headers(preflightHeaders).send()
   })
 }
 

@@ -4,43 +4,44 @@ import type { Server } from 'node:https'
 import { type KeyPairFiles, readKeyPair } from '@bazaar/data-directory'
 import type { Service } from '@bazaar/service'
 
-/** How often the TLS certificate files are polled, in ms. Watching them would miss a change to the target of a symlink. */
-const lookMs = 1000
+/** How often to poll the certificate files. Watching them would miss a change to the target of a symlink. */
+const pollIntervalMs = 1000
 
 export interface CertificateState {
   /** The certificate that new connections get. */
   current: X509Certificate
-  /** Why the certificate and key files on disk cannot be used; null if they are fine. */
+  /** Why the certificate and key on disk can't be used, or null if they're fine. */
   reloadError: string | null
 }
 
-/** Gives new connections the newest certificate. While certificate and key do not fit together, the server keeps the old ones. */
+/** Serves the newest certificate to new connections. While the certificate and key don't match, the old pair stays. */
 export function watchCertificate(app: Service, files: KeyPairFiles): CertificateState {
-  const serve = (): X509Certificate => {
+  const server = app.server as Server
+  const loadCertificate = (): X509Certificate => {
     const pair = readKeyPair(files)
-    ;(app.server as Server).setSecureContext(pair)
+    server.setSecureContext(pair)
     return new X509Certificate(pair.cert)
   }
 
-  const certificate: CertificateState = { current: serve(), reloadError: null }
+  const certificate: CertificateState = { current: loadCertificate(), reloadError: null }
 
-  const renew = () => {
+  const reload = () => {
     try {
-      certificate.current = serve()
+      certificate.current = loadCertificate()
       certificate.reloadError = null
     } catch (error) {
-      certificate.reloadError = `${(error as Error).message}, so the front-end cannot start again`
+      certificate.reloadError = `${(error as Error).message}, so the frontend won't be able to restart`
     }
 
     const { subject, subjectAltName = subject, validTo } = certificate.current
-    const state =
+    const prefix =
       certificate.reloadError === null ? 'now serves the' : `${certificate.reloadError}; it still serves the old`
-    app.log.warn(`${state} certificate for ${subjectAltName}, which ends ${validTo}`)
+    app.log.warn(`${prefix} certificate for ${subjectAltName}, which expires ${validTo}`)
   }
 
   for (const path of [files.cert, files.key]) {
-    watchFile(path, { interval: lookMs, persistent: false }, renew)
-    app.addHook('onClose', async () => unwatchFile(path, renew))
+    watchFile(path, { interval: pollIntervalMs, persistent: false }, reload)
+    app.addHook('onClose', async () => unwatchFile(path, reload))
   }
 
   return certificate

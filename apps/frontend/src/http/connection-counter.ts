@@ -9,15 +9,17 @@ export class ConnectionCounter<Client> {
     return this.counts.get(client) ?? 0
   }
 
-  /** Increments the client's count, and decrements it when the connection or response `open` closes. */
-  track(client: Client, open: EventEmitter): void {
-    const count = (by: number) => {
-      this.total += by
-      if (this.get(client) + by > 0) this.counts.set(client, this.get(client) + by)
-      else this.counts.delete(client)
-    }
+  /** Counts a connection or response for this client until it closes. */
+  track(client: Client, connection: EventEmitter): void {
+    this.#add(client, 1)
+    connection.once('close', () => this.#add(client, -1))
+  }
 
-    count(1)
-    open.once('close', () => count(-1))
+  #add(client: Client, delta: number): void {
+    this.total += delta
+
+    const count = this.get(client) + delta
+    if (count > 0) this.counts.set(client, count)
+    else this.counts.delete(client)
   }
 }

@@ -8,27 +8,27 @@ export const idempotencyKeyHeader = {
     minLength: 1,
     maxLength: keyLengthMax,
     title:
-      'Use a new key for each order or change. If you repeat the request with the same key within a day, it is carried out only once.',
+      'Use a new key for each order or change. If you retry with the same key within a day, the request only takes effect once.',
   }),
 }
 
-const visible = new RegExp(`^[\\x21-\\x7e]{1,${keyLengthMax}}$`)
+const validKeyPattern = new RegExp(`^[\\x21-\\x7e]{1,${keyLengthMax}}$`)
 
-/** A quoted text (RFC 9651, 3.3.3). Only `\"` and `\\` are escaped. */
-const quoted = /^"((?:[\x20-\x21\x23-\x5b\x5d-\x7e]|\\["\\])*)"$/
+/** Matches a quoted string (RFC 9651, 3.3.3), in which only `\"` and `\\` are escaped. */
+const quotedStringPattern = /^"((?:[\x20-\x21\x23-\x5b\x5d-\x7e]|\\["\\])*)"$/
 
-/** Parses an `Idempotency-Key` header, quoted or not. Throws INVALID unless the key is 1–255 visible ASCII characters. */
+/** Parses an `Idempotency-Key` header, quoted or not. Throws INVALID unless it has 1–255 visible ASCII characters. */
 export function parseIdempotencyKey(header: string | string[] | undefined): string | null {
   if (header === undefined) return null
 
   const text = String(header)
-  const key = text.startsWith('"') ? quoted.exec(text)?.[1]?.replace(/\\(.)/g, '$1') : text
-  if (key !== undefined && visible.test(key)) return key
+  const key = text.startsWith('"') ? quotedStringPattern.exec(text)?.[1]?.replace(/\\(.)/g, '$1') : text
+  if (key !== undefined && validKeyPattern.test(key)) return key
 
-  const shown = JSON.stringify(text.length > 80 ? `${text.slice(0, 80)}…` : text)
+  const excerpt = JSON.stringify(text.length > 80 ? `${text.slice(0, 80)}…` : text)
   throw new BazaarError(
     'INVALID',
-    `Idempotency-Key must be 1–${keyLengthMax} visible characters, bare or in quotes, got ${shown}`,
+    `Idempotency-Key must be 1–${keyLengthMax} visible characters, quoted or unquoted, got ${excerpt}`,
   )
 }
 
@@ -38,10 +38,10 @@ export type IdempotencyKeyWrapper = <Result>(
   submit: (key: string) => Promise<Result>,
 ) => Promise<Result>
 
-/** Sends commands with the client's idempotency key or a new one. A 503 response includes the key, for a safe retry. */
-export function createIdempotencyKeyWrapper(newKey: () => string, access: AccessControl): IdempotencyKeyWrapper {
+/** Sends commands with the client's idempotency key or a new one. A 503 response includes the key for a safe retry. */
+export function createIdempotencyKeyWrapper(generateKey: () => string, access: AccessControl): IdempotencyKeyWrapper {
   return async (request, reply, submit) => {
-    const key = parseIdempotencyKey(request.headers['idempotency-key']) ?? newKey()
+    const key = parseIdempotencyKey(request.headers['idempotency-key']) ?? generateKey()
     try {
       return await submit(toScopedKey(access.getCaller(request).tokenName, key))
     } catch (error) {

@@ -6,16 +6,16 @@ import { LRUCache } from 'lru-cache'
 import type { AccessControl } from '../auth/access-control.ts'
 import { ConnectionCounter } from './connection-counter.ts'
 
-/** How many clients the limit remembers, with about 100 bytes for each. */
+/** How many clients the rate limiter tracks. Each one takes about 100 bytes. */
 export const maxRateLimitClients = 65_536
 
 /** The time window of the rate limit. A client may send all requests of one window in a single burst. */
 const windowMs = 1000
 
 /** The tolerance for floating-point rounding errors when times are compared. */
-const roundingMs = 0.001
+const roundingToleranceMs = 0.001
 
-/** Limits how many requests each client may send in a second. It needs only one number for each client (GCRA, ITU-T I.371). */
+/** Limits each client's requests per second, storing only one number per client (GCRA, ITU-T I.371). */
 export class RateLimiter {
   readonly #intervalMs: number
   /** When each client will have its full budget back. Every accepted request adds `#intervalMs` to that time. */
@@ -29,45 +29,48 @@ export class RateLimiter {
     return this.#refilledAt.size
   }
 
-  /** Whether the client may send a request now. Refused requests do not count. */
+  /** Whether the client can send a request now. Rejected requests don't count. */
   tryAcquire(client: string, nowMs: number): boolean {
     const refilledAtMs = Math.max(this.#refilledAt.get(client) ?? 0, nowMs) + this.#intervalMs
-    if (refilledAtMs - nowMs > windowMs + roundingMs) return false
+    if (refilledAtMs - nowMs > windowMs + roundingToleranceMs) return false
+
     this.#refilledAt.set(client, refilledAtMs)
     return true
   }
 }
 
-/** Adds a rate limit per IP address. Callers with a token are exempt, because they may be servers that order for many people. */
+/** Adds a rate limit per IP address. Callers with a token are exempt, since they may order for many customers. */
 export function registerRateLimit(app: Service, perSecond: number, access: AccessControl): void {
-  const limit = new RateLimiter(perSecond)
+  const limiter = new RateLimiter(perSecond)
   app.addHook('onRequest', (request, _reply, done) => {
-    if (
-      access.getCaller(request).permissions.length > 0 ||
-      limit.tryAcquire(getClientKey(request.ip), performance.now())
-    )
-      return done()
-    done(new BazaarError('TOO_MANY_REQUESTS', `one address may send ${perSecond} requests a second`))
+    const hasToken = access.getCaller(request).permissions.length > 0
+    if (hasToken || limiter.tryAcquire(getClientKey(request.ip), performance.now())) return done()
+
+    done(new BazaarError('TOO_MANY_REQUESTS', `the limit is ${perSecond} requests per second for each IP address`))
   })
 }
 
-/** Lets one address have at most half of all connections. Trusted proxies may have more, because they speak for many clients. */
-export function limitConnections(server: Server, max: number, trustedProxies: readonly string[]): void {
-  const open = new ConnectionCounter<string>()
+/** Limits an IP address to half of all connections. Trusted proxies are exempt, since they serve many clients. */
+export function limitConnections(server: Server, maxConnections: number, trustedProxies: readonly string[]): void {
+  const connections = new ConnectionCounter<string>()
   server.prependListener('connection', (socket: Socket) => {
     const client = getClientKey(socket.remoteAddress)
-    open.track(client, socket)
-    if (open.total > max || (open.get(client) > max / 2 && !isIn(socket.remoteAddress, trustedProxies)))
-      socket.destroy()
+    connections.track(client, socket)
+
+    const exceedsShare =
+      connections.get(client) > maxConnections / 2 && !isInNetworks(socket.remoteAddress, trustedProxies)
+    if (connections.total > maxConnections || exceedsShare) socket.destroy()
   })
 }
 
-function isIn(address = '', networks: readonly string[]): boolean {
-  const given = ipaddr.process(address)
+function isInNetworks(address = '', networks: readonly string[]): boolean {
+  const parsed = ipaddr.process(address)
   return networks.some(network => {
-    const [first, bits] = network.includes('/') ? ipaddr.parseCIDR(network) : [ipaddr.process(network), null]
-    if (first.kind() !== given.kind()) return false
-    return given.match(first, bits ?? given.toByteArray().length * 8)
+    const [base, prefixLength] = network.includes('/') ? ipaddr.parseCIDR(network) : [ipaddr.process(network), null]
+    if (base.kind() !== parsed.kind()) return false
+
+    const fullLength = parsed.toByteArray().length * 8
+    return parsed.match(base, prefixLength ?? fullLength)
   })
 }
 
@@ -75,11 +78,11 @@ function isIn(address = '', networks: readonly string[]): boolean {
 export function getClientKey(address = ''): string {
   if (isIPv4(address)) return address
 
-  // Strips the port, which some proxies append to the address.
-  const [, long, short] = /^(?:\[(.*)\]|([^:]*)):\d+$/.exec(address) ?? []
-  const text = long ?? short ?? address
-  if (!ipaddr.isValid(text)) return ''
+  // Strip the port, which some proxies append to the address.
+  const [, ipv6, ipv4] = /^(?:\[(.*)\]|([^:]*)):\d+$/.exec(address) ?? []
+  const bareAddress = ipv6 ?? ipv4 ?? address
+  if (!ipaddr.isValid(bareAddress)) return ''
 
-  const parsed = ipaddr.process(text)
+  const parsed = ipaddr.process(bareAddress)
   return parsed.kind() === 'ipv4' ? parsed.toString() : parsed.toByteArray().slice(0, 8).join('.')
 }

@@ -2,7 +2,7 @@ import type { FastifySchema, RouteOptions } from 'fastify'
 import type { TSchema } from 'typebox'
 import type { PublicErrorReason } from '../openapi/errors.ts'
 
-/** The permission that a route needs. A `where closed` route is public unless the shop requires a token for ordering. */
+/** The permission a route requires. A `where closed` route is public unless the shop requires a token for ordering. */
 export type AccessRequirement =
   | 'nothing'
   | 'orders where closed'
@@ -36,13 +36,13 @@ export interface ApiOperation extends RouteAccess {
 /** Builds a route's Fastify options, with its access rule and documentation. Every public route must use this. */
 export function routeOptions<Schema extends FastifySchema>({
   schema,
-  ...about
+  ...metadata
 }: (ApiOperation | RouteAccess) & { schema?: Schema }): { config: object; schema?: Schema } {
-  return { config: { about }, schema }
+  return { config: { metadata }, schema }
 }
 
 export function getRouteMetadata({ config, method, url }: RouteOptions): ApiOperation | RouteAccess {
-  const { about } = (config ?? {}) as { about?: ApiOperation | RouteAccess }
-  if (about === undefined) throw new Error(`${method} ${url} does not say who may use it`)
-  return about
+  const { metadata } = (config ?? {}) as { metadata?: ApiOperation | RouteAccess }
+  if (metadata === undefined) throw new Error(`${method} ${url} has no access rule: declare it with routeOptions()`)
+  return metadata
 }

@@ -23,7 +23,7 @@ export interface DocumentedRoute {
   readonly schema?: { readonly body?: unknown; readonly querystring?: unknown }
 }
 
-const named: Readonly<Record<string, TSchema>> = {
+const namedSchemas: Readonly<Record<string, TSchema>> = {
   ...responseSchemas,
   OrderRequest,
   BasketRequest,
@@ -39,8 +39,8 @@ const pathParameters: Readonly<Record<string, TSchema>> = {
   number: Type.Integer({ minimum: 1, maximum: Number.MAX_SAFE_INTEGER }),
 }
 
-/** The errors that any request may get (`usualErrors`), and those that only requests with a body may get (`bodyErrors`). */
-const usualErrors: readonly PublicErrorReason[] = [
+/** The errors that any request can get. */
+const commonErrors: readonly PublicErrorReason[] = [
   'INVALID',
   'WRONG_HOST',
   'TOO_MANY_REQUESTS',
@@ -52,24 +52,33 @@ const bodyErrors: readonly PublicErrorReason[] = ['BODY_TOO_LARGE', 'UNSUPPORTED
 
 const readErrors: readonly PublicErrorReason[] = ['NO_QUORUM', 'OVERLOADED', 'STANDBY']
 const writeErrors: readonly PublicErrorReason[] = ['KEY_REUSED', 'UPGRADING', ...readErrors]
-const aboutGoods = /^\/(products|stocks|orders|sales)\b/
 
-const description = `The stock and the orders of a shop. It never sells more than it has.
+/** Matches the routes that go through the catalog or the order log, and captures the resource's name. */
+const commercePathPattern = /^\/(products|stocks|orders|sales)\b/
+const authPathPattern = /^\/(tokens|sessions|invitations)\b/
+const pathParameterPattern = /:(\w+)/g
 
-Each error has a \`reason\` for programs, and an \`X-Request-Id\` to find it in the shop's log. If you get a 503 or no answer,
-repeat the request with the same \`Idempotency-Key\`. The shop carries it out only once.`
+const apiDescription = `Manage a shop's inventory and orders. The shop never oversells.
 
-/** Describes the routes as OpenAPI 3.1. The schemas are the same that check the requests. */
+Every error has a machine-readable \`reason\`, and an \`X-Request-Id\` for finding it in the shop's logs. If you get a 503 or no
+response, retry with the same \`Idempotency-Key\`. The request only takes effect once.`
+
+/** Describes the routes as OpenAPI 3.1, using the same schemas that validate the requests. */
 export function buildOpenApiDocument(routes: readonly DocumentedRoute[]): object {
   const paths: Record<string, Record<string, unknown>> = {}
   for (const route of routes) {
-    const path = route.url.replaceAll(/:(\w+)/g, '{$1}')
-    paths[path] = { ...paths[path], [String(route.method).toLowerCase()]: described(route) }
+    const path = route.url.replaceAll(pathParameterPattern, '{$1}')
+    paths[path] = { ...paths[path], [String(route.method).toLowerCase()]: describeOperation(route) }
   }
 
   return {
     openapi: '3.1.0',
-    info: { title: 'Bazaar', version: '1.0.0', description, license: { name: 'MIT', identifier: 'MIT' } },
+    info: {
+      title: 'Bazaar',
+      version: '1.0.0',
+      description: apiDescription,
+      license: { name: 'MIT', identifier: 'MIT' },
+    },
     // The server URL is relative, because a proxy may serve the shop under a path prefix.
     servers: [{ url: './' }],
     tags: [
@@ -78,131 +87,145 @@ export function buildOpenApiDocument(routes: readonly DocumentedRoute[]): object
       { name: 'sales' },
       { name: 'shop' },
       { name: 'tokens' },
-      { name: 'stocks', description: 'The same as `products`, under the name that some editions of the course use.' },
+      { name: 'stocks', description: 'An alias for `products`, used by some editions of the course.' },
     ],
     paths,
     components: {
-      schemas: Object.fromEntries(Object.entries(named).map(([name, schema]) => [name, withNames(schema, name)])),
+      schemas: Object.fromEntries(Object.entries(namedSchemas).map(([name, schema]) => [name, withRefs(schema, name)])),
       examples: Object.fromEntries(
-        Object.keys(errorDescriptions).map(reason => [reason, exampleOf(reason as PublicErrorReason)]),
+        Object.keys(errorDescriptions).map(reason => [reason, createErrorExample(reason as PublicErrorReason)]),
       ),
       securitySchemes: {
         token: {
           type: 'http',
           scheme: 'bearer',
           description:
-            'The token from the file `admin-token` in the data folder, or one that you made with `bazaar token add`.',
+            'The token from the `admin-token` file in the data directory, or one you created with `bazaar token add`.',
         },
       },
     },
   }
 }
 
-function described({ method, url, operation, schema = {} }: DocumentedRoute): object {
+function describeOperation(route: DocumentedRoute): object {
+  const { method, url, operation, schema = {} } = route
   const { id, summary, description, requires, body = schema.body, requestExamples = {} } = operation
   const isRead = method === 'GET'
-  const isAboutGoods = aboutGoods.test(url)
-  const [tag = 'shop'] = /^\/(tokens|sessions|invitations)\b/.test(url)
-    ? ['tokens']
-    : (aboutGoods.exec(url)?.slice(1) ?? [])
-  const headers = isAboutGoods && !isRead ? idempotencyKeyHeader : (operation.headers ?? {})
-  const errors = [...(operation.errors ?? []), ...(isAboutGoods ? (isRead ? readErrors : writeErrors) : [])]
-  const inPath = Array.from(url.matchAll(/:(\w+)/g), ([, name = '']) => [name, pathParameters[name]] as const)
-  const query = (schema.querystring as Partial<TObject> | undefined)?.properties ?? {}
-  const isForAll = requires === 'nothing' && !errors.includes('UNAUTHORIZED')
-  const isForSome = requires === 'nothing' || requires.endsWith('where closed')
-  const parameters = [
-    ...inPath.map(([name, schema]) => ({ name, in: 'path', required: true, schema: withNames(schema) })),
-    ...Object.entries(query).map(([name, schema]) => parameter(name, 'query', schema)),
-    ...Object.entries(headers).map(([name, schema]) => parameter(name, 'header', schema)),
-  ]
+
+  const errors = [...(operation.errors ?? [])]
+  if (commercePathPattern.test(url)) errors.push(...(isRead ? readErrors : writeErrors))
+
+  const parameters = describeParameters(route)
   const examples = Object.fromEntries(Object.entries(requestExamples).map(([name, value]) => [name, { value }]))
 
   return {
     operationId: id,
-    tags: [tag],
+    tags: [getTag(url)],
     summary,
     description,
-    security: isForAll ? [] : isForSome ? [{}, { token: [] }] : [{ token: [] }],
+    security: describeSecurity(requires, errors),
     parameters: parameters.length > 0 ? parameters : undefined,
-    requestBody: body && { required: true, content: { 'application/json': { schema: withNames(body), examples } } },
-    responses: answersOf({ ...operation, errors }, !isRead),
+    requestBody: body && { required: true, content: { 'application/json': { schema: withRefs(body), examples } } },
+    responses: describeResponses({ ...operation, errors }, !isRead),
   }
 }
 
-function parameter(name: string, place: 'query' | 'header', schema: TSchema): object {
-  // The parameter is described by the schema's `title`, because our schemas use `description` for error messages.
-  const { title, ...rule } = withNames(schema) as { title?: string }
-  return { name, in: place, description: title, schema: rule }
+function getTag(url: string): string {
+  if (authPathPattern.test(url)) return 'tokens'
+  return commercePathPattern.exec(url)?.[1] ?? 'shop'
 }
 
-function answersOf(
-  {
-    response,
-    jsonResponse,
-    responseContentType = 'application/json',
-    requires,
-    ignoresInvalidToken = false,
-    errors = [],
-  }: ApiOperation,
-  hasBody: boolean,
-): object {
-  const reasons: PublicErrorReason[] = [
-    ...usualErrors,
-    ...(ignoresInvalidToken ? [] : (['UNAUTHORIZED'] as const)),
-    ...(requires === 'nothing' ? [] : (['FORBIDDEN'] as const)),
-    ...(hasBody ? bodyErrors : []),
-    ...errors,
+/** In OpenAPI, an empty list means that a route is public, and an empty object means that the token is optional. */
+function describeSecurity(requires: ApiOperation['requires'], errors: readonly PublicErrorReason[]): object[] {
+  if (requires === 'nothing' && !errors.includes('UNAUTHORIZED')) return []
+  if (requires === 'nothing' || requires.endsWith('where closed')) return [{}, { token: [] }]
+  return [{ token: [] }]
+}
+
+function describeParameters({ method, url, operation, schema }: DocumentedRoute): object[] {
+  const pathNames = Array.from(url.matchAll(pathParameterPattern), ([, name = '']) => name)
+  const query = (schema?.querystring as Partial<TObject> | undefined)?.properties ?? {}
+  const isCommerceWrite = method !== 'GET' && commercePathPattern.test(url)
+  const headers = isCommerceWrite ? idempotencyKeyHeader : (operation.headers ?? {})
+
+  return [
+    ...pathNames.map(name => ({ name, in: 'path', required: true, schema: withRefs(pathParameters[name]) })),
+    ...Object.entries(query).map(([name, schema]) => describeParameter(name, 'query', schema)),
+    ...Object.entries(headers).map(([name, schema]) => describeParameter(name, 'header', schema)),
   ]
+}
 
-  const byStatus = Map.groupBy(new Set(reasons), reason => httpStatusByReason[reason])
-  const asJSON = jsonResponse && { 'application/json': { schema: withNames(jsonResponse) } }
+function describeParameter(name: string, location: 'query' | 'header', schema: TSchema): object {
+  // The parameter is described by the schema's `title`, because our schemas use `description` for error messages.
+  const { title, ...rule } = withRefs(schema) as { title?: string }
+  return { name, in: location, description: title, schema: rule }
+}
+
+function describeResponses(operation: ApiOperation, hasBody: boolean): object {
+  const { response, jsonResponse, responseContentType = 'application/json', errors = [] } = operation
+
+  const reasons = [...commonErrors]
+  if (!operation.ignoresInvalidToken) reasons.push('UNAUTHORIZED')
+  if (operation.requires !== 'nothing') reasons.push('FORBIDDEN')
+  if (hasBody) reasons.push(...bodyErrors)
+  reasons.push(...errors)
+
+  const reasonsByStatus = Map.groupBy(new Set(reasons), reason => httpStatusByReason[reason])
+  const jsonContent = jsonResponse && { 'application/json': { schema: withRefs(jsonResponse) } }
   return {
-    200: { description: 'Done.', content: { [responseContentType]: { schema: withNames(response) }, ...asJSON } },
-    ...Object.fromEntries(Array.from(byStatus, ([status, reasons]) => [status, refusal(status, reasons)])),
+    200: {
+      description: 'Success.',
+      content: { [responseContentType]: { schema: withRefs(response) }, ...jsonContent },
+    },
+    ...Object.fromEntries(
+      Array.from(reasonsByStatus, ([status, reasons]) => [status, describeErrorResponse(status, reasons)]),
+    ),
   }
 }
 
-function refusal(status: number, reasons: readonly PublicErrorReason[]): object {
-  const retries = status === 503 || status === 429
+function describeErrorResponse(status: number, reasons: readonly PublicErrorReason[]): object {
+  const isRetryable = status === 503 || status === 429
   return {
     description: reasons.map(reason => `\`${reason}\`: ${errorDescriptions[reason]}`).join(' '),
     headers: {
       'X-Request-Id': { schema: { type: 'string' } },
-      'Retry-After': retries ? { description: 'How many seconds to wait.', schema: { type: 'integer' } } : undefined,
+      'Retry-After': isRetryable
+        ? { description: 'How many seconds to wait.', schema: { type: 'integer' } }
+        : undefined,
     },
     content: {
       'application/json': {
-        schema: withNames(responseSchemas.Error),
+        schema: withRefs(responseSchemas.Error),
         examples: Object.fromEntries(reasons.map(reason => [reason, { $ref: `#/components/examples/${reason}` }])),
       },
     },
   }
 }
 
-function exampleOf(reason: PublicErrorReason): object {
+function createErrorExample(reason: PublicErrorReason): object {
   const summary = errorDescriptions[reason]
   return { summary, value: new BazaarError(reason, summary, undefined, exampleErrorDetails[reason]).toBody() }
 }
 
-let nameOf: ReadonlyMap<string, string> | undefined
+/** The name of each named schema, keyed by its JSON. Built on first use, to keep startup fast. */
+let schemaNamesByJson: ReadonlyMap<string, string> | undefined
 
-/** Replaces each named subschema by a `$ref`. `own` is the name of the schema itself, which must not be replaced. */
-function withNames(schema: unknown, own?: string): unknown {
-  nameOf ??= new Map(Object.entries(named).map(([name, schema]) => [JSON.stringify(schema), name]))
+/** Replaces each named subschema with a `$ref`. `ownName` is the schema's own name, which must not be replaced. */
+function withRefs(schema: unknown, ownName?: string): unknown {
+  schemaNamesByJson ??= new Map(Object.entries(namedSchemas).map(([name, schema]) => [JSON.stringify(schema), name]))
   if (typeof schema !== 'object' || schema === null) return schema
 
-  const name = nameOf.get(JSON.stringify(schema))
-  if (name !== undefined && name !== own) return { $ref: `#/components/schemas/${name}` }
-  if (Array.isArray(schema)) return schema.map(each => withNames(each))
+  const name = schemaNamesByJson.get(JSON.stringify(schema))
+  if (name !== undefined && name !== ownName) return { $ref: `#/components/schemas/${name}` }
+  if (Array.isArray(schema)) return schema.map(item => withRefs(item))
 
-  const words = wordsOf(schema)
-  if (words !== null) return words
-  return Object.fromEntries(Object.entries(schema).map(([key, value]) => [key, withNames(value)]))
+  const enumSchema = toEnumSchema(schema)
+  if (enumSchema !== null) return enumSchema
+  return Object.fromEntries(Object.entries(schema).map(([key, value]) => [key, withRefs(value)]))
 }
 
 /** Turns an `anyOf` of string constants into an `enum`, which is easier to read. Returns null for any other schema. */
-function wordsOf({ anyOf, ...rest }: { anyOf?: readonly { const?: unknown }[] }): object | null {
-  if (anyOf === undefined || !anyOf.every(each => typeof each.const === 'string')) return null
-  return { ...rest, type: 'string', enum: anyOf.map(each => each.const) }
+function toEnumSchema({ anyOf, ...rest }: { anyOf?: readonly { const?: unknown }[] }): object | null {
+  if (anyOf === undefined || !anyOf.every(option => typeof option.const === 'string')) return null
+  return { ...rest, type: 'string', enum: anyOf.map(option => option.const) }
 }

@@ -1,11 +1,11 @@
 import { httpStatusByReason, Name, OrderDetails, OrderLine, OrderState, Price, Product } from '@bazaar/contract'
 import Type, { type TSchema } from 'typebox'
 
-/** Response schemas for the OpenAPI document, in addition to those in `packages/contract/src/api.ts`. */
+// Response schemas for the OpenAPI document, in addition to those in `@bazaar/contract`.
 
-const count = Type.Integer({ minimum: 0 })
-const text = Type.String()
-const textOrNull = Type.Union([text, Type.Null()])
+const Count = Type.Integer({ minimum: 0 })
+const Text = Type.String()
+const NullableText = Type.Union([Text, Type.Null()])
 const publicReasons = Object.keys(httpStatusByReason).filter(reason => reason !== 'NOT_LEADER')
 
 export const dataEnvelope = (data: TSchema) => Type.Object({ data })
@@ -14,87 +14,87 @@ export const ErrorResponseSchema = Type.Object({
   error: Type.Object({
     code: Type.Integer({ description: 'The HTTP status.' }),
     reason: Type.Union(publicReasons.map(reason => Type.Literal(reason))),
-    message: Type.String({ description: 'An explanation for people.' }),
-    short: Type.Optional(Type.Array(Type.Object({ name: Name, stock: count }))),
+    message: Type.String({ description: 'A human-readable explanation.' }),
+    short: Type.Optional(Type.Array(Type.Object({ name: Name, stock: Count }))),
     prices: Type.Optional(Type.Array(Type.Object({ name: Name, price: Price }))),
     state: Type.Optional(OrderState),
     name: Type.Optional(Name),
-    left: Type.Optional(count),
-    ended: Type.Optional(text),
+    left: Type.Optional(Count),
+    ended: Type.Optional(Text),
   }),
 })
 
 /** The response to a new order. It repeats the order number under the field names that older clients expect. */
 export const PlacedOrder = Type.Object({
   ...OrderDetails.properties,
-  order_number: Type.Optional(count),
-  transaction_number: Type.Optional(count),
+  order_number: Type.Optional(Count),
+  transaction_number: Type.Optional(Count),
 })
 
-const Units = Type.Object({ held: count, expired: count, returned: count })
-const Down = Type.Object({ name: text, role: Type.Literal('down') })
-const words = (...each: string[]) => Type.Union(each.map(word => Type.Literal(word)))
+const Units = Type.Object({ held: Count, expired: Count, returned: Count })
+const Down = Type.Object({ name: Text, role: Type.Literal('down') })
+const stringEnum = (...values: string[]) => Type.Union(values.map(value => Type.Literal(value)))
 
 const Replica = Type.Object({
-  name: text,
-  role: words('leader', 'follower', 'candidate', 'learner'),
-  term: count,
-  leader: textOrNull,
-  lastIndex: Type.Optional(count),
-  commitIndex: Type.Optional(count),
-  appliedIndex: Type.Optional(count),
-  orders: Type.Optional(count),
+  name: Text,
+  role: stringEnum('leader', 'follower', 'candidate', 'learner'),
+  term: Count,
+  leader: NullableText,
+  lastIndex: Type.Optional(Count),
+  commitIndex: Type.Optional(Count),
+  appliedIndex: Type.Optional(Count),
+  orders: Type.Optional(Count),
   units: Type.Optional(Units),
-  format: count,
-  zone: Type.Optional(text),
-  chosenZone: Type.Optional(Type.Object({ name: text, since: count, before: Type.Unknown() })),
-  datedUntil: Type.Optional(count),
-  clockWarning: Type.Optional(text),
-  steps: Type.Optional(Type.Array(Type.Object({ index: count, position: count, since: Type.Optional(Type.String()) }))),
+  format: Count,
+  zone: Type.Optional(Text),
+  chosenZone: Type.Optional(Type.Object({ name: Text, since: Count, before: Type.Unknown() })),
+  datedUntil: Type.Optional(Count),
+  clockWarning: Type.Optional(Text),
+  steps: Type.Optional(Type.Array(Type.Object({ index: Count, position: Count, since: Type.Optional(Type.String()) }))),
   diskFull: Type.Boolean(),
   confirmed: Type.Optional(Type.Boolean()),
-  trouble: Type.Optional(text),
-  rssMiB: count,
-  lag: count,
+  trouble: Type.Optional(Text),
+  rssMiB: Count,
+  lag: Count,
 })
 
 const CatalogState = Type.Object({
-  name: text,
+  name: Text,
   role: Type.Literal('catalog'),
-  appliedIndex: Type.Optional(count),
-  products: count,
+  appliedIndex: Type.Optional(Count),
+  products: Count,
   units: Type.Optional(Units),
   ready: Type.Boolean(),
-  following: textOrNull,
-  rssMiB: count,
-  lag: count,
+  following: NullableText,
+  rssMiB: Count,
+  lag: Count,
 })
 
 const CacheState = Type.Object({
-  entriesMax: count,
-  entries: count,
-  hits: count,
-  misses: count,
+  entriesMax: Count,
+  entries: Count,
+  hits: Count,
+  misses: Count,
   hitRatio: Type.Number({ minimum: 0, maximum: 1 }),
-  feed: words('up', 'down'),
+  feed: stringEnum('up', 'down'),
 })
 
 const Cluster = Type.Object({
-  leader: textOrNull,
-  term: count,
+  leader: NullableText,
+  term: Count,
   replicas: Type.Array(Type.Union([Replica, Down])),
   catalogs: Type.Array(Type.Union([CatalogState, Down])),
-  frontend: Type.Object({ name: text, leader: textOrNull, cache: CacheState, rssMiB: count }),
+  frontend: Type.Object({ name: Text, leader: NullableText, cache: CacheState, rssMiB: Count }),
 })
 
-/** The payload of the server-sent event `product`. Price and quantity are omitted if the product is not for sale. */
+/** The payload of the `product` server-sent event. Price and quantity are omitted if the product is inactive. */
 const ProductEvent = Type.Object({
-  index: count,
+  index: Count,
   name: Name,
   title: Type.Optional(Name),
   price: Type.Optional(Price),
-  quantity: Type.Optional(count),
-  perCustomer: Type.Optional(count),
+  quantity: Type.Optional(Count),
+  perCustomer: Type.Optional(Count),
 })
 
 export const responseSchemas = {

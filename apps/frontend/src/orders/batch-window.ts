@@ -1,71 +1,76 @@
 import type { Clock, Timer } from '@bazaar/contract'
 
-/** A batch of commands waits for more commands, because large batches are cheaper to store. This is the shortest timeout. */
-const gatherMs = 2
-const gatherMsEach = 0.1
+/** A batch's timeout grows with the number of commands it waits for, but is never shorter than this. */
+const minWindowMs = 2
+const windowMsPerCommand = 0.1
 
-/** A batch that is expected to have more commands than this is large enough, so it is sent without waiting for more. */
-const gatherCommandsMax = 64
+/** A batch that's expected to have more commands than this is large enough, so it's sent without waiting. */
+const maxExpectedCommands = 64
 
 /**
  * From this many active clients on, a batch waits for the commands of only half of them.
- * The halves then alternate: the leader stores one batch while the front-end collects the other.
+ * The halves then alternate: the leader stores one batch while the frontend collects the other.
  */
-const halvesMin = 16
+const splitThreshold = 16
 
 /**
- * If more commands than this are queued when a batch completes, they are sent before that batch's clients are answered.
- * This keeps the leader busy.
+ * If more commands than this are queued when a batch completes, they're sent before that batch's clients get their
+ * responses. This keeps the leader busy.
  */
 export const earlySendThreshold = 12
 
-/** When a batch fails to fill in time, the next 1, 2, 4, … batches are sent without waiting. The doubling stops here. */
-const skipsMax = 64
+/** When a batch doesn't fill in time, the next 1, 2, 4, … batches are sent without waiting, up to this many. */
+const maxSkippedWindows = 64
 
 /**
- * Delays a batch of commands briefly so that it fills up, because fewer and larger batches are cheaper to store. Clients often
- * order again right after a response, so a batch waits for one new command from each client that has just been answered.
- * With five clients, this raises throughput by a third. A single client never waits.
+ * Delays a batch of commands briefly so it fills up, because fewer, larger batches are cheaper to store. Clients often
+ * order again right after a response, so a batch waits for one new command from each client that just got one. With
+ * five clients, this raises throughput by a third. A single client never waits.
  */
 export class BatchWindow {
   readonly #clock: Clock
-  readonly #onEnd: () => void
+  readonly #onTimeout: () => void
   #timer: Timer | null = null
-  #expected = 0
-  #skips = 0
-  #skipsLeft = 0
+  #targetCount = 0
+  #skipBackoff = 0
+  #remainingSkips = 0
 
-  constructor(clock: Clock, onEnd: () => void) {
+  constructor(clock: Clock, onTimeout: () => void) {
     this.#clock = clock
-    this.#onEnd = onEnd
+    this.#onTimeout = onTimeout
   }
 
-  open(answered: number, waiting: number): void {
-    const expected = answered + waiting
-    if (this.#timer !== null || expected < 2 || expected > gatherCommandsMax) return
-    if (this.#skipsLeft > 0) {
-      this.#skipsLeft--
+  /** Starts waiting for the next batch to fill, after a batch of `completedCount` commands has completed. */
+  open(completedCount: number, queuedCount: number): void {
+    const expectedCount = completedCount + queuedCount
+    if (this.#timer !== null || expectedCount < 2 || expectedCount > maxExpectedCommands) return
+    if (this.#remainingSkips > 0) {
+      this.#remainingSkips--
       return
     }
 
-    this.#expected = expected >= halvesMin ? Math.ceil(expected / 2) : expected
-    this.#timer = this.#clock.setTimer(() => this.#giveUp(), Math.max(gatherMs, expected * gatherMsEach))
+    this.#targetCount = expectedCount >= splitThreshold ? Math.ceil(expectedCount / 2) : expectedCount
+    this.#timer = this.#clock.setTimer(
+      () => this.#handleTimeout(),
+      Math.max(minWindowMs, expectedCount * windowMsPerCommand),
+    )
   }
 
-  shouldWait(waiting: number): boolean {
+  /** Whether the queued commands should wait for more. Closes the window once enough have arrived. */
+  shouldWait(queuedCount: number): boolean {
     if (this.#timer === null) return false
-    if (waiting < this.#expected) return true
+    if (queuedCount < this.#targetCount) return true
 
     this.#clock.clearTimer(this.#timer)
     this.#timer = null
-    this.#skips = 0
+    this.#skipBackoff = 0
     return false
   }
 
-  #giveUp(): void {
+  #handleTimeout(): void {
     this.#timer = null
-    this.#skips = Math.min(skipsMax, Math.max(1, 2 * this.#skips))
-    this.#skipsLeft = this.#skips
-    this.#onEnd()
+    this.#skipBackoff = Math.min(maxSkippedWindows, Math.max(1, 2 * this.#skipBackoff))
+    this.#remainingSkips = this.#skipBackoff
+    this.#onTimeout()
   }
 }

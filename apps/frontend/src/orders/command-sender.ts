@@ -11,29 +11,29 @@ import {
 import { getFailFastError, isTransientUpstreamError, upstreamBackoff } from '../cluster/retry.ts'
 import { BatchWindow, earlySendThreshold } from './batch-window.ts'
 
-/** The most line items of orders in one request to the leader. That many take about 1 MiB in the log. */
-const linesPerRequestMax = 2048
+/** The maximum number of line items in one request to the leader. That many take about 1 MiB in the order log. */
+const maxLinesPerRequest = 2048
 
-/** The most commands in one request to the leader. Larger requests would make clients wait longer. */
+/** The maximum number of commands in one request to the leader. Larger requests would make clients wait longer. */
 export const maxCommandBatchSize = 256
 
 /** How much each command in a request adds to the request's timeout. */
-const commandMs = 1
+const timeoutMsPerCommand = 1
 
-/** How long a command is retried after an UPGRADING error. A new shop gives this error briefly while its replicas start. */
-const upgradeWaitMs = 1000
+/** How long to retry a command after an UPGRADING error, which a new shop returns briefly while its replicas start. */
+const upgradeRetryMs = 1000
 
-/** Backpressure: with this many orders pending, the front-end stops reading new orders. */
-const ordersInHandMax = 2048
+/** Backpressure: with this many orders pending, the frontend stops reading new ones. */
+const backpressureThreshold = 2048
 
 export interface OrderLimits {
-  /** How long an order is retried before it fails with NO_QUORUM. The order may have been placed all the same. */
+  /** How long an order is retried before it fails with NO_QUORUM. The order may still have been placed. */
   orderDeadlineMs: number
   /** The timeout for one request to the leader. It detects a paused leader, whose connections stay open. */
   attemptTimeoutMs: number
   /** How many requests to the leader may run at once. Further orders wait and are sent together in the next request. */
   maxRequestsInFlight: number
-  /** How many orders may be under way or waiting. More are refused with OVERLOADED. */
+  /** How many orders can be in flight or queued. More are rejected with OVERLOADED. */
   maxPendingOrders: number
 }
 
@@ -44,12 +44,12 @@ export const defaultOrderLimits: OrderLimits = {
   maxPendingOrders: 10_240,
 }
 
-interface Waiting {
+interface PendingCommand {
   command: Command
   deadline: number
   /** Whether the command was sent before, in which case the leader may have executed it already. */
-  sent: boolean
-  resolve: (accepted: CommandSuccess) => void
+  wasSent: boolean
+  resolve: (success: CommandSuccess) => void
   reject: (error: unknown) => void
 }
 
@@ -57,166 +57,183 @@ export interface CommandSenderDeps {
   replicas: ReplicaClients<'execute'>
   leader: LeaderTracker
   clock: Clock
-  /** Called with each command's result before the client gets it. `accepted` is null if the command was refused. */
-  onResult: (command: Command, accepted: CommandSuccess | null, refusal?: unknown) => void
+  /** Called with each command's result before the client gets it. `success` is null if the command was rejected. */
+  onResult: (command: Command, success: CommandSuccess | null, error?: unknown) => void
   limits?: Partial<OrderLimits> | undefined
 }
 
 /**
- * Sends commands to the leader in batches: commands that arrive during one request go into the next. A failed request is retried
- * with the same idempotency keys until its deadline, without holding up new commands.
+ * Sends commands to the leader in batches: commands that arrive during one request go into the next. A failed request
+ * is retried with the same idempotency keys until its deadline, without holding up new commands.
  */
 export class CommandSender {
-  readonly #parts: CommandSenderDeps
+  readonly #deps: CommandSenderDeps
   readonly #limits: OrderLimits
-  readonly #waiting: Waiting[] = []
-  readonly #gathering: BatchWindow
+  readonly #queue: PendingCommand[] = []
+  readonly #batchWindow: BatchWindow
   pendingCount = 0
   #requestsInFlight = 0
 
-  constructor(parts: CommandSenderDeps) {
-    this.#parts = parts
-    this.#limits = { ...defaultOrderLimits, ...parts.limits }
-    this.#gathering = new BatchWindow(parts.clock, () => this.#sendWaiting())
+  constructor(deps: CommandSenderDeps) {
+    this.#deps = deps
+    this.#limits = { ...defaultOrderLimits, ...deps.limits }
+    this.#batchWindow = new BatchWindow(deps.clock, () => this.#flushQueue())
   }
 
-  hasCapacity = (): boolean => this.pendingCount < ordersInHandMax
+  hasCapacity = (): boolean => this.pendingCount < backpressureThreshold
 
   /**
-   * Makes the leader carry out the command exactly once, even if the command has to be sent several times.
-   * Throws the leader's error if it rejects the command, OVERLOADED if the queue is full, NO_QUORUM on timeout, and STANDBY if
-   * this machine is only a backup for another one.
+   * Has the leader execute the command exactly once, even if it must be sent several times. Throws the leader's error
+   * if it rejects the command, OVERLOADED if the queue is full, NO_QUORUM on timeout, and STANDBY on a standby server.
    */
   submit(command: Command): Promise<CommandSuccess> {
     return new Promise((resolve, reject) => {
       if (this.pendingCount >= this.#limits.maxPendingOrders) {
-        return reject(new BazaarError('OVERLOADED', `${this.pendingCount} orders are waiting already`))
+        return reject(new BazaarError('OVERLOADED', `${this.pendingCount} orders are already waiting`))
       }
 
       this.pendingCount++
-      const deadline = this.#parts.clock.now() + this.#limits.orderDeadlineMs
-      this.#waiting.push({ command, deadline, sent: false, resolve, reject })
-      this.#sendWaiting()
+      const deadline = this.#deps.clock.now() + this.#limits.orderDeadlineMs
+      this.#queue.push({ command, deadline, wasSent: false, resolve, reject })
+      this.#flushQueue()
     })
   }
 
-  #sendWaiting(): void {
-    if (this.#gathering.shouldWait(this.#waiting.length)) return
-    while (this.#requestsInFlight < this.#limits.maxRequestsInFlight && this.#waiting.length > 0) {
+  #flushQueue(): void {
+    if (this.#batchWindow.shouldWait(this.#queue.length)) return
+
+    while (this.#requestsInFlight < this.#limits.maxRequestsInFlight && this.#queue.length > 0) {
       this.#requestsInFlight++
-      void this.#deliver(this.#waiting.splice(0, countTogether(this.#waiting)))
+      void this.#deliver(this.#queue.splice(0, getBatchSize(this.#queue)))
     }
   }
 
-  async #deliver(commands: Waiting[]): Promise<void> {
-    let isUnderWay = true
+  async #deliver(batch: PendingCommand[]): Promise<void> {
+    let holdsSlot = true
 
+    // Frees this batch's slot, at most once, so that the next batch can go out.
     const sendNext = (): void => {
-      if (isUnderWay) this.#requestsInFlight--
-      isUnderWay = false
-      this.#sendWaiting()
+      if (holdsSlot) this.#requestsInFlight--
+      holdsSlot = false
+      this.#flushQueue()
     }
 
-    // The callback runs when the leader responds, before the clients get their results.
-    // If the queue is long, it sends the next batch right then, so that the leader is not idle.
-    let unanswered = await this.#attempt(commands, () => {
-      if (this.#waiting.length > earlySendThreshold) sendNext()
+    // The callback runs when the leader responds, before the clients get their results. If the queue is long, it
+    // sends the next batch right away, so the leader isn't idle.
+    let toRetry = await this.#attempt(batch, () => {
+      if (this.#queue.length > earlySendThreshold) sendNext()
     })
-    if (isUnderWay && unanswered.length === 0) this.#gathering.open(commands.length, this.#waiting.length)
+    if (holdsSlot && toRetry.length === 0) this.#batchWindow.open(batch.length, this.#queue.length)
     sendNext()
 
-    for (let failures = 1; unanswered.length > 0; failures++) {
-      if (failures > 1) await sleep(this.#parts.clock, backoffDelayMs(failures - 1, upstreamBackoff))
-      unanswered = await this.#attempt(unanswered)
+    for (let failures = 1; toRetry.length > 0; failures++) {
+      if (failures > 1) await sleep(this.#deps.clock, backoffDelayMs(failures - 1, upstreamBackoff))
+      toRetry = await this.#attempt(toRetry)
     }
   }
 
-  /** Sends one request and returns the commands to retry. `onResults` is called before the clients get their answers. */
-  async #attempt(batch: Waiting[], onResults = () => {}): Promise<Waiting[]> {
-    const { replicas, leader, clock } = this.#parts
-    const name = await leader.find(batch[0]?.deadline ?? 0)
-    const refusal = name === null ? getFailFastError(leader) : null
-    if (refusal !== null) {
-      for (const waiting of batch) this.#refuse(waiting, refusal)
+  /** Sends one request and returns the commands to retry. `onResults` is called before clients get their results. */
+  async #attempt(batch: PendingCommand[], onResults = () => {}): Promise<PendingCommand[]> {
+    const { replicas, leader } = this.#deps
+    const leaderName = await leader.find(batch[0]?.deadline ?? 0)
+    const failFastError = leaderName === null ? getFailFastError(leader) : null
+    if (failFastError !== null) {
+      for (const pending of batch) this.#reject(pending, failFastError)
       return []
     }
 
-    const live = batch.filter(waiting => waiting.deadline > clock.now() || this.#expire(waiting))
-    const replica = name === null ? undefined : replicas.get(name)
-    if (name === null || replica === undefined || live.length === 0) return live
+    const live = this.#dropExpired(batch)
+    const replica = leaderName === null ? undefined : replicas.get(leaderName)
+    if (leaderName === null || replica === undefined || live.length === 0) return live
 
-    const again = live.some(waiting => waiting.sent)
-    for (const waiting of live) waiting.sent = true
+    const isRetry = live.some(pending => pending.wasSent)
+    for (const pending of live) pending.wasSent = true
+
     try {
-      const commands = live.map(waiting => waiting.command)
-      const timeoutMs = this.#limits.attemptTimeoutMs + commands.length * commandMs
+      const commands = live.map(pending => pending.command)
+      const timeoutMs = this.#limits.attemptTimeoutMs + commands.length * timeoutMsPerCommand
       const results = await replica.execute(commands, { timeoutMs })
       onResults()
 
-      return live.filter((waiting, at) => !this.#answered(waiting, results[at], name))
+      return live.filter((pending, index) => !this.#settle(pending, results[index], leaderName))
     } catch (error) {
-      leader.reportFailure(name, error)
-      // Keep retrying if a retry gets OVERLOADED: that error means "nothing was ordered", but the first attempt may have worked.
-      const isOverload = error instanceof BazaarError && error.reason === 'OVERLOADED'
-      if (isTransientUpstreamError(error) || (again && isOverload)) return live
+      leader.reportFailure(leaderName, error)
 
-      for (const waiting of live) this.#refuse(waiting, error)
+      // Keep going if a retry gets OVERLOADED. That error promises that nothing was ordered, but the first attempt may
+      // have succeeded.
+      const isOverload = error instanceof BazaarError && error.reason === 'OVERLOADED'
+      if (isTransientUpstreamError(error) || (isRetry && isOverload)) return live
+
+      for (const pending of live) this.#reject(pending, error)
       return []
     }
   }
 
   /** Gives the result to the client. Returns false if the command has to be sent again. */
-  #answered(waiting: Waiting, result: CommandResult | undefined, replica: string): boolean {
+  #settle(pending: PendingCommand, result: CommandResult | undefined, replica: string): boolean {
     if (result === undefined) return false
     if (result.error === undefined) {
       this.pendingCount--
-      this.#parts.onResult(waiting.command, result)
-      waiting.resolve(result)
+      this.#deps.onResult(pending.command, result)
+      pending.resolve(result)
       return true
     }
 
     const error = BazaarError.from(result) ?? new BazaarError('INTERNAL', result.error.message)
     if (isTransientUpstreamError(error)) {
-      this.#parts.leader.reportFailure(replica, error)
+      this.#deps.leader.reportFailure(replica, error)
       return false
     }
 
-    const waited = this.#limits.orderDeadlineMs - (waiting.deadline - this.#parts.clock.now())
-    if (error.reason === 'UPGRADING' && waited < upgradeWaitMs) return false
+    const elapsedMs = this.#limits.orderDeadlineMs - (pending.deadline - this.#deps.clock.now())
+    if (error.reason === 'UPGRADING' && elapsedMs < upgradeRetryMs) return false
 
-    this.#refuse(waiting, error)
+    this.#reject(pending, error)
     return true
   }
 
-  #refuse(waiting: Waiting, error: unknown): void {
+  #reject(pending: PendingCommand, error: unknown): void {
     this.pendingCount--
-    this.#parts.onResult(waiting.command, null, error)
-    waiting.reject(error)
+    this.#deps.onResult(pending.command, null, error)
+    pending.reject(error)
   }
 
-  #expire(waiting: Waiting): false {
+  /** Rejects the commands that are past their deadline and returns the rest. */
+  #dropExpired(batch: readonly PendingCommand[]): PendingCommand[] {
+    const live: PendingCommand[] = []
+    for (const pending of batch) {
+      if (pending.deadline > this.#deps.clock.now()) live.push(pending)
+      else this.#reject(pending, this.#createTimeoutError())
+    }
+
+    return live
+  }
+
+  #createTimeoutError(): BazaarError {
     const seconds = this.#limits.orderDeadlineMs / 1000
-    const why = this.#parts.leader.databaseError ?? `no majority of order replicas answered within ${seconds} s`
-    const message = `${why}: repeat it with the same Idempotency-Key`
-    this.#refuse(waiting, new BazaarError('NO_QUORUM', message))
-
-    return false
+    const cause = this.#deps.leader.databaseError ?? `no majority of order replicas responded within ${seconds} s`
+    return new BazaarError('NO_QUORUM', `${cause}: retry with the same Idempotency-Key`)
   }
 }
 
-function countTogether(waiting: readonly Waiting[]): number {
-  let lines = 0
-  const end = waiting.findIndex(({ command }, place) => {
-    lines += linesIn(command)
-    // A `clock` command corrects the shop's time. It ends the batch, so that the commands after it get the corrected time.
-    if (waiting[place - 1]?.command.type === 'clock') return true
-    return place === maxCommandBatchSize || (place > 0 && lines > linesPerRequestMax)
-  })
+/** Returns how many commands from the front of the queue go into the next request. */
+function getBatchSize(queue: readonly PendingCommand[]): number {
+  let size = 0
+  let lineCount = 0
+  for (const { command } of queue) {
+    lineCount += countLineItems(command)
+    if (size > 0 && lineCount > maxLinesPerRequest) break
 
-  return end === -1 ? waiting.length : end
+    size++
+    // A `clock` command ends the batch, so that the commands after it get the corrected time.
+    if (size === maxCommandBatchSize || command.type === 'clock') break
+  }
+
+  return size
 }
 
-function linesIn(command: Command): number {
+function countLineItems(command: Command): number {
   if (command.type === 'order') return command.lines.length
-  return command.type === 'change' ? (command.change.lines?.length ?? 0) : 1
+  if (command.type === 'change') return command.change.lines?.length ?? 0
+  return 1
 }

@@ -8,19 +8,25 @@ import {
   sumLineItems,
 } from '@bazaar/contract'
 
-const dateOfOrder = dates()
-const dateOfEnd = dates()
-const dateOfPayment = dates()
-const dateOfUpdate = dates()
+// Each field has its own formatter, because a formatter only caches its last result.
+const formatCreatedAt = createTimestampFormatter()
+const formatExpiresAt = createTimestampFormatter()
+const formatPaidAt = createTimestampFormatter()
+const formatUpdatedAt = createTimestampFormatter()
 
-/** An order as the API returns it. Only callers with a token see its idempotency key, which lets one replay the order. */
-export function toOrderDetails(order: SimpleOrder | LoggedOrder, forInsiders: boolean, currency: string): OrderDetails {
-  if (!('state' in order)) return toOrderDetails(loggedOf(order), false, currency)
+/** Converts an order to its API form. Only callers with a token see its idempotency key, which can replay the order. */
+export function toOrderDetails(
+  order: SimpleOrder | LoggedOrder,
+  includePrivateFields: boolean,
+  currency: string,
+): OrderDetails {
+  if (!('state' in order)) return toOrderDetails(expandSimpleOrder(order), false, currency)
 
   const { number, state, until, created, updated, paid, key, lines, plain, reference, customer, data } = order
   const { extras, refunded = 0, packed } = order
+  // A plain order has a single product, which the API also shows in top-level fields.
   const [line] = plain === undefined ? [] : lines
-  const insiders = forInsiders
+  const privateFields = includePrivateFields
     ? { version: getOrderETag(order), key: parseScopedKey(key).key, reference, customer, data }
     : {}
 
@@ -31,11 +37,11 @@ export function toOrderDetails(order: SimpleOrder | LoggedOrder, forInsiders: bo
     quantity: line?.quantity,
     price: line?.price,
     state,
-    createdAt: dateOfOrder(created),
-    expiresAt: dateOfEnd(until),
-    paidAt: paid === undefined ? undefined : dateOfPayment(paid),
-    updatedAt: dateOfUpdate(updated),
-    ...insiders,
+    createdAt: formatCreatedAt(created),
+    expiresAt: formatExpiresAt(until),
+    paidAt: paid === undefined ? undefined : formatPaidAt(paid),
+    updatedAt: formatUpdatedAt(updated),
+    ...privateFields,
     lines: [...lines],
     extras: extras && [...extras],
     total: calculateOrderTotal(order),
@@ -46,7 +52,7 @@ export function toOrderDetails(order: SimpleOrder | LoggedOrder, forInsiders: bo
   }
 }
 
-function loggedOf({ number, name, title, type, quantity, price, at = 0 }: SimpleOrder): LoggedOrder {
+function expandSimpleOrder({ number, name, title, type, quantity, price, at = 0 }: SimpleOrder): LoggedOrder {
   const lines = [{ name, title, quantity, price, returned: 0 }]
   return {
     number,
@@ -62,13 +68,13 @@ function loggedOf({ number, name, title, type, quantity, price, at = 0 }: Simple
   }
 }
 
-/** Returns a formatter for times. It caches its last result, because successive orders often have the same time. */
-function dates(): (ms: number) => string | null {
-  let last = 0
-  let text: string | null = null
+/** Returns a timestamp formatter that caches its last result, because consecutive orders often share a timestamp. */
+function createTimestampFormatter(): (ms: number) => string | null {
+  let lastMs = 0
+  let formatted: string | null = null
   return ms => {
-    if (ms !== last) text = ms === 0 ? null : new Date(ms).toISOString()
-    last = ms
-    return text
+    if (ms !== lastMs) formatted = ms === 0 ? null : new Date(ms).toISOString()
+    lastMs = ms
+    return formatted
   }
 }

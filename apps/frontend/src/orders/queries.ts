@@ -3,7 +3,7 @@ import { BazaarError, type Clock, type OrderQuery, type OrderQueryResult } from 
 import { getFailFastError, retryUntilDeadline } from '../cluster/retry.ts'
 import { defaultOrderLimits, type OrderLimits } from './command-sender.ts'
 
-/** The most pending order queries. More are refused with OVERLOADED. */
+/** The maximum number of pending order queries. More are rejected with OVERLOADED. */
 export const maxPendingOrderQueries = 4096
 
 /** The timeout for a page of the order list, for which the leader reads up to a thousand orders from disk. */
@@ -18,49 +18,50 @@ export interface OrderQueriesDeps {
 
 /** Sends order queries to the leader, because only the leader knows every committed change. */
 export class OrderQueries {
-  readonly #parts: OrderQueriesDeps
+  readonly #deps: OrderQueriesDeps
   readonly #limits: OrderLimits
-  #pending = 0
+  #pendingCount = 0
 
-  constructor(parts: OrderQueriesDeps) {
-    this.#parts = parts
-    this.#limits = { ...defaultOrderLimits, ...parts.limits }
+  constructor(deps: OrderQueriesDeps) {
+    this.#deps = deps
+    this.#limits = { ...defaultOrderLimits, ...deps.limits }
   }
 
-  /** @throws BazaarError OVERLOADED if too many queries wait; NO_QUORUM on timeout; STANDBY if this machine is a standby */
-  async execute<Question extends OrderQuery>(question: Question): Promise<OrderQueryResult<Question>> {
-    if (this.#pending >= maxPendingOrderQueries) {
-      throw new BazaarError('OVERLOADED', `${this.#pending} order queries are waiting already`)
+  /** Throws OVERLOADED if too many queries are waiting, NO_QUORUM on timeout, and STANDBY on a standby server. */
+  async execute<Query extends OrderQuery>(query: Query): Promise<OrderQueryResult<Query>> {
+    if (this.#pendingCount >= maxPendingOrderQueries) {
+      throw new BazaarError('OVERLOADED', `${this.#pendingCount} order queries are already waiting`)
     }
 
-    this.#pending++
+    this.#pendingCount++
     try {
-      return await this.#untilDeadline(question)
+      return await this.#executeWithRetries(query)
     } finally {
-      this.#pending--
+      this.#pendingCount--
     }
   }
 
-  async #untilDeadline<Question extends OrderQuery>(question: Question): Promise<OrderQueryResult<Question>> {
-    const { replicas, leader, clock } = this.#parts
+  async #executeWithRetries<Query extends OrderQuery>(query: Query): Promise<OrderQueryResult<Query>> {
+    const { replicas, leader, clock } = this.#deps
     const { orderDeadlineMs, attemptTimeoutMs } = this.#limits
-    const timeoutMs = 'limit' in question ? pageTimeoutMs : attemptTimeoutMs
+    const timeoutMs = 'limit' in query ? pageTimeoutMs : attemptTimeoutMs
     const deadline = clock.now() + orderDeadlineMs
-    const answer = await retryUntilDeadline({ clock, deadline, immediateAttempts: 2 }, async () => {
-      const name = await leader.find(deadline)
-      const refusal = name === null ? getFailFastError(leader) : null
-      if (refusal !== null) throw refusal
 
-      const replica = name === null ? undefined : replicas.get(name)
-      if (name === null || replica === undefined) return undefined
-      return replica.query(question, { timeoutMs }).catch(error => {
-        leader.reportFailure(name, error)
+    const result = await retryUntilDeadline({ clock, deadline, immediateAttempts: 2 }, async () => {
+      const leaderName = await leader.find(deadline)
+      const failFastError = leaderName === null ? getFailFastError(leader) : null
+      if (failFastError !== null) throw failFastError
+
+      const replica = leaderName === null ? undefined : replicas.get(leaderName)
+      if (leaderName === null || replica === undefined) return undefined
+      return replica.query(query, { timeoutMs }).catch(error => {
+        leader.reportFailure(leaderName, error)
         throw error
       })
     })
-    if (answer !== undefined) return answer
+    if (result !== undefined) return result
 
-    const why = leader.databaseError === null ? '' : `: ${leader.databaseError}`
-    throw new BazaarError('NO_QUORUM', `no order replica could answer within ${orderDeadlineMs / 1000} s${why}`)
+    const detail = leader.databaseError === null ? '' : `: ${leader.databaseError}`
+    throw new BazaarError('NO_QUORUM', `no order replica responded within ${orderDeadlineMs / 1000} s${detail}`)
   }
 }

@@ -3,9 +3,9 @@ import { BazaarError, type Clock } from '@bazaar/contract'
 import { isTransientUpstreamError, retryUntilDeadline } from '../cluster/retry.ts'
 
 export interface CatalogLimits {
-  /** How long the front-end tries to answer a look-up before it refuses the look-up with NO_QUORUM. */
+  /** How long the frontend retries a lookup before rejecting it with NO_QUORUM. */
   lookupDeadlineMs: number
-  /** The timeout of a request to one catalog, after which the next is tried. It must exceed the catalog's own `waitMaxMs`. */
+  /** The timeout for one catalog before the next is tried. It must exceed the catalog's `lookupWaitTimeoutMs`. */
   attemptTimeoutMs: number
 }
 
@@ -18,8 +18,8 @@ export class CatalogPool {
   readonly #catalogs: readonly CatalogReader[]
   readonly #clock: Clock
   readonly #limits: CatalogLimits
-  #preferred = 0
-  /** A hook that frontend.ts sets. It returns an error during a network partition, when the local catalog may be stale. */
+  #preferredIndex = 0
+  /** Returns an error during a network partition, when the local catalog may be stale. Set by `buildFrontend`. */
   getPartitionError = (): BazaarError | null => null
 
   constructor(catalogs: readonly CatalogReader[], clock: Clock, limits?: Partial<CatalogLimits>) {
@@ -28,34 +28,37 @@ export class CatalogPool {
     this.#limits = { ...defaultCatalogLimits, ...limits }
   }
 
-  /** Returns the deadline for a look-up that starts now. Throws if this machine cannot reach the shop's other machines. */
+  /** Returns the deadline for a lookup that starts now. Throws if this node can't reach the rest of the cluster. */
   createDeadline(): number {
-    this.#refuseIfCutOff()
+    this.#throwIfPartitioned()
     return this.#clock.now() + this.#limits.lookupDeadlineMs
   }
 
-  /** Calls `ask` with one catalog after another until one responds. Throws NO_QUORUM if none does before `deadline`. */
+  /** Calls `request` with each catalog in turn until one responds. Throws NO_QUORUM if none does by the deadline. */
   async read<T>(
-    ask: (catalog: CatalogReader, options: { timeoutMs: number }) => Promise<T>,
+    request: (catalog: CatalogReader, options: { timeoutMs: number }) => Promise<T>,
     deadline: number,
   ): Promise<T> {
-    const patience = { clock: this.#clock, deadline, immediateAttempts: this.#catalogs.length }
-    const answer = await retryUntilDeadline(patience, () => {
-      this.#refuseIfCutOff()
-      const asked = this.#preferred
-      const catalog = this.#catalogs[asked] as CatalogReader
-      return ask(catalog, { timeoutMs: this.#limits.attemptTimeoutMs }).catch(error => {
-        if (isTransientUpstreamError(error) && this.#preferred === asked)
-          this.#preferred = (asked + 1) % this.#catalogs.length
+    const retryOptions = { clock: this.#clock, deadline, immediateAttempts: this.#catalogs.length }
+    const result = await retryUntilDeadline(retryOptions, () => {
+      this.#throwIfPartitioned()
+
+      const catalogIndex = this.#preferredIndex
+      const catalog = this.#catalogs[catalogIndex] as CatalogReader
+      return request(catalog, { timeoutMs: this.#limits.attemptTimeoutMs }).catch(error => {
+        // A concurrent request may have failed over already.
+        if (isTransientUpstreamError(error) && this.#preferredIndex === catalogIndex) {
+          this.#preferredIndex = (catalogIndex + 1) % this.#catalogs.length
+        }
         throw error
       })
     })
-    if (answer !== undefined) return answer
+    if (result !== undefined) return result
 
-    throw new BazaarError('NO_QUORUM', `no catalog answered within ${this.#limits.lookupDeadlineMs / 1000} s`)
+    throw new BazaarError('NO_QUORUM', `no catalog responded within ${this.#limits.lookupDeadlineMs / 1000} s`)
   }
 
-  #refuseIfCutOff(): void {
+  #throwIfPartitioned(): void {
     const error = this.getPartitionError()
     if (error !== null) throw error
   }

@@ -1,10 +1,10 @@
 import type { CatalogClient } from '@bazaar/client'
 import { type CatalogChange, type Clock, rethrowUnexpected, sleep } from '@bazaar/contract'
 
-/** How long to wait before connecting to the next catalog after a change stream has ended. */
-const feedPauseMs = 50
+/** How long to wait before connecting to the next catalog after a change feed ends. */
+const reconnectDelayMs = 50
 
-/** Receives a catalog's stream of product changes. `feedUp` gets the first line of each connection, `feed` the later ones. */
+/** Receives product changes. `onFeedConnected` gets the first line of each connection, and `onChange` gets the rest. */
 export interface ChangeFeedListener {
   onFeedConnected(first: CatalogChange): void
   onChange(change: CatalogChange): void
@@ -19,11 +19,11 @@ export interface ChangeFeedConsumerDeps {
   listeners: readonly ChangeFeedListener[]
   feedTimeoutMs: number
   signal: AbortSignal
-  /** True while this machine cannot reach the shop's other machines. The change stream is then treated as down. */
+  /** True while this node can't reach the rest of the cluster. The change feed is then treated as down. */
   isPartitioned?: () => boolean
 }
 
-/** Follows the changes that a catalog reports. When the connection breaks, it goes on with the next catalog. */
+/** Passes a catalog's changes to the listeners. When the connection breaks, it fails over to the next catalog. */
 export async function consumeChangeFeed({
   catalogs,
   clock,
@@ -33,14 +33,17 @@ export async function consumeChangeFeed({
   isPartitioned,
 }: ChangeFeedConsumerDeps): Promise<void> {
   for (let attempt = 0; !signal.aborted; attempt++) {
-    let up = false
+    let isConnected = false
     try {
       const catalog = catalogs[attempt % catalogs.length] as ChangeSource
       for await (const changes of catalog.changes({ idleMs: feedTimeoutMs, signal })) {
         if (isPartitioned?.()) break
         for (const change of changes) {
-          for (const listener of listeners) up ? listener.onChange(change) : listener.onFeedConnected(change)
-          up = true
+          for (const listener of listeners) {
+            if (isConnected) listener.onChange(change)
+            else listener.onFeedConnected(change)
+          }
+          isConnected = true
         }
       }
     } catch (error) {
@@ -49,6 +52,6 @@ export async function consumeChangeFeed({
       for (const listener of listeners) listener.onFeedDisconnected()
     }
 
-    await sleep(clock, feedPauseMs, signal)
+    await sleep(clock, reconnectDelayMs, signal)
   }
 }

@@ -1,66 +1,71 @@
 import type { ServerResponse } from 'node:http'
-import { setImmediate as nextTurn } from 'node:timers/promises'
+import { setImmediate } from 'node:timers/promises'
 import { BazaarError } from '@bazaar/contract'
 import { ConnectionCounter } from '../http/connection-counter.ts'
 
 /** The memory limit for all product lists that clients are downloading. It fits eight lists of 100,000 products. */
-const allBytesMax = 48 * 1024 * 1024
-const longBytes = 256 * 1024
+const maxTotalBytes = 48 * 1024 * 1024
+const largeListBytes = 256 * 1024
 
-/** How many large product lists one IP address may download at the same time. */
-const ofAddressMax = 8
+/** How many large product lists one IP address can download at the same time. */
+const maxDownloadsPerAddress = 8
 
-/** Tracks downloads of the product list. If they use too much memory, the downloads of the oldest list are aborted. */
+/**
+ * Tracks downloads of the product list. Downloads of the same version share its bytes. If all versions together use too
+ * much memory, the downloads of the oldest one are aborted.
+ */
 export class ListDownloadTracker {
   /** For each version of the product list, oldest first, the HTTP responses that are still sending it. */
-  readonly #readers = new Map<Buffer, Set<ServerResponse>>()
-  readonly #ofAddresses = new ConnectionCounter<string>()
-  #bytes = 0
-  #lastLength = 0
-  #turn: Promise<void> = Promise.resolve()
+  readonly #responsesByList = new Map<Buffer, Set<ServerResponse>>()
+  readonly #downloadsByAddress = new ConnectionCounter<string>()
+  #totalBytes = 0
+  #latestListBytes = 0
+  #sendQueue: Promise<void> = Promise.resolve()
 
-  /** Counts a download of the product list. Throws OVERLOADED if the client's IP address already has too many downloads. */
+  /** Counts a download of the product list. Throws OVERLOADED if the IP address already has too many. */
   startDownload(address: string, response: ServerResponse): void {
-    const own = this.#ofAddresses.get(address)
-    if (own >= ofAddressMax && this.#lastLength > longBytes) {
-      throw new BazaarError('OVERLOADED', `this address is reading ${own} lists already`)
+    const downloadCount = this.#downloadsByAddress.get(address)
+    if (downloadCount >= maxDownloadsPerAddress && this.#latestListBytes > largeListBytes) {
+      throw new BazaarError('OVERLOADED', `this IP address is already downloading ${downloadCount} product lists`)
     }
 
-    this.#ofAddresses.track(address, response)
+    this.#downloadsByAddress.track(address, response)
   }
 
-  /** Waits for this response's turn to write the product list. Large lists are slow, so they go out one per event loop turn. */
+  /** Waits for this response's turn. Large lists are slow to write, so only one goes out per event loop turn. */
   async scheduleSend(list: Buffer, response: ServerResponse): Promise<Buffer> {
-    if (list.length > longBytes) {
-      this.#turn = this.#turn.then(() => nextTurn())
-      await this.#turn
+    if (list.length > largeListBytes) {
+      this.#sendQueue = this.#sendQueue.then(() => setImmediate())
+      await this.#sendQueue
     }
 
-    // A response that has already closed is not tracked, because no further `close` event would come to remove it.
+    // Don't track a response that has already closed, because no `close` event would come to remove it.
     if (response.closed) return list
 
-    const readers = this.#readers.get(list) ?? this.#add(list)
-    readers.add(response)
+    const responses = this.#responsesByList.get(list) ?? this.#addList(list)
+    responses.add(response)
     response.once('close', () => {
-      readers.delete(response)
-      if (readers.size === 0 && this.#readers.delete(list)) this.#bytes -= list.length
+      responses.delete(response)
+      if (responses.size === 0 && this.#responsesByList.delete(list)) this.#totalBytes -= list.length
     })
 
     return list
   }
 
-  #add(list: Buffer): Set<ServerResponse> {
-    this.#lastLength = list.length
-    let bytes = this.#bytes + list.length
-    for (const [old, slow] of this.#readers) {
-      if (bytes <= allBytesMax) break
-      bytes -= old.length
-      for (const response of slow) response.destroy()
+  /** Starts tracking a new version of the list, aborting the downloads of older versions to make room for it. */
+  #addList(list: Buffer): Set<ServerResponse> {
+    this.#latestListBytes = list.length
+
+    let neededBytes = this.#totalBytes + list.length
+    for (const [oldList, slowResponses] of this.#responsesByList) {
+      if (neededBytes <= maxTotalBytes) break
+      neededBytes -= oldList.length
+      for (const response of slowResponses) response.destroy()
     }
 
-    const readers = new Set<ServerResponse>()
-    this.#readers.set(list, readers)
-    this.#bytes += list.length
-    return readers
+    const responses = new Set<ServerResponse>()
+    this.#responsesByList.set(list, responses)
+    this.#totalBytes += list.length
+    return responses
   }
 }

@@ -17,10 +17,10 @@ import type { AppDeps } from '../app-deps.ts'
 import { idempotencyKeyHeader, parseIdempotencyKey } from '../http/idempotency-key.ts'
 import { getClientKey, RateLimiter } from '../http/rate-limit.ts'
 import { routeOptions } from '../http/route-options.ts'
+import { parseOrderNumberParam } from '../http/validation.ts'
 import { dataEnvelope } from '../openapi/responses.ts'
 import { toOrderDetails } from '../orders/order-details.ts'
 import type { StoreServices } from '../store/services.ts'
-import { parseOrderNumberParam } from './orders.ts'
 
 const Page = Type.String({ pattern: '^cs_\\w{1,250}$', description: 'the id of a payment page, which begins with cs_' })
 

@@ -6,7 +6,7 @@ import { idempotencyKeyHeader } from '../http/idempotency-key.ts'
 import { routeOptions } from '../http/route-options.ts'
 import { dataEnvelope, responseSchemas } from '../openapi/responses.ts'
 
-const short = Type.Optional(Type.String({ maxLength: 64 }))
+const OptionalText = Type.Optional(Type.String({ maxLength: 64 }))
 
 export function registerClusterRoutes(
   app: Service,
@@ -17,8 +17,9 @@ export function registerClusterRoutes(
     routeOptions({
       requires: 'nothing',
       id: 'getCluster',
-      summary: 'Get the state of all processes',
-      description: 'In a shop where every order needs a token, only requests with a token see the number of orders.',
+      summary: 'Get the status of all processes',
+      description:
+        'If the shop requires a token for ordering, order counts are only included for requests with a token.',
       response: dataEnvelope(responseSchemas.Cluster),
     }),
     async request => ({ data: access.redactClusterStatus(await cluster.status(), access.getCaller(request)) }),
@@ -27,27 +28,24 @@ export function registerClusterRoutes(
   app.put(
     '/clock',
     routeOptions({
-      schema: { body: strictObject({ timeZone: short, today: short }) },
+      schema: { body: strictObject({ timeZone: OptionalText, today: OptionalText }) },
       requires: 'owner',
       id: 'setClock',
-      summary: 'Change the time zone, or set the dates right after a clock was ahead',
+      summary: 'Change the time zone, or correct dates after the clock ran ahead',
       description:
-        "`today` confirms the date of the shop's clock: sales and holds with a later time then move back, for good.",
+        "`today` confirms the date on the shop's clock. Sales and reservations with a later time are permanently moved back.",
       headers: idempotencyKeyHeader,
       requestExamples: {
         'Change the time zone': { timeZone: 'Europe/Berlin' },
-        'Set the dates right': { today: '2026-12-20' },
+        'Correct the dates': { today: '2026-12-20' },
       },
-      response: dataEnvelope(Type.Object({ timeZone: short, today: short })),
+      response: dataEnvelope(Type.Object({ timeZone: OptionalText, today: OptionalText })),
       errors: ['KEY_REUSED', 'UPGRADING', 'NO_QUORUM'],
     }),
     async (request, reply) => {
-      const { timeZone, today } = request.body
-      const asked = today === undefined ? timeZone !== undefined && { timeZone } : timeZone === undefined && { today }
-      if (asked === false) throw new BazaarError('INVALID', 'the body must have either timeZone or today')
-      await withIdempotencyKey(request, reply, key => commands.submit({ type: 'clock', key, ...asked }))
-
-      return { data: asked }
+      const change = parseClockChange(request.body)
+      await withIdempotencyKey(request, reply, key => commands.submit({ type: 'clock', key, ...change }))
+      return { data: change }
     },
   )
 
@@ -57,13 +55,13 @@ export function registerClusterRoutes(
       requires: 'nothing',
       ignoresInvalidToken: true,
       id: 'getReady',
-      summary: 'Check whether the shop can sell',
+      summary: 'Check whether the shop can take orders',
       response: Type.Object({ status: Type.Literal('ready') }),
       errors: ['NO_QUORUM', 'STANDBY'],
     }),
     async () => {
-      const obstacle = await cluster.getReadinessError()
-      if (obstacle !== null) throw obstacle
+      const readinessError = await cluster.getReadinessError()
+      if (readinessError !== null) throw readinessError
       return { status: 'ready' }
     },
   )
@@ -74,7 +72,7 @@ export function registerClusterRoutes(
       requires: 'nothing',
       ignoresInvalidToken: true,
       id: 'getHealth',
-      summary: 'Check whether the front-end is running',
+      summary: 'Check whether the frontend is running',
       response: Type.Object({ status: Type.Literal('ok') }),
     }),
     () => ({ status: 'ok' }),
@@ -85,7 +83,7 @@ export function registerClusterRoutes(
     routeOptions({
       requires: 'read',
       id: 'getMetrics',
-      summary: 'Get the metrics of all processes for Prometheus',
+      summary: 'Get Prometheus metrics for all processes',
       response: Type.String(),
       responseContentType: 'text/plain',
     }),
@@ -94,4 +92,10 @@ export function registerClusterRoutes(
       return metrics.run()
     },
   )
+}
+
+function parseClockChange({ timeZone, today }: { timeZone?: string; today?: string }) {
+  if (timeZone !== undefined && today === undefined) return { timeZone }
+  if (today !== undefined && timeZone === undefined) return { today }
+  throw new BazaarError('INVALID', 'body must have either timeZone or today')
 }

@@ -1,13 +1,12 @@
-import { once } from 'node:events'
 import type { ServerResponse } from 'node:http'
-import type { OrderEvent } from '@bazaar/client'
 import { BazaarError, OrderDetails, ordersPerPageMax, type PositionMap } from '@bazaar/contract'
 import { closeAfterResponse, type Service } from '@bazaar/service'
+import type { FastifyReply, FastifyRequest } from 'fastify'
 import Type from 'typebox'
 import type { AppDeps } from '../app-deps.ts'
 import type { ClusterMonitor } from '../cluster/monitor.ts'
 import { eventStreamHeartbeatMs, maxEventSubscribers } from '../events/broadcaster.ts'
-import type { OrderEventReader } from '../events/order-event-reader.ts'
+import { readOrderEventPage, streamOrderEvents } from '../events/order-event-responses.ts'
 import { ConnectionCounter } from '../http/connection-counter.ts'
 import { getClientKey } from '../http/rate-limit.ts'
 import { routeOptions } from '../http/route-options.ts'
@@ -16,14 +15,20 @@ import { routeOptions } from '../http/route-options.ts'
 export const clusterPollIntervalMs = 500
 
 /**
- * The most clients that may stream order events at once, because each makes a replica read its log.
- * The same limit applies separately to clients that fetch the events as paginated JSON.
+ * The maximum number of clients that can stream order events at once, because each makes a replica read its log. The
+ * same limit applies separately to clients that fetch the events as paginated JSON.
  */
-const orderReadersMax = 16
-const usualPage = 100
+const maxOrderEventReaders = 16
+const defaultPageSize = 100
 
-/** How long one JSON page of events may take to collect, so that the client gets a response before its own timeout. */
-const pageMaxMs = 10_000
+/** How many of the product stream's connection slots are reserved for clients with a token. */
+const reservedTokenSlots = 64
+
+/** The maximum number of event streams per IP address, so that one client can't take all the slots. */
+const maxStreamsPerAddress = maxEventSubscribers / 2
+
+/** A `cluster` event is only sent when one of these fields changes, not for counters that grow with each order. */
+const watchedStatusFields = ['leader', 'term', 'replicas', 'catalogs', 'name', 'role', 'zone', 'datedUntil']
 
 const streamHeaders = {
   'content-type': 'text/event-stream',
@@ -32,34 +37,34 @@ const streamHeaders = {
   'x-accel-buffering': 'no',
 }
 
-const index = { minimum: 0, maximum: Number.MAX_SAFE_INTEGER, description: 'an index of the log' }
+const eventIdRules = { minimum: 0, maximum: Number.MAX_SAFE_INTEGER, description: 'an event ID' }
 
-const Query = Type.Object({
-  orders: Type.Optional(Type.String({ title: 'Sends events about orders instead of products. Needs a token.' })),
+const EventsQuery = Type.Object({
+  orders: Type.Optional(Type.String({ title: 'Sends order events instead of product events. Requires a token.' })),
   after: Type.Optional(
     Type.Integer({
-      ...index,
+      ...eventIdRules,
       title:
-        'The event id to start after, if you send no `Last-Event-ID`. With 0, you first get every product, or every change of every order.',
+        "The event ID to start after, if you don't send `Last-Event-ID`. With 0, you first get every product, or every change to every order.",
     }),
   ),
   limit: Type.Optional(
-    Type.Integer({ minimum: 1, maximum: ordersPerPageMax, title: `Page size (default ${usualPage}).` }),
+    Type.Integer({ minimum: 1, maximum: ordersPerPageMax, title: `Page size (default ${defaultPageSize}).` }),
   ),
 })
 
-const aboutEvents = routeOptions({
-  schema: { querystring: Query },
+const eventRouteOptions = routeOptions({
+  schema: { querystring: EventsQuery },
   requires: 'nothing',
   id: 'readEvents',
-  summary: 'Follow changes as server-sent events',
+  summary: 'Subscribe to changes as server-sent events',
   description:
-    'A `product` event has the new state of a product (`ProductEvent`). A `cluster` event has the state of the processes (`Cluster`). With `?orders`, you get an `order` event (`Order`) for each change of an order instead. With `?orders` and `Accept: application/json`, you get a page of these changes. Send its `next` as `after` next time. An empty page means that there is no news.',
+    "A `product` event has a product's new state (`ProductEvent`). A `cluster` event has the status of the processes (`Cluster`). With `?orders`, you get an `order` event (`Order`) for each order change instead. With `?orders` and `Accept: application/json`, you get a page of these changes; pass its `next` as `after` in your next request. An empty page means there are no new changes.",
   headers: {
     'Last-Event-ID': Type.Integer({
-      ...index,
+      ...eventIdRules,
       title:
-        'The id of the last event that you received. You then get every later change of an order, but only the newest state of each changed product.',
+        'The ID of the last event you received. You then get every later order change, but only the newest state of each changed product.',
     }),
   },
   response: Type.String(),
@@ -71,195 +76,185 @@ const aboutEvents = routeOptions({
   errors: ['UNAUTHORIZED', 'FORBIDDEN', 'NO_QUORUM', 'OVERLOADED', 'STANDBY'],
 })
 
-/** Adds `GET /events`. A client resumes after its last event with the header `Last-Event-ID` or the parameter `after`. */
-export function registerEventRoutes(app: Service, { events, orderEvents, cluster, access }: AppDeps): void {
-  const { positions } = events
-  const places = new ConnectionCounter<string | null>()
-  const tokenChecks = new Map<ServerResponse, () => boolean>()
-  const readers = { stream: 0, page: 0 }
-  let known = ''
+/** Adds `GET /events`. A client resumes with the `Last-Event-ID` header or the `after` parameter. */
+export function registerEventRoutes(app: Service, deps: AppDeps): void {
+  const { events, access } = deps
+  const endpoint = new EventEndpoint(deps)
 
-  const poll = async () => {
-    for (const [sink, isGood] of tokenChecks) {
-      if (!isGood()) sink.destroy()
-    }
-
-    if (events.subscriberCount === 0) return
-
-    const status = await cluster.status()
-    const digest = JSON.stringify(status, [
-      'leader',
-      'term',
-      'replicas',
-      'catalogs',
-      'name',
-      'role',
-      'zone',
-      'datedUntil',
-    ])
-
-    if (digest !== known) events.publish('cluster', access.redactClusterStatus(status))
-    known = digest
-  }
-
-  const timers = [
-    setInterval(() => void poll(), clusterPollIntervalMs),
-    setInterval(() => events.sendHeartbeat(), eventStreamHeartbeatMs),
-  ]
+  const pollTimer = setInterval(() => {
+    endpoint.closeRevokedStreams()
+    void endpoint.publishClusterChanges()
+  }, clusterPollIntervalMs)
+  const heartbeatTimer = setInterval(() => events.sendHeartbeat(), eventStreamHeartbeatMs)
   app.addHook('preClose', async () => {
-    for (const timer of timers) clearInterval(timer)
+    clearInterval(pollTimer)
+    clearInterval(heartbeatTimer)
     events.close()
   })
 
-  app.get('/events', aboutEvents, async (request, reply) => {
-    const { orders, after: begin, limit = usualPage } = request.query
-    const isAboutOrders = orders !== undefined
-    if (isAboutOrders) access.requirePermission('orders', request, reply)
+  app.get('/events', eventRouteOptions, async (request, reply) => {
+    const { orders, after, limit = defaultPageSize } = request.query
+    const wantsOrders = orders !== undefined
+    if (wantsOrders) access.requirePermission('orders', request, reply)
     if (request.method === 'HEAD') return void reply.headers(streamHeaders).send()
 
-    const sink = reply.raw
-    const wanted = lastEventId(request.headers['last-event-id']) ?? begin ?? null
-    const isLost = wanted !== null && !positions.has(wanted)
+    const position = parseLastEventId(request.headers['last-event-id']) ?? after ?? null
+    if (!wantsOrders) return endpoint.streamProductEvents(request, reply, position)
 
-    const open = () => {
-      reply.hijack()
-      if (access.isAuthenticated(request)) {
-        tokenChecks.set(sink, () =>
-          isAboutOrders ? access.hasPermission('orders', request) : access.isAuthenticated(request),
-        )
-        sink.once('close', () => tokenChecks.delete(sink))
-      }
-
-      // The event stream never ends, so further requests pipelined on this connection are refused.
-      closeAfterResponse(request.raw)
-      sink.writeHead(200, streamHeaders)
-
-      // Treat a half-closed connection as a client that has left: real clients keep their side open.
-      request.socket.once('end', () => sink.destroy())
-    }
-
-    if (isAboutOrders) {
-      if (isLost) throw new BazaarError('INVALID', lostEvents(wanted, positions))
-
-      const kind = wantsPage(request.headers.accept) ? 'page' : 'stream'
-      const last = wanted === null || kind === 'page' ? await lastIndexOf(cluster) : 0
-      const from = wanted === null ? last : positions.toIndex(wanted)
-      if (readers[kind] >= orderReadersMax) {
-        throw new BazaarError('OVERLOADED', 'too many readers of the orders are connected already')
-      }
-
-      readers[kind]++
-      if (kind === 'page') return pageOf(orderEvents, { from, last, limit }, positions).finally(() => readers.page--)
-
-      open()
-      // Send an event id at once, so that the client can resume from here even if it is disconnected before the first order.
-      sink.write(`retry: 1000\nid: ${positions.toPosition(from)}\n\n`)
-      await streamOrders(orderEvents, from, sink).catch(error => request.log.error({ err: error }))
-      readers.stream--
-
-      return void sink.destroy()
-    }
-
-    takePlace(places, access.getCaller(request).permissions.length > 0 ? null : getClientKey(request.ip), sink)
-    open()
-
-    // After a restore from a backup, the client may have seen changes that no longer exist. Index 0 resends every product.
-    const after = wanted === null ? null : isLost ? 0 : positions.toIndex(wanted)
-    events.subscribe(sink, after).catch(() => sink.destroy())
-
-    // Forget the last cluster status, so that the next poll sends it to the new subscriber even if it is unchanged.
-    known = ''
-    return void sink.on('close', () => events.unsubscribe(sink))
+    if (position !== null && !events.positions.has(position)) throw createLostEventsError(position, events.positions)
+    if (wantsPage(request.headers.accept)) return endpoint.getOrderEventPage(position, limit)
+    return endpoint.streamOrderEvents(request, reply, position)
   })
 }
 
+/** Serves the three kinds of `GET /events` responses and limits how many clients can use each. */
+class EventEndpoint {
+  readonly #deps: AppDeps
+  /** The open product streams by IP address. Clients with a token are counted under null. */
+  readonly #productStreams = new ConnectionCounter<string | null>()
+  readonly #orderReaders = { stream: 0, page: 0 }
+  /** For each authenticated stream, a function that checks whether its token is still valid. */
+  readonly #tokenChecks = new Map<ServerResponse, () => boolean>()
+  #publishedStatus = ''
+
+  constructor(deps: AppDeps) {
+    this.#deps = deps
+  }
+
+  closeRevokedStreams(): void {
+    for (const [sink, isAuthorized] of this.#tokenChecks) {
+      if (!isAuthorized()) sink.destroy()
+    }
+  }
+
+  async publishClusterChanges(): Promise<void> {
+    const { events, cluster, access } = this.#deps
+    if (events.subscriberCount === 0) return
+
+    const status = await cluster.status()
+    const summary = JSON.stringify(status, watchedStatusFields)
+    if (summary !== this.#publishedStatus) events.publish('cluster', access.redactClusterStatus(status))
+    this.#publishedStatus = summary
+  }
+
+  streamProductEvents(request: FastifyRequest, reply: FastifyReply, position: number | null): void {
+    const { events, access } = this.#deps
+    const sink = reply.raw
+    const hasToken = access.getCaller(request).permissions.length > 0
+    this.#acquireProductSlot(hasToken ? null : getClientKey(request.ip), sink)
+    this.#openStream(request, reply, () => access.isAuthenticated(request))
+
+    events.subscribe(sink, toResumeIndex(position, events.positions)).catch(() => sink.destroy())
+    sink.on('close', () => events.unsubscribe(sink))
+
+    // Forget the last cluster status, so the next poll sends it to the new subscriber even if it's unchanged.
+    this.#publishedStatus = ''
+  }
+
+  async getOrderEventPage(position: number | null, limit: number) {
+    const { events, orderEvents, cluster } = this.#deps
+    const lastIndex = await fetchCommitIndex(cluster)
+    const afterIndex = position === null ? lastIndex : events.positions.toIndex(position)
+
+    this.#acquireOrderSlot('page')
+    try {
+      return await readOrderEventPage(orderEvents, { afterIndex, lastIndex, limit }, events.positions)
+    } finally {
+      this.#orderReaders.page--
+    }
+  }
+
+  async streamOrderEvents(request: FastifyRequest, reply: FastifyReply, position: number | null): Promise<void> {
+    const { events, orderEvents, cluster, access } = this.#deps
+    const sink = reply.raw
+    const afterIndex = position === null ? await fetchCommitIndex(cluster) : events.positions.toIndex(position)
+
+    this.#acquireOrderSlot('stream')
+    this.#openStream(request, reply, () => access.hasPermission('orders', request))
+
+    // Send an event ID right away, so the client can resume from here even if it disconnects before the first order.
+    sink.write(`retry: 1000\nid: ${events.positions.toPosition(afterIndex)}\n\n`)
+    await streamOrderEvents(orderEvents, afterIndex, sink).catch(error => request.log.error({ err: error }))
+
+    this.#orderReaders.stream--
+    sink.destroy()
+  }
+
+  #openStream(request: FastifyRequest, reply: FastifyReply, isAuthorized: () => boolean): void {
+    const sink = reply.raw
+    reply.hijack()
+    if (this.#deps.access.isAuthenticated(request)) {
+      this.#tokenChecks.set(sink, isAuthorized)
+      sink.once('close', () => this.#tokenChecks.delete(sink))
+    }
+
+    // The event stream never ends, so further requests pipelined on this connection are rejected.
+    closeAfterResponse(request.raw)
+    sink.writeHead(200, streamHeaders)
+
+    // Treat a half-closed connection as a client that has left: real clients keep their side open.
+    request.socket.once('end', () => sink.destroy())
+  }
+
+  #acquireOrderSlot(kind: 'stream' | 'page'): void {
+    if (this.#orderReaders[kind] >= maxOrderEventReaders) {
+      throw new BazaarError('OVERLOADED', 'too many clients are already reading order events')
+    }
+
+    this.#orderReaders[kind]++
+  }
+
+  /** Takes a slot until `sink` closes, or throws OVERLOADED. `address` is null for clients with a token. */
+  #acquireProductSlot(address: string | null, sink: ServerResponse): void {
+    const streams = this.#productStreams
+    const isAnonymous = address !== null
+    const anonymousCount = streams.total - streams.get(null)
+    const arePublicSlotsFull = anonymousCount >= maxEventSubscribers - reservedTokenSlots
+    if (streams.total >= maxEventSubscribers || (isAnonymous && arePublicSlotsFull)) {
+      throw new BazaarError('OVERLOADED', `${streams.total} event streams are already open`)
+    }
+    if (isAnonymous && streams.get(address) >= maxStreamsPerAddress) {
+      throw new BazaarError('OVERLOADED', `${streams.get(address)} event streams from this IP address are already open`)
+    }
+
+    streams.track(address, sink)
+  }
+}
+
+/** Returns the log index after which a product stream resumes, or null if the client only wants new changes. */
+function toResumeIndex(position: number | null, positions: PositionMap): number | null {
+  if (position === null) return null
+
+  // After a restore, the client may have seen changes that no longer exist. Index 0 resends every product.
+  return positions.has(position) ? positions.toIndex(position) : 0
+}
+
 /**
- * Whether the `Accept` header asks for JSON instead of an event stream.
- * JSON together with a wildcard does not count, because some HTTP libraries send that by default.
+ * Whether the `Accept` header asks for JSON instead of an event stream. JSON together with a wildcard doesn't count,
+ * because some HTTP libraries send that by default.
  */
 function wantsPage(accept = ''): boolean {
   return /application\/json/i.test(accept) && !/(text\/event-stream|\*\/\*) *(,|$)/i.test(accept)
 }
 
-/** Returns up to `limit` order changes after the log index `from`. Stops reading once it reaches the index `last`. */
-async function pageOf(
-  orders: OrderEventReader,
-  { from, last, limit }: Record<'from' | 'last' | 'limit', number>,
-  positions: PositionMap,
-) {
-  const data: OrderEvent[] = []
-  if (from >= last) return { data, next: positions.toPosition(from) }
-
-  for await (const part of orders.readAfter(from, AbortSignal.timeout(pageMaxMs))) {
-    for (const { event } of part.changes) {
-      if (data.push(event) === limit) return { data, next: event.position }
-    }
-    if (part.lastIndex >= last) return { data, next: positions.toPosition(part.lastIndex) }
-  }
-
-  throw new BazaarError('NO_QUORUM', `no order replica sent its log within ${pageMaxMs / 1000} s`)
+function parseLastEventId(header: string | string[] | undefined): number | null {
+  if (header === undefined) return null
+  if (/^[0-9]{1,15}$/.test(String(header))) return Number(header)
+  throw new BazaarError('INVALID', `Last-Event-ID must be an event ID, got ${JSON.stringify(header)}`)
 }
 
-/** Sends the changes of orders after a log index until the reader leaves. Waits for a slow reader. */
-async function streamOrders(orders: OrderEventReader, from: number, sink: ServerResponse): Promise<void> {
-  const closing = new AbortController()
-  sink.once('close', () => closing.abort())
-  if (sink.closed) return
-
-  let wroteAt = performance.now()
-  for await (const { changes } of orders.readAfter(from, closing.signal)) {
-    if (changes.length === 0 && performance.now() - wroteAt < eventStreamHeartbeatMs) continue
-
-    wroteAt = performance.now()
-    const texts = changes.map(
-      ({ event: { position, ...order } }) => `id: ${position}\nevent: order\ndata: ${JSON.stringify(order)}\n\n`,
-    )
-    if (!sink.write(texts.join('') || ':\n\n')) await once(sink, 'drain', closing).catch(() => {})
-  }
+function createLostEventsError(position: number, positions: PositionMap): BazaarError {
+  const last = positions.toPosition(positions.toIndex(position))
+  const problem = `event ${position} no longer exists: the shop was restored from a backup that ends at ${last}`
+  return new BazaarError('INVALID', `${problem}; reconcile your orders with the shop's, then resume after ${last}`)
 }
 
-function lastEventId(text: string | string[] | undefined): number | null {
-  if (text === undefined) return null
-  if (/^[0-9]{1,15}$/.test(String(text))) return Number(text)
-  throw new BazaarError('INVALID', `Last-Event-ID must be an index of the log, got ${JSON.stringify(text)}`)
-}
-
-function lostEvents(wanted: number, positions: PositionMap): string {
-  const last = positions.toPosition(positions.toIndex(wanted))
-  return `there are no events up to ${wanted}: the shop was restored from a copy that ends at ${last}; compare your orders with the shop's, and go on after ${last}`
-}
-
-async function lastIndexOf(cluster: ClusterMonitor): Promise<number> {
+async function fetchCommitIndex(cluster: ClusterMonitor): Promise<number> {
   if (cluster.partitionError !== null) throw cluster.partitionError
 
-  const indexes = (await cluster.status()).replicas.flatMap(replica =>
-    replica.role === 'down' ? [] : replica.commitIndex,
-  )
-  if (indexes.length === 0) throw new BazaarError('NO_QUORUM', 'no order replica answers')
+  const { replicas } = await cluster.status()
+  const indexes = replicas.flatMap(replica => (replica.role === 'down' ? [] : replica.commitIndex))
+  if (indexes.length === 0) throw new BazaarError('NO_QUORUM', 'no order replica is responding')
 
   return Math.max(...indexes)
-}
-
-/** How many of the event stream's connection slots are reserved for clients with a token. */
-const placesForTokens = 64
-
-/** The most event streams from one IP address, so that one client cannot take all slots. */
-const placesOfAddressMax = maxEventSubscribers / 2
-
-/** Takes a connection slot for an event stream, or throws OVERLOADED. `address` is null for clients with a token. */
-function takePlace(places: ConnectionCounter<string | null>, address: string | null, sink: ServerResponse): void {
-  if (
-    places.total >= maxEventSubscribers ||
-    (address !== null && places.total - places.get(null) >= maxEventSubscribers - placesForTokens)
-  ) {
-    throw new BazaarError('OVERLOADED', `${places.total} readers of events are connected already`)
-  }
-  if (address !== null && places.get(address) >= placesOfAddressMax) {
-    throw new BazaarError(
-      'OVERLOADED',
-      `${places.get(address)} readers of events from this address are connected already`,
-    )
-  }
-
-  places.track(address, sink)
 }

@@ -1,159 +1,170 @@
-import {
-  BazaarError,
-  type Command,
-  type CommandSuccess,
-  deriveBatchItemKey,
-  Name,
-  NamedProductRequest,
-  normalizeProductName,
-  Product,
-  ProductRequest,
-  quantityMax,
-  StockRequest,
-} from '@bazaar/contract'
-import { createValidator, type Service } from '@bazaar/service'
+import { BazaarError, Name, normalizeProductName, Product, ProductRequest, StockRequest } from '@bazaar/contract'
+import type { Service } from '@bazaar/service'
 import type { FastifyReply } from 'fastify'
 import Type from 'typebox'
 import type { AppDeps } from '../app-deps.ts'
 import { getClientKey } from '../http/rate-limit.ts'
 import { routeOptions } from '../http/route-options.ts'
-import { dataEnvelope, ErrorResponseSchema } from '../openapi/responses.ts'
+import { dataEnvelope } from '../openapi/responses.ts'
 import type { ProductCache } from '../products/cache.ts'
 import { ListDownloadTracker } from '../products/list-download-tracker.ts'
+import {
+  createPutCommand,
+  getChangedProduct,
+  parseStockChange,
+  validateName,
+  validateProductName,
+} from '../products/product-commands.ts'
 
-/** The content type for responses that are serialized already, which Fastify would otherwise send as text/plain. */
-const jsonType = 'application/json; charset=utf-8'
-const productsPerPage = 100
+/** The content type for responses that are already serialized, which Fastify would otherwise send as text/plain. */
+const jsonContentType = 'application/json; charset=utf-8'
+const defaultPageSize = 100
 
-/** The most products in one paginated response. These responses are not cached, so they must be short. */
-const productsPerPageMax = 1000
-const cacheStatus = 'cache-status'
-const hit = 'bazaar; hit'
-const miss = 'bazaar; fwd=miss'
+/** The maximum page size. Paginated responses aren't cached, so they must be small. */
+const maxPageSize = 1000
+
+/** The header that tells clients whether a lookup was served from the cache (RFC 9211), and its values. */
+const cacheStatusHeader = 'cache-status'
+const cacheHit = 'bazaar; hit'
+const cacheMiss = 'bazaar; fwd=miss'
 
 const Params = Type.Object({ name: Name })
-const checkName = createValidator(Name, 'name')
 
-/** The most products that one request may ask for by name, because each name costs a look-up. */
-const namesMax = 100
+/** How many products one request can ask for by name. Each name costs a lookup. */
+const maxNamesPerRequest = 100
 
-const PageQuery = Type.Object({
+const ListQuery = Type.Object({
   name: Type.Optional(
-    Type.Union([Name, Type.Array(Name, { maxItems: namesMax })], {
-      title: `Only products with these names, at most ${namesMax}: \`?name=A&name=B\`.`,
-      description: `a name, or up to ${namesMax}`,
+    Type.Union([Name, Type.Array(Name, { maxItems: maxNamesPerRequest })], {
+      title: `Only products with these names, at most ${maxNamesPerRequest}: \`?name=A&name=B\`.`,
+      description: `a name, or up to ${maxNamesPerRequest}`,
     }),
   ),
-  after: Type.Optional(Type.String({ title: 'The `next` of the previous page.' })),
+  after: Type.Optional(Type.String({ title: 'The `next` value from the previous page.' })),
   limit: Type.Optional(
     Type.Integer({
       minimum: 1,
-      maximum: productsPerPageMax,
-      title: `Page size. Without it, you get all products at once, or ${productsPerPage} if you use \`after\` or \`offSale\`.`,
+      maximum: maxPageSize,
+      title: `Page size. Without it, you get all products at once, or ${defaultPageSize} if you use \`after\` or \`offSale\`.`,
     }),
   ),
-  offSale: Type.Optional(Type.String({ title: 'Lists the products that the shop has stopped selling.' })),
+  offSale: Type.Optional(Type.String({ title: 'Lists inactive products instead.' })),
 })
 
 const ProductPage = Type.Object({
   data: Type.Array(Product),
   next: Type.Optional(
-    Type.Union([Type.String(), Type.Null()], { description: '`after` of the next page; null on the last page.' }),
+    Type.Union([Type.String(), Type.Null()], {
+      description: 'The `after` value for the next page, or null on the last page.',
+    }),
   ),
 })
 
-/** Adds the product routes, under `/products` and, for older clients, under `/stocks`. */
-export function registerProductRoutes(app: Service, parts: AppDeps): void {
-  const lists = new ListDownloadTracker()
-  productRoutesAt(app, parts, lists, 'products', 'Product')
-  productRoutesAt(app, parts, lists, 'stocks', 'Stock')
+/** One of the two paths that serve products. `noun` goes into the OpenAPI operation IDs. */
+interface ProductResource {
+  path: '/products' | '/stocks'
+  noun: 'Product' | 'Stock'
 }
 
-function productRoutesAt(
-  app: Service,
-  { cache, commands, access, withIdempotencyKey, priceDecimals }: AppDeps,
-  lists: ListDownloadTracker,
-  tag: 'products' | 'stocks',
-  noun: 'Product' | 'Stock',
-): void {
-  const path = `/${tag}`
-  const answer = dataEnvelope(Product)
-  const changed = { requires: 'stock', response: answer } as const
+const resources: readonly ProductResource[] = [
+  { path: '/products', noun: 'Product' },
+  { path: '/stocks', noun: 'Stock' },
+]
 
+/** Adds the product routes under `/products` and, for older clients, under `/stocks`. */
+export function registerProductRoutes(app: Service, deps: AppDeps): void {
+  const downloads = new ListDownloadTracker()
+  for (const resource of resources) {
+    registerReadRoutes(app, deps, resource, downloads)
+    registerWriteRoutes(app, deps, resource)
+  }
+}
+
+function registerReadRoutes(
+  app: Service,
+  { cache, access }: AppDeps,
+  { path, noun }: ProductResource,
+  downloads: ListDownloadTracker,
+): void {
   app.get(
     path,
     routeOptions({
-      schema: { querystring: PageQuery },
+      schema: { querystring: ListQuery },
       requires: 'nothing',
       id: `list${noun}s`,
       summary: 'List products',
       description:
-        'With a token, each product also has `onShelf`: all units on the shelf: the free ones, the held ones, and those that are paid but not packed yet. `?offSale` needs a token.',
+        'With a token, each product also has `onShelf`, the units on hand: available, reserved, and paid but not yet shipped. `?offSale` requires a token.',
       response: ProductPage,
       errors: ['UNAUTHORIZED', 'FORBIDDEN'],
     }),
     async (request, reply) => {
       const { after, limit, name, offSale } = request.query
-      const isOffSale = offSale !== undefined
-      if (isOffSale) access.requirePermission('read', request, reply)
-      const inside = access.hasPermission('read', request)
-      const isPage = after !== undefined || limit !== undefined || isOffSale
-      if (name !== undefined) {
-        if (isPage) throw new BazaarError('INVALID', 'name must come without after, limit and offSale')
-        const found = await Promise.all(
-          [name].flat().map(each => (inside ? cache.fetchForStaff(each) : cache.getProduct(each))),
-        )
-        return { data: found.filter(product => product !== null) }
-      }
-      if (isPage) return cache.fetchPage(after, limit ?? productsPerPage, inside, isOffSale)
+      const wantsInactive = offSale !== undefined
+      if (wantsInactive) access.requirePermission('read', request, reply)
 
-      if (!inside) lists.startDownload(getClientKey(request.ip), reply.raw)
-      const json = await lists.scheduleSend(await cache.getListJson(inside), reply.raw)
-      reply.header('content-type', jsonType).header(cacheStatus, miss)
+      const isStaff = access.hasPermission('read', request)
+      const isPaginated = after !== undefined || limit !== undefined || wantsInactive
+      if (name !== undefined) {
+        if (isPaginated) throw new BazaarError('INVALID', 'name must not be combined with after, limit, or offSale')
+        return { data: await findProducts(cache, [name].flat(), isStaff) }
+      }
+      if (isPaginated) return cache.fetchPage(after, limit ?? defaultPageSize, isStaff, wantsInactive)
+
+      if (!isStaff) downloads.startDownload(getClientKey(request.ip), reply.raw)
+      const json = await downloads.scheduleSend(await cache.getListJson(isStaff), reply.raw)
+      reply.header('content-type', jsonContentType).header(cacheStatusHeader, cacheMiss)
       return json
     },
   )
 
-  // This handler sends a product from the cache without `await`, because Fastify answers fastest that way.
+  // This handler isn't async, because Fastify sends a cached product fastest without a promise.
   app.get<{ Params: { name: string } }>(
     `${path}/:name`,
     routeOptions({
       requires: 'nothing',
       id: `get${noun}`,
       summary: 'Get a product with its price and stock',
-      response: answer,
+      response: dataEnvelope(Product),
       errors: ['PRODUCT_NOT_FOUND'],
     }),
     (request, reply) => {
       const { name } = request.params
-      if (request.headers.authorization !== undefined && access.hasPermission('read', request))
-        return insider(cache, name, reply)
-      const json = cache.get(name)
-      if (json === undefined) return fetched(cache, name, reply)
+      const isStaff = request.headers.authorization !== undefined && access.hasPermission('read', request)
+      if (isStaff) return fetchStaffProduct(cache, name, reply)
 
-      return reply.header('content-type', jsonType).header(cacheStatus, hit).send(json)
+      const json = cache.get(name)
+      if (json === undefined) return fetchUncachedProduct(cache, name, reply)
+
+      return reply.header('content-type', jsonContentType).header(cacheStatusHeader, cacheHit).send(json)
     },
   )
+}
+
+function registerWriteRoutes(app: Service, deps: AppDeps, { path, noun }: ProductResource): void {
+  const { commands, withIdempotencyKey, priceDecimals } = deps
+  const writeOptions = { requires: 'stock', response: dataEnvelope(Product) } as const
 
   app.put(
     `${path}/:name`,
     routeOptions({
       schema: { params: Params, body: ProductRequest },
-      ...changed,
+      ...writeOptions,
       id: `put${noun}`,
-      summary: 'Create or change a product, or start selling it again',
-      description: '`quantity` is the first stock of a new product. It does not change the stock of an existing one.',
+      summary: 'Create, update, or reactivate a product',
+      description: "`quantity` is a new product's initial stock. It doesn't change the stock of an existing product.",
       requestExamples: {
         'a price': { price: 9.5 },
-        'at most two for each customer': { perCustomer: 2 },
+        'at most two per customer': { perCustomer: 2 },
         'a new product': { price: 19.9, title: 'T-shirt red, size L', quantity: 40 },
       },
     }),
     async (request, reply) => {
-      const wanted = { name: request.params.name, ...request.body }
-      return shown(
-        await withIdempotencyKey(request, reply, key => commands.submit(putCommand(wanted, key, priceDecimals))),
+      const product = { name: request.params.name, ...request.body }
+      const result = await withIdempotencyKey(request, reply, key =>
+        commands.submit(createPutCommand(product, key, priceDecimals)),
       )
+      return { data: getChangedProduct(result) }
     },
   )
 
@@ -161,14 +172,15 @@ function productRoutesAt(
     `${path}/:name`,
     routeOptions({
       schema: { params: Params },
-      ...changed,
+      ...writeOptions,
       id: `withdraw${noun}`,
-      summary: 'Stop selling a product',
+      summary: 'Deactivate a product',
       errors: ['PRODUCT_NOT_FOUND'],
     }),
     async (request, reply) => {
-      const name = storedName(request.params.name)
-      return shown(await withIdempotencyKey(request, reply, key => commands.submit({ type: 'withdraw', key, name })))
+      const name = validateProductName(request.params.name)
+      const result = await withIdempotencyKey(request, reply, key => commands.submit({ type: 'withdraw', key, name }))
+      return { data: getChangedProduct(result) }
     },
   )
 
@@ -176,11 +188,11 @@ function productRoutesAt(
     `${path}/:name/stock`,
     routeOptions({
       schema: { params: Params, body: StockRequest },
-      ...changed,
+      ...writeOptions,
       id: `change${noun}Quantity`,
-      summary: 'Change the stock of a product, or correct it after counting',
+      summary: "Adjust a product's stock, or correct it after an inventory count",
       description:
-        'To correct the stock, read `onShelf` before you count. Then send it as `seen`, together with the number that you `counted`. The stock changes by the difference of the two. The shop can go on selling, but take nothing off the shelf until you have counted.',
+        "To correct the stock, read `onShelf` before you count. Then send it as `seen`, along with the number you `counted`. The stock changes by the difference. The shop can keep selling, but don't take anything off the shelf until you've finished counting.",
       requestExamples: {
         delivered: { quantity: 50 },
         damaged: { quantity: -3, reason: 'damaged' },
@@ -189,148 +201,40 @@ function productRoutesAt(
       errors: ['PRODUCT_NOT_FOUND', 'OUT_OF_STOCK'],
     }),
     async (request, reply) => {
-      const name = storedName(request.params.name)
-      const change = stockChange(request.body)
-      return shown(
-        await withIdempotencyKey(request, reply, key => commands.submit({ type: 'stock', key, name, ...change })),
+      const name = validateProductName(request.params.name)
+      const change = parseStockChange(request.body)
+      const result = await withIdempotencyKey(request, reply, key =>
+        commands.submit({ type: 'stock', key, name, ...change }),
       )
+      return { data: getChangedProduct(result) }
     },
   )
 }
 
-async function fetched(cache: ProductCache, name: string, reply: FastifyReply): Promise<string> {
-  const usual = normalizeProductName(checkName(name))
-  const known = usual === name ? undefined : cache.get(usual)
-  reply.header(cacheStatus, known === undefined ? miss : hit)
-  const json = known ?? (await cache.fetch(name))
+/** Looks up several products by name, leaving out those that don't exist. */
+async function findProducts(cache: ProductCache, names: readonly string[], forStaff: boolean): Promise<Product[]> {
+  const lookups = names.map(name => (forStaff ? cache.fetchForStaff(name) : cache.getProduct(name)))
+  const products = await Promise.all(lookups)
+  return products.filter(product => product !== null)
+}
+
+/** Handles a cache miss. The product may still be cached under its normalized name. */
+async function fetchUncachedProduct(cache: ProductCache, name: string, reply: FastifyReply): Promise<string> {
+  const normalizedName = normalizeProductName(validateName(name))
+  const cachedJson = normalizedName === name ? undefined : cache.get(normalizedName)
+  reply.header(cacheStatusHeader, cachedJson === undefined ? cacheMiss : cacheHit)
+
+  const json = cachedJson ?? (await cache.fetch(name))
   if (json === null) throw new BazaarError('PRODUCT_NOT_FOUND', `${name}: no such product`)
 
-  reply.header('content-type', jsonType)
+  reply.header('content-type', jsonContentType)
   return json
 }
 
-function shown({ product, gone }: CommandSuccess) {
-  return { data: product ?? gone }
-}
-
-/** Looks up a product with the stock details that need a token. Bypasses the cache and always queries a catalog. */
-async function insider(cache: ProductCache, name: string, reply: FastifyReply): Promise<{ data: Product }> {
-  reply.header(cacheStatus, miss)
-  const data = await cache.fetchForStaff(checkName(name))
+/** Looks up a product with its staff-only fields. Bypasses the cache and always queries a catalog. */
+async function fetchStaffProduct(cache: ProductCache, name: string, reply: FastifyReply): Promise<{ data: Product }> {
+  reply.header(cacheStatusHeader, cacheMiss)
+  const data = await cache.fetchForStaff(validateName(name))
   if (data === null) throw new BazaarError('PRODUCT_NOT_FOUND', `${name}: no such product`)
   return { data }
-}
-
-/**
- * Turns a request into a stock change. In a stocktake, `counted` is the number of units on the shelf, and `seen` is the number
- * that the shop showed when counting began. Only the difference is applied, so that sales during the count are not undone.
- */
-function stockChange({ quantity, counted, seen, reason }: StockRequest) {
-  if (quantity !== undefined && counted === undefined && seen === undefined) return { quantity, reason }
-  if (quantity !== undefined || counted === undefined || seen === undefined) {
-    throw new BazaarError('INVALID', 'body must have quantity, or counted and seen together')
-  }
-
-  const difference = counted - seen
-  if (Math.abs(difference) <= quantityMax) return { quantity: difference, counted, reason }
-  throw new BazaarError('INVALID', `counted must be within ${quantityMax} of seen, got ${counted} and ${seen}`)
-}
-
-/** The most products that one request may change. A longer list would make orders wait. */
-const productsTogetherMax = 1000
-const listBytesMax = 1024 * 1024
-
-const checkProduct = createValidator(NamedProductRequest, 'the product')
-
-/** `PUT /products`: makes or changes several products. Each of them succeeds or fails separately. */
-export function registerBulkProductRoutes(
-  app: Service,
-  { commands, withIdempotencyKey, priceDecimals }: AppDeps,
-): void {
-  app.put<{ Body: unknown[] }>(
-    '/products',
-    {
-      bodyLimit: listBytesMax,
-      ...routeOptions({
-        schema: { body: Type.Array(Type.Unknown(), { minItems: 1, maxItems: productsTogetherMax }) },
-        requires: 'stock',
-        id: 'putProducts',
-        summary: `Create or change up to ${productsTogetherMax} products`,
-        description:
-          'Works like `PUT /products/{name}` for each product. The answer has one entry for each product, in the same order: the product, or the error if it was refused.',
-        body: Type.Array(NamedProductRequest, { minItems: 1, maxItems: productsTogetherMax }),
-        requestExamples: {
-          'two products': [
-            { name: 'TS-RED/L', price: 19.9, quantity: 40 },
-            { name: 'Tux', price: 9.5 },
-          ],
-        },
-        response: Type.Object({
-          data: Type.Array(
-            Type.Union([
-              Product,
-              Type.Object({ name: Type.Optional(Type.String()), ...ErrorResponseSchema.properties }),
-            ]),
-          ),
-        }),
-      }),
-    },
-    async (request, reply) => {
-      const data = await withIdempotencyKey(request, reply, key =>
-        Promise.all(
-          request.body.map(async (product, place) => {
-            try {
-              return shown(
-                await commands.submit(putCommand(checkProduct(product), deriveBatchItemKey(key, place), priceDecimals)),
-              ).data
-            } catch (error) {
-              if (!(error instanceof BazaarError)) throw error
-              const { name } = Object(product) as { name?: unknown }
-              // Echo the name only if it is a string. Other values may be nested too deeply to serialize.
-              return { name: typeof name === 'string' ? name : undefined, ...error.toBody() }
-            }
-          }),
-        ),
-      )
-
-      return { data }
-    },
-  )
-}
-
-/** Builds the command that creates or changes a product. A mere price change uses a command type that old releases know. */
-function putCommand({ name: typed, ...wanted }: NamedProductRequest, key: string, decimals: number): Command {
-  const name = storedName(typed)
-  const { price, title, sku, ...others } = wanted
-  if (price !== undefined) validatePriceDecimals(price, decimals)
-  if (price !== undefined && Object.keys(wanted).length === 1) return { type: 'product', key, name, price }
-
-  return {
-    type: 'put',
-    key,
-    name,
-    price,
-    title: title && (title === name ? null : visible('title', title)),
-    sku: sku && visible('sku', sku),
-    ...others,
-  }
-}
-
-export function validatePriceDecimals(price: number, decimals: number, name = 'price'): void {
-  if (Number(price.toFixed(decimals)) === price) return
-  throw new BazaarError('INVALID', `${name} must have at most ${decimals} decimals, got ${price}`)
-}
-
-function visible(field: string, text: string): string {
-  const usual = normalizeProductName(text)
-  if (usual !== '') return checkName(usual)
-  throw new BazaarError('INVALID', `${field} must be more than spaces, got ${JSON.stringify(text)}`)
-}
-
-/** Checks the name of a product. `.` and `..` are refused, because in a URL they mean this folder and the folder above. */
-function storedName(name: string): string {
-  const usual = normalizeProductName(name)
-  if (usual !== '') checkName(usual)
-  if (usual !== '' && usual !== '.' && usual !== '..') return name
-  throw new BazaarError('INVALID', `name must be more than spaces and dots, got ${JSON.stringify(name)}`)
 }

@@ -4,12 +4,12 @@ import type { Service } from '@bazaar/service'
 import type { FastifyRequest } from 'fastify'
 import type { AppDeps } from '../app-deps.ts'
 import { routeOptions } from '../http/route-options.ts'
+import { validatePriceDecimals } from '../http/validation.ts'
 import { dataEnvelope } from '../openapi/responses.ts'
 import { checkAccount } from '../store/mail.ts'
 import { pictureBytesMax } from '../store/pictures.ts'
 import type { StoreServices } from '../store/services.ts'
 import { ShownStore, StoreChange, text } from '../store/settings.ts'
-import { validatePriceDecimals } from './products.ts'
 
 /** The body limit of `PUT /store`. It leaves room for several pages of terms and conditions. */
 const storeBytesMax = 512 * 1024

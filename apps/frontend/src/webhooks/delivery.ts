@@ -1,57 +1,68 @@
 import { createHmac } from 'node:crypto'
-import { request as plainRequest } from 'node:http'
-import { request as secureRequest } from 'node:https'
+import { request as httpRequest, type RequestOptions } from 'node:http'
+import { request as httpsRequest } from 'node:https'
 import type { OrderEvent } from '@bazaar/client'
 import { resolveWebhookHost } from '@bazaar/client/webhook-host'
 import type { Clock } from '@bazaar/contract'
 import type { StoredWebhook } from '@bazaar/data-directory'
 
-/** The timeout for a webhook delivery. Later changes wait behind a receiver that hangs, so the wait must end. */
-const answerMaxMs = 15_000
+/** The timeout for a delivery. Later changes queue up behind a receiver that hangs, so the wait must end. */
+const deliveryTimeoutMs = 15_000
 
 export const getEventTimeMs = ({ updatedAt }: OrderEvent): number => (updatedAt === null ? 0 : Date.parse(updatedAt))
 
-/** Posts a webhook, signed as standardwebhooks.com specifies, and returns the HTTP status. Follows no redirect. */
+/** Posts an event, signed as standardwebhooks.com specifies, and returns the HTTP status. Doesn't follow redirects. */
 export async function postWebhookEvent(
-  hook: StoredWebhook,
-  data: OrderEvent,
+  webhook: StoredWebhook,
+  event: OrderEvent,
   clock: Clock,
   signal: AbortSignal,
 ): Promise<number> {
-  // Keeps webhooks from reaching the private network (SSRF). Checked before each delivery, because DNS records can change.
-  const { all, privateAddress } = await resolveWebhookHost(hook.url)
-  if (privateAddress !== undefined && !hook.mayBeInside)
-    throw new Error(`${privateAddress} is in this machine's own network`)
+  // Keep webhooks out of the private network (SSRF). This runs before each delivery, because DNS records can change.
+  const { all: addresses, privateAddress } = await resolveWebhookHost(webhook.url)
+  if (privateAddress !== undefined && !webhook.mayBeInside) {
+    throw new Error(`${privateAddress} is in this server's own network`)
+  }
 
-  // `position` is the event's sequence number. A restore from a backup may reuse it, so the time is added to keep the id unique.
-  const id = `msg_${data.position}_${getEventTimeMs(data).toString(36)}`
-  const seconds = Math.floor(Date.now() / 1000)
-  const body = JSON.stringify({ type: 'order.changed', timestamp: data.updatedAt, data })
-  const key = Buffer.from(hook.secret.slice('whsec_'.length), 'base64')
-  const headers = {
+  const body = JSON.stringify({ type: 'order.changed', timestamp: event.updatedAt, data: event })
+  const options: RequestOptions = {
+    method: 'POST',
+    headers: createSignedHeaders(webhook.secret, event, body),
+    signal,
+    // Connect to the addresses that were just checked. A second DNS lookup could return different ones.
+    lookup: (_host, _options, callback) => callback(null, addresses),
+  }
+
+  return sendRequest(webhook.url, options, body, clock)
+}
+
+function createSignedHeaders(secret: string, event: OrderEvent, body: string) {
+  // A restore from a backup can reuse an event's position, so the ID also includes the time.
+  const id = `msg_${event.position}_${getEventTimeMs(event).toString(36)}`
+  const timestamp = Math.floor(Date.now() / 1000)
+  const key = Buffer.from(secret.slice('whsec_'.length), 'base64')
+  const signature = createHmac('sha256', key).update(`${id}.${timestamp}.${body}`).digest('base64')
+
+  return {
     'content-type': 'application/json',
     'user-agent': 'Bazaar',
     'webhook-id': id,
-    'webhook-timestamp': seconds,
-    'webhook-signature': `v1,${createHmac('sha256', key).update(`${id}.${seconds}.${body}`).digest('base64')}`,
+    'webhook-timestamp': timestamp,
+    'webhook-signature': `v1,${signature}`,
   }
+}
 
-  const send = hook.url.startsWith('https:') ? secureRequest : plainRequest
+/** Resolves with the HTTP status once the request has closed. An error after the status has arrived is ignored. */
+function sendRequest(url: string, options: RequestOptions, body: string, clock: Clock): Promise<number> {
   return new Promise((resolve, reject) => {
-    const request = send(hook.url, {
-      method: 'POST',
-      headers,
-      signal,
-      lookup: (_host, _options, found) => found(null, all),
-    })
-
-    const timer = clock.setTimer(
-      () => request.destroy(new Error(`no answer within ${answerMaxMs / 1000} s`)),
-      answerMaxMs,
-    )
+    const request = url.startsWith('https:') ? httpsRequest(url, options) : httpRequest(url, options)
+    const onTimeout = () => request.destroy(new Error(`no response within ${deliveryTimeoutMs / 1000} s`))
+    const timer = clock.setTimer(onTimeout, deliveryTimeoutMs)
     let outcome: number | Error | undefined
-    request.on('response', answer => {
-      outcome = answer.resume().statusCode
+
+    request.on('response', response => {
+      outcome = response.statusCode
+      response.resume()
     })
     request.on('error', error => {
       outcome ??= error
@@ -59,8 +70,9 @@ export async function postWebhookEvent(
     request.on('close', () => {
       clock.clearTimer(timer)
       if (typeof outcome === 'number') resolve(outcome)
-      else reject(outcome ?? new Error('no answer'))
+      else reject(outcome ?? new Error('no response'))
     })
+
     request.end(body)
   })
 }

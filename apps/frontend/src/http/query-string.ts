@@ -1,0 +1,41 @@
+import { BazaarError } from '@bazaar/contract'
+import type { Service } from '@bazaar/service'
+import type { FastifyReply, FastifyRequest } from 'fastify'
+import type { TSchema } from 'typebox'
+import { getRouteMetadata } from './route-options.ts'
+
+const wholeNumberPattern = /^(0|[1-9][0-9]{0,15})$/
+
+/** Matches Unicode bidirectional control characters, which can make text display misleadingly. */
+const bidiControlPattern = /[\u202a-\u202e\u2066-\u2069]/g
+
+/** Parses integers in query strings and rejects unknown parameters, so a typo like `?limt=5` isn't silently ignored. */
+export function registerQueryParser(app: Service): void {
+  app.addHook('onRoute', route => {
+    const { properties = {} } = (route.schema?.querystring ?? {}) as { properties?: Record<string, TSchema> }
+    const isDocumented = 'id' in getRouteMetadata(route)
+
+    const parseQuery = (request: FastifyRequest, _reply: FastifyReply, done: (error?: Error) => void) => {
+      if (!request.url.includes('?')) return done()
+
+      const query = request.query as Record<string, unknown>
+      for (const name of Object.keys(query)) {
+        const schema = properties[name] as { type?: string } | undefined
+        if (schema === undefined && isDocumented) {
+          return done(new BazaarError('INVALID', `querystring.${name.slice(0, 80)} is not a known field`))
+        }
+
+        query[name] = parseValue(query[name], schema?.type)
+      }
+
+      done()
+    }
+
+    route.preValidation = [parseQuery, ...[route.preValidation ?? []].flat()]
+  })
+}
+
+function parseValue(value: unknown, type: string | undefined): unknown {
+  if (type === 'integer' && wholeNumberPattern.test(String(value))) return Number(value)
+  return typeof value === 'string' ? value.replace(bidiControlPattern, '') : value
+}

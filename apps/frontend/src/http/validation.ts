@@ -1,0 +1,43 @@
+import { BazaarError, isDateOrTimestamp } from '@bazaar/contract'
+
+/** How much of an invalid value an error message quotes. */
+const maxExcerptLength = 80
+
+interface DateRange {
+  from?: string
+  to?: string
+}
+
+export function parseOrderNumberParam(text: string): number {
+  if (/^[1-9][0-9]{0,15}$/.test(text) && Number.isSafeInteger(Number(text))) return Number(text)
+
+  const rule = `a whole number 1..${Number.MAX_SAFE_INTEGER}`
+  throw new BazaarError('INVALID', `number must be ${rule}, got ${quoteExcerpt(text)}`)
+}
+
+export function validatePriceDecimals(price: number, decimals: number, field = 'price'): void {
+  if (Number(price.toFixed(decimals)) === price) return
+  throw new BazaarError('INVALID', `${field} must have at most ${decimals} decimals, got ${price}`)
+}
+
+/** Validates `from` and `to` as dates or timestamps. A missing parameter is also missing from the result. */
+export function parseDateRangeQuery({ from, to }: DateRange): DateRange {
+  const range: DateRange = {}
+  if (from !== undefined) range.from = parseDateParam('from', from)
+  if (to !== undefined) range.to = parseDateParam('to', to)
+  return range
+}
+
+/** Quotes the start of a client's value for an error message. */
+export function quoteExcerpt(text: string): string {
+  return JSON.stringify(text.slice(0, maxExcerptLength))
+}
+
+function parseDateParam(name: string, value: string): string {
+  // An unescaped `+` in a URL becomes a space, so turn `18:00 01:00` back into `18:00+01:00`.
+  const repaired = value.replace(/ (?=\d\d:?\d\d$)/, '+')
+  if (isDateOrTimestamp(repaired)) return repaired
+
+  const rule = 'a date such as 2026-12-20, or a time with its offset such as 2026-12-20T18:00+01:00'
+  throw new BazaarError('INVALID', `${name} must be ${rule}, got ${quoteExcerpt(value)}`)
+}

@@ -1,0 +1,73 @@
+import {
+  BazaarError,
+  type Command,
+  type CommandSuccess,
+  Name,
+  type NamedProductRequest,
+  normalizeProductName,
+  quantityMax,
+  type StockRequest,
+} from '@bazaar/contract'
+import { createValidator } from '@bazaar/service'
+import { validatePriceDecimals } from '../http/validation.ts'
+
+export const validateName = createValidator(Name, 'name')
+
+/** Builds the command that creates or updates a product. */
+export function createPutCommand(request: NamedProductRequest, key: string, priceDecimals: number): Command {
+  const { name, ...changes } = request
+  const { price, title, sku, ...otherChanges } = changes
+  validateProductName(name)
+  if (price !== undefined) validatePriceDecimals(price, priceDecimals)
+
+  // A change of only the price uses a command type that older releases understand.
+  if (price !== undefined && Object.keys(changes).length === 1) return { type: 'product', key, name, price }
+
+  return {
+    type: 'put',
+    key,
+    name,
+    price,
+    // A title that only repeats the name is removed.
+    title: title && (title === name ? null : normalizeLabel('title', title)),
+    sku: sku && normalizeLabel('sku', sku),
+    ...otherChanges,
+  }
+}
+
+/**
+ * Turns a request into a stock change. In an inventory count, `counted` is the number of units on hand, and `seen` is
+ * the number the shop showed when the count began. Only the difference is applied, so sales during the count stand.
+ */
+export function parseStockChange({ quantity, counted, seen, reason }: StockRequest) {
+  if (quantity !== undefined && counted === undefined && seen === undefined) return { quantity, reason }
+  if (quantity !== undefined || counted === undefined || seen === undefined) {
+    throw new BazaarError('INVALID', 'body must have quantity, or counted and seen together')
+  }
+
+  const difference = counted - seen
+  if (Math.abs(difference) <= quantityMax) return { quantity: difference, counted, reason }
+  throw new BazaarError('INVALID', `counted must be within ${quantityMax} of seen, got ${counted} and ${seen}`)
+}
+
+/** Returns the name unchanged if it's valid. `.` and `..` are rejected, because URLs treat them as relative paths. */
+export function validateProductName(name: string): string {
+  const normalized = normalizeProductName(name)
+  if (normalized === '' || normalized === '.' || normalized === '..') {
+    throw new BazaarError('INVALID', `name must be more than spaces and dots, got ${JSON.stringify(name)}`)
+  }
+
+  validateName(normalized)
+  return name
+}
+
+/** Returns the product that a command changed. The result has it under `gone` if the product is inactive. */
+export function getChangedProduct({ product, gone }: CommandSuccess) {
+  return product ?? gone
+}
+
+function normalizeLabel(field: string, text: string): string {
+  const normalized = normalizeProductName(text)
+  if (normalized !== '') return validateName(normalized)
+  throw new BazaarError('INVALID', `${field} must be more than spaces, got ${JSON.stringify(text)}`)
+}

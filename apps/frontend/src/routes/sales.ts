@@ -1,0 +1,136 @@
+import {
+  type AdjustmentTotals,
+  BazaarError,
+  Payment,
+  ProductSales,
+  type Sale,
+  salesTotalsProperties,
+  sumAdjustments,
+  sumAmounts,
+  sumLineItems,
+} from '@bazaar/contract'
+import type { Service } from '@bazaar/service'
+import Type from 'typebox'
+import type { AppDeps } from '../app-deps.ts'
+import { routeOptions } from '../http/route-options.ts'
+import { parseDateRangeQuery } from '../http/validation.ts'
+import type { OrderQueries } from '../orders/queries.ts'
+
+/** The maximum number of payments in one response: about one day's worth for a large shop. */
+const maxPayments = 200_000
+
+/** How many kinds of adjustments, such as shipping, the sales report lists by title. The rest are summed up. */
+const maxListedAdjustments = 50
+
+/** How many distinct adjustment titles are kept in memory while the report is added up. */
+const maxTrackedAdjustments = 10_000
+
+const SalesQuery = Type.Object({
+  from: Type.String({ title: 'The first date, such as 2026-12-20, or a time, such as 2026-12-20T18:00+01:00.' }),
+  to: Type.Optional(
+    Type.String({ title: 'The last date or time. Defaults to `from` if that is a date, and to now if it is a time.' }),
+  ),
+  payments: Type.Optional(Type.String({ title: 'Also lists each payment and refund.' })),
+})
+
+const SalesResponse = Type.Object({
+  data: Type.Array(ProductSales),
+  total: Type.Number({ minimum: 0 }),
+  refund: Type.Number({ minimum: 0 }),
+  ...salesTotalsProperties,
+  payments: Type.Optional(Type.Array(Payment)),
+  currency: Type.Union([Type.String(), Type.Null()]),
+  from: Type.String(),
+  to: Type.String(),
+})
+
+const getSoldUnits = (sale: Sale): number => sale.sold
+const getReturnedUnits = (sale: Sale): number => sale.returned
+
+export function registerSalesRoute(app: Service, { queries, access, currency }: AppDeps): void {
+  app.get(
+    '/sales',
+    routeOptions({
+      schema: { querystring: SalesQuery },
+      requires: 'read',
+      id: 'listSales',
+      summary: 'Get sales and returns by product for a date range',
+      description:
+        "An order counts on the date it's paid, and a return on the date it's returned, so the figures for a past date never change. Dates are in the shop's time zone.",
+      response: SalesResponse,
+    }),
+    async request => {
+      const range = parseDateRangeQuery(request.query)
+      const from = range.from ?? ''
+      const to = range.to ?? getDefaultRangeEnd(from)
+      const includePayments = request.query.payments !== undefined
+
+      const { sales, refunds, payments, adjustments } = await fetchSales(queries, from, to, includePayments)
+      const total = sumLineItems(sales, getSoldUnits)
+
+      // A payment's `data` comes from the order, so it's only shown to callers who can read orders.
+      const canReadOrders = access.hasPermission('orders', request)
+      const visiblePayments = canReadOrders ? payments : payments.map(({ data: _, ...payment }) => payment)
+
+      return {
+        data: summarizeByProduct(sales),
+        total,
+        refund: sumLineItems(sales, getReturnedUnits),
+        charged: sumAmounts([total, adjustments.otherExtras, ...adjustments.extras.map(extra => extra.total)]),
+        refunded: sumAmounts(refunds),
+        ...sumAdjustments(adjustments.extras, maxListedAdjustments, adjustments.otherExtras),
+        payments: includePayments ? visiblePayments : undefined,
+        currency: currency || null,
+        from,
+        to,
+      }
+    },
+  )
+}
+
+/** A range that starts at a time ends now, including this millisecond. One that starts on a date covers that date. */
+function getDefaultRangeEnd(from: string): string {
+  const isTimestamp = from.includes('T')
+  return isTimestamp ? new Date(Date.now() + 1).toISOString() : from
+}
+
+/** Reads all pages of the sales in a date range from the leader. */
+async function fetchSales(queries: OrderQueries, from: string, to: string, includePayments: boolean) {
+  const query = { soldFrom: from, soldTo: to, payments: includePayments || undefined }
+  const sales: Sale[] = []
+  const refunds: number[] = []
+  const payments: Payment[] = []
+  let adjustments: AdjustmentTotals = { extras: [], otherExtras: 0 }
+  let cursor: string | undefined
+
+  while (true) {
+    const page = await queries.execute({ ...query, after: cursor })
+    // The defaults are for leaders on older releases, which don't send these fields.
+    const { extras = [], otherExtras = 0, refunded = 0 } = page
+
+    sales.push(...page.sales)
+    refunds.push(refunded)
+    payments.push(...(page.payments ?? []))
+    if (payments.length > maxPayments) {
+      throw new BazaarError('INVALID', `payments requires a shorter date range: this one has over ${maxPayments}`)
+    }
+
+    const untitledTotal = sumAmounts([adjustments.otherExtras, otherExtras])
+    adjustments = sumAdjustments([...adjustments.extras, ...extras], maxTrackedAdjustments, untitledTotal)
+
+    if (page.next === null) return { sales, refunds, payments, adjustments }
+    cursor = page.next
+  }
+}
+
+function summarizeByProduct(sales: readonly Sale[]): ProductSales[] {
+  const salesByName = Map.groupBy(sales, ({ name }) => name)
+  return Array.from(salesByName, ([name, productSales]) => ({
+    name,
+    title: productSales[0]?.title,
+    sold: productSales.reduce((sum, sale) => sum + sale.sold, 0),
+    returned: productSales.reduce((sum, sale) => sum + sale.returned, 0),
+    total: sumLineItems(productSales, getSoldUnits),
+    refund: sumLineItems(productSales, getReturnedUnits),
+  }))
+}
