@@ -1,4 +1,4 @@
-# The shop in a container:
+# Build and run the shop in a container:
 #   docker build -t bazaar -f Containerfile .
 #   docker run -p 8080:8080 -v bazaar:/data bazaar
 ARG NODE=docker.io/library/node:24-slim
@@ -10,13 +10,13 @@ RUN npm pack --pack-destination /tmp && mkdir /package && tar -xzf /tmp/*.tgz -C
 
 FROM ${NODE}
 COPY --from=build /package /opt/bazaar
-# The owner of a new volume is that of the folder beneath it.
+# A new volume inherits the owner of its mount point.
 RUN mkdir /data && chown 1000:1000 /data
 ENV PATH=/opt/bazaar/bin:$PATH BAZAAR_DATA=/data BAZAAR_HOST=0.0.0.0 BAZAAR_PORT=8080 BAZAAR_LOGS=stdout NODE_COMPILE_CACHE=
 USER 1000
 VOLUME /data
 EXPOSE 8080
-# A shop with a certificate is asked over HTTPS, whatever name that is for. One that stands by for another machine is healthy, too.
+# With a certificate, check over HTTPS without verifying the host name. A standby server also counts as healthy.
 HEALTHCHECK --start-period=60s --interval=10s CMD ["node", "--no-warnings", "-e", "const { BAZAAR_PORT, BAZAAR_TLS_CERT } = process.env; process.env.NODE_TLS_REJECT_UNAUTHORIZED = '0'; fetch(`http${BAZAAR_TLS_CERT ? 's' : ''}://127.0.0.1:${BAZAAR_PORT}/ready`).then(async answer => process.exit(answer.ok || (await answer.text()).includes('\"STANDBY\"') ? 0 : 1), () => process.exit(1))"]
 ENTRYPOINT ["bazaar"]
 CMD ["up"]

@@ -1,6 +1,7 @@
-# The shop alone:     BAZAAR_TIME_ZONE=Europe/Berlin docker compose up shop
-# With its orders in PostgreSQL, on two servers of which each has every order before it is confirmed:
-#                     DATABASE_PASSWORD=secret docker compose up shop-on-postgres
+# Run the shop on its own:
+#   BAZAAR_TIME_ZONE=Europe/Berlin docker compose up shop
+# Store orders in PostgreSQL, where both the primary and the standby have each order before it is confirmed:
+#   DATABASE_PASSWORD=secret docker compose up shop-on-postgres
 services:
   shop: &shop
     build: { context: ., dockerfile: Containerfile }
@@ -20,7 +21,7 @@ services:
       BAZAAR_DATABASE: postgres://bazaar:${DATABASE_PASSWORD:-}@database,standby/bazaar
     depends_on:
       database: { condition: service_healthy }
-      # Every order waits for it.
+      # Every order waits for the standby.
       standby: { condition: service_healthy }
 
   database: &database
@@ -52,7 +53,7 @@ services:
 
 configs:
   with-standby:
-    # A commit waits for the standby from the next start on, which follows.
+    # Makes commits wait for the standby. This takes effect when the server restarts after initialization.
     content: |
       echo 'host replication all all scram-sha-256' >>"$$PGDATA/pg_hba.conf"
       psql --username bazaar --command "ALTER SYSTEM SET synchronous_standby_names = '*'"

@@ -1,8 +1,8 @@
 /**
- * Bundles each service, and the command, into one file. With 700 separate files, a process would start 0.2 s later.
+ * Bundles each service and the CLI into a single file. Loading 700 separate files would add 0.2 s to every start.
  *
- * `--beside`: leaves the new files in `.bazaar/next`, and `bazaar upgrade` then replaces the old ones.
- * `--package`: also bundles `bench` and `chaos` for the npm package, and makes all files smaller.
+ * `--beside`: leaves the new files in `.bazaar/next`, for `bazaar upgrade` to move into place.
+ * `--package`: builds for the npm package, which also bundles `bench` and `chaos` and minifies everything.
  */
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { createRequire } from 'node:module'
@@ -14,18 +14,18 @@ import { buildPages } from './build-pages.js'
 import { collectLicenses } from './licenses.js'
 
 const root = join(import.meta.dirname, '..')
-const next = join(root, '.bazaar/next')
-const isPackage = process.argv.includes('--package')
+const stagingDirectory = join(root, '.bazaar/next')
+const isPackageBuild = process.argv.includes('--package')
 
-/** Some packages are CommonJS modules, which need these variables. */
-const commonJS = `import { createRequire as requireFrom } from 'node:module'
+/** Bundled CommonJS packages expect these variables. */
+const commonJsShim = `import { createRequire as requireFrom } from 'node:module'
 const require = requireFrom(import.meta.url)
 const { filename: __filename, dirname: __dirname } = import.meta`
 
-/** Optional packages of the PostgreSQL driver, which Bazaar does not use. */
-const neverLoaded = ['pg-cloudflare', 'pg-native']
+/** Optional dependencies of the PostgreSQL driver that Bazaar doesn't use. */
+const unusedPackages = ['pg-cloudflare', 'pg-native']
 
-/** Loads Node's own modules with `require`. An `import` would also load all their lazy parts, such as `http.WebSocket`: 50 ms. */
+/** Loads Node's built-ins with `require`. An `import` spends 50 ms on lazy members such as `http.WebSocket`. */
 const requireBuiltins = {
   name: 'require-builtins',
   setup({ onResolve, onLoad }) {
@@ -36,37 +36,37 @@ const requireBuiltins = {
   },
 }
 
-const options = {
+const sharedOptions = {
   absWorkingDir: root,
-  outdir: next,
+  outdir: stagingDirectory,
   bundle: true,
   platform: 'node',
   format: 'esm',
   target: 'node20',
   inject: ['bin/node-20.js'],
-  external: neverLoaded,
+  external: unusedPackages,
   plugins: [requireBuiltins],
-  banner: { js: commonJS },
+  banner: { js: commonJsShim },
   logLevel: 'warning',
   metafile: true,
-  // The names of functions stay as they are, so that people can read the stack of an error.
-  minifySyntax: isPackage,
-  minifyWhitespace: isPackage,
-  // When a process crashes, Node prints the whole line with the error.
+  // Identifiers aren't minified, so stack traces stay readable.
+  minifySyntax: isPackageBuild,
+  minifyWhitespace: isPackageBuild,
+  // Keep lines short, because Node prints the whole offending line when a process crashes.
   lineLimit: 160,
 }
 
-const services = ['order', 'catalog', 'frontend'].map(app => {
+const serviceEntries = ['order', 'catalog', 'frontend'].map(app => {
   return { in: `apps/${app}/dist/main.js`, out: `apps/${app}/dist/bundle` }
 })
 
-/** Programs that commands of `bazaar` start. */
-const tools = ['recover-shop', 'preload', 'fill-database'].map(tool => {
+/** Helper programs that CLI commands spawn. */
+const toolEntries = ['recover-shop', 'preload', 'fill-database'].map(tool => {
   return { in: `apps/order/dist/tools/${tool}.js`, out: `apps/order/dist/${tool}` }
 })
 
 /** The modules of `packages/lab` that are loaded or started by their path. */
-const laboratory = [
+const labEntries = [
   'commands/bench',
   'commands/chaos',
   'bench/baseline/bare-server',
@@ -74,46 +74,49 @@ const laboratory = [
   'bench/comparison/reference-service',
 ].map(module => ({ in: `packages/lab/dist/${module}.js`, out: `packages/lab/bundle/${module}` }))
 
-const command = { in: 'packages/cli/dist/main.js', out: 'packages/cli/bundle/main' }
+const cliEntry = { in: 'packages/cli/dist/main.js', out: 'packages/cli/bundle/main' }
 
-/** Large packages that only diagrams need. They are optional dependencies of the npm package. */
-const forDiagrams = ['@expo-google-fonts/inter', '@observablehq/plot', '@resvg/resvg-js', 'linkedom']
+/** Large packages that only the benchmark charts need. They're optional dependencies of the npm package. */
+const chartPackages = ['@expo-google-fonts/inter', '@observablehq/plot', '@resvg/resvg-js', 'linkedom']
 
-rmSync(next, { recursive: true, force: true })
+rmSync(stagingDirectory, { recursive: true, force: true })
 
-const { metafile: ofPrograms } = await build({
-  ...options,
-  entryPoints: [...services, ...tools, command, ...(isPackage ? laboratory : [])],
-  external: [...neverLoaded, ...forDiagrams],
-  // In the npm package, code that several programs need is there only once, in files of its own.
-  splitting: isPackage,
+const { metafile: programMetafile } = await build({
+  ...sharedOptions,
+  entryPoints: [...serviceEntries, ...toolEntries, cliEntry, ...(isPackageBuild ? labEntries : [])],
+  external: [...unusedPackages, ...chartPackages],
+  // In the npm package, shared code goes into separate chunks instead of being duplicated.
+  splitting: isPackageBuild,
   chunkNames: 'packages/cli/bundle/[name]-[hash]',
 })
 
-// The script that shows the API at `/docs`, compressed for browsers.
-const viewer = createRequire(join(root, 'apps/frontend/package.json')).resolve('rapidoc')
-mkdirSync(join(next, 'apps/frontend/dist/public'), { recursive: true })
-writeFileSync(join(next, 'apps/frontend/dist/rapidoc.js.gz'), gzipSync(readFileSync(viewer)))
+// Precompress the API viewer that the frontend serves at `/docs`.
+const apiViewerPath = createRequire(join(root, 'apps/frontend/package.json')).resolve('rapidoc')
+mkdirSync(join(stagingDirectory, 'apps/frontend/dist/public'), { recursive: true })
+writeFileSync(join(stagingDirectory, 'apps/frontend/dist/rapidoc.js.gz'), gzipSync(readFileSync(apiViewerPath)))
 
-const ofPages = await buildPages(join(next, 'apps/frontend/dist/public'))
+const pageMetafiles = await buildPages(join(stagingDirectory, 'apps/frontend/dist/public'))
 
-// The client is a package of its own, so it shares no file with the rest. `public.js` loads the same classes as `public.cjs`, so
-// that `import` and `require` can be used in one program.
-const { metafile: ofClient } = await build({
-  ...options,
+// The client can be packaged on its own, so it shares no chunks with the rest. `public.js` re-exports `public.cjs`, so
+// a program that mixes `import` and `require` gets the same classes.
+const { metafile: clientMetafile } = await build({
+  ...sharedOptions,
   format: 'cjs',
   outExtension: { '.js': '.cjs' },
   banner: {},
   entryPoints: [{ in: 'packages/client/dist/public.js', out: 'packages/client/bundle/public' }],
 })
 
-const names = Object.keys(await import('../packages/client/dist/public.js')).join(', ')
-const imported = `import client from './public.cjs'\nexport const { ${names} } = client\n`
-writeFileSync(join(next, 'packages/client/bundle/public.js'), imported)
+const clientExports = Object.keys(await import('../packages/client/dist/public.js')).join(', ')
+const esmWrapper = `import client from './public.cjs'\nexport const { ${clientExports} } = client\n`
+writeFileSync(join(stagingDirectory, 'packages/client/bundle/public.js'), esmWrapper)
 
-if (isPackage) {
-  const files = [ofPrograms, ...ofPages, ofClient].flatMap(({ inputs }) => Object.keys(inputs))
-  writeFileSync(join(next, 'packages/cli/bundle/licences.txt'), collectLicenses(root, [viewer, ...files]))
+if (isPackageBuild) {
+  const bundledFiles = [programMetafile, ...pageMetafiles, clientMetafile].flatMap(({ inputs }) => Object.keys(inputs))
+  writeFileSync(
+    join(stagingDirectory, 'packages/cli/bundle/licences.txt'),
+    collectLicenses(root, [apiViewerPath, ...bundledFiles]),
+  )
 }
 
 if (!process.argv.includes('--beside')) exchangeBundles(root)

@@ -1,92 +1,97 @@
 /**
- * Writes the client's type declarations for the npm package. They are the compiler's own, except for types that are computed from
- * schemas: these are written out, because users would otherwise need the library for schemas. Also writes a `package.json`, so
- * that `npm pack ./packages/client/bundle` makes a package with only the client.
+ * Writes the client's type declarations for the npm package. They're the compiler's output, except that types derived
+ * from schemas are spelled out, so users don't need TypeBox. Also writes a `package.json`, so that
+ * `npm pack ./packages/client/bundle` produces a client-only package.
  */
 import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 
-const packages = join(import.meta.dirname, '../packages')
-const bundle = join(packages, 'client/bundle')
-const types = join(bundle, 'types')
+const packagesDirectory = join(import.meta.dirname, '../packages')
+const bundleDirectory = join(packagesDirectory, 'client/bundle')
+const typesDirectory = join(bundleDirectory, 'types')
 
-/** The modules of the contract whose types are computed from schemas. */
-const computed = ['api', 'product-history']
+/** The contract modules whose types are derived from schemas. */
+const schemaModules = ['api', 'product-history']
 
-/** The modules of the contract that the client may use. The others need libraries. */
-const contract = [...computed, 'errors', 'status']
+/** The contract modules that the client may import. The others depend on third-party libraries. */
+const contractModules = [...schemaModules, 'errors', 'status']
 
-rmSync(types, { recursive: true, force: true })
-mkdirSync(types, { recursive: true })
+const importPattern =
+  / from '(?:\.\/(?<localModule>.+)\.ts|@bazaar\/(?<contractIndex>contract)(?:\/(?<contractModule>.+))?|(?<library>.+))'/g
+rmSync(typesDirectory, { recursive: true, force: true })
+mkdirSync(typesDirectory, { recursive: true })
+
+// The set grows during the loop as imports are discovered.
 const modules = new Set(['public'])
-
 for (const module of modules) {
-  const own = withoutRequester(await textOf(module)).replaceAll(
-    / from '(?:\.\/(.+)\.ts|@bazaar\/(contract)(?:\/(.+))?|(.+))'/g,
-    (_, ...names) => {
-      const [name, main, part, library] = names
-      if (library !== undefined) throw new Error(`${module}.ts: users of the client would need ${library}`)
-      const needed = name ?? part ?? main
-      modules.add(needed)
+  const source = stripInternalConstructor(await readDeclarations(module))
+  const declarations = source.replaceAll(importPattern, (...match) => {
+    const { localModule, contractIndex, contractModule, library } = match.at(-1)
+    if (library !== undefined) throw new Error(`${module}.ts: users of the client would need ${library}`)
 
-      return ` from './${needed}.js'`
-    },
-  )
+    const dependency = localModule ?? contractModule ?? contractIndex
+    modules.add(dependency)
+    return ` from './${dependency}.js'`
+  })
 
-  writeFileSync(join(types, `${module}.d.ts`), own)
-  // Programs that load the client with `require` read this file.
-  writeFileSync(join(types, `${module}.d.cts`), own.replaceAll(/ from '(.+)\.js'/g, " from '$1.cjs'"))
+  // Programs that load the client with `require` use the `.d.cts` file.
+  writeFileSync(join(typesDirectory, `${module}.d.ts`), declarations)
+  writeFileSync(join(typesDirectory, `${module}.d.cts`), declarations.replaceAll(/ from '(.+)\.js'/g, " from '$1.cjs'"))
 }
 
-const { name, version, license } = JSON.parse(readFileSync(join(packages, '../package.json'), 'utf8'))
+const { name, version, license } = JSON.parse(readFileSync(join(packagesDirectory, '../package.json'), 'utf8'))
 
-const entry = {
+const clientExport = {
   import: { types: './types/public.d.ts', default: './public.js' },
   require: { types: './types/public.d.cts', default: './public.cjs' },
 }
 
-const manifest = { name, version, license, type: 'module', exports: { './client': entry } }
-writeFileSync(join(bundle, 'package.json'), `${JSON.stringify(manifest, null, 2)}\n`)
+const manifest = { name, version, license, type: 'module', exports: { './client': clientExport } }
+writeFileSync(join(bundleDirectory, 'package.json'), `${JSON.stringify(manifest, null, 2)}\n`)
 
-async function textOf(module) {
-  if (module === 'contract') return contract.map(name => `export * from './${name}.ts'\n`).join('')
-  if (computed.includes(module)) return typesOf(module, await import(`../packages/contract/dist/${module}.js`))
-  const places = ['client', 'contract'].map(part => join(packages, part, 'dist', `${module}.d.ts`))
-  return readFileSync(places.find(existsSync), 'utf8')
+async function readDeclarations(module) {
+  if (module === 'contract') return contractModules.map(name => `export * from './${name}.ts'\n`).join('')
+  if (schemaModules.includes(module))
+    return expandModuleTypes(module, await import(`../packages/contract/dist/${module}.js`))
+
+  const candidatePaths = ['client', 'contract'].map(packageName =>
+    join(packagesDirectory, packageName, 'dist', `${module}.d.ts`),
+  )
+  return readFileSync(candidatePaths.find(existsSync), 'utf8')
 }
 
 /** Removes the constructor that only the shop's own processes use, because its types need a library. */
-function withoutRequester(text) {
+function stripInternalConstructor(text) {
   return text.replaceAll(/^import .* from '\.\/request\.ts';\n|^.*\(requester: Requester\);\n/gm, '')
 }
 
-/** The types that a module exports, with their comments. Types from schemas are written out. */
-function typesOf(module, schemas) {
-  const text = readFileSync(join(packages, `contract/dist/${module}.d.ts`), 'utf8')
+/** Returns the types that a module exports, with their doc comments. Types derived from schemas are spelled out. */
+function expandModuleTypes(module, schemas) {
+  const text = readFileSync(join(packagesDirectory, `contract/dist/${module}.d.ts`), 'utf8')
   const declarations = text.matchAll(/(\/\*\*(?:(?!\*\/).)*\*\/\n)?export declare const (\w+): Type\./gs)
   const comments = new Map(Array.from(declarations, ([, comment = '', name]) => [name, comment]))
 
   // A type ends at a semicolon, unless the next line is indented or closes a brace.
-  const written = text.matchAll(/^(?:export )?type (\w+)[\s\S]*?;\n(?![\s}])/gm)
-  const types = Array.from(written, ([type, name]) => {
+  const typeAliases = text.matchAll(/^(?:export )?type (\w+)[\s\S]*?;\n(?![\s}])/gm)
+  const types = Array.from(typeAliases, ([type, name]) => {
     if (schemas[name] === undefined) return type
-    return `${comments.get(name) ?? ''}export type ${name} = ${typeOf(schemas[name])}\n`
+    return `${comments.get(name) ?? ''}export type ${name} = ${schemaToType(schemas[name])}\n`
   })
 
   return types.join('')
 }
 
 /** Turns a JSON schema into a TypeScript type. */
-function typeOf({ anyOf, const: value, type, items, properties, patternProperties, required = [] }) {
-  if (anyOf !== undefined) return anyOf.map(typeOf).join(' | ')
+function schemaToType({ anyOf, const: value, type, items, properties, patternProperties, required = [] }) {
+  if (anyOf !== undefined) return anyOf.map(schemaToType).join(' | ')
   if (value !== undefined) return JSON.stringify(value)
   if (type === 'integer') return 'number'
-  if (type === 'array') return `Array<${typeOf(items)}>`
+  if (type === 'array') return `Array<${schemaToType(items)}>`
   if (type !== 'object') return type
   if (patternProperties !== undefined) {
-    return `Record<string, ${Object.values(patternProperties).map(typeOf).join(' | ')}>`
+    return `Record<string, ${Object.values(patternProperties).map(schemaToType).join(' | ')}>`
   }
 
-  const member = ([name, schema]) => `${name}${required.includes(name) ? '' : '?'}: ${typeOf(schema)}`
-  return `{ ${Object.entries(properties).map(member).join('; ')} }`
+  const formatProperty = ([name, schema]) => `${name}${required.includes(name) ? '' : '?'}: ${schemaToType(schema)}`
+  return `{ ${Object.entries(properties).map(formatProperty).join('; ')} }`
 }

@@ -1,26 +1,32 @@
 import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 
+/** Matches the directory of the innermost npm package in a path. */
+const packageDirectoryPattern = /^(.*node_modules\/(?:@[^/]+\/)?[^/]+)\//
+
 /**
- * The licences of all packages in the bundles, which every copy must contain.
+ * Collects the licenses of all bundled packages, which every distribution must include.
  *
- * @param files the paths of all bundled files. If one is itself a bundle, the licences of its packages are in a file beside it.
+ * @param files The paths of all bundled files. A file that is itself a bundle has its licenses in `FILE.LICENSE.txt`.
  */
 export function collectLicenses(root, files) {
-  const folders = files.flatMap(file => /^(.*node_modules\/(?:@[^/]+\/)?[^/]+)\//.exec(file)?.[1] ?? [])
-  const texts = new Map(Array.from(new Set(folders), folder => textOf(resolve(root, folder))))
-  const ofBundles = files.map(file => resolve(root, `${file}.LICENSE.txt`)).filter(file => existsSync(file))
-  return [
-    ...Array.from(texts, ([name, text]) => `${name}\n\n${text}\n`),
-    ...ofBundles.map(file => readFileSync(file, 'utf8')),
-  ]
-    .sort()
-    .join(`\n${'-'.repeat(80)}\n\n`)
+  const directories = new Set(files.flatMap(file => packageDirectoryPattern.exec(file)?.[1] ?? []))
+  const licenseByPackage = new Map([...directories].map(directory => readPackageLicense(resolve(root, directory))))
+  const packageLicenses = [...licenseByPackage].map(([name, text]) => `${name}\n\n${text}\n`)
+
+  const bundleLicenses = files
+    .map(file => resolve(root, `${file}.LICENSE.txt`))
+    .filter(file => existsSync(file))
+    .map(file => readFileSync(file, 'utf8'))
+
+  return [...packageLicenses, ...bundleLicenses].sort().join(`\n${'-'.repeat(80)}\n\n`)
 }
 
-function textOf(folder) {
-  const { name, version, license } = JSON.parse(readFileSync(join(folder, 'package.json'), 'utf8'))
-  const named = readdirSync(folder).filter(file => /^(licen[cs]e|copying|notice)/i.test(file))
-  const texts = named.map(file => readFileSync(join(folder, file), 'utf8').trim())
-  return [`${name} ${version}`, texts.join('\n\n') || `Licence: ${license}`]
+/** Returns a package's name and version, and its license text. */
+function readPackageLicense(directory) {
+  const { name, version, license } = JSON.parse(readFileSync(join(directory, 'package.json'), 'utf8'))
+  const licenseFiles = readdirSync(directory).filter(file => /^(licen[cs]e|copying|notice)/i.test(file))
+  const texts = licenseFiles.map(file => readFileSync(join(directory, file), 'utf8').trim())
+
+  return [`${name} ${version}`, texts.join('\n\n') || `License: ${license}`]
 }

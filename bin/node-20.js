@@ -1,9 +1,9 @@
-/** Defines functions that Node 20 lacks. Every bundle runs this file first. A newer Node keeps its own functions. */
-Map.groupBy ??= (items, keyOf) => {
+/** Polyfills for Node 20. Every bundle runs this file first. */
+Map.groupBy ??= (items, getKey) => {
   const groups = new Map()
   let index = 0
   for (const item of items) {
-    const key = keyOf(item, index++)
+    const key = getKey(item, index++)
     if (groups.has(key)) groups.get(key).push(item)
     else groups.set(key, [item])
   }
@@ -14,8 +14,9 @@ Map.groupBy ??= (items, keyOf) => {
 Promise.withResolvers ??= function () {
   let resolve
   let reject
-  const promise = new this((...both) => {
-    ;[resolve, reject] = both
+  const promise = new this((resolvePromise, rejectPromise) => {
+    resolve = resolvePromise
+    reject = rejectPromise
   })
 
   return { promise, resolve, reject }

@@ -1,80 +1,96 @@
 /**
- * Puts the sentences of one language in the place of the English ones that the page's source has in `t('…')`, so that a finished
- * page has one language. `packages/web/src/languages/` has a file for each language, with each English sentence and its
- * translation. Where a number decides, the translation is an object with the forms that `Intl.PluralRules` knows.
+ * Replaces the English strings in `t('…')` calls at build time, so each built page contains only one language.
+ * `packages/web/src/languages/` has one file per language that maps English strings to translations. A translation
+ * that depends on a count is an object keyed by `Intl.PluralRules` category.
  */
 import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 
-const source = join(import.meta.dirname, '../packages/web/src')
+const webSourceDirectory = join(import.meta.dirname, '../packages/web/src')
 
-/** The files with sentences: the page's source, and the compiled package that reads files of products. */
-const translated = /packages[\\/](web[\\/]src|products[\\/]dist)[\\/].*\.(tsx?|js)$/
-export const languages = readdirSync(join(source, 'languages')).map(file => file.replace('.json', ''))
+/** The files with translatable strings: the web sources and the compiled products package. */
+const translatableFilePattern = /packages[\\/](web[\\/]src|products[\\/]dist)[\\/].*\.(tsx?|js)$/
 
-/** A call of `t`, or of `phrase` in packages/products, with its sentence, and with its end where there are no values. */
-const calls = /(?<!function |\.)\b(t|phrase)\((?:\s*(?:'([^'\\\n]*)'|"([^"\\\n]*)")(,?\s*\))?)?/g
+export const languages = readdirSync(join(webSourceDirectory, 'languages')).map(file => file.replace('.json', ''))
 
-const marksOf = text => text.match(/\{\w+\}|<\/?\w+>/g) ?? []
+/** Matches a `t(` or `phrase(` call, its string literal, and the closing parenthesis if it has no more arguments. */
+const callPattern = /(?<!function |\.)\b(t|phrase)\((?:\s*(?:'([^'\\\n]*)'|"([^"\\\n]*)")(,?\s*\))?)?/g
+
+/** Finds a string's placeholders (`{name}`) and tags (`<b>`). */
+const findPlaceholders = text => text.match(/\{\w+\}|<\/?\w+>/g) ?? []
+
+/** A plural form may omit placeholders, as in "One item". A plain translation must keep all of them. */
+function hasValidPlaceholders(english, translation, { allowOmissions }) {
+  const expected = findPlaceholders(english)
+  if (!findPlaceholders(translation).every(placeholder => expected.includes(placeholder))) return false
+  return allowOmissions || expected.every(placeholder => translation.includes(placeholder))
+}
 
 export function createTranslator(language) {
-  const sentences = JSON.parse(readFileSync(join(source, `languages/${language}.json`), 'utf8'))
-  const unused = new Set(Object.keys(sentences))
+  const translations = JSON.parse(readFileSync(join(webSourceDirectory, `languages/${language}.json`), 'utf8'))
+  const unusedKeys = new Set(Object.keys(translations))
 
-  /** The forms of a sentence; `other` alone where it has no plural. English itself has only the other forms in its file. */
-  const formsOf = english => {
-    unused.delete(english)
-    const found = sentences[english] ?? (language === 'en' ? {} : undefined)
-    if (found === undefined) throw new Error(`${language}.json does not have ${JSON.stringify(english)}`)
+  /** Returns a string's plural forms, or only `other` if it has none. */
+  const getPluralForms = english => {
+    unusedKeys.delete(english)
 
-    const isPlain = typeof found === 'string'
-    const forms = isPlain ? { other: found } : { ...(language === 'en' && { other: english }), ...found }
+    // For English, the key itself is the `other` form, so `en.json` lists only the remaining forms.
+    const isEnglish = language === 'en'
+    const translation = translations[english] ?? (isEnglish ? {} : undefined)
+    if (translation === undefined) throw new Error(`${language}.json does not have ${JSON.stringify(english)}`)
 
-    // A form may do without a value: "One piece", "Zahlungspflichtig bestellen".
-    const marks = marksOf(english)
-    const isRight = form =>
-      marksOf(form).every(mark => marks.includes(mark)) && (!isPlain || marks.every(mark => form.includes(mark)))
-    if (forms.other === undefined || !Object.values(forms).every(isRight)) {
-      throw new Error(`${language}.json: ${JSON.stringify(found)} has other marks than ${JSON.stringify(english)}`)
+    const isPlural = typeof translation !== 'string'
+    const defaultForms = isEnglish ? { other: english } : {}
+    const forms = isPlural ? { ...defaultForms, ...translation } : { other: translation }
+
+    const isValid = form => hasValidPlaceholders(english, form, { allowOmissions: isPlural })
+    if (forms.other === undefined || !Object.values(forms).every(isValid)) {
+      throw new Error(
+        `${language}.json: the placeholders in ${JSON.stringify(translation)} don't match ${JSON.stringify(english)}`,
+      )
     }
 
     return forms
   }
 
-  const translate = (name, single, double, end = '') => {
-    const english = single ?? double
-    if (english === undefined) throw new Error(`${name}() takes a plain string, without a backslash`)
+  /** Returns the source code that replaces a match of `callPattern`. */
+  const translateCall = (functionName, english, closingParenthesis) => {
+    if (english === undefined) throw new Error(`${functionName}() needs a string literal without backslashes`)
 
-    const { other, ...more } = formsOf(english)
-    if (Object.keys(more).length > 0) return `${name}(${JSON.stringify({ other, ...more })}${end}`
+    const { other, ...otherForms } = getPluralForms(english)
+    const isPlural = Object.keys(otherForms).length > 0
+    const literal = JSON.stringify(isPlural ? { other, ...otherForms } : other)
 
-    const text = JSON.stringify(other)
-    return end === '' || other.includes('</') ? `${name}(${text}${end}` : text
+    // A string without values, tags, or plural forms needs no call at runtime.
+    const needsCall = isPlural || closingParenthesis === '' || other.includes('</')
+    return needsCall ? `${functionName}(${literal}${closingParenthesis}` : literal
+  }
+
+  const translateFile = ({ path }) => {
+    const errors = []
+    const replaceCall = (_call, functionName, singleQuoted, doubleQuoted, closingParenthesis = '') => {
+      try {
+        return translateCall(functionName, singleQuoted ?? doubleQuoted, closingParenthesis)
+      } catch ({ message }) {
+        errors.push({ text: message, location: { file: path } })
+        return ''
+      }
+    }
+
+    const contents = readFileSync(path, 'utf8').replace(callPattern, replaceCall)
+    return errors.length > 0 ? { errors } : { contents, loader: path.endsWith('x') ? 'tsx' : 'ts' }
   }
 
   return {
-    sentence: english => formsOf(english).other,
+    sentence: english => getPluralForms(english).other,
     plugin: {
-      name: `sentences in ${language}`,
-      setup: ({ onLoad }) =>
-        onLoad({ filter: translated }, ({ path }) => {
-          const errors = []
-          const contents = readFileSync(path, 'utf8').replace(calls, (_call, ...found) => {
-            try {
-              return translate(...found.slice(0, 4))
-            } catch ({ message }) {
-              errors.push({ text: message, location: { file: path } })
-              return ''
-            }
-          })
-
-          return errors.length > 0 ? { errors } : { contents, loader: path.endsWith('x') ? 'tsx' : 'ts' }
-        }),
+      name: `translate-${language}`,
+      setup: ({ onLoad }) => onLoad({ filter: translatableFilePattern }, translateFile),
     },
-    /** To be called after all pages of this language are built. */
+    /** Throws if any translation is unused. Call this after building all pages for the language. */
     finish() {
-      if (unused.size > 0) {
-        throw new Error(`${language}.json has sentences that no page uses: ${[...unused].join(' · ')}`)
+      if (unusedKeys.size > 0) {
+        throw new Error(`${language}.json has sentences that no page uses: ${[...unusedKeys].join(' · ')}`)
       }
     },
   }

@@ -15,10 +15,10 @@ import {
 } from './terminal/command.ts'
 import { isInterrupted } from './terminal/signals.ts'
 
-type Load = () => Promise<CommandDefinition>
+type CommandLoader = () => Promise<CommandDefinition>
 
-/** All commands except `deploy`. `bazaar --help` prints `bin/help.txt`, so each command must be in that file, too. */
-const commands: Record<string, Load> = {
+/** Every command except `deploy`. `bazaar --help` prints `bin/help.txt`, so list new commands there too. */
+const commands: Record<string, CommandLoader> = {
   up: async () => (await import('./commands/up.ts')).upCommand,
   down: async () => (await import('./commands/process-control.ts')).downCommand,
   restart: async () => (await import('./commands/process-control.ts')).restartCommand,
@@ -39,8 +39,8 @@ const commands: Record<string, Load> = {
   backup: async () => (await import('./commands/backup.ts')).backupCommand,
   restore: async () => (await import('./commands/restore.ts')).restoreCommand,
   recover: async () => (await import('./commands/recover.ts')).recoverCommand,
-  bench: () => fromLaboratory('bench'),
-  chaos: () => fromLaboratory('chaos'),
+  bench: () => loadLabCommand('bench'),
+  chaos: () => loadLabCommand('chaos'),
   service: async () => (await import('./commands/service.ts')).serviceCommand,
   install: async () => (await import('./commands/install.ts')).installCommand,
   test: async () => {
@@ -49,72 +49,90 @@ const commands: Record<string, Load> = {
   },
 }
 
-// Strips the carriage return that each value has if the settings file was written on Windows.
-for (const [name, value = ''] of Object.entries(process.env)) {
-  if (/^(?:BAZAAR_|ADMIN_TOKEN$)/.test(name)) process.env[name] = value.replace(/\r$/, '')
-}
+let stdoutFailed = false
 
-// If a service is called bazaar, Kubernetes sets BAZAAR_PORT to its address, such as `tcp://10.0.0.1:80`. This is not our port.
-if (process.env.BAZAAR_PORT?.startsWith('tcp:')) delete process.env.BAZAAR_PORT
+cleanUpEnvironment()
+handleOutputErrors()
+const exitCode = await main(process.argv.slice(2)).catch(reportError)
+process.exitCode = stdoutFailed ? exitCodes.failed : exitCode
 
-let outputFailed = false
-
-// A closed pipe (EPIPE, as in `bazaar up | head`) is harmless. Any other write error means that output was lost.
-process.stdout.on('error', (error: NodeJS.ErrnoException) => {
-  if (error.code === 'EPIPE' || outputFailed) return
-  outputFailed = true
-  console.error(`bazaar: standard output cannot be written: ${error.message}`)
-  process.exitCode = exitCodes.failed
-})
-
-process.stderr.on('error', () => {})
-const status = await main(process.argv.slice(2)).catch(explain)
-process.exitCode = outputFailed ? exitCodes.failed : status
-
-async function main([name, ...words]: readonly string[]): Promise<number> {
-  if (name === 'help' && words.length > 0) return main([...words, '--help'])
-  if (name === '--help' || name === '-h' || name === 'help') return say(help())
-  if (name === '--version') return say(JSON.parse(readFileSync(join(projectRoot, 'package.json'), 'utf8')).version)
+async function main([name, ...args]: readonly string[]): Promise<number> {
   if (name === undefined) {
-    console.error(help())
+    console.error(readHelpText())
     return exitCodes.usage
   }
-  if (name === 'deploy') return (await import('./commands/deploy.ts')).runDeploy(words)
+  if (name === 'help' && args.length > 0) return main([...args, '--help'])
+  if (name === '--help' || name === '-h' || name === 'help') {
+    console.log(readHelpText())
+    return exitCodes.ok
+  }
+  if (name === '--version') {
+    console.log(readVersion())
+    return exitCodes.ok
+  }
+  if (name === 'deploy') return (await import('./commands/deploy.ts')).runDeploy(args)
 
-  const load = Object.hasOwn(commands, name) ? commands[name] : undefined
-  if (load === undefined) {
+  const loadCommand = Object.hasOwn(commands, name) ? commands[name] : undefined
+  if (loadCommand === undefined) {
     const names = [...Object.keys(commands), 'deploy']
-    throw new CommandLineError(`no command ${JSON.stringify(name)}: it is one of ${names.join(', ')}`)
+    throw new CommandLineError(`unknown command ${JSON.stringify(name)}; available commands: ${names.join(', ')}`)
   }
 
-  return runCommand(await load(), words)
+  return runCommand(await loadCommand(), args)
 }
 
-async function fromLaboratory(name: 'bench' | 'chaos'): Promise<CommandDefinition> {
-  type Module = Record<`${typeof name}Command`, CommandDefinition>
-  const module: Module = await import(pathToFileURL(resolveLabModule(`commands/${name}`)).href)
+function cleanUpEnvironment(): void {
+  // An environment file written on Windows leaves a carriage return at the end of each value.
+  for (const [name, value = ''] of Object.entries(process.env)) {
+    if (/^(?:BAZAAR_|ADMIN_TOKEN$)/.test(name)) process.env[name] = value.replace(/\r$/, '')
+  }
+
+  // For a service named bazaar, Kubernetes sets BAZAAR_PORT to a URL such as `tcp://10.0.0.1:80`. That isn't our port.
+  if (process.env.BAZAAR_PORT?.startsWith('tcp:')) delete process.env.BAZAAR_PORT
+}
+
+function handleOutputErrors(): void {
+  // A closed pipe (EPIPE, as in `bazaar up | head`) is harmless. Any other write error means that output was lost.
+  process.stdout.on('error', (error: NodeJS.ErrnoException) => {
+    if (error.code === 'EPIPE' || stdoutFailed) return
+
+    stdoutFailed = true
+    console.error(`bazaar: standard output cannot be written: ${error.message}`)
+    process.exitCode = exitCodes.failed
+  })
+
+  // If stderr fails, there's nowhere left to report it.
+  process.stderr.on('error', () => {})
+}
+
+async function loadLabCommand(name: 'bench' | 'chaos'): Promise<CommandDefinition> {
+  type LabModule = Record<`${typeof name}Command`, CommandDefinition>
+  const module: LabModule = await import(pathToFileURL(resolveLabModule(`commands/${name}`)).href)
   return module[`${name}Command`]
 }
 
-/** Prints the error and returns the exit status. An error that points to a bug is printed with its stack. */
-function explain(error: unknown): number {
+/** Prints the error and returns the exit code. Only unexpected errors, which indicate a bug, get a stack trace. */
+function reportError(error: unknown): number {
   if (isInterrupted()) return exitCodes.failed
 
-  const kinds = [CommandLineError, ClusterError, ConnectionError, BazaarError, SocketPathError]
-  // A failed system call, for example on a full disk, is no bug. Its message names the call and the file.
-  const foreseen = kinds.some(kind => error instanceof kind) || (error instanceof Error && 'syscall' in error)
-  console.error(foreseen ? `bazaar: ${formatErrorForTerminal(error)}` : error)
-  const isUsage =
-    error instanceof CommandLineError || (error instanceof ClusterError && error.reason === 'UNKNOWN_PROCESS')
+  console.error(isExpectedError(error) ? `bazaar: ${formatErrorForTerminal(error)}` : error)
 
-  return isUsage ? exitCodes.usage : exitCodes.failed
+  const isUnknownProcess = error instanceof ClusterError && error.reason === 'UNKNOWN_PROCESS'
+  return error instanceof CommandLineError || isUnknownProcess ? exitCodes.usage : exitCodes.failed
 }
 
-function say(text: string): number {
-  console.log(text)
-  return exitCodes.ok
+function isExpectedError(error: unknown): boolean {
+  // A failed system call, on a full disk for example, isn't a bug. Its message names the call and the file.
+  if (error instanceof Error && 'syscall' in error) return true
+
+  const errorClasses = [CommandLineError, ClusterError, ConnectionError, BazaarError, SocketPathError]
+  return errorClasses.some(errorClass => error instanceof errorClass)
 }
 
-function help(): string {
+function readHelpText(): string {
   return readFileSync(join(projectRoot, 'bin/help.txt'), 'utf8').trimEnd()
+}
+
+function readVersion(): string {
+  return JSON.parse(readFileSync(join(projectRoot, 'package.json'), 'utf8')).version
 }

@@ -3,10 +3,10 @@ import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { CommandLineError } from './terminal/command.ts'
 
-/** The root folder of the project or the installed package. The same relative path works from the source and from the build. */
+/** The root of the checkout or installed package. The same relative path works from the source and from the build. */
 export const projectRoot = fileURLToPath(new URL('../../..', import.meta.url))
 
-/** True in a git clone of the project, which has sources and tests. False in the installed package. */
+/** True in a Git checkout, which includes sources and tests. False in the installed package. */
 export const isSourceCheckout = existsSync(join(projectRoot, 'pnpm-lock.yaml'))
 
 export function resolveLabModule(module: string): string {
@@ -16,7 +16,7 @@ export function resolveLabModule(module: string): string {
 export function requireSourceCheckout(command: string): void {
   if (!isSourceCheckout) {
     throw new CommandLineError(
-      `${command} works on the project's sources, which the package lacks: run it in a clone, as ./bin/bazaar ${command}`,
+      `${command} needs the source code, which the npm package doesn't include; clone the repository and run: ./bin/bazaar ${command}`,
     )
   }
 }

@@ -3,11 +3,11 @@ import { connectCluster, getOrCreateAdminToken, type SupervisorStatus } from '@b
 import { BazaarError, pollUntil, type ShopTimeZone } from '@bazaar/contract'
 import { enterDataDirectory } from './terminal/index.ts'
 
-/** How long a request is retried. This is far longer than a restart or a leader election takes. */
-const timeoutMs = 60_000
-const zoneMaxMs = 10_000
+/** How long to retry a request. This is far longer than a restart or a leader election takes. */
+const retryTimeoutMs = 60_000
+const timeZoneTimeoutMs = 10_000
 
-/** A running shop, and clients that have the rights of its owner. */
+/** A running shop, with clients that are authenticated as its owner. */
 export interface ShopConnection {
   client: BazaarClient
   /** For API routes that `BazaarClient` has no method for. */
@@ -16,25 +16,31 @@ export interface ShopConnection {
   dataDirectory: string
 }
 
-export async function withShopConnection(folder: string, use: (shop: ShopConnection) => Promise<void>): Promise<void> {
-  const data = enterDataDirectory(folder)
-  const status = await connectCluster(data).status()
-  const token = process.env.ADMIN_TOKEN || (await getOrCreateAdminToken(data))
-  const requester = new RetryingRequester(status.url, { token, timeoutMs })
-  await use({ client: new BazaarClient(requester), requester, status, dataDirectory: data }).finally(() =>
-    requester.close(),
-  )
+export async function withShopConnection(
+  dataPath: string,
+  callback: (shop: ShopConnection) => Promise<void>,
+): Promise<void> {
+  const dataDirectory = enterDataDirectory(dataPath)
+  const status = await connectCluster(dataDirectory).status()
+  const token = process.env.ADMIN_TOKEN || (await getOrCreateAdminToken(dataDirectory))
+  const requester = new RetryingRequester(status.url, { token, timeoutMs: retryTimeoutMs })
+
+  try {
+    await callback({ client: new BazaarClient(requester), requester, status, dataDirectory })
+  } finally {
+    await requester.close()
+  }
 }
 
-/** Fetches the shop's time zone, which may differ from that of the machine running this command. */
+/** Fetches the shop's time zone, which may differ from the system time zone. */
 export async function fetchShopTimeZone({ client }: ShopConnection): Promise<ShopTimeZone> {
   const zone = await pollUntil(async () => {
     const { replicas } = await client.cluster()
-    const up = replicas.filter(replica => replica.role !== 'down')
-    const replica = up.find(({ role }) => role === 'leader') ?? up[0]
+    const running = replicas.filter(replica => replica.role !== 'down')
+    const replica = running.find(({ role }) => role === 'leader') ?? running[0]
     return replica?.chosenZone ?? replica?.zone ?? null
-  }, zoneMaxMs)
+  }, timeZoneTimeoutMs)
   if (zone !== null) return zone
 
-  throw new BazaarError('NO_QUORUM', 'no order replica says in which time zone the shop is')
+  throw new BazaarError('NO_QUORUM', "can't determine the shop's time zone: no order replica responded")
 }

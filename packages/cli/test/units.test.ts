@@ -5,57 +5,63 @@ import type { AddressInfo } from 'node:net'
 import { join } from 'node:path'
 import t from 'tap'
 import { deployCheckCommand } from '../src/commands/deploy.ts'
-import { deployUnitsCommand } from '../src/systemd/units.ts'
+import { deployUnitsCommand } from '../src/commands/deploy-units.ts'
 import { runCommand } from '../src/terminal/index.ts'
 
-t.test('the address of a database is in no unit, and orders are never left behind in the other place', async t => {
-  const folder = t.testdir({ units: {}, data: { 'order-1': {} } })
-  const [to = '', data = '', secrets = ''] = ['units', 'data', 'secrets'].map(name => join(folder, name))
+t.test('keeps the database URL out of unit files and refuses to switch storage on an existing shop', async t => {
+  const directory = t.testdir({ units: {}, data: { 'order-1': {} } })
+  const [unitDirectory = '', dataDirectory = '', secrets = ''] = ['units', 'data', 'secrets'].map(name =>
+    join(directory, name),
+  )
   const printed = t.capture(console, 'log')
 
-  const changed = async (...words: string[]) => {
-    await runCommand(deployUnitsCommand, ['--to', to, '--data', data, '--secrets', secrets, ...words])
+  const writeUnits = async (...args: string[]) => {
+    await runCommand(deployUnitsCommand, [
+      '--to',
+      unitDirectory,
+      '--data',
+      dataDirectory,
+      '--secrets',
+      secrets,
+      ...args,
+    ])
     return printed.args().flat()
   }
 
-  const database = (password: string) => ['--database', `postgres://shop:${password}@db.example/shop`]
-  await changed(...database('sesame'))
-  t.notMatch(
-    readdirSync(to)
-      .map(name => readFileSync(join(to, name), 'utf8'))
-      .join(),
-    'sesame',
-  )
+  const databaseArgs = (password: string) => ['--database', `postgres://shop:${password}@db.example/shop`]
+  await writeUnits(...databaseArgs('sesame'))
+  const unitTexts = readdirSync(unitDirectory).map(name => readFileSync(join(unitDirectory, name), 'utf8'))
+  t.notMatch(unitTexts.join(), 'sesame')
   t.equal(statSync(secrets).mode & 0o777, 0o600)
 
-  const replica = readFileSync(join(to, 'bazaar-order-1.service'), 'utf8')
-  t.match(replica, '\nIPAddressDeny=169.254.169.254\n', 'a network, but not the credentials of the machine')
-  t.notMatch(replica, 'PrivateNetwork')
-  t.same(await changed(...database('sesame')), [])
+  const replicaUnit = readFileSync(join(unitDirectory, 'bazaar-order-1.service'), 'utf8')
+  t.match(replicaUnit, '\nIPAddressDeny=169.254.169.254\n', 'has network access, but not to the instance credentials')
+  t.notMatch(replicaUnit, 'PrivateNetwork')
+  t.same(await writeUnits(...databaseArgs('sesame')), [])
   t.same(
-    await changed(...database('other')),
+    await writeUnits(...databaseArgs('other')),
     [1, 2, 3].map(id => `bazaar-order-${id}.service`),
   )
 
-  writeFileSync(join(data, 'order-1/copy.jsonl'), '')
-  await t.rejects(changed(), { reason: 'OTHER_STORAGE' })
-  writeFileSync(join(data, 'order-1/log.jsonl'), '')
-  await t.rejects(changed(...database('other')), { reason: 'OTHER_STORAGE' })
+  writeFileSync(join(dataDirectory, 'order-1/copy.jsonl'), '')
+  await t.rejects(writeUnits(), { reason: 'OTHER_STORAGE' })
+  writeFileSync(join(dataDirectory, 'order-1/log.jsonl'), '')
+  await t.rejects(writeUnits(...databaseArgs('other')), { reason: 'OTHER_STORAGE' })
 })
 
-t.test('the machine waits longer for a long log, also for one that grows meanwhile', async t => {
-  const data = t.testdir()
-  const copy = join(data, 'order-1/copy.jsonl')
-  mkdirSync(join(data, 'order-1'))
-  writeFileSync(copy, '')
+t.test('deploy check waits longer for a long log, even one that grows while it waits', async t => {
+  const dataDirectory = t.testdir()
+  const logPath = join(dataDirectory, 'order-1/copy.jsonl')
+  mkdirSync(join(dataDirectory, 'order-1'))
+  writeFileSync(logPath, '')
 
   const server = createServer((_request, response) => {
-    truncateSync(copy, 300_000)
+    truncateSync(logPath, 300_000)
     response.writeHead(503).end('{}')
   })
   await once(server.listen(0, '127.0.0.1'), 'listening')
   t.teardown(() => server.close())
-  t.intercept(process, 'env', { value: { ...process.env, BAZAAR_DATA: data } })
+  t.intercept(process, 'env', { value: { ...process.env, BAZAAR_DATA: dataDirectory } })
 
   const printed = t.capture(console, 'error')
   const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}`

@@ -5,44 +5,50 @@ import { resolveOrderAccess } from '@bazaar/cluster'
 import { readTokens, tokenFilePath, writeFileAtomic } from '@bazaar/data-directory'
 import { getStoreBackupPath } from './store-backup.ts'
 
-/** The access settings and API tokens in a backup. They go in its last line, where older releases ignore unknown fields. */
+/** A backup's access settings and API tokens. They go in the trailer, where older releases ignore unknown fields. */
 export interface BackupAccessSettings {
   /** True if only customers with a token may order. */
   readonly isClosed: boolean
   readonly hasStore: boolean
-  /** The file `tokens.json` (no secrets), as gzip in base64, so that a thousand tokens fit into one line. */
+  /** The contents of `tokens.json` (no secrets), gzipped and Base64-encoded so that 1,000 tokens fit on one line. */
   readonly tokens?: string
 }
 
-export async function readAccessSettings(data: string): Promise<BackupAccessSettings> {
-  const tokens = await readTokens(data)
+export async function readAccessSettings(dataDirectory: string): Promise<BackupAccessSettings> {
+  const tokens = await readTokens(dataDirectory)
   return {
-    isClosed: (await resolveOrderAccess(data, null)) === 'token',
-    hasStore: existsSync(join(data, 'store/settings.json')),
+    isClosed: (await resolveOrderAccess(dataDirectory, null)) === 'token',
+    hasStore: existsSync(join(dataDirectory, 'store/settings.json')),
     tokens: tokens.length === 0 ? undefined : gzipSync(JSON.stringify({ tokens })).toString('base64'),
   }
 }
 
-export const legacyBackupWarning = 'an older release made the copy: to keep strangers out, start with --orders token'
+export const legacyBackupWarning =
+  'this backup is from an older release and has no access settings; to require a token, start with --orders token'
 
-/** Copies a backup's access settings into the data folder, but never overwrites existing tokens. Returns messages to print. */
+/** Applies a backup's access settings, but never overwrites existing tokens. Returns messages to print. */
 export async function restoreAccessSettings(
   access: BackupAccessSettings | undefined,
-  copy: string,
-  data: string,
+  backupFile: string,
+  dataDirectory: string,
 ): Promise<string[]> {
-  const isStoreLost =
-    (access?.hasStore === true || existsSync(getStoreBackupPath(copy))) && !existsSync(join(data, 'store'))
-  const orders = await resolveOrderAccess(data, access?.isClosed || isStoreLost ? 'token' : null)
-  const notes = isStoreLost ? ['the shop had a store, but its file beside the copy is missing or damaged'] : []
-  if (orders === 'token') notes.push('orders need a token')
-  else if (access === undefined) notes.push(legacyBackupWarning)
+  const messages: string[] = []
 
-  if (access?.tokens === undefined || existsSync(tokenFilePath(data))) return notes
+  const hadStore = access?.hasStore === true || existsSync(getStoreBackupPath(backupFile))
+  const isStoreLost = hadStore && !existsSync(join(dataDirectory, 'store'))
+  if (isStoreLost) messages.push("the online store wasn't restored: its .store backup file is missing or damaged")
 
-  await writeFileAtomic(tokenFilePath(data), gunzipSync(Buffer.from(access.tokens, 'base64')))
-  return [
-    ...notes,
-    'tokens work as on the day of the copy, also those that were removed later; the owner gets a new one',
-  ]
+  // A shop that sold through its online store must not start accepting unpaid orders from anyone.
+  const requiresToken = access?.isClosed || isStoreLost
+  const orderAccess = await resolveOrderAccess(dataDirectory, requiresToken ? 'token' : null)
+  if (orderAccess === 'token') messages.push('orders need a token')
+  else if (access === undefined) messages.push(legacyBackupWarning)
+
+  const tokenFile = tokenFilePath(dataDirectory)
+  if (access?.tokens !== undefined && !existsSync(tokenFile)) {
+    await writeFileAtomic(tokenFile, gunzipSync(Buffer.from(access.tokens, 'base64')))
+    messages.push('tokens were restored as of the backup, including any removed since; the owner gets a new token')
+  }
+
+  return messages
 }

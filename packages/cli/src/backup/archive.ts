@@ -19,153 +19,195 @@ import {
 import { CommandLineError } from '../terminal/index.ts'
 
 /** Orders younger than this stay in the log, because a client may still retry them with the same idempotency key. */
-const keysMs = 24 * 60 * 60 * 1000
-const linesTogether = 1000
+const idempotencyWindowMs = 24 * 60 * 60 * 1000
+const linesPerChunk = 1000
 
-/** Shortening the log drops finished orders, and also old entries of these types. */
-const droppedTypes = new Set(['noop', 'stock', 'restored'])
+/** Besides finished orders, archiving drops old entries of these types. */
+const droppedEntryTypes = new Set(['noop', 'stock', 'restored'])
 
-/** Where the old part of the log ends: the last log index, order number, event id and time before the `--since` day. */
-type OldPart = Record<'lastIndex' | 'lastOrder' | 'position' | 'at', number>
+/** The end of the archived part of the log: its last index, order number, event ID, and timestamp. */
+type Cutoff = Record<'lastIndex' | 'lastOrder' | 'position' | 'at', number>
+
+interface ArchivePlan {
+  cutoff: Cutoff
+  /** Orders from before the cutoff that stay in the log, because they're still open or changed after it. */
+  retainedOrders: Set<number>
+}
 
 /**
- * Yields a backup's log without the orders that were finished before `day`. Entries from `day` on keep their event ids, so that
- * subscribers to the event stream can resume.
+ * Yields a backup's log without the orders that were finished before `day`. Entries from `day` on keep their event IDs,
+ * so that event stream subscribers can resume.
  */
 export async function* archiveOrdersBefore(file: string, day: string): AsyncIterable<Buffer> {
-  const times = new ShopTimeline()
-  for await (const entry of entriesIn(file)) times.apply(entry)
-  const start = startOfDay(day, times.zone ?? getSystemTimeZone())
-  if (start > Date.now()) throw new CommandLineError(`--since must be today or earlier, got ${day}`)
+  // First pass: find the shop's time zone and any clock corrections.
+  const timeline = new ShopTimeline()
+  for await (const entry of readEntries(file)) timeline.apply(entry)
 
-  const { old, kept } = await oldPartOf(entriesIn(file, times), Math.min(start, Date.now() - keysMs))
-  const log = new ShortLog(day, old)
-  for await (const entry of entriesIn(file, times)) {
-    const isLeftOut =
-      entry.index <= old.lastIndex && ('number' in entry ? !kept.has(entry.number) : droppedTypes.has(entry.type))
-    if (isLeftOut) log.leaveOut(entry)
+  const dayStartMs = startOfDay(day, timeline.zone ?? getSystemTimeZone())
+  if (dayStartMs > Date.now()) throw new CommandLineError(`--since must be today or earlier, got ${day}`)
+
+  // Second pass: decide what to archive.
+  const cutoffMs = Math.min(dayStartMs, Date.now() - idempotencyWindowMs)
+  const plan = await planArchive(readEntries(file, timeline), cutoffMs)
+
+  // Third pass: write the compacted log.
+  const log = new CompactedLog(day, plan.cutoff)
+  for await (const entry of readEntries(file, timeline)) {
+    if (shouldDrop(entry, plan)) log.drop(entry)
     else log.keep(entry)
 
-    if (entry.index === old.lastIndex) log.endOldPart(entry.term, times.zone === null)
-    if (log.lines.length >= linesTogether) yield Buffer.from(log.lines.splice(0).join(''))
+    if (entry.index === plan.cutoff.lastIndex) log.writeCutoff(entry.term, { needsTimeZone: timeline.zone === null })
+    if (log.pendingLines.length >= linesPerChunk) yield log.flush()
   }
 
-  yield Buffer.from(log.lines.join(''))
+  yield log.flush()
 }
 
-async function* entriesIn(file: string, times?: ShopTimeline): AsyncIterable<LogEntry> {
+/** Reads a backup's log entries. With a `timeline`, it applies clock corrections to their timestamps. */
+async function* readEntries(file: string, timeline?: ShopTimeline): AsyncIterable<LogEntry> {
   for await (const line of createInterface(createReadStream(file))) {
-    if (line.startsWith('{"index":')) yield times?.correctEntry(decodeLogLine(line)) ?? decodeLogLine(line)
+    if (!line.startsWith('{"index":')) continue
+
+    const entry = decodeLogLine(line)
+    yield timeline?.correctEntry(entry) ?? entry
   }
 }
 
-/**
- * Finds the last log entry before the cut-off time `start`, and the older orders to keep because they are open or changed later.
- * Throws if a dropped order counts towards a per-customer purchase limit, because its customer could then buy too much.
- */
-async function oldPartOf(
-  entries: AsyncIterable<LogEntry>,
-  start: number,
-): Promise<{ old: OldPart; kept: Set<number> }> {
-  const old = { lastIndex: 0, lastOrder: 0, position: 0, at: 0 }
-  const kept = new Set<number>()
+/** Finds the last entry before `cutoffMs`, and the older orders that must stay in the log. */
+async function planArchive(entries: AsyncIterable<LogEntry>, cutoffMs: number): Promise<ArchivePlan> {
+  let cutoff: Cutoff = { lastIndex: 0, lastOrder: 0, position: 0, at: 0 }
+  const retainedOrders = new Set<number>()
+  const purchaseLimits = new PurchaseLimitTracker()
 
-  /** By product: whether it has a per-customer limit now, and the orders that count towards that limit. */
-  const limits = new Map<string, { isSet: boolean; orders: Set<number> }>()
   for await (const entry of entries) {
-    const {
-      at = old.at,
-      number = 0,
-      lastOrder = number,
-      position = old.position + 1,
-    } = entry as Partial<OldPart & OrderLogEvent>
+    const candidate = advanceCutoff(cutoff, entry)
+    const isBeforeCutoff = entry.index === cutoff.lastIndex + 1 && candidate.at < cutoffMs
+    if (isBeforeCutoff) cutoff = candidate
 
-    const isOld = entry.index === old.lastIndex + 1 && at < start
-    if (isOld) {
-      Object.assign(old, { lastIndex: entry.index, lastOrder: Math.max(old.lastOrder, lastOrder), position, at })
+    if (entry.type === 'product' && entry.perCustomer !== undefined) {
+      purchaseLimits.setLimit(entry.name, entry.perCustomer)
     }
+    if (entry.type !== 'order' || entry.number > cutoff.lastOrder) continue
 
-    if (
-      entry.type === 'product' &&
-      entry.perCustomer !== undefined &&
-      (entry.perCustomer !== null || limits.has(entry.name))
-    ) {
-      limits.set(entry.name, { orders: new Set(), ...limits.get(entry.name), isSet: entry.perCustomer !== null })
-    }
-
-    if (entry.type !== 'order' || number > old.lastOrder) continue
-
-    if (!isOld || isOpen(entry)) kept.add(number)
-    else kept.delete(number)
-
-    for (const { name, stock, quantity, returned } of entry.customer === undefined ? [] : entry.lines) {
-      const isGone = entry.state === 'expired' || entry.state === 'cancelled' || returned === quantity
-      if (isGone) limits.get(name)?.orders.delete(number)
-      else if (stock < 0) limits.get(name)?.orders.add(number)
-    }
+    if (isBeforeCutoff && !isOpen(entry)) retainedOrders.delete(entry.number)
+    else retainedOrders.add(entry.number)
+    purchaseLimits.recordOrder(entry)
   }
 
-  for (const [name, { isSet, orders }] of limits) {
-    const number = isSet ? [...orders].find(number => !kept.has(number)) : undefined
-    if (number === undefined) continue
-    const advice = 'choose an earlier day, or remove the limit and make a new copy'
-    throw new CommandLineError(`order ${number} counts for the limit for each customer of ${name}: ${advice}`)
-  }
-
-  return { old, kept }
+  purchaseLimits.assertAllRetained(retainedOrders)
+  return { cutoff, retainedOrders }
 }
 
-const isOpen = (order: OrderLogEvent): boolean =>
-  order.state === 'held' || isAwaitingShipment(order) || (wasPaid(order) && calculateRefundDue(order) > 0)
+/** Returns the cutoff just after `entry`. Only `restored` entries specify `lastOrder` and `position` themselves. */
+function advanceCutoff(cutoff: Cutoff, entry: LogEntry): Cutoff {
+  const fields = entry as Partial<Cutoff & OrderLogEvent>
+  return {
+    lastIndex: entry.index,
+    lastOrder: Math.max(cutoff.lastOrder, fields.lastOrder ?? fields.number ?? 0),
+    position: fields.position ?? cutoff.position + 1,
+    at: fields.at ?? cutoff.at,
+  }
+}
 
-/** Builds a log without the old finished orders. Writes stock adjustments in their place, so that the stock stays right. */
-class ShortLog {
-  readonly lines: string[] = []
+function isOpen(order: OrderLogEvent): boolean {
+  return order.state === 'held' || isAwaitingShipment(order) || (wasPaid(order) && calculateRefundDue(order) > 0)
+}
+
+function shouldDrop(entry: LogEntry, { cutoff, retainedOrders }: ArchivePlan): boolean {
+  if (entry.index > cutoff.lastIndex) return false
+  return 'number' in entry ? !retainedOrders.has(entry.number) : droppedEntryTypes.has(entry.type)
+}
+
+/** Tracks the orders that count toward a per-customer limit. Archiving one would let its customer exceed the limit. */
+class PurchaseLimitTracker {
+  readonly #limitsByProduct = new Map<string, { isActive: boolean; orders: Set<number> }>()
+
+  setLimit(product: string, perCustomer: number | null): void {
+    const isActive = perCustomer !== null
+    const limit = this.#limitsByProduct.get(product)
+    if (limit !== undefined) limit.isActive = isActive
+    else if (isActive) this.#limitsByProduct.set(product, { isActive, orders: new Set() })
+  }
+
+  recordOrder(order: OrderLogEvent): void {
+    if (order.customer === undefined) return
+
+    for (const { name, stock, quantity, returned } of order.lines) {
+      const countedOrders = this.#limitsByProduct.get(name)?.orders
+      const isReleased = order.state === 'expired' || order.state === 'cancelled' || returned === quantity
+      if (isReleased) countedOrders?.delete(order.number)
+      else if (stock < 0) countedOrders?.add(order.number)
+    }
+  }
+
+  assertAllRetained(retainedOrders: ReadonlySet<number>): void {
+    for (const [product, { isActive, orders }] of this.#limitsByProduct) {
+      if (!isActive) continue
+
+      const droppedOrder = [...orders].find(number => !retainedOrders.has(number))
+      if (droppedOrder === undefined) continue
+
+      const problem = `order ${droppedOrder} counts toward the per-customer limit for ${product}`
+      throw new CommandLineError(`${problem}; choose an earlier date, or remove the limit and make a new backup`)
+    }
+  }
+}
+
+/** Builds a log without the archived orders. Stock adjustments take their place, so stock levels stay correct. */
+class CompactedLog {
+  readonly pendingLines: string[] = []
   readonly #day: string
-  readonly #old: OldPart
-  #index = 0
-  #lastOrder = 0
+  readonly #cutoff: Cutoff
+  /** The net stock change of the dropped entries that hasn't been written yet, by product. */
   readonly #droppedStock = new Map<string, number>()
   readonly #newIndexByOldIndex = new Map<number, number>()
+  #lastIndex = 0
+  #lastOrder = 0
   #eventIdOffset = 0
 
-  constructor(day: string, old: OldPart) {
+  constructor(day: string, cutoff: Cutoff) {
     this.#day = day
-    this.#old = old
+    this.#cutoff = cutoff
   }
 
-  leaveOut(entry: LogEntry): void {
+  get #nextIndex(): number {
+    return this.#lastIndex + 1
+  }
+
+  drop(entry: LogEntry): void {
     for (const { name, stock } of getStockChanges(entry)) {
       this.#droppedStock.set(name, (this.#droppedStock.get(name) ?? 0) + stock)
     }
   }
 
-  keep({ index, term, crc: _, ...fact }: LogEntry & { crc?: string }): void {
-    if (index <= this.#old.lastIndex && 'number' in fact) {
-      for (const { name } of getStockChanges(fact)) this.#writeStock(term, name, fact.at)
-      const lastOrder = fact.number - 1
-      if (lastOrder > this.#lastOrder) {
-        this.#add(term, { type: 'restored', lastOrder, position: this.#index + 1, key: '' })
-      }
-
-      this.#lastOrder = Math.max(this.#lastOrder, fact.number)
-      this.#newIndexByOldIndex.set(index, this.#index + 1)
+  keep({ index, term, crc: _crc, ...event }: LogEntry & { crc?: string }): void {
+    if (index <= this.#cutoff.lastIndex && 'number' in event) {
+      // Bring stock levels up to date first, so that they're correct when this order is replayed.
+      for (const { name } of getStockChanges(event)) this.#writeStockAdjustment(term, name, event.at)
+      this.#skipToOrder(term, event.number)
+      this.#newIndexByOldIndex.set(index, this.#nextIndex)
     }
 
-    const moved = (to?: number) => to && (this.#newIndexByOldIndex.get(to) ?? to + this.#index + 1 - index)
-    if (fact.type === 'order') Object.assign(fact, { before: moved(fact.before), dataAt: moved(fact.dataAt) })
-    if (fact.type === 'restored') fact.position += this.#eventIdOffset
-    this.#add(term, fact)
+    if (event.type === 'order') {
+      // These fields point to earlier entries of the same order, whose indexes have changed.
+      const shift = this.#nextIndex - index
+      const remap = (oldIndex?: number) => oldIndex && (this.#newIndexByOldIndex.get(oldIndex) ?? oldIndex + shift)
+      Object.assign(event, { before: remap(event.before), dataAt: remap(event.dataAt) })
+    }
+    if (event.type === 'restored') event.position += this.#eventIdOffset
+
+    this.#append(term, event)
   }
 
-  endOldPart(term: number, needsFormat3: boolean): void {
-    const { lastOrder, position, at } = this.#old
-    for (const name of this.#droppedStock.keys()) this.#writeStock(term, name, at)
-    if (needsFormat3) this.#add(term, createFormatEvent(3, { zone: getSystemTimeZone() }))
+  /** Ends the archived part with the remaining stock adjustments and a marker that records the archive date. */
+  writeCutoff(term: number, { needsTimeZone }: { needsTimeZone: boolean }): void {
+    const { lastOrder, position, at } = this.#cutoff
+    for (const name of this.#droppedStock.keys()) this.#writeStockAdjustment(term, name, at)
+    if (needsTimeZone) this.#append(term, createFormatEvent(3, { zone: getSystemTimeZone() }))
 
-    // The new log can have more entries than the original had up to here. Then shift the event ids, so that none repeats.
-    this.#eventIdOffset = Math.max(0, this.#index + 1 - position)
-    this.#add(term, {
+    // The new log can have more entries than the original had up to here. If so, shift the event IDs so none repeats.
+    this.#eventIdOffset = Math.max(0, this.#nextIndex - position)
+    this.#append(term, {
       type: 'restored',
       lastOrder,
       position: position + this.#eventIdOffset,
@@ -174,15 +216,29 @@ class ShortLog {
     })
   }
 
-  #writeStock(term: number, name: string, at: number | undefined): void {
+  flush(): Buffer {
+    return Buffer.from(this.pendingLines.splice(0).join(''))
+  }
+
+  /** Order numbers must be consecutive, so a gap left by archived orders needs a `restored` entry. */
+  #skipToOrder(term: number, orderNumber: number): void {
+    const previousOrder = orderNumber - 1
+    if (previousOrder > this.#lastOrder) {
+      this.#append(term, { type: 'restored', lastOrder: previousOrder, position: this.#nextIndex, key: '' })
+    }
+    this.#lastOrder = Math.max(this.#lastOrder, orderNumber)
+  }
+
+  #writeStockAdjustment(term: number, name: string, at: number | undefined): void {
     const quantity = this.#droppedStock.get(name) ?? 0
     this.#droppedStock.delete(name)
     if (quantity !== 0) {
-      this.#add(term, { type: 'stock', name, quantity, reason: `put away before ${this.#day}`, at, key: '' })
+      this.#append(term, { type: 'stock', name, quantity, reason: `put away before ${this.#day}`, at, key: '' })
     }
   }
 
-  #add(term: number, fact: LogEvent): void {
-    this.lines.push(encodeLogLine(++this.#index, term, encodeLogEvent(fact)))
+  #append(term: number, event: LogEvent): void {
+    this.#lastIndex++
+    this.pendingLines.push(encodeLogLine(this.#lastIndex, term, encodeLogEvent(event)))
   }
 }

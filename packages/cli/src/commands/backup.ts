@@ -1,5 +1,4 @@
-import { existsSync, rmSync, statSync } from 'node:fs'
-import { open } from 'node:fs/promises'
+import { existsSync, rmSync } from 'node:fs'
 import { setPriority } from 'node:os'
 import { join } from 'node:path'
 import { fetchReadIndex, fetchStatuses, OrderClient } from '@bazaar/client'
@@ -11,127 +10,135 @@ import {
   shellQuote,
 } from '@bazaar/cluster'
 import { rethrowUnexpected, sleep, systemClock } from '@bazaar/contract'
-import {
-  chownToDirectoryOwner,
-  lastBackupFile,
-  localFileStorage,
-  socketPath,
-  writeFileAtomic,
-} from '@bazaar/data-directory'
+import { lastBackupFile, socketPath, writeFileAtomic } from '@bazaar/data-directory'
 import { type BackupAccessSettings, readAccessSettings } from '../backup/access-settings.ts'
 import { BackupLog, type BackupTrailer, InvalidLogLineError, serializeBackupTrailer } from '../backup/backup-log.ts'
 import { getStoreBackupPath, serializeStoreFiles } from '../backup/store-backup.ts'
+import { type ChunkWriter, isRegularFilePath, writeOutputAtomically } from '../terminal/atomic-output.ts'
 import { defineCommand } from '../terminal/command.ts'
-import { dataOption, enterDataDirectory, resolveOutputPath, throwWriteError } from '../terminal/options.ts'
+import { dataOption, enterDataDirectory, resolveOutputPath } from '../terminal/options.ts'
 import { progress } from '../terminal/progress-bar.ts'
-import { onInterrupt } from '../terminal/signals.ts'
 
-/** The nice value of the backup process, so that the shop's processes (nice 0) get the CPU first. */
-const lowPriority = 10
+/** The backup's nice value, so that the shop's processes (nice 0) get the CPU first. */
+const backupNiceness = 10
+
+const leaderTimeoutMs = 10_000
+const statusTimeoutMs = 1000
+
+/** The backup fails after this many consecutive attempts that yield no new log entries. */
+const maxConsecutiveFailures = 10
+
+/** To avoid slowing down the shop, the backup pauses after each slice of CPU time, for a multiple of that time. */
+const cpuSliceMs = 5
+const pauseToWorkRatio = 4
+
+type LogSource = Pick<OrderClient, 'status' | 'log'>
 
 export const backupCommand = defineCommand({
-  meta: {
-    name: 'backup',
-    description: 'Copies all orders and products of a running shop into one file, while it sells.',
-  },
-  args: { file: { type: 'positional', description: 'the file for the copy; - means standard output' }, ...dataOption },
+  meta: { name: 'backup', description: "Back up a running shop's orders and products to a file." },
+  args: { file: { type: 'positional', description: 'backup file to write, or - for stdout' }, ...dataOption },
   async run({ args }) {
     const file = resolveOutputPath('file', args.file) as string
-    const data = enterDataDirectory(args.data)
-
-    // A shop that uses a database does not save its number of replicas. In that case, counts the replicas' folders.
-    const names = getProcessNames('order', readStoredReplicaCount(data) ?? listReplicaDirectories(data).length)
-    if (names.length === 0) throw new ClusterError('NOT_RUNNING', `there is no shop in ${data}`)
-
-    setPriority(lowPriority)
-    const replicas = new Map(names.map(name => [name, new OrderClient(socketPath(data, name))]))
-    const isReplaced = file !== '-' && existsSync(file)
+    const dataDirectory = enterDataDirectory(args.data)
+    const replicas = connectToReplicas(dataDirectory)
+    const isOverwrite = file !== '-' && existsSync(file)
+    setPriority(backupNiceness)
 
     try {
-      const { orders } = await writeOutputAtomically(file, async write =>
-        backUp(replicas, await readAccessSettings(data), write),
-      )
-      await writeFileAtomic(join(data, lastBackupFile), '')
-      const place = file === '-' ? 'the copy' : shellQuote(file)
-      console.error(`${orders} orders are in ${place}${isReplaced ? ', in place of what was there' : ''}`)
+      const access = await readAccessSettings(dataDirectory)
+      const { orders } = await writeOutputAtomically(file, write => backUpLog(replicas, access, write))
+      await writeFileAtomic(join(dataDirectory, lastBackupFile), '')
+
+      const destination = file === '-' ? 'stdout' : shellQuote(file)
+      console.error(`${orders} orders backed up to ${destination}${isOverwrite ? ', replacing the existing file' : ''}`)
     } finally {
       for (const replica of replicas.values()) await replica.close()
     }
 
-    if (!isPlainFile(file)) return
-    if (!existsSync(join(data, 'store'))) return rmSync(getStoreBackupPath(file), { force: true })
-
-    await writeOutputAtomically(getStoreBackupPath(file), async write => {
-      for await (const line of serializeStoreFiles(data)) await write(line)
-    })
-    console.error(`the store is in ${shellQuote(getStoreBackupPath(file))}: keep both files`)
+    if (isRegularFilePath(file)) await backUpStore(dataDirectory, getStoreBackupPath(file))
   },
 })
 
-const leaderWaitMs = 10_000
+function connectToReplicas(dataDirectory: string): Map<string, OrderClient> {
+  // A shop that uses PostgreSQL doesn't store its replica count, so fall back to counting directories.
+  const replicaCount = readStoredReplicaCount(dataDirectory) ?? listReplicaDirectories(dataDirectory).length
+  const names = getProcessNames('order', replicaCount)
+  if (names.length === 0) throw new ClusterError('NOT_RUNNING', `no shop found in ${dataDirectory}`)
 
-/** The backup fails after this many attempts in a row that bring no new log entries. */
-const failuresMax = 10
+  return new Map(names.map(name => [name, new OrderClient(socketPath(dataDirectory, name))]))
+}
 
-/** After this much CPU time the backup pauses, so that it does not slow down the shop. */
-const workMs = 5
+/** Backs up the online store. If there is none, removes any stale store backup so that it isn't restored later. */
+async function backUpStore(dataDirectory: string, file: string): Promise<void> {
+  if (!existsSync(join(dataDirectory, 'store'))) return rmSync(file, { force: true })
 
-/** To leave CPU time for the running shop, the backup sleeps this many times as long as it has just worked. */
-const restTimes = 4
+  await writeOutputAtomically(file, async write => {
+    for await (const line of serializeStoreFiles(dataDirectory)) await write(line)
+  })
+  console.error(`online store backed up to ${shellQuote(file)}; keep both files`)
+}
 
-type Source = Pick<OrderClient, 'status' | 'log'>
-export type ChunkWriter = (bytes: Uint8Array | string) => Promise<void>
-
-/** Backs up a running shop's log, including every order confirmed so far. If a replica dies, another sends the rest. */
-async function backUp(
-  replicas: ReadonlyMap<string, Source>,
+/** Backs up the order log, including every order confirmed so far. If a replica dies, another one sends the rest. */
+async function backUpLog(
+  replicas: ReadonlyMap<string, LogSource>,
   access: BackupAccessSettings,
   write: ChunkWriter,
 ): Promise<BackupTrailer> {
-  const lastIndex = await fetchReadIndex(replicas, systemClock, AbortSignal.timeout(leaderWaitMs))
-  if (lastIndex === null) throw new ClusterError('NO_LEADER', `no order replica led within ${leaderWaitMs} ms`)
+  const lastIndex = await fetchReadIndex(replicas, systemClock, AbortSignal.timeout(leaderTimeoutMs))
+  if (lastIndex === null) throw new ClusterError('NO_LEADER', `no leader was elected within ${leaderTimeoutMs} ms`)
 
   progress.startStage('copying', lastIndex)
-  const copy = new BackupLog(lastIndex)
-  const sources = await followersFirst(replicas)
+  const log = new BackupLog(lastIndex)
+  const sources = await sortFollowersFirst(replicas)
 
-  for (let failures = 0; !copy.isComplete; failures++) {
-    const before = copy.lastIndex
-    const failure = await copyFrom(sources[failures % sources.length] as Source, copy, write)
-    if (copy.lastIndex > before) failures = 0
-    else if (failures >= failuresMax) throw failure
+  for (let failures = 0; !log.isComplete; failures++) {
+    const source = sources[failures % sources.length] as LogSource
+    const previousIndex = log.lastIndex
+    const error = await copyFromReplica(source, log, write)
+
+    if (log.lastIndex > previousIndex) failures = 0
+    else if (failures >= maxConsecutiveFailures) throw error
   }
 
-  const seal = { ...copy.finalize(), access }
-  await write(serializeBackupTrailer(seal))
-  return seal
+  const trailer = { ...log.finalize(), access }
+  await write(serializeBackupTrailer(trailer))
+  return trailer
 }
 
 /** Sorts the replicas so that the busy leader and unreachable replicas come last. */
-async function followersFirst(replicas: ReadonlyMap<string, Source>): Promise<Source[]> {
-  const statuses = await fetchStatuses(replicas, 1000)
-  const isLast = (name: string) => Number((statuses.get(name)?.role ?? 'leader') === 'leader')
-  return [...replicas].sort(([one], [other]) => isLast(one) - isLast(other)).map(([, source]) => source)
+async function sortFollowersFirst(replicas: ReadonlyMap<string, LogSource>): Promise<LogSource[]> {
+  const statuses = await fetchStatuses(replicas, statusTimeoutMs)
+  const followers: LogSource[] = []
+  const fallbacks: LogSource[] = []
+
+  for (const [name, replica] of replicas) {
+    const role = statuses.get(name)?.role
+    if (role === undefined || role === 'leader') fallbacks.push(replica)
+    else followers.push(replica)
+  }
+
+  return [...followers, ...fallbacks]
 }
 
-/** Copies the log from one replica, until the copy is complete or the replica fails. Returns the replica's error, or null. */
-async function copyFrom(source: Source, copy: BackupLog, write: ChunkWriter): Promise<unknown> {
-  const ended = new AbortController()
-  let began = process.cpuUsage()
+/** Copies entries until the log is complete or the replica fails. Returns the replica's error, or null. */
+async function copyFromReplica(source: LogSource, log: BackupLog, write: ChunkWriter): Promise<unknown> {
+  const abortController = new AbortController()
+  let sliceStart = process.cpuUsage()
+
   try {
-    for await (const lines of await source.log(copy.lastIndex, { signal: ended.signal })) {
-      const before = copy.lastIndex
-      const taken = copy.consume(lines)
-      if (taken.length > 0) await write(taken)
-      progress.increment(copy.lastIndex - before)
-      if (copy.isComplete) break
+    for await (const lines of await source.log(log.lastIndex, { signal: abortController.signal })) {
+      const previousIndex = log.lastIndex
+      const validLines = log.consume(lines)
+      if (validLines.length > 0) await write(validLines)
+      progress.increment(log.lastIndex - previousIndex)
+      if (log.isComplete) break
 
-      const { user, system } = process.cpuUsage(began)
-      const workedMs = (user + system) / 1000
-      if (workedMs < workMs) continue
-
-      await sleep(systemClock, workedMs * restTimes)
-      began = process.cpuUsage()
+      const { user, system } = process.cpuUsage(sliceStart)
+      const cpuMs = (user + system) / 1000
+      if (cpuMs >= cpuSliceMs) {
+        await sleep(systemClock, cpuMs * pauseToWorkRatio)
+        sliceStart = process.cpuUsage()
+      }
     }
 
     return null
@@ -139,49 +146,6 @@ async function copyFrom(source: Source, copy: BackupLog, write: ChunkWriter): Pr
     if (!(error instanceof InvalidLogLineError)) rethrowUnexpected(error)
     return error
   } finally {
-    ended.abort()
+    abortController.abort()
   }
-}
-
-/** Writes a file atomically: an existing file is replaced only after `fill` has written all the content. */
-export async function writeOutputAtomically<Result>(
-  file: string,
-  fill: (write: ChunkWriter) => Promise<Result>,
-): Promise<Result> {
-  if (file === '-') return fill(writeToOutput).finally(() => progress.clear())
-
-  const partial = isPlainFile(file) ? `${file}.partial` : null
-  const handle = await open(partial ?? file, 'w', 0o600)
-
-  const cleanUp = async () => {
-    progress.clear()
-    await handle.close().catch(() => {})
-    if (partial !== null) rmSync(partial, { force: true })
-  }
-
-  const cancel = onInterrupt(cleanUp)
-  try {
-    // Errors are ignored, because some file systems (on USB sticks, for example) have no file owners.
-    if (partial !== null) await chownToDirectoryOwner(partial).catch(() => {})
-    const result = await fill(bytes => handle.writeFile(bytes).catch(error => throwWriteError(file, error)))
-    if (partial === null) return result
-
-    await handle.sync().catch(error => throwWriteError(file, error))
-    await localFileStorage.rename(partial, file)
-    return result
-  } finally {
-    cancel()
-    await cleanUp()
-  }
-}
-
-/** True for a regular file or an unused path. False for standard output (`-`), a pipe or a device. */
-function isPlainFile(file: string): boolean {
-  return file !== '-' && (statSync(file, { throwIfNoEntry: false })?.isFile() ?? true)
-}
-
-function writeToOutput(bytes: Uint8Array | string): Promise<void> {
-  return new Promise((resolve, reject) => {
-    process.stdout.write(bytes, error => (error ? reject(error) : resolve()))
-  })
 }

@@ -5,30 +5,35 @@ import { dataOption, defineCommand, rejectConflictingOptions, stringOption } fro
 export const clockCommand = defineCommand({
   meta: {
     name: 'clock',
-    description: "Shows the shop's day and time zone, and what is wrong with them, or sets them right.",
+    description: "Show the shop's date and time zone, change the zone, or fix future dates.",
   },
   args: {
-    timeZone: stringOption('Europe/Berlin', 'change the time zone from now on; days that are over stay as they are'),
+    timeZone: stringOption(
+      'ZONE',
+      "change the time zone from now on, for example to Europe/Berlin; past days don't change",
+    ),
     today: stringOption(
       'YYYY-MM-DD',
-      "after a clock was ahead: confirm that the machine's date is right now; sales and holds with a later time move back, for good",
+      'after the system clock ran ahead, confirm that its date is correct again; permanently moves future-dated sales and reservations back',
     ),
     ...dataOption,
   },
   async run({ args }) {
     const { timeZone, today } = args
     rejectConflictingOptions('today', ['timeZone'], args)
+
     await withShopConnection(args.data, async shop => {
-      if ((timeZone ?? today) !== undefined) {
+      if (timeZone !== undefined || today !== undefined) {
         await shop.requester.call('PUT', '/clock', JSON.stringify({ timeZone, today }))
       }
 
       const zone = await fetchShopTimeZone(shop)
-      const leader = (await shop.client.cluster()).replicas.find(({ role }) => role === 'leader')
+      const { replicas } = await shop.client.cluster()
+      const leader = replicas.find(replica => replica.role === 'leader')
       const warning = leader?.role === 'leader' ? leader.clockWarning : undefined
-      console.log(
-        `today is ${toLocalDate(Date.now(), zone)} in ${getTimeZoneName(zone)}\n${warning ?? 'no order is dated in the future'}`,
-      )
+
+      console.log(`today is ${toLocalDate(Date.now(), zone)} in ${getTimeZoneName(zone)}`)
+      console.log(warning ?? 'no order is dated in the future')
     })
   },
 })

@@ -4,7 +4,6 @@ import { FrontendClient } from '@bazaar/client'
 import { getOrCreateAdminToken, replicaLogPath } from '@bazaar/cluster'
 import { pollUntil } from '@bazaar/contract'
 import { projectRoot, requireSourceCheckout } from '../project-root.ts'
-import { deployUnitsCommand } from '../systemd/units.ts'
 import {
   defineCommand,
   exitCodes,
@@ -13,49 +12,45 @@ import {
   runProgram,
   stringOption,
 } from '../terminal/index.ts'
+import { deployUnitsCommand } from './deploy-units.ts'
 import { installOptionalTools } from './install.ts'
 
-const waitMaxMs = 3_600_000
+const maxWaitMs = 60 * 60 * 1000
 
-/** The timeout of a request to the shop. It is longer than the shop's own timeout of 10 s. */
-const timeoutMs = 15_000
+/** This is longer than the shop's own request timeout of 10 seconds. */
+const requestTimeoutMs = 15_000
 
-/** A low estimate of how fast a starting shop reads its log, even on a throttled t2.micro. Used to extend the start timeout. */
-const logBytesPerMs = 1000
+/** A low estimate of how fast a starting shop replays its log, even on a throttled t2.micro. */
+const replayBytesPerMs = 1000
+
+/** Runs `bazaar deploy`. The `units` and `check` subcommands run on the server, so they can't need the AWS tools. */
+export async function runDeploy(argv: readonly string[]): Promise<number> {
+  const [subcommand, ...subcommandArgs] = argv
+  if (subcommand === 'units') return runCommand(deployUnitsCommand, subcommandArgs)
+  if (subcommand === 'check') return runCommand(deployCheckCommand, subcommandArgs)
+
+  requireSourceCheckout('deploy')
+  if (!argv.includes('--help') && !argv.includes('-h')) installOptionalTools('infra')
+  return runProgram(process.execPath, [join(projectRoot, 'infra/bin/deploy.ts'), ...argv])
+}
 
 export const deployCheckCommand = defineCommand({
-  meta: { name: 'deploy check', description: 'Waits until a shop is ready, and changes nothing.' },
+  meta: { name: 'deploy check', description: 'Wait until a shop is ready, without changing anything.' },
   args: {
-    url: { type: 'string', required: true, valueHint: 'URL', description: 'where the shop is' },
-    wait: stringOption(
-      'TIME',
-      'how long it may take; on the machine itself, a second more for each MB of the log',
-      '60s',
-    ),
+    url: { type: 'string', required: true, valueHint: 'URL', description: "the shop's URL" },
+    wait: stringOption('TIME', 'how long to wait; on the server itself, each MB of order log adds a second', '60s'),
   },
   async run({ args: { url, wait } }) {
-    const waitMs = parseDurationOption('wait', wait, waitMaxMs)
-    // An environment variable instead of an option, because the boot script may run an older release that would reject `--data`.
-    const data = process.env.BAZAAR_DATA
-    const token = data === undefined ? null : await getOrCreateAdminToken(data)
-    const logBytes = () =>
-      data === undefined ? 0 : (statSync(replicaLogPath(data, 'order-1'), { throwIfNoEntry: false })?.size ?? 0)
+    const waitMs = parseDurationOption('wait', wait, maxWaitMs)
+
+    // This isn't an option, because the boot script may run an older release that would reject `--data`.
+    const dataDirectory = process.env.BAZAAR_DATA
+    const token = dataDirectory === undefined ? null : await getOrCreateAdminToken(dataDirectory)
     const shop = new FrontendClient(url)
 
     try {
-      // A longer log takes longer to replay. The log may still be downloading from the database, so recompute the timeout.
-      for (let givenMs = 0, neededMs = waitMs; (await pollUntil(() => shop.ready(), neededMs - givenMs)) === null; ) {
-        givenMs = neededMs
-        neededMs = Math.min(waitMs + Math.floor(logBytes() / logBytesPerMs), waitMaxMs)
-        if (neededMs <= givenMs) throw new Error(`not ready after ${givenMs / 1000} s (GET ${url}/ready)`)
-      }
-
-      const products = await shop.products({ timeoutMs })
-      // Tests a write by saving a product's price unchanged. The API rejects more than two decimals, so skip such prices.
-      const product = products.find(({ price }) => Number(price.toFixed(2)) === price)
-      const isWritten = token !== null && product !== undefined
-      if (isWritten) await shop.putProduct(product.name, product.price, token, { timeoutMs })
-      console.log(`ready, with ${products.length} products${isWritten ? ', and takes changes' : ''}`)
+      await waitUntilReady(shop, url, () => Math.min(waitMs + estimateReplayMs(dataDirectory), maxWaitMs))
+      console.log(await runSmokeTest(shop, token))
       process.exitCode = exitCodes.ok
     } catch (error) {
       console.error(`bazaar: ${url}: ${(error as Error).message}`)
@@ -66,12 +61,34 @@ export const deployCheckCommand = defineCommand({
   },
 })
 
-/** Runs `bazaar deploy`. The subcommands `units` (systemd) and `check` run on the server, so they must not need AWS tools. */
-export async function runDeploy(words: readonly string[]): Promise<number> {
-  if (words[0] === 'units') return runCommand(deployUnitsCommand, words.slice(1))
-  if (words[0] === 'check') return runCommand(deployCheckCommand, words.slice(1))
-  requireSourceCheckout('deploy')
-  if (!words.includes('--help') && !words.includes('-h')) installOptionalTools('infra')
+/** The timeout is recomputed whenever it runs out, because the log may still be downloading from the database. */
+async function waitUntilReady(shop: FrontendClient, url: string, getTimeoutMs: () => number): Promise<void> {
+  let waitedMs = 0
+  let timeoutMs = getTimeoutMs()
 
-  return runProgram(process.execPath, [join(projectRoot, 'infra/bin/deploy.ts'), ...words])
+  while ((await pollUntil(() => shop.ready(), timeoutMs - waitedMs)) === null) {
+    waitedMs = timeoutMs
+    timeoutMs = getTimeoutMs()
+    if (timeoutMs <= waitedMs) throw new Error(`not ready after ${waitedMs / 1000} s (GET ${url}/ready)`)
+  }
+}
+
+function estimateReplayMs(dataDirectory: string | undefined): number {
+  if (dataDirectory === undefined) return 0
+
+  const logBytes = statSync(replicaLogPath(dataDirectory, 'order-1'), { throwIfNoEntry: false })?.size ?? 0
+  return Math.floor(logBytes / replayBytesPerMs)
+}
+
+/** Tests a read and, given a token, a write that saves a product's price unchanged. Returns a summary. */
+async function runSmokeTest(shop: FrontendClient, token: string | null): Promise<string> {
+  const products = await shop.products({ timeoutMs: requestTimeoutMs })
+  const summary = `ready, with ${products.length} products`
+
+  // The API rejects prices with more than two decimals, so skip those.
+  const product = products.find(({ price }) => Number(price.toFixed(2)) === price)
+  if (token === null || product === undefined) return summary
+
+  await shop.putProduct(product.name, product.price, token, { timeoutMs: requestTimeoutMs })
+  return `${summary}, and accepting writes`
 }

@@ -12,28 +12,28 @@ import {
 export const historyCommand = defineCommand({
   meta: {
     name: 'history',
-    description: 'Shows each change of the stock of a product: when it was, who made it, and why.',
+    description: "Show a product's stock changes: when, by whom, and why.",
   },
   args: {
-    product: { type: 'positional', description: 'the name of the product in the shop' },
-    limit: stringOption('N', 'how many changes to show, the newest first', '50'),
-    json: booleanOption('print JSON, for programs'),
+    product: { type: 'positional', description: "the product's SKU" },
+    limit: stringOption('N', 'number of changes to show, newest first', '50'),
+    json: booleanOption('output JSON'),
     ...dataOption,
   },
   async run({ args }) {
     const limit = parseIntegerOption('limit', args.limit, 1, maxChangesPerPage)
     await withShopConnection(args.data, async ({ client }) => {
-      const { data } = await client.productHistory(args.product, { limit })
-      console.log(args.json ? JSON.stringify(data) : tableOf(data))
+      const { data: changes } = await client.productHistory(args.product, { limit })
+      console.log(args.json ? JSON.stringify(changes) : formatHistoryTable(changes))
     })
   },
 })
 
-function tableOf(changes: readonly ProductChange[]): string {
+function formatHistoryTable(changes: readonly ProductChange[]): string {
   const rows = changes.map(({ at, what, change, quantity, price = '', order = '', by = '', reason = '' }) => {
-    const time = at?.slice(0, 19).replace('T', ' ') ?? '–'
-    const units = change > 0 ? `+${change}` : String(change)
-    return [time, what, units, String(quantity), String(price), String(order), by, reason]
+    const time = at?.slice(0, 'YYYY-MM-DDTHH:MM:SS'.length).replace('T', ' ') ?? '–'
+    const signedChange = change > 0 ? `+${change}` : String(change)
+    return [time, what, signedChange, String(quantity), String(price), String(order), by, reason]
   })
 
   return formatTextTable(['<time (UTC)', '<what', 'change', 'stock', 'price', 'order', '<who', '<why'], rows)

@@ -5,101 +5,143 @@ import { withShopConnection } from '../shop-connection.ts'
 import { booleanOption, CommandLineError, defineCommand, stringOption } from '../terminal/command.ts'
 import { dataOption, enterDataDirectory, parseChoiceOption, parseIntegerOption } from '../terminal/options.ts'
 
-/** The maximum number of webhooks. Each webhook needs its own reader of the log, which costs a replica time. */
-const hooksMax = 16
+/** Each webhook reads the order log separately, which costs a replica CPU time. */
+const maxWebhooks = 16
 
 export const hooksCommand = defineCommand({
   meta: {
     name: 'hooks',
     description:
-      'Shows the addresses to which the shop posts each change of an order, and what\n' +
-      'is stuck. add prints the secret of the signatures, or takes it from HOOK_SECRET.\n' +
-      'resume tries again at once, also after a hook has stopped.',
+      'Manage webhooks, which receive every order change.\n\n' +
+      '  list    show each webhook and whether its deliveries are stuck\n' +
+      '  add     add a webhook and print its signing secret (or use HOOK_SECRET)\n' +
+      '  resume  retry now, even if the webhook has stopped\n' +
+      '  remove  remove a webhook',
   },
   args: {
-    action: { type: 'positional', optional: true, description: 'list, add, resume or remove' },
-    url: { type: 'positional', optional: true, description: 'the address of the receiver' },
-    after: stringOption('POSITION', 'with add or resume: send the changes after this position; 0 means all'),
-    yes: booleanOption("with add: allow http://, and an address in this machine's own network"),
+    action: { type: 'positional', optional: true, description: 'list (default), add, resume, or remove' },
+    url: { type: 'positional', optional: true, description: 'URL of the webhook endpoint' },
+    after: stringOption('POSITION', 'with add or resume: send the events after this position; 0 sends all'),
+    yes: booleanOption('with add: allow http:// and private network addresses'),
     ...dataOption,
   },
   async run({ args }) {
     const action = parseChoiceOption('action', args.action ?? 'list', ['list', 'add', 'resume', 'remove'])
-    const data = enterDataDirectory(args.data)
-    if (action === 'list') return console.log((await readWebhooks(data)).map(stateOf).join('\n') || 'no hooks')
+    const dataDirectory = enterDataDirectory(args.data)
+    if (action === 'list') return listWebhooks(dataDirectory)
 
-    const { href: url = '', protocol = '' } = URL.parse(args.url ?? '') ?? {}
-    if (!/^https?:$/.test(protocol)) {
-      throw new CommandLineError(`URL must begin with https://, got ${args.url ?? 'none'}`)
-    }
-
+    const url = parseWebhookUrl(args.url)
     const after = args.after === undefined ? null : parseIntegerOption('after', args.after, 0, Number.MAX_SAFE_INTEGER)
-    if (action === 'add') return add(data, url, after, args.yes)
 
-    const said = await updateWebhooks(data, hooks => {
-      const hook = hooks.find(each => isAt(each, url))
-      if (hook === undefined) {
-        throw new CommandLineError(`there is no hook to ${shownUrl(url)}: bazaar hooks lists them`)
-      }
-
-      if (action === 'remove') {
-        hooks.splice(hooks.indexOf(hook), 1)
-      } else {
-        Object.assign(
-          hook,
-          { edition: randomUUID(), stuck: undefined },
-          after !== null && { after, afterAt: undefined },
-        )
-      }
-
-      return `${action === 'remove' ? 'removed' : 'goes on'} after position ${hook.after}`
-    })
-
-    console.log(said)
+    if (action === 'add') await addWebhook(dataDirectory, url, { after, allowUnsafeUrl: args.yes })
+    else if (action === 'resume') await resumeWebhook(dataDirectory, url, after)
+    else await removeWebhook(dataDirectory, url)
   },
 })
 
-async function add(data: string, url: string, after: number | null, mayBeInside: boolean): Promise<void> {
+function parseWebhookUrl(text: string | undefined): string {
+  const url = URL.parse(text ?? '')
+  if (url?.protocol === 'https:' || url?.protocol === 'http:') return url.href
+  throw new CommandLineError(`URL must begin with https://, got ${text ?? 'none'}`)
+}
+
+async function listWebhooks(dataDirectory: string): Promise<void> {
+  const webhooks = await readWebhooks(dataDirectory)
+  console.log(webhooks.length === 0 ? 'no webhooks' : webhooks.map(describeWebhook).join('\n'))
+}
+
+function describeWebhook({ url, after, stuck }: StoredWebhook): string {
+  if (stuck === undefined) return `${stripCredentials(url)}: sent up to position ${after}`
+
+  const { position, order, since, attempts, reason, isStopped } = stuck
+  const state = isStopped ? 'stopped' : 'stuck'
+  const details = `at position ${position} (order ${order}) since ${new Date(since).toISOString()}`
+  const hint = isStopped ? '\n  No events were lost. Send them with: bazaar hooks resume URL' : ''
+
+  return `${stripCredentials(url)}: ${state} ${details}; attempt ${attempts}: ${reason}${hint}`
+}
+
+async function addWebhook(
+  dataDirectory: string,
+  url: string,
+  { after, allowUnsafeUrl }: { after: number | null; allowUnsafeUrl: boolean },
+): Promise<void> {
   const secret = process.env.HOOK_SECRET || `whsec_${randomBytes(32).toString('base64')}`
   if (!/^whsec_[\w+/]{32,86}={0,2}$/.test(secret)) {
-    throw new CommandLineError('HOOK_SECRET must be whsec_ and 24..64 bytes in base64')
+    throw new CommandLineError('HOOK_SECRET must be whsec_ followed by 24 to 64 bytes in Base64')
   }
+  if (!allowUnsafeUrl) await assertPublicHttpsUrl(url)
 
-  if (!mayBeInside) {
-    const found = await resolveWebhookHost(url).catch(error =>
-      console.error(`bazaar: the host is not known now: ${error.message}`),
-    )
-    if (found?.privateAddress) {
-      throw new CommandLineError(`${found.privateAddress} is in this machine's own network: add --yes if you mean it`)
-    }
-    if (url.startsWith('http:')) {
-      throw new CommandLineError('others can read what goes to http://: use https://, or add --yes')
-    }
-  }
+  await withShopConnection(dataDirectory, async ({ requester }) => {
+    const headers = { accept: 'application/json' }
+    const { next: currentPosition } = await requester.get<{ next: number }>('/events?orders', { headers })
 
-  await withShopConnection(data, async ({ requester }) => {
-    const { next } = await requester.get<{ next: number }>('/events?orders', {
-      headers: { accept: 'application/json' },
-    })
-    await updateWebhooks(data, hooks => {
-      if (hooks.some(hook => isAt(hook, url))) throw new CommandLineError(`there is a hook to ${shownUrl(url)} already`)
-      if (hooks.length >= hooksMax) throw new CommandLineError(`a shop may have at most ${hooksMax} hooks`)
-      hooks.push({ url, secret, edition: randomUUID(), mayBeInside, after: after ?? next })
+    await updateWebhooks(dataDirectory, webhooks => {
+      if (webhooks.some(webhook => hasUrl(webhook, url))) {
+        throw new CommandLineError(`a webhook for ${stripCredentials(url)} already exists`)
+      }
+      if (webhooks.length >= maxWebhooks) throw new CommandLineError(`a shop can have at most ${maxWebhooks} webhooks`)
+
+      webhooks.push({
+        url,
+        secret,
+        edition: randomUUID(),
+        mayBeInside: allowUnsafeUrl,
+        after: after ?? currentPosition,
+      })
     })
   })
 
   console.log(secret)
-  if (process.stdout.isTTY) console.error('The receiver checks the signatures with this secret.')
+  if (process.stdout.isTTY) console.error('Use this secret to verify webhook signatures.')
 }
 
-const shownUrl = (url: string): string => url.replace(/\/\/[^/]*@/, '//')
-const isAt = (hook: StoredWebhook, url: string): boolean => shownUrl(hook.url) === shownUrl(url)
+async function assertPublicHttpsUrl(url: string): Promise<void> {
+  // A host that doesn't resolve yet is only a warning, because the shop checks it again when it delivers.
+  const host = await resolveWebhookHost(url).catch(error =>
+    console.error(`bazaar: can't resolve the host right now: ${error.message}`),
+  )
+  if (host?.privateAddress) {
+    throw new CommandLineError(`${host.privateAddress} is a private network address; rerun with --yes to allow it`)
+  }
+  if (url.startsWith('http:')) {
+    throw new CommandLineError("http:// isn't encrypted; use https://, or rerun with --yes to allow it")
+  }
+}
 
-function stateOf({ url, after, stuck }: StoredWebhook): string {
-  if (stuck === undefined) return `${shownUrl(url)}: sent up to position ${after}`
-  const { position, order, since, attempts, reason, isStopped } = stuck
-  const place = `at position ${position} (order ${order}) since ${new Date(since).toISOString()}`
-  const cure = isStopped ? '\n  The changes are kept. bazaar hooks resume URL sends them.' : ''
+async function resumeWebhook(dataDirectory: string, url: string, after: number | null): Promise<void> {
+  const position = await updateWebhooks(dataDirectory, webhooks => {
+    const webhook = requireWebhook(webhooks, url)
 
-  return `${shownUrl(url)}: ${isStopped ? 'stopped' : 'stuck'} ${place}; attempt ${attempts}: ${reason}${cure}`
+    // A new edition makes the running shop restart delivery.
+    Object.assign(webhook, { edition: randomUUID(), stuck: undefined })
+    if (after !== null) Object.assign(webhook, { after, afterAt: undefined })
+    return webhook.after
+  })
+
+  console.log(`resuming after position ${position}`)
+}
+
+async function removeWebhook(dataDirectory: string, url: string): Promise<void> {
+  const position = await updateWebhooks(dataDirectory, webhooks => {
+    const webhook = requireWebhook(webhooks, url)
+    webhooks.splice(webhooks.indexOf(webhook), 1)
+    return webhook.after
+  })
+
+  console.log(`removed after position ${position}`)
+}
+
+function requireWebhook(webhooks: readonly StoredWebhook[], url: string): StoredWebhook {
+  const webhook = webhooks.find(candidate => hasUrl(candidate, url))
+  if (webhook !== undefined) return webhook
+  throw new CommandLineError(`no webhook for ${stripCredentials(url)}; list them with: bazaar hooks`)
+}
+
+function hasUrl(webhook: StoredWebhook, url: string): boolean {
+  return stripCredentials(webhook.url) === stripCredentials(url)
+}
+
+function stripCredentials(url: string): string {
+  return url.replace(/\/\/[^/]*@/, '//')
 }

@@ -7,45 +7,49 @@ import { booleanOption, defineCommand } from '../terminal/command.ts'
 export const installCommand = defineCommand({
   meta: {
     name: 'install',
-    description: 'Installs and builds everything that is missing or has changed.\nDoes not start the shop.',
+    description: 'Install dependencies and build, without starting the shop.',
   },
-  args: { aws: booleanOption('also install the tools for AWS: bazaar deploy, and cdk in the folder infra') },
+  args: { aws: booleanOption('also install the AWS tools, for bazaar deploy and for running cdk in infra/') },
   run({ args }) {
-    // Only `--aws` leaves work to do: the launcher `bin/bazaar` has already installed everything else.
+    // The launcher `bin/bazaar` has already installed everything except the AWS tools.
     if (!args.aws) return
 
     requireSourceCheckout('install --aws')
     installOptionalTools('infra')
     console.error(
-      'bazaar: the tools for AWS are installed: bazaar deploy, and in infra/ npx cdk synth, diff, deploy and destroy',
+      'bazaar: installed the AWS tools; run bazaar deploy, or npx cdk synth, diff, deploy, or destroy in infra/',
     )
   },
 })
 
-/** Parts that are installed only when somebody needs them, because they are larger than the rest. */
-const parts = {
-  infra: { folder: 'infra', contents: 'the tools for AWS' },
-  test: { folder: 'tools/test', contents: 'the tools for tests' },
+/** These workspace packages are larger than everything else, so they're installed on first use. */
+const optionalTools = {
+  infra: { directory: 'infra', label: 'the AWS tools' },
+  test: { directory: 'tools/test', label: 'the test tools' },
 }
 
-export function installOptionalTools(part: keyof typeof parts): void {
-  const { folder, contents } = parts[part]
-  const lockfile = join(projectRoot, 'pnpm-lock.yaml')
-  const stamp = join(projectRoot, '.bazaar', `installed-${part}`)
-  const isCurrent = existsSync(stamp) && readFileSync(stamp).equals(readFileSync(lockfile))
-  if (isCurrent && existsSync(join(projectRoot, folder, 'node_modules'))) return
+export function installOptionalTools(name: keyof typeof optionalTools): void {
+  const { directory, label } = optionalTools[name]
 
-  const { packageManager } = JSON.parse(readFileSync(join(projectRoot, 'package.json'), 'utf8')) as {
-    packageManager: string
-  }
-  const pnpm = packageManager.replace(/\+.*/, '')
-  console.error(`bazaar: installing ${contents}, once`)
-  const filter = ['--filter', `@bazaar/${part}`]
-  const args = ['--yes', pnpm, '--dir', projectRoot, 'install', '--frozen-lockfile', '--prefer-offline', ...filter]
-  const { status, error } = spawnSync('npx', args, { stdio: ['ignore', 2, 2] })
+  // The stamp is a copy of the lockfile from the last installation.
+  const lockfile = join(projectRoot, 'pnpm-lock.yaml')
+  const stamp = join(projectRoot, '.bazaar', `installed-${name}`)
+  const isUpToDate = existsSync(stamp) && readFileSync(stamp).equals(readFileSync(lockfile))
+  if (isUpToDate && existsSync(join(projectRoot, directory, 'node_modules'))) return
+
+  console.error(`bazaar: installing ${label} (first use only)`)
+  const installOptions = ['--frozen-lockfile', '--prefer-offline', '--filter', `@bazaar/${name}`]
+  const args = ['--yes', readPnpmSpecifier(), '--dir', projectRoot, 'install', ...installOptions]
+  const { status, error } = spawnSync('npx', args, { stdio: ['ignore', process.stderr.fd, process.stderr.fd] })
   if (error !== undefined) throw error
-  if (status !== 0) throw new Error(`installing ${contents} failed: npx ${args.join(' ')} ended with ${status}`)
+  if (status !== 0) throw new Error(`failed to install ${label}: npx ${args.join(' ')} exited with status ${status}`)
 
   mkdirSync(join(projectRoot, '.bazaar'), { recursive: true })
   copyFileSync(lockfile, stamp)
+}
+
+/** Returns the pinned package manager as `pnpm@VERSION`, without its integrity hash. */
+function readPnpmSpecifier(): string {
+  const manifest: { packageManager: string } = JSON.parse(readFileSync(join(projectRoot, 'package.json'), 'utf8'))
+  return manifest.packageManager.replace(/\+.*/, '')
 }

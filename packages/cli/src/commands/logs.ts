@@ -2,71 +2,86 @@ import { closeSync, existsSync, openSync, readdirSync, readSync, statSync } from
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { connectCluster } from '@bazaar/cluster'
+import { findUnitByPid } from '../systemd/systemctl.ts'
 import { CommandLineError, dataOption, defineCommand, enterDataDirectory } from '../terminal/index.ts'
-import { findUnitByPid } from './service.ts'
 
-/** How many bytes from the end of each log are shown at first. */
-const shownBytes = 16_384
-const lookMs = 250
-const ending = '.log'
+/** How much of the end of each log to show initially. */
+const initialTailBytes = 16_384
+const pollIntervalMs = 250
+const logExtension = '.log'
 
 export const logsCommand = defineCommand({
-  meta: { name: 'logs', description: 'Shows the latest messages of all processes, or of one.' },
+  meta: { name: 'logs', description: 'Show recent logs from all processes, or from one.' },
   args: {
     name: {
       type: 'positional',
       optional: true,
-      description: 'order-1 …, catalog-1 …, frontend-1, or up (of bazaar up -d)',
+      description: 'a process name such as order-1, catalog-1, or frontend-1, or up for the output of bazaar up -d',
     },
     ...dataOption,
-    follow: { type: 'boolean', short: 'f', default: false, description: 'go on and show new messages as they come' },
+    follow: { type: 'boolean', short: 'f', default: false, description: 'keep printing new log lines' },
   },
   async run({ args }) {
-    const data = enterDataDirectory(args.data)
-    const folder = join(data, 'logs')
-    const known = existsSync(folder) ? readdirSync(folder).filter(file => file.endsWith(ending)) : []
-    const names = known.map(file => file.slice(0, -ending.length)).sort()
-    if (names.length === 0) throw new CommandLineError(`there are no logs in ${folder}`)
-    if (args.name !== undefined && !names.includes(args.name)) {
-      throw new CommandLineError(`no log is called ${JSON.stringify(args.name)}: it is one of ${names.join(', ')}`)
-    }
+    const dataDirectory = enterDataDirectory(args.data)
+    const logDirectory = join(dataDirectory, 'logs')
+    const names = selectLogs(logDirectory, args.name)
 
-    const shown = args.name === undefined ? names : [args.name]
-    const tails = shown.map(name => tailOf(join(folder, `${name}${ending}`), shown.length > 1 ? `${name}  ` : ''))
-    for (const print of tails) print()
-    const status = await connectCluster(data)
-      .status()
-      .catch(() => null)
-    const unit = status && findUnitByPid(status.pid)
-    if (unit !== null) console.error(`the messages of bazaar up are in the journal: journalctl --unit ${unit}`)
+    const tails = names.map(name => {
+      const prefix = names.length > 1 ? `${name}  ` : ''
+      return createTail(join(logDirectory, name + logExtension), prefix)
+    })
+    for (const printNewLines of tails) printNewLines()
+    await printJournalHint(dataDirectory)
 
     while (args.follow) {
-      await sleep(lookMs)
-      for (const print of tails) print()
+      await sleep(pollIntervalMs)
+      for (const printNewLines of tails) printNewLines()
     }
   },
 })
 
-/** Like `tail -F`: returns a function that prints a log file's new lines, also after the file was rotated. */
-function tailOf(path: string, prefix: string): () => void {
-  let { ino: file, size: at } = statSync(path)
-  at = Math.max(0, at - shownBytes)
+/** Returns the requested log's name, or all names if none was requested. */
+function selectLogs(logDirectory: string, requestedName: string | undefined): string[] {
+  const files = existsSync(logDirectory) ? readdirSync(logDirectory).filter(file => file.endsWith(logExtension)) : []
+  const names = files.map(file => file.slice(0, -logExtension.length)).sort()
+  if (names.length === 0) throw new CommandLineError(`no logs found in ${logDirectory}`)
 
-  // Reading may begin in the middle of a line. `…` then stands for the missing part.
-  let rest = at > 0 ? '…' : ''
+  if (requestedName === undefined) return names
+  if (names.includes(requestedName)) return [requestedName]
+  throw new CommandLineError(`unknown log ${JSON.stringify(requestedName)}; available logs: ${names.join(', ')}`)
+}
+
+async function printJournalHint(dataDirectory: string): Promise<void> {
+  const cluster = connectCluster(dataDirectory)
+  const status = await cluster.status().catch(() => null)
+  const unit = status === null ? null : findUnitByPid(status.pid)
+  if (unit !== null) console.error(`the output of bazaar up is in the journal: journalctl --unit ${unit}`)
+}
+
+/** Returns a function that prints a file's new lines. Like `tail -F`, it follows the file across log rotation. */
+function createTail(path: string, prefix: string): () => void {
+  const initialStats = statSync(path)
+  let inode = initialStats.ino
+  let offset = Math.max(0, initialStats.size - initialTailBytes)
+
+  // Reading may start in the middle of a line. If so, an ellipsis marks the missing part.
+  let partialLine = offset > 0 ? '…' : ''
+
   return () => {
-    const found = statSync(path, { throwIfNoEntry: false })
-    if (found === undefined) return
+    const stats = statSync(path, { throwIfNoEntry: false })
+    if (stats === undefined) return
 
-    if (found.ino !== file || found.size < at) at = 0
-    file = found.ino
-    const bytes = Buffer.alloc(found.size - at)
-    const descriptor = openSync(path, 'r')
-    at += readSync(descriptor, bytes, 0, bytes.length, at)
-    closeSync(descriptor)
+    const wasRotated = stats.ino !== inode || stats.size < offset
+    if (wasRotated) offset = 0
+    inode = stats.ino
 
-    const lines = (rest + bytes).split('\n')
-    rest = lines.pop() as string
+    const bytes = Buffer.alloc(stats.size - offset)
+    const fd = openSync(path, 'r')
+    offset += readSync(fd, bytes, 0, bytes.length, offset)
+    closeSync(fd)
+
+    const lines = (partialLine + bytes).split('\n')
+    partialLine = lines.pop() as string
     for (const line of lines) console.log(prefix + line)
   }
 }

@@ -21,125 +21,137 @@ import {
   writeOutput,
 } from '../terminal/options.ts'
 
-const usualLimit = 50
-const numberMax = Number.MAX_SAFE_INTEGER
-const states = ['held', 'placed', 'expired', 'cancelled'] as const
+const defaultLimit = 50
+const maxOrderNumber = Number.MAX_SAFE_INTEGER
+const orderStates = ['held', 'placed', 'expired', 'cancelled'] as const
 
 export const ordersCommand = defineCommand({
   meta: {
     name: 'orders',
-    description:
-      'Lists the newest orders of a running shop, or those that are to be packed.\n' +
-      'With --csv, writes all orders to a file for a spreadsheet.',
+    description: 'List the newest orders, or those waiting to ship.\nWith --csv, export all orders for a spreadsheet.',
   },
   args: {
     ...dataOption,
-    after: stringOption('NUMBER', 'only orders with a higher number, the lowest first'),
-    before: stringOption('NUMBER', 'only the newest orders with a lower number'),
-    limit: stringOption('N', `how many orders to list (${usualLimit}; with --csv all)`),
-    state: stringOption('STATE', `only orders in this state: ${states.join(', ')}`),
-    toPack: booleanOption(
-      'only paid orders that somebody has to pack, the oldest first, with the text "note" from their data',
+    after: stringOption('NUMBER', 'only orders after this number, oldest first'),
+    before: stringOption('NUMBER', 'only the newest orders before this number'),
+    limit: stringOption('N', `maximum number of orders (default: ${defaultLimit}, or all with --csv)`),
+    state: stringOption('STATE', `only orders in this state: ${orderStates.join(', ')}`),
+    toPack: booleanOption('only paid orders waiting to ship, oldest first, with the "note" field of their data'),
+    key: stringOption(
+      'KEY',
+      'find the order that the owner or an unauthenticated client placed with this idempotency key',
     ),
-    key: stringOption('KEY', 'the order that the owner, or somebody without a token, made with this Idempotency-Key'),
-    json: booleanOption('print JSON, for programs'),
-    csv: stringOption(
-      'FILE',
-      'write the orders to this file, with a line for each product and each extra of each order',
-    ),
+    json: booleanOption('output JSON'),
+    csv: stringOption('FILE', 'write a CSV file with one row per line item or adjustment'),
   },
   async run({ args }) {
-    const { toPack, key, json } = args
+    const { toPack, key } = args
     const csvFile = resolveOutputPath('csv', args.csv)
     rejectConflictingOptions('csv', ['json'], args)
     rejectConflictingOptions('after', ['before'], args)
     rejectConflictingOptions('key', ['after', 'before', 'state', 'limit', 'toPack'], args)
 
-    const number = (name: 'after' | 'before' | 'limit', min: number) =>
-      args[name] === undefined ? undefined : parseIntegerOption(name, args[name], min, numberMax)
-    const [after, before] = [number('after', 0), number('before', 1)]
-    const count = number('limit', 1) ?? (csvFile === null ? usualLimit : Number.POSITIVE_INFINITY)
-    const state = args.state === undefined ? undefined : parseChoiceOption('state', args.state, states)
-    const isNewestFirst = after === undefined && ((csvFile === null && !toPack) || before !== undefined)
-    const cursor = isNewestFirst ? { before: before ?? numberMax } : { after }
+    const after = parseOptionalInteger('after', args.after, 0)
+    const before = parseOptionalInteger('before', args.before, 1)
+    const limit =
+      parseOptionalInteger('limit', args.limit, 1) ?? (csvFile === null ? defaultLimit : Number.POSITIVE_INFINITY)
+    const state = args.state === undefined ? undefined : parseChoiceOption('state', args.state, orderStates)
+
+    // A plain listing pages backward from the newest order. Exports and the shipping queue start with the oldest.
+    const startsAtOldest = after !== undefined || csvFile !== null || toPack
+    const pagesBackward = before !== undefined || !startsAtOldest
+    const cursor = pagesBackward ? { before: before ?? maxOrderNumber } : { after }
+    const query: OrderListQuery = { ...cursor, state, packed: toPack ? false : undefined }
+
     await withShopConnection(args.data, async shop => {
-      const query: OrderListQuery = { ...cursor, state, packed: toPack ? false : undefined }
-      const orders = key === undefined ? await ordersOf(shop, query, count) : await ordersWithKey(shop, key)
-      if (isNewestFirst) orders.reverse()
-      if (csvFile !== null) writeOutput(csvFile, formatOrdersCsv(orders, await fetchShopTimeZone(shop)), 0o600)
-      else console.log(json ? JSON.stringify(orders) : tableOf(orders, await fetchShopTimeZone(shop), toPack))
+      const orders = key === undefined ? await fetchOrders(shop, query, limit) : await fetchOrdersByKey(shop, key)
+      if (pagesBackward) orders.reverse()
+      if (args.json) return console.log(JSON.stringify(orders))
+
+      const zone = await fetchShopTimeZone(shop)
+      if (csvFile === null) console.log(formatOrdersTable(orders, zone, toPack))
+      else writeOutput(csvFile, formatOrdersCsv(orders, zone), 0o600)
     })
   },
 })
 
-async function ordersOf({ client }: ShopConnection, query: OrderListQuery, count: number): Promise<OrderDetails[]> {
+function parseOptionalInteger(option: string, text: string | undefined, min: number): number | undefined {
+  return text === undefined ? undefined : parseIntegerOption(option, text, min, maxOrderNumber)
+}
+
+async function fetchOrders({ client }: ShopConnection, query: OrderListQuery, limit: number): Promise<OrderDetails[]> {
   const orders: OrderDetails[] = []
   const direction = query.before === undefined ? 'after' : 'before'
-  for (let cursor: number | null = query[direction] ?? 0; cursor !== null && orders.length < count; ) {
-    const limit = Math.min(ordersPerPageMax, count - orders.length)
-    const { data, next } = await client.orders({ ...query, [direction]: cursor, limit })
-    orders.push(...data)
-    cursor = next
+  let cursor: number | null = query[direction] ?? 0
+
+  while (cursor !== null && orders.length < limit) {
+    const pageSize = Math.min(ordersPerPageMax, limit - orders.length)
+    const page = await client.orders({ ...query, [direction]: cursor, limit: pageSize })
+    orders.push(...page.data)
+    cursor = page.next
   }
 
   return orders
 }
 
-async function ordersWithKey({ client }: ShopConnection, key: string): Promise<OrderDetails[]> {
-  const { data } = await client.orders({ key })
-  if (data.length > 0) return data
-  throw new BazaarError('ORDER_NOT_FOUND', `no order was made with the key ${key}, or longer than a day ago`)
+async function fetchOrdersByKey({ client }: ShopConnection, key: string): Promise<OrderDetails[]> {
+  const { data: orders } = await client.orders({ key })
+  if (orders.length > 0) return orders
+  throw new BazaarError('ORDER_NOT_FOUND', `no order found with idempotency key ${key}; keys expire after a day`)
 }
 
-function tableOf(orders: readonly OrderDetails[], zone: ShopTimeZone, toPack: boolean): string {
-  if (orders.length === 0) return toPack ? 'nothing is to be packed' : 'no orders'
+function formatOrdersTable(orders: readonly OrderDetails[], zone: ShopTimeZone, isShippingQueue: boolean): string {
+  if (orders.length === 0) return isShippingQueue ? 'nothing to ship' : 'no orders'
 
-  const clock = createLocalTimeFormatter(zone)
+  const formatTime = createLocalTimeFormatter(zone)
   const rows = orders.map(({ number, createdAt, state, lines, total, data }) => {
-    const units = lines.map(({ name, quantity, returned }) => {
-      return `${quantity} ${name}${returned > 0 ? ` (${returned} back)` : ''}`
-    })
-    const time = createdAt === null ? '–' : clock(createdAt)
-
-    return [String(number), time, toPack ? (data?.note ?? '') : state, formatAmount(total), units.join(', ')]
+    const time = createdAt === null ? '–' : formatTime(createdAt)
+    const noteOrState = isShippingQueue ? (data?.note ?? '') : state
+    return [String(number), time, noteOrState, formatAmount(total), lines.map(formatLineItem).join(', ')]
   })
 
-  return formatTextTable(
-    ['number', `<time (${getTimeZoneName(zone)})`, toPack ? '<note' : '<state', 'total', '<products'],
-    rows,
-  )
+  const headings = [
+    'number',
+    `<time (${getTimeZoneName(zone)})`,
+    isShippingQueue ? '<note' : '<state',
+    'total',
+    '<products',
+  ]
+  return formatTextTable(headings, rows)
 }
 
-const columns = 'order,time,state,type,product,quantity,price,total,returned,key,reference,packed,refunded'.split(',')
+function formatLineItem({ name, quantity, returned }: OrderDetails['lines'][number]): string {
+  return returned > 0 ? `${quantity} ${name} (${returned} returned)` : `${quantity} ${name}`
+}
 
-/** The orders as CSV: one row for each product or extra (such as shipping). A refund is in the order's first row. */
+const csvHeader = 'order,time,state,type,product,quantity,price,total,returned,key,reference,packed,refunded'.split(',')
+
+/** Formats orders as CSV, with one row per line item or adjustment (such as shipping). */
 export function formatOrdersCsv(orders: readonly OrderDetails[], zone: ShopTimeZone): string {
-  const clock = createLocalTimeFormatter(zone)
-  const rows = orders.flatMap(order => {
-    const { number, createdAt, state, type = 'buy', key = '', lines, extras = [], reference = '', packed = '' } = order
-    const time = createdAt === null ? '' : clock(createdAt)
-    const things = [
-      ...lines.map(line => ({ ...line, type, total: sumLineItems([line], () => line.quantity) })),
-      ...extras.map(({ title: name, price }) => {
-        return { name, type: 'extra', quantity: 1, price, total: price, returned: 0 }
-      }),
-    ]
+  const formatTime = createLocalTimeFormatter(zone)
 
-    return things.map(({ name, type, quantity, price, total, returned }, at) => {
-      const thing = [type, escapeSpreadsheetText(name), quantity, price, total, returned]
-      const refunded = at === 0 ? (order.refunded ?? '') : ''
-      return [
-        number,
-        time,
-        state,
-        ...thing,
-        escapeSpreadsheetText(key),
-        escapeSpreadsheetText(reference),
-        String(packed),
-        refunded,
-      ]
+  const rows = orders.flatMap(order => {
+    const { number, createdAt, state, key = '', reference = '', packed = '' } = order
+    const leadingCells = [number, createdAt === null ? '' : formatTime(createdAt), state]
+    const trailingCells = [escapeSpreadsheetText(key), escapeSpreadsheetText(reference), String(packed)]
+
+    return listItemCells(order).map((itemCells, index) => {
+      // The refund appears only in the order's first row, so that the column can be summed.
+      const refunded = index === 0 ? (order.refunded ?? '') : ''
+      return [...leadingCells, ...itemCells, ...trailingCells, refunded]
     })
   })
 
-  return formatCsv([columns, ...rows])
+  return formatCsv([csvHeader, ...rows])
+}
+
+/** Returns the `type` through `returned` columns for each of an order's line items and adjustments. */
+function listItemCells({ type = 'buy', lines, extras = [] }: OrderDetails): (string | number)[][] {
+  const lineItems = lines.map(line => {
+    const total = sumLineItems([line], () => line.quantity)
+    return [type, escapeSpreadsheetText(line.name), line.quantity, line.price, total, line.returned]
+  })
+  const adjustments = extras.map(({ title, price }) => ['extra', escapeSpreadsheetText(title), 1, price, price, 0])
+
+  return [...lineItems, ...adjustments]
 }

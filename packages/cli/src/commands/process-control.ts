@@ -12,76 +12,94 @@ import {
   withRestartLock,
 } from '@bazaar/cluster'
 import { pollUntil } from '@bazaar/contract'
+import { findUnitByPid } from '../systemd/systemctl.ts'
 import { booleanOption, dataOption, defineCommand, enterDataDirectory } from '../terminal/index.ts'
-import { findUnitByPid } from './service.ts'
 
-const nameArgument = { type: 'positional', description: 'leader, order-1 …, catalog-1 … or frontend-1 …' } as const
+export const shopStopTimeoutMs = 30_000
+
+/** How long a restarted replica may go without making progress while it catches up with the leader. */
+const catchUpTimeoutMs = 60_000
+
+const processNameArgument = {
+  type: 'positional',
+  description: 'leader, or a process name such as order-1, catalog-1, or frontend-1',
+} as const
 
 export const killCommand = defineCommand({
   meta: {
     name: 'kill',
-    description: 'Kills a process with SIGKILL.\nThe shop restarts it at once, unless you add --hold.',
+    description: 'Kill a process with SIGKILL.\nThe shop restarts it immediately unless you pass --hold.',
   },
-  args: { name: nameArgument, ...dataOption, hold: booleanOption('do not restart it until you run bazaar start') },
+  args: { name: processNameArgument, ...dataOption, hold: booleanOption('keep it down until you run bazaar start') },
   async run({ args }) {
-    const data = enterDataDirectory(args.data)
-    const name = await connectCluster(data).kill(args.name, { keepDown: args.hold })
-    console.log(
-      `${name} killed${args.hold ? `; it stays down until: ${formatShopCommand(data, `start ${name}`)}` : ''}`,
-    )
+    const dataDirectory = enterDataDirectory(args.data)
+    const name = await connectCluster(dataDirectory).kill(args.name, { keepDown: args.hold })
+
+    const hint = args.hold ? `; start it again with: ${formatShopCommand(dataDirectory, `start ${name}`)}` : ''
+    console.log(`${name} killed${hint}`)
   },
 })
 
-export const pauseCommand = signalCommand('pause', 'paused', 'Pauses a process with SIGSTOP, until bazaar resume.')
-export const resumeCommand = signalCommand('resume', 'resumed', 'Lets a paused process go on with SIGCONT.')
-export const startCommand = signalCommand('start', 'started', 'Starts a process that was killed with --hold.')
-
-function signalCommand(action: Exclude<ProcessAction, 'kill'>, done: string, description: string) {
-  return defineCommand({
-    meta: { name: action, description },
-    args: { name: nameArgument, ...dataOption },
-    async run({ args }) {
-      const cluster = connectCluster(enterDataDirectory(args.data))
-      console.log(`${await cluster[action](args.name)} ${done}`)
-    },
-  })
-}
-
-function refuse(why: string): never {
-  throw new ClusterError('WRONG_STATE', why)
-}
-
-export const shopStopTimeoutMs = 30_000
+export const pauseCommand = defineProcessCommand('pause', 'paused', 'Pause a process with SIGSTOP until bazaar resume.')
+export const resumeCommand = defineProcessCommand('resume', 'resumed', 'Resume a paused process with SIGCONT.')
+export const startCommand = defineProcessCommand('start', 'started', 'Start a process that was killed with --hold.')
 
 export const downCommand = defineCommand({
-  meta: { name: 'down', description: 'Stops a shop. It first answers all requests that have arrived.' },
+  meta: { name: 'down', description: 'Stop the shop after it finishes the requests in progress.' },
   args: dataOption,
   async run({ args }) {
-    const unit = await stopShop(await connectCluster(enterDataDirectory(args.data)).status())
+    const status = await connectCluster(enterDataDirectory(args.data)).status()
+    const unit = await stopShop(status)
     console.log(unit === null ? 'stopped' : `stopped; start it with: systemctl start ${unit}`)
   },
 })
 
-/** Stops a shop. Returns the systemd service that ran it, or null. Throws a `ClusterError` if the shop does not stop. */
-export async function stopShop({ pid, data }: SupervisorStatus): Promise<string | null> {
-  if (Number.isNaN(pid)) refuse(`stop the shop on ${data} with Ctrl-C, where it was started`)
-  const unit = findUnitByPid(pid)
+export const restartCommand = defineCommand({
+  meta: {
+    name: 'restart',
+    description: 'Restart one process, or all of them one at a time while the shop stays open.',
+  },
+  args: { name: { ...processNameArgument, optional: true }, ...dataOption },
+  async run({ args }) {
+    const cluster = connectCluster(enterDataDirectory(args.data))
+    if (args.name === undefined) await performRollingRestart(cluster)
+    else await restartProcess(cluster, args.name)
+  },
+})
 
-  // If systemd runs the shop, systemd must also stop it. After a signal from this command, systemd would start the shop again.
+function defineProcessCommand(action: Exclude<ProcessAction, 'kill'>, pastTense: string, description: string) {
+  return defineCommand({
+    meta: { name: action, description },
+    args: { name: processNameArgument, ...dataOption },
+    async run({ args }) {
+      const cluster = connectCluster(enterDataDirectory(args.data))
+      const name = await cluster[action](args.name)
+      console.log(`${name} ${pastTense}`)
+    },
+  })
+}
+
+/** Stops a shop. Returns the systemd service that ran it, or null. Throws a `ClusterError` if it doesn't stop. */
+export async function stopShop({ pid, data: dataDirectory }: SupervisorStatus): Promise<string | null> {
+  if (Number.isNaN(pid))
+    throw stateError(`can't stop the shop on ${dataDirectory} from here; press Ctrl-C in its terminal`)
+
+  // If systemd runs the shop, systemd must stop it too. It would restart a shop that was stopped by a signal.
+  const unit = findUnitByPid(pid)
   if (unit === null) {
     process.kill(pid, 'SIGTERM')
   } else if (spawnSync('systemctl', ['stop', unit], { stdio: 'inherit' }).status !== 0) {
-    refuse(`systemd runs the shop on ${data}; stop it with: sudo systemctl stop ${unit}`)
+    throw stateError(`systemd runs the shop on ${dataDirectory}; stop it with: sudo systemctl stop ${unit}`)
   }
 
   if ((await pollUntil(() => !isRunning(pid), shopStopTimeoutMs)) === null) {
-    refuse(`the shop on ${data} (process ${pid}) did not stop within ${shopStopTimeoutMs / 1000} s`)
+    throw stateError(`the shop on ${dataDirectory} (pid ${pid}) didn't stop within ${shopStopTimeoutMs / 1000} s`)
   }
 
   return unit
 }
 
-/** A process that has exited, but whose parent has not collected it yet (state Z in /proc), does not count as running. */
+/** A zombie process (state Z in /proc) has exited, so it doesn't count as running. */
 function isRunning(pid: number): boolean {
   try {
     return process.kill(pid, 0) && readProcStat(pid)[1] !== 'Z'
@@ -90,77 +108,91 @@ function isRunning(pid: number): boolean {
   }
 }
 
-/** How long to wait for a restarted replica that makes no progress in catching up with the leader. */
-const catchUpMaxMs = 60_000
-
-export const restartCommand = defineCommand({
-  meta: {
-    name: 'restart',
-    description: 'Restarts one process, or all of them one after the other, while the shop sells.',
-  },
-  args: { name: { ...nameArgument, optional: true }, ...dataOption },
-  async run({ args }) {
-    const cluster = connectCluster(enterDataDirectory(args.data))
-    if (args.name === undefined) await performRollingRestart(cluster)
-    else await restart(cluster, args.name)
-  },
-})
-
-/**
- * Restarts all processes, or those of one machine, one at a time. The leader is the last replica to restart, so that there is
- * only one election. Refuses while a replica or a machine is down, because a second outage would stop the shop.
- */
+/** Restarts every process, or every process on one cluster node, one at a time. */
 export async function performRollingRestart(cluster: ClusterControl, machine?: string): Promise<void> {
-  const restartEach = async () => {
-    const { processes, leader } = await cluster.status()
-    const order = ({ name }: ProcessStatus) => (getServiceName(name) !== 'order' ? 2 : name === leader ? 1 : 0)
-    const chosen = processes.filter(process => machine === undefined || process.machine === machine)
-    for (const { name } of chosen.toSorted((one, other) => order(one) - order(other))) await restart(cluster, name)
-  }
+  const status = await cluster.status()
+  assertSafeToRestart(status)
 
-  const { data, machines, processes } = await cluster.status()
-  const lost = machines?.find(({ trouble }) => trouble !== null)
-  if (lost !== undefined) refuse(`nothing is restarted while machine ${lost.name} ${lost.trouble}`)
-  const down = processes.find(({ name, state }) => getServiceName(name) === 'order' && state === 'down')?.name
-  if (down !== undefined)
-    refuse(`nothing is restarted while ${down} is down: ${formatShopCommand(data, `start ${down}`)}`)
-
-  for (const { name, state } of processes) {
+  for (const { name, state } of status.processes) {
     if (state === 'paused') await cluster.resume(name)
   }
 
-  if (machines === undefined) await restartEach()
-  else await withRestartLock(data, () => untilAllFollow(cluster).then(restartEach))
+  if (status.machines === undefined) return restartInOrder(cluster, machine)
+
+  await withRestartLock(status.data, async () => {
+    await waitForReplicasToCatchUp(cluster)
+    await restartInOrder(cluster, machine)
+  })
 }
 
-async function restart(cluster: ClusterControl, name: string): Promise<void> {
-  // Refuses to restart a front-end that reports a problem: with a bad TLS certificate, for example, it would not start again.
-  const { trouble } = (await cluster.status()).processes.find(process => process.name === name) ?? {}
-  if (trouble && getServiceName(name) === 'frontend') refuse(`${name} was not restarted: ${trouble}`)
-  const restarted = await cluster.restart(name)
-  await untilAllFollow(cluster)
-  console.log(`${restarted} restarted`)
+/** Throws if a replica or a node is already down, because a second outage would stop the shop. */
+function assertSafeToRestart({ data: dataDirectory, machines, processes }: SupervisorStatus): void {
+  const failedNode = machines?.find(node => node.trouble !== null)
+  if (failedNode !== undefined) throw stateError(`can't restart while machine ${failedNode.name} ${failedNode.trouble}`)
+
+  const downReplica = processes.filter(isReplica).find(({ state }) => state === 'down')
+  if (downReplica !== undefined) {
+    const command = formatShopCommand(dataDirectory, `start ${downReplica.name}`)
+    throw stateError(`can't restart while ${downReplica.name} is down; start it with: ${command}`)
+  }
 }
 
-/** Waits until every replica has all committed log entries, so that it is safe to restart the next replica. */
-async function untilAllFollow(cluster: ClusterControl): Promise<void> {
-  const replicasOf = ({ processes }: SupervisorStatus) =>
-    processes.filter(({ name }) => getServiceName(name) === 'order')
-  const committed = ({ commitIndex }: ProcessStatus) => commitIndex ?? 0
-  const target = Math.max(...replicasOf(await cluster.status()).map(committed))
-  let missing = ''
-  let copied = 0
+/** Restarts the followers, then the leader, then everything else. That way, there's only one election. */
+async function restartInOrder(cluster: ClusterControl, machine: string | undefined): Promise<void> {
+  const { processes, leader } = await cluster.status()
+  const selected = processes.filter(process => machine === undefined || process.machine === machine)
+  const replicas = selected.filter(isReplica)
 
-  const follow = async () => {
+  const restartOrder = [
+    ...replicas.filter(({ name }) => name !== leader),
+    ...replicas.filter(({ name }) => name === leader),
+    ...selected.filter(process => !isReplica(process)),
+  ]
+  for (const { name } of restartOrder) await restartProcess(cluster, name)
+}
+
+async function restartProcess(cluster: ClusterControl, name: string): Promise<void> {
+  // A frontend that reports a problem, such as a bad TLS certificate, might not start again.
+  const { processes } = await cluster.status()
+  const problem = processes.find(process => process.name === name)?.trouble
+  if (problem && getServiceName(name) === 'frontend') throw stateError(`${name} was not restarted: ${problem}`)
+
+  const restartedName = await cluster.restart(name)
+  await waitForReplicasToCatchUp(cluster)
+  console.log(`${restartedName} restarted`)
+}
+
+/** Waits until there's a leader and every replica has all committed entries, so it's safe to restart the next one. */
+async function waitForReplicasToCatchUp(cluster: ClusterControl): Promise<void> {
+  const { processes } = await cluster.status()
+  const targetIndex = Math.max(...processes.filter(isReplica).map(({ commitIndex }) => commitIndex ?? 0))
+  const isLagging = ({ state, commitIndex }: ProcessStatus) => state !== 'up' || (commitIndex ?? 0) < targetIndex
+
+  let laggingName: string | undefined
+  let replicatedIndex = 0
+  const isCaughtUp = async () => {
     const status = await cluster.status()
-    const behind = replicasOf(status).find(process => process.state !== 'up' || committed(process) < target)
-    missing = behind?.name ?? 'no replica that leads'
-    copied = Math.max(copied, behind?.lastIndex ?? 0)
-
-    return status.leader !== null && behind === undefined
+    const lagging = status.processes.filter(isReplica).find(isLagging)
+    laggingName = lagging?.name
+    replicatedIndex = Math.max(replicatedIndex, lagging?.lastIndex ?? 0)
+    return status.leader !== null && lagging === undefined
   }
 
-  for (let before = 0; (await pollUntil(follow, catchUpMaxMs)) === null; before = copied) {
-    if (copied === before) refuse(`${missing} has not caught up within ${catchUpMaxMs / 1000} s`)
+  // Copying a long log can outlast the timeout, so keep waiting as long as there's progress.
+  let previousIndex = 0
+  while ((await pollUntil(isCaughtUp, catchUpTimeoutMs)) === null) {
+    if (replicatedIndex === previousIndex) {
+      const problem = laggingName === undefined ? 'no leader was elected' : `${laggingName} has not caught up`
+      throw stateError(`${problem} within ${catchUpTimeoutMs / 1000} s`)
+    }
+    previousIndex = replicatedIndex
   }
+}
+
+function isReplica({ name }: ProcessStatus): boolean {
+  return getServiceName(name) === 'order'
+}
+
+function stateError(message: string): ClusterError {
+  return new ClusterError('WRONG_STATE', message)
 }

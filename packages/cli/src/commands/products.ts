@@ -1,24 +1,15 @@
-import { randomUUID } from 'node:crypto'
 import { resolve } from 'node:path'
 import { fetchLogFormat } from '@bazaar/cluster'
-import {
-  BazaarError,
-  type ErrorBody,
-  getCurrencyDecimals,
-  type Product,
-  sleep,
-  systemClock,
-  toLocalDate,
-} from '@bazaar/contract'
+import { getCurrencyDecimals, type Product, toLocalDate } from '@bazaar/contract'
 import {
   estimateDaysOfStock,
   exportProductsCsv,
   exportTargets,
   type ImportPlan,
   planImport,
-  quoteValue,
   salesLookbackDays,
 } from '@bazaar/products'
+import { applyImportPlan } from '../products/apply-import.ts'
 import {
   columnOption,
   loadColumnMappings,
@@ -38,182 +29,166 @@ import {
 } from '../terminal/options.ts'
 import { promptUser } from '../terminal/prompt.ts'
 
-const pageLength = 1_000
+const pageSize = 1_000
 const dayMs = 24 * 60 * 60 * 1000
+const maxForecastDays = 365
+
+interface ImportFlags {
+  column: string[] | undefined
+  counted: boolean
+  replace: boolean
+  yes: boolean
+}
 
 export const productsCommand = defineCommand({
   meta: {
     name: 'products',
     description:
-      'import reads a file of products into a running shop. It shows the changes and\n' +
-      'asks you before it makes them. export writes all products to a file for a\n' +
-      'spreadsheet, which import can read again.',
+      'Import or export products, or list those running low.\n\n' +
+      '  import  load a file into the running shop, after you confirm the changes\n' +
+      '  export  write all products to a CSV file that you can edit and import again',
   },
   args: {
     action: { type: 'positional', optional: true, description: 'import or export' },
     file: {
       type: 'positional',
       optional: true,
-      description: 'import: a workbook (.xlsx), CSV or JSON file; export: the CSV file to write',
+      description: 'the Excel (.xlsx), CSV, or JSON file to import, or the CSV file to export to',
     },
     counted: booleanOption(
-      'set the stock to the quantities in the file, which somebody has just counted; without this option, products that the shop knows keep their stock',
+      'treat the quantities in the file as a fresh stock count; by default, existing products keep their stock',
     ),
     column: columnOption,
     for: stringOption(
-      'READER',
-      `with export: the program that will read the file: ${exportTargets.join(', ')}`,
+      'TARGET',
+      `with export: the app that will read the file: ${exportTargets.join(', ')}`,
       'spreadsheet',
     ),
     low: stringOption(
       'DAYS',
-      `alone: list what sells out within so many days, by the sales of the last ${salesLookbackDays}`,
+      `without an action: list products that will sell out within this many days, based on the last ${salesLookbackDays} days of sales`,
     ),
-    replace: booleanOption('stop selling products that are not in the file'),
-    yes: booleanOption('do not ask before the change; for scripts'),
+    replace: booleanOption("deactivate products that aren't in the file"),
+    yes: booleanOption('skip the confirmation prompt'),
     ...dataOption,
   },
   async run({ args }) {
     if (args.low !== undefined) {
       if (args.action !== undefined) throw new CommandLineError(`--low cannot be used with ${args.action}`)
-      const days = parseIntegerOption('low', args.low, 1, 365)
-      return withShopConnection(args.data, shop => printLow(days, shop))
-    }
-    if (args.action === undefined) {
-      throw new CommandLineError('ACTION is missing: import FILE, export FILE, or --low DAYS')
+      const days = parseIntegerOption('low', args.low, 1, maxForecastDays)
+      return withShopConnection(args.data, shop => printLowStock(shop, days))
     }
 
+    if (args.action === undefined)
+      throw new CommandLineError('ACTION is required: import FILE, export FILE, or --low DAYS')
     const action = parseChoiceOption('action', args.action, ['import', 'export'])
-    if (args.file === undefined) throw new CommandLineError(`FILE is missing: bazaar products ${action} products.csv`)
-    if (action === 'export') {
-      const file = resolveOutputPath('file', args.file) ?? '-'
-      const reader = parseChoiceOption('for', args.for, exportTargets)
-      return withShopConnection(args.data, async shop =>
-        writeOutput(file, exportProductsCsv(await productsOf(shop), reader)),
-      )
+    if (args.file === undefined) {
+      throw new CommandLineError(`FILE is required, for example: bazaar products ${action} products.csv`)
     }
 
-    // The path must be absolute, because `withShop` changes the working directory to the shop's data folder.
-    const path = resolve(args.file)
-    await withShopConnection(args.data, async shop => {
-      const { data } = await shop.requester.get<{ data: { currency: string } }>('/page/shop')
-      const decimals = getCurrencyDecimals(data.currency) ?? undefined
-      const told = parseColumnOptions(args.column)
-      const file = await readProductFile(path, {
-        overrides: told,
-        savedMappings: await loadColumnMappings(shop.dataDirectory),
-        decimals,
+    if (action === 'export') {
+      const outputPath = resolveOutputPath('file', args.file) ?? '-'
+      const target = parseChoiceOption('for', args.for, exportTargets)
+      return withShopConnection(args.data, async shop => {
+        writeOutput(outputPath, exportProductsCsv(await fetchAllProducts(shop), target))
       })
-      const { products, notes, isPriceList } = file
-      if (args.counted && file.isThirdPartyExport) {
-        throw new CommandLineError(
-          `${args.file} was exported for another shop, so it lacks the units that are sold and not packed yet: count with an export for a spreadsheet`,
-        )
-      }
+    }
 
-      const wishes = { counted: args.counted, removeOthers: args.replace, isPriceList }
-      const plan = planImport(products, await productsOf(shop), wishes)
-      for (const line of [...notes, ...plan.lines]) console.log(line)
-      const changes = plan.changes.length + plan.counts.length + plan.gone.length
-      if (changes > 0 && !args.yes && !(await isWanted(changes))) return console.log('nothing was changed')
-
-      await saveColumnMappings(shop.dataDirectory, told)
-      if (changes === 0) return console.log('nothing to change')
-
-      const format = () => fetchLogFormat(shop.status).catch(() => null)
-      const before = await format()
-      const refused = await carryOut(plan, shop)
-      console.log(`changed: ${changes - refused.length} of ${changes}`)
-      for (const line of refused) console.error(`refused: ${line}`)
-      if (refused.length > 0) process.exitCode = exitCodes.failed
-      const after = await format()
-
-      if (before && after && after > before) {
-        console.error(`The shop's log now has format ${after}: you cannot go back to releases that do not know it.`)
-      }
-    })
+    // The path must be absolute, because `withShopConnection` changes into the data directory.
+    const inputPath = resolve(args.file)
+    await withShopConnection(args.data, shop => importProducts(shop, inputPath, args))
   },
 })
 
-async function productsOf({ requester }: ShopConnection): Promise<Product[]> {
-  const products: Product[] = []
-  for (let after = ''; ; ) {
-    const page: { data: Product[]; next: string | null } = await requester.get(`/products?limit=${pageLength}${after}`)
-    products.push(...page.data)
-    if (page.next === null) return products
-    after = `&after=${encodeURIComponent(page.next)}`
+async function importProducts(shop: ShopConnection, path: string, flags: ImportFlags): Promise<void> {
+  const { data: shopInfo } = await shop.requester.get<{ data: { currency: string } }>('/page/shop')
+  const columnOverrides = parseColumnOptions(flags.column)
+  const file = await readProductFile(path, {
+    overrides: columnOverrides,
+    savedMappings: await loadColumnMappings(shop.dataDirectory),
+    decimals: getCurrencyDecimals(shopInfo.currency) ?? undefined,
+  })
+  if (flags.counted && file.isThirdPartyExport) {
+    const problem = `${path} was exported for another shop, so its quantities exclude sold but unshipped units`
+    throw new CommandLineError(`${problem}; use a spreadsheet export for stock counts`)
+  }
+
+  const importOptions = { counted: flags.counted, removeOthers: flags.replace, isPriceList: file.isPriceList }
+  const plan = planImport(file.products, await fetchAllProducts(shop), importOptions)
+  for (const line of [...file.notes, ...plan.lines]) console.log(line)
+
+  const changeCount = countChanges(plan)
+  const needsConfirmation = changeCount > 0 && !flags.yes
+  if (needsConfirmation && !(await confirmChanges(changeCount))) return console.log('nothing was changed')
+
+  await saveColumnMappings(shop.dataDirectory, columnOverrides)
+  if (changeCount === 0) console.log('nothing to change')
+  else await applyAndReport(shop, plan)
+}
+
+function countChanges(plan: ImportPlan): number {
+  return plan.changes.length + plan.counts.length + plan.gone.length
+}
+
+async function confirmChanges(changeCount: number): Promise<boolean> {
+  const changes = changeCount === 1 ? 'this change' : `these ${changeCount} changes`
+  const reply = await promptUser(`Apply ${changes}? [y/N] `)
+  if (reply === null) throw new CommandLineError(`can't prompt for confirmation; rerun with --yes to apply ${changes}`)
+
+  return /^y(?:es)?$/i.test(reply)
+}
+
+async function applyAndReport(shop: ShopConnection, plan: ImportPlan): Promise<void> {
+  const tryFetchLogFormat = () => fetchLogFormat(shop.status).catch(() => null)
+  const formatBefore = await tryFetchLogFormat()
+
+  const rejections = await applyImportPlan(plan, shop)
+  const changeCount = countChanges(plan)
+  console.log(`changed: ${changeCount - rejections.length} of ${changeCount}`)
+  for (const message of rejections) console.error(`rejected: ${message}`)
+  if (rejections.length > 0) process.exitCode = exitCodes.failed
+
+  // An import that uses newer product features upgrades the log format.
+  const formatAfter = await tryFetchLogFormat()
+  if (formatBefore && formatAfter && formatAfter > formatBefore) {
+    console.error(
+      `The order log now uses format ${formatAfter}. You can't roll back to a release that doesn't support it.`,
+    )
   }
 }
 
-/** Prints the products that will sell out within `daysMax` days. Silent if there are none, so that cron sends no e-mail. */
-async function printLow(daysMax: number, shop: ShopConnection): Promise<void> {
+async function fetchAllProducts({ requester }: ShopConnection): Promise<Product[]> {
+  const products: Product[] = []
+  let cursorParam = ''
+
+  while (true) {
+    const page: { data: Product[]; next: string | null } = await requester.get(
+      `/products?limit=${pageSize}${cursorParam}`,
+    )
+    products.push(...page.data)
+    if (page.next === null) return products
+    cursorParam = `&after=${encodeURIComponent(page.next)}`
+  }
+}
+
+/** Prints the products that will sell out within `maxDays`. Silent if there are none, so cron sends no email. */
+async function printLowStock(shop: ShopConnection, maxDays: number): Promise<void> {
   const zone = await fetchShopTimeZone(shop)
-  const { data } = await shop.client.sales({
+  const sales = await shop.client.sales({
     from: toLocalDate(Date.now() - salesLookbackDays * dayMs, zone),
     to: toLocalDate(Date.now(), zone),
   })
-  const sold = new Map(data.map(({ name, sold }) => [name, sold]))
-  const all = (await productsOf(shop)).map(product => ({
-    ...product,
-    days: estimateDaysOfStock(product, sold.get(product.name)),
-  }))
-  const low = all.filter(({ days }) => days <= daysMax).sort((one, other) => one.days - other.days)
-  const rows = low.map(({ name, title = '', quantity, days }) => {
-    return [name, title, String(quantity), quantity === 0 ? 'sold out' : String(Math.max(1, days))]
+  const unitsSold = new Map(sales.data.map(({ name, sold }) => [name, sold]))
+
+  const products = await fetchAllProducts(shop)
+  const lowStock = products
+    .map(product => ({ ...product, daysLeft: estimateDaysOfStock(product, unitsSold.get(product.name)) }))
+    .filter(({ daysLeft }) => daysLeft <= maxDays)
+    .sort((a, b) => a.daysLeft - b.daysLeft)
+  if (lowStock.length === 0) return
+
+  const rows = lowStock.map(({ name, title = '', quantity, daysLeft }) => {
+    return [name, title, String(quantity), quantity === 0 ? 'sold out' : String(Math.max(1, daysLeft))]
   })
-  if (rows.length > 0) console.log(formatTextTable(['<product', '<title', 'free', 'days left'], rows))
-}
-
-async function isWanted(changes: number): Promise<boolean> {
-  const answer = await promptUser('do this? [y/N] ')
-  const these = changes === 1 ? 'this change' : `these ${changes} changes`
-  if (answer === null) throw new CommandLineError(`nobody can be asked about ${these}: add --yes`)
-  return /^y(?:es)?$/i.test(answer)
-}
-
-/** Products per request. Even with the longest names and titles, a request stays below 1 MiB. */
-const productsMax = 300
-const togetherMax = 32
-
-/** The most attempts at a product update that gets status 503. The shop responds so while it upgrades its log format. */
-const attemptsMax = 60
-const pauseMs = 500
-
-/** Applies the planned import to the shop. Returns a message for each change that the shop refused. */
-async function carryOut({ changes, counts, gone }: ImportPlan, shop: ShopConnection): Promise<string[]> {
-  const refused: string[] = []
-  for (let at = 0; at < changes.length; at += productsMax) {
-    for (const { name, error } of await put(changes.slice(at, at + productsMax), shop)) {
-      if (error !== undefined) refused.push(`${quoteValue(name)}: ${error.message}`)
-    }
-  }
-
-  const single = [...counts, ...gone].values()
-
-  const worker = async () => {
-    for (const change of single) {
-      try {
-        if (typeof change === 'string') await shop.client.withdrawProduct(change)
-        else await shop.client.addStock(change.name, { counted: change.counted, seen: change.seen })
-      } catch (error) {
-        if (!(error instanceof BazaarError) || error.code >= 500) throw error
-        refused.push(error.message)
-      }
-    }
-  }
-
-  await Promise.all(Array.from({ length: togetherMax }, worker))
-  return refused
-}
-
-type Result = Partial<ErrorBody> & { name: string }
-
-async function put(batch: ImportPlan['changes'], { requester }: ShopConnection): Promise<Result[]> {
-  const headers = { 'idempotency-key': randomUUID() }
-  for (let attempts = 1; ; attempts++) {
-    const { body } = await requester.call('PUT', '/products', JSON.stringify(batch), { headers })
-    const { data } = body as { data: Result[] }
-    if (attempts === attemptsMax || !data.some(({ error }) => error?.code === 503)) return data
-    await sleep(systemClock, pauseMs)
-  }
+  console.log(formatTextTable(['<product', '<title', 'free', 'days left'], rows))
 }

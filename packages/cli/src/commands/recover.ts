@@ -11,52 +11,54 @@ export const recoverCommand = defineCommand({
   meta: {
     name: 'recover',
     description:
-      'Repairs a stopped shop that cannot open because too few replicas have a vote.\n' +
-      'It gives each replica the newest log that is left, and keeps the old logs.',
+      'Repair a stopped shop after most replicas lost their votes or logs.\n' +
+      'Copies the newest surviving log to every replica and keeps the old logs.',
   },
   args: {
     ...dataOption,
-    replicas: stringOption('N', 'how many replicas the shop has; needed only if no state.json is left'),
-    acceptLoss: booleanOption('repair the shop even if confirmed orders may be missing'),
+    replicas: stringOption('N', 'number of replicas; needed only if no state.json is left'),
+    acceptLoss: booleanOption('repair the shop even if confirmed orders may be lost'),
   },
   async run({ args }) {
-    const data = enterDataDirectory(args.data)
-    if (existsSync(nodeFilePath(data))) {
+    const dataDirectory = enterDataDirectory(args.data)
+    if (existsSync(nodeFilePath(dataDirectory))) {
       throw new CommandLineError(
-        `${data} is one of several machines, and the others may have newer orders: see docs/machines.md`,
+        `${dataDirectory} belongs to one node of a cluster, and other nodes may have newer orders; see docs/machines.md`,
       )
     }
 
-    const status = await runRecovery(data, replicasFor(data, args.replicas), { acceptLoss: args.acceptLoss })
-    if (status === exitCodes.ok) console.log(`start it with: ${formatShopCommand(data, 'up')}`)
-    process.exitCode = status === exitCodes.ok ? exitCodes.ok : exitCodes.failed
+    const replicas = resolveReplicaCount(dataDirectory, args.replicas)
+    const exitCode = await runRecovery(dataDirectory, replicas, { acceptLoss: args.acceptLoss })
+    if (exitCode === exitCodes.ok) console.log(`start it with: ${formatShopCommand(dataDirectory, 'up')}`)
+    else process.exitCode = exitCodes.failed
   },
 })
 
-/** The number of replicas. Throws if it is unknown, because recovery must know how many replicas are a majority. */
-function replicasFor(data: string, given: string | undefined): number {
-  const noted = readStoredReplicaCount(data)
-  const replicas = given === undefined ? noted : parseIntegerOption('replicas', given, 1, maxReplicas)
+/** Throws if the replica count is unknown, because recovery needs it to determine a majority. */
+function resolveReplicaCount(dataDirectory: string, option: string | undefined): number {
+  const storedCount = readStoredReplicaCount(dataDirectory)
+  const replicas = option === undefined ? storedCount : parseIntegerOption('replicas', option, 1, maxReplicas)
   if (replicas === null) {
-    const reason = `no state.json in ${data} tells how many replicas there are`
-    throw new CommandLineError(`${reason}: say it with --replicas (up has 3)`)
+    throw new CommandLineError(
+      `no state.json in ${dataDirectory} records the replica count; pass --replicas (bazaar up defaults to 3)`,
+    )
   }
-  if (noted !== null && noted !== replicas) {
-    throw new CommandLineError(`--replicas must be ${noted} for ${data}, got ${replicas}`)
+  if (storedCount !== null && storedCount !== replicas) {
+    throw new CommandLineError(`--replicas must be ${storedCount} for ${dataDirectory}, got ${replicas}`)
   }
 
   return replicas
 }
 
-/** Repairs a stopped shop by copying the newest surviving log to every replica. Returns the exit status. */
+/** Repairs a stopped shop by copying the newest surviving log to every replica. Returns the exit code. */
 export async function runRecovery(
-  data: string,
+  dataDirectory: string,
   replicas: number,
   { acceptLoss = false, quiet = false },
 ): Promise<number> {
-  const words = [data, String(replicas), ...(acceptLoss ? ['--accept-loss'] : [])]
+  const args = [dataDirectory, String(replicas), ...(acceptLoss ? ['--accept-loss'] : [])]
   const program = join(projectRoot, 'apps/order/dist/recover-shop.js')
-  return runProgram(process.execPath, [program, ...words], {
+  return runProgram(process.execPath, [program, ...args], {
     stdio: ['inherit', quiet ? 'ignore' : 'inherit', 'inherit'],
   })
 }

@@ -10,6 +10,8 @@ import { archiveOrdersBefore } from '../backup/archive.ts'
 import { BackupLog, buildPostRestoreEntries, readBackup } from '../backup/backup-log.ts'
 import { getStoreBackupPath, restoreStore } from '../backup/store-backup.ts'
 import { projectRoot } from '../project-root.ts'
+import { findInstalledUnit } from '../systemd/service-unit.ts'
+import { type ChunkWriter, writeOutputAtomically } from '../terminal/atomic-output.ts'
 import {
   CommandLineError,
   createSettingOptions,
@@ -19,164 +21,238 @@ import {
   stringOption,
 } from '../terminal/command.ts'
 import { dataOption, enterDataDirectory, parseIntegerOption, resolveDataDirectory } from '../terminal/options.ts'
-import { type ChunkWriter, writeOutputAtomically } from './backup.ts'
 import { runRecovery } from './recover.ts'
-import { findInstalledUnit } from './service.ts'
 
-const { replicas, database } = shopSettings
+const maxOrderNumber = 1e12
 
-const settings = {
-  replicas,
-  database: { ...database, help: 'restore into this PostgreSQL database, which must be empty' },
+const restoreSettings = {
+  replicas: shopSettings.replicas,
+  database: { ...shopSettings.database, help: 'restore into this PostgreSQL database, which must be empty' },
 }
 
-const orderNumberMax = 1e12
+interface RestoreRequest {
+  readonly file: string
+  readonly nextOrder: number | null
+  /** Orders finished before this date are archived, which means left out of the restored shop. */
+  readonly since: string | undefined
+}
+
+interface RestoredLog {
+  readonly messages: string[]
+  readonly access: BackupAccessSettings | undefined
+}
 
 export const restoreCommand = defineCommand({
-  meta: { name: 'restore', description: 'Makes a new shop from a copy that bazaar backup has made.' },
+  meta: { name: 'restore', description: 'Create a new shop from a backup.' },
   args: {
-    file: { type: 'positional', description: 'the file with the copy' },
+    file: { type: 'positional', description: 'backup file written by bazaar backup' },
     ...dataOption,
-    ...createSettingOptions(settings),
+    ...createSettingOptions(restoreSettings),
     nextNumber: stringOption(
       'N',
-      'the number of the next order; without this option, restore skips some numbers, because customers may already have orders with them',
+      'number of the next order; by default, restore skips ahead, because orders placed after the backup may have used the next numbers',
     ),
     since: stringOption(
-      'DAY',
-      'leave out the orders that were finished before this day, such as 2026-01-01; those stay that are held, not packed, owed money, or changed since or within the last 24 hours',
+      'DATE',
+      'archive (leave out) orders finished before this date, such as 2026-01-01; keeps orders that are reserved, unshipped, owed a refund, or changed since that date or in the last 24 hours',
     ),
   },
   async run({ args }) {
     process.umask(0o077)
-    const { nextNumber, since } = args
-    const nextOrder = nextNumber === undefined ? null : parseIntegerOption('next-number', nextNumber, 1, orderNumberMax)
-    if (since !== undefined && (since.includes('T') || !isDateOrTimestamp(since) || !statSync(args.file).isFile())) {
-      throw new CommandLineError(
-        `--since needs a day such as 2026-01-01, and a copy that is no pipe, got ${JSON.stringify(since)}`,
-      )
+    const request = parseRestoreRequest(args.file, args.nextNumber, args.since)
+    const { replicas, database } = parseSettingOptions(restoreSettings, args)
+    const dataDirectory = resolveDataDirectory(args.data)
+
+    const existingFiles = isDirectory(dataDirectory) ? readdirSync(dataDirectory) : null
+    const shopFile = existingFiles?.find(name => /^(order|catalog)-\d+$/.test(name))
+    const hasShop = shopFile !== undefined
+    if (hasShop && database === '') {
+      throw new CommandLineError(`${dataDirectory} already contains a shop (${shopFile}); choose another directory`)
     }
 
-    const copy = { file: resolve(args.file), nextOrder, since }
-    const { replicas, database } = parseSettingOptions(settings, args)
-    const data = resolveDataDirectory(args.data)
-    const before = statSync(data, { throwIfNoEntry: false })?.isDirectory() ? readdirSync(data) : null
-    const taken = before?.find(name => /^(order|catalog)-\d+$/.test(name))
-    const isInFiles = database === ''
-    if (taken && isInFiles) throw new CommandLineError(`${data} has a shop already (${taken}): choose another folder`)
-
     try {
-      const { access, report } = isInFiles
-        ? await restoreToFolder(copy, data, replicas)
-        : await restoreToDatabase(copy, database)
-      const isNeeded =
-        isInFiles || access?.isClosed || access?.hasStore || access?.tokens || existsSync(getStoreBackupPath(copy.file))
-      let start = formatShopCommand('NEW-FOLDER', isNeeded ? 'up --orders token' : 'up')
-      if (!isNeeded && access === undefined) report.push(legacyBackupWarning)
-
-      if (isNeeded && taken) {
-        report.push(`${data} has a shop: copy tokens.json and store/ into the new folder yourself`)
-      } else if (isNeeded) {
-        await prepareDataDirectory(data)
-        report.push(...(await restoreStore(copy.file, data)), ...(await restoreAccessSettings(access, copy.file, data)))
-        start = formatShopCommand(data, 'up')
-      }
-
-      // A restored replica has no Raft state yet, so it may not vote. `runRecovery` writes that state and syncs the logs.
-      if (isInFiles && (await runRecovery(data, replicas, { quiet: true })) !== 0) process.exitCode = exitCodes.failed
-      else console.log(`${report.join('\n')}\nstart the shop with: ${start}${isInFiles ? '' : ' --database URL'}`)
+      if (database === '') await restoreToDirectory(request, dataDirectory, replicas)
+      else await restoreToDatabase(request, database, { dataDirectory, hasShop })
     } finally {
-      handOver(data, before)
+      chownRestoredFiles(dataDirectory, existingFiles)
     }
   },
 })
 
-/** If run as root, chowns the restored files to the shop's Unix account. Files that existed `before` keep their owner. */
-function handOver(data: string, before: readonly string[] | null): void {
-  if (process.getuid?.() !== 0 || !statSync(data, { throwIfNoEntry: false })?.isDirectory()) return
+function parseRestoreRequest(file: string, nextNumber: string | undefined, since: string | undefined): RestoreRequest {
+  const nextOrder = nextNumber === undefined ? null : parseIntegerOption('next-number', nextNumber, 1, maxOrderNumber)
 
-  const { uid, gid } = statSync(before === null ? dirname(data) : data)
-  const user = findInstalledUnit(data)?.user
-  const made = readdirSync(data).flatMap(name => (before?.includes(name) ? [] : join(data, name)))
-  const owner = user === undefined ? `${uid}:${gid}` : `${user}:`
-  execFileSync('chown', [owner, data])
-  if (made.length > 0) execFileSync('chown', ['-Rh', owner, ...made])
+  if (since !== undefined) {
+    const isDate = isDateOrTimestamp(since) && !since.includes('T')
+    if (!isDate) throw new CommandLineError(`--since must be a date such as 2026-01-01, got ${JSON.stringify(since)}`)
+
+    // Archiving reads the backup several times.
+    if (!statSync(file).isFile()) throw new CommandLineError('--since needs the backup in a regular file, not a pipe')
+  }
+
+  return { file: resolve(file), nextOrder, since }
 }
 
-interface Copy {
-  readonly file: string
-  readonly nextOrder: number | null
-  readonly since: string | undefined
+async function restoreToDirectory(request: RestoreRequest, dataDirectory: string, replicas: number): Promise<void> {
+  const { messages, access } = await writeReplicaLogs(request, dataDirectory, replicas)
+  messages.push(...(await restoreSettingsFiles(request.file, access, dataDirectory)))
+
+  // A restored replica has no Raft state yet, so it can't vote. Recovery writes that state and syncs the logs.
+  const exitCode = await runRecovery(dataDirectory, replicas, { quiet: true })
+  if (exitCode === exitCodes.ok) printSummary(messages, formatShopCommand(dataDirectory, 'up'))
+  else process.exitCode = exitCodes.failed
 }
 
-interface Restored {
-  readonly report: string[]
-  readonly access: BackupAccessSettings | undefined
+/** Orders go to the database. The data directory is used only if the backup has tokens, access settings, or a store. */
+async function restoreToDatabase(
+  request: RestoreRequest,
+  databaseUrl: string,
+  { dataDirectory, hasShop }: { dataDirectory: string; hasShop: boolean },
+): Promise<void> {
+  const { messages, access } = await writeDatabaseLog(request, databaseUrl)
+  const hasSettings =
+    access?.isClosed || access?.hasStore || access?.tokens || existsSync(getStoreBackupPath(request.file))
+
+  let startCommand: string
+  if (!hasSettings) {
+    if (access === undefined) messages.push(legacyBackupWarning)
+    startCommand = formatShopCommand('NEW-DIR', 'up')
+  } else if (hasShop) {
+    messages.push(`${dataDirectory} already contains a shop; copy tokens.json and store/ to the new directory yourself`)
+    startCommand = formatShopCommand('NEW-DIR', 'up --orders token')
+  } else {
+    messages.push(...(await restoreSettingsFiles(request.file, access, dataDirectory)))
+    startCommand = formatShopCommand(dataDirectory, 'up')
+  }
+
+  printSummary(messages, `${startCommand} --database URL`)
 }
 
-/** Writes the backup's log into each replica's folder. If the backup is damaged, throws and changes nothing. */
-async function restoreToFolder(copy: Copy, data: string, replicas: number): Promise<Restored> {
-  const path = join(enterDataDirectory(await prepareDataDirectory(data)), 'restoring.jsonl')
-  const restored = await writeOutputAtomically(path, write => writeLog(copy, write, ''))
+/** Restores the online store, the access settings, and the tokens. Returns messages to print. */
+async function restoreSettingsFiles(
+  backupFile: string,
+  access: BackupAccessSettings | undefined,
+  dataDirectory: string,
+): Promise<string[]> {
+  await prepareDataDirectory(dataDirectory)
+  const storeMessages = await restoreStore(backupFile, dataDirectory)
+  const accessMessages = await restoreAccessSettings(access, backupFile, dataDirectory)
+  return [...storeMessages, ...accessMessages]
+}
+
+function printSummary(messages: readonly string[], startCommand: string): void {
+  console.log(`${messages.join('\n')}\nstart the shop with: ${startCommand}`)
+}
+
+/** Writes the backup's log to each replica's directory. If the backup is damaged, throws and changes nothing. */
+async function writeReplicaLogs(
+  request: RestoreRequest,
+  dataDirectory: string,
+  replicas: number,
+): Promise<RestoredLog> {
+  const preparedDirectory = enterDataDirectory(await prepareDataDirectory(dataDirectory))
+  const tempFile = join(preparedDirectory, 'restoring.jsonl')
+  const restored = await writeOutputAtomically(tempFile, write => streamRestoredLog(request, write, ''))
+
   try {
     for (const name of getProcessNames('order', replicas)) {
-      mkdirSync(join(data, name))
-      copyFileSync(path, join(data, name, 'log.jsonl'))
+      mkdirSync(join(dataDirectory, name))
+      copyFileSync(tempFile, join(dataDirectory, name, 'log.jsonl'))
     }
   } finally {
-    rmSync(path)
+    rmSync(tempFile)
   }
 
   return restored
 }
 
-/** Writes the backup's log into an empty database. If the backup is damaged, throws and leaves the database empty. */
-async function restoreToDatabase(copy: Copy, database: string): Promise<Restored> {
+/** Writes the backup's log to an empty database. If the backup is damaged, throws and leaves the database empty. */
+async function writeDatabaseLog(request: RestoreRequest, databaseUrl: string): Promise<RestoredLog> {
   const program = join(projectRoot, 'apps/order/dist/fill-database.js')
-  const env = { ...process.env, BAZAAR_DATABASE: database }
-  const writer = spawn(process.execPath, [program], { env, stdio: ['pipe', 'inherit', 'pipe'] })
-  const complaint = text(writer.stderr)
-  const ended = once(writer, 'exit')
+  const env = { ...process.env, BAZAAR_DATABASE: databaseUrl }
+  const child = spawn(process.execPath, [program], { env, stdio: ['pipe', 'inherit', 'pipe'] })
+  const stderr = text(child.stderr)
+  const exited = once(child, 'exit')
 
-  // Ignores write errors: they mean that the child process has exited, and it prints the reason itself.
-  writer.stdin.on('error', () => {})
-  const write: ChunkWriter = lines => new Promise(resolve => writer.stdin.write(lines, () => resolve()))
+  // A write error means that the child process has exited, and its stderr has the reason.
+  child.stdin.on('error', () => {})
+  const write: ChunkWriter = lines => new Promise(resolve => child.stdin.write(lines, () => resolve()))
+
   try {
-    const restored = await writeLog(copy, write, ' to the database')
-    writer.stdin.end()
-    const [status] = await ended
-    if (status !== 0) throw new CommandLineError((await complaint).trim().replace(/^bazaar: /, ''))
+    const restored = await streamRestoredLog(request, write, ' to the database')
+    child.stdin.end()
 
+    const [exitCode] = await exited
+    if (exitCode !== 0) throw new CommandLineError((await stderr).trim().replace(/^bazaar: /, ''))
     return restored
   } finally {
-    writer.kill()
+    child.kill()
   }
 }
 
-/** Streams the restored log to `write`. A damaged backup can throw after the last line, so discard the output on an error. */
-async function writeLog(
-  { file, nextOrder: wanted, since }: Copy,
+/** Streams the restored log to `write`. Damage may only show after the last line, so discard the output on error. */
+async function streamRestoredLog(
+  request: RestoreRequest,
   write: ChunkWriter,
-  place: string,
-): Promise<Restored> {
-  const whole = new BackupLog()
-  const seal = await readBackup(file, whole, since === undefined ? write : async () => {})
-  const log = since === undefined ? whole : new BackupLog()
-  if (since !== undefined) for await (const lines of archiveOrdersBefore(file, since)) await write(log.consume(lines))
-  const { lines, nextOrder } = buildPostRestoreEntries(log, seal, wanted)
-  await write(lines)
+  destinationSuffix: string,
+): Promise<RestoredLog> {
+  const { file, since } = request
 
-  const gap = ': customers may have lower ones, from orders after the copy; --next-number N chooses another number'
-  const noGap = '; if customers have higher ones, from orders after the copy, restore it with --next-number N'
-  const until = log.lastOrderAt === 0 ? '' : `, the last of ${new Date(log.lastOrderAt).toISOString()}`
-  const report = [
-    `restored ${log.orders} ${log.orders === 1 ? 'order' : 'orders'}${until}${place}`,
-    `the next order gets number ${nextOrder}${wanted !== null ? '' : lines.length > 0 ? gap : noGap}`,
-  ]
+  // When archiving, this first read only validates the backup.
+  const fullLog = new BackupLog()
+  const trailer = await readBackup(file, fullLog, since === undefined ? write : async () => {})
 
+  let log = fullLog
   if (since !== undefined) {
-    report.push(`put away: ${whole.orders - log.orders}; keep the copy, which has the sales before ${since}`)
+    log = new BackupLog()
+    for await (const lines of archiveOrdersBefore(file, since)) await write(log.consume(lines))
   }
 
-  return { report, access: seal.access }
+  const { lines, nextOrder } = buildPostRestoreEntries(log, trailer, request.nextOrder)
+  await write(lines)
+
+  const numberingHint = request.nextOrder === null ? explainDefaultNumbering(log, nextOrder) : ''
+  const messages = [
+    describeRestoredOrders(log) + destinationSuffix,
+    `the next order gets number ${nextOrder}${numberingHint}`,
+  ]
+  if (since !== undefined) {
+    messages.push(
+      `orders archived: ${fullLog.orders - log.orders}; keep the backup, which has the sales before ${since}`,
+    )
+  }
+
+  return { messages, access: trailer.access }
+}
+
+function describeRestoredOrders({ orders, lastOrderAt }: BackupLog): string {
+  const latest = lastOrderAt === 0 ? '' : ` (latest: ${new Date(lastOrderAt).toISOString()})`
+  return `restored ${orders} ${orders === 1 ? 'order' : 'orders'}${latest}`
+}
+
+function explainDefaultNumbering(log: BackupLog, nextOrder: number): string {
+  const skipsNumbers = nextOrder > log.lastOrderNumber + 1
+  return skipsNumbers
+    ? ', because orders placed after the backup may have used lower numbers; override with --next-number N'
+    : '; if orders were placed after the backup, restore it again with a higher --next-number N'
+}
+
+/** When run as root, gives the restored files to the shop's Unix user. The `existingFiles` keep their owner. */
+function chownRestoredFiles(dataDirectory: string, existingFiles: readonly string[] | null): void {
+  if (process.getuid?.() !== 0 || !isDirectory(dataDirectory)) return
+
+  // Prefer the systemd service's user. Otherwise, use the owner of the data directory, or of its parent if it's new.
+  const serviceUser = findInstalledUnit(dataDirectory)?.user
+  const { uid, gid } = statSync(existingFiles === null ? dirname(dataDirectory) : dataDirectory)
+  const owner = serviceUser === undefined ? `${uid}:${gid}` : `${serviceUser}:`
+
+  const newPaths = readdirSync(dataDirectory)
+    .filter(name => !existingFiles?.includes(name))
+    .map(name => join(dataDirectory, name))
+  execFileSync('chown', [owner, dataDirectory])
+  if (newPaths.length > 0) execFileSync('chown', ['-Rh', owner, ...newPaths])
+}
+
+function isDirectory(path: string): boolean {
+  return statSync(path, { throwIfNoEntry: false })?.isDirectory() === true
 }

@@ -8,97 +8,112 @@ import { dataOption, rejectConflictingOptions, resolveOutputPath, writeOutput } 
 
 const dayMs = 24 * 60 * 60 * 1000
 
+interface DateRange {
+  from: string
+  to: string
+}
+
 export const salesCommand = defineCommand({
   meta: {
     name: 'sales',
-    description: 'Shows how much of each product customers bought and gave back,\non one day or several.',
+    description: 'Show sales and returns by product, for a day or a date range.',
   },
   args: {
-    day: stringOption('DAY', 'today, yesterday, or a date such as 2026-12-20; without it, yesterday'),
-    from: stringOption('DAY', 'the first of several days'),
-    to: stringOption('DAY', 'the last of several days (today)'),
-    csv: stringOption('FILE', 'write the list to this file, with a line for each product and each extra'),
+    day: stringOption('DATE', 'today, yesterday, or a date such as 2026-12-20 (default: yesterday)'),
+    from: stringOption('DATE', 'first day of the range'),
+    to: stringOption('DATE', 'last day of the range (default: today)'),
+    csv: stringOption('FILE', 'write a CSV file with one row per product or adjustment'),
     payments: stringOption(
       'FILE',
-      "write this file for a bookkeeper, with a line for each payment and refund, and a column for each extra and each text in the orders' data",
+      'write a CSV file for bookkeeping, with one row per payment or refund and one column per adjustment or order data field',
     ),
-    json: booleanOption('print JSON, for programs'),
+    json: booleanOption('output JSON'),
     ...dataOption,
   },
   async run({ args }) {
-    const { day, from, to, csv, payments, json, data } = args
     rejectConflictingOptions('payments', ['csv', 'json'], args)
     rejectConflictingOptions('csv', ['json'], args)
     rejectConflictingOptions('day', ['from', 'to'], args)
-    if (from === undefined && to !== undefined) throw new CommandLineError('--from is missing: the first day')
+    if (args.from === undefined && args.to !== undefined) throw new CommandLineError('--to requires --from')
 
-    const [file, paymentFile] = [resolveOutputPath('csv', csv), resolveOutputPath('payments', payments)]
-    await withShopConnection(data, async shop => {
-      const first = await dateOf(from ?? day ?? 'yesterday', shop)
-      const days = { from: first, to: from === undefined ? first : await dateOf(to ?? 'today', shop) }
-      if (paymentFile !== null) {
-        return writeOutput(
-          paymentFile,
-          exportPaymentsCsv(await paymentsOf(days, shop), await fetchShopTimeZone(shop)),
-          0o600,
-        )
+    const csvFile = resolveOutputPath('csv', args.csv)
+    const paymentsFile = resolveOutputPath('payments', args.payments)
+
+    await withShopConnection(args.data, async shop => {
+      const from = await resolveDate(args.from ?? args.day ?? 'yesterday', shop)
+      const to = args.from === undefined ? from : await resolveDate(args.to ?? 'today', shop)
+
+      if (paymentsFile !== null) {
+        const payments = await fetchPayments({ from, to }, shop)
+        const zone = await fetchShopTimeZone(shop)
+        return writeOutput(paymentsFile, exportPaymentsCsv(payments, zone), 0o600)
       }
 
-      const sales = await shop.client.sales(days)
-      if (file !== null) writeOutput(file, sheetOf(sales))
-      else console.log(json ? JSON.stringify(sales) : tableOf(sales))
+      const sales = await shop.client.sales({ from, to })
+      if (csvFile !== null) writeOutput(csvFile, formatSalesCsv(sales))
+      else console.log(args.json ? JSON.stringify(sales) : formatSalesTable(sales))
     })
   },
 })
 
-/** The date of `today` or `yesterday` in the shop's time zone. Other words stay as they are. */
-async function dateOf(word: string, shop: ShopConnection): Promise<string> {
-  if (word !== 'today' && word !== 'yesterday') return word
+/** Resolves `today` and `yesterday` in the shop's time zone. Anything else is returned unchanged. */
+async function resolveDate(text: string, shop: ShopConnection): Promise<string> {
+  if (text !== 'today' && text !== 'yesterday') return text
+
   const today = toLocalDate(Date.now(), await fetchShopTimeZone(shop))
-  return word === 'today' ? today : dayAfter(today, -1)
+  return text === 'today' ? today : addDays(today, -1)
 }
 
-function dayAfter(day: string, days: number): string {
-  return new Date(Date.parse(day) + days * dayMs).toISOString().slice(0, 10)
+function addDays(date: string, days: number): string {
+  return new Date(Date.parse(date) + days * dayMs).toISOString().slice(0, 'YYYY-MM-DD'.length)
 }
 
 /** Fetches the payments day by day, because a whole month could be too large for one response. */
-async function paymentsOf({ from, to }: { from: string; to: string }, { client }: ShopConnection): Promise<Payment[]> {
-  const found: Payment[] = []
-  for (let day = from; day <= to; day = dayAfter(day, 1)) {
-    const withPayments = { from: day, payments: '' }
-    found.push(...((await client.sales(withPayments)).payments ?? []))
+async function fetchPayments({ from, to }: DateRange, { client }: ShopConnection): Promise<Payment[]> {
+  const payments: Payment[] = []
+  for (let date = from; date <= to; date = addDays(date, 1)) {
+    const query = { from: date, payments: '' }
+    const report = await client.sales(query)
+    payments.push(...(report.payments ?? []))
   }
 
-  return found
+  return payments
 }
 
-/** The amounts in a sales report that are not for products, such as shipping and discounts. Older releases report none. */
-function extrasOf({ extras = [], otherExtras = 0 }: Partial<Sales>): Sales['extras'] {
+/** Lists the amounts that aren't for products, such as shipping and discounts. Older releases don't report any. */
+function listAdjustments({ extras = [], otherExtras = 0 }: Partial<Sales>): Sales['extras'] {
   return otherExtras === 0 ? extras : [...extras, { title: 'other extras', total: otherExtras }]
 }
 
-function sheetOf(sales: Sales): string {
-  const rows = sales.data.map(({ name, title = name, sold, returned, total, refund }) => {
+function formatSalesCsv(sales: Sales): string {
+  const productRows = sales.data.map(({ name, title = name, sold, returned, total, refund }) => {
     return [escapeSpreadsheetText(name), escapeSpreadsheetText(title), sold, returned, total, refund]
   })
-  const extras = extrasOf(sales).map(({ title, total }) => ['', escapeSpreadsheetText(title), '', '', total, ''])
+  const adjustmentRows = listAdjustments(sales).map(({ title, total }) => [
+    '',
+    escapeSpreadsheetText(title),
+    '',
+    '',
+    total,
+    '',
+  ])
 
-  return formatCsv([['product', 'title', 'sold', 'returned', 'total', 'refund'], ...rows, ...extras])
+  return formatCsv([['product', 'title', 'sold', 'returned', 'total', 'refund'], ...productRows, ...adjustmentRows])
 }
 
-function tableOf(sales: Sales): string {
+function formatSalesTable(sales: Sales): string {
   const { data, total, refund, charged = total, refunded = 0, currency, from, to } = sales
-  const days = from === to ? `on ${from}` : `from ${from} to ${to}`
-  const givenBack = refunded === 0 ? '' : `, refunded ${formatAmount(refunded)}`
-  if (data.length === 0) return `nothing was sold ${days}${givenBack}`
+  const period = from === to ? `on ${from}` : `from ${from} to ${to}`
+  const refundSuffix = refunded === 0 ? '' : `, refunded ${formatAmount(refunded)}`
+  if (data.length === 0) return `nothing was sold ${period}${refundSuffix}`
 
-  const rows = data.map(({ name, title = name, sold, returned, total, refund }) => {
+  const productRows = data.map(({ name, title = name, sold, returned, total, refund }) => {
     return [title, String(sold), String(returned), formatAmount(total), formatAmount(refund)]
   })
-  const extras = extrasOf(sales).map(({ title, total }) => [title, '', '', formatAmount(total), ''])
-  const sum = ['products in all', '', '', formatAmount(total), formatAmount(refund)]
+  const adjustmentRows = listAdjustments(sales).map(({ title, total }) => [title, '', '', formatAmount(total), ''])
+  const totalRow = ['product total', '', '', formatAmount(total), formatAmount(refund)]
   const headings = ['<product', 'sold', 'returned', currency === null ? 'total' : `total ${currency}`, 'refund']
 
-  return `sold ${days}: charged ${formatAmount(charged)}${givenBack}\n\n${formatTextTable(headings, [...rows, sum, ...extras])}`
+  const summary = `sold ${period}: charged ${formatAmount(charged)}${refundSuffix}`
+  return `${summary}\n\n${formatTextTable(headings, [...productRows, totalRow, ...adjustmentRows])}`
 }

@@ -16,71 +16,76 @@ const actions = ['add', 'list', 'remove', 'renew'] as const
 export const tokenCommand = defineCommand({
   meta: {
     name: 'token',
-    description: 'Makes, lists, removes and renews tokens.\nA running shop notices each change within a second.',
+    description: 'Manage access tokens for staff and integrations.\nA running shop applies changes within a second.',
   },
   args: {
     action: { type: 'positional', description: actions.join(', ') },
     name: {
       type: 'positional',
       optional: true,
-      description: `the name of the token; to renew the owner's token, use ${ownerTokenName}`,
+      description: `name of the token; use ${ownerTokenName} to renew the owner's token`,
     },
     may: stringOption(
       'orders,stock,read',
-      'what a new token allows; every token may also read stock, sales and metrics',
+      'with add: permissions to grant; every token can also read stock, sales, and metrics',
     ),
-    keepOld: stringOption('TIME', 'with renew: how long the old token still works'),
+    keepOld: stringOption('TIME', 'with renew: how long the old token keeps working'),
     ...dataOption,
   },
   async run({ args }) {
-    const action = actions.find(each => each === args.action)
+    const action = actions.find(candidate => candidate === args.action)
     if (action === undefined) {
-      throw new CommandLineError(`token takes ${actions.join(', ')}, got ${JSON.stringify(args.action)}`)
+      throw new CommandLineError(`unknown action ${JSON.stringify(args.action)}; expected one of ${actions.join(', ')}`)
     }
     if (action !== 'add' && args.may !== undefined) throw new CommandLineError(`--may cannot be used with ${action}`)
     if (action !== 'renew' && args.keepOld !== undefined) {
       throw new CommandLineError(`--keep-old cannot be used with ${action}`)
     }
 
-    const data = enterDataDirectory(args.data)
-    if (action === 'list') return console.log(await tableOf(data))
+    const dataDirectory = enterDataDirectory(args.data)
+    if (action === 'list') return console.log(await formatTokenTable(dataDirectory))
 
-    const { name, may } = args
-    if (name === undefined) throw new CommandLineError(`NAME is missing: bazaar token ${action} checkout`)
-    if (action === 'add') {
-      if (may === undefined) {
-        throw new CommandLineError(`--may is missing: ${tokenPermissions.join(', ')}, or several of them`)
-      }
+    const { name } = args
+    if (name === undefined) throw new CommandLineError(`NAME is required, for example: bazaar token ${action} checkout`)
 
-      const rights = parseListOption('may', may, tokenPermissions.length, word =>
-        parseChoiceOption<TokenPermission>('may', word, tokenPermissions),
-      )
-      return tell(await addToken(data, name, rights))
-    }
-    if (action === 'remove') return removeToken(data, name)
-
-    const keepMs =
-      args.keepOld === undefined ? 0 : parseDurationOption('keep-old', args.keepOld, maxGracePeriodSeconds * 1000)
-    if (name !== ownerTokenName) return tell(await rotateToken(data, name, Math.ceil(keepMs / 1000)))
-    if (process.env.ADMIN_TOKEN) throw new CommandLineError('ADMIN_TOKEN is yours: start the shop with another one')
-    if (keepMs > 0)
-      throw new CommandLineError(`--keep-old cannot be used with ${ownerTokenName}: the owner has one token`)
-
-    tell(await rotateAdminToken(data))
+    if (action === 'add') printToken(await addToken(dataDirectory, name, parsePermissions(args.may)))
+    else if (action === 'renew') printToken(await renewToken(dataDirectory, name, args.keepOld))
+    else await removeToken(dataDirectory, name)
   },
 })
 
-function tell(token: string): void {
-  console.log(token)
-  if (process.stdout.isTTY) console.error('This is the token. It is not shown again.')
+function parsePermissions(text: string | undefined): TokenPermission[] {
+  if (text === undefined) throw new CommandLineError(`--may is required: one or more of ${tokenPermissions.join(', ')}`)
+  return parseListOption('may', text, tokenPermissions.length, item => parseChoiceOption('may', item, tokenPermissions))
 }
 
-async function tableOf(data: string): Promise<string> {
-  const [tokens, days] = await Promise.all([readTokens(data), readTokenUsage(data)])
-  const rows = tokens.map(({ name, may, since }) => {
-    return [name, may.join(', '), new Date(since).toISOString().slice(0, 10), days[name] ?? 'never']
-  })
-  const owner = [ownerTokenName, 'everything', '–', '–']
+async function renewToken(dataDirectory: string, name: string, keepOld: string | undefined): Promise<string> {
+  const gracePeriodMs =
+    keepOld === undefined ? 0 : parseDurationOption('keep-old', keepOld, maxGracePeriodSeconds * 1000)
+  if (name !== ownerTokenName) return rotateToken(dataDirectory, name, Math.ceil(gracePeriodMs / 1000))
 
-  return formatTextTable(['<name', '<may', '<since', '<last used'], [owner, ...rows])
+  if (process.env.ADMIN_TOKEN) {
+    throw new CommandLineError("the owner's token comes from ADMIN_TOKEN; restart the shop with a new value instead")
+  }
+  if (gracePeriodMs > 0) {
+    throw new CommandLineError(`--keep-old cannot be used with ${ownerTokenName}: the owner can only have one token`)
+  }
+
+  return rotateAdminToken(dataDirectory)
+}
+
+function printToken(token: string): void {
+  console.log(token)
+  if (process.stdout.isTTY) console.error("Copy this token now. It won't be shown again.")
+}
+
+async function formatTokenTable(dataDirectory: string): Promise<string> {
+  const [tokens, lastUsedByName] = await Promise.all([readTokens(dataDirectory), readTokenUsage(dataDirectory)])
+  const ownerRow = [ownerTokenName, 'everything', '–', '–']
+  const rows = tokens.map(({ name, may, since }) => {
+    const createdOn = new Date(since).toISOString().slice(0, 'YYYY-MM-DD'.length)
+    return [name, may.join(', '), createdOn, lastUsedByName[name] ?? 'never']
+  })
+
+  return formatTextTable(['<name', '<may', '<since', '<last used'], [ownerRow, ...rows])
 }

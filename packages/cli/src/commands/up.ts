@@ -7,8 +7,8 @@ import {
   type SupervisorNotice,
   startCluster,
 } from '@bazaar/cluster'
-import { getCurrencyDecimals, shopSettings, toEnvVarName } from '@bazaar/contract'
-import { isClassroomShop as isFolderOfClass, readKeyPair } from '@bazaar/data-directory'
+import { getCurrencyDecimals, shopSettings } from '@bazaar/contract'
+import { isClassroomShop, readKeyPair } from '@bazaar/data-directory'
 import type { ProductFile, ReadProductsOptions } from '@bazaar/products'
 import {
   columnOption,
@@ -17,8 +17,10 @@ import {
   readProductFile,
   saveColumnMappings,
 } from '../products/product-file.ts'
-import { createEventFormatter, isLoopback, printBannerWhenReady, printStartupBanner } from '../startup/banner.ts'
+import { isLoopback, printBannerWhenReady, printStartupBanner } from '../startup/banner.ts'
 import { startDetached } from '../startup/detach.ts'
+import { checkEnvironmentVariables } from '../startup/environment.ts'
+import { createEventFormatter } from '../startup/event-formatter.ts'
 import {
   type ArgumentValues,
   booleanOption,
@@ -31,20 +33,20 @@ import {
 import { dataOption, enterDataDirectory, resolveDataDirectory, validateReplicaCount } from '../terminal/options.ts'
 import { terminationSignals } from '../terminal/signals.ts'
 
-/** How many characters of output are buffered for a slow terminal. Beyond that, new messages are dropped. */
-const unreadLengthMax = 65_536
-const classData = './class-data'
+/** How many characters of output to buffer for a slow terminal. Beyond that, new log lines are dropped. */
+const maxBufferedOutput = 65_536
+const defaultClassroomDirectory = './class-data'
 
-const args = {
+const upArguments = {
   data: {
     type: 'string',
-    valueHint: 'FOLDER',
-    description: `where the shop keeps its data (${dataOption.data.default}; with --class ${classData})`,
+    valueHint: 'DIR',
+    description: `the shop's data directory (default: ${dataOption.data.default}, or ${defaultClassroomDirectory} with --class)`,
     variable: dataOption.data.variable,
   },
   ...createSettingOptions(shopSettings),
   column: columnOption,
-  class: booleanOption('a practice shop for a lesson: a page for the projector, and one for the phones'),
+  class: booleanOption("run a practice shop for a lesson, with a projector view and a page for students' phones"),
   detach: { type: 'boolean', short: 'd', default: false, description: 'run in the background until bazaar down' },
 } as const
 
@@ -52,147 +54,120 @@ export const upCommand = defineCommand({
   meta: {
     name: 'up',
     description:
-      'Starts the shop and restarts processes that crash. Ctrl-C stops the shop.\n' +
-      'Most options can also be variables: BAZAAR_PORT=8080 means --port 8080.',
+      'Start the shop and restart any process that crashes. Press Ctrl-C to stop.\n' +
+      'Most options have an environment variable: BAZAAR_PORT=8080 means --port 8080.',
   },
-  args,
+  args: upArguments,
   async run({ args }) {
     checkEnvironmentVariables(Object.keys(process.env))
     const options = resolveUpOptions(args, process.env.ADMIN_TOKEN ?? '')
 
-    // Keeps other users out of the files and sockets that the shop creates. Child processes inherit the umask.
+    // Keep other users out of the shop's files and sockets. Child processes inherit the umask.
     process.umask(0o077)
-    if (options.isClassroom) checkClassFolder(options.data)
+    if (options.isClassroom) assertClassroomDirectory(options.data)
     if (args.detach) return startDetached(await prepareDataDirectory(options.data))
 
-    const decimals = getCurrencyDecimals(options.currency) ?? undefined
-    const told = parseColumnOptions(args.column)
-    const file = await productsOf(options.products, {
-      overrides: told,
+    // Read the product file before changing directories, because its path may be relative.
+    const columnOverrides = parseColumnOptions(args.column)
+    const productFile = await loadSeedProducts(options.products, {
+      overrides: columnOverrides,
       savedMappings: await loadColumnMappings(options.data),
-      decimals,
+      decimals: getCurrencyDecimals(options.currency) ?? undefined,
     })
-    await saveColumnMappings(enterDataDirectory(await prepareDataDirectory(options.data)), told)
 
-    const isTryout = process.stdout.isTTY && isLoopback(options.host) && options.machine === ''
-    await up({ ...options, isDemo: isTryout, products: file?.products ?? null }, file?.notes ?? [])
+    const dataDirectory = enterDataDirectory(await prepareDataDirectory(options.data))
+    await saveColumnMappings(dataDirectory, columnOverrides)
+
+    const isDemo = process.stdout.isTTY && isLoopback(options.host) && options.machine === ''
+    await runShop({ ...options, isDemo, products: productFile?.products ?? null }, productFile?.notes ?? [])
   },
 })
 
-/** Environment variables that belong to other commands or programs, so `bazaar up` does not warn about them. */
-const othersVariables = /^BAZAAR_(?:URL|TOKEN|CALLED|SOAK|STRIPE_URL|SERVICE_\w+|PORT_\w+)$/
+export function resolveUpOptions(args: ArgumentValues<typeof upArguments>, adminToken: string) {
+  const isClassroom = args.class
+  const defaultDirectory = isClassroom ? defaultClassroomDirectory : dataOption.data.default
+  const dataDirectory = resolveDataDirectory(args.data ?? defaultDirectory)
 
-/** Warns of unknown `BAZAAR_*` variables. Throws for a likely typo, as an ignored access setting could leave the shop open. */
-export function checkEnvironmentVariables(names: readonly string[]): void {
-  const known = [...Object.keys(shopSettings), 'data'].map(toEnvVarName)
-  const unknown = names.filter(
-    name => name.startsWith('BAZAAR_') && !known.includes(name) && !othersVariables.test(name),
-  )
+  // Students connect from their phones, so a classroom shop listens on all interfaces.
+  const defaultHost = isClassroom ? '0.0.0.0' : undefined
+  const settings = parseSettingOptions(shopSettings, { ...args, host: args.host ?? defaultHost })
 
-  for (const name of unknown) {
-    const meant = known.find(other => isNear(name, other, other.length > 'BAZAAR_HOST'.length ? 2 : 1))
-    if (meant !== undefined) throw new CommandLineError(`${name} is the variable of no option: is it ${meant}?`)
-  }
+  // A cluster runs one replica per node by default.
+  if (args.replicas === undefined && settings.machines.length > 2) settings.replicas = settings.machines.length
 
-  if (unknown.length > 0) console.error(`bazaar: no option of up has the variable ${unknown.join(', ')}`)
-}
-
-/** Whether two texts differ by at most `mistakes` typos: a missing, extra or wrong letter, or two swapped letters. */
-function isNear(one: string, other: string, mistakes: number): boolean {
-  if (one === other) return true
-  if (mistakes === 0) return false
-
-  const at = [...one, ''].findIndex((letter, at) => letter !== other[at])
-  const [left, right] = [one.slice(at), other.slice(at)]
-  const isExchanged = left[0] === right[1] && left[1] === right[0]
-  return (
-    isNear(left.slice(1), right.slice(1), mistakes - 1) ||
-    isNear(left.slice(1), right, mistakes - 1) ||
-    isNear(left, right.slice(1), mistakes - 1) ||
-    (isExchanged && isNear(left.slice(2), right.slice(2), mistakes - 1))
-  )
-}
-
-export function resolveUpOptions({ class: isOfClass, ...given }: ArgumentValues<typeof args>, adminToken: string) {
-  const data = resolveDataDirectory(given.data ?? (isOfClass ? classData : dataOption.data.default))
-  const settings = parseSettingOptions(shopSettings, {
-    ...given,
-    host: given.host ?? (isOfClass ? '0.0.0.0' : undefined),
-  })
-  if (given.replicas === undefined && settings.machines.length > 2) settings.replicas = settings.machines.length
-  validateReplicaCount(settings.replicas, data)
+  validateReplicaCount(settings.replicas, dataDirectory)
   validateTlsOptions(settings)
-
-  return { ...settings, data, isClassroom: isOfClass, adminToken }
+  return { ...settings, data: dataDirectory, isClassroom, adminToken }
 }
 
-export function validateTlsOptions({ tlsCert: cert, tlsKey: key }: Pick<ClusterSettings, 'tlsCert' | 'tlsKey'>): void {
-  if (cert === '' && key === '') return
-  if (cert === '' || key === '') {
-    throw new CommandLineError('--tls-cert and --tls-key must both be files: one is nothing without the other')
-  }
+export function validateTlsOptions({ tlsCert, tlsKey }: Pick<ClusterSettings, 'tlsCert' | 'tlsKey'>): void {
+  if (tlsCert === '' && tlsKey === '') return
+  if (tlsCert === '' || tlsKey === '') throw new CommandLineError('--tls-cert and --tls-key must be used together')
 
   try {
-    readKeyPair({ cert, key })
+    readKeyPair({ cert: tlsCert, key: tlsKey })
   } catch (error) {
     throw new CommandLineError(`--tls-cert and --tls-key cannot be used: ${(error as Error).message}`)
   }
 }
 
-/** Refuses to run the classroom demo on a real shop's folder, because every student may kill the shop's processes. */
-function checkClassFolder(data: string): void {
-  if (listReplicaDirectories(data).length === 0 || isFolderOfClass(data)) return
-  throw new CommandLineError(`--data must be a folder for classes: ${data} has a shop of its own`)
+/** Refuses to run a lesson on a real shop's data, because any student can kill the shop's processes. */
+function assertClassroomDirectory(dataDirectory: string): void {
+  if (listReplicaDirectories(dataDirectory).length === 0 || isClassroomShop(dataDirectory)) return
+  throw new CommandLineError(`${dataDirectory} contains a real shop; use a different --data directory with --class`)
 }
 
-async function productsOf(
-  option: string,
+/** Loads what `--products` names: a file, or `none` for an empty shop. Returns null if the option wasn't set. */
+async function loadSeedProducts(
+  source: string,
   options: ReadProductsOptions,
 ): Promise<Pick<ProductFile, 'products' | 'notes'> | null> {
-  if (option === 'none') return { products: [], notes: [] }
-  return option === '' ? null : readProductFile(option, options)
+  if (source === '') return null
+  if (source === 'none') return { products: [], notes: [] }
+  return readProductFile(source, options)
 }
 
-async function up(options: ClusterSettings & { data: string }, remarks: readonly string[]): Promise<void> {
-  neverWaitForTerminal()
-  const interruption = new AbortController()
-  const { signal } = interruption
-  const interrupted = once(signal, 'abort')
-  let stopAtOnce = (): void => process.exit(exitCodes.failed)
+/** Starts the shop and supervises it until a termination signal arrives. */
+async function runShop(options: ClusterSettings & { data: string }, productNotes: readonly string[]): Promise<void> {
+  makeTerminalNonBlocking()
 
+  // The first signal starts a graceful shutdown, and the second one forces it.
+  const shutdown = new AbortController()
+  const { signal } = shutdown
+  const shutdownRequested = once(signal, 'abort')
+  let forceStop = (): void => process.exit(exitCodes.failed)
   for (const name of terminationSignals) {
-    process.on(name, () => (signal.aborted ? stopAtOnce() : interruption.abort(new Error('interrupted'))))
+    process.on(name, () => (signal.aborted ? forceStop() : shutdown.abort(new Error('interrupted'))))
   }
 
-  const lines = createEventFormatter()
-  // While the shop starts, problems are not printed here, because they are part of the final error message.
-  let isOpen = false
-
+  const formatEvent = createEventFormatter()
+  let hasStarted = false
   const onNotice = (notice: SupervisorNotice) => {
-    const line = (isOpen || notice.type === 'machine') && !signal.aborted ? lines(notice, performance.now()) : null
-    if (line !== null && hasRoom()) console.log(`${new Date().toISOString()} ${line}`)
-  }
+    // Crashes during startup aren't printed here, because the final error message includes them.
+    if (signal.aborted || (!hasStarted && notice.type !== 'machine')) return
 
-  const print = (chunk: Buffer) => void (hasRoom() && process.stdout.write(chunk))
-  const onOutput = options.logs === 'stdout' ? print : undefined
-  const { replicas, catalogs, machine, data } = options
-  const processes =
-    machine === '' ? `${replicas} × order, ${catalogs} × catalog and the front-end` : `machine ${machine}`
-  console.log(`starting ${processes} on ${data}`)
-  for (const remark of remarks) console.log(`  products: ${remark}`)
+    const line = formatEvent(notice, performance.now())
+    if (line !== null && canBufferOutput()) console.log(`${new Date().toISOString()} ${line}`)
+  }
+  const onOutput = options.logs === 'stdout' ? forwardOutput : undefined
+
+  console.log(`starting ${describeProcesses(options)} on ${options.data}`)
+  for (const note of productNotes) console.log(`  products: ${note}`)
 
   try {
     const cluster = await startCluster({ ...options, onNotice, onOutput, signal })
-    isOpen = true
+    hasStarted = true
+
     await printStartupBanner(cluster, options).catch(async error => {
       await cluster.stop()
       throw error
     })
     if (process.env.NOTIFY_SOCKET !== undefined) spawnSync('systemd-notify', ['--ready'], { stdio: 'ignore' })
-    if (machine !== '' && cluster.standbyReason !== null) void printBannerWhenReady(cluster, options, signal)
-    await interrupted
-    console.log('stopping; once more to stop at once')
-    stopAtOnce = () => cluster.forceStop()
+    if (options.machine !== '' && cluster.standbyReason !== null) void printBannerWhenReady(cluster, options, signal)
+
+    await shutdownRequested
+    console.log('stopping; press Ctrl-C again to force')
+    forceStop = () => cluster.forceStop()
     await cluster.stop()
   } catch (error) {
     if (!signal.aborted) throw error
@@ -201,12 +176,20 @@ async function up(options: ClusterSettings & { data: string }, remarks: readonly
   console.log('stopped')
 }
 
-function hasRoom(): boolean {
-  return process.stdout.writableLength < unreadLengthMax
+function describeProcesses({ machine, replicas, catalogs }: ClusterSettings): string {
+  return machine === '' ? `${replicas} × order, ${catalogs} × catalog and the frontend` : `machine ${machine}`
 }
 
-/** Makes terminal output non-blocking. Otherwise Ctrl-S would freeze this process, and it could not restart crashed ones. */
-function neverWaitForTerminal(): void {
+function forwardOutput(chunk: Buffer): void {
+  if (canBufferOutput()) process.stdout.write(chunk)
+}
+
+function canBufferOutput(): boolean {
+  return process.stdout.writableLength < maxBufferedOutput
+}
+
+/** With blocking output, Ctrl-S would freeze the supervisor, and it couldn't restart crashed processes. */
+function makeTerminalNonBlocking(): void {
   const { _handle: handle } = process.stdout as unknown as { _handle?: { setBlocking(blocking: boolean): void } }
   if (process.stdout.isTTY) handle?.setBlocking(false)
 }

@@ -4,6 +4,7 @@ import { join } from 'node:path'
 import { newestFormat } from '@bazaar/client'
 import {
   bazaarCommand,
+  type ClusterControl,
   ClusterError,
   connectCluster,
   fetchLogFormat,
@@ -13,121 +14,157 @@ import {
 import { keepFormatFile } from '@bazaar/data-directory'
 import { exchangeBundles } from '../exchange-bundles.ts'
 import { projectRoot, requireSourceCheckout } from '../project-root.ts'
+import { updateInstalledUnit } from '../systemd/service-unit.ts'
 import { runProgram } from '../terminal/child-process.ts'
 import { booleanOption, CommandLineError, defineCommand, stringOption } from '../terminal/command.ts'
 import { dataOption, enterDataDirectory } from '../terminal/options.ts'
 import { performRollingRestart, stopShop } from './process-control.ts'
-import { updateInstalledUnit } from './service.ts'
+
+/** Source files that reveal what another version supports. Released versions look for the same paths in this one. */
+const versionMarkers = {
+  logFormat: 'packages/client/src/log-entry.ts',
+  upgradeCommand: 'packages/cli/src/commands/upgrade.ts',
+  clustering: 'packages/cluster/src/machine-link.ts',
+}
 
 export const upgradeCommand = defineCommand({
   meta: {
     name: 'upgrade',
     description:
-      'Gives a running shop the code of this folder.\nRestarts one process after the other, while the shop sells.',
+      'Upgrade a running shop to the code in this directory.\nRestarts one process at a time, so the shop stays open.',
   },
   args: {
     ...dataOption,
-    to: stringOption('VERSION', 'first check out this version, older or newer'),
+    to: stringOption('VERSION', 'check out this version (older or newer) first'),
     close: booleanOption(
-      'stop the shop during the upgrade; needed only if a release without bazaar upgrade started it',
+      'stop the shop during the upgrade; needed only if it runs a release that predates bazaar upgrade',
     ),
   },
   async run({ args }) {
     const cluster = connectCluster(enterDataDirectory(args.data))
     const status = await cluster.status()
     if (args.to !== undefined) {
-      process.exitCode = await changeTo(args.to, status)
+      process.exitCode = await switchToVersion(args.to, status)
       return
     }
 
-    refuseOlder(await fetchLogFormat(status), newestFormat, 'this version')
-    // Tests whether the running release supports `restart`. No process is named `-`, so nothing is restarted.
-    const reason = await cluster.restart('-').catch(error => (error as ClusterError).reason)
-    if (reason === 'OLDER_RELEASE') {
-      process.exitCode = await startAnew(status, args.close)
+    assertFormatSupported(await fetchLogFormat(status), newestFormat, 'this version')
+    if (!(await supportsRollingRestart(cluster))) {
+      process.exitCode = await upgradeWithDowntime(status, args.close)
       return
     }
 
-    takeNewCode(status.data)
+    activateNewBuild(status.data)
     await performRollingRestart(cluster, status.machine).catch(error => {
-      const advice = `the shop goes on, but some of it still runs the old code: run ${bazaarCommand} upgrade again`
+      const advice = `the shop is still open, but some processes run the old code; run ${bazaarCommand} upgrade again`
       throw new ClusterError('WRONG_STATE', `${(error as Error).message}; ${advice}`)
     })
-    console.log('upgraded; the next start of the shop renews the process that watches over the others')
 
+    console.log('upgraded; the supervisor will switch to the new code the next time the shop starts')
     if (status.machine !== undefined) {
-      console.log(`this was machine ${status.machine}: each machine needs an upgrade of its own`)
+      console.log(`only machine ${status.machine} was upgraded; run the upgrade on each of the others too`)
     }
   },
 })
 
-function refuseOlder(format: number, readable: number, version: string): void {
-  if (format <= readable) return
-  const reason = `the shop's log has format ${format}, and ${version} reads no newer one than ${readable}`
-  throw new CommandLineError(`${reason}: there is no way back to it`)
+function assertFormatSupported(logFormat: number, newestSupportedFormat: number, version: string): void {
+  if (logFormat <= newestSupportedFormat) return
+
+  const reason = `the order log uses format ${logFormat}, but ${version} only reads formats up to ${newestSupportedFormat}`
+  throw new CommandLineError(`can't roll back: ${reason}`)
 }
 
-/** Switches to the new build that `bin/bazaar` has prepared, and updates the systemd unit. */
-function takeNewCode(data: string): void {
+/** Probes the running supervisor by restarting a process named `-`. There is none, so nothing is restarted. */
+async function supportsRollingRestart(cluster: ClusterControl): Promise<boolean> {
+  const reason = await cluster.restart('-').catch(error => (error as ClusterError).reason)
+  return reason !== 'OLDER_RELEASE'
+}
+
+/** Switches to the build that `bin/bazaar` staged, and updates the systemd unit. */
+function activateNewBuild(dataDirectory: string): void {
   exchangeBundles(projectRoot)
-  updateInstalledUnit(data)
-  const building = join(projectRoot, '.bazaar/building')
-  if (existsSync(building)) renameSync(building, join(projectRoot, '.bazaar/built'))
+  updateInstalledUnit(dataDirectory)
+
+  const buildStamp = join(projectRoot, '.bazaar/building')
+  if (existsSync(buildStamp)) renameSync(buildStamp, join(projectRoot, '.bazaar/built'))
 }
 
-/** Checks out `version` with git and runs that version's own `upgrade` command. Returns the exit status. */
-async function changeTo(version: string, status: SupervisorStatus): Promise<number> {
+/** Checks out `version` and runs that version's own `upgrade` command. Returns the exit code. */
+async function switchToVersion(version: string, status: SupervisorStatus): Promise<number> {
   requireSourceCheckout('upgrade --to')
-  const { data } = status
-  const hold = join(data, keepFormatFile)
-  const isHeld = existsSync(hold)
-  const git = (...words: string[]) => execFileSync('git', words, { cwd: projectRoot, encoding: 'utf8', stdio: 'pipe' })
+  const formatLock = join(status.data, keepFormatFile)
+  const wasLocked = existsSync(formatLock)
 
   try {
-    // This marker file blocks upgrades of the log format, so that processes of the old version can still read the log.
-    writeFileSync(hold, '')
-    const commit = git('rev-parse', '--verify', `${version}^{commit}`).trim()
-    const [formats, upgrade] = ['packages/client/src/log-entry.ts', 'packages/cli/src/commands/upgrade.ts']
-    const link = 'packages/cluster/src/machine-link.ts'
-    const files = git('ls-tree', '-r', '--name-only', commit, formats, upgrade, link).split('\n')
-    if (status.machine !== undefined && !files.includes(link)) {
+    // This file blocks log format upgrades, so that the target version can still read the log.
+    writeFileSync(formatLock, '')
+
+    const target = inspectVersion(version)
+    if (status.machine !== undefined && !target.supportsClustering) {
       throw new CommandLineError(`${version} cannot run on several machines`)
     }
-
-    const source = files.includes(formats) ? git('show', `${commit}:${formats}`) : ''
-    const readable = Number(/^export const newestFormat = (\d+)$/m.exec(source)?.[1] ?? 1)
-    refuseOlder(await fetchLogFormat(status), readable, version)
+    assertFormatSupported(await fetchLogFormat(status), target.newestFormat, version)
     git('checkout', version, '--')
 
-    // Old versions have no `upgrade` command. With those, `restart` is enough to load the checked-out code.
-    const command = files.includes(upgrade) ? 'upgrade' : 'restart'
-    return await runProgram(join(projectRoot, 'bin/bazaar'), [command, '--data', data])
+    // In versions without an `upgrade` command, `restart` is enough to load the checked-out code.
+    const command = target.hasUpgradeCommand ? 'upgrade' : 'restart'
+    return await runProgram(join(projectRoot, 'bin/bazaar'), [command, '--data', status.data])
   } catch (error) {
-    const { stderr } = error as { stderr?: string }
-    throw stderr === undefined ? error : new CommandLineError(stderr.trim())
+    const { stderr: gitError } = error as { stderr?: string }
+    throw gitError === undefined ? error : new CommandLineError(gitError.trim())
   } finally {
-    if (!isHeld) rmSync(hold)
+    if (!wasLocked) rmSync(formatLock)
   }
 }
 
-/** Stops the shop, and starts it in the background with the same options and environment. Returns the exit status. */
-async function startAnew(status: SupervisorStatus, mayClose: boolean): Promise<number> {
-  const { pid, data } = status
-  const price = 'this closes it for up to half a minute, and there is no way back to that release'
-  if (!mayClose) {
-    const way = `copy its orders with "${bazaarCommand} backup", then run: ${formatShopCommand(data, 'upgrade --close')}`
-    throw new ClusterError('OLDER_RELEASE', `a release from before this command started the shop: ${price}; ${way}`)
+/** Finds out what a version supports without checking it out. */
+function inspectVersion(version: string) {
+  const commit = git('rev-parse', '--verify', `${version}^{commit}`).trim()
+  const files = git('ls-tree', '-r', '--name-only', commit, ...Object.values(versionMarkers)).split('\n')
+  const formatSource = files.includes(versionMarkers.logFormat)
+    ? git('show', `${commit}:${versionMarkers.logFormat}`)
+    : ''
+
+  return {
+    newestFormat: Number(/^export const newestFormat = (\d+)$/m.exec(formatSource)?.[1] ?? 1),
+    hasUpgradeCommand: files.includes(versionMarkers.upgradeCommand),
+    supportsClustering: files.includes(versionMarkers.clustering),
+  }
+}
+
+function git(...args: string[]): string {
+  return execFileSync('git', args, { cwd: projectRoot, encoding: 'utf8', stdio: 'pipe' })
+}
+
+/** Stops the shop and restarts it in the background with the same options and environment. Returns the exit code. */
+async function upgradeWithDowntime(status: SupervisorStatus, isDowntimeAllowed: boolean): Promise<number> {
+  const { pid, data: dataDirectory } = status
+  const warning = "this upgrade closes it for up to 30 seconds, and you can't roll back afterward"
+  if (!isDowntimeAllowed) {
+    const advice = `back it up with "${bazaarCommand} backup", then run: ${formatShopCommand(dataDirectory, 'upgrade --close')}`
+    throw new ClusterError('OLDER_RELEASE', `the shop runs a release without rolling upgrades: ${warning}; ${advice}`)
   }
 
-  const start = (name: string) => readFileSync(`/proc/${pid}/${name}`, 'utf8').split('\0').slice(0, -1)
-  const words = start('cmdline')
-  const env = Object.fromEntries(start('environ').map(line => /^([^=]*)=(.*)/s.exec(line)?.slice(1) ?? [line, '']))
-  console.log(`closing the shop: ${price}`)
+  const { argv, env } = readProcessInvocation(pid)
+  console.log(`closing the shop: ${warning}`)
 
   const unit = await stopShop(status)
-  takeNewCode(data)
+  activateNewBuild(dataDirectory)
   if (unit !== null) return runProgram('systemctl', ['start', unit])
 
-  const again = [...words.slice(words.indexOf('up')), '--detach']
-  return runProgram(join(projectRoot, 'bin/bazaar'), again, { cwd: env.PWD ?? data, env })
+  const upArgs = [...argv.slice(argv.indexOf('up')), '--detach']
+  return runProgram(join(projectRoot, 'bin/bazaar'), upArgs, { cwd: env.PWD ?? dataDirectory, env })
+}
+
+/** Reads the command line and environment that a running process was started with. */
+function readProcessInvocation(pid: number): { argv: string[]; env: Record<string, string> } {
+  const readProcList = (name: string) => readFileSync(`/proc/${pid}/${name}`, 'utf8').split('\0').slice(0, -1)
+
+  const env: Record<string, string> = {}
+  for (const assignment of readProcList('environ')) {
+    const [name = '', ...valueParts] = assignment.split('=')
+    env[name] = valueParts.join('=')
+  }
+
+  return { argv: readProcList('cmdline'), env }
 }

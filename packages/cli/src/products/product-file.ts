@@ -15,63 +15,66 @@ import {
 } from '@bazaar/products'
 import { CommandLineError } from '../terminal/command.ts'
 
-const fileBytesMax = 128 * 1024 * 1024
+const maxFileBytes = 128 * 1024 * 1024
 
-const meanings = Object.keys(columnRoles) as ColumnRole[]
+const roleNames = Object.keys(columnRoles) as ColumnRole[]
 
 export const columnOption = {
   type: 'string',
   multiple: true,
-  valueHint: "'HEADING=WHAT'",
-  description: `what a column of the file is: ${meanings.join(', ')}; may be given for several columns; the shop remembers it for later files`,
+  valueHint: "'HEADING=FIELD'",
+  description: `map a column of the product file to a field: ${roleNames.join(', ')}; can be repeated, and is remembered for later files`,
 } as const
 
-/** Parses the `--column HEADING=MEANING` options, which say what a column of the product file contains. */
-export function parseColumnOptions(texts: readonly string[] = []): ColumnOverrides {
-  const told = texts.map(text => {
-    const [, heading = '', what = ''] = /^(.*)=(.*)$/s.exec(text) ?? []
-    const meaning = meanings.find(known => known.toLowerCase() === what.trim().toLowerCase())
-    if (meaning !== undefined && heading.trim() !== '') return [heading.trim(), meaning] as const
-    throw new CommandLineError(`--column must be 'HEADING=WHAT' with one of ${meanings.join(', ')}, got ${text}`)
-  })
-
-  return new Map(told)
+/** Parses the `--column HEADING=FIELD` options, which say what each column of a product file contains. */
+export function parseColumnOptions(options: readonly string[] = []): ColumnOverrides {
+  return new Map(options.map(parseColumnOption))
 }
 
-/** The `--column` options saved by earlier commands for this data folder. */
-export function loadColumnMappings(data: string): Promise<SavedColumnMappings> {
-  return readJsonFile(join(data, 'columns.json'), []).catch(() => [])
+function parseColumnOption(text: string): [heading: string, role: ColumnRole] {
+  // Split at the last `=`, because a heading may contain one.
+  const [, heading = '', field = ''] = /^(.*)=(.*)$/s.exec(text) ?? []
+  const role = roleNames.find(name => name.toLowerCase() === field.trim().toLowerCase())
+  if (role !== undefined && heading.trim() !== '') return [heading.trim(), role]
+
+  throw new CommandLineError(
+    `--column must be 'HEADING=FIELD', where FIELD is one of ${roleNames.join(', ')}, got ${text}`,
+  )
 }
 
-export async function saveColumnMappings(data: string, told: ColumnOverrides): Promise<void> {
-  if (told.size > 0) {
-    await writeFileAtomic(
-      join(data, 'columns.json'),
-      JSON.stringify(mergeColumnMappings(await loadColumnMappings(data), told)),
-    )
-  }
+/** Loads the `--column` options that earlier commands saved in this data directory. */
+export function loadColumnMappings(dataDirectory: string): Promise<SavedColumnMappings> {
+  return readJsonFile(join(dataDirectory, 'columns.json'), []).catch(() => [])
 }
 
-/** Reads a file of products. If it has mistakes, throws a `ClusterError` (`PRODUCTS_UNREADABLE`) whose message lists them. */
+export async function saveColumnMappings(dataDirectory: string, overrides: ColumnOverrides): Promise<void> {
+  if (overrides.size === 0) return
+
+  const mappings = mergeColumnMappings(await loadColumnMappings(dataDirectory), overrides)
+  await writeFileAtomic(join(dataDirectory, 'columns.json'), JSON.stringify(mappings))
+}
+
+/** Reads a product file. If it's invalid, throws a `ClusterError` (`PRODUCTS_UNREADABLE`) that lists the problems. */
 export async function readProductFile(path: string, options: ReadProductsOptions = {}): Promise<ProductFile> {
   try {
-    return readProducts(await openProductFile(await bytesOf(path), path, options.decimals), options)
+    const bytes = await readFileWithLimit(path)
+    return readProducts(await openProductFile(bytes, path, options.decimals), options)
   } catch (error) {
     const { message } = error as Error
-    // If the message is about rows of the file, each mistake is on a line of its own.
+    // Errors about individual rows each go on their own line.
     const separator = /^\w+ \d+: |\n/.test(message) ? '\n  ' : ' '
-    throw new ClusterError('PRODUCTS_UNREADABLE', `cannot read the products of ${path}:${separator}${message}`)
+    throw new ClusterError('PRODUCTS_UNREADABLE', `cannot read products from ${path}:${separator}${message}`)
   }
 }
 
-async function bytesOf(path: string): Promise<Buffer> {
+async function readFileWithLimit(path: string): Promise<Buffer> {
   const file = await open(path)
   const chunks: Buffer[] = []
 
-  // Reads at most one byte more than is allowed, because a pipe may never end.
-  for await (const chunk of file.createReadStream({ end: fileBytesMax })) chunks.push(chunk)
+  // Stop one byte past the limit, because a pipe may never end.
+  for await (const chunk of file.createReadStream({ end: maxFileBytes })) chunks.push(chunk)
   const bytes = Buffer.concat(chunks)
-  if (bytes.length > fileBytesMax) throw new Error(`it is longer than ${fileBytesMax / 2 ** 20} MiB`)
+  if (bytes.length > maxFileBytes) throw new Error(`the file is larger than ${maxFileBytes / 2 ** 20} MiB`)
 
   return bytes
 }

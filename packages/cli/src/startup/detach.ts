@@ -4,34 +4,36 @@ import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { exitCodes } from '../terminal/index.ts'
 
-const variable = 'BAZAAR_DETACHED'
+const detachedVariable = 'BAZAAR_DETACHED'
 
 /** True in the background process that `bazaar up --detach` starts. */
-export const isDetached = process.env[variable] === '1'
-delete process.env[variable]
+export const isDetached = process.env[detachedVariable] === '1'
+delete process.env[detachedVariable]
 
-/** Matches the start-up message of `bazaar up`, which ends with a line that begins with `stop:`. */
-const greeting = /^[\s\S]*?^ {2}stop: .*\n/m
-const lookMs = 100
+/** Matches the startup banner of `bazaar up`, whose last line starts with `stop:`. */
+const bannerPattern = /^[\s\S]*?^ {2}stop: .*\n/m
+const pollIntervalMs = 100
 
-/** Runs this command again in the background. Shows its output until the shop is open. */
-export async function startDetached(data: string): Promise<void> {
-  mkdirSync(join(data, 'logs'), { recursive: true })
-  const path = join(data, 'logs/up.log')
-  const log = openSync(path, 'a', 0o600)
-  const before = statSync(path).size
-  const words = process.argv.slice(1).filter(word => word !== '-d' && word !== '--detach')
-  const child = spawn(process.execPath, [...process.execArgv, ...words], {
+/** Reruns this command in the background, waits until the shop is ready, and prints its startup banner. */
+export async function startDetached(dataDirectory: string): Promise<void> {
+  mkdirSync(join(dataDirectory, 'logs'), { recursive: true })
+  const logPath = join(dataDirectory, 'logs/up.log')
+  const logFd = openSync(logPath, 'a', 0o600)
+  const startOffset = statSync(logPath).size
+
+  const args = process.argv.slice(1).filter(arg => arg !== '-d' && arg !== '--detach')
+  const child = spawn(process.execPath, [...process.execArgv, ...args], {
     detached: true,
-    stdio: ['ignore', log, log],
-    env: { ...process.env, [variable]: '1' },
+    stdio: ['ignore', logFd, logFd],
+    env: { ...process.env, [detachedVariable]: '1' },
   })
-  closeSync(log)
+  closeSync(logFd)
 
-  const hasEnded = () => child.exitCode !== null || child.signalCode !== null
-  const output = () => readFileSync(path).subarray(before).toString()
-  while (!hasEnded() && !greeting.test(output())) await sleep(lookMs)
-  process.stdout.write(greeting.exec(output())?.[0] ?? output())
-  if (hasEnded()) process.exitCode = child.exitCode ?? exitCodes.failed
+  const hasExited = () => child.exitCode !== null || child.signalCode !== null
+  const readOutput = () => readFileSync(logPath).subarray(startOffset).toString()
+  while (!hasExited() && !bannerPattern.test(readOutput())) await sleep(pollIntervalMs)
+
+  process.stdout.write(bannerPattern.exec(readOutput())?.[0] ?? readOutput())
+  if (hasExited()) process.exitCode = child.exitCode ?? exitCodes.failed
   child.unref()
 }

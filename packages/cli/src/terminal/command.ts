@@ -8,7 +8,7 @@ export class CommandLineError extends Error {
   override readonly name = 'CommandLineError'
 }
 
-/** An error's message, safe to print. Escapes control characters, with which a server's response could clear the screen. */
+/** Returns an error's message with control characters escaped, so a server's response can't manipulate the terminal. */
 export function formatErrorForTerminal(error: unknown): string {
   const text = (error instanceof Error && error.message) || String(error)
   return text.replace(/[^\P{Cc}\n\t]/gu, character => `\\x${character.charCodeAt(0).toString(16).padStart(2, '0')}`)
@@ -16,7 +16,7 @@ export function formatErrorForTerminal(error: unknown): string {
 
 /**
  * Defines a command-line argument: an option such as `--port`, or a positional argument such as `order-1`.
- * `variable` names an environment variable that supplies the value if the option is not given.
+ * `variable` names an environment variable that supplies the value if the option is omitted.
  */
 export type ArgumentDefinition = { description: string } & (
   | { type: 'positional'; optional?: true }
@@ -29,31 +29,32 @@ export type ArgumentDefinitions = Readonly<Record<string, ArgumentDefinition>>
 export function stringOption<Default extends string | undefined = undefined>(
   valueHint: string,
   description: string,
-  usual?: Default,
+  defaultValue?: Default,
 ) {
-  return { type: 'string', valueHint, description, default: usual as Default } as const
+  return { type: 'string', valueHint, description, default: defaultValue as Default } as const
 }
 
 export const booleanOption = (description: string) => ({ type: 'boolean', default: false, description }) as const
 
+/** Defines an option for each setting. The setting's `BAZAAR_*` environment variable is the fallback. */
 export function createSettingOptions<Name extends string>(settings: Readonly<Record<Name, Setting<unknown>>>) {
   const options = Object.entries<Setting<unknown>>(settings).map(([name, { hint, help }]) => {
     return [name, { type: 'string', valueHint: hint, description: help, variable: toEnvVarName(name) }]
   })
-  type Option = { type: 'string'; valueHint: string; description: string; variable: string }
 
-  return Object.fromEntries(options) as Record<Name, Option>
+  type SettingOption = { type: 'string'; valueHint: string; description: string; variable: string }
+  return Object.fromEntries(options) as Record<Name, SettingOption>
 }
 
 export function parseSettingOptions<Name extends string, Settings extends Readonly<Record<Name, Setting<unknown>>>>(
   settings: Settings,
-  given: { readonly [Each in keyof Settings]?: string },
+  values: { readonly [Key in keyof Settings]?: string },
 ): SettingValues<Settings> {
   return parseSettings(
     settings,
-    name => given[name as keyof Settings],
-    (name, why) => {
-      throw new CommandLineError(`--${toFlagName(name)} ${why}`)
+    name => values[name as keyof Settings],
+    (name, problem) => {
+      throw new CommandLineError(`--${toFlagName(name)} ${problem}`)
     },
   )
 }
@@ -87,103 +88,127 @@ export function defineCommand<const Definitions extends ArgumentDefinitions>(
 
 export async function runCommand<Definitions extends ArgumentDefinitions>(
   command: CommandDefinition<Definitions>,
-  words: readonly string[],
+  argv: readonly string[],
 ): Promise<number> {
-  if (words.includes('--help') || words.includes('-h')) {
+  if (argv.includes('--help') || argv.includes('-h')) {
     console.log(formatCommandHelp(command))
     return exitCodes.ok
   }
 
-  await command.run({ args: parseArguments(command.args, words) })
+  await command.run({ args: parseArguments(command.args, argv) })
   return Number(process.exitCode ?? exitCodes.ok)
 }
 
-/** Parses a command line. Throws a `CommandLineError` for an unknown argument, so that a typo is never silently ignored. */
+/** Parses a command line. Throws a `CommandLineError` for an unknown argument, so typos are never silently ignored. */
 export function parseArguments<Definitions extends ArgumentDefinitions>(
   definitions: Definitions,
-  words: readonly string[],
+  argv: readonly string[],
 ): ArgumentValues<Definitions> {
-  const named = Object.entries(definitions).map(([name, definition]) => ({
-    name,
-    definition,
-    option: toFlagName(name),
-  }))
-  const options = named.flatMap(({ option, definition }) => (isWord(definition) ? [] : [[option, definition]]))
-  const { values, positionals, tokens } = parse(Object.fromEntries(options) as ParseArgsOptionsConfig, words)
-  const given = tokens.flatMap(token => (token.kind === 'option' ? token.name : []))
-  const read: Record<string, unknown> = {}
+  const { values, positionals, tokens } = tokenize(definitions, argv)
+  const passedFlags = tokens.flatMap(token => (token.kind === 'option' ? token.name : []))
+  const parsed: Record<string, unknown> = {}
 
-  for (const { name, definition, option } of named) {
-    const isText = definition.type === 'string'
-    if (given.indexOf(option) !== given.lastIndexOf(option) && !(isText && definition.multiple)) {
-      throw new CommandLineError(`--${option} is given twice`)
-    }
+  const readOption = (flag: string, definition: ArgumentDefinition) => {
+    const { multiple, variable } = definition.type === 'string' ? definition : {}
+    const occurrences = passedFlags.filter(passed => passed === flag).length
+    if (occurrences > 1 && !multiple) throw new CommandLineError(`--${flag} can only be specified once`)
 
-    const fromVariable = isText && definition.variable && !given.includes(option) && process.env[definition.variable]
-    const value = isWord(definition) ? positionals.shift() : fromVariable || values[option]
-    const isNeeded = isWord(definition) ? !definition.optional : isText && definition.required
+    if (occurrences === 0 && variable && process.env[variable]) return process.env[variable]
+    return values[flag]
+  }
 
+  for (const [name, definition] of Object.entries(definitions)) {
+    const value = isPositional(definition) ? positionals.shift() : readOption(toFlagName(name), definition)
     if (value !== undefined) {
-      read[name] = value
-    } else if (isNeeded) {
-      throw new CommandLineError(`${labelOf(name, definition).split(' ')[0]} is missing: ${definition.description}`)
+      parsed[name] = value
+    } else if (isRequired(definition)) {
+      const label = isPositional(definition) ? name.toUpperCase() : `--${toFlagName(name)}`
+      throw new CommandLineError(`${label} is required: ${definition.description}`)
     }
   }
 
   if (positionals.length > 0) throw new CommandLineError(`unexpected argument ${JSON.stringify(positionals[0])}`)
-  return read as ArgumentValues<Definitions>
+  return parsed as ArgumentValues<Definitions>
 }
 
-function isWord(definition: ArgumentDefinition): definition is Extract<ArgumentDefinition, { type: 'positional' }> {
+function isPositional(definition: ArgumentDefinition): boolean {
   return definition.type === 'positional'
 }
 
-function parse(options: ParseArgsOptionsConfig, words: readonly string[]) {
-  try {
-    return parseArgs({ args: [...words], options, allowPositionals: true, allowNegative: true, tokens: true })
-  } catch (error) {
-    const { message } = error as Error
-    const known = Object.keys(options).map(name => `--${name}`)
-    const dashed = /^Option '(\S+)' argument is ambiguous/.exec(message)?.[1]
-    if (dashed !== undefined) {
-      throw new CommandLineError(`${dashed} takes a value; one that begins with - is written ${dashed}=VALUE`)
-    }
+function isRequired(definition: ArgumentDefinition): boolean {
+  if (definition.type === 'positional') return !definition.optional
+  return definition.type === 'string' && definition.required === true
+}
 
-    // Only the first sentence of Node's message is used. The rest explains `--`, which does not help here.
-    const [reason] = message.split(/\. |\n/)
-    throw new CommandLineError(`${reason}; it takes ${known.length === 0 ? 'no options' : known.join(', ')}`)
+/** Runs Node's argument parser and turns its errors into usage errors. */
+function tokenize(definitions: ArgumentDefinitions, argv: readonly string[]) {
+  const options: ParseArgsOptionsConfig = {}
+  for (const [name, definition] of Object.entries(definitions)) {
+    if (definition.type !== 'positional') options[toFlagName(name)] = definition
+  }
+
+  try {
+    return parseArgs({ args: [...argv], options, allowPositionals: true, allowNegative: true, tokens: true })
+  } catch (error) {
+    throw toUsageError(error as Error, Object.keys(options))
   }
 }
 
-/** How many characters a line of help may have. Every terminal shows at least 80. */
-const columns = 80
+function toUsageError({ message }: Error, flags: readonly string[]): CommandLineError {
+  const ambiguousFlag = /^Option '(\S+)' argument is ambiguous/.exec(message)?.[1]
+  if (ambiguousFlag !== undefined) {
+    return new CommandLineError(
+      `${ambiguousFlag} needs a value; if the value starts with -, use ${ambiguousFlag}=VALUE`,
+    )
+  }
+
+  // Keep only the first sentence of Node's message. The rest explains `--`, which doesn't help here.
+  const [problem] = message.split(/\. |\n/)
+  const validOptions = flags.map(flag => `--${flag}`).join(', ')
+  return new CommandLineError(`${problem}; valid options: ${validOptions || 'none'}`)
+}
+
+/** Help text wraps at 80 columns, which fits any terminal. */
+const maxHelpWidth = 80
 
 export function formatCommandHelp<Definitions extends ArgumentDefinitions>(
   command: CommandDefinition<Definitions>,
 ): string {
   const { meta, args } = command
-  const all = Object.entries<ArgumentDefinition>(args)
-  const [words, options] = [all.filter(([, each]) => isWord(each)), all.filter(([, each]) => !isWord(each))]
-  const shown = words.map(([name, each]) => ('optional' in each ? `[${name.toUpperCase()}]` : name.toUpperCase()))
-  const call = ['bazaar', meta.name, ...shown, options.length > 0 ? '[OPTIONS]' : ''].join(' ').trimEnd()
-  const rows = [...words, ...options].map(([name, definition]) => {
-    const usual = definition.type === 'string' && definition.default ? ` (${definition.default})` : ''
-    return [labelOf(name, definition), definition.description + usual] as const
+  const definitions = Object.entries<ArgumentDefinition>(args)
+  const positionals = definitions.filter(([, definition]) => isPositional(definition))
+  const options = definitions.filter(([, definition]) => !isPositional(definition))
+
+  const usage = ['bazaar', meta.name]
+  for (const [name, definition] of positionals) {
+    usage.push(isRequired(definition) ? name.toUpperCase() : `[${name.toUpperCase()}]`)
+  }
+  if (options.length > 0) usage.push('[OPTIONS]')
+
+  const rows = [...positionals, ...options].map(([name, definition]) => {
+    const defaultNote = definition.type === 'string' && definition.default ? ` (default: ${definition.default})` : ''
+    return [formatHelpLabel(name, definition), definition.description + defaultNote] as const
   })
 
-  return `${meta.description}\n\nUsage: ${call}\n\n${formatHelpTable(rows)}`.trimEnd()
+  return `${meta.description}\n\nUsage: ${usage.join(' ')}\n\n${formatHelpTable(rows)}`.trimEnd()
 }
 
-/** Lays out help text in two columns, and word-wraps the right column. */
+/** Lays out help text in two columns and word-wraps the right one. */
 export function formatHelpTable(rows: readonly (readonly [string, string])[]): string {
-  const width = Math.max(0, ...rows.map(([left]) => left.length))
-  const indent = ' '.repeat(width + 4)
-  const line = new RegExp(`\\S.{0,${columns - indent.length - 1}}(?= |$)`, 'g')
-  return rows.map(([left, right]) => `  ${left.padEnd(width)}  ${right.match(line)?.join(`\n${indent}`)}`).join('\n')
+  const labelWidth = Math.max(0, ...rows.map(([label]) => label.length))
+  const indent = ' '.repeat(labelWidth + 4)
+
+  // Matches as many whole words as fit on one line.
+  const linePattern = new RegExp(`\\S.{0,${maxHelpWidth - indent.length - 1}}(?= |$)`, 'g')
+  const wrap = (text: string) => text.match(linePattern)?.join(`\n${indent}`)
+
+  return rows.map(([label, description]) => `  ${label.padEnd(labelWidth)}  ${wrap(description)}`).join('\n')
 }
 
-function labelOf(name: string, definition: ArgumentDefinition): string {
+function formatHelpLabel(name: string, definition: ArgumentDefinition): string {
   if (definition.type === 'positional') return name.toUpperCase()
-  if (definition.type === 'string') return `--${toFlagName(name)} ${definition.valueHint}`
-  return `${definition.short === undefined ? '' : `-${definition.short}, `}--${toFlagName(name)}`
+
+  const flag = `--${toFlagName(name)}`
+  if (definition.type === 'string') return `${flag} ${definition.valueHint}`
+  return definition.short === undefined ? flag : `-${definition.short}, ${flag}`
 }

@@ -28,37 +28,40 @@ export function pluralize(count: number, noun: string): string {
   return `${formatCount(count)} ${noun}${count === 1 ? '' : 's'}`
 }
 
-const graphemes = new Intl.Segmenter('en')
+const graphemeSegmenter = new Intl.Segmenter('en')
 
 /** Characters that are two columns wide on a terminal, such as emoji and Chinese characters (Unicode Annex 11). */
-const wide =
+const wideCharacterPattern =
   /\p{Emoji_Presentation}|\ufe0f|[\u1100-\u115f\u2e80-\u303e\u3041-\ua4cf\uac00-\ud7a3\uf900-\ufaff\ufe30-\ufe6f\uff01-\uff60\uffe0-\uffe6\u{20000}-\u{3fffd}]/u
 
-/** Characters without a width of their own, such as accents that a terminal draws over the letter before. */
-const unseen = /^[\p{Mn}\p{Me}\p{Cf}]+$/u
+/** Zero-width characters, such as accents that a terminal draws over the previous letter. */
+const zeroWidthPattern = /^[\p{Mn}\p{Me}\p{Cf}]+$/u
 
-/** How many columns of a terminal a text takes. */
+/** Returns how many terminal columns the text occupies. */
 export function getDisplayWidth(text: string): number {
-  return [...graphemes.segment(text)].reduce((sum, { segment }) => sum + graphemeWidth(segment), 0)
+  return [...graphemeSegmenter.segment(text)].reduce((sum, { segment }) => sum + getGraphemeWidth(segment), 0)
 }
 
-const graphemeWidth = (grapheme: string): number => (unseen.test(grapheme) ? 0 : wide.test(grapheme) ? 2 : 1)
+function getGraphemeWidth(grapheme: string): number {
+  if (zeroWidthPattern.test(grapheme)) return 0
+  return wideCharacterPattern.test(grapheme) ? 2 : 1
+}
 
-export function truncateToWidth(text: string, widthMax: number): string {
-  if (getDisplayWidth(text) <= widthMax) return text
+export function truncateToWidth(text: string, maxWidth: number): string {
+  if (getDisplayWidth(text) <= maxWidth) return text
 
-  let kept = ''
-  let width = 1
-  for (const { segment } of graphemes.segment(text)) {
-    width += graphemeWidth(segment)
-    if (width > widthMax) break
-    kept += segment
+  let truncated = ''
+  let width = '…'.length
+  for (const { segment } of graphemeSegmenter.segment(text)) {
+    width += getGraphemeWidth(segment)
+    if (width > maxWidth) break
+    truncated += segment
   }
 
-  return `${kept}…`
+  return `${truncated}…`
 }
 
-/** Rounds all numbers in an object to four decimals, because people also read the JSON files with results. */
+/** Rounds every number in a value to four decimals, to keep JSON result files readable. */
 export function roundDeep<Value>(value: Value): Value {
   if (typeof value === 'number') return (Math.round(value * 1e4) / 1e4) as Value
   if (Array.isArray(value)) return value.map(roundDeep) as Value
@@ -66,30 +69,37 @@ export function roundDeep<Value>(value: Value): Value {
   return Object.fromEntries(Object.entries(value).map(([key, item]) => [key, roundDeep(item)])) as Value
 }
 
-/** A table of texts. A column is aligned on the left if its heading begins with `<`, and otherwise on the right. */
+/** A column is left-aligned if its heading starts with `<`, and right-aligned otherwise. */
 export type Table = readonly [headings: readonly string[], rows: readonly (readonly string[])[]]
 
-const unfit = new RegExp(`${unsafeCharacterPattern.source}+`, 'gu')
+const unsafeCharacters = new RegExp(`${unsafeCharacterPattern.source}+`, 'gu')
 
-export function formatTextTable(...[headings, given]: Table): string {
-  const rows = given.map(row => row.map(cell => cell.replace(unfit, ' ')))
-  const names = headings.map(heading => heading.replace(/^</, ''))
-  const widths = names.map((name, at) => Math.max(name.length, ...rows.map(row => (row[at] ?? '').length)))
+const isLeftAligned = (heading: string): boolean => heading.startsWith('<')
+const stripAlignmentMarker = (heading: string): string => heading.replace(/^</, '')
 
-  const line = (cells: readonly string[]): string => {
-    const padded = cells.map((cell, at) => {
-      const width = widths[at] ?? 0
-      return headings[at]?.startsWith('<') ? cell.padEnd(width) : cell.padStart(width)
+export function formatTextTable(headings: Table[0], rows: Table[1]): string {
+  // Cells may contain customer input, which must not be able to control the terminal.
+  const safeRows = rows.map(row => row.map(cell => cell.replace(unsafeCharacters, ' ')))
+  const titles = headings.map(stripAlignmentMarker)
+  const widths = titles.map((title, column) =>
+    Math.max(title.length, ...safeRows.map(row => (row[column] ?? '').length)),
+  )
+
+  const formatRow = (cells: readonly string[]): string => {
+    const padded = cells.map((cell, column) => {
+      const width = widths[column] ?? 0
+      return isLeftAligned(headings[column] ?? '') ? cell.padEnd(width) : cell.padStart(width)
     })
-
     return padded.join('  ').trimEnd()
   }
 
-  return [line(names), widths.map(width => '─'.repeat(width)).join('──'), ...rows.map(line)].join('\n')
+  const separator = widths.map(width => '─'.repeat(width)).join('──')
+  return [formatRow(titles), separator, ...safeRows.map(formatRow)].join('\n')
 }
 
-export function formatMarkdownTable(...[headings, rows]: Table): string {
-  const line = (cells: readonly string[]): string => `| ${cells.map(cell => cell.replaceAll('|', '\\|')).join(' | ')} |`
-  const rule = line(headings.map(heading => (heading.startsWith('<') ? '---' : '---:')))
-  return [line(headings.map(heading => heading.replace(/^</, ''))), rule, ...rows.map(line)].join('\n')
+export function formatMarkdownTable(headings: Table[0], rows: Table[1]): string {
+  const formatRow = (cells: readonly string[]) => `| ${cells.map(cell => cell.replaceAll('|', '\\|')).join(' | ')} |`
+  const alignments = headings.map(heading => (isLeftAligned(heading) ? '---' : '---:'))
+
+  return [headings.map(stripAlignmentMarker), alignments, ...rows].map(formatRow).join('\n')
 }

@@ -8,35 +8,35 @@ export const dataOption = {
   data: {
     type: 'string',
     default: './data',
-    valueHint: 'FOLDER',
-    description: 'where the shop keeps its data',
+    valueHint: 'DIR',
+    description: "the shop's data directory",
     variable: 'BAZAAR_DATA',
   },
 } as const
 
-export function resolveDataDirectory(given: string): string {
-  // Rejects an empty path, which a script passes by accident if `$FOLDER` in `--data "$FOLDER"` is unset.
-  if (given === '') throw new CommandLineError('--data must be a folder, got ""')
-  return resolve(given)
+export function resolveDataDirectory(path: string): string {
+  // A script passes an empty path by accident if `$DIR` in `--data "$DIR"` is unset.
+  if (path === '') throw new CommandLineError('--data must be a directory, got ""')
+  return resolve(path)
 }
 
-/** Makes the data folder the working directory, so that the paths of sockets are short: they may have only 107 bytes. */
+/** Changes into the data directory, so that socket paths can be relative. They're limited to 107 bytes. */
 export function enterDataDirectory(path: string): string {
-  const data = resolveDataDirectory(path)
+  const dataDirectory = resolveDataDirectory(path)
   try {
-    process.chdir(data)
+    process.chdir(dataDirectory)
   } catch {
-    // A missing folder is ignored here; the command reports it later.
+    // If the directory is missing, the command reports that later.
   }
 
-  return data
+  return dataDirectory
 }
 
-/** Throws a `CommandLineError` if the shop in this folder has another number of replicas. */
-export function validateReplicaCount(replicas: number, data: string): void {
-  const existing = detectReplicaCount(data)
+/** Throws a `CommandLineError` if the data directory was created with a different number of replicas. */
+export function validateReplicaCount(replicas: number, dataDirectory: string): void {
+  const existing = detectReplicaCount(dataDirectory)
   if (existing === null || existing === replicas) return
-  throw new CommandLineError(`--replicas must stay ${existing}, which is how many ${data} has, got ${replicas}`)
+  throw new CommandLineError(`--replicas must be ${existing} to match the shop in ${dataDirectory}, got ${replicas}`)
 }
 
 export function parseIntegerOption(option: string, text: string, min: number, max: number): number {
@@ -54,15 +54,15 @@ export function parseNumberOption(option: string, text: string, min: number, max
 export function parseListOption<Item>(
   option: string,
   text: string,
-  itemsMax: number,
-  read: (item: string) => Item,
+  maxItems: number,
+  parseItem: (item: string) => Item,
 ): Item[] {
   const items = text.split(',').map(item => item.trim())
-  if (items.length > itemsMax) {
-    throw new CommandLineError(`--${option} takes at most ${itemsMax} values, got ${items.length}`)
+  if (items.length > maxItems) {
+    throw new CommandLineError(`--${option} takes at most ${maxItems} values, got ${items.length}`)
   }
 
-  return items.map(read)
+  return items.map(parseItem)
 }
 
 export function parseChoiceOption<Choice extends string>(
@@ -70,8 +70,8 @@ export function parseChoiceOption<Choice extends string>(
   text: string,
   choices: readonly Choice[],
 ): Choice {
-  const found = choices.find(choice => choice === text)
-  if (found !== undefined) return found
+  const match = choices.find(choice => choice === text)
+  if (match !== undefined) return match
   throw new CommandLineError(`--${option} must be one of ${choices.join(', ')}, got ${JSON.stringify(text)}`)
 }
 
@@ -79,46 +79,52 @@ export function parseDurationOption(option: string, text: string, maxMs: number)
   const ms = parseDurationMs(text, maxMs)
   if (ms !== undefined) return ms
   throw new CommandLineError(
-    `--${option} must be off or a time like 500ms, 10s or 2m, at most ${maxMs / 1000}s, got ${JSON.stringify(text)}`,
+    `--${option} must be off or a duration like 500ms, 10s, or 2m (at most ${maxMs / 1000}s), got ${JSON.stringify(text)}`,
   )
 }
 
-/** Throws a `CommandLineError` if `option` is given together with one of the `others`. */
+/** Throws a `CommandLineError` if `option` is combined with any of `incompatibleOptions`. */
 export function rejectConflictingOptions<Option extends string>(
   option: NoInfer<Option>,
-  others: readonly NoInfer<Option>[],
-  given: Readonly<Partial<Record<Option, string | boolean>>>,
+  incompatibleOptions: readonly NoInfer<Option>[],
+  args: Readonly<Partial<Record<Option, string | boolean>>>,
 ): void {
-  const isGiven = (name: Option) => given[name] !== undefined && given[name] !== false
-  const other = others.find(isGiven)
-  if (isGiven(option) && other !== undefined) {
-    throw new CommandLineError(`--${toFlagName(option)} cannot be used with --${toFlagName(other)}`)
+  const isSet = (name: Option) => args[name] !== undefined && args[name] !== false
+  const conflict = incompatibleOptions.find(isSet)
+  if (isSet(option) && conflict !== undefined) {
+    throw new CommandLineError(`--${toFlagName(option)} cannot be used with --${toFlagName(conflict)}`)
   }
 }
 
 /**
- * Checks early that an output file is writable. Returns its absolute path, `-` for standard output, or null if none is given.
- * The file is not opened, because opening and closing a named pipe would make the pipe's reader exit.
+ * Checks up front that an output file is writable. Returns its absolute path, `-` for stdout, or null if there's no
+ * file. It doesn't open the file, because opening and closing a named pipe would make the pipe's reader exit.
  */
 export function resolveOutputPath(option: string, file: string | undefined): string | null {
   if (file === undefined) return null
   if (file === '-') return file
+
   try {
-    if (file === '') throw new Error('it has no name')
-
-    const found = statSync(file, { throwIfNoEntry: false })
-    if (found?.isDirectory() === true) throw new Error(`EISDIR: ${JSON.stringify(file)} is a folder`)
-    if (found === undefined && file.endsWith('/')) throw new Error(`ENOENT: there is no folder ${JSON.stringify(file)}`)
-
-    accessSync(found === undefined ? `${dirname(file)}/` : file, constants.W_OK)
-    // The path must be absolute, because the working directory changes when the command enters the data folder.
-    return resolve(file)
+    assertWritable(file)
   } catch (error) {
     throw new CommandLineError(`--${option} cannot be written: ${(error as Error).message}`)
   }
+
+  // The path must be absolute, because the command may change into the data directory later.
+  return resolve(file)
 }
 
-/** Writes a result to a file, or to standard output if `file` is `-`. With `mode` 0o600, only the user can read a new file. */
+function assertWritable(file: string): void {
+  if (file === '') throw new Error('the file name is empty')
+
+  const stats = statSync(file, { throwIfNoEntry: false })
+  if (stats?.isDirectory()) throw new Error(`EISDIR: ${JSON.stringify(file)} is a directory`)
+  if (stats === undefined && file.endsWith('/')) throw new Error(`ENOENT: no such directory ${JSON.stringify(file)}`)
+
+  accessSync(stats === undefined ? `${dirname(file)}/` : file, constants.W_OK)
+}
+
+/** Writes to a file, or to stdout if `file` is `-`. Pass `mode` 0o600 to make a new file private. */
 export function writeOutput(file: string, content: string | Uint8Array, mode = 0o666): void {
   try {
     if (file === '-') process.stdout.write(content)
@@ -128,7 +134,7 @@ export function writeOutput(file: string, content: string | Uint8Array, mode = 0
   }
 }
 
-/** Throws the error again, with the file's name in its message, because the system does not name the file when a disk is full. */
+/** Rethrows a write error with the file name in its message, because errors such as ENOSPC don't include it. */
 export function throwWriteError(file: string, error: unknown): never {
   const { message } = error as Error
   throw Object.assign(error as Error, { message: `${file} cannot be written: ${message}` })

@@ -1,7 +1,7 @@
-import { isInterrupted, supportsProgressBar } from './signals.ts'
+import { eraseLineSequence, isInterrupted, supportsProgressBar } from './signals.ts'
 
 export interface ProgressBar {
-  /** Begins a part of the work with `total` steps, or with an unknown number of steps (null). */
+  /** Starts a stage with `total` steps. Pass null if the number of steps is unknown. */
   startStage(label: string, total: number | null): void
   /** Shows a bar that fills up over `seconds`. */
   startTimedStage(label: string, seconds: number): void
@@ -9,9 +9,17 @@ export interface ProgressBar {
   clear(): void
 }
 
+interface Stage {
+  label: string
+  total: number | null
+  steps: number
+  /** Set only if progress is measured in seconds rather than steps. */
+  startedAt: number | null
+}
+
 const barWidth = 28
-const redrawMs = 100
-const clock = (): number => performance.now()
+const redrawIntervalMs = 100
+const monotonicNow = (): number => performance.now()
 
 export const progress = createProgressBar(process.stderr)
 
@@ -19,48 +27,58 @@ export function createProgressBar(
   stream: NodeJS.WriteStream,
   terminal: string | undefined = process.env.TERM,
 ): ProgressBar {
-  if (!supportsProgressBar(stream, terminal))
+  if (!supportsProgressBar(stream, terminal)) {
     return { startStage() {}, startTimedStage() {}, increment() {}, clear() {} }
+  }
+
   return createTerminalProgressBar(stream.write.bind(stream), () => stream.columns)
 }
 
-/** A bar that is drawn again and again on the same line of a terminal. `columns` is the width of the terminal. */
+/** Creates a bar that redraws itself on a single terminal line. */
 export function createTerminalProgressBar(
   write: (text: string) => void,
-  columns: () => number,
-  now = clock,
+  getTerminalWidth: () => number,
+  now = monotonicNow,
 ): ProgressBar {
-  /** The current stage of the work. `startedAt` is set only if progress is measured in seconds rather than steps. */
-  let part = { label: '', total: null as number | null, steps: 0, startedAt: null as number | null }
-  let drawnAt = Number.NEGATIVE_INFINITY
+  let stage: Stage = { label: '', total: null, steps: 0, startedAt: null }
+  let lastDrawnAt = Number.NEGATIVE_INFINITY
 
-  const draw = (next: typeof part): void => {
-    part = next
-    drawnAt = now()
-    const done = part.startedAt === null ? part.steps : (drawnAt - part.startedAt) / 1000
+  const draw = (): void => {
+    // After Ctrl-C, nothing would erase the bar.
+    if (isInterrupted()) return
 
-    // Draws nothing after Ctrl-C, because the bar would stay on screen.
-    // Cuts the bar to the terminal's width, because a bar that wraps cannot be erased.
-    if (!isInterrupted()) write(`\r\x1b[2K${formatProgressLine(part.label, done, part.total).slice(0, columns() - 1)}`)
+    lastDrawnAt = now()
+    const completed = stage.startedAt === null ? stage.steps : (lastDrawnAt - stage.startedAt) / 1000
+
+    // Truncate the line, because a bar that wraps can't be erased.
+    const line = formatProgressLine(stage.label, completed, stage.total).slice(0, getTerminalWidth() - 1)
+    write(eraseLineSequence + line)
   }
 
   return {
-    startStage: (label, total) => draw({ label, total, steps: 0, startedAt: null }),
-    startTimedStage: (label, total) => draw({ label, total, steps: 0, startedAt: now() }),
-    increment(count = 1) {
-      part.steps += count
-      if (part.steps === part.total || now() - drawnAt >= redrawMs) draw(part)
+    startStage(label, total) {
+      stage = { label, total, steps: 0, startedAt: null }
+      draw()
     },
-    clear: () => write('\r\x1b[2K'),
+    startTimedStage(label, seconds) {
+      stage = { label, total: seconds, steps: 0, startedAt: now() }
+      draw()
+    },
+    increment(count = 1) {
+      stage.steps += count
+      if (stage.steps === stage.total || now() - lastDrawnAt >= redrawIntervalMs) draw()
+    },
+    clear: () => write(eraseLineSequence),
   }
 }
 
-/** The text of the bar, such as `copying   50 % ━━━───`. If the total is unknown, it shows only the number of steps. */
-export function formatProgressLine(label: string, done: number, total: number | null): string {
-  if (total === null) return `${label}  ${done > 0 ? done.toLocaleString('en-US') : ''}`.trimEnd()
-  const share = total === 0 ? 1 : Math.min(1, done / total)
-  const filled = Math.round(share * barWidth)
+/** Formats a line such as `copying   50 % ━━━───`. Without a total, it shows only the count. */
+export function formatProgressLine(label: string, completed: number, total: number | null): string {
+  if (total === null) return `${label}  ${completed > 0 ? completed.toLocaleString('en-US') : ''}`.trimEnd()
+
+  const fraction = total === 0 ? 1 : Math.min(1, completed / total)
+  const filled = Math.round(fraction * barWidth)
   const bar = '━'.repeat(filled) + '─'.repeat(barWidth - filled)
 
-  return `${label}  ${String(Math.floor(share * 100)).padStart(3)} % ${bar}`
+  return `${label}  ${String(Math.floor(fraction * 100)).padStart(3)} % ${bar}`
 }

@@ -14,13 +14,15 @@ import { shopSettings, splitPostgresUrl, toFlagName } from '@bazaar/contract'
 import { exportPaymentsCsv } from '@bazaar/products'
 import t, { type Test } from 'tap'
 import { deployCheckCommand } from '../../src/commands/deploy.ts'
+import { deployUnitsCommand } from '../../src/commands/deploy-units.ts'
 import { formatOrdersCsv } from '../../src/commands/orders.ts'
 import { formatSupervisorStatus } from '../../src/commands/status.ts'
 import { tokenCommand } from '../../src/commands/token.ts'
-import { checkEnvironmentVariables, resolveUpOptions, validateTlsOptions } from '../../src/commands/up.ts'
+import { resolveUpOptions, validateTlsOptions } from '../../src/commands/up.ts'
 import { columnOption, parseColumnOptions, readProductFile } from '../../src/products/product-file.ts'
-import { createEventFormatter } from '../../src/startup/banner.ts'
-import { deployUnitsCommand, renderUnitFiles } from '../../src/systemd/units.ts'
+import { checkEnvironmentVariables } from '../../src/startup/environment.ts'
+import { createEventFormatter } from '../../src/startup/event-formatter.ts'
+import { renderUnitFiles } from '../../src/systemd/units.ts'
 import {
   createProgressBar,
   createTerminalProgressBar,
@@ -48,11 +50,11 @@ const command = defineCommand({
   run() {},
 })
 
-t.test('a command takes what it knows and nothing else', async t => {
-  const read = (...words: string[]) => parseArguments(command.args, words)
-  t.same(read('order-1'), { name: 'order-1', data: './data', hold: false })
-  t.same(read('order-1', '--data', 'x', '--hold'), { name: 'order-1', data: 'x', hold: true })
-  t.same(read('--data=-x', 'order-1', '--no-hold', '--port', '5'), {
+t.test('a command accepts its own arguments and rejects everything else', async t => {
+  const parse = (...args: string[]) => parseArguments(command.args, args)
+  t.same(parse('order-1'), { name: 'order-1', data: './data', hold: false })
+  t.same(parse('order-1', '--data', 'x', '--hold'), { name: 'order-1', data: 'x', hold: true })
+  t.same(parse('--data=-x', 'order-1', '--no-hold', '--port', '5'), {
     name: 'order-1',
     data: '-x',
     hold: false,
@@ -60,26 +62,26 @@ t.test('a command takes what it knows and nothing else', async t => {
   })
   t.throws(() => parseArguments(deployCheckCommand.args, []), {
     name: 'CommandLineError',
-    message: '--url is missing: where the shop is',
+    message: "--url is required: the shop's URL",
   })
 
-  const refusals: [string[], RegExp][] = [
-    [['order-1', '--date', 'x'], /Unknown option '--date'; it takes --data, --port, --hold/],
+  const invalidCases: [string[], RegExp][] = [
+    [['order-1', '--date', 'x'], /Unknown option '--date'; valid options: --data, --port, --hold/],
     [['order-1', '-d'], /Unknown option '-d'/],
     [['order-1', '--data'], /argument missing/],
-    [['order-1', '--data', '-x'], /--data takes a value; one that begins with - is written --data=VALUE/],
-    [['order-1', '--data', 'a', '--data=b'], /--data is given twice/],
+    [['order-1', '--data', '-x'], /--data needs a value; if the value starts with -, use --data=VALUE/],
+    [['order-1', '--data', 'a', '--data=b'], /--data can only be specified once/],
     [['order-1', '--hold=3'], /does not take an argument/],
     [['order-1', 'order-2'], /unexpected argument "order-2"/],
-    [[], /NAME is missing: which one/],
+    [[], /NAME is required: which one/],
   ]
 
-  for (const [words, message] of refusals) {
-    t.throws(() => read(...words), { name: 'CommandLineError', message }, words.join(' '))
+  for (const [args, message] of invalidCases) {
+    t.throws(() => parse(...args), { name: 'CommandLineError', message }, args.join(' '))
   }
 })
 
-t.test('help shows every word and option with its default, on a terminal of 80 columns', async t => {
+t.test('help lists every argument with its default and wraps at 80 columns', async t => {
   t.equal(
     formatCommandHelp(command),
     `Kills a process.
@@ -87,12 +89,12 @@ t.test('help shows every word and option with its default, on a terminal of 80 c
 Usage: bazaar kill NAME [OPTIONS]
 
   NAME           which one
-  --data FOLDER  where the data is (./data)
+  --data FOLDER  where the data is (default: ./data)
   --port N       which port
   --hold         keep it down`,
   )
 
-  const description = 'so much is to be said of it that the line goes on and on'
+  const description = 'this description is long enough to wrap onto a second line'
   const args = { 'a-long-option': { type: 'string', valueHint: 'N', description, default: '1' } } as const
   t.equal(
     formatCommandHelp({ meta: { name: 'up', description: 'Starts.' }, args, run() {} }),
@@ -100,34 +102,34 @@ Usage: bazaar kill NAME [OPTIONS]
 
 Usage: bazaar up [OPTIONS]
 
-  --a-long-option N  so much is to be said of it that the line goes on and on
-                     (1)`,
+  --a-long-option N  this description is long enough to wrap onto a second line
+                     (default: 1)`,
   )
 })
 
-t.test('what was started with nohup goes on without its terminal; what it starts does not', async t => {
-  const interruption = JSON.stringify(new URL('../../src/terminal/signals.ts', import.meta.url).href)
-  const source = `import { interruptions } from ${interruption}; console.log(...interruptions, process.env.BAZAAR_NOHUP)`
+t.test('a command started with nohup survives SIGHUP, but its child processes do not', async t => {
+  const signalsUrl = JSON.stringify(new URL('../../src/terminal/signals.ts', import.meta.url).href)
+  const source = `import { terminationSignals } from ${signalsUrl}; console.log(...terminationSignals, process.env.BAZAAR_NOHUP)`
 
-  const said = (nohup: string) => {
+  const listSignals = (nohup: string) => {
     const env = { ...process.env, BAZAAR_NOHUP: nohup }
     return spawnSync(process.execPath, ['--input-type=module', '--eval', source], { env, encoding: 'utf8' }).stdout
   }
 
-  t.equal(said('1'), 'SIGINT SIGTERM undefined\n')
-  t.equal(said(''), 'SIGINT SIGTERM SIGHUP undefined\n')
+  t.equal(listSignals('1'), 'SIGINT SIGTERM undefined\n')
+  t.equal(listSignals(''), 'SIGINT SIGTERM SIGHUP undefined\n')
 })
 
-t.test('durations have a unit', async t => {
-  const read = (text: string) => parseDurationOption('restock', text, 3_600_000)
-  t.strictSame(['off', '500ms', '10s', '1.5s', '2m', '1h'].map(read), [0, 500, 10_000, 1500, 120_000, 3_600_000])
+t.test('durations require a unit', async t => {
+  const parse = (text: string) => parseDurationOption('restock', text, 3_600_000)
+  t.strictSame(['off', '500ms', '10s', '1.5s', '2m', '1h'].map(parse), [0, 500, 10_000, 1500, 120_000, 3_600_000])
   for (const text of ['10', '', '-1s', '0s', '2h', '1 s', 's']) {
-    t.throws(() => read(text), { name: 'CommandLineError', message: /--restock must be off or a time like/ }, text)
+    t.throws(() => parse(text), { name: 'CommandLineError', message: /--restock must be off or a duration like/ }, text)
   }
 })
 
 t.test('up checks its options before anything starts', async t => {
-  const given = {
+  const validArgs = {
     port: '0',
     host: '127.0.0.1',
     data: '/d',
@@ -147,7 +149,7 @@ t.test('up checks its options before anything starts', async t => {
     class: false,
     detach: false,
   }
-  t.match(resolveUpOptions(given, 'secret'), {
+  t.match(resolveUpOptions(validArgs, 'secret'), {
     orders: 'token',
     currency: 'JPY',
     cors: ['https://shop.example', 'http://localhost:5173'],
@@ -166,7 +168,7 @@ t.test('up checks its options before anything starts', async t => {
     adminToken: 'secret',
   })
 
-  const refusals = {
+  const invalidCases = {
     port: '65536',
     replicas: '4',
     catalogs: '0',
@@ -177,8 +179,8 @@ t.test('up checks its options before anything starts', async t => {
     products: '',
   }
 
-  for (const [option, value] of Object.entries(refusals)) {
-    t.throws(() => resolveUpOptions({ ...given, [option]: value }, ''), {
+  for (const [option, value] of Object.entries(invalidCases)) {
+    t.throws(() => resolveUpOptions({ ...validArgs, [option]: value }, ''), {
       name: 'CommandLineError',
       message: `--${option}`,
     })
@@ -193,13 +195,13 @@ t.test('up checks its options before anything starts', async t => {
     tlsKey: ['/nowhere/key.pem'],
   })) {
     for (const value of values) {
-      const mistaken = { name: 'CommandLineError', message: `--${toFlagName(option)}` }
-      t.throws(() => resolveUpOptions({ ...given, [option]: value }, ''), mistaken, `${option} ${value}`)
+      const expectedError = { name: 'CommandLineError', message: `--${toFlagName(option)}` }
+      t.throws(() => resolveUpOptions({ ...validArgs, [option]: value }, ''), expectedError, `${option} ${value}`)
     }
   }
 })
 
-t.test('a mistyped variable is refused, and those of other programs are not', async t => {
+t.test('rejects a mistyped environment variable, but not the variables of other programs', async t => {
   const warnings: string[] = []
   t.intercept(console, 'error', { value: (line: string) => warnings.push(line) })
   const mistyped = {
@@ -211,8 +213,8 @@ t.test('a mistyped variable is refused, and those of other programs are not', as
     DATAS: 'DATA',
   }
 
-  for (const [name, meant] of Object.entries(mistyped)) {
-    const message = `BAZAAR_${name} is the variable of no option: is it BAZAAR_${meant}?`
+  for (const [name, suggestion] of Object.entries(mistyped)) {
+    const message = `unknown variable BAZAAR_${name}; did you mean BAZAAR_${suggestion}?`
     t.throws(() => checkEnvironmentVariables(['HOME', `BAZAAR_${name}`]), { name: 'CommandLineError', message })
   }
 
@@ -225,71 +227,80 @@ t.test('a mistyped variable is refused, and those of other programs are not', as
   ])
   t.strictSame(warnings, [])
   checkEnvironmentVariables(['BAZAAR_HOME', 'BAZAAR_COLOUR'])
-  t.strictSame(warnings, ['bazaar: no option of up has the variable BAZAAR_HOME, BAZAAR_COLOUR'])
+  t.strictSame(warnings, ['bazaar: ignoring unknown variables: BAZAAR_HOME, BAZAAR_COLOUR'])
 })
 
-t.test('an address of a database is taken as it is, or refused without a word of its password', async t => {
-  const taken = [
+t.test('a database URL is accepted unchanged, or rejected without revealing its password', async t => {
+  const validUrls = [
     'postgres://shop@one,two:5433/shop',
     'postgresql://shop:a%23b@[::1]:5432/shop?sslmode=verify-full&sslrootcert=/etc/ca.pem',
     'postgres://db.example/shop?user=shop@db&options=-csearch_path%3Dshop',
     'postgres:///shop?host=/var/run/postgresql',
   ]
 
-  const read = (database: string) => parseSettingOptions({ database: shopSettings.database }, { database }).database
-  for (const address of taken) t.equal(read(address), address)
+  const parse = (database: string) => parseSettingOptions({ database: shopSettings.database }, { database }).database
+  for (const url of validUrls) t.equal(parse(url), url)
   for (const secret of ['se#cret', 'se/cret', 'se?cret', '12#cret', '12?cret', 'se@c:r/et+=']) {
-    const typed = `postgres://shop:${secret}@one,two:5433/shop`
-    t.equal(read(typed), typed)
-    for (const server of splitPostgresUrl(typed)) t.equal(decodeURIComponent(new URL(server).password), secret)
+    const url = `postgres://shop:${secret}@one,two:5433/shop`
+    t.equal(parse(url), url)
+    for (const server of splitPostgresUrl(url)) t.equal(decodeURIComponent(new URL(server).password), secret)
   }
 
-  for (const wrong of ['shop:se%cret@db/shop', 'sh/op:secret@db/shop', 'shop:secret@db:port/shop']) {
+  for (const invalidUrl of ['shop:se%cret@db/shop', 'sh/op:secret@db/shop', 'shop:secret@db:port/shop']) {
     const message = /^(?!.*cret).* # .*%23/
-    t.throws(() => read(`postgres://${wrong}`), { name: 'CommandLineError', message }, wrong)
+    t.throws(() => parse(`postgres://${invalidUrl}`), { name: 'CommandLineError', message }, invalidUrl)
   }
 })
 
-t.test('certificate and key are read before anything starts, and what is wrong with them is said', async t => {
-  const folder = mkdtempSync(join(tmpdir(), 'bazaar-pair-'))
-  t.teardown(() => rmSync(folder, { recursive: true }))
+t.test('validates the TLS certificate and key before startup and explains any problem', async t => {
+  const directory = mkdtempSync(join(tmpdir(), 'bazaar-pair-'))
+  t.teardown(() => rmSync(directory, { recursive: true }))
   const { privateKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' })
-  const [cert, key] = [join(folder, 'cert.pem'), join(folder, 'key.pem')]
+  const [cert, key] = [join(directory, 'cert.pem'), join(directory, 'key.pem')]
   writeFileSync(key, privateKey.export({ type: 'pkcs8', format: 'pem' }))
   writeFileSync(cert, rootCertificates[0] as string)
 
-  const read = (tlsCert: string, tlsKey: string) => () => validateTlsOptions({ tlsCert, tlsKey })
-  t.throws(read(cert, key), { message: `--tls-cert and --tls-key cannot be used: ${key} is not the key of ${cert}` })
-  t.throws(read(key, key), { message: /key\.pem has no certificate in PEM/ })
-  t.throws(read(cert, cert), { message: /cert\.pem has no private key in PEM without a passphrase/ })
-  t.throws(read(join(folder, 'none'), key), { message: /ENOENT.*none/ })
-  t.throws(read(folder, key), { message: /EISDIR/ })
+  const validate = (tlsCert: string, tlsKey: string) => () => validateTlsOptions({ tlsCert, tlsKey })
+  t.throws(validate(cert, key), {
+    message: `--tls-cert and --tls-key cannot be used: ${key} is not the key of ${cert}`,
+  })
+  t.throws(validate(key, key), { message: /key\.pem has no PEM certificate/ })
+  t.throws(validate(cert, cert), { message: /cert\.pem has no unencrypted PEM private key/ })
+  t.throws(validate(join(directory, 'none'), key), { message: /ENOENT.*none/ })
+  t.throws(validate(directory, key), { message: /EISDIR/ })
 })
 
-t.test('a process that keeps dying is not told about for ever', async t => {
-  const line = createEventFormatter()
+t.test('stops reporting a process that keeps crashing', async t => {
+  const formatEvent = createEventFormatter()
 
-  const died = (lastWords: string, restartInMs: number): SupervisorNotice => ({
+  const crashNotice = (lastError: string, restartInMs: number): SupervisorNotice => ({
     type: 'died',
     name: 'order-1',
     how: 'ended with status 1',
     restartInMs,
-    lastError: lastWords,
+    lastError: lastError,
     log: '/logs/order-1.log',
   })
 
-  t.equal(line({ type: 'leader', name: 'order-2', term: 3 }, 0), 'order-2 leads (term 3)')
-  t.equal(line(died('', 0), 0), 'order-1 ended with status 1; started again')
-  t.equal(line({ type: 'up', name: 'order-1', pid: 9 }, 1), 'order-1 is back (pid 9)')
-  t.equal(line(died('oh', 100), 2), 'order-1 ended with status 1; started again in 100 ms; it said: oh')
-  t.match(line(died('oh', 200), 3), /again and will be kept trying; its log is \/logs\/order-1\.log; it said: oh/)
-  t.equal(line(died('oh', 400), 4), null)
-  t.equal(line({ type: 'up', name: 'order-1', pid: 9 }, 5), null)
-  t.match(line(died('oh', 0), 100_000), /started again/, 'after a quiet minute it is news again')
+  t.equal(formatEvent({ type: 'leader', name: 'order-2', term: 3 }, 0), 'order-2 is the leader (term 3)')
+  t.equal(formatEvent(crashNotice('', 0), 0), 'order-1 ended with status 1; restarting')
+  t.equal(formatEvent({ type: 'up', name: 'order-1', pid: 9 }, 1), 'order-1 is back (pid 9)')
+  t.equal(formatEvent(crashNotice('oh', 100), 2), 'order-1 ended with status 1; restarting in 100 ms; last error: oh')
+  t.match(
+    formatEvent(crashNotice('oh', 200), 3),
+    /again; restarts will continue silently, see \/logs\/order-1\.log; last error: oh/,
+  )
+  t.equal(formatEvent(crashNotice('oh', 400), 4), null)
+  t.equal(formatEvent({ type: 'up', name: 'order-1', pid: 9 }, 5), null)
+  t.match(
+    formatEvent(crashNotice('oh', 0), 100_000),
+    /; restarting/,
+    'reporting resumes after a minute without crashes',
+  )
 })
 
-t.test('status is a table that lines up', async t => {
-  const unknown = {
+t.test('status prints an aligned table', async t => {
+  const emptyStatus = {
     role: null,
     leader: null,
     term: null,
@@ -305,7 +316,7 @@ t.test('status is a table that lines up', async t => {
     leader: 'order-1',
     processes: [
       {
-        ...unknown,
+        ...emptyStatus,
         name: 'order-1',
         pid: 11,
         state: 'up',
@@ -315,7 +326,7 @@ t.test('status is a table that lines up', async t => {
         commitIndex: 14,
         rssMiB: 77.7,
       },
-      { ...unknown, name: 'catalog-1', pid: null, state: 'down' },
+      { ...emptyStatus, name: 'catalog-1', pid: null, state: 'down' },
     ],
   })
   t.equal(
@@ -328,13 +339,13 @@ order-1    up     leader     2    14         14        –   78   11
 catalog-1  down   –          –     –          –        –    –    –`,
   )
 
-  const nobody = { url: 'http://127.0.0.1:8080', data: '/d', leader: null, processes: [] }
-  t.match(formatSupervisorStatus(nobody), 'http://127.0.0.1:8080  nobody leads  /d')
-  const follower = { ...unknown, name: 'order-1', pid: 11, state: 'up', leader: 'elsewhere' }
-  t.match(formatSupervisorStatus({ ...nobody, processes: [follower] }), 'stands by: another machine sells')
+  const leaderless = { url: 'http://127.0.0.1:8080', data: '/d', leader: null, processes: [] }
+  t.match(formatSupervisorStatus(leaderless), 'http://127.0.0.1:8080  no leader  /d')
+  const follower = { ...emptyStatus, name: 'order-1', pid: 11, state: 'up', leader: 'elsewhere' }
+  t.match(formatSupervisorStatus({ ...leaderless, processes: [follower] }), 'standby: another server is active')
 })
 
-t.test('a result that cannot be written names its file', async t => {
+t.test('a write error names the output file', async t => {
   t.throws(() => writeOutput(t.testdir(), 'text'), { message: /command-line.* cannot be written: EISDIR/ })
   if (existsSync('/dev/full')) {
     t.throws(() => writeOutput('/dev/full', 'text'), { message: /^\/dev\/full cannot be written: ENOSPC/ })
@@ -350,11 +361,11 @@ t.test('tables align their columns in text and in Markdown', async t => {
     formatTextTable(['<name', 'count'], rows),
     ['name       count', '────────────────', 'a              1', 'long|name   1000'].join('\n'),
   )
-  t.equal(formatTextTable(['n', '<note'], [['1', '']]), 'n  note\n───────\n1', 'no line ends in blanks')
+  t.equal(formatTextTable(['n', '<note'], [['1', '']]), 'n  note\n───────\n1', 'lines have no trailing spaces')
   t.equal(
     formatTextTable(['<note'], [['\u001b[2J\u009ba\r\nb\u202ec']]),
     'note\n──────────\n [2J a b c',
-    'notes of customers are text',
+    'control characters in customer notes are removed',
   )
   t.equal(
     formatMarkdownTable(['<name', 'count'], rows),
@@ -364,10 +375,10 @@ t.test('tables align their columns in text and in Markdown', async t => {
 
 t.test('a progress bar redraws at most ten times a second and always at the end', async t => {
   let now = 0
-  const drawn: string[] = []
+  const frames: string[] = []
   let columns = 80
   const progress = createTerminalProgressBar(
-    text => drawn.push(text),
+    text => frames.push(text),
     () => columns,
     () => now,
   )
@@ -378,36 +389,36 @@ t.test('a progress bar redraws at most ten times a second and always at the end'
     progress.increment()
   }
 
-  t.equal(drawn.length, 6, 'once to begin, four times in half a second, and the end')
-  t.match(drawn.at(-1), /p = 0\.8 {2}100 % ━{28}$/)
+  t.equal(frames.length, 6, 'once at the start, four times in half a second, and once at the end')
+  t.match(frames.at(-1), /p = 0\.8 {2}100 % ━{28}$/)
   progress.startTimedStage('p = 0.4', 2)
   now += 1000
   progress.increment()
-  t.match(drawn.at(-1), /p = 0\.4 {3}50 % ━{14}─{14}$/, 'half of the time')
+  t.match(frames.at(-1), /p = 0\.4 {3}50 % ━{14}─{14}$/, 'half of the time')
 
   columns = 20
   now += 1000
   progress.increment()
-  t.equal(drawn.at(-1), `\r\x1b[2Kp = 0.4  100 % ${'━'.repeat(4)}`, 'never more than one line')
+  t.equal(frames.at(-1), `\r\x1b[2Kp = 0.4  100 % ${'━'.repeat(4)}`, 'never more than one line')
 
   progress.startStage('p = 0.6', 4)
-  t.match(drawn.at(-1), /p = 0\.6 {4}0 %/, 'the next begins anew')
+  t.match(frames.at(-1), /p = 0\.6 {4}0 %/, 'the next stage starts at zero')
   now += 1000
   progress.increment()
-  t.match(drawn.at(-1), /p = 0\.6 {3}25 %/, 'and counts steps, not time')
-  t.equal(formatProgressLine('x', 999, 1000), `x   99 % ${'━'.repeat(28)}`, 'not all, until it is')
-  t.equal(formatProgressLine('x', 3, 2), formatProgressLine('x', 0, 0), 'nor ever more than all')
+  t.match(frames.at(-1), /p = 0\.6 {3}25 %/, 'and counts steps, not time')
+  t.equal(formatProgressLine('x', 999, 1000), `x   99 % ${'━'.repeat(28)}`, 'never rounds up to 100%')
+  t.equal(formatProgressLine('x', 3, 2), formatProgressLine('x', 0, 0), 'never exceeds 100%')
   t.equal(formatProgressLine('wait', 0, null), 'wait')
   t.equal(formatProgressLine('wait', 1234, null), 'wait  1,234')
   t.match(formatProgressLine('x', 50, 100), / 50 % ━{14}─{14}$/)
 })
 
-t.test('there is a bar only on a terminal that can take it away again', async t => {
-  const written = (isTTY: boolean, terminal: string | undefined) => {
+t.test('draws a progress bar only on a terminal that can erase it', async t => {
+  const render = (isTTY: boolean, terminal: string | undefined) => {
     let text = ''
 
-    const write = (more: string) => {
-      text += more
+    const write = (chunk: string) => {
+      text += chunk
     }
 
     const progress = createProgressBar({ isTTY, columns: 80, write } as unknown as NodeJS.WriteStream, terminal)
@@ -416,25 +427,25 @@ t.test('there is a bar only on a terminal that can take it away again', async t 
     return text
   }
 
-  t.match(written(true, 'xterm'), /p = 0\.8/)
-  t.match(written(true, undefined), /p = 0\.8/)
-  t.equal(written(true, 'dumb'), '')
-  t.equal(written(false, 'xterm'), '')
+  t.match(render(true, 'xterm'), /p = 0\.8/)
+  t.match(render(true, undefined), /p = 0\.8/)
+  t.equal(render(true, 'dumb'), '')
+  t.equal(render(false, 'xterm'), '')
 })
 
-t.test('an interruption takes the bar away for good, and waits for all that has to end', async t => {
-  const [progress, interruption] = ['progress-bar', 'interruption'].map(name =>
+t.test('an interrupt stops the progress bar and waits for every cleanup handler', async t => {
+  const [progressBarUrl, signalsUrl] = ['progress-bar', 'signals'].map(name =>
     JSON.stringify(new URL(`../../src/terminal/${name}.ts`, import.meta.url).href),
   )
   const source = `
-    import { progressOn } from ${progress}
-    import { whenInterrupted } from ${interruption}
+    import { createProgressBar } from ${progressBarUrl}
+    import { onInterrupt } from ${signalsUrl}
     const stream = { isTTY: true, columns: 80, write: text => process.stdout.write(text) }
-    const progress = progressOn(stream, 'xterm')
-    progress.stage('p = 0.8', 1)
-    whenInterrupted(async () => progress.step())
-    for (const shop of ['one', 'other']) {
-      whenInterrupted(() => new Promise(resolve => setTimeout(() => resolve(console.error(shop, 'stopped')), 20)))
+    const progress = createProgressBar(stream, 'xterm')
+    progress.startStage('p = 0.8', 1)
+    onInterrupt(async () => progress.increment())
+    for (const shop of ['first', 'second']) {
+      onInterrupt(() => new Promise(resolve => setTimeout(() => resolve(console.error(shop, 'stopped')), 20)))
     }
     process.kill(process.pid, 'SIGINT')
     setInterval(() => {}, 1000)`
@@ -443,27 +454,27 @@ t.test('an interruption takes the bar away for good, and waits for all that has 
     encoding: 'utf8',
   })
   t.equal(status, 1)
-  t.equal(stderr, 'bazaar: interrupted\none stopped\nother stopped\n')
-  t.match(stdout, /p = 0\.8 {4}0 % ─{28}$/, 'what is under way draws none')
+  t.equal(stderr, 'bazaar: interrupted\nfirst stopped\nsecond stopped\n')
+  t.match(stdout, /p = 0\.8 {4}0 % ─{28}$/, 'progress after the interrupt is not drawn')
 })
 
 const data = '/var/lib/bazaar'
-const options = { dataDirectory: data, user: 'bazaar', nodePath: '/opt/node', folder: '/etc/systemd/system' }
+const unitOptions = { dataDirectory: data, user: 'bazaar', nodePath: '/opt/node' }
 
-/** Runs `deploy check` on a shop that answers as told; gives its exit status and what it said. */
-async function check(t: Test, answer: (route: string) => { status?: number; body: object }, wait: string) {
+/** Runs `deploy check` against a mock shop. Returns the exit status and the output. */
+async function runDeployCheck(t: Test, respond: (route: string) => { status?: number; body: object }, wait: string) {
   const server = createServer(async (request, response) => {
     const { method, url, headers } = request
     const sent = method === 'GET' ? [] : [await text(request), headers.authorization]
-    const { status = 200, body } = answer([method, url, ...sent].join(' '))
+    const { status = 200, body } = respond([method, url, ...sent].join(' '))
     response.writeHead(status, { 'content-type': 'application/json' }).end(JSON.stringify(body))
   }).listen(0, '127.0.0.1')
 
   await once(server, 'listening')
   t.teardown(() => server.close())
-  const said: string[] = []
+  const outputLines: string[] = []
   const restores = (['log', 'error'] as const).map(method =>
-    t.intercept(console, method, { value: (line: string) => said.push(line) }),
+    t.intercept(console, method, { value: (line: string) => outputLines.push(line) }),
   )
   const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}`
   await runCommand(deployCheckCommand, ['--url', url, '--wait', wait])
@@ -471,21 +482,21 @@ async function check(t: Test, answer: (route: string) => { status?: number; body
   const status = process.exitCode
   process.exitCode = 0
 
-  return { status, said: said.join('\n') }
+  return { status, output: outputLines.join('\n') }
 }
 
-const textOf = (files: readonly { name: string; text: string }[], name: string): string =>
+const getUnitText = (files: readonly { name: string; text: string }[], name: string): string =>
   files.find(file => file.name === name)?.text ?? ''
 
 t.test('every process of the topology has a unit that restarts it, and the target wants them all', async t => {
   const processes = buildTopology({ ...defaultSettings, replicas: 5 }, data)
-  const files = renderUnitFiles(processes, options)
+  const files = renderUnitFiles(processes, unitOptions)
   const units = processes.map(({ name }) => `bazaar-${name}.service`)
   t.same(files.map(({ name }) => name).sort(), ['bazaar.target', ...units].sort())
-  t.match(textOf(files, 'bazaar.target'), `Wants=${units.join(' ')}`)
+  t.match(getUnitText(files, 'bazaar.target'), `Wants=${units.join(' ')}`)
 
   for (const { name, entry, env } of processes) {
-    const text = textOf(files, `bazaar-${name}.service`)
+    const text = getUnitText(files, `bazaar-${name}.service`)
     t.match(text, `ExecStart=/opt/node ${entry}\n`)
     t.match(text, `\nRestart=always\n`)
     t.match(text, '\nUser=bazaar\n')
@@ -498,67 +509,74 @@ t.test('every process of the topology has a unit that restarts it, and the targe
   }
 })
 
-t.test('only the front-end has a network, and only a low port takes a capability', async t => {
+t.test('only the frontend has network access, and only a privileged port gets a capability', async t => {
   const unit = (port: number, name: string) =>
-    textOf(renderUnitFiles(buildTopology({ ...defaultSettings, port }, data), options), `bazaar-${name}.service`)
+    getUnitText(
+      renderUnitFiles(buildTopology({ ...defaultSettings, port }, data), unitOptions),
+      `bazaar-${name}.service`,
+    )
   t.match(unit(80, 'order-1'), '\nPrivateNetwork=yes\n')
   t.notMatch(unit(80, 'frontend-1'), 'PrivateNetwork')
-  t.match(unit(80, 'frontend-1'), '\nIPAddressDeny=169.254.169.254\n', 'the credentials of the machine')
+  t.match(unit(80, 'frontend-1'), '\nIPAddressDeny=169.254.169.254\n', 'blocks the instance credentials')
   t.match(unit(80, 'frontend-1'), '\nAmbientCapabilities=CAP_NET_BIND_SERVICE\n')
   t.match(unit(8080, 'frontend-1'), '\nAmbientCapabilities=\n')
 })
 
-t.test('units are written once, and a change of one setting restarts only whom it concerns', async t => {
-  const folder = mkdtempSync(join(tmpdir(), 'bazaar-units-'))
-  t.teardown(() => rmSync(folder, { recursive: true }))
-  const [to, own] = [join(folder, 'units'), join(folder, 'data')]
-  for (const path of [to, own]) mkdirSync(path)
+t.test('changing a setting rewrites only the units it affects', async t => {
+  const directory = mkdtempSync(join(tmpdir(), 'bazaar-units-'))
+  t.teardown(() => rmSync(directory, { recursive: true }))
+  const [unitDirectory, dataDirectory] = [join(directory, 'units'), join(directory, 'data')]
+  for (const path of [unitDirectory, dataDirectory]) mkdirSync(path)
 
-  const changed = async (...words: string[]): Promise<string[]> => {
+  const writeUnits = async (...args: string[]): Promise<string[]> => {
     const lines: string[] = []
     const restore = t.intercept(console, 'log', { value: (line: string) => lines.push(line) })
-    await runCommand(deployUnitsCommand, ['--to', to, '--data', own, ...words])
+    await runCommand(deployUnitsCommand, ['--to', unitDirectory, '--data', dataDirectory, ...args])
     restore.restore()
 
     return lines
   }
 
-  t.equal((await changed()).length, 6)
-  t.same(await changed(), [])
-  t.same(await changed('--cache', '5'), ['bazaar-frontend-1.service'])
-  t.same(await changed('--cache', '5', '--restock', '10s'), ['bazaar-catalog-1.service'])
+  t.equal((await writeUnits()).length, 6)
+  t.same(await writeUnits(), [])
+  t.same(await writeUnits('--cache', '5'), ['bazaar-frontend-1.service'])
+  t.same(await writeUnits('--cache', '5', '--restock', '10s'), ['bazaar-catalog-1.service'])
 
-  const again = ['--cache', '5', '--restock', '10s']
-  t.same(await changed(...again, '--orders', 'token'), ['bazaar-frontend-1.service'])
-  t.same(await changed(...again), [], 'what was closed stays closed')
+  const currentArgs = ['--cache', '5', '--restock', '10s']
+  t.same(await writeUnits(...currentArgs, '--orders', 'token'), ['bazaar-frontend-1.service'])
+  t.same(await writeUnits(...currentArgs), [], 'orders still require a token')
 
-  const units = readdirSync(to).map(name => readFileSync(join(to, name), 'utf8'))
-  t.notMatch(units.join(), await getOrCreateAdminToken(own), 'everybody may read a unit')
-  const notes = [
+  const units = readdirSync(unitDirectory).map(name => readFileSync(join(unitDirectory, name), 'utf8'))
+  t.notMatch(units.join(), await getOrCreateAdminToken(dataDirectory), 'unit files are world-readable')
+  const stateFiles = [
     '{damaged',
     '{"term":1,"replicas":7,"replicasCrc":"1ad5be0d"}',
     '{"replicas":3,"replicasCrc":"6dd28e9b"}',
   ]
 
-  for (const [number, state] of notes.entries()) {
-    mkdirSync(join(own, `order-${number + 1}`))
-    writeFileSync(join(own, `order-${number + 1}`, 'state.json'), state)
+  for (const [number, state] of stateFiles.entries()) {
+    mkdirSync(join(dataDirectory, `order-${number + 1}`))
+    writeFileSync(join(dataDirectory, `order-${number + 1}`, 'state.json'), state)
   }
 
-  const before = readdirSync(to)
-  await t.rejects(changed('--replicas', '5'), { message: /--replicas must stay 3, .* got 5$/ })
-  rmSync(join(own, 'order-3'), { recursive: true })
-  await t.rejects(changed('--replicas', '1'), { message: /--replicas must stay 3, .* got 1$/ }, 'of before the note')
-  t.same(readdirSync(to), before)
+  const filesBefore = readdirSync(unitDirectory)
+  await t.rejects(writeUnits('--replicas', '5'), { message: /--replicas must be 3 .* got 5$/ })
+  rmSync(join(dataDirectory, 'order-3'), { recursive: true })
+  await t.rejects(
+    writeUnits('--replicas', '1'),
+    { message: /--replicas must be 3 .* got 1$/ },
+    'without a stored count',
+  )
+  t.same(readdirSync(unitDirectory), filesBefore)
 })
 
-t.test('a shop that is deployed is waited for, and neither its stock nor its prices change', async t => {
-  const asked: string[] = []
+t.test('deploy check waits for the shop and changes neither stock nor prices', async t => {
+  const requests: string[] = []
 
-  const answer = (route: string) => {
-    asked.push(route)
+  const respond = (route: string) => {
+    requests.push(route)
     const error = { code: 503, reason: 'NO_QUORUM', message: 'not yet' }
-    if (route === 'GET /ready' && asked.length < 3) return { status: 503, body: { error } }
+    if (route === 'GET /ready' && requests.length < 3) return { status: 503, body: { error } }
 
     const [old, hat] = [
       { name: 'Old', price: 0.125, quantity: 0 },
@@ -568,40 +586,40 @@ t.test('a shop that is deployed is waited for, and neither its stock nor its pri
     return { body: { data: route === 'GET /products' ? [old, hat] : hat } }
   }
 
-  t.same(await check(t, answer, '20s'), { status: 0, said: 'ready, with 2 products' })
-  t.same(asked.splice(0), ['GET /ready', 'GET /ready', 'GET /ready', 'GET /products'])
+  t.same(await runDeployCheck(t, respond, '20s'), { status: 0, output: 'ready, with 2 products' })
+  t.same(requests.splice(0), ['GET /ready', 'GET /ready', 'GET /ready', 'GET /products'])
   const data = t.testdir({ 'admin-token': 'secret\n' })
   t.intercept(process, 'env', { value: { ...process.env, BAZAAR_DATA: data } })
-  t.same(await check(t, answer, '20s'), { status: 0, said: 'ready, with 2 products, and takes changes' })
-  t.same(asked.slice(-2), ['GET /products', 'PUT /products/Hat {"price":9.5} Bearer secret'], 'on the machine itself')
+  t.same(await runDeployCheck(t, respond, '20s'), { status: 0, output: 'ready, with 2 products, and accepting writes' })
+  t.same(requests.slice(-2), ['GET /products', 'PUT /products/Hat {"price":9.5} Bearer secret'], 'on the server itself')
 
-  const closed = await check(t, () => ({ status: 503, body: {} }), '1ms')
-  t.match(closed, { status: 1, said: /not ready after 0\.001 s \(GET http:\S+\/ready\)$/ })
+  const unavailable = await runDeployCheck(t, () => ({ status: 503, body: {} }), '1ms')
+  t.match(unavailable, { status: 1, output: /not ready after 0\.001 s \(GET http:\S+\/ready\)$/ })
 })
 
-t.test('help needs neither the tools for AWS nor a deployment', async t => {
+t.test('deploy --help needs neither the AWS tools nor a deployment', async t => {
   const main = fileURLToPath(new URL('../../dist/main.js', import.meta.url))
-  const words = ['deploy', 'bench', '--clients', '9', '-h']
-  const { stdout, stderr } = spawnSync(process.execPath, [main, ...words], { encoding: 'utf8' })
+  const args = ['deploy', 'bench', '--clients', '9', '-h']
+  const { stdout, stderr } = spawnSync(process.execPath, [main, ...args], { encoding: 'utf8' })
   t.match({ stdout, stderr }, { stdout: /^Usage: bazaar deploy /m, stderr: /^$/ })
 })
 
-t.test('the unit of a shop outlives an upgrade of Node, and has the supervisor stop the others', async t => {
+t.test('the service unit survives a Node upgrade and lets the supervisor stop the other processes', async t => {
   const main = fileURLToPath(new URL('../../dist/main.js', import.meta.url))
-  const words = ['service', 'install', '--print', '--data', '/srv/my shop']
-  const { stdout } = spawnSync(process.execPath, [main, ...words], { encoding: 'utf8' })
+  const args = ['service', 'install', '--print', '--data', '/srv/my shop']
+  const { stdout } = spawnSync(process.execPath, [main, ...args], { encoding: 'utf8' })
   t.match(stdout, /\nExecStart="\S+\/node" "\S+" up\n/)
-  t.notMatch(stdout, /\nExecStart="[^"]*\d+\.\d+/, 'no version is in its path')
+  t.notMatch(stdout, /\nExecStart="[^"]*\d+\.\d+/, 'the path has no version number')
   t.match(stdout, '\nKillMode=mixed\nOOMPolicy=continue\n')
 })
 
-t.test('the help names every command that there is', async t => {
+t.test('the help lists every command', async t => {
   const main = fileURLToPath(new URL('../../dist/main.js', import.meta.url))
-  const run = (word: string) => spawnSync(process.execPath, [main, word], { encoding: 'utf8' })
-  const known = /it is one of (.*)/.exec(run('no-command').stderr)?.[1]?.split(', ')
+  const run = (arg: string) => spawnSync(process.execPath, [main, arg], { encoding: 'utf8' })
+  const commandNames = /available commands: (.*)/.exec(run('no-command').stderr)?.[1]?.split(', ')
   t.strictSame(
     Array.from(run('--help').stdout.matchAll(/^ {2}(\w+) /gm), ([, name]) => name),
-    known,
+    commandNames,
   )
 })
 
@@ -644,101 +662,102 @@ t.test('of a test file all assertions are counted, and each way to fail is told'
   await Promise.all(Object.entries(files).map(run))
 })
 
-t.test('tokens are told once, listed without themselves, and taken back', async t => {
+t.test('tokens are shown once, listed without their secrets, and can be removed', async t => {
   const data = t.testdir()
 
-  const token = async (...words: string[]): Promise<string> => {
+  const runToken = async (...args: string[]): Promise<string> => {
     const lines: string[] = []
     const restore = t.intercept(console, 'log', { value: (line: string) => lines.push(line) })
-    await runCommand(tokenCommand, [...words, '--data', data]).finally(restore.restore)
+    await runCommand(tokenCommand, [...args, '--data', data]).finally(restore.restore)
     return lines.join('\n')
   }
 
-  const first = await token('add', 'checkout', '--may', 'orders,read')
+  const first = await runToken('add', 'checkout', '--may', 'orders,read')
   t.match(first, /^\S{32}$/)
-  const second = await token('renew', 'Checkout', '--keep-old', '1h')
+  const second = await runToken('renew', 'Checkout', '--keep-old', '1h')
   t.not(second, first)
 
-  const list = await token('list')
+  const list = await runToken('list')
   t.match(list, /\nadmin +everything .*\ncheckout +orders, read +20\d\d-\d\d-\d\d +never$/)
   t.notMatch(list, second)
-  t.equal(await token('renew', 'admin'), await getOrCreateAdminToken(data))
+  t.equal(await runToken('renew', 'admin'), await getOrCreateAdminToken(data))
 
-  const refusals: [words: string[], message: RegExp][] = [
+  const invalidCases: [words: string[], message: RegExp][] = [
     [['add', 'checkout', '--may', 'orders'], /there is a token checkout/],
-    [['add', 'till'], /--may is missing: orders, stock, read/],
+    [['add', 'till'], /--may is required: one or more of orders, stock, read/],
     [['add', 'till', '--may', 'all'], /--may must be one of orders, stock, read, got "all"/],
     [['add', '-', '--may', 'read'], /name must be letters/],
     [['remove', 'till'], /no token is called "till"; there are: checkout/],
-    [['remove'], /NAME is missing/],
-    [['show'], /token takes add, list, remove, renew, got "show"/],
+    [['remove'], /NAME is required/],
+    [['show'], /unknown action "show"; expected one of add, list, remove, renew/],
   ]
 
-  for (const [words, message] of refusals) await t.rejects(token(...words), { message }, words.join(' '))
-  t.equal(await token('remove', 'checkout'), '')
-  t.notMatch(await token('list'), 'checkout')
+  for (const [args, message] of invalidCases) await t.rejects(runToken(...args), { message }, args.join(' '))
+  t.equal(await runToken('remove', 'checkout'), '')
+  t.notMatch(await runToken('list'), 'checkout')
 })
 
-t.test('a file of products may come through a pipe, and one that cannot be read is named', async t => {
-  const folder = t.testdir({ 'bad.csv': 'name,price\nTux,x\nFox,y\n' })
-  const pipe = join(folder, 'pipe')
+t.test('a product file can be a pipe, and read errors name the file', async t => {
+  const directory = t.testdir({ 'bad.csv': 'name,price\nTux,x\nFox,y\n' })
+  const pipe = join(directory, 'pipe')
   if (spawnSync('mkfifo', [pipe]).status !== 0) throw new Error('there is no mkfifo')
 
   const reading = readProductFile(pipe)
   writeFileSync(pipe, 'name,price,quantity\nTux,1,2\n')
   t.strictSame((await reading).products, [{ name: 'Tux', price: 1, quantity: 2 }])
 
-  const refusals: [string, RegExp][] = [
-    [join(folder, 'none.csv'), /^cannot read the products of .*none\.csv: ENOENT/],
-    [folder, /EISDIR/],
-    ['/dev/zero', /it is longer than 128 MiB/],
-    [join(folder, 'bad.csv'), /bad\.csv:\n {2}row 2: the price "x" is not a number\n {2}row 3: /],
+  const invalidCases: [string, RegExp][] = [
+    [join(directory, 'none.csv'), /^cannot read products from .*none\.csv: ENOENT/],
+    [directory, /EISDIR/],
+    ['/dev/zero', /the file is larger than 128 MiB/],
+    [join(directory, 'bad.csv'), /bad\.csv:\n {2}row 2: the price "x" is not a number\n {2}row 3: /],
   ]
 
-  for (const [path, message] of refusals) {
+  for (const [path, message] of invalidCases) {
     await t.rejects(readProductFile(path), { name: 'ClusterError', reason: 'PRODUCTS_UNREADABLE', message })
   }
 })
 
-t.test(
-  'a spreadsheet has a line for each product and each extra of an order, whose totals are what was charged',
-  async t => {
-    const order = {
-      ...{ number: 412, state: 'placed', createdAt: '2026-12-20T23:30:00.000Z', paidAt: null, currency: 'EUR' },
-      ...{ key: 'cart;=1+41;x', reference: '=A1', lines: [{ name: 'Tux', quantity: 2, price: 26, returned: 1 }] },
-      ...{ extras: [{ title: '10 % off', price: -5.2 }], total: 46.8, refund: 26, refunded: 20.79, packed: false },
-    } as const
-    t.equal(
-      formatOrdersCsv([order as never], 'Europe/Berlin'),
-      `\ufefforder,time,state,type,product,quantity,price,total,returned,key,reference,packed,refunded\r
+t.test('the orders CSV has a row per line item and adjustment', async t => {
+  const order = {
+    ...{ number: 412, state: 'placed', createdAt: '2026-12-20T23:30:00.000Z', paidAt: null, currency: 'EUR' },
+    ...{ key: 'cart;=1+41;x', reference: '=A1', lines: [{ name: 'Tux', quantity: 2, price: 26, returned: 1 }] },
+    ...{ extras: [{ title: '10 % off', price: -5.2 }], total: 46.8, refund: 26, refunded: 20.79, packed: false },
+  } as const
+  t.equal(
+    formatOrdersCsv([order as never], 'Europe/Berlin'),
+    `\ufefforder,time,state,type,product,quantity,price,total,returned,key,reference,packed,refunded\r
 412,2026-12-21 00:30:00,placed,buy,Tux,2,26,52,1,"cart;=1+41;x",'=A1,false,20.79\r
 412,2026-12-21 00:30:00,placed,extra,10 % off,1,-5.2,-5.2,0,"cart;=1+41;x",'=A1,false,\r
 `,
-    )
-  },
-)
+  )
+})
 
-t.test('a bookkeeper reads each payment in the time of the shop', async t => {
+t.test("the payments CSV uses the shop's time zone", async t => {
   const payment = { at: '2026-12-20T23:30:00.000Z', order: 412, reference: 'cart-7', amount: -20.79 }
-  const things = { lines: [{ name: 'Tux', quantity: 2 }], extras: [{ title: 'Shipping', price: 4.9 }], payment: 'cash' }
-  const sheet = exportPaymentsCsv([{ ...payment, ...things }], 'Europe/Berlin')
+  const details = {
+    lines: [{ name: 'Tux', quantity: 2 }],
+    extras: [{ title: 'Shipping', price: 4.9 }],
+    payment: 'cash',
+  }
+  const csv = exportPaymentsCsv([{ ...payment, ...details }], 'Europe/Berlin')
   t.equal(
-    sheet,
+    csv,
     '\ufefftime,order,reference,products,extras,amount,payment,Shipping\r\n2026-12-21 00:30:00,412,cart-7,2 Tux,Shipping 4.90,-20.79,cash,\r\n',
   )
 
-  const german = exportPaymentsCsv([{ ...payment, ...things }], 'Europe/Berlin', ',')
+  const german = exportPaymentsCsv([{ ...payment, ...details }], 'Europe/Berlin', ',')
   t.match(german, '00:30:00;412;cart-7;2 Tux;Shipping 4.90;-20,79;cash', 'as a German spreadsheet expects it')
 })
 
-t.test('a bookkeeper gets a column for each text of the orders and for each extra', async t => {
+t.test('the payments CSV has a column for each order data field and adjustment', async t => {
   const sale = { at: '2026-12-20T10:00:00.000Z', lines: [], amount: 9 }
   const extras = [
     { title: 'Shipping', price: 0.1 },
     { title: 'Shipping', price: 0.2 },
     { title: 'tax', price: 1.125 },
   ]
-  const sheet = exportPaymentsCsv(
+  const csv = exportPaymentsCsv(
     [
       { ...sale, order: 1, extras, data: { payment: 'cash', tax: 'A19', amount: '=1+1' } },
       { ...sale, order: 2, extras: [{ title: '=off', price: -2 }], data: { constructor: 'x' } },
@@ -746,7 +765,7 @@ t.test('a bookkeeper gets a column for each text of the orders and for each extr
     'UTC',
   )
 
-  const [headings, ...rows] = sheet.split('\r\n')
+  const [headings, ...rows] = csv.split('\r\n')
   t.match(headings, /,amount,payment,data: amount,constructor,tax,'=off,Shipping,extra: tax$/)
   t.match(rows, [/,9,cash,'=1\+1,,A19,,0\.3,1\.125$/, /,9,,,x,,-2,,$/])
 
@@ -755,11 +774,11 @@ t.test('a bookkeeper gets a column for each text of the orders and for each extr
     order,
     extras: [...extras, { title: `${order} off`, price: -1 }],
   }))
-  const [wide = ''] = exportPaymentsCsv(coupons, 'UTC').split('\r\n')
-  t.match([wide.split(',').length, wide], [107, /,Shipping,tax$/], 'of very many titles, the commonest')
+  const [header = ''] = exportPaymentsCsv(coupons, 'UTC').split('\r\n')
+  t.match([header.split(',').length, header], [107, /,Shipping,tax$/], 'with too many titles, keeps the most common')
 })
 
-t.test('an owner says what a column is in one option for each', async t => {
+t.test('each --column option maps one heading to a field', async t => {
   const args = { column: columnOption }
   const { column } = parseArguments(args, ['--column', 'Montant TTC=price', '--column', 'a=b=Not used'])
   t.strictSame(
@@ -771,6 +790,6 @@ t.test('an owner says what a column is in one option for each', async t => {
   )
   t.throws(
     () => parseColumnOptions(['Montant']),
-    /^--column must be 'HEADING=WHAT' with one of SKU, title, price, .*, got Montant$/,
+    /^--column must be 'HEADING=FIELD', where FIELD is one of SKU, title, price, .*, got Montant$/,
   )
 })

@@ -1,0 +1,62 @@
+import { existsSync, readFileSync } from 'node:fs'
+import { join } from 'node:path'
+import {
+  assertStorageMatches,
+  buildTopology,
+  defaultSettings,
+  getOrCreateAdminToken,
+  resolveOrderAccess,
+} from '@bazaar/cluster'
+import { shopSettings } from '@bazaar/contract'
+import { writeFileAtomic } from '@bazaar/data-directory'
+import { renderUnitFiles } from '../systemd/units.ts'
+import { createSettingOptions, defineCommand, parseSettingOptions, stringOption } from '../terminal/command.ts'
+import { validateReplicaCount } from '../terminal/options.ts'
+
+/** A deployed shop has the server to itself, so it listens on port 80 by default. */
+const deployedSettings = {
+  ...shopSettings,
+  port: { ...shopSettings.port, help: 'TCP port (default: 80)', defaultValue: 80 },
+}
+
+export const deployUnitsCommand = defineCommand({
+  meta: { name: 'deploy units', description: 'Write a systemd unit for each process and list the units that changed.' },
+  args: {
+    to: stringOption('DIR', 'directory to write the units to', '/etc/systemd/system'),
+    data: stringOption('DIR', 'absolute path of the data directory', '/var/lib/bazaar'),
+    user: stringOption('USER', 'user to run the processes as', 'bazaar'),
+    secrets: stringOption('FILE', 'root-only file to store the database URL in', '/etc/bazaar-secrets'),
+    ...createSettingOptions(deployedSettings),
+  },
+  async run({ args }) {
+    const { to: unitDirectory, data: dataDirectory, user, secrets: secretsPath } = args
+    const settings = parseSettingOptions(deployedSettings, args)
+    const usesDatabase = settings.database !== ''
+    validateReplicaCount(settings.replicas, dataDirectory)
+    assertStorageMatches(dataDirectory, usesDatabase)
+
+    // The frontend reads the admin token from a file, so that file must exist first.
+    await getOrCreateAdminToken(dataDirectory)
+    const orders = await resolveOrderAccess(dataDirectory, settings.orders)
+    const clusterSettings = { ...defaultSettings, ...settings, orders, host: '0.0.0.0', products: null }
+    const processes = buildTopology(clusterSettings, dataDirectory)
+
+    const secrets = `BAZAAR_DATABASE="${settings.database.replace(/["\\$`]/g, '\\$&')}"\n`
+    const secretsChanged = usesDatabase && (await writeIfChanged(secretsPath, secrets, 0o600))
+
+    // The boot script restarts the units printed here.
+    const units = renderUnitFiles(processes, { dataDirectory, user, secretsPath, nodePath: process.execPath })
+    for (const { name, text } of units) {
+      const unitChanged = await writeIfChanged(join(unitDirectory, name), text, 0o644)
+      if (unitChanged || (secretsChanged && text.includes(secretsPath))) console.log(name)
+    }
+  },
+})
+
+/** Returns whether the file was written. */
+async function writeIfChanged(path: string, text: string, mode: number): Promise<boolean> {
+  if (existsSync(path) && readFileSync(path, 'utf8') === text) return false
+
+  await writeFileAtomic(path, text, mode)
+  return true
+}

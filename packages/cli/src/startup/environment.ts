@@ -1,0 +1,43 @@
+import { shopSettings, toEnvVarName } from '@bazaar/contract'
+import { CommandLineError } from '../terminal/command.ts'
+
+/** Variables that belong to other commands or to Kubernetes, so `bazaar up` doesn't warn about them. */
+const ignoredVariablePattern = /^BAZAAR_(?:URL|TOKEN|CALLED|SOAK|STRIPE_URL|SERVICE_\w+|PORT_\w+)$/
+
+/** Names up to this long tolerate only one typo, because two would match unrelated names such as BAZAAR_HOME. */
+const shortNameLength = 'BAZAAR_HOST'.length
+
+/**
+ * Warns about unknown `BAZAAR_*` variables. Throws if one looks like a typo, because silently ignoring a misspelled
+ * access setting could leave the shop open to anyone.
+ */
+export function checkEnvironmentVariables(names: readonly string[]): void {
+  const validNames = [...Object.keys(shopSettings), 'data'].map(toEnvVarName)
+  const unknownNames = names.filter(
+    name => name.startsWith('BAZAAR_') && !validNames.includes(name) && !ignoredVariablePattern.test(name),
+  )
+
+  for (const name of unknownNames) {
+    const suggestion = validNames.find(valid =>
+      isWithinEditDistance(name, valid, valid.length > shortNameLength ? 2 : 1),
+    )
+    if (suggestion !== undefined) throw new CommandLineError(`unknown variable ${name}; did you mean ${suggestion}?`)
+  }
+
+  if (unknownNames.length > 0) console.error(`bazaar: ignoring unknown variables: ${unknownNames.join(', ')}`)
+}
+
+/** Whether two strings differ by at most `maxEdits` missing, extra, wrong, or swapped letters. */
+function isWithinEditDistance(a: string, b: string, maxEdits: number): boolean {
+  if (a === b) return true
+  if (maxEdits === 0) return false
+  if (a[0] === b[0]) return isWithinEditDistance(a.slice(1), b.slice(1), maxEdits)
+
+  const isSwapped = a[0] === b[1] && a[1] === b[0]
+  return (
+    isWithinEditDistance(a.slice(1), b.slice(1), maxEdits - 1) ||
+    isWithinEditDistance(a.slice(1), b, maxEdits - 1) ||
+    isWithinEditDistance(a, b.slice(1), maxEdits - 1) ||
+    (isSwapped && isWithinEditDistance(a.slice(2), b.slice(2), maxEdits - 1))
+  )
+}

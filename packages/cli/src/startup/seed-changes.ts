@@ -1,0 +1,43 @@
+import { CatalogClient } from '@bazaar/client'
+import { type Cluster, getServiceName } from '@bazaar/cluster'
+import { maxProducts, type SeedChanges } from '@bazaar/contract'
+import { socketPath } from '@bazaar/data-directory'
+import { formatTruncatedList, quoteValue } from '@bazaar/products'
+
+/** Describes what the `--products` file changed at startup, with one line per kind of change. */
+export async function describeSeedChanges(cluster: Cluster): Promise<string[]> {
+  const changes = await fetchSeedChanges(cluster)
+  if (changes === undefined) return []
+
+  const { added, repriced, overruled, unlisted, refused = [] } = changes
+  const sections: [label: string, items: string[]][] = [
+    [`skipped (a shop can have at most ${maxProducts} products)`, refused.map(quoteValue)],
+    ['new', added.map(quoteValue)],
+    ['new prices', repriced.map(({ name, from, to }) => `${quoteValue(name)} ${from} → ${to}`)],
+    [
+      'manually changed prices kept',
+      overruled.map(({ name, price, listed }) => `${quoteValue(name)} ${price}, not ${listed}`),
+    ],
+    ['not in the file, but still for sale', unlisted.map(quoteValue)],
+  ]
+
+  return sections
+    .filter(([, items]) => items.length > 0)
+    .map(([label, items]) => `${label}: ${formatTruncatedList(items)}`)
+}
+
+/** Every catalog imports the file, but only the fastest finds anything to change, so use the longest report. */
+async function fetchSeedChanges({ data: dataDirectory, status }: Cluster): Promise<SeedChanges | undefined> {
+  const { processes } = await status()
+  const catalogs = processes.filter(({ name }) => getServiceName(name) === 'catalog')
+  const results = await Promise.allSettled(
+    catalogs.map(async ({ name }) => {
+      const client = new CatalogClient(socketPath(dataDirectory, name))
+      return client.listChanges().finally(() => client.close())
+    }),
+  )
+
+  const reports = results.flatMap(result => (result.status === 'fulfilled' ? result.value : []))
+  const countChanges = ({ added, repriced }: SeedChanges) => added.length + repriced.length
+  return reports.toSorted((a, b) => countChanges(b) - countChanges(a))[0]
+}
