@@ -683,11 +683,11 @@ t.test('tokens are shown once, listed without their secrets, and can be removed'
   t.equal(await runToken('renew', 'admin'), await getOrCreateAdminToken(data))
 
   const invalidCases: [words: string[], message: RegExp][] = [
-    [['add', 'checkout', '--may', 'orders'], /there is a token checkout/],
+    [['add', 'checkout', '--may', 'orders'], /a token named checkout already exists/],
     [['add', 'till'], /--may is required: one or more of orders, stock, read/],
     [['add', 'till', '--may', 'all'], /--may must be one of orders, stock, read, got "all"/],
-    [['add', '-', '--may', 'read'], /name must be letters/],
-    [['remove', 'till'], /no token is called "till"; there are: checkout/],
+    [['add', '-', '--may', 'read'], /name must be up to 32 letters/],
+    [['remove', 'till'], /no token is named "till"; existing tokens: checkout/],
     [['remove'], /NAME is required/],
     [['show'], /unknown action "show"; expected one of add, list, remove, renew/],
   ]
