@@ -62,7 +62,7 @@ async function readDeclarations(module) {
 
 /** Removes the constructor that only the shop's own processes use, because its types need a library. */
 function stripInternalConstructor(text) {
-  return text.replaceAll(/^import .* from '\.\/request\.ts';\n|^.*\(requester: Requester\);\n/gm, '')
+  return text.replaceAll(/^import .* from '\.\/requester\.ts';\n|^.*\(requester: Requester\);\n/gm, '')
 }
 
 /** Returns the types that a module exports, with their doc comments. Types derived from schemas are spelled out. */

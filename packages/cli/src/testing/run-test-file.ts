@@ -1,107 +1,90 @@
-import { spawn, spawnSync } from 'node:child_process'
+import { spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { globSync, mkdtempSync, readdirSync, readFileSync } from 'node:fs'
-import { rm } from 'node:fs/promises'
+import { mkdtempSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { setTimeout as sleep } from 'node:timers/promises'
-import { pollUntil } from '@bazaar/contract'
 import { Parser, type Result } from 'tap-parser'
+import { removeLeftovers } from './leftovers.ts'
 
 export interface TestFileResult {
   file: string
   passed: number
   failed: number
   skipped: string[]
-  /** A text for each failure, in the format of the test library tap. */
+  /** A description of each failure. Failed assertions are in TAP format. */
   failures: string[]
   durationMs: number
 }
 
 export interface TestFileOptions {
-  /** The folder in which the test file runs. The path of the test file is relative to this folder. */
+  /** The directory in which the test file runs. The file's path is relative to it. */
   cwd: string
   env: NodeJS.ProcessEnv
   /** The test file's process is killed after this time. */
   timeoutSeconds: number
+  /** Whether a skipped test fails, unless it is soak-only. In CI, a missing tool must not hide a test. */
+  failsOnSkip?: boolean
 }
 
-/** The test library tap times out at 90 % of our own timeout, so that it can report what hangs before the process is killed. */
+/** A test that runs only with `--soak` gives a skip reason that starts with these words. */
+const soakOnlyReason = 'soak only'
+
+/** tap times out shortly before we do, so that it can report which test hangs before its process is killed. */
 const tapTimeoutRatio = 0.9
 
-/** Runs a test file with plain Node, 0.5 s faster than `tap run`. A leftover process or temporary file fails the test. */
+/** Runs a test file with plain Node, which is 0.5 s faster than `tap run`. A leftover process or file fails it. */
 export async function runTestFile(file: string, options: TestFileOptions): Promise<TestFileResult> {
-  const { cwd, env, timeoutSeconds } = options
+  const { cwd, env, timeoutSeconds, failsOnSkip = false } = options
   const result: TestFileResult = { file, passed: 0, failed: 0, skipped: [], failures: [], durationMs: 0 }
+  const parser = createParser(result, failsOnSkip)
 
-  const fail = (text: string): void => {
-    result.failed = result.failures.push(text)
-  }
-
-  const parser = new Parser()
-  parser.on('pass', () => result.passed++)
-  parser.on('fail', (failure: Result) => fail(textOf(failure)))
-  parser.on('skip', ({ fullname, skip }: Result) =>
-    result.skipped.push(skip === true ? fullname : `${fullname}: ${skip}`),
-  )
-
-  const folder = mkdtempSync(join(tmpdir(), 'bz-'))
-  const began = performance.now()
+  const tempDirectory = mkdtempSync(join(tmpdir(), 'bz-'))
+  const startedAt = performance.now()
   const child = spawn(process.execPath, [file], {
     cwd,
-    env: { ...env, TMPDIR: folder, TAP_TIMEOUT: String(timeoutSeconds * tapTimeoutRatio) },
+    env: { ...env, TMPDIR: tempDirectory, TAP_TIMEOUT: String(timeoutSeconds * tapTimeoutRatio) },
     stdio: ['ignore', 'pipe', 'inherit'],
     timeout: timeoutSeconds * 1000,
     killSignal: 'SIGKILL',
   })
+  const [[exitCode, signal]] = await Promise.all([once(child, 'exit'), once(child.stdout.pipe(parser), 'complete')])
+  result.durationMs = performance.now() - startedAt
 
-  const exit = once(child, 'exit')
-  const [[status, signal]] = await Promise.all([exit, once(child.stdout.pipe(parser), 'complete')])
-  result.durationMs = performance.now() - began
-  const left = await removeLeftovers(folder)
+  const leftovers = await removeLeftovers(tempDirectory)
   if (result.failed > 0) return result
 
-  if (result.durationMs >= timeoutSeconds * 1000) fail(`the file was not over after ${timeoutSeconds} s`)
-  else if (status !== 0) fail(`the file ended with ${signal ?? `status ${status}`}`)
-  else if (!parser.ok) fail('the file did not do all that it planned')
-  else if (result.passed + result.skipped.length === 0) fail('the file has no tests')
-  else if (left.length > 0) fail(`the file left behind ${left.join(', ')}`)
+  if (result.durationMs >= timeoutSeconds * 1000) addFailure(result, `the file timed out after ${timeoutSeconds} s`)
+  else if (exitCode !== 0) addFailure(result, `the file ended with ${signal ?? `status ${exitCode}`}`)
+  else if (!parser.ok) addFailure(result, "the file didn't run all the tests that it planned")
+  else if (result.passed + result.skipped.length === 0) addFailure(result, 'the file has no tests')
+  else if (leftovers.length > 0) addFailure(result, `the file left behind ${leftovers.join(', ')}`)
 
   return result
 }
 
-/** Formats a failed assertion as TAP text. Omits the source code excerpt, because the stack trace already points there. */
-function textOf(failure: Result): string {
-  const { at, source, ...diag } = failure.diag ?? {}
-  return Parser.stringify([['assert', { ...failure, name: failure.fullname, diag }]]).trim()
+/** Creates a TAP parser that counts each assertion in `result`. */
+function createParser(result: TestFileResult, failsOnSkip: boolean): Parser {
+  const parser = new Parser()
+  parser.on('pass', () => result.passed++)
+  parser.on('fail', (assertion: Result) => addFailure(result, formatFailedAssertion(assertion)))
+  parser.on('skip', ({ fullname, skip }: Result) => {
+    const description = skip === true ? fullname : `${fullname}: ${skip}`
+    const isSoakOnly = String(skip).startsWith(soakOnlyReason)
+
+    if (failsOnSkip && !isSoakOnly) addFailure(result, `only soak tests may be skipped in CI: ${description}`)
+    else result.skipped.push(description)
+  })
+
+  return parser
 }
 
-/** How long processes may take to end after the test file has ended. */
-const endTimeoutMs = 5000
-const lookMs = 20
-
-/** Kills the processes whose `TMPDIR` is `folder`, and deletes the folder. Returns a list of the leftover processes and files. */
-async function removeLeftovers(folder: string): Promise<string[]> {
-  // Finds the processes whose `TMPDIR` is `folder`. Works only on Linux; elsewhere the list is empty.
-  const search = () =>
-    globSync('[0-9]*', { cwd: '/proc' }).filter(pid => read(pid, 'environ').includes(`TMPDIR=${folder}`))
-
-  // Waits for the test's processes to exit. Searches twice, because one search can miss a process that is just starting.
-  await pollUntil(async () => search().length === 0 && (await sleep(lookMs).then(search)).length === 0, endTimeoutMs)
-  const left = readdirSync(folder).map(name => join(folder, name))
-  const pids = search()
-  for (const pid of pids) left.push(`process ${pid}: ${read(pid, 'cmdline').replaceAll('\0', ' ').trim()}`)
-  if (pids.length > 0) spawnSync('sh', ['-c', `kill -KILL ${pids.join(' ')}`])
-  await rm(folder, { recursive: true, force: true, maxRetries: 5 }).catch(({ message }: Error) => left.push(message))
-
-  return left
+function addFailure(result: TestFileResult, description: string): void {
+  result.failures.push(description)
+  result.failed += 1
 }
 
-/** A file of a process in /proc; empty if the process has ended or belongs to another user. */
-function read(pid: string, file: string): string {
-  try {
-    return readFileSync(`/proc/${pid}/${file}`, 'latin1')
-  } catch {
-    return ''
-  }
+/** Omits the source code excerpt, because the stack trace already points there. */
+function formatFailedAssertion(assertion: Result): string {
+  const { at, source, ...diag } = assertion.diag ?? {}
+  return Parser.stringify([['assert', { ...assertion, name: assertion.fullname, diag }]]).trim()
 }

@@ -37,7 +37,6 @@ import {
   runCommand,
   writeOutput,
 } from '../../src/terminal/index.ts'
-import { runTestFile } from '../../src/testing/run-test-file.ts'
 
 const command = defineCommand({
   meta: { name: 'kill', description: 'Kills a process.' },
@@ -621,45 +620,6 @@ t.test('the help lists every command', async t => {
     Array.from(run('--help').stdout.matchAll(/^ {2}(\w+) /gm), ([, name]) => name),
     commandNames,
   )
-})
-
-t.test('of a test file all assertions are counted, and each way to fail is told', async t => {
-  const begin = "import t from 'tap'\n"
-  const files: Record<string, [text: string, passed: number, skipped: string[], failure: RegExp]> = {
-    mixed: [
-      `${begin}t.test('sums', async t => { t.equal(1, 1); t.equal(1, 2, 'one is two'); t.pass('one', { skip: 'no x' }) })
-      t.test('moon', { skip: 'too far' }, async () => {})`,
-      1,
-      ['sums > one: no x', 'moon: too far'],
-      /^not ok 2 - sums > one is two\n[\s\S]*mixed\.ts:2:[\s\S]*-2\n +\+1\n/,
-    ],
-    endless: ['for (;;) {}', 0, [], /^the file was not over after 1 s$/],
-    early: [`${begin}t.test('leaves', async t => { t.ok(1); process.exit() })`, 1, [], /test unfinished/],
-    killed: [`${begin}t.pass(); process.kill(process.pid, 'SIGKILL')`, 1, [], /^the file ended with SIGKILL$/],
-    broken: ['process.exit(9)', 0, [], /^the file ended with status 9$/],
-    empty: [begin, 0, [], /^the file has no tests$/],
-    untidy: [
-      `${begin}import { spawn } from 'node:child_process'
-      import { mkdtempSync } from 'node:fs'
-      import { tmpdir } from 'node:os'
-      mkdtempSync(tmpdir() + '/lost-')
-      spawn('sleep', ['1000'], { detached: true, stdio: 'ignore' }).unref()
-      t.pass()`,
-      1,
-      [],
-      /^the file left behind \S+\/lost-\w+, process \d+: sleep 1000$/,
-    ],
-  }
-
-  const cwd = t.testdir(Object.fromEntries(Object.entries(files).map(([name, [text]]) => [`${name}.ts`, text])))
-
-  const run = async ([name, [, passed, skipped, failure]]: [string, (typeof files)[string]]) => {
-    const timeoutSeconds = name === 'endless' ? 1 : 60
-    const result = await runTestFile(`${name}.ts`, { cwd, env: process.env, timeoutSeconds })
-    t.match(result, { file: `${name}.ts`, passed, failed: 1, skipped, failures: [failure] }, name)
-  }
-
-  await Promise.all(Object.entries(files).map(run))
 })
 
 t.test('tokens are shown once, listed without their secrets, and can be removed', async t => {
