@@ -1,4 +1,3 @@
-import { pollUntil } from '@bazaar/contract'
 import { socketPath, writeFileAtomic } from '@bazaar/data-directory'
 import { createLocalControl, type LocalControl } from './control.ts'
 import { startControlServer } from './control-server.ts'
@@ -10,198 +9,158 @@ import {
   resolveOrderAccess,
   seedProductsPath,
 } from './data-directory.ts'
-import { ClusterError } from './errors.ts'
 import { assertDataDirectoryMatchesNode, createHandshake } from './handshake.ts'
 import { watchLeader } from './leader-watcher.ts'
 import { NodeLinks } from './machine-link.ts'
-import type { ManagedProcess, SupervisorNotice } from './managed-process.ts'
+import type { SupervisorNotice } from './managed-process.ts'
 import { createMultiNodeProcessGroup } from './multi-node-control.ts'
-import { resolveClusterNodes } from './nodes.ts'
+import { type ClusterNodes, resolveClusterNodes } from './nodes.ts'
 import { buildFrontendUrl, openPublicPort, type PublicPort } from './public-port.ts'
-import { formatShopCommand } from './shell.ts'
-import { baseReadyTimeoutMs, calculateReadyTimeoutMs, createStartupTimeout } from './startup-timeout.ts'
-import { fetchReadiness, probeHealth, type Readiness, type SupervisorStatus } from './status.ts'
+import { fetchReadiness, probeHealth, type Readiness } from './status.ts'
 import { Supervisor } from './supervisor.ts'
 import { buildTopology, type ClusterSettings, defaultSettings, getServiceName, type ProcessSpec } from './topology.ts'
+import { waitUntilReady } from './wait-until-ready.ts'
 
-/** If a process dies this many times before the shop has opened, the start has failed. */
-const deathsBeforeReadyMax = 3
 export const probeTimeoutMs = 1000
 
-/** With `--machines`: how long `up` waits for the other machines before it prints that it is still waiting for them. */
-const machinesWaitMs = 3000
+type Cleanup = () => unknown
 
-/** Settings that you leave out have their default values. The default of `port` is 0, which stands for any free port. */
+/** Omitted settings have their default values, except that `port` defaults to 0 (any free port). */
 export interface ClusterOptions extends Partial<ClusterSettings> {
   data: string
   onNotice?: (notice: SupervisorNotice) => void
   onOutput?: (chunk: Buffer) => void
-  /** Abort this signal to give up the start. `startCluster` then stops all processes and rejects with the signal's reason. */
+  /** Cancels the startup. `startCluster` then stops all processes and rejects with the signal's reason. */
   signal?: AbortSignal
 }
 
 export interface Cluster extends LocalControl {
-  /** The address of the front-end, such as `http://127.0.0.1:8080`. The port never changes while the cluster runs. */
+  /** The frontend's URL, such as `http://127.0.0.1:8080`. The port never changes while the cluster runs. */
   readonly url: string
   readonly data: string
   readonly adminToken: string
-  /** Who may order. `open`: everybody. `token`: only customers with a token. */
+  /** Who may order. `open`: anyone. `token`: only clients with a token. */
   readonly orders: 'open' | 'token'
-  /** Why the shop could not take orders at startup, for example because other machines are down. Null if it could. */
+  /** Why the shop couldn't take orders at startup, for example because other nodes are down. Null if it could. */
   readonly standbyReason: string | null
   readiness(): Promise<Readiness>
   getPid(name: string): number | null
-  /** Stops the shop, and resolves when every process has ended. Can be called several times. */
+  /** Stops the shop and resolves once every process has exited. Safe to call more than once. */
   stop(): Promise<void>
-  /** Kills every process immediately, even while `stop` waits for the processes to end. */
+  /** Kills every process immediately, even while `stop` is waiting for them to exit. */
   forceStop(): void
 }
 
 /**
- * Starts all processes of a shop. Resolves when the shop takes orders, or when it is up but must wait for another machine
- * (`standby` in the result). If the start fails, stops every process and throws a ClusterError.
+ * Starts all processes of a shop. Resolves once the shop takes orders, or once it's up but waiting for another node
+ * (see `standbyReason`). If the startup fails, stops every process and throws a `ClusterError`.
  */
 export async function startCluster(options: ClusterOptions): Promise<Cluster> {
-  const data = await prepareDataDirectory(options.data)
-  const closers: (() => unknown)[] = []
+  const dataDir = await prepareDataDirectory(options.data)
+  const cleanups: Cleanup[] = []
 
-  const closeAll = async (): Promise<void> => {
-    for (const close of closers.toReversed()) await close()
+  const runCleanups = async (): Promise<void> => {
+    for (const cleanup of cleanups.toReversed()) await cleanup()
   }
 
-  let closed: Promise<void> | null = null
-  const stop = (): Promise<void> => (closed ??= closeAll())
+  let stopping: Promise<void> | null = null
+  const stop = (): Promise<void> => {
+    stopping ??= runCleanups()
+    return stopping
+  }
+
   try {
-    return { ...(await launch(data, options, closers)), stop }
+    return { ...(await launch(dataDir, options, cleanups)), stop }
   } catch (error) {
     await stop()
     throw error
   }
 }
 
-/** Starts the shop. Adds a cleanup function to `closers` for each resource that it opens; the caller runs them in reverse. */
-async function launch(
-  data: string,
-  options: ClusterOptions,
-  closers: (() => unknown)[],
-): Promise<Omit<Cluster, 'stop'>> {
+/** Starts the shop. Adds a function to `cleanups` for each resource that it opens; the caller runs them in reverse. */
+async function launch(dataDir: string, options: ClusterOptions, cleanups: Cleanup[]): Promise<Omit<Cluster, 'stop'>> {
   const { onNotice = () => {}, onOutput } = options
-  const wanted = { ...defaultSettings, port: 0, ...options }
-  const controlServer = await startControlServer(data)
-  closers.push(controlServer.close)
+  const requested = { ...defaultSettings, port: 0, ...options }
+  const controlServer = await startControlServer(dataDir)
+  cleanups.push(controlServer.close)
 
-  const machines = resolveClusterNodes(wanted)
-  assertDataDirectoryMatchesNode(data, machines)
-  assertStorageMatches(data, wanted.database !== '')
-  if (wanted.products !== null) await writeFileAtomic(seedProductsPath(data), JSON.stringify(wanted.products))
-  const publicPort = await openPublicPort(wanted.host, wanted.port)
-  closers.push(publicPort.close)
+  const nodes = resolveClusterNodes(requested)
+  assertDataDirectoryMatchesNode(dataDir, nodes)
+  assertStorageMatches(dataDir, requested.database !== '')
+  if (requested.products !== null) await writeFileAtomic(seedProductsPath(dataDir), JSON.stringify(requested.products))
 
-  const url = buildFrontendUrl(wanted.host, publicPort.port, wanted.tlsCert !== '')
-  const adminToken =
-    wanted.adminToken || (await getOrCreateAdminToken(data, machines?.deriveSecret('owner').toString('base64url')))
-  const settings = { ...wanted, orders: await resolveOrderAccess(data, wanted.orders), port: publicPort.port }
-  const isHealthy = (name: string) => probeHealth(socketPath(data, name), '/health', probeTimeoutMs)
-  const specs = buildTopology(settings, data, machines?.local.number).map(spec => onPublicPort(spec, publicPort))
-  const supervisor = new Supervisor(specs, { data, onNotice, onOutput, isHealthy })
-  let control = createLocalControl(url, data, supervisor)
+  const publicPort = await openPublicPort(requested.host, requested.port)
+  cleanups.push(publicPort.close)
+  const url = buildFrontendUrl(requested.host, publicPort.port, requested.tlsCert !== '')
 
-  if (machines !== null) {
-    const links = new NodeLinks({ data, machines, agreement: createHandshake(data, machines, settings), onNotice })
-    const ownServer = await startControlServer(data, nodeControlSocketName(machines.local.number))
-    closers.push(ownServer.close, () => links.close())
-    await links.open()
+  const sharedAdminToken = nodes?.deriveSecret('owner').toString('base64url')
+  const adminToken = requested.adminToken || (await getOrCreateAdminToken(dataDir, sharedAdminToken))
+  const settings = { ...requested, orders: await resolveOrderAccess(dataDir, requested.orders), port: publicPort.port }
 
-    // Nothing waits from here to `supervisor.start()`, so another machine cannot start one of these processes first.
-    ownServer.serve(control)
-    control = createLocalControl(
-      url,
-      data,
-      supervisor,
-      createMultiNodeProcessGroup(data, machines, links.disconnectReasons),
-    )
+  const isHealthy = (name: string) => probeHealth(socketPath(dataDir, name), '/health', probeTimeoutMs)
+  const specs = buildTopology(settings, dataDir, nodes?.local.number).map(spec => withPublicPort(spec, publicPort))
+  const supervisor = new Supervisor(specs, { data: dataDir, onNotice, onOutput, isHealthy })
+
+  let control = createLocalControl(url, dataDir, supervisor)
+  if (nodes !== null) {
+    const { nodeServer, allProcesses } = await linkNodes(dataDir, nodes, settings, onNotice, cleanups)
+    // Nothing is awaited from here to `supervisor.start()`, so another node can't start one of these processes first.
+    nodeServer.serve(control)
+    control = createLocalControl(url, dataDir, supervisor, allProcesses)
   }
 
   controlServer.serve(control)
   // Cleanup runs in reverse order. The port closes first, so that new clients are refused instead of left waiting.
-  closers.push(() => supervisor.stop(), publicPort.close)
+  cleanups.push(() => supervisor.stop(), publicPort.close)
   supervisor.start()
   if (options.onNotice) void watchLeader(supervisor, control, onNotice)
+
   const readiness = () => fetchReadiness(url, probeTimeoutMs, adminToken)
-  const standby = await untilOpen({ ...control, data, readiness }, supervisor, options)
-  const pidOf = (name: string) => supervisor.find(name).pid
-  const forceStop = () => supervisor.forceStop()
+  const standbyReason = await waitUntilReady({
+    dataDir: dataDir,
+    processes: supervisor.processes,
+    getStatus: control.status,
+    getReadiness: readiness,
+    isMultiNode: nodes !== null,
+    signal: options.signal,
+  })
 
   return {
     ...control,
     url,
-    data,
+    data: dataDir,
     adminToken,
     orders: settings.orders,
-    standbyReason: standby,
+    standbyReason,
     readiness,
-    getPid: pidOf,
-    forceStop,
+    getPid: name => supervisor.find(name).pid,
+    forceStop: () => supervisor.forceStop(),
   }
 }
 
-function onPublicPort(spec: ProcessSpec, { descriptors }: PublicPort): ProcessSpec {
+/** Starts connecting to the other nodes, and opens the control server through which they reach this node. */
+async function linkNodes(
+  dataDir: string,
+  nodes: ClusterNodes,
+  settings: ClusterSettings,
+  onNotice: (notice: SupervisorNotice) => void,
+  cleanups: Cleanup[],
+) {
+  const links = new NodeLinks({
+    dataDir: dataDir,
+    nodes,
+    handshake: createHandshake(dataDir, nodes, settings),
+    onNotice,
+  })
+  const nodeServer = await startControlServer(dataDir, nodeControlSocketName(nodes.local.number))
+  cleanups.push(nodeServer.close, () => links.close())
+  await links.open()
+
+  return { nodeServer, allProcesses: createMultiNodeProcessGroup(dataDir, nodes, links.disconnectReasons) }
+}
+
+/** Lets the frontend inherit the sockets of the public port. Other processes are unchanged. */
+function withPublicPort(spec: ProcessSpec, { descriptors }: PublicPort): ProcessSpec {
   if (getServiceName(spec.name) !== 'frontend') return spec
   return { ...spec, descriptors, env: { ...spec.env, BAZAAR_INHERITED_SOCKETS: String(descriptors.length) } }
-}
-
-/** Waits until the shop takes orders (returns null) or is on standby (returns the reason). Throws `NOT_READY` on a timeout. */
-async function untilOpen(
-  { data, status, readiness }: Pick<Cluster, 'data' | 'status' | 'readiness'>,
-  { processes }: Supervisor,
-  options: ClusterOptions,
-): Promise<string | null> {
-  const names = processes.map(({ name }) => name)
-  const startedAtMs = performance.now()
-  let startingAtMs = startedAtMs
-  const isOver = createStartupTimeout(calculateReadyTimeoutMs(data, names), baseReadyTimeoutMs)
-  let told: Readiness = { state: 'not ready', message: null }
-
-  const isDecided = async () => {
-    options.signal?.throwIfAborted()
-    // Exit status 2 means wrong settings, so a restart would not help.
-    const dying = processes.find(
-      ({ crashCount, exitReason }) => crashCount >= deathsBeforeReadyMax || exitReason.endsWith('status 2'),
-    )
-    if (dying !== undefined) throw new ClusterError('NOT_READY', `${dying.name} keeps dying: ${reasonOf(dying)}`)
-
-    if (processes.at(-1)?.state === 'up') told = await readiness()
-    if (processes.some(({ state }) => state !== 'up')) startingAtMs = performance.now()
-
-    // If a shop on several machines is not ready in time, keep running: the other machines may start later and need this one.
-    const waits = options.machine && told.state === 'not ready' && performance.now() - startingAtMs > machinesWaitMs
-    if (waits) told = { state: 'standing by', message: told.message ?? 'the front-end does not answer' }
-    return told.state !== 'not ready' || isOver(processes)
-  }
-
-  await pollUntil(isDecided, Number.POSITIVE_INFINITY)
-  if (told.state !== 'not ready') return told.message
-
-  const advice = adviceFor(await status())
-  const states = processes.map(
-    ({ name, state, lastError }) => `${name} ${state}${lastError === '' ? '' : ` (${lastError})`}`,
-  )
-  const reasons = [told.message, states.join(', '), advice].filter(text => text !== null)
-  const seconds = Math.round((performance.now() - startedAtMs) / 1000)
-  throw new ClusterError('NOT_READY', `not ready after ${seconds} s: ${reasons.join('; ')}`)
-}
-
-/** Recovery advice if most replicas are non-voting learners, so that no leader can be elected; otherwise null. */
-function adviceFor({ data, processes }: SupervisorStatus): string | null {
-  const replicas = processes.filter(({ name }) => getServiceName(name) === 'order')
-  const learners = replicas.filter(({ role }) => role === 'learner')
-
-  // A replica that has lost its data becomes a learner. But all replicas of a new shop start as learners, too.
-  const isNew = replicas.every(({ lastIndex }) => (lastIndex ?? 0) === 0)
-  if (isNew || learners.length <= replicas.length / 2) return null
-  return `too few have a vote to elect a leader; to open the shop with what is left: ${formatShopCommand(data, 'recover')}`
-}
-
-function reasonOf({ exitReason, lastError }: ManagedProcess): string {
-  return `it ${exitReason}${lastError === '' ? ' and said nothing' : `; the last it said: ${lastError}`}`
 }

@@ -11,102 +11,134 @@ import { calculateReadyTimeoutMs, createStartupTimeout, readProcStat } from './s
 import { type SupervisorStatus, sendProcessRequest } from './status.ts'
 
 /** A starting process is considered hung if it uses no CPU time for this long. */
-const idleMsMax = 5000
+const maxIdleMs = 5000
 
-/** The timeout of the shop-wide restart lock (`inTurn`). It covers both waiting for the lock and holding it. */
-const turnMaxMs = 60 * 60_000
+/** The timeout of the shop-wide restart lock. It covers both waiting for the lock and holding it. */
+const restartLockTimeoutMs = 60 * 60_000
+
+/** Matches the supervisor's error for a process that is still starting when `startTimeoutMs` runs out. */
+const stillStartingPattern = /^(\S+) is starting \d+ ms after its start$/
+
+/** The connection errors that mean that no supervisor is running. */
+const notRunningCodes = ['ENOENT', 'ENOTDIR', 'ECONNREFUSED']
 
 /**
- * Controls the shop that another process has started on this data folder. Every method rejects with `NOT_RUNNING` if no
- * supervisor answers, and with `OLDER_RELEASE` if the supervisor is too old to know the method.
+ * Controls the shop that another process started in this data directory. Every method rejects with `NOT_RUNNING` if no
+ * supervisor responds, and with `OLDER_RELEASE` if the supervisor is too old to support the method.
  */
 export function connectCluster(path: string): ClusterControl {
-  const data = resolve(path)
-  const act = createRemoteActionRunner(data, controlSocketName)
+  const dataDir = resolve(path)
+  const runRemoteAction = createRemoteActionRunner(dataDir, controlSocketName)
 
-  const status = async (): Promise<SupervisorStatus> => {
-    const told = (await send(data, controlSocketName, 'GET', '/status')) as SupervisorStatus
-    // Old releases do not report the supervisor's pid, so it is read from /proc as the parent of one of the shop's processes.
-    return {
-      ...told,
-      pid: told.pid ?? Number(readProcStat(told.processes.find(({ pid }) => pid !== null)?.pid ?? null)[2]),
+  const runAction: ActionRunner = async (action, name, keepDown) => {
+    try {
+      return await runRemoteAction(action, name, keepDown)
+    } catch (error) {
+      const startingName = stillStartingPattern.exec((error as Error).message)?.[1]
+      if (startingName === undefined) throw error
+
+      await waitForSlowStart(dataDir, startingName)
+      return startingName
     }
   }
 
-  /** Keeps waiting after the supervisor's 10 s start timeout, because a replica may need longer to replay a large log. */
-  const waitLonger = async (error: Error): Promise<string> => {
-    const [, name] = /^(\S+) is starting \d+ ms after its start$/.exec(error.message) ?? []
-    if (name === undefined) throw error
-
-    const look = async () => (await status()).processes.find(process => process.name === name)
-    const first = await look()
-
-    // A process counts as hung if its CPU time stops growing. We cannot read the CPU time of a process on another machine,
-    // so we use the elapsed time instead. Such a process is given up only at the overall time limit.
-    const beganAtMs = performance.now()
-    const workOf = first?.machine === (await status()).machine ? undefined : () => performance.now() - beganAtMs
-    const isOver = createStartupTimeout(calculateReadyTimeoutMs(data, listReplicaDirectories(data)), idleMsMax, workOf)
-    const outcome = await pollUntil(async () => {
-      const now = await look()
-      if (now === undefined || now.pid !== first?.pid) return 'has died'
-      return now.state === 'up' ? 'up' : isOver([now]) && 'hangs'
-    }, Number.POSITIVE_INFINITY)
-    if (outcome === 'up') return name
-
-    throw new ClusterError(
-      'WRONG_STATE',
-      `${name} ${outcome} during its start; see: ${formatShopCommand(data, `logs ${name}`)}`,
-    )
-  }
-
-  return createClusterControl(status, (action, name, keepDown) => act(action, name, keepDown).catch(waitLonger))
+  return createClusterControl(() => fetchSupervisorStatus(dataDir), runAction)
 }
 
-export function createRemoteActionRunner(data: string, socket: string): ActionRunner {
-  return async (action, name, keepDown) => {
-    const body = await send(
-      data,
-      socket,
-      'POST',
-      `/processes/${encodeURIComponent(name)}/${action}${keepDown ? '?hold' : ''}`,
-    )
+async function fetchSupervisorStatus(dataDir: string): Promise<SupervisorStatus> {
+  const status = (await callSupervisor(dataDir, controlSocketName, 'GET', '/status')) as SupervisorStatus
+  return { ...status, pid: status.pid ?? findSupervisorPid(status) }
+}
 
+/** Old releases don't report the supervisor's PID, so it's read from /proc as the parent of a running process. */
+function findSupervisorPid({ processes }: SupervisorStatus): number {
+  const child = processes.find(({ pid }) => pid !== null)
+  const [, , parentPid] = readProcStat(child?.pid ?? null)
+  return Number(parentPid)
+}
+
+/** Keeps waiting after the supervisor's start timeout, because a replica may need longer to replay a large log. */
+async function waitForSlowStart(dataDir: string, name: string): Promise<void> {
+  const findProcess = ({ processes }: SupervisorStatus) => processes.find(process => process.name === name)
+  const status = await fetchSupervisorStatus(dataDir)
+  const initial = findProcess(status)
+
+  // A process counts as hung if its CPU time stops growing. CPU time can't be read for a process on another node, so
+  // elapsed time stands in for it, and only the overall time limit applies.
+  const startedAtMs = performance.now()
+  const isLocal = initial?.machine === status.machine
+  const getCpuTimeMs = isLocal ? undefined : () => performance.now() - startedAtMs
+  const timeoutMs = calculateReadyTimeoutMs(dataDir, listReplicaDirectories(dataDir))
+  const hasTimedOut = createStartupTimeout(timeoutMs, maxIdleMs, getCpuTimeMs)
+
+  const outcome = await pollUntil(async () => {
+    const current = findProcess(await fetchSupervisorStatus(dataDir))
+    if (current === undefined || current.pid !== initial?.pid) return 'died'
+    if (current.state === 'up') return 'up'
+    return hasTimedOut([current]) ? 'hung' : null
+  }, Number.POSITIVE_INFINITY)
+  if (outcome === 'up') return
+
+  const logsCommand = formatShopCommand(dataDir, `logs ${name}`)
+  throw new ClusterError('WRONG_STATE', `${name} ${outcome} during startup; see: ${logsCommand}`)
+}
+
+export function createRemoteActionRunner(dataDir: string, socketName: string): ActionRunner {
+  return async (action, name, keepDown) => {
+    const path = `/processes/${encodeURIComponent(name)}/${action}${keepDown ? '?hold' : ''}`
+    const body = await callSupervisor(dataDir, socketName, 'POST', path)
     return (body as { name: string }).name
   }
 }
 
-/** Runs `work` under a shop-wide lock, so that only one command at a time restarts processes. Machine 1 manages the lock. */
-export async function withRestartLock(data: string, work: () => Promise<void>): Promise<void> {
-  const signal = AbortSignal.timeout(turnMaxMs)
-  const request = get({ socketPath: socketPath(data, nodeControlSocketName(1)), path: '/turn', agent: false, signal })
+/** Runs `work` under a shop-wide lock, so that only one command at a time restarts processes. Node 1 owns the lock. */
+export async function withRestartLock(dataDir: string, work: () => Promise<void>): Promise<void> {
+  const signal = AbortSignal.timeout(restartLockTimeoutMs)
+  const request = get({
+    socketPath: socketPath(dataDir, nodeControlSocketName(1)),
+    path: '/turn',
+    agent: false,
+    signal,
+  })
   request.on('error', () => {})
+
   await once(request, 'response').catch(({ message }) => {
     throw new ClusterError(
       'WRONG_STATE',
-      `another upgrade or restart has not ended, or the first machine is lost: ${message}`,
+      `another upgrade or restart is still running, or the first node is unreachable: ${message}`,
     )
   })
 
   await work().finally(() => request.destroy())
 }
 
-async function send(data: string, socket: string, method: 'GET' | 'POST', path: string): Promise<unknown> {
-  const { status, body } = await sendProcessRequest(socketPath(data, socket), path, {
-    method,
-    timeoutMs: actionTimeoutMs,
-  }).catch(error => {
-    // These error codes mean that no supervisor is running. Any other error, such as a timeout, is rethrown.
-    if (!['ENOENT', 'ENOTDIR', 'ECONNREFUSED'].includes(error.cause?.code)) throw error
-    throw new ClusterError('NOT_RUNNING', `nothing runs on ${data}; start it with: ${formatShopCommand(data, 'up')}`)
+async function callSupervisor(
+  dataDir: string,
+  socketName: string,
+  method: 'GET' | 'POST',
+  path: string,
+): Promise<unknown> {
+  const request = sendProcessRequest(socketPath(dataDir, socketName), path, { method, timeoutMs: actionTimeoutMs })
+  const { status, body } = await request.catch(error => {
+    if (!notRunningCodes.includes(error.cause?.code)) throw error
+    throw new ClusterError(
+      'NOT_RUNNING',
+      `no shop is running in ${dataDir}; start it with: ${formatShopCommand(dataDir, 'up')}`,
+    )
   })
   if (status === 200) return body
 
-  const { reason = 'INTERNAL', message = 'nothing' } = (body as { error?: ControlError } | null)?.error ?? {}
+  const { reason = 'INTERNAL', message = 'no message' } = (body as { error?: ControlError } | null)?.error ?? {}
   if (reason === 'INTERNAL') {
-    throw new Error(`the supervisor of ${data} answered ${status} to ${method} ${path} and said: ${message}`)
+    throw new Error(`the supervisor of ${dataDir} responded to ${method} ${path} with ${status}: ${message}`)
   }
-  if (reason !== 'ROUTE_NOT_FOUND') throw new ClusterError(reason, message)
+  if (reason === 'ROUTE_NOT_FOUND') {
+    const advice = `to upgrade it, run: ${formatShopCommand(dataDir, 'upgrade --close')}`
+    throw new ClusterError(
+      'OLDER_RELEASE',
+      `an older release started the shop in ${dataDir} and doesn't support this; ${advice}`,
+    )
+  }
 
-  const advice = `to give this release to the shop, run: ${formatShopCommand(data, 'upgrade --close')}`
-  throw new ClusterError('OLDER_RELEASE', `an older release started the shop on ${data} and cannot do this; ${advice}`)
+  throw new ClusterError(reason, message)
 }

@@ -6,26 +6,38 @@ import { type ClusterControl, type ProcessAction, processActions } from './contr
 import { controlSocketName } from './data-directory.ts'
 import { ClusterError, type ControlError } from './errors.ts'
 
-const codeOf: Record<string, number> = { UNKNOWN_PROCESS: 404, WRONG_STATE: 409, NO_LEADER: 503, NOT_RUNNING: 503 }
+const httpStatusByReason: Record<string, number> = {
+  UNKNOWN_PROCESS: 404,
+  WRONG_STATE: 409,
+  NO_LEADER: 503,
+  NOT_RUNNING: 503,
+}
 
-/** Opens the supervisor's HTTP API on a unix socket. Throws `ALREADY_RUNNING` if another supervisor has the socket. */
-export async function startControlServer(data: string, socket = controlSocketName) {
+/** Serves the supervisor's HTTP API on a Unix socket. Throws `ALREADY_RUNNING` if another supervisor has the socket. */
+export async function startControlServer(dataDir: string, socketName = controlSocketName) {
   let control: ClusterControl | null = null
-  let turns: Promise<unknown> = Promise.resolve()
+  let lockQueue: Promise<unknown> = Promise.resolve()
+
+  // `GET /turn` is a lock that lets only one command at a time restart processes. Sending the response headers grants
+  // the lock, and the caller releases it by disconnecting.
+  const queueForLock = (response: ServerResponse) => {
+    const granted = lockQueue.then(() => response.flushHeaders())
+    lockQueue = Promise.allSettled([granted, once(response, 'close')])
+  }
+
   const server = createServer((request, response) => {
-    if (request.url !== '/turn') return void answer(control, request, response)
-    // `GET /turn` is a lock that lets only one command at a time restart processes. Callers wait in a queue.
-    // Sending the response headers grants the lock, and the caller releases it by disconnecting.
-    turns = Promise.allSettled([turns.then(() => response.flushHeaders()), once(response, 'close')])
+    if (request.url === '/turn') queueForLock(response)
+    else void handleRequest(control, request, response)
   })
-  if (!(await claimSocket(server, socketPath(data, socket)))) {
-    const advice = 'stop it, or choose another folder with --data'
-    throw new ClusterError('ALREADY_RUNNING', `a cluster runs on ${data} already; ${advice}`)
+
+  if (!(await claimSocket(server, socketPath(dataDir, socketName)))) {
+    const advice = 'stop it, or choose another directory with --data'
+    throw new ClusterError('ALREADY_RUNNING', `a shop is already running in ${dataDir}; ${advice}`)
   }
 
   return {
-    serve(by: ClusterControl): void {
-      control = by
+    serve(newControl: ClusterControl): void {
+      control = newControl
     },
     async close(): Promise<void> {
       server.closeAllConnections()
@@ -35,27 +47,29 @@ export async function startControlServer(data: string, socket = controlSocketNam
   }
 }
 
-async function answer(
+async function handleRequest(
   control: ClusterControl | null,
   request: IncomingMessage,
   response: ServerResponse,
 ): Promise<void> {
   response.setHeader('content-type', 'application/json')
   const send = (code: number, body: unknown) => response.writeHead(code).end(JSON.stringify(body))
-  const refuse = (error: ControlError) => send(error.code, { error })
+  const sendError = (error: ControlError) => send(error.code, { error })
 
   try {
-    if (control === null) throw new ClusterError('NOT_RUNNING', 'the cluster is about to start')
-    const body = await act(control, request)
-    if (body === null) refuse({ code: 404, reason: 'ROUTE_NOT_FOUND', message: `no ${request.url}` })
+    if (control === null) throw new ClusterError('NOT_RUNNING', 'the shop is still starting')
+
+    const body = await dispatch(control, request)
+    if (body === null) sendError({ code: 404, reason: 'ROUTE_NOT_FOUND', message: `no route for ${request.url}` })
     else send(200, body)
   } catch (error) {
     const reason = error instanceof ClusterError ? error.reason : 'INTERNAL'
-    refuse({ code: codeOf[reason] ?? 500, reason, message: (error as Error).message })
+    sendError({ code: httpStatusByReason[reason] ?? 500, reason, message: (error as Error).message })
   }
 }
 
-async function act(control: ClusterControl, request: IncomingMessage): Promise<unknown> {
+/** Runs the requested action and returns the response body, or null if there is no such route. */
+async function dispatch(control: ClusterControl, request: IncomingMessage): Promise<unknown> {
   const url = URL.parse(request.url ?? '/', 'http://supervisor')
   if (url === null) return null
   if (request.method === 'GET' && url.pathname === '/status') return control.status()

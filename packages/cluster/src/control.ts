@@ -7,21 +7,21 @@ import { fetchProcessStatus, type SupervisorStatus } from './status.ts'
 import type { Supervisor } from './supervisor.ts'
 
 /**
- * Controls a running shop, from the process that started it (`startCluster`) or from another one (`connectCluster`). `name` is
- * the name of a process, or `leader` for the replica that leads. Each action resolves with the name of the process. It rejects
- * with `UNKNOWN_PROCESS` if no process has this name, with `NO_LEADER` if no replica leads within `leaderWaitMs`, and with
- * `WRONG_STATE` if the action does not fit the state of the process.
+ * Controls a running shop, either from the process that started it (`startCluster`) or from another one
+ * (`connectCluster`). `name` is a process name, or `leader` for the current leader. Each action resolves with the
+ * process name. It rejects with `UNKNOWN_PROCESS` if there is no such process, with `NO_LEADER` if no leader is elected
+ * within `leaderWaitTimeoutMs`, and with `WRONG_STATE` if the process is in the wrong state for the action.
  */
 export interface ClusterControl {
   status(): Promise<SupervisorStatus>
-  /** Kills the process with SIGKILL. The supervisor then restarts it; with `keepDown`, it stays down until you call `start`. */
+  /** Kills the process with SIGKILL. The supervisor restarts it, unless `keepDown` keeps it down until `start`. */
   kill(name: string, options?: { keepDown?: boolean }): Promise<string>
-  /** Stops the process with SIGSTOP: its connections stay open, but it does not answer. */
+  /** Suspends the process with SIGSTOP: its connections stay open, but it doesn't respond. */
   pause(name: string): Promise<string>
   resume(name: string): Promise<string>
-  /** Starts a process that is down, and resolves when it answers. */
+  /** Starts a process that is down, and resolves once it responds. */
   start(name: string): Promise<string>
-  /** Lets the process finish its current requests and end, then starts it again. Resolves when the new process answers. */
+  /** Stops the process gracefully and starts it again. Resolves once the new process responds. */
   restart(name: string): Promise<string>
 }
 
@@ -31,30 +31,31 @@ export type ProcessAction = (typeof processActions)[number]
 /** How long a command such as `kill leader` waits for an election to produce a leader. */
 export const leaderWaitTimeoutMs = 5000
 
-/** How long the supervisor waits for a started process to respond, before it reports a failure. */
+/** How long the supervisor waits for a started process to respond before it reports a failure. */
 export const startTimeoutMs = 10_000
 
-/** How long the client waits for the answer to an action. The supervisor always answers before this time is up. */
+/** How long the client waits for the response to an action. The supervisor always responds sooner. */
 export const actionTimeoutMs = leaderWaitTimeoutMs + shutdownGracePeriodMs + startTimeoutMs + 1000
 
 export interface LocalControl extends ClusterControl {
-  /** The name of the replica that leads. Waits up to `leaderWaitMs` for a leader, then rejects with `NO_LEADER`. */
+  /** The leader's name. Waits up to `leaderWaitTimeoutMs` for a leader, then rejects with `NO_LEADER`. */
   leader(): Promise<string>
 }
 
 export type ActionRunner = (action: ProcessAction, name: string, keepDown?: boolean) => Promise<string>
 
-export function createClusterControl(status: ClusterControl['status'], act: ActionRunner): ClusterControl {
+export function createClusterControl(status: ClusterControl['status'], runAction: ActionRunner): ClusterControl {
   return {
     status,
-    kill: (name, options) => act('kill', name, options?.keepDown),
-    pause: name => act('pause', name),
-    resume: name => act('resume', name),
-    start: name => act('start', name),
-    restart: name => act('restart', name),
+    kill: (name, options) => runAction('kill', name, options?.keepDown),
+    pause: name => runAction('pause', name),
+    resume: name => runAction('resume', name),
+    start: name => runAction('start', name),
+    restart: name => runAction('restart', name),
   }
 }
 
+/** The processes that a `ClusterControl` manages: those of this server, or those of all cluster nodes. */
 export interface ProcessGroup {
   status(): Promise<Pick<SupervisorStatus, 'processes' | 'machine' | 'machines'>>
   runAction: ActionRunner
@@ -62,62 +63,74 @@ export interface ProcessGroup {
 
 export function createLocalControl(
   url: string,
-  data: string,
+  dataDir: string,
   supervisor: Supervisor,
-  all = processesOf(data, supervisor),
+  group = createLocalProcessGroup(dataDir, supervisor),
 ): LocalControl {
   const status = async (): Promise<SupervisorStatus> => {
-    const told = await all.status()
-    return { url, data, pid, leader: findHighestTermLeader(told.processes)?.name ?? null, ...told }
+    const groupStatus = await group.status()
+    return {
+      url,
+      data: dataDir,
+      pid,
+      leader: findHighestTermLeader(groupStatus.processes)?.name ?? null,
+      ...groupStatus,
+    }
   }
 
-  const leader = async () => {
+  const waitForLeader = async () => {
     const name = await pollUntil(async () => {
       const { leader } = await status()
-      // While the shop closes, no replica becomes leader any more, so waiting is useless.
-      if (leader === null && supervisor.isStopping) throw new ClusterError('NO_LEADER', 'nobody leads: the shop closes')
+      // No leader is elected during shutdown, so there is no point in waiting.
+      if (leader === null && supervisor.isStopping)
+        throw new ClusterError('NO_LEADER', 'there is no leader: the shop is shutting down')
       return leader
     }, leaderWaitTimeoutMs)
-    if (name === null) throw new ClusterError('NO_LEADER', `no order replica led within ${leaderWaitTimeoutMs} ms`)
+    if (name === null) throw new ClusterError('NO_LEADER', `no leader was elected within ${leaderWaitTimeoutMs} ms`)
 
     return name
   }
 
-  const act: ActionRunner = async (action, name, keepDown) =>
-    all.runAction(action, name === 'leader' ? await leader() : name, keepDown)
-  return { ...createClusterControl(status, act), leader }
+  const runAction: ActionRunner = async (action, name, keepDown) => {
+    const target = name === 'leader' ? await waitForLeader() : name
+    return group.runAction(action, target, keepDown)
+  }
+
+  return { ...createClusterControl(status, runAction), leader: waitForLeader }
 }
 
-function processesOf(data: string, supervisor: Supervisor): ProcessGroup {
+function createLocalProcessGroup(dataDir: string, supervisor: Supervisor): ProcessGroup {
   return {
     status: async () => ({
-      processes: await Promise.all(supervisor.processes.map(each => fetchProcessStatus(data, each))),
+      processes: await Promise.all(supervisor.processes.map(process => fetchProcessStatus(dataDir, process))),
     }),
     async runAction(action, name, keepDown = false) {
       const process = supervisor.find(name)
       if (action === 'kill') await process.kill(keepDown)
       else if (action === 'pause') process.pause()
       else if (action === 'resume') resume(process, supervisor.processes)
-      else await untilUp(process, action)
+      else await startAndWait(process, action)
 
       return name
     },
   }
 }
 
-function resume(process: ManagedProcess, all: readonly ManagedProcess[]): void {
-  const paused = all.filter(({ state }) => state === 'paused').map(({ name }) => name)
+function resume(process: ManagedProcess, processes: readonly ManagedProcess[]): void {
+  const paused = processes.filter(({ state }) => state === 'paused').map(({ name }) => name)
   if (process.state === 'up' && paused.length > 0) {
-    throw new ClusterError('WRONG_STATE', `${process.name} is not paused, but ${paused.join(', ')}`)
+    throw new ClusterError('WRONG_STATE', `${process.name} is not paused; paused processes: ${paused.join(', ')}`)
   }
 
   process.resume()
 }
 
-async function untilUp(process: ManagedProcess, action: 'start' | 'restart'): Promise<void> {
+async function startAndWait(process: ManagedProcess, action: 'start' | 'restart'): Promise<void> {
   await process[action]()
   await pollUntil(() => process.state === 'up' || process.shouldStayDown, startTimeoutMs)
   if (process.state === 'up') return
-  if (process.shouldStayDown) throw new ClusterError('WRONG_STATE', `${process.name} was stopped before it answered`)
+  if (process.shouldStayDown) throw new ClusterError('WRONG_STATE', `${process.name} was stopped before it responded`)
+
+  // Clients match this wording (see `stillStartingPattern`), including those of earlier releases.
   throw new ClusterError('WRONG_STATE', `${process.name} is ${process.state} ${startTimeoutMs} ms after its start`)
 }

@@ -17,87 +17,97 @@ import { ClusterError } from './errors.ts'
 
 export const controlSocketName = 'supervisor'
 
-/** In a shop on several machines, the socket that controls only the processes of the machine with this number. */
-export const nodeControlSocketName = (machine: number): string => `${controlSocketName}-${machine}`
-export const nodeFilePath = (data: string): string => join(data, 'machine.json')
+/** In a multi-node shop, the socket that controls only the processes of one node. */
+export const nodeControlSocketName = (nodeNumber: number): string => `${controlSocketName}-${nodeNumber}`
+export const nodeFilePath = (dataDir: string): string => join(dataDir, 'machine.json')
 
-const replicaFolder = /^order-[1-9]$/
+const replicaDirectoryPattern = /^order-[1-9]$/
 
-/** Makes the data folder if it does not exist, and returns its absolute path. Throws `DATA_NOT_WRITABLE`. */
+/** Creates the data directory if needed and returns its absolute path. Throws `DATA_NOT_WRITABLE`. */
 export async function prepareDataDirectory(path: string): Promise<string> {
-  const data = resolve(path)
+  const dataDir = resolve(path)
   try {
-    await makeFolder(data)
-    if (!statSync(data).isDirectory()) throw new Error('it is not a folder')
-    accessSync(data, constants.R_OK | constants.W_OK | constants.X_OK)
+    await createDirectory(dataDir)
+    if (!statSync(dataDir).isDirectory()) throw new Error('it is not a directory')
+    accessSync(dataDir, constants.R_OK | constants.W_OK | constants.X_OK)
   } catch (error) {
-    throw new ClusterError('DATA_NOT_WRITABLE', `cannot write to the data folder ${data}: ${(error as Error).message}`)
+    throw new ClusterError(
+      'DATA_NOT_WRITABLE',
+      `cannot write to the data directory ${dataDir}: ${(error as Error).message}`,
+    )
   }
 
-  return data
+  return dataDir
 }
 
 /**
- * Makes a folder and its missing parents. Syncs each parent, because a power cut could otherwise remove the folder with all
- * orders. Does not use `mkdirSync` with `recursive`, which never returns where nobody can make folders, such as in /proc.
+ * Creates a directory and its missing parents. Each parent is synced, because a power failure could otherwise remove
+ * the directory with all its orders. Recursive `mkdirSync` isn't used because it hangs in places such as /proc.
  */
-async function makeFolder(path: string): Promise<void> {
+async function createDirectory(path: string): Promise<void> {
   if (existsSync(path)) return
+
   const parent = dirname(path)
-  await makeFolder(parent)
+  await createDirectory(parent)
   mkdirSync(path, { mode: 0o700 })
   await syncDirectory(parent)
 }
 
 /**
- * How many replicas the shop in this data folder has; null for a new folder. Changing the number could lose confirmed orders,
- * because replicas that lack those orders could then form a majority.
+ * How many replicas the shop in this data directory has; null for a new directory. Changing the number could lose
+ * confirmed orders, because replicas that lack those orders could then form a majority.
  */
-export function detectReplicaCount(data: string): number | null {
-  if (existsSync(nodeFilePath(data))) return readStoredReplicaCount(data)
+export function detectReplicaCount(dataDir: string): number | null {
+  if (existsSync(nodeFilePath(dataDir))) return readStoredReplicaCount(dataDir)
 
-  const folders = listReplicaDirectories(data)
-  const isNew = !folders.some(name => existsSync(join(data, name, 'state.json')))
+  const storedCount = readStoredReplicaCount(dataDir)
+  if (storedCount !== null) return storedCount
 
-  // Old releases did not store the number of replicas, so it comes from the name of the last folder, such as `order-5`.
-  // `| 1` rounds up to an odd number, because the count is always odd and the last folder may have been lost.
-  return readStoredReplicaCount(data) ?? (isNew ? null : Number(folders.at(-1)?.slice(-1)) | 1)
+  const directories = listReplicaDirectories(dataDir)
+  const hasState = directories.some(name => existsSync(join(dataDir, name, 'state.json')))
+  if (!hasState) return null
+
+  // Old releases didn't store the count, so it comes from the name of the last directory, such as `order-5`. The count
+  // is always odd, so an even number means that the last directory was lost.
+  const lastNumber = Number(directories.at(-1)?.slice(-1))
+  return lastNumber % 2 === 0 ? lastNumber + 1 : lastNumber
 }
 
-/** The shop's number of replicas, as some replica has written it into its `state.json`; null if none has. */
-export function readStoredReplicaCount(data: string): number | null {
-  const noted = listReplicaDirectories(data).map(name => replicasIn(join(data, name, 'state.json')))
-  return noted.find(replicas => replicas !== null) ?? null
+/** The replica count that any replica has stored in its `state.json`; null if none has. */
+export function readStoredReplicaCount(dataDir: string): number | null {
+  const counts = listReplicaDirectories(dataDir).map(name => readReplicaCount(join(dataDir, name, 'state.json')))
+  return counts.find(replicas => replicas !== null) ?? null
 }
 
-/** The path of the file with a replica's log. If the log is in a database, this file is the replica's copy of the log. */
-export function replicaLogPath(data: string, replica: string): string {
-  const copy = join(data, replica, 'copy.jsonl')
-  return existsSync(copy) ? copy : join(data, replica, 'log.jsonl')
+/** The path of a replica's order log. If the log is in a database, this file is the replica's local copy. */
+export function replicaLogPath(dataDir: string, replica: string): string {
+  const copyPath = join(dataDir, replica, 'copy.jsonl')
+  return existsSync(copyPath) ? copyPath : join(dataDir, replica, 'log.jsonl')
 }
 
-/** Throws `OTHER_STORAGE` if the orders are in files but the shop starts with a database, or the other way round. */
-export function assertStorageMatches(data: string, isInDatabase: boolean): void {
-  const has = (file: string) => listReplicaDirectories(data).some(name => existsSync(join(data, name, file)))
+/** Throws `OTHER_STORAGE` if the orders are in files but the shop is starting with a database, or vice versa. */
+export function assertStorageMatches(dataDir: string, isInDatabase: boolean): void {
+  const anyReplicaHas = (file: string) =>
+    listReplicaDirectories(dataDir).some(name => existsSync(join(dataDir, name, file)))
 
-  const refuse = (place: string, target: string) => {
-    const advice = `to move them into ${target}, run bazaar backup, and bazaar restore with a new data folder`
-    throw new ClusterError('OTHER_STORAGE', `the orders of ${data} are in ${place}; ${advice}`)
+  const throwMismatch = (location: string, target: string) => {
+    const advice = `to move them into ${target}, run bazaar backup, then bazaar restore with a new data directory`
+    throw new ClusterError('OTHER_STORAGE', `the orders of ${dataDir} are in ${location}; ${advice}`)
   }
 
-  if (isInDatabase && has('log.jsonl')) refuse('its files, not in the database', 'the database')
-  if (!isInDatabase && has('copy.jsonl')) refuse('a database: start it with --database', 'files')
+  if (isInDatabase && anyReplicaHas('log.jsonl')) throwMismatch('its files, not in the database', 'the database')
+  if (!isInDatabase && anyReplicaHas('copy.jsonl')) throwMismatch('a database: start it with --database', 'files')
 }
 
-export function listReplicaDirectories(data: string): string[] {
-  if (statSync(data, { throwIfNoEntry: false })?.isDirectory() !== true) return []
-  return readdirSync(data)
-    .filter(name => replicaFolder.test(name))
+export function listReplicaDirectories(dataDir: string): string[] {
+  if (statSync(dataDir, { throwIfNoEntry: false })?.isDirectory() !== true) return []
+  return readdirSync(dataDir)
+    .filter(name => replicaDirectoryPattern.test(name))
     .sort()
 }
 
-/** The number of replicas in a `state.json`; null if the file is missing or damaged. The replica itself reports the damage. */
-function replicasIn(path: string): number | null {
+/** The replica count in a `state.json`; null if the file is missing or corrupt, which the replica itself reports. */
+function readReplicaCount(path: string): number | null {
   try {
     const { replicas, replicasCrc } = JSON.parse(readFileSync(path, 'utf8'))
     return Number.isInteger(replicas) && replicasCrc === jsonChecksum(replicas) ? replicas : null
@@ -106,62 +116,67 @@ function replicasIn(path: string): number | null {
   }
 }
 
-/** Returns the owner's token from the file `admin-token`. If there is none, stores and returns `first`, or a random token. */
-export async function getOrCreateAdminToken(data: string, first?: string): Promise<string> {
-  const path = join(data, 'admin-token')
-  const known = existsSync(path) ? readableToken(path) : ''
-  return known === '' ? rotateAdminToken(data, first) : known
+/** Returns the token in the `admin-token` file. If there is none, stores `initialToken` or a random token. */
+export async function getOrCreateAdminToken(dataDir: string, initialToken?: string): Promise<string> {
+  const path = join(dataDir, 'admin-token')
+  const storedToken = existsSync(path) ? readAdminToken(path) : ''
+  return storedToken === '' ? rotateAdminToken(dataDir, initialToken) : storedToken
 }
 
-/** Replaces the owner's token. After a second at most, a running shop accepts only the new token. */
-export async function rotateAdminToken(data: string, token = generateToken()): Promise<string> {
-  await writeFileAtomic(join(data, 'admin-token'), `${token}\n`)
+/** Replaces the admin token. Within a second, a running shop accepts only the new token. */
+export async function rotateAdminToken(dataDir: string, token = generateToken()): Promise<string> {
+  await writeFileAtomic(join(dataDir, 'admin-token'), `${token}\n`)
   return token
 }
 
 /**
- * Returns whether everybody may order (`open`) or only customers with a token (`token`). `chosen` is the owner's choice at this
- * start of the shop. If it is null, the last choice counts, which is stored in the data folder.
+ * Returns whether anyone may order (`open`) or only clients with a token (`token`). `requested` is the value of
+ * `--orders`. If it's null, the previous value applies, which is stored in the data directory.
  */
-export async function resolveOrderAccess(data: string, chosen: 'open' | 'token' | null): Promise<'open' | 'token'> {
-  const path = join(data, 'orders-setting')
-  const kept = existsSync(path) ? readFileSync(path, 'utf8').trim() : 'open'
-  if (chosen !== null && chosen !== kept) await writeFileAtomic(path, `${chosen}\n`)
+export async function resolveOrderAccess(
+  dataDir: string,
+  requested: 'open' | 'token' | null,
+): Promise<'open' | 'token'> {
+  const path = join(dataDir, 'orders-setting')
+  const stored = existsSync(path) ? readFileSync(path, 'utf8').trim() : 'open'
+  if (requested !== null && requested !== stored) await writeFileAtomic(path, `${requested}\n`)
 
-  // If the stored setting is unreadable, falls back to `token`, the safer choice: only customers with a token may order.
-  return chosen ?? (kept === 'open' ? 'open' : 'token')
+  // An unrecognized stored value falls back to `token`, the safer choice.
+  return requested ?? (stored === 'open' ? 'open' : 'token')
 }
 
-export function seedProductsPath(data: string): string {
-  return join(data, 'listed-products.json')
+export function seedProductsPath(dataDir: string): string {
+  return join(dataDir, 'listed-products.json')
 }
 
 /**
- * Reads the owner's token, but refuses a symbolic link. On a deployed machine, root reads this file in a folder where the shop's
- * services can write. With a link, a service could make root show it any file.
+ * Reads the admin token, but rejects a symlink. On a deployed server, root reads this file from a directory that the
+ * shop's services can write to, so a symlink would let a service trick root into revealing any file.
  */
-function readableToken(path: string): string {
-  const unusable = (why: string) =>
-    new ClusterError(
-      'TOKEN_UNUSABLE',
-      `the admin token in ${path} ${why}; if you delete this file, the shop makes a new token`,
-    )
+function readAdminToken(path: string): string {
+  const createError = (problem: string) =>
+    new ClusterError('TOKEN_UNUSABLE', `the admin token in ${path} ${problem}; delete the file to generate a new token`)
 
+  let token: string
   try {
-    const descriptor = openSync(path, constants.O_RDONLY | constants.O_NOFOLLOW | constants.O_NONBLOCK)
-    try {
-      const { uid, gid } = statSync(dirname(path))
-      // Root may have created the token file. Chown it to the folder's owner, because the shop's services run as that user.
-      if (process.getuid?.() === 0) fchownSync(descriptor, uid, gid)
-      const token = readFileSync(descriptor, 'utf8').trim()
-      if (/^[\x21-\x7e]*$/.test(token)) return token
-    } finally {
-      closeSync(descriptor)
-    }
+    token = readAndChownFile(path).trim()
   } catch (error) {
     const { code, message } = error as NodeJS.ErrnoException
-    throw unusable(code === 'ELOOP' ? 'is a link' : `cannot be read: ${message}`)
+    throw createError(code === 'ELOOP' ? 'is a symbolic link' : `cannot be read: ${message}`)
   }
 
-  throw unusable('is not of visible ASCII characters alone')
+  if (!/^[\x21-\x7e]*$/.test(token)) throw createError('must contain only visible ASCII characters')
+  return token
+}
+
+/** Reads a file without following a symlink. As root, also gives it to the directory's owner, who runs the shop. */
+function readAndChownFile(path: string): string {
+  const descriptor = openSync(path, constants.O_RDONLY | constants.O_NOFOLLOW | constants.O_NONBLOCK)
+  try {
+    const { uid, gid } = statSync(dirname(path))
+    if (process.getuid?.() === 0) fchownSync(descriptor, uid, gid)
+    return readFileSync(descriptor, 'utf8')
+  } finally {
+    closeSync(descriptor)
+  }
 }

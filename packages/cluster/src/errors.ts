@@ -4,28 +4,28 @@ export type ClusterErrorReason =
   | 'DATA_NOT_WRITABLE'
   | 'PRODUCTS_UNREADABLE'
   | 'TOKEN_UNUSABLE'
-  // The orders are in files, but the shop was started with a database; or the other way round.
+  // The orders are in files but the shop was started with a database, or vice versa.
   | 'OTHER_STORAGE'
-  // `--machines` does not fit the other settings, the data folder or this machine.
+  // `--machines` conflicts with the other settings, the data directory, or this server.
   | 'WRONG_MACHINES'
-  // The processes started, but the shop did not open in time. All processes were stopped again.
+  // The processes started, but the shop wasn't ready in time, so they were stopped again.
   | 'NOT_READY'
   | 'NOT_RUNNING'
-  // The running supervisor comes from a release that does not know this command.
+  // The running supervisor is from a release that doesn't support this command.
   | 'OLDER_RELEASE'
   | 'UNKNOWN_PROCESS'
-  // The command does not fit the state of the process. For example, only a paused process can be resumed.
+  // The process is in the wrong state for the command. For example, only a paused process can be resumed.
   | 'WRONG_STATE'
   | 'NO_LEADER'
 
-/** An error response of the supervisor. `ROUTE_NOT_FOUND`: its release is too old for the request. `INTERNAL`: a bug. */
+/** An error response from the supervisor. `ROUTE_NOT_FOUND`: its release is too old. `INTERNAL`: a bug. */
 export type ControlError = {
   code: number
   reason: ClusterErrorReason | 'ROUTE_NOT_FOUND' | 'INTERNAL'
   message: string
 }
 
-/** A shop could not be started, or did not carry out a command. The message is for the person at the terminal. */
+/** A shop couldn't start or couldn't run a command. The message is meant for the terminal. */
 export class ClusterError extends Error {
   override readonly name = 'ClusterError'
   readonly reason: ClusterErrorReason
@@ -36,11 +36,11 @@ export class ClusterError extends Error {
   }
 }
 
-export function throwNodeConfigError(why: string): never {
-  throw new ClusterError('WRONG_MACHINES', why)
+export function throwNodeConfigError(message: string): never {
+  throw new ClusterError('WRONG_MACHINES', message)
 }
 
 export function throwUnknownProcess(name: string, names: readonly string[]): never {
-  const known = ['leader', ...names].join(', ')
-  throw new ClusterError('UNKNOWN_PROCESS', `no process is called ${JSON.stringify(name)}: it is one of ${known}`)
+  const choices = ['leader', ...names].join(', ')
+  throw new ClusterError('UNKNOWN_PROCESS', `no process is named ${JSON.stringify(name)}: choose one of ${choices}`)
 }

@@ -15,109 +15,141 @@ import { throwNodeConfigError } from './errors.ts'
 import type { ClusterNodes } from './nodes.ts'
 import type { ClusterSettings } from './topology.ts'
 
-/** How many bytes at the end of a log are hashed to identify the shop. They contain random keys, so no two shops match. */
-const logEndBytes = 4096
+/** How many bytes at the end of a log are hashed to identify the shop. They contain random keys, so they're unique. */
+const logTailBytes = 4096
 
-/** The handshake message between two machines of a shop. `run` is a random id that changes each time the sender starts. */
+/** What two nodes exchange when they connect. `run` is a random ID that changes each time the sender starts. */
 export interface HandshakeMessage {
   machine: string
   run: string
-  /** The options of `up` that must be the same on all machines. */
+  /** The flags of `up` that must be the same on all nodes. */
   options: Record<string, string>
   tokenDigest: string
-  /** Identifies the shop: a hash of the log that it had before it moved to several machines, or `new`. Null if not known yet. */
+  /** Identifies the shop: a hash of the log it had before it moved to several nodes, or `new`. Null if unknown. */
   origin: string | null
 }
 
-const jsonIn = (path: string) => (existsSync(path) ? JSON.parse(readFileSync(path, 'utf8')) : {})
-const placeOf = ({ local, all }: ClusterNodes): string => `machine ${local.number} of ${all.length}`
+export interface Handshake {
+  createMessage(): Promise<HandshakeMessage>
+  /** Writes `machine.json`: which node owns this data directory, and a fingerprint of its existing log. */
+  claimDataDirectory(): Promise<void>
+  /** How the peer's setup differs, such as "has --currency EUR, but this node has USD"; null if it matches. */
+  findMismatch(peer: HandshakeMessage): Promise<string | null>
+}
 
-/** Throws `WRONG_MACHINES` if the data folder is another machine's, or has a web store, which `--machines` does not support. */
-export function assertDataDirectoryMatchesNode(data: string, machines: ClusterNodes | null): void {
-  const { place } = jsonIn(nodeFilePath(data))
-  if (place !== undefined && (machines === null || place !== placeOf(machines))) {
-    const advice = `only if the shop has never opened on these machines, delete ${nodeFilePath(data)}`
+/** Throws `WRONG_MACHINES` if the data directory is another node's, or has an online store, which needs one server. */
+export function assertDataDirectoryMatchesNode(dataDir: string, nodes: ClusterNodes | null): void {
+  const { place } = readJsonOrEmpty(nodeFilePath(dataDir))
+  if (place !== undefined && (nodes === null || place !== describeLocalNode(nodes))) {
+    const advice = `delete ${nodeFilePath(dataDir)} only if the shop has never opened on these nodes`
     throwNodeConfigError(
-      `${data} belongs to ${place} in --machines: start it as that machine, or take an empty folder; ${advice}`,
+      `${dataDir} belongs to ${place} in --machines: start it as that node, or use an empty directory; ${advice}`,
     )
   }
 
-  if (machines !== null && jsonIn(join(data, 'store/settings.json')).marks?.length > 0) {
+  if (nodes !== null && hasOnlineStore(dataDir)) {
     throwNodeConfigError(
-      `${data} has a store, which cannot run with --machines; to outlive its machine, it needs --database`,
+      `${dataDir} has an online store, which can't run with --machines; use --database to survive losing a server`,
     )
   }
 }
 
-/** Checks that the machines of a shop have the same settings and data. Machines that differ must not form a cluster. */
-export function createHandshake(data: string, machines: ClusterNodes, settings: ClusterSettings) {
-  const run = randomUUID()
-  /** For each machine whose settings matched ours, its `run` id at that time. The id changes when the machine restarts. */
-  const agreed = new Map<string, string>()
-  const note = (origin: string | null) =>
-    writeFileAtomic(nodeFilePath(data), JSON.stringify({ place: placeOf(machines), origin }))
+/** Checks that a shop's nodes have the same settings and data. Nodes that differ must not form a cluster. */
+export function createHandshake(dataDir: string, nodes: ClusterNodes, settings: ClusterSettings): Handshake {
+  const runId = randomUUID()
+  /** The run ID that each peer had when it passed the checks. */
+  const acceptedRunIds = new Map<string, string>()
 
-  const greeting = async (): Promise<HandshakeMessage> => {
-    const { currency, orders, timeZone, restock, stock, adminToken } = settings
-    const products = existsSync(seedProductsPath(data)) ? 'FILE' : ''
-    const given = { machines: settings.machines, currency, orders, 'time-zone': timeZone, restock, stock, products }
-    const options = Object.fromEntries(
-      Object.entries(given).map(([name, value]) => [name, String(value ?? '') || '(none)']),
-    )
-    const origin = jsonIn(nodeFilePath(data)).origin ?? (firstLogIn(data) === undefined ? null : 'new')
-    const tokenDigest = hash('sha256', adminToken || (await getOrCreateAdminToken(data)))
-
-    return { machine: machines.local.name, run, options, tokenDigest, origin }
+  function writeNodeFile(origin: string | null): Promise<void> {
+    return writeFileAtomic(nodeFilePath(dataDir), JSON.stringify({ place: describeLocalNode(nodes), origin }))
   }
 
-  /** Writes `machine.json`: which machine owns this data folder, and a fingerprint of the log that the folder already has. */
-  async function claimFolder(): Promise<void> {
-    if (existsSync(nodeFilePath(data))) return
-    const log = firstLogIn(data)
-    const end = log && (await buffer(createReadStream(log, { start: Math.max(0, statSync(log).size - logEndBytes) })))
-    await note(end ? hash('sha256', end) : null)
+  async function createMessage(): Promise<HandshakeMessage> {
+    const options = getSharedOptions(dataDir, settings)
+    const origin =
+      readJsonOrEmpty(nodeFilePath(dataDir)).origin ?? (findNonEmptyLog(dataDir) === undefined ? null : 'new')
+    const tokenDigest = hash('sha256', settings.adminToken || (await getOrCreateAdminToken(dataDir)))
+
+    return { machine: nodes.local.name, run: runId, options, tokenDigest, origin }
   }
 
-  /** How the other machine's setup differs, such as "has --currency EUR, but this machine has USD"; null if it matches. */
-  async function differenceTo(other: HandshakeMessage): Promise<string | null> {
-    const { options, tokenDigest, origin } = await greeting()
-    if (origin !== null && (other.origin ?? origin) !== origin) {
-      return 'has the orders of another shop in its data folder'
+  async function claimDataDirectory(): Promise<void> {
+    if (existsSync(nodeFilePath(dataDir))) return
+
+    const logPath = findNonEmptyLog(dataDir)
+    await writeNodeFile(logPath === undefined ? null : await hashLogTail(logPath))
+  }
+
+  async function findMismatch(peer: HandshakeMessage): Promise<string | null> {
+    const local = await createMessage()
+    if (local.origin !== null && (peer.origin ?? local.origin) !== local.origin) {
+      return "has another shop's orders in its data directory"
     }
 
-    // The other machine passed the checks below and has not restarted since. Do not check it again:
-    // if the admin token was renewed on just one machine, the token check would prevent reconnecting.
-    if (agreed.get(other.machine) === other.run) return null
+    // A peer that passed the checks isn't checked again until it restarts. Otherwise, rotating the admin token on just
+    // one node would prevent reconnecting.
+    if (acceptedRunIds.get(peer.machine) === peer.run) return null
 
-    // Skips options that the other machine does not send, because it may run an older release.
-    const differing = Object.keys(options).filter(
-      name => name in other.options && other.options[name] !== options[name],
-    )
-    const differences = differing.map(
-      name => `has --${name} ${other.options[name]}, but this machine has ${options[name]}`,
-    )
-
-    if (other.tokenDigest !== tokenDigest) {
-      differences.push("has another owner's token (ADMIN_TOKEN, or the file admin-token)")
-    }
-
+    const differences = listDifferences(local, peer)
     if (differences.length > 0) return differences.join('; it ')
 
-    if (origin === null && other.origin !== null) await note(other.origin)
-    agreed.set(other.machine, other.run)
+    if (local.origin === null && peer.origin !== null) await writeNodeFile(peer.origin)
+    acceptedRunIds.set(peer.machine, peer.run)
     return null
   }
 
-  // Both steps read and write `machine.json`, and other machines call at any moment, also while this machine starts.
-  const inTurn = createSerialQueue()
+  // Both steps read and write `machine.json`, and peers can connect at any time, even during startup.
+  const enqueue = createSerialQueue()
   return {
-    greeting,
-    claimDataDirectory: () => inTurn(claimFolder),
-    findMismatch: (other: HandshakeMessage) => inTurn(() => differenceTo(other)),
+    createMessage,
+    claimDataDirectory: () => enqueue(claimDataDirectory),
+    findMismatch: peer => enqueue(() => findMismatch(peer)),
   }
 }
 
-function firstLogIn(data: string): string | undefined {
-  const paths = listReplicaDirectories(data).map(name => replicaLogPath(data, name))
+function getSharedOptions(dataDir: string, settings: ClusterSettings): Record<string, string> {
+  const { machines, currency, orders, timeZone, restock, stock } = settings
+  const products = existsSync(seedProductsPath(dataDir)) ? 'FILE' : ''
+  const values = { machines, currency, orders, 'time-zone': timeZone, restock, stock, products }
+
+  return Object.fromEntries(Object.entries(values).map(([name, value]) => [name, String(value ?? '') || '(none)']))
+}
+
+function listDifferences(local: HandshakeMessage, peer: HandshakeMessage): string[] {
+  const differences: string[] = []
+  for (const [name, value] of Object.entries(local.options)) {
+    // A peer on an older release may not send every option.
+    if (name in peer.options && peer.options[name] !== value) {
+      differences.push(`has --${name} ${peer.options[name]}, but this node has ${value}`)
+    }
+  }
+
+  if (peer.tokenDigest !== local.tokenDigest) {
+    differences.push('has a different admin token (ADMIN_TOKEN, or the admin-token file)')
+  }
+
+  return differences
+}
+
+/** This text is stored in `machine.json` and compared on every start, so its wording must not change. */
+function describeLocalNode({ local, all }: ClusterNodes): string {
+  return `machine ${local.number} of ${all.length}`
+}
+
+function hasOnlineStore(dataDir: string): boolean {
+  return readJsonOrEmpty(join(dataDir, 'store/settings.json')).marks?.length > 0
+}
+
+function findNonEmptyLog(dataDir: string): string | undefined {
+  const paths = listReplicaDirectories(dataDir).map(name => replicaLogPath(dataDir, name))
   return paths.find(path => existsSync(path) && statSync(path).size > 0)
+}
+
+async function hashLogTail(path: string): Promise<string> {
+  const start = Math.max(0, statSync(path).size - logTailBytes)
+  return hash('sha256', await buffer(createReadStream(path, { start })))
+}
+
+function readJsonOrEmpty(path: string) {
+  return existsSync(path) ? JSON.parse(readFileSync(path, 'utf8')) : {}
 }

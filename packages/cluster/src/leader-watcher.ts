@@ -3,38 +3,42 @@ import type { ClusterControl } from './control.ts'
 import type { SupervisorNotice } from './managed-process.ts'
 import type { Supervisor } from './supervisor.ts'
 
-/** The interval between checks for a new leader. The result is used only for display, so half a second is fast enough. */
-const watchIntervalMs = 500
+/** The leader is only displayed, so checking twice a second is fast enough. */
+const tickMs = 500
 
-/** After a process starts, dies or is paused, an election is likely. So the leader is polled on each of this many ticks. */
-const attentiveIntervals = 20
+/** An election is likely after a process starts, dies, or is paused, so every tick polls for this many ticks. */
+const fastPollTicks = 20
 
-/** While all processes are stable, only every tenth timer tick polls for the leader, because polls wake idle processes. */
-const quietIntervals = 10
+/** While all processes are stable, only every tenth tick polls, because polls wake idle processes. */
+const ticksPerIdlePoll = 10
 
-/** Reports the first leader, and later each new leader, until the shop closes. */
+/** Reports the first leader and every leader change until the shop stops. */
 export async function watchLeader(
   supervisor: Supervisor,
   { status }: ClusterControl,
   onNotice: (notice: SupervisorNotice) => void,
 ) {
-  let known: string | null = null
-  let seen = ''
-  let attentive = 0
+  let lastLeader: string | null = null
+  let previousStates = ''
+  let fastTicksLeft = 0
 
-  for (let interval = 0; !supervisor.isStopping; interval++) {
-    const now = supervisor.processes.map(({ pid, state }) => `${pid} ${state}`).join()
-    if (now !== seen) attentive = attentiveIntervals
-    seen = now
+  for (let tick = 0; !supervisor.isStopping; tick++) {
+    const states = supervisor.processes.map(({ pid, state }) => `${pid} ${state}`).join()
+    if (states !== previousStates) fastTicksLeft = fastPollTicks
+    previousStates = states
 
-    if (attentive-- > 0 || interval % quietIntervals === 0) {
+    const shouldPoll = fastTicksLeft > 0 || tick % ticksPerIdlePoll === 0
+    if (fastTicksLeft > 0) fastTicksLeft -= 1
+
+    if (shouldPoll) {
       const { leader, processes } = await status()
-      if (leader !== null && leader !== known && !supervisor.isStopping) {
-        known = leader
-        onNotice({ type: 'leader', name: leader, term: processes.find(({ name }) => name === leader)?.term ?? 0 })
+      if (leader !== null && leader !== lastLeader && !supervisor.isStopping) {
+        lastLeader = leader
+        const term = processes.find(({ name }) => name === leader)?.term ?? 0
+        onNotice({ type: 'leader', name: leader, term })
       }
     }
 
-    await sleep(watchIntervalMs, undefined, { ref: false })
+    await sleep(tickMs, undefined, { ref: false })
   }
 }

@@ -6,30 +6,30 @@ import { maxRoundTripMs, sleep, systemClock } from '@bazaar/contract'
 import { claimSocket, removeStaleSocket, socketPath } from '@bazaar/data-directory'
 import { nodeControlSocketName } from './data-directory.ts'
 import { throwNodeConfigError } from './errors.ts'
-import type { createHandshake, HandshakeMessage } from './handshake.ts'
+import type { Handshake, HandshakeMessage } from './handshake.ts'
 import type { SupervisorNotice } from './managed-process.ts'
 import type { ClusterNode, ClusterNodes } from './nodes.ts'
 
 /** TLS with a pre-shared key instead of certificates. Pre-shared keys work only with SHA-256 ciphers. */
-const tls = { minVersion: 'TLSv1.3', ciphers: 'TLS_AES_128_GCM_SHA256' } as const
+const tlsOptions = { minVersion: 'TLSv1.3', ciphers: 'TLS_AES_128_GCM_SHA256' } as const
 
 /** The interval between pings. Missed pings reveal a dead leader, so a short interval makes failover fast. */
-const pingMs = 100
+const pingIntervalMs = 100
 
-/** How many pings may go unanswered before a machine counts as down. A timer would raise false alarms if our process stalls. */
-const unansweredMax = 4
+/** How many pings a node may miss before it counts as down. A timer would give false alarms if this process stalls. */
+const maxMissedPings = 4
 
-/** The timeout for connecting to a machine. An incoming connection is also closed if no ping arrives for this long. */
-const silenceMaxMs = 1500
-const redialMs = 200
+/** The timeout for connecting to a node. An incoming connection is also closed if no ping arrives for this long. */
+const idleTimeoutMs = 1500
+const reconnectDelayMs = 200
 
 /** How many incoming connections may be in the TLS handshake at once. Beyond that, the oldest one is closed. */
-const strangersMax = 64
+const maxPendingHandshakes = 64
 
-/** The limit on connections forwarded to one remote socket. HTTP/2 buffers up to 64 KiB per connection, so 8 MiB in all. */
-const connectionsMax = 128
+/** The limit on connections forwarded to one remote socket. HTTP/2 buffers up to 64 KiB each, so 8 MiB in all. */
+const maxConnections = 128
 
-const socketsOf = ({ number }: ClusterNode): string[] => [
+const getSocketNames = ({ number }: ClusterNode): string[] => [
   `order-${number}`,
   `order-${number}.peer`,
   nodeControlSocketName(number),
@@ -38,40 +38,41 @@ const socketsOf = ({ number }: ClusterNode): string[] => [
 const ignore = (): void => {}
 
 interface NodeLinksDeps {
-  data: string
-  machines: ClusterNodes
-  agreement: ReturnType<typeof createHandshake>
+  dataDir: string
+  nodes: ClusterNodes
+  handshake: Handshake
   onNotice(notice: SupervisorNotice): void
 }
 
 /**
- * Makes the unix sockets of the shop's other machines appear in the local data folder. Each machine opens one HTTP/2
- * connection to every other machine, and forwards each connection to such a socket as a stream.
+ * Makes the Unix sockets of the shop's other nodes appear in the local data directory. Each node opens one HTTP/2
+ * connection to every other node and forwards each connection to such a socket as a stream.
  */
 export class NodeLinks {
-  /** For each machine that is not connected, the reason, such as "has not answered yet". */
+  /** For each node that isn't connected, the reason, such as "has not answered yet". */
   readonly disconnectReasons = new Map<string, string>()
-  readonly #parts: NodeLinksDeps
+  readonly #deps: NodeLinksDeps
   readonly #closed = new AbortController()
-  /** The random id that each connected machine chose at startup. Used to detect two machines with the same name. */
-  readonly #runs = new Map<string, string>()
-  /** The incoming connection of each machine whose handshake was accepted. */
-  readonly #callers = new Map<string, Http2Session>()
-  /** The notices that were already shown, so that they are not repeated. Cleared when a machine connects. */
-  readonly #told = new Set<string>()
+  /** The random ID that each connected node chose at startup. Used to detect two nodes with the same name. */
+  readonly #runIds = new Map<string, string>()
+  /** The incoming connection of each node whose handshake was accepted. */
+  readonly #incomingSessions = new Map<string, Http2Session>()
+  /** The notices that were already shown, so that they aren't repeated. Cleared when a node connects. */
+  readonly #shownNotices = new Set<string>()
 
-  constructor(parts: NodeLinksDeps) {
-    this.#parts = parts
+  constructor(deps: NodeLinksDeps) {
+    this.#deps = deps
   }
 
-  /** Listens on this machine's port, and keeps connecting to the other machines. Throws `WRONG_MACHINES` if it cannot listen. */
+  /** Listens on this node's port and keeps connecting to its peers. Throws `WRONG_MACHINES` if it can't listen. */
   async open(): Promise<void> {
-    const { data, machines, agreement } = this.#parts
-    const others = machines.all.filter(machine => machine !== machines.local)
+    const { dataDir, nodes, handshake } = this.#deps
     await this.#listen()
-    await agreement.claimDataDirectory()
-    for (const name of others.flatMap(socketsOf)) await removeStaleSocket(socketPath(data, name))
-    for (const machine of others) void this.#keepCalling(machine)
+    await handshake.claimDataDirectory()
+
+    const peers = nodes.all.filter(node => node !== nodes.local)
+    for (const name of peers.flatMap(getSocketNames)) await removeStaleSocket(socketPath(dataDir, name))
+    for (const peer of peers) void this.#maintainLink(peer)
   }
 
   close(): void {
@@ -79,162 +80,191 @@ export class NodeLinks {
   }
 
   async #listen(): Promise<void> {
-    const { local, deriveSecret } = this.#parts.machines
+    const { local, deriveSecret } = this.#deps.nodes
     const { name, host, port } = local
-    const limits = { handshakeTimeout: silenceMaxMs, settings: { maxConcurrentStreams: 4 * connectionsMax } }
+    const limits = { handshakeTimeout: idleTimeoutMs, settings: { maxConcurrentStreams: 4 * maxConnections } }
     const server = http2.createSecureServer({
-      ...tls,
+      ...tlsOptions,
       ...limits,
       noDelay: true,
       pskCallback: () => deriveSecret('link'),
     })
-    const strangers = new Map<string, Socket>()
-    const addressOf = (socket: Socket) => `${socket.remoteAddress} ${socket.remotePort}`
-    server.on('connection', (socket: Socket) => {
-      const [oldest = ''] = strangers.set(addressOf(socket), socket.unref()).keys()
-      if (strangers.size <= strangersMax) return
-      strangers.get(oldest)?.destroy()
-      strangers.delete(oldest)
+    limitPendingHandshakes(server)
+    server.on('session', session => this.#acceptSession(session))
+
+    server.listen({ host, port, signal: this.#closed.signal })
+    await once(server, 'listening').catch(({ code, message }) => {
+      const reason = code === 'EADDRNOTAVAIL' ? "this server doesn't have that address; check --machine" : message
+      throwNodeConfigError(`cannot listen as node ${name} on ${host}:${port}: ${reason}`)
     })
 
-    server.prependListener('secureConnection', socket => strangers.delete(addressOf(socket)))
-    server.on('session', session => {
-      const hangUp = () => session.destroy()
-      const silence = setTimeout(hangUp, silenceMaxMs).unref()
-      session.on('ping', () => silence.refresh())
-      session.on(
-        'stream',
-        (stream, headers) => void this.#answer(session, stream.on('error', ignore), headers).catch(hangUp),
-      )
-    })
-
-    await once(server.listen({ host, port, signal: this.#closed.signal }), 'listening').catch(({ code, message }) => {
-      const why =
-        code === 'EADDRNOTAVAIL' ? 'this machine does not have that address; is --machine its own name?' : message
-      throwNodeConfigError(`cannot listen as machine ${name} on ${host}:${port}: ${why}`)
-    })
-
-    // Ignores a failed accept (too many open files, for example), because the other machine retries.
+    // A failed accept (too many open files, for example) is ignored, because the peer retries.
     server.on('error', ignore)
   }
 
-  /** Handles a request of another machine: its handshake or, after that, a connection to one of the local unix sockets. */
-  async #answer(session: Http2Session, stream: ServerHttp2Stream, headers: http2.IncomingHttpHeaders): Promise<void> {
-    const { data, machines, agreement } = this.#parts
-    const socket = socketsOf(machines.local).find(name => headers[':path'] === `/${name}`)
-    if (socket !== undefined && [...this.#callers.values()].includes(session)) {
-      stream.respond()
-      return join(connect(socketPath(data, socket)), stream)
-    }
+  #acceptSession(session: Http2Session): void {
+    const disconnect = () => session.destroy()
+    const idleTimer = setTimeout(disconnect, idleTimeoutMs).unref()
 
-    const other: HandshakeMessage = JSON.parse(String(headers.greeting))
-    const isSecond = (this.#runs.get(other.machine) ?? other.run) !== other.run
-    const trouble =
-      (await agreement.findMismatch(other)) ?? (isSecond ? 'runs twice: the second one is turned away' : null)
-
-    if (trouble !== null) {
-      this.#tell(other.machine, trouble)
-    } else {
-      this.#callers.get(other.machine)?.destroy()
-      this.#callers.set(other.machine, session)
-    }
-
-    const greeting = JSON.stringify(await agreement.greeting())
-    stream.respond({ ':status': trouble === null ? 200 : 409, greeting }, { endStream: true })
+    session.on('ping', () => idleTimer.refresh())
+    session.on('stream', (stream: ServerHttp2Stream, headers: http2.IncomingHttpHeaders) => {
+      stream.on('error', ignore)
+      this.#handleStream(session, stream, headers).catch(disconnect)
+    })
   }
 
-  async #keepCalling(machine: ClusterNode): Promise<void> {
-    const { name, host, port } = machine
-    const { signal } = this.#closed
-    const pskCallback = () => ({ psk: this.#parts.machines.deriveSecret('link'), identity: 'bazaar' })
+  /** Handles a peer's request: its handshake or, after that, a connection to one of the local Unix sockets. */
+  async #handleStream(
+    session: Http2Session,
+    stream: ServerHttp2Stream,
+    headers: http2.IncomingHttpHeaders,
+  ): Promise<void> {
+    const { dataDir, nodes } = this.#deps
+    const socketName = getSocketNames(nodes.local).find(name => headers[':path'] === `/${name}`)
+    const isAccepted = [...this.#incomingSessions.values()].includes(session)
+    if (socketName === undefined || !isAccepted) {
+      return this.#handleHandshake(session, stream, JSON.parse(String(headers.greeting)))
+    }
 
-    // Trusts no certificate, so the other machine can authenticate only with the pre-shared key.
-    const trust = { pskCallback, ca: [], checkServerIdentity: () => undefined }
+    stream.respond()
+    pipeBothWays(connect(socketPath(dataDir, socketName)), stream)
+  }
+
+  async #handleHandshake(session: Http2Session, stream: ServerHttp2Stream, peer: HandshakeMessage): Promise<void> {
+    const { handshake } = this.#deps
+    const isDuplicate = (this.#runIds.get(peer.machine) ?? peer.run) !== peer.run
+    const mismatch = await handshake.findMismatch(peer)
+    const rejection = mismatch ?? (isDuplicate ? 'is running twice: the second instance was rejected' : null)
+
+    if (rejection === null) {
+      this.#incomingSessions.get(peer.machine)?.destroy()
+      this.#incomingSessions.set(peer.machine, session)
+    } else {
+      this.#notify(peer.machine, rejection)
+    }
+
+    const greeting = JSON.stringify(await handshake.createMessage())
+    stream.respond({ ':status': rejection === null ? 200 : 409, greeting }, { endStream: true })
+  }
+
+  async #maintainLink(node: ClusterNode): Promise<void> {
+    const { name, host, port } = node
+    const { signal } = this.#closed
+    const pskCallback = () => ({ psk: this.#deps.nodes.deriveSecret('link'), identity: 'bazaar' })
+
+    // No certificate is trusted, so the peer can authenticate only with the pre-shared key.
+    const authOptions = { pskCallback, ca: [], checkServerIdentity: () => undefined }
+
     this.disconnectReasons.set(name, 'has not answered yet')
     while (!signal.aborted) {
-      const socket = connectTls({ ...tls, ...trust, host, port, ALPNProtocols: ['h2'] }).setNoDelay(true)
+      const socket = connectTls({ ...tlsOptions, ...authOptions, host, port, ALPNProtocols: ['h2'] }).setNoDelay(true)
       const session = http2.connect('https://bazaar', { createConnection: () => socket }).on('error', ignore)
-      const trouble = await this.#call(machine, session).catch(({ code, cause }) =>
-        /^ERR_SSL_.*ALERT/.test(cause?.code ?? code)
-          ? 'has another --cluster-key'
-          : `does not answer at ${host}:${port}`,
-      )
+      const reason = await this.#runLink(node, session).catch(({ code, cause }) => {
+        const isTlsAlert = /^ERR_SSL_.*ALERT/.test(cause?.code ?? code)
+        return isTlsAlert ? 'has a different --cluster-key' : `does not answer at ${host}:${port}`
+      })
+
       session.destroy()
       socket.destroy()
-      this.disconnectReasons.set(name, trouble)
-      this.#tell(name, trouble)
-      await sleep(systemClock, redialMs, signal)
+      this.disconnectReasons.set(name, reason)
+      this.#notify(name, reason)
+      await sleep(systemClock, reconnectDelayMs, signal)
     }
   }
 
-  /** Connects to another machine and makes its unix sockets available locally. Resolves with the reason when the link breaks. */
-  async #call(machine: ClusterNode, session: ClientHttp2Session): Promise<string> {
-    const { data, agreement } = this.#parts
-    const signal = AbortSignal.timeout(silenceMaxMs)
+  /** Connects to a peer and makes its Unix sockets available locally. Resolves with the reason when the link breaks. */
+  async #runLink(node: ClusterNode, session: ClientHttp2Session): Promise<string> {
+    const { dataDir, handshake } = this.#deps
+    const signal = AbortSignal.timeout(idleTimeoutMs)
     await once(session, 'remoteSettings', { signal })
-    const greeting = JSON.stringify(await agreement.greeting())
-    const askedAtMs = performance.now()
-    const [headers] = await once(session.request({ greeting }).on('error', ignore).resume(), 'response', { signal })
-    if (performance.now() - askedAtMs > maxRoundTripMs) return `needs more than ${maxRoundTripMs} ms to answer`
 
-    const other: HandshakeMessage = JSON.parse(headers.greeting)
-    const difference = await agreement.findMismatch(other)
-    if (difference !== null) return difference
-    if (other.machine !== machine.name) return `is not at its address: machine ${other.machine} answers there`
-    if (headers[':status'] !== 200) return 'has a link to another machine with the name of this one'
+    const greeting = JSON.stringify(await handshake.createMessage())
+    const sentAtMs = performance.now()
+    const request = session.request({ greeting }).on('error', ignore).resume()
+    const [headers] = await once(request, 'response', { signal })
+    if (performance.now() - sentAtMs > maxRoundTripMs) return `takes more than ${maxRoundTripMs} ms to respond`
+
+    const peer: HandshakeMessage = JSON.parse(headers.greeting)
+    const mismatch = await handshake.findMismatch(peer)
+    if (mismatch !== null) return mismatch
+    if (peer.machine !== node.name) return `is not at its address: node ${peer.machine} responds there`
+    if (headers[':status'] !== 200) return 'is already linked to another node with the same name as this one'
 
     const servers: Server[] = []
     try {
-      for (const name of socketsOf(machine)) servers.push(await proxyFor(data, name, session))
-      this.#runs.set(machine.name, other.run)
-      this.disconnectReasons.delete(machine.name)
-      this.#told.clear()
-      this.#tell(machine.name, 'is linked')
-      await untilSilent(session, this.#closed.signal)
+      for (const name of getSocketNames(node)) servers.push(await startSocketProxy(dataDir, name, session))
+      this.#runIds.set(node.name, peer.run)
+      this.disconnectReasons.delete(node.name)
+      this.#shownNotices.clear()
+      this.#notify(node.name, 'is linked')
+      await waitForDisconnect(session, this.#closed.signal)
 
       return 'has stopped answering'
     } finally {
-      this.#runs.delete(machine.name)
+      this.#runIds.delete(node.name)
       for (const server of servers) server.close()
-      // Also close the connection from the lost machine, so that an election starts at once if the leader ran there.
-      this.#callers.get(machine.name)?.destroy()
+      // Closing the lost node's incoming connection, too, starts an election at once if the leader ran there.
+      this.#incomingSessions.get(node.name)?.destroy()
     }
   }
 
-  #tell(name: string, news: string): void {
-    if (this.#told.has(`${name} ${news}`) || this.#closed.signal.aborted) return
-    this.#told.add(`${name} ${news}`)
-    this.#parts.onNotice({ type: 'machine', name, news })
+  #notify(name: string, news: string): void {
+    const key = `${name} ${news}`
+    if (this.#shownNotices.has(key) || this.#closed.signal.aborted) return
+
+    this.#shownNotices.add(key)
+    this.#deps.onNotice({ type: 'machine', name, news })
   }
 }
 
-/** Listens on the socket with this name, and passes each connection on to the other machine's socket of the same name. */
-async function proxyFor(data: string, name: string, session: ClientHttp2Session): Promise<Server> {
+/** Closes the oldest unauthenticated connection when there are too many, so that they can't lock out real peers. */
+function limitPendingHandshakes(server: http2.Http2SecureServer): void {
+  const pending = new Map<string, Socket>()
+  const getKey = (socket: Socket) => `${socket.remoteAddress} ${socket.remotePort}`
+
+  server.on('connection', (socket: Socket) => {
+    pending.set(getKey(socket), socket.unref())
+    if (pending.size <= maxPendingHandshakes) return
+
+    const [oldestKey = ''] = pending.keys()
+    pending.get(oldestKey)?.destroy()
+    pending.delete(oldestKey)
+  })
+  server.prependListener('secureConnection', socket => pending.delete(getKey(socket)))
+}
+
+/** Listens on the named socket and forwards each connection to the peer's socket of the same name. */
+async function startSocketProxy(dataDir: string, name: string, session: ClientHttp2Session): Promise<Server> {
   const server = createServer(socket => {
     if (session.closed || session.destroyed) socket.destroy()
-    else join(socket, session.request({ ':method': 'POST', ':path': `/${name}` }))
+    else pipeBothWays(socket, session.request({ ':method': 'POST', ':path': `/${name}` }))
   })
-  server.maxConnections = connectionsMax
-  if (!(await claimSocket(server, socketPath(data, name)))) throw new Error(`another process listens as ${name}`)
+  server.maxConnections = maxConnections
+  if (!(await claimSocket(server, socketPath(dataDir, name))))
+    throw new Error(`another process is listening as ${name}`)
 
   return server
 }
 
-/** Pipes a socket and an HTTP/2 stream into each other. Never resets the stream, because HTTP/2 servers rate-limit resets. */
-function join(socket: Socket, stream: Http2Stream): void {
+/** Pipes a socket and an HTTP/2 stream into each other. Never resets the stream, because servers rate-limit resets. */
+function pipeBothWays(socket: Socket, stream: Http2Stream): void {
   socket.on('error', ignore).pipe(stream, { end: false })
   stream.on('error', ignore).pipe(socket, { end: false })
   socket.on('close', () => stream.unpipe(socket).resume().end())
-  stream.on('end', () => socket.destroySoon()).on('close', () => stream.readableEnded || socket.destroy())
+  stream.on('end', () => socket.destroySoon())
+  stream.on('close', () => {
+    if (!stream.readableEnded) socket.destroy()
+  })
 }
 
-/** Resolves when the connection has closed, or has not answered `unansweredMax` pings in time. TCP would wait for minutes. */
-async function untilSilent(session: Http2Session, signal: AbortSignal): Promise<void> {
-  let unanswered = 0
-  while (unanswered++ < unansweredMax && !session.closed && !session.destroyed && !signal.aborted) {
+/** Resolves once the connection closes or misses `maxMissedPings` pings. TCP would take minutes to notice. */
+async function waitForDisconnect(session: Http2Session, signal: AbortSignal): Promise<void> {
+  let missedPings = 0
+  while (missedPings < maxMissedPings && !session.closed && !session.destroyed && !signal.aborted) {
+    missedPings += 1
     session.ping((error, roundTripMs) => {
-      if (error === null && roundTripMs <= maxRoundTripMs) unanswered = 0
+      if (error === null && roundTripMs <= maxRoundTripMs) missedPings = 0
     })
-    await sleep(systemClock, pingMs, signal)
+    await sleep(systemClock, pingIntervalMs, signal)
   }
 }

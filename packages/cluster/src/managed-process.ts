@@ -6,27 +6,27 @@ import type { ProcessOutput } from './process-output.ts'
 import type { ProcessSpec } from './topology.ts'
 
 export type SupervisorNotice =
-  /** A process ended by itself. `lastWords` is its last error, empty if a signal killed it. `log` is the path of its log file. */
+  /** A process crashed. `lastError` is empty if a signal killed it. `log` is the path of its log file. */
   | { type: 'died'; name: string; how: string; restartInMs: number; lastError: string; log: string }
-  /** A process that had died answers again. */
+  /** A process that crashed is responding again. */
   | { type: 'up'; name: string; pid: number }
   | { type: 'leader'; name: string; term: number }
-  /** Another machine has connected or is unreachable. `news` is a text such as "has stopped answering". */
+  /** Another node has connected or is unreachable. `news` is a phrase such as "has stopped answering". */
   | { type: 'machine'; name: string; news: string }
 
-/** How long a process may take to stop before the supervisor kills it. A process that stops normally may need 5 s. */
+/** How long a process may take to stop before the supervisor kills it. A graceful shutdown can take 5 s. */
 export const shutdownGracePeriodMs = 6000
 
 /** A process that was up for at least this long before it died is restarted without delay. */
 export const minStableUptimeMs = 2000
-const restartPauses: BackoffOptions = { initialMs: 100, maxMs: 5000 }
+const restartBackoff: BackoffOptions = { initialMs: 100, maxMs: 5000 }
 
-/** A process that is `starting` runs but does not answer yet. */
+/** A process that is `starting` is running but not responding yet. */
 export type ProcessState = 'starting' | 'up' | 'paused' | 'down'
 
 export interface ManagedProcessDeps {
   data: string
-  /** The program that runs the JavaScript file of a process, and the arguments that come before this file. */
+  /** The command that runs a process's JavaScript file, and the arguments that precede the file. */
   runner: readonly [string, ...string[]]
   env: NodeJS.ProcessEnv
   log: ProcessOutput
@@ -35,30 +35,30 @@ export interface ManagedProcessDeps {
 }
 
 /**
- * One process of the shop, which is restarted whenever it dies. Its standard input is a pipe from the supervisor. If the
- * supervisor dies, even by SIGKILL, the pipe closes and the process stops by itself.
+ * One process of the shop, which is restarted whenever it dies. Its standard input is a pipe from the supervisor. If
+ * the supervisor dies, even by SIGKILL, the pipe closes and the process stops by itself.
  */
 export class ManagedProcess {
   readonly spec: ProcessSpec
-  readonly #surroundings: ManagedProcessDeps
+  readonly #deps: ManagedProcessDeps
   #child: ChildProcess | null = null
   #paused = false
-  /** When the process first answered since its start (`performance.now()`); null if it has not answered yet. */
+  /** When the process first responded (`performance.now()`); null if it hasn't yet. */
   #healthySince: number | null = null
-  #restart: NodeJS.Timeout | null = null
+  #restartTimer: NodeJS.Timeout | null = null
   #stayDown = true
   #stopping = false
   #restarting = false
-  /** How many times in a row the process has died soon after its start (see `healthyAfterMs`). */
-  #youngDeaths = 0
+  /** How many times in a row the process has crashed soon after starting (see `minStableUptimeMs`). */
+  #earlyCrashCount = 0
   crashCount = 0
-  #wordsAtDeath = ''
+  #errorAtLastCrash = ''
   /** How the process last died, such as `was killed by SIGKILL`; empty if it has never died. */
   exitReason = ''
 
-  constructor(spec: ProcessSpec, surroundings: ManagedProcessDeps) {
+  constructor(spec: ProcessSpec, deps: ManagedProcessDeps) {
     this.spec = spec
-    this.#surroundings = surroundings
+    this.#deps = deps
   }
 
   get name(): string {
@@ -79,58 +79,62 @@ export class ManagedProcess {
     return this.#stayDown || this.#stopping
   }
 
-  /** The last error that the process printed. If it has printed nothing since a restart, its last error before the restart. */
+  /** The last error that the process printed, or the one before its restart if it has printed nothing since. */
   get lastError(): string {
-    const { lastError } = this.#surroundings.log
-    return lastError === '' ? this.#wordsAtDeath : lastError
+    const { lastError } = this.#deps.log
+    return lastError === '' ? this.#errorAtLastCrash : lastError
   }
 
   start(): void {
-    if (this.#stopping) throw wrongState(this, 'is not started any more: the shop closes')
-    if (this.state === 'paused') throw wrongState(this, 'is paused: resume it, or kill it')
-    if (this.#child !== null) throw wrongState(this, 'is running: there is nothing to start')
+    if (this.#stopping) throw wrongStateError(this, "can't be started: the shop is shutting down")
+    if (this.state === 'paused') throw wrongStateError(this, 'is paused: resume it, or kill it')
+    if (this.#child !== null) throw wrongStateError(this, 'is already running')
+
     this.#stayDown = false
     this.#spawn()
   }
 
-  /** Resolves when the process is dead. With `keepDown`, it stays down until `start`, even if a restart was already planned. */
+  /**
+   * Resolves once the process is dead. With `keepDown`, it stays down until `start`, even if a restart is scheduled.
+   */
   async kill(keepDown: boolean): Promise<void> {
-    if (keepDown && this.#restart !== null) return this.#cancelRestart()
+    if (keepDown && this.#restartTimer !== null) return this.#cancelRestart()
 
-    const child = this.#running()
+    const child = this.#requireChild()
     this.#stayDown ||= keepDown
-    this.#youngDeaths = 0
-    const exit = once(child, 'close')
+    this.#earlyCrashCount = 0
+
+    const exited = once(child, 'close')
     child.kill('SIGKILL')
-    await exit
+    await exited
   }
 
   pause(): void {
-    const child = this.#running()
-    if (this.#paused) throw wrongState(this, 'is paused already')
+    const child = this.#requireChild()
+    if (this.#paused) throw wrongStateError(this, 'is already paused')
     child.kill('SIGSTOP')
     this.#paused = true
   }
 
   resume(): void {
-    const child = this.#running()
-    if (!this.#paused) throw wrongState(this, 'is not paused')
+    const child = this.#requireChild()
+    if (!this.#paused) throw wrongStateError(this, 'is not paused')
     child.kill('SIGCONT')
     this.#paused = false
   }
 
-  /** Ends the process as `stop` does, and starts a new one. Resolves once the new one runs, even if it does not answer yet. */
+  /** Stops the process gracefully and starts a new one. Resolves once the new one runs, even if it isn't ready. */
   async restart(): Promise<void> {
-    const child = this.#running()
+    const child = this.#requireChild()
     this.#restarting = true
-    await end(child)
+    await terminate(child)
   }
 
-  /** Ends the process with SIGTERM, or after `killAfterMs` with SIGKILL. Resolves when it has ended. */
+  /** Sends SIGTERM, then SIGKILL after `shutdownGracePeriodMs`. Resolves once the process has exited. */
   async stop(): Promise<void> {
     this.#stopping = true
     this.#cancelRestart()
-    if (this.#child !== null) await end(this.#child)
+    if (this.#child !== null) await terminate(this.#child)
   }
 
   forceStop(): void {
@@ -139,57 +143,58 @@ export class ManagedProcess {
     this.#child?.kill('SIGKILL')
   }
 
-  #running(): ChildProcess {
-    if (this.#child === null) throw wrongState(this, 'is down')
+  #requireChild(): ChildProcess {
+    if (this.#child === null) throw wrongStateError(this, 'is down')
     return this.#child
   }
 
   #spawn(): void {
     this.#cancelRestart()
-    const { data, runner, env, log } = this.#surroundings
-    const [program, ...first] = runner
-    const failed = (error: Error) => log.write(Buffer.from(`cannot start ${program}: ${error.message}\n`))
+    const { data: dataDir, runner, env, log } = this.#deps
+    const [program, ...runnerArgs] = runner
+    const logSpawnError = (error: Error) => log.write(Buffer.from(`cannot start ${program}: ${error.message}\n`))
+
     this.#paused = false
     this.#healthySince = null
     log.clearLastError()
 
     try {
-      // `detached` gives each process its own group. So Ctrl-C reaches only the supervisor, which stops the processes in order.
-      const child: ChildProcess = spawn(program, [...first, this.spec.entry], {
-        cwd: data,
+      // `detached` gives each process its own group, so Ctrl-C reaches only the supervisor, which stops them in order.
+      const child: ChildProcess = spawn(program, [...runnerArgs, this.spec.entry], {
+        cwd: dataDir,
         env: { ...env, ...this.spec.env, BAZAAR_SUPERVISED: '1' },
         stdio: ['pipe', 'pipe', 'pipe', ...(this.spec.descriptors ?? [])],
         detached: true,
       })
 
       this.#child = child
-      // Hence the `?.` below: if too many files are open, `spawn` returns a child without stdin, stdout and stderr.
+      // If too many files are open, `spawn` returns a child without stdin, stdout, and stderr.
       child.stdin?.on('error', () => {})
       child.stdout?.on('data', (chunk: Buffer) => log.write(chunk))
       child.stderr?.on('data', (chunk: Buffer) => log.write(chunk))
-      child.once('error', failed)
+      child.once('error', logSpawnError)
 
       // `close` comes later than `exit`, when all output of the process has been read.
-      child.once('close', (code, signal) => this.#died(code, signal))
+      child.once('close', (code, signal) => this.#handleExit(code, signal))
       void this.#watchHealth(child)
     } catch (error) {
-      // `spawn` throws most errors of the system, such as a lack of memory. For only a few, it emits `error` instead.
-      failed(error as Error)
-      this.#died((error as NodeJS.ErrnoException).errno ?? null, null)
+      // `spawn` throws most system errors, such as running out of memory, and emits only a few as `error`.
+      logSpawnError(error as Error)
+      this.#handleExit((error as NodeJS.ErrnoException).errno ?? null, null)
     }
   }
 
   async #watchHealth(child: ChildProcess): Promise<void> {
     const isGone = () => this.#child !== child
-    const isHealthy = async () => !this.#paused && (await this.#surroundings.isHealthy(this.name))
+    const isHealthy = async () => !this.#paused && (await this.#deps.isHealthy(this.name))
     await pollUntil(async () => isGone() || (await isHealthy()), Number.POSITIVE_INFINITY)
     if (isGone()) return
 
     this.#healthySince = performance.now()
-    if (this.crashCount > 0) this.#surroundings.onNotice({ type: 'up', name: this.name, pid: child.pid ?? 0 })
+    if (this.crashCount > 0) this.#deps.onNotice({ type: 'up', name: this.name, pid: child.pid ?? 0 })
   }
 
-  #died(code: number | null, signal: NodeJS.Signals | null): void {
+  #handleExit(code: number | null, signal: NodeJS.Signals | null): void {
     this.#child = null
     if (this.shouldStayDown) return
     if (this.#restarting) {
@@ -199,46 +204,51 @@ export class ManagedProcess {
     }
 
     this.crashCount += 1
-    if (this.#healthySince !== null && performance.now() - this.#healthySince >= minStableUptimeMs)
-      this.#youngDeaths = 0
-    const delayMs = restartDelayMs(this.#youngDeaths)
-    this.#youngDeaths += 1
+    const wasStable = this.#healthySince !== null && performance.now() - this.#healthySince >= minStableUptimeMs
+    if (wasStable) this.#earlyCrashCount = 0
+    const delayMs = restartDelayMs(this.#earlyCrashCount)
+    this.#earlyCrashCount += 1
 
-    const wasStarted = code === null || code >= 0
-    const how = signal !== null ? `was killed by ${signal}` : wasStarted ? `ended with status ${code}` : 'did not start'
-    const { onNotice, log } = this.#surroundings
-    this.#wordsAtDeath = log.lastError
-    this.exitReason = how
+    const { onNotice, log } = this.#deps
+    this.#errorAtLastCrash = log.lastError
+    this.exitReason = describeExit(code, signal)
+    const lastError = signal === null ? log.lastError : ''
+    onNotice({ type: 'died', name: this.name, how: this.exitReason, restartInMs: delayMs, lastError, log: log.path })
 
-    const lastWords = signal === null ? log.lastError : ''
-    onNotice({ type: 'died', name: this.name, how, restartInMs: delayMs, lastError: lastWords, log: log.path })
     if (delayMs === 0) this.#spawn()
-    else this.#restart = setTimeout(() => this.#spawn(), delayMs)
+    else this.#restartTimer = setTimeout(() => this.#spawn(), delayMs)
   }
 
   #cancelRestart(): void {
-    if (this.#restart !== null) clearTimeout(this.#restart)
-    this.#restart = null
+    if (this.#restartTimer !== null) clearTimeout(this.#restartTimer)
+    this.#restartTimer = null
   }
 }
 
-async function end(child: ChildProcess): Promise<void> {
-  const exit = once(child, 'close')
-  child.kill('SIGTERM')
-  child.kill('SIGCONT')
-  const killer = setTimeout(() => child.kill('SIGKILL'), shutdownGracePeriodMs)
-  await exit
-  clearTimeout(killer)
+/** A negative `code` is the errno of a failed spawn. */
+function describeExit(code: number | null, signal: NodeJS.Signals | null): string {
+  if (signal !== null) return `was killed by ${signal}`
+  return code !== null && code < 0 ? 'did not start' : `ended with status ${code}`
 }
 
-function wrongState(process: ManagedProcess, what: string): ClusterError {
-  return new ClusterError('WRONG_STATE', `${process.name} ${what}`)
+async function terminate(child: ChildProcess): Promise<void> {
+  const exited = once(child, 'close')
+  child.kill('SIGTERM')
+  // A paused process can't handle SIGTERM until it's resumed.
+  child.kill('SIGCONT')
+  const killTimer = setTimeout(() => child.kill('SIGKILL'), shutdownGracePeriodMs)
+  await exited
+  clearTimeout(killTimer)
+}
+
+function wrongStateError(process: ManagedProcess, problem: string): ClusterError {
+  return new ClusterError('WRONG_STATE', `${process.name} ${problem}`)
 }
 
 /**
- * How long to wait before a dead process is restarted, in ms. The first restart comes at once. If the process keeps dying soon
- * after its start, the pauses grow from 100 ms to 5 s, so that it does not use up the processor.
+ * How long to wait before restarting a crashed process. The first restart is immediate. If the process keeps crashing
+ * soon after starting, the delay grows from 100 ms to 5 s, so that it doesn't hog the CPU.
  */
-export function restartDelayMs(youngDeaths: number): number {
-  return youngDeaths === 0 ? 0 : backoffDelayMs(youngDeaths, restartPauses)
+export function restartDelayMs(earlyCrashCount: number): number {
+  return earlyCrashCount === 0 ? 0 : backoffDelayMs(earlyCrashCount, restartBackoff)
 }

@@ -14,46 +14,50 @@ import {
 } from './status.ts'
 import { getNodeProcessNames } from './topology.ts'
 
-/** Controls the processes of all machines through their supervisors. `troubles` says why a machine is not connected. */
+/** Controls the processes of all nodes through their supervisors. */
 export function createMultiNodeProcessGroup(
-  data: string,
+  dataDir: string,
   { local, all }: ClusterNodes,
-  troubles: ReadonlyMap<string, string>,
+  disconnectReasons: ReadonlyMap<string, string>,
 ): ProcessGroup {
-  const names = all.flatMap(({ number }) => getNodeProcessNames(number))
+  const processNames = all.flatMap(({ number }) => getNodeProcessNames(number))
 
-  const processesOn = async ({ name: machine, number }: ClusterNode): Promise<ProcessStatus[]> => {
-    const request = sendProcessRequest(socketPath(data, nodeControlSocketName(number)), '/status', {
-      timeoutMs: 2 * statusTimeoutMs,
-    })
-    const told = (await request.catch(() => null))?.body as Partial<SupervisorStatus> | undefined
-    const silent = getNodeProcessNames(number).map(name => fetchProcessStatus(data, { name, pid: null, state: 'down' }))
-    return (told?.processes ?? (await Promise.all(silent))).map(process => ({ ...process, machine }))
+  const fetchNodeProcesses = async (node: ClusterNode): Promise<ProcessStatus[]> => {
+    const target = socketPath(dataDir, nodeControlSocketName(node.number))
+    const response = await sendProcessRequest(target, '/status', { timeoutMs: 2 * statusTimeoutMs }).catch(() => null)
+    const reported = (response?.body as Partial<SupervisorStatus> | undefined)?.processes
+
+    const processes = reported ?? (await listAsDown(node))
+    return processes.map(process => ({ ...process, machine: node.name }))
   }
+
+  const listAsDown = ({ number }: ClusterNode): Promise<ProcessStatus[]> =>
+    Promise.all(
+      getNodeProcessNames(number).map(name => fetchProcessStatus(dataDir, { name, pid: null, state: 'down' })),
+    )
 
   return {
     async status() {
-      const processes = (await Promise.all(all.map(processesOn))).flat()
+      const processes = (await Promise.all(all.map(fetchNodeProcesses))).flat()
       return {
         processes,
         machine: local.name,
-        machines: all.map(({ name }) => ({ name, trouble: troubles.get(name) ?? null })),
+        machines: all.map(({ name }) => ({ name, trouble: disconnectReasons.get(name) ?? null })),
       }
     },
     async runAction(action, name, keepDown) {
-      const machine =
-        all.find(({ number }) => getNodeProcessNames(number).includes(name)) ?? throwUnknownProcess(name, names)
-      const trouble = troubles.get(machine.name)
-      if (trouble !== undefined) {
-        throw new ClusterError('WRONG_STATE', `${name} is on machine ${machine.name}, which ${trouble}`)
+      const node =
+        all.find(({ number }) => getNodeProcessNames(number).includes(name)) ?? throwUnknownProcess(name, processNames)
+      const disconnectReason = disconnectReasons.get(node.name)
+      if (disconnectReason !== undefined) {
+        throw new ClusterError('WRONG_STATE', `${name} is on node ${node.name}, which ${disconnectReason}`)
       }
 
-      return createRemoteActionRunner(data, nodeControlSocketName(machine.number))(action, name, keepDown).catch(
-        error => {
-          if (!(error instanceof ConnectionError)) throw error
-          throw new ClusterError('WRONG_STATE', `machine ${machine.name} has stopped answering; see status for ${name}`)
-        },
-      )
+      const runRemoteAction = createRemoteActionRunner(dataDir, nodeControlSocketName(node.number))
+      return runRemoteAction(action, name, keepDown).catch(error => {
+        if (!(error instanceof ConnectionError)) throw error
+        throw new ClusterError('WRONG_STATE', `node ${node.name} has stopped answering; check the status of ${name}`)
+      })
     },
   }
 }

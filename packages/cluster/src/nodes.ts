@@ -4,62 +4,68 @@ import { maxReplicas, parseNodeAddress } from '@bazaar/contract'
 import { throwNodeConfigError } from './errors.ts'
 import type { ClusterSettings } from './topology.ts'
 
-/** The fewest characters in a cluster key. A shorter key could be guessed. */
-const keyLengthMin = 32
+/** A shorter cluster key could be guessed. */
+const minClusterKeyLength = 32
 
-/** One machine of `--machines`. `number` counts from 1, and is part of its process names: machine 2 runs `order-2`. */
+/** One node of `--machines`. `number` counts from 1 and is part of its process names: node 2 runs `order-2`. */
 export type ClusterNode = { name: string; host: string; port: number; number: number }
 
 export interface ClusterNodes {
   local: ClusterNode
   all: ClusterNode[]
-  /** Derives a secret from the cluster key. Each purpose gets another secret, and all machines get the same. */
+  /** Derives a secret from the cluster key. Each purpose gets a different secret, which is the same on all nodes. */
   deriveSecret(purpose: string): Buffer
 }
 
-/** Returns null for a shop on one machine. Throws `WRONG_MACHINES` if the settings do not fit together. */
-export function resolveClusterNodes({
-  machines,
-  machine,
-  clusterKey,
-  ...settings
-}: ClusterSettings): ClusterNodes | null {
+/** Returns null for a shop on a single server. Throws `WRONG_MACHINES` if the settings conflict. */
+export function resolveClusterNodes(settings: ClusterSettings): ClusterNodes | null {
+  const { machines, machine, clusterKey } = settings
   if (machines.length === 0 && machine === '' && clusterKey === '') return null
-
-  const all = machines.map((words, at) => ({ ...parseNodeAddress(words), number: at + 1 }) as ClusterNode)
-  const count = all.length
-  const names = all.map(({ name }) => name)
-  const addresses = all.map(({ host, port }) => `${host} ${port}`)
-
-  if (count === 0 || machine === '' || clusterKey === '') {
-    throwNodeConfigError('--machines, --machine and --cluster-key need each other')
+  if (machines.length === 0 || machine === '' || clusterKey === '') {
+    throwNodeConfigError('--machines, --machine and --cluster-key must be used together')
   }
 
+  const all = machines.map((address, index) => ({ ...parseNodeAddress(address), number: index + 1 }) as ClusterNode)
+  assertValidNodeList(all)
+  assertNoConflictingFlags(settings)
+
+  const local = all.find(({ name }) => name === machine)
+  if (local === undefined) {
+    throwNodeConfigError(`--machine must be one of ${all.map(({ name }) => name).join(', ')}, got "${machine}"`)
+  }
+
+  const key = readClusterKey(clusterKey)
+  return { local, all, deriveSecret: purpose => createHmac('sha256', key).update(purpose).digest() }
+}
+
+function assertValidNodeList(nodes: readonly ClusterNode[]): void {
+  const count = nodes.length
   if (count < 3 || count > maxReplicas || count % 2 === 0) {
-    throwNodeConfigError(`--machines must name 3, 5, 7 or 9 machines, got ${count}`)
+    throwNodeConfigError(`--machines must list 3, 5, 7 or 9 nodes, got ${count}`)
   }
 
-  if (new Set([...names, ...addresses]).size < 2 * count) {
-    throwNodeConfigError('--machines must not have a name or an address twice')
+  const names = new Set(nodes.map(({ name }) => name))
+  const addresses = new Set(nodes.map(({ host, port }) => `${host} ${port}`))
+  if (names.size < count || addresses.size < count) {
+    throwNodeConfigError('--machines must not list a name or an address twice')
+  }
+}
+
+function assertNoConflictingFlags({ machines, replicas, catalogs, database, isClassroom }: ClusterSettings): void {
+  if (replicas !== machines.length || catalogs !== 1) {
+    throwNodeConfigError("--machines can't be combined with --replicas or --catalogs")
+  }
+  if (database !== '') {
+    throwNodeConfigError("--machines can't be combined with --database: servers that share a database need no link")
+  }
+  if (isClassroom) throwNodeConfigError("--machines can't be combined with --class")
+}
+
+function readClusterKey(path: string): string {
+  const key = readFileSync(path, 'latin1').trim()
+  if (key.length < minClusterKeyLength) {
+    throwNodeConfigError(`--cluster-key must have at least ${minClusterKeyLength} characters, got ${key.length}`)
   }
 
-  if (settings.replicas !== count || settings.catalogs !== 1) {
-    throwNodeConfigError('--machines cannot have --replicas or --catalogs')
-  }
-
-  if (settings.database !== '') {
-    throwNodeConfigError('--machines cannot have --database: machines that share a database need no link')
-  }
-
-  if (settings.isClassroom) throwNodeConfigError('--machines cannot have --class')
-  const own =
-    all[names.indexOf(machine)] ??
-    throwNodeConfigError(`--machine must be one of ${names.join(', ')}, got "${machine}"`)
-  const key = readFileSync(clusterKey, 'latin1').trim()
-
-  if (key.length < keyLengthMin) {
-    throwNodeConfigError(`--cluster-key must have ${keyLengthMin} characters or more, got ${key.length}`)
-  }
-
-  return { local: own, all, deriveSecret: purpose => createHmac('sha256', key).update(purpose).digest() }
+  return key
 }

@@ -1,47 +1,47 @@
 import { closeSync, existsSync, fstatSync, openSync, renameSync, writeSync } from 'node:fs'
 
-/** How many bytes a log file may have. Each process also keeps one older log file, so it needs up to twice as much. */
+/** The size at which a log file is rotated. One older file is kept, so a process needs up to twice this much. */
 export const maxLogFileBytes = 4 * 1024 * 1024
-const lastWordsLengthMax = 500
+const maxErrorLength = 500
 
 /** Matches the line with the error in the report that Node prints when a program crashes. */
-const errorLine = /^(?:Uncaught )?\w*Error\b/
+const errorLinePattern = /^(?:Uncaught )?\w*Error\b/
 
-/** Matches lines of Node's crash report that do not help people: the stack, the error's members and Node's version. */
-const endOfCrashReport = /^(?:Node\.js v\d|[{}\]]|at )/
+/** Matches the uninformative lines of Node's crash report: the stack, the error's properties, and Node's version. */
+const crashNoisePattern = /^(?:Node\.js v\d|[{}\]]|at )/
 
-/** The lowest level at which a log line reports a problem. In pino, the logger, 40 is a warning. */
-const problemLevelMin = 40
-const logLineStart = '{"level":'
+/** The lowest log level that reports a problem. In pino, 40 is a warning. */
+const warnLevel = 40
+const jsonLinePrefix = '{"level":'
 
 /** How many characters of an unfinished log line are kept until the rest arrives. */
-const lineLengthMax = 1 << 16
+const maxPartialLineLength = 1 << 16
 
-/** Writes the output of a process to a log file, which is rotated to `<path>.1`. While the disk is full, output is dropped. */
+/** Writes a process's output to a log file, which is rotated to `<path>.1`. Drops output while the disk is full. */
 export class ProcessOutput {
   readonly path: string
-  /** The last error in the output, or its last line if there is no error. At most `lastWordsLengthMax` characters. */
+  /** The last error in the output, or its last line if there is no error. At most `maxErrorLength` characters. */
   lastError = ''
   #descriptor: number | null
-  #bytes: number
-  #unfinished = ''
-  readonly #alsoTo: (chunk: Buffer) => void
+  #fileSize: number
+  #partialLine = ''
+  readonly #onOutput: (chunk: Buffer) => void
 
-  constructor(path: string, alsoTo: (chunk: Buffer) => void = () => {}) {
+  constructor(path: string, onOutput: (chunk: Buffer) => void = () => {}) {
     this.path = path
-    this.#alsoTo = alsoTo
+    this.#onOutput = onOutput
     this.#descriptor = openSync(path, 'a', 0o600)
-    this.#bytes = fstatSync(this.#descriptor).size
+    this.#fileSize = fstatSync(this.#descriptor).size
   }
 
   write(chunk: Buffer): void {
-    this.#rememberWhy(chunk)
-    this.#alsoTo(chunk)
+    this.#updateLastError(chunk)
+    this.#onOutput(chunk)
     if (this.#descriptor === null) return
 
     try {
-      if (this.#bytes > 0 && this.#bytes + chunk.length > maxLogFileBytes) this.#rotate(this.#descriptor)
-      this.#bytes += writeSync(this.#descriptor, chunk)
+      if (this.#fileSize > 0 && this.#fileSize + chunk.length > maxLogFileBytes) this.#rotate(this.#descriptor)
+      this.#fileSize += writeSync(this.#descriptor, chunk)
     } catch {
       // If the disk is full, the process's output is dropped, so that the shop keeps running.
     }
@@ -55,34 +55,37 @@ export class ProcessOutput {
   /** Call this before a restart: errors of the old process do not explain problems of the new one. */
   clearLastError(): void {
     this.lastError = ''
-    this.#unfinished = ''
+    this.#partialLine = ''
   }
 
-  #rotate(full: number): void {
-    // The file is missing if somebody has removed it, or if the disk was full at the last rotation.
+  #rotate(oldDescriptor: number): void {
+    // The file is missing if someone removed it, or if the disk was full during the last rotation.
     if (existsSync(this.path)) renameSync(this.path, `${this.path}.1`)
     this.#descriptor = openSync(this.path, 'a', 0o600)
-    closeSync(full)
-    this.#bytes = 0
+    closeSync(oldDescriptor)
+    this.#fileSize = 0
   }
 
-  #rememberWhy(chunk: Buffer): void {
-    const lines = (this.#unfinished + chunk).split('\n')
-    const last = lines.at(-1) as string
-    this.#unfinished = last.startsWith(logLineStart) && last.length < lineLengthMax ? last : ''
-    if (this.#unfinished !== '') lines.pop()
-    const said = lines.map(line => errorIn(line.trim())).filter(line => line !== '' && !endOfCrashReport.test(line))
-    const why = said.findLast(line => errorLine.test(line)) ?? said.at(-1)
-    if (why !== undefined) this.lastError = why.slice(0, lastWordsLengthMax)
+  #updateLastError(chunk: Buffer): void {
+    const lines = (this.#partialLine + chunk).split('\n')
+    const lastLine = lines.at(-1) as string
+    this.#partialLine = lastLine.startsWith(jsonLinePrefix) && lastLine.length < maxPartialLineLength ? lastLine : ''
+    if (this.#partialLine !== '') lines.pop()
+
+    const messages = lines
+      .map(line => extractError(line.trim()))
+      .filter(line => line !== '' && !crashNoisePattern.test(line))
+    const error = messages.findLast(line => errorLinePattern.test(line)) ?? messages.at(-1)
+    if (error !== undefined) this.lastError = error.slice(0, maxErrorLength)
   }
 }
 
-/** The error that a JSON log line reports; empty if it reports none. A line that is not JSON is returned unchanged. */
-function errorIn(line: string): string {
-  if (!line.startsWith(logLineStart)) return line
+/** The error that a JSON log line reports; empty if there is none. Returns other lines unchanged. */
+function extractError(line: string): string {
+  if (!line.startsWith(jsonLinePrefix)) return line
   try {
     const { level, msg, err } = JSON.parse(line)
-    if (level < problemLevelMin) return ''
+    if (level < warnLevel) return ''
     return err === undefined ? (String(msg).split('\n', 1)[0] as string) : `${err.type}: ${err.message}`
   } catch {
     return ''

@@ -3,64 +3,71 @@ import { once } from 'node:events'
 import net, { type AddressInfo, createServer, isIPv6 } from 'node:net'
 import { ClusterError } from './errors.ts'
 
-/** How many sockets share the port. After a crash, 10,000 clients may reconnect at once, but a socket's backlog holds 4,096. */
+/** How many sockets share the port. After a crash, 10,000 clients may reconnect at once, but a backlog holds 4,096. */
 const socketsPerAddress = 8
 
-/** The sockets of the shop's public port. They outlive the front-end process, so connections queue up while it restarts. */
+/** The sockets of the shop's public port. They outlive the frontend, so connections queue up while it restarts. */
 export interface PublicPort {
   readonly port: number
   readonly descriptors: readonly number[]
-  /** Closes the supervisor's copies of the sockets. The front-end has its own, so the port stays open until it exits. */
+  /** Closes the supervisor's copies of the sockets. The frontend has its own, so the port stays open until it exits. */
   close(): void
 }
 
-/** Opens `port`, or any free port if it is 0. Throws `PORT_IN_USE` if the port is taken or this user may not open it. */
+/** Opens `port`, or any free port if it's 0. Throws `PORT_IN_USE` if the port is taken or off limits to this user. */
 export async function openPublicPort(host: string, port: number): Promise<PublicPort> {
   try {
-    // First checks that the port is free, because the later bind allows port sharing and would succeed on a used port.
-    const free = await tryPort(host, port)
-    const claim = await claimPort(free)
-    const [first = host, ...others] = await addressesOf(host)
-    const further = await Promise.all(others.map(other => bindIfPossible(other, free)))
-    const sockets = [...bind(first, free), ...further.flat()]
+    // The bind below allows port sharing and would succeed on a port that is in use, so check that it's free first.
+    const freePort = await checkPortIsFree(host, port)
+    const reservation = await reservePort(freePort)
+
+    const [primaryAddress = host, ...otherAddresses] = await resolveAddresses(host)
+    const extraSockets = await Promise.all(otherAddresses.map(address => bindIfPossible(address, freePort)))
+    const sockets = [...bind(primaryAddress, freePort), ...extraSockets.flat()]
 
     return {
-      port: free,
-      descriptors: sockets.map(each => each.fd()),
+      port: freePort,
+      descriptors: sockets.map(socket => socket.fd()),
       close() {
-        for (const each of sockets.splice(0)) each.close()
-        claim?.close()
+        for (const socket of sockets.splice(0)) socket.close()
+        reservation?.close()
       },
     }
   } catch (error) {
-    throw new ClusterError('PORT_IN_USE', `cannot listen on ${host}:${port}: ${explain(error, port)}`)
+    throw new ClusterError('PORT_IN_USE', `cannot listen on ${host}:${port}: ${describeListenError(error, port)}`)
   }
 }
 
 export function buildFrontendUrl(host: string, port: number, isSecure: boolean): string {
-  const reachable = { '0.0.0.0': '127.0.0.1', '::': '[::1]' }[host] ?? (host.includes(':') ? `[${host}]` : host)
-  return `${isSecure ? 'https' : 'http'}://${reachable}:${port}`
+  return `${isSecure ? 'https' : 'http'}://${toUrlHost(host)}:${port}`
+}
+
+/** Clients can't connect to a wildcard address, so it's replaced by the loopback address. */
+function toUrlHost(host: string): string {
+  if (host === '0.0.0.0') return '127.0.0.1'
+  if (host === '::') return '[::1]'
+  return host.includes(':') ? `[${host}]` : host
 }
 
 /** The shop listens on both addresses of `localhost`, because some clients use 127.0.0.1 and others ::1. */
-async function addressesOf(host: string): Promise<string[]> {
+async function resolveAddresses(host: string): Promise<string[]> {
   if (host === '127.0.0.1' || host === 'localhost') return ['127.0.0.1', '::1']
   return [(await lookup(host)).address]
 }
 
-/** Opens the port at one more address. Returns an empty list if the machine lacks this address or the port is taken there. */
-async function bindIfPossible(host: string, port: number): Promise<Bound[]> {
+/** Opens the port on an additional address. Returns [] if the server lacks the address or the port is taken there. */
+async function bindIfPossible(host: string, port: number): Promise<BoundSocket[]> {
   try {
-    await tryPort(host, port)
+    await checkPortIsFree(host, port)
     return bind(host, port)
   } catch {
     return []
   }
 }
 
-type Bound = Pick<net.BoundSocket, 'fd' | 'close'>
+type BoundSocket = Pick<net.BoundSocket, 'fd' | 'close'>
 
-function bind(host: string, port: number): Bound[] {
+function bind(host: string, port: number): BoundSocket[] {
   if (net.BoundSocket === undefined) return [bindOnOldNode(host, port)]
   return Array.from({ length: socketsPerAddress }, () => new net.BoundSocket({ host, port, reusePort: true }))
 }
@@ -72,21 +79,21 @@ interface TcpHandle {
   close(): void
 }
 
-/** Binds a port without listening, on Node 20 and 22. Using an internal API is safe here, as those versions are frozen. */
-function bindOnOldNode(host: string, port: number): Bound {
+/** Binds a port without listening, on Node 20 and 22. The internal API is safe to use, as those versions are frozen. */
+function bindOnOldNode(host: string, port: number): BoundSocket {
   const { binding } = process as unknown as {
     binding(name: 'tcp_wrap'): { TCP: new (type: number) => TcpHandle; constants: { SERVER: number } }
   }
   const { TCP, constants } = binding('tcp_wrap')
   const handle = new TCP(constants.SERVER)
   const error = isIPv6(host) ? handle.bind6(host, port, 0) : handle.bind(host, port)
-  if (error !== 0) throw new Error(`error ${error} of the system`)
+  if (error !== 0) throw new Error(`bind failed with system error ${error}`)
 
   return { fd: () => handle.fd, close: () => handle.close() }
 }
 
-/** Checks that a port is free, and returns its number. If `port` is 0, the system chooses a free one. Throws if it is taken. */
-async function tryPort(host: string, port: number): Promise<number> {
+/** Checks that a port is free and returns its number. For port 0, the system picks one. Throws if it's taken. */
+async function checkPortIsFree(host: string, port: number): Promise<number> {
   const server = createServer()
   try {
     server.listen({ host, port, exclusive: true })
@@ -98,21 +105,21 @@ async function tryPort(host: string, port: number): Promise<number> {
 }
 
 /**
- * Reserves the port until the first front-end listens on it. Each shop opens an abstract unix socket that is named after its
- * port, and a second shop cannot open a socket of the same name. The kernel removes the socket when the process ends.
+ * Reserves the port until the first frontend listens on it. Each shop opens an abstract Unix socket named after its
+ * port, which a second shop then can't open. The kernel removes the socket when the process exits.
  */
-async function claimPort(port: number): Promise<net.Server | undefined> {
+async function reservePort(port: number): Promise<net.Server | undefined> {
   if (process.platform !== 'linux') return
-  const claim = createServer().listen(`\0bazaar-port-${port}`).unref()
-  await once(claim, 'listening')
-  return claim
+  const reservation = createServer().listen(`\0bazaar-port-${port}`).unref()
+  await once(reservation, 'listening')
+  return reservation
 }
 
-function explain(error: unknown, port: number): string {
+function describeListenError(error: unknown, port: number): string {
   const { code, message } = error as NodeJS.ErrnoException
   if (code === 'EADDRINUSE') return `the port is in use; choose another with --port`
   if (code === 'EACCES') return `this user may not use port ${port}; choose one above 1023 with --port`
-  if (code === 'EADDRNOTAVAIL' || code === 'ENOTFOUND') return `this machine does not have that address`
+  if (code === 'EADDRNOTAVAIL' || code === 'ENOTFOUND') return "this server doesn't have that address"
 
   return message
 }

@@ -2,57 +2,66 @@ import { existsSync, readFileSync, statSync } from 'node:fs'
 import { replicaLogPath } from './data-directory.ts'
 import type { ManagedProcess } from './managed-process.ts'
 
-/** How long a shop without orders may take to open. */
+/** How long a shop without orders may take to become ready. */
 export const baseReadyTimeoutMs = 30_000
 
 /** How much longer a shop may take for each MiB of its log, because each replica first reads the whole log. */
-const recoveryMsPerMiB = 200
+const replayMsPerMiB = 200
 
 /** How many times longer than usual a start may take on a slow machine. */
-const slownessMax = 10
+const maxSlowdown = 10
 
-/** How long the shop may take to become ready, in ms. Grows with the size of the log that the replicas must replay. */
-export function calculateReadyTimeoutMs(data: string, names: readonly string[]): number {
-  const sizes = names.map(name => statSync(replicaLogPath(data, name), { throwIfNoEntry: false })?.size ?? 0)
-  return baseReadyTimeoutMs + Math.ceil(Math.max(0, ...sizes) / 2 ** 20) * recoveryMsPerMiB
+/** How long the shop may take to become ready. Grows with the size of the log that the replicas must replay. */
+export function calculateReadyTimeoutMs(dataDir: string, names: readonly string[]): number {
+  const sizes = names.map(name => statSync(replicaLogPath(dataDir, name), { throwIfNoEntry: false })?.size ?? 0)
+  const largestLogMiB = Math.ceil(Math.max(0, ...sizes) / 2 ** 20)
+  return baseReadyTimeoutMs + largestLogMiB * replayMsPerMiB
 }
 
 /**
- * Returns a function that says whether the startup has timed out. While processes are loading, the timeout is `idleMs` without
- * CPU use; CPU time beyond twice `timeoutMs` does not count as progress. Once all are up, the shop has `timeoutMs` to become
- * ready, or longer on a slow machine.
+ * Returns a function that reports whether the startup has timed out. A fixed timeout would fail on a slow or busy
+ * server, so the deadline moves:
+ * - While processes are loading, each bit of CPU time they use extends it by `idleMs`. This ends once one of them has
+ *   used twice `timeoutMs` of CPU time, so that an endless loop doesn't count as progress.
+ * - Once all are up, the shop has `timeoutMs` to become ready, multiplied by how slow the server has been so far.
  */
-export function createStartupTimeout(timeoutMs: number, idleMs: number, processorMsOf = processorTimeOf) {
+export function createStartupTimeout(timeoutMs: number, idleMs: number, getCpuTimeMs = readCpuTimeMs) {
   const startedAtMs = performance.now()
-  let endsAtMs = startedAtMs + (existsSync('/proc/self/stat') ? idleMs : timeoutMs)
-  let knownMs = 0
-  let allCameUp = false
+  let deadlineMs = startedAtMs + (existsSync('/proc/self/stat') ? idleMs : timeoutMs)
+  let previousCpuMs = 0
+  let areAllUp = false
 
   return (processes: readonly Pick<ManagedProcess, 'pid' | 'state'>[]): boolean => {
     const now = performance.now()
-    if (allCameUp) return now >= endsAtMs
+    if (areAllUp) return now >= deadlineMs
 
     const starting = processes.filter(({ state }) => state !== 'up')
-    allCameUp = starting.length === 0
-    const times = (allCameUp ? processes : starting).map(({ pid }) => (pid === null ? 0 : processorMsOf(pid)))
-    const processorMs = times.reduce((sum, time) => sum + time, 0)
-    const isOverdue = Math.max(...times, (now - startedAtMs) / slownessMax) >= 2 * timeoutMs
-    const slowness = Math.min(slownessMax, Math.max(1, (now - startedAtMs) / Math.max(1, processorMs)))
-    if (allCameUp) endsAtMs = now + timeoutMs * slowness
-    else if (processorMs !== knownMs && !isOverdue) endsAtMs = now + idleMs
+    areAllUp = starting.length === 0
 
-    knownMs = processorMs
-    return now >= endsAtMs
+    const cpuTimes = (areAllUp ? processes : starting).map(({ pid }) => (pid === null ? 0 : getCpuTimeMs(pid)))
+    const totalCpuMs = cpuTimes.reduce((sum, time) => sum + time, 0)
+    const elapsedMs = now - startedAtMs
+
+    if (areAllUp) {
+      const slowdown = Math.min(maxSlowdown, Math.max(1, elapsedMs / Math.max(1, totalCpuMs)))
+      deadlineMs = now + timeoutMs * slowdown
+    } else {
+      const isOverBudget = Math.max(...cpuTimes, elapsedMs / maxSlowdown) >= 2 * timeoutMs
+      if (totalCpuMs !== previousCpuMs && !isOverBudget) deadlineMs = now + idleMs
+    }
+
+    previousCpuMs = totalCpuMs
+    return now >= deadlineMs
   }
 }
 
-function processorTimeOf(pid: number): number {
-  const [user = 0, system = 0] = readProcStat(pid).slice(12, 14).map(Number)
-  // The kernel counts processor time in steps of 10 ms.
-  return (user + system) * 10
+function readCpuTimeMs(pid: number): number {
+  const [userTicks = 0, systemTicks = 0] = readProcStat(pid).slice(12, 14).map(Number)
+  // The kernel counts CPU time in ticks of 10 ms.
+  return (userTicks + systemTicks) * 10
 }
 
-/** The fields of `/proc/PID/stat`, starting with the `)` after the program's name. Empty if the file does not exist. */
+/** The fields of `/proc/PID/stat`, starting with the `)` after the program's name. Empty if there is no such file. */
 export function readProcStat(pid: number | null): string[] {
   try {
     const stat = readFileSync(`/proc/${pid}/stat`, 'latin1')

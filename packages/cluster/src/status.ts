@@ -5,17 +5,17 @@ import { ClusterError } from './errors.ts'
 import type { ProcessState } from './managed-process.ts'
 import { getServiceName } from './topology.ts'
 
-/** How long a process may take to report its status, so that `bazaar status` does not hang on a paused process. */
+/** How long a process may take to report its status, so that `bazaar status` doesn't hang on a paused process. */
 export const statusTimeoutMs = 500
 
-/** One process as `bazaar status --json` shows it. The fields from `role` on are null while the process does not answer. */
+/** One process in `bazaar status --json`. The fields from `role` on are null while the process doesn't respond. */
 export interface ProcessStatus {
   name: string
   pid: number | null
   state: ProcessState
-  /** Null for catalogs and front-ends. Only order replicas have a role, a leader, a term, a last index and a commit index. */
+  /** Only order replicas have a role, a leader, a term, a last index, and a commit index. */
   role: OrderStatus['role'] | null
-  /** The leader's name, or 'elsewhere' if the leader belongs to a separate installation that shares this shop's database. */
+  /** The leader's name, or 'elsewhere' if it belongs to a separate installation that shares this shop's database. */
   leader: string | null
   term: number | null
   lastIndex: number | null
@@ -24,7 +24,7 @@ export interface ProcessStatus {
   rssMiB: number | null
   /** A problem to show to the owner: a full disk, a database error, or the leader's warning that the clock is wrong. */
   trouble: string | null
-  /** Only in a shop on several machines: the name of the machine that has the process. */
+  /** Only in a multi-node shop: the name of the node that runs the process. */
   machine?: string
 }
 
@@ -32,64 +32,71 @@ export interface ProcessStatus {
 export interface SupervisorStatus {
   url: string
   data: string
-  /** The process id of the supervisor. SIGTERM to this process stops the shop. */
+  /** The supervisor's process ID. Sending it SIGTERM stops the shop. */
   pid: number
-  /** The name of the leading replica; null if there is none. If two say that they lead, the one with the higher term counts. */
+  /** The leader's name; null if there is none. If two replicas claim to be the leader, the higher term wins. */
   leader: string | null
   processes: ProcessStatus[]
-  /** Only in a shop on several machines: this machine's name. In `machines`, `trouble` says why a machine is unreachable. */
+  /** Only in a multi-node shop: this node's name. In `machines`, `trouble` says why a node is unreachable. */
   machine?: string
   machines?: { name: string; trouble: string | null }[]
 }
 
-/** The log format of a running shop: the newest one that a replica reports. Throws `NO_LEADER` if no replica answers. */
-export async function fetchLogFormat({ data, processes }: SupervisorStatus): Promise<number> {
+/** The newest log format that any replica of a running shop reports. Throws `NO_LEADER` if none responds. */
+export async function fetchLogFormat({ data: dataDir, processes }: SupervisorStatus): Promise<number> {
   const replicas = processes.filter(({ name, state }) => getServiceName(name) === 'order' && state === 'up')
-  const answers = await Promise.all(replicas.map(({ name }) => askStatus(data, name)))
+  const statuses = await Promise.all(replicas.map(({ name }) => requestStatus(dataDir, name)))
 
-  // Replicas of old releases know only format 1, and do not report a format.
-  const formats = answers.flatMap(answer => (answer === null ? [] : (answer.format ?? 1)))
-  if (formats.length === 0) throw new ClusterError('NO_LEADER', 'no order replica tells which format its log has')
+  // Replicas of old releases only support format 1 and don't report a format.
+  const formats = statuses.flatMap(status => (status === null ? [] : (status.format ?? 1)))
+  if (formats.length === 0) throw new ClusterError('NO_LEADER', 'no order replica reported its log format')
   return Math.max(...formats)
 }
 
 export async function fetchProcessStatus(
-  data: string,
-  known: Pick<ProcessStatus, 'name' | 'pid' | 'state'>,
+  dataDir: string,
+  { name, pid, state }: Pick<ProcessStatus, 'name' | 'pid' | 'state'>,
 ): Promise<ProcessStatus> {
-  const { name, pid, state } = known
-  const told = state === 'up' ? await askStatus(data, name) : null
-  const {
-    role = null,
-    term = null,
-    lastIndex = null,
-    commitIndex = null,
-    appliedIndex = null,
-    rssMiB = null,
-  } = told ?? {}
+  const response = state === 'up' ? await requestStatus(dataDir, name) : null
+  const reported = response ?? {}
+  const role = reported.role ?? null
 
-  // Only replicas have a `role`. The leader that a front-end reports is ignored.
-  const leader = role === null ? null : (told?.leader ?? null)
-  const trouble =
-    told?.trouble ?? (told?.diskFull ? 'its disk is full' : role === 'leader' ? (told?.clockWarning ?? null) : null)
-  return { name, pid, state, role, leader, term, lastIndex, commitIndex, appliedIndex, rssMiB, trouble }
+  return {
+    name,
+    pid,
+    state,
+    role,
+    // Only replicas have a role. The leader that a frontend reports is ignored.
+    leader: role === null ? null : (reported.leader ?? null),
+    term: reported.term ?? null,
+    lastIndex: reported.lastIndex ?? null,
+    commitIndex: reported.commitIndex ?? null,
+    appliedIndex: reported.appliedIndex ?? null,
+    rssMiB: reported.rssMiB ?? null,
+    trouble: reported.trouble ?? findWarning(reported),
+  }
 }
 
-/** The answer of a process to `GET /status`; null if there is none. Catalogs and front-ends send only some of these members. */
-async function askStatus(data: string, name: string): Promise<Partial<OrderStatus> | null> {
-  const request = sendProcessRequest(socketPath(data, name), '/status', { timeoutMs: statusTimeoutMs })
-  const answer = await request.catch(() => null)
-  return answer?.status === 200 ? (answer.body as Partial<OrderStatus>) : null
+function findWarning({ diskFull, role, clockWarning }: Partial<OrderStatus>): string | null {
+  if (diskFull) return 'its disk is full'
+  return role === 'leader' ? (clockWarning ?? null) : null
+}
+
+/** A process's response to `GET /status`; null if there is none. Catalogs and frontends send only some fields. */
+async function requestStatus(dataDir: string, name: string): Promise<Partial<OrderStatus> | null> {
+  const request = sendProcessRequest(socketPath(dataDir, name), '/status', { timeoutMs: statusTimeoutMs })
+  const response = await request.catch(() => null)
+  return response?.status === 200 ? (response.body as Partial<OrderStatus>) : null
 }
 
 export interface ProcessRequestOptions {
   method?: 'GET' | 'POST'
   timeoutMs: number
-  /** The owner's token. Even an overloaded front-end answers requests that have this token. */
+  /** The admin token. Even an overloaded frontend serves requests that carry it. */
   token?: string
 }
 
-/** Sends one request to a process on a connection of its own, so that a request that hangs cannot block others. */
+/** Sends one request to a process on its own connection, so that a request that hangs can't block others. */
 export async function sendProcessRequest(
   target: string,
   path: string,
@@ -101,19 +108,20 @@ export async function sendProcessRequest(
 }
 
 export async function probeHealth(target: string, path: string, timeoutMs: number): Promise<boolean> {
-  const answer = await sendProcessRequest(target, path, { timeoutMs }).catch(() => null)
-  return answer?.status === 200
+  const response = await sendProcessRequest(target, path, { timeoutMs }).catch(() => null)
+  return response?.status === 200
 }
 
-/** Whether the shop can take orders, and if not, why. 'standing by' means that it waits for another machine. */
+/** Whether the shop can take orders, and if not, why. 'standing by' means that it's waiting for another node. */
 export interface Readiness {
   state: 'ready' | 'standing by' | 'not ready'
   message: string | null
 }
 
 export async function fetchReadiness(url: string, timeoutMs: number, token: string): Promise<Readiness> {
-  const answer = await sendProcessRequest(url, '/ready', { timeoutMs, token }).catch(() => null)
-  if (answer?.status === 200) return { state: 'ready', message: null }
-  const error = BazaarError.from(answer?.body)
+  const response = await sendProcessRequest(url, '/ready', { timeoutMs, token }).catch(() => null)
+  if (response?.status === 200) return { state: 'ready', message: null }
+
+  const error = BazaarError.from(response?.body)
   return { state: error?.reason === 'STANDBY' ? 'standing by' : 'not ready', message: error?.message ?? null }
 }

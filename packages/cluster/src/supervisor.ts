@@ -7,14 +7,14 @@ import { ProcessOutput } from './process-output.ts'
 import { getServiceName, type ProcessSpec } from './topology.ts'
 
 export interface SupervisorOptions {
-  /** The absolute path of the data folder, which is the working directory of every process. */
+  /** The absolute path of the data directory, which is the working directory of every process. */
   data: string
   isHealthy(name: string): Promise<boolean>
   onNotice(notice: SupervisorNotice): void
   onOutput?: (chunk: Buffer) => void
 }
 
-/** Starts and stops the processes of a shop, and restarts processes that die. */
+/** Starts and stops a shop's processes, and restarts those that crash. */
 export class Supervisor {
   readonly processes: readonly ManagedProcess[]
   readonly #logs: readonly ProcessOutput[]
@@ -22,11 +22,12 @@ export class Supervisor {
 
   /** Opens the log files, but starts no process yet. */
   constructor(specs: readonly ProcessSpec[], { data, isHealthy, onNotice, onOutput }: SupervisorOptions) {
-    const logs = join(data, 'logs')
-    mkdirSync(logs, { recursive: true, mode: 0o700 })
-    const runner = runnerOf(process.execPath)
-    const env = inheritedEnv()
-    this.#logs = specs.map(spec => new ProcessOutput(join(logs, `${spec.name}.log`), onOutput))
+    const logsDir = join(data, 'logs')
+    mkdirSync(logsDir, { recursive: true, mode: 0o700 })
+
+    const runner = getNodeCommand(process.execPath)
+    const env = getInheritedEnv()
+    this.#logs = specs.map(spec => new ProcessOutput(join(logsDir, `${spec.name}.log`), onOutput))
     this.processes = specs.map((spec, index) => {
       const log = this.#logs[index] as ProcessOutput
       return new ManagedProcess(spec, { data, runner, env, log, isHealthy, onNotice })
@@ -42,7 +43,7 @@ export class Supervisor {
     for (const process of this.processes) process.start()
   }
 
-  /** Stops all processes. The front-end stops first, because it still needs the others to answer its last requests. */
+  /** Stops all processes. The frontend stops first, because it needs the others to finish its last requests. */
   async stop(): Promise<void> {
     this.isStopping = true
     const isFrontend = (process: ManagedProcess) => getServiceName(process.name) === 'frontend'
@@ -57,22 +58,22 @@ export class Supervisor {
 }
 
 /**
- * The command that starts Node, wrapped in `setpriv --pdeathsig CONT` if available (util-linux 2.33). The kernel then resumes
- * a paused child when the supervisor dies, so that the child can exit instead of staying paused for ever.
+ * The command that starts Node, wrapped in `setpriv --pdeathsig CONT` if available (util-linux 2.33). The kernel then
+ * resumes a paused child when the supervisor dies, so that the child can exit instead of staying paused forever.
  */
-function runnerOf(node: string): readonly [string, ...string[]] {
-  const wakeOnDeath = ['--pdeathsig', 'CONT', '--'] as const
-  const works = spawnSync('setpriv', [...wakeOnDeath, 'true'], { stdio: 'ignore' }).status === 0
-  return works ? ['setpriv', ...wakeOnDeath, node] : [node]
+function getNodeCommand(nodePath: string): readonly [string, ...string[]] {
+  const resumeOnParentDeath = ['--pdeathsig', 'CONT', '--'] as const
+  const hasSetpriv = spawnSync('setpriv', [...resumeOnParentDeath, 'true'], { stdio: 'ignore' }).status === 0
+  return hasSetpriv ? ['setpriv', ...resumeOnParentDeath, nodePath] : [nodePath]
 }
 
 /**
- * The supervisor's environment without Bazaar's own variables, because `topology` sets these for each process. `NODE_OPTIONS` is
- * left out, too. With `--inspect` in it, all processes would open the same port for the debugger.
+ * The supervisor's environment without Bazaar's own variables, which `buildTopology` sets for each process.
+ * `NODE_OPTIONS` is dropped, too: with `--inspect` in it, all processes would open the same debugger port.
  */
-function inheritedEnv(): NodeJS.ProcessEnv {
-  // `BAZAAR_STRIPE_URL` is the one `BAZAAR_*` variable that is passed on: tests use it to select a fake Stripe server.
-  const isOurs = (name: string) =>
+function getInheritedEnv(): NodeJS.ProcessEnv {
+  // `BAZAAR_STRIPE_URL` is the only `BAZAAR_*` variable that is passed on: tests use it to select a mock Stripe server.
+  const isExcluded = (name: string) =>
     (name.startsWith('BAZAAR_') && name !== 'BAZAAR_STRIPE_URL') || name === 'ADMIN_TOKEN' || name === 'NODE_OPTIONS'
-  return Object.fromEntries(Object.entries(process.env).filter(([name]) => !isOurs(name)))
+  return Object.fromEntries(Object.entries(process.env).filter(([name]) => !isExcluded(name)))
 }

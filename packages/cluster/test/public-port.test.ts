@@ -3,7 +3,7 @@ import type { AddressInfo } from 'node:net'
 import t from 'tap'
 import { openPublicPort } from '../src/public-port.ts'
 
-t.test('a port that is taken is said to be, with what to do', async t => {
+t.test('a port that is in use is reported with a fix', async t => {
   const taken = createServer().listen(0, '127.0.0.1')
   t.teardown(() => taken.close())
   await new Promise(listening => taken.once('listening', listening))
@@ -14,13 +14,13 @@ t.test('a port that is taken is said to be, with what to do', async t => {
   })
 
   const opened = await openPublicPort('127.0.0.1', 0)
-  await t.rejects(openPublicPort('127.0.0.1', opened.port), { reason: 'PORT_IN_USE' }, 'nor do two shops share one')
+  await t.rejects(openPublicPort('127.0.0.1', opened.port), { reason: 'PORT_IN_USE' }, "two shops can't share a port")
   opened.close()
   const again = await openPublicPort('127.0.0.1', opened.port)
-  t.equal(again.port, opened.port, 'closed, the port is free')
+  t.equal(again.port, opened.port, 'the port is free after closing')
   again.close()
 })
 
-t.test('an address that is not of this machine is said to be none', async t => {
-  await t.rejects(openPublicPort('192.0.2.1', 0), { message: /does not have that address/ })
+t.test("an address that this server doesn't have is reported", async t => {
+  await t.rejects(openPublicPort('192.0.2.1', 0), { message: /doesn't have that address/ })
 })

@@ -1,7 +1,7 @@
 import Type, { type Static, type TProperties, type TSchema } from 'typebox'
 import { nameLengthMax, namePattern, priceMax, quantityMax } from './limits.ts'
 
-/** The maximum length of an idempotency key. Keys are limited because the log stores them for ever. */
+/** The maximum length of an idempotency key. Keys are limited because the order log stores them forever. */
 export const keyLengthMax = 255
 
 /** The default size limit for request bodies. An order fits even if all its characters are escaped. */
@@ -13,14 +13,16 @@ export const ordersPerPageMax = 1000
 export const holdSecondsMax = 30 * 24 * 60 * 60
 export const reasonLengthMax = 200
 
-/** How many custom text fields (`data`) an order may have, and their maximum total size as JSON. */
+/** How many custom fields (`data`) an order may have, and their maximum total size as JSON. */
 export const dataTextsMax = 20
 export const dataBytesMax = 2048
+
+/** How many adjustments (`extras`) an order may have. */
 export const extrasMax = 20
 export const extraTitleLengthMax = 100
 
 const strict = { additionalProperties: false } as const
-export const strictObject = <Members extends TProperties>(members: Members) => Type.Object(members, strict)
+export const strictObject = <Properties extends TProperties>(properties: Properties) => Type.Object(properties, strict)
 
 export const Name = Type.String({
   pattern: namePattern,
@@ -32,53 +34,53 @@ export const Quantity = Type.Integer({ minimum: 1, maximum: quantityMax })
 /** A price in the shop's currency, such as 25.99. */
 export const Price = Type.Number({ minimum: 0, maximum: priceMax })
 
-/** Whether the customer buys units from the shop, or gives units back (`sell`). */
+/** Whether the customer buys units from the shop or returns them (`sell`). */
 export const Side = Type.Union([Type.Literal('buy'), Type.Literal('sell')])
 
-/** A product as clients see it. `quantity` is the stock for sale. `title` is set only if the display name differs from `name`. */
+/** A product as clients see it. `quantity` is the available stock. `title` is set only if it differs from `name`. */
 export const Product = strictObject({
   name: Name,
   title: Type.Optional(Name),
   price: Price,
   quantity: Type.Integer({ minimum: 0 }),
   perCustomer: Type.Optional(Quantity),
-  /** `quantity` plus the units that are reserved, or sold but not packed yet. Sent only to authenticated clients. */
+  /** Units on hand: `quantity` plus those reserved, or sold but not yet shipped. Only for authenticated clients. */
   onShelf: Type.Optional(Type.Integer({ minimum: 0 })),
-  /** The article number; missing if it equals the name. Sent only to authenticated clients. */
+  /** Omitted if it equals the name. Only for authenticated clients. */
   sku: Type.Optional(Name),
 })
 
 export type Product = Static<typeof Product>
 
-/** How many seconds the shop keeps units for a customer who has not paid yet. */
+/** How many seconds the shop reserves items for a customer who hasn't paid yet. */
 export const Hold = Type.Integer({ minimum: 1, maximum: holdSecondsMax })
 
-/** An id that the owner attaches to an order to search for it later: an external order number or a customer number. */
+/** An ID that the owner attaches to an order to find it later: an external order number or a customer number. */
 export const Code = Type.String({
   pattern: '^[^\\p{Cc}\\p{Cs}]{1,255}$',
   description: '1–255 characters without control characters',
 })
 
-const DataName = '^[^\\p{Cc}\\p{Cs}]{1,64}$'
-const DataText = Type.String({ pattern: '^\\P{Cs}*$', description: 'text' })
+const dataKeyPattern = '^[^\\p{Cc}\\p{Cs}]{1,64}$'
+const DataValue = Type.String({ pattern: '^\\P{Cs}*$', description: 'text' })
 
-export const OrderData = Type.Record(Type.String({ pattern: DataName }), DataText, {
+export const OrderData = Type.Record(Type.String({ pattern: dataKeyPattern }), DataValue, {
   maxProperties: dataTextsMax,
   additionalProperties: false,
-  description: `an object with at most ${dataTextsMax} texts`,
+  description: `an object with at most ${dataTextsMax} strings`,
 })
 
 export type OrderData = Record<string, string>
 
-/** A change to the custom text fields (`data`) of an order. Null removes a field. */
-const DataChange = Type.Record(Type.String({ pattern: DataName }), Type.Union([DataText, Type.Null()]), {
+/** A change to an order's custom fields (`data`). Null removes a field. */
+const DataChange = Type.Record(Type.String({ pattern: dataKeyPattern }), Type.Union([DataValue, Type.Null()]), {
   minProperties: 1,
   maxProperties: 2 * dataTextsMax,
   additionalProperties: false,
-  description: 'an object with texts to set, and null for each text to remove',
+  description: 'an object with a string for each field to set and null for each field to remove',
 })
 
-/** An amount in an order that is not for a product: shipping, taxes or, below 0, a discount. */
+/** An adjustment: an amount that isn't for a product, such as shipping, tax, or (if negative) a discount. */
 export const Extra = strictObject({
   title: Type.String({
     pattern: `^[^\\p{Cc}\\p{Cs}]{1,${extraTitleLengthMax}}$`,
@@ -90,17 +92,17 @@ export const Extra = strictObject({
 export type Extra = Static<typeof Extra>
 const Extras = Type.Array(Extra, { maxItems: extrasMax })
 
-/** Whether an order is packed for shipping. Paid orders with `false` appear on the list of orders to pack. */
+/** Whether an order has shipped. Paid orders with `false` appear in the list of orders to ship. */
 const Packed = Type.Boolean()
 
-/** Optional fields that the owner attaches to an order. They can never be erased from the log, so avoid personal data. */
-const carried = {
+/** Optional fields that the owner attaches to an order. The order log can't erase them, so avoid personal data. */
+const orderMetadata = {
   reference: Type.Optional(Code),
   customer: Type.Optional(Code),
   data: Type.Optional(OrderData),
 }
 
-/** The body of `POST /orders` for one product. If `price` is given and is not the current price, the shop refuses the order. */
+/** The body of `POST /orders` for one product. The order is rejected if `price` differs from the current price. */
 export const OrderRequest = strictObject({
   name: Name,
   quantity: Quantity,
@@ -108,7 +110,7 @@ export const OrderRequest = strictObject({
   price: Type.Optional(Price),
   hold: Type.Optional(Hold),
   packed: Type.Optional(Packed),
-  ...carried,
+  ...orderMetadata,
 })
 
 export type OrderRequest = Static<typeof OrderRequest>
@@ -122,12 +124,12 @@ export const BasketRequest = strictObject({
   extras: Type.Optional(Extras),
   hold: Type.Optional(Hold),
   packed: Type.Optional(Packed),
-  ...carried,
+  ...orderMetadata,
 })
 
 export type BasketRequest = Static<typeof BasketRequest>
 
-/** `held`: reserved until the customer pays. `placed`: sold. `expired`: not paid in time, so the units are back in stock. */
+/** `held`: reserved until the customer pays. `placed`: sold. `expired`: not paid in time, so back in stock. */
 export const OrderState = Type.Union([
   Type.Literal('held'),
   Type.Literal('placed'),
@@ -137,55 +139,58 @@ export const OrderState = Type.Union([
 
 export type OrderState = Static<typeof OrderState>
 
-const Units = Type.Integer({ minimum: 0, maximum: quantityMax })
+const UnitCount = Type.Integer({ minimum: 0, maximum: quantityMax })
 
 const ChangedLine = strictObject({
   name: Name,
-  returned: Type.Optional(Units),
-  quantity: Type.Optional(Units),
+  returned: Type.Optional(UnitCount),
+  quantity: Type.Optional(UnitCount),
   price: Type.Optional(Price),
 })
 
-/** The body of `PATCH /orders/:number`. Omitted fields do not change. `refunded` is a cumulative amount, not an increment. */
+/** The body of `PATCH /orders/:number`. Omitted fields don't change. `refunded` is a total, not an increment. */
 export const OrderChange = strictObject({
   state: Type.Optional(Type.Union([Type.Literal('placed'), Type.Literal('cancelled')])),
   hold: Type.Optional(Hold),
-  /** In an unpaid order, sets each product's new `quantity`. In a paid order, sets how many units were `returned` in total. */
+  /** Sets each product's `quantity` in an unpaid order, or its total of `returned` units in a paid order. */
   lines: Type.Optional(Type.Array(ChangedLine, { minItems: 1, maxItems: linesMax })),
-  /** False if returned units should not go back into the stock. */
+  /** False if returned units shouldn't go back into stock. */
   restock: Type.Optional(Type.Boolean()),
-  /** Replaces all extra charges, such as shipping, of an order that is not paid yet. */
+  /** Replaces all adjustments, such as shipping, of an unpaid order. */
   extras: Type.Optional(Extras),
   refunded: Type.Optional(Price),
   packed: Type.Optional(Packed),
   data: Type.Optional(DataChange),
-  /** A precondition: the change is refused if the order is in another state, unless the change has already been applied. */
+  /** A precondition: the change is rejected if the order is in another state, unless it was already applied. */
   ifState: Type.Optional(OrderState),
 })
 
 export type OrderChange = Static<typeof OrderChange>
 
-/** An `OrderChange` that must have the field `Name`, may have the fields `With` and `ifState`, and has no other fields. */
-type Asking<Name extends keyof OrderChange, With extends keyof OrderChange = never> = Required<
-  Pick<OrderChange, Name>
+/** An `OrderChange` that requires `Main`, allows `Optional` and `ifState`, and forbids all other fields. */
+type ChangeWith<Main extends keyof OrderChange, Optional extends keyof OrderChange = never> = Required<
+  Pick<OrderChange, Main>
 > &
-  Pick<OrderChange, With | 'ifState'> & { [Other in Exclude<keyof OrderChange, Name | With | 'ifState'>]?: never }
+  Pick<OrderChange, Optional | 'ifState'> &
+  Forbidden<Exclude<keyof OrderChange, Main | Optional | 'ifState'>>
 
-type Fitting =
-  | (Asking<'state', 'lines' | 'extras' | 'data'> & { state: 'placed' })
-  | (Asking<'state', 'restock'> & { state: 'cancelled' })
-  | Asking<'lines', 'extras' | 'restock'>
-  | Asking<'hold'>
-  | Asking<'extras'>
-  | Asking<'refunded'>
-  | Asking<'packed'>
-  | Asking<'data'>
+type Forbidden<Fields extends string> = { [Field in Fields]?: never }
+
+type AllowedChange =
+  | (ChangeWith<'state', 'lines' | 'extras' | 'data'> & { state: 'placed' })
+  | (ChangeWith<'state', 'restock'> & { state: 'cancelled' })
+  | ChangeWith<'lines', 'extras' | 'restock'>
+  | ChangeWith<'hold'>
+  | ChangeWith<'extras'>
+  | ChangeWith<'refunded'>
+  | ChangeWith<'packed'>
+  | ChangeWith<'data'>
 
 /**
- * Makes it a compile error to combine fields that the shop does not accept in one request, such as `hold` and `packed`. A value
- * of the general type `OrderChange` passes, because the compiler cannot know which fields it has.
+ * Makes it a compile error to combine fields that the shop doesn't accept in one request, such as `hold` and `packed`.
+ * A value of the general type `OrderChange` passes, because the compiler can't know which fields it has.
  */
-export type FittingChange<Change> = OrderChange extends Change ? unknown : Fitting
+export type FittingChange<Change> = OrderChange extends Change ? unknown : AllowedChange
 
 /** An order of one product, as it was placed. `price` is the price of one unit at that time. */
 export const Order = strictObject({
@@ -198,7 +203,7 @@ export const Order = strictObject({
 
 export type Order = Static<typeof Order>
 
-/** One product in an order: its current title, its unit price at order time, and how many units the customer has `returned`. */
+/** A line item: the product's current title, its unit price at order time, and how many units were `returned`. */
 export const OrderLine = strictObject({
   name: Name,
   title: Type.Optional(Name),
@@ -209,7 +214,7 @@ export const OrderLine = strictObject({
 
 export type OrderLine = Static<typeof OrderLine>
 
-/** An order as clients see it. Only requests with a token get `version`, `key`, `reference`, `customer` and `data`. */
+/** An order as clients see it. Only authenticated clients get `version`, `key`, `reference`, `customer`, and `data`. */
 export const OrderDetails = Type.Object({
   number: Type.Integer({ minimum: 1 }),
   state: OrderState,
@@ -221,15 +226,15 @@ export const OrderDetails = Type.Object({
   version: Type.Optional(
     Type.String({
       description:
-        'Send this as `If-Match` when you change the order. If the order has changed since, the change is refused.',
+        'Send this as `If-Match` when you update the order. The update is rejected if the order has changed in the meantime.',
     }),
   ),
   key: Type.Optional(Type.String()),
-  ...carried,
+  ...orderMetadata,
   lines: Type.Array(OrderLine),
   extras: Type.Optional(Extras),
   total: Type.Number({ minimum: 0 }),
-  /** The money owed to the customer for returned units. The next field, `refunded`, is the money actually paid back. */
+  /** The amount owed to the customer for returned units. `refunded` is the amount that was actually paid back. */
   refund: Type.Number({ minimum: 0 }),
   refunded: Type.Optional(Type.Number({ minimum: 0 })),
   packed: Type.Optional(Packed),
@@ -243,20 +248,21 @@ export const OrderDetails = Type.Object({
 
 export type OrderDetails = Static<typeof OrderDetails>
 
-/** How many units of a product each customer may have; null for no limit. */
+/** How many units of a product each customer may buy; null for no limit. */
 export const PerCustomer = Type.Union([Quantity, Type.Null()])
-const orNull = <Schema extends TSchema>(schema: Schema) => Type.Optional(Type.Union([schema, Type.Null()]))
 
-/** The fields of a product update. A missing field is kept, null removes it. `quantity` is used only for a new product. */
-const wanted = {
+const optionalNullable = <Schema extends TSchema>(schema: Schema) => Type.Optional(Type.Union([schema, Type.Null()]))
+
+/** The fields of a product update. Omit a field to keep it; null removes it. Only new products use `quantity`. */
+const productUpdateFields = {
   price: Type.Optional(Price),
-  title: orNull(Name),
+  title: optionalNullable(Name),
   perCustomer: Type.Optional(PerCustomer),
   quantity: Type.Optional(Type.Integer({ minimum: 0, maximum: quantityMax })),
   sku: Type.Optional(Name),
 }
 
-export const ProductRequest = Type.Object(wanted, {
+export const ProductRequest = Type.Object(productUpdateFields, {
   ...strict,
   minProperties: 1,
   description: 'an object with at least one of price, title, perCustomer, quantity and sku',
@@ -264,12 +270,13 @@ export const ProductRequest = Type.Object(wanted, {
 
 export type ProductRequest = Static<typeof ProductRequest>
 
-/** Kept for programs that were written for the first releases and import this name from the client package. */
+/** Exported from the client package for integrations that were written against early releases. */
 export const PriceRequest = Type.Pick(ProductRequest, ['price', 'perCustomer'])
-export const NamedProductRequest = strictObject({ name: Name, ...wanted })
+
+export const NamedProductRequest = strictObject({ name: Name, ...productUpdateFields })
 export type NamedProductRequest = Static<typeof NamedProductRequest>
 
-/** How many units come into the stock or, below 0, leave it. */
+/** How many units to add to the stock, or to remove if negative. */
 export const StockChange = Type.Integer({ minimum: -quantityMax, maximum: quantityMax, not: { const: 0 } })
 
 export const Reason = Type.String({
@@ -277,16 +284,16 @@ export const Reason = Type.String({
   description: `1–${reasonLengthMax} characters without control characters`,
 })
 
-const OnShelf = Type.Integer({ minimum: 0, maximum: Number.MAX_SAFE_INTEGER })
+const OnHand = Type.Integer({ minimum: 0, maximum: Number.MAX_SAFE_INTEGER })
 
 /**
- * The body of `POST /products/:name/stock`. It has either `quantity`, the units to add, or the result of a stocktake:
- * `counted` is how many units were found on the shelf, and `seen` is how many the shop showed when the stocktake began.
+ * The body of `POST /products/:name/stock`. It has either `quantity`, the units to add, or an inventory count:
+ * `counted` is how many units were found, and `seen` is how many the shop showed on hand when the count began.
  */
 export const StockRequest = strictObject({
   quantity: Type.Optional(StockChange),
-  counted: Type.Optional(OnShelf),
-  seen: Type.Optional(OnShelf),
+  counted: Type.Optional(OnHand),
+  seen: Type.Optional(OnHand),
   reason: Type.Optional(Reason),
 })
 

@@ -1,25 +1,25 @@
-/** The live state of a classroom demo. The pupils' phones and the teacher's projected page get it as `class` events. */
+/** The live state of a classroom demo. Students' phones and the projector view receive it as `class` events. */
 export interface ClassroomState {
   url: string
   customers: number
   orders: number
-  /** How many confirmed orders the shop has lost, as proved by signed receipts on the phones of the pupils. */
+  /** How many confirmed orders the shop has lost, as proven by signed receipts on the students' phones. */
   lost: number
   leader: string | null
-  /** True if a database stores the orders. Replicas then do not vote, and have no logs of their own. */
+  /** True if a database stores the orders. Replicas then don't vote and have no order logs of their own. */
   isInDatabase: boolean
   replicas: readonly ClassroomReplica[]
   last: { customer: number; name: string; number: number } | null
   recent: readonly { name: string; number: number }[]
   faults: readonly ClassroomFault[]
-  /** A game in which pupils take turns to kill replicas: the kills so far, and whose turn it is. Null if no game runs. */
+  /** A game in which students take turns killing replicas: the kills so far and whose turn it is. Null if off. */
   challenge: { kills: number; turn: number | null } | null
 }
 
 export interface ClassroomReplica {
   name: string
   isUp: boolean
-  /** How many orders the replica had when it last answered. */
+  /** How many orders the replica had when it last responded. */
   orders: number
 }
 
@@ -27,14 +27,14 @@ export interface ClassroomFault {
   id: number
   name: string
   how: 'killed' | 'paused'
-  /** Who caused the fault: a pupil's number, 'wall' for the teacher's wall display, or null for somebody outside the class. */
+  /** Who caused the fault: a student's number, 'wall' for the projector view, or null if it came from outside. */
   by: number | 'wall' | null
   wasLeader: boolean
   leader: string | null
-  /** The longest response time that a pupil's phone has seen since a replica was killed or paused; null before any request. */
+  /** The longest response time that a student's phone has seen since the fault; null before any request. */
   waitMs: number | null
-  /** How many orders the pupils' phones have re-checked since the fault, to show that none was lost. */
+  /** How many orders the students' phones have rechecked since the fault, to show that none was lost. */
   checked: number
-  /** True once the fault has ended: all replicas are back up, and one of them leads. */
+  /** True once all replicas are back up and one of them is the leader. */
   isOver: boolean
 }

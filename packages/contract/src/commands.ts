@@ -22,28 +22,28 @@ import { quantityMax } from './limits.ts'
 import type { LoggedOrder } from './log-entry.ts'
 import type { ProductHistoryPage, SalesReportPage } from './product-history.ts'
 
-/** The most commands that a front-end sends to the leader in one request. Further commands wait for the next request. */
+/** The most commands that a frontend sends to the leader in one request. The rest wait for the next request. */
 export const maxCommandsPerRequest = 1024
 
-/** The idempotency key of a command. Keys that the shop generates contain a space, so they never clash with a client's key. */
-const Key = Type.String({
+/** A command's idempotency key. Keys that the shop generates contain a space, so they never clash with a client's. */
+const IdempotencyKey = Type.String({
   pattern: `^[\\x20-\\x7e]{1,${maxScopedKeyLength}}$`,
   description: `1–${maxScopedKeyLength} printable ASCII characters`,
 })
 
-/** The header `If-Match`: one or more versions of an order (`versionOf`), or `*`. */
-const Versions = Type.String({ pattern: '^[\\x20-\\x7e]{1,1000}$', description: 'versions of an order' })
+/** The `If-Match` header: one or more order versions (see `getOrderETag`), or `*`. */
+const IfMatch = Type.String({ pattern: '^[\\x20-\\x7e]{1,1000}$', description: 'versions of an order' })
 
 /** Limits the page size of a product's history, so that a single request cannot block the leader for long. */
 export const maxChangesPerPage = 1000
 
 /**
- * A pagination cursor, `INDEX-VALUE`. INDEX is the log index at which the next page continues. VALUE is the stock at that point
- * in a product's history, or a timestamp in a sales report.
+ * A pagination cursor, `INDEX-VALUE`. INDEX is the log index where the next page starts. VALUE is the stock at that
+ * point in a product's history, or a timestamp in a sales report.
  */
 const PageCursor = Type.String({
   pattern: '^[1-9][0-9]{0,15}-[0-9]{1,15}$',
-  description: 'the next of the page before',
+  description: 'the value of next from the previous page',
 })
 
 const OrderNumber = Type.Integer({ minimum: 1, maximum: Number.MAX_SAFE_INTEGER })
@@ -51,43 +51,43 @@ const OrderNumber = Type.Integer({ minimum: 1, maximum: Number.MAX_SAFE_INTEGER 
 /** A write request to the leader. A retry with the same `key` returns the same result and has no effect. */
 export const Command = Type.Union([
   /** Buys or sells units of one product. If `price` is given, it must be the current price. */
-  strictObject({ type: Side, key: Key, name: Name, quantity: Quantity, price: Type.Optional(Price) }),
-  strictObject({ type: Type.Literal('order'), key: Key, ...BasketRequest.properties }),
+  strictObject({ type: Side, key: IdempotencyKey, name: Name, quantity: Quantity, price: Type.Optional(Price) }),
+  strictObject({ type: Type.Literal('order'), key: IdempotencyKey, ...BasketRequest.properties }),
   strictObject({
     type: Type.Literal('change'),
-    key: Key,
+    key: IdempotencyKey,
     number: OrderNumber,
     change: OrderChange,
-    ifMatch: Type.Optional(Versions),
+    ifMatch: Type.Optional(IfMatch),
   }),
-  /** Creates a product or changes its price. With `quantity` (the initial stock), an existing product is left unchanged. */
+  /** Creates a product or changes its price. With `quantity` (the initial stock), an existing product is unchanged. */
   strictObject({
     type: Type.Literal('product'),
-    key: Key,
+    key: IdempotencyKey,
     name: Name,
     price: Price,
     quantity: Type.Optional(Type.Integer({ minimum: 0, maximum: quantityMax })),
     perCustomer: Type.Optional(PerCustomer),
   }),
   /** Creates or updates a product. An existing product keeps its stock. */
-  strictObject({ type: Type.Literal('put'), key: Key, ...NamedProductRequest.properties }),
-  /** Adds `quantity` units to the stock, or removes units if negative. 0 records a stocktake that found no difference. */
+  strictObject({ type: Type.Literal('put'), key: IdempotencyKey, ...NamedProductRequest.properties }),
+  /** Adds `quantity` units to the stock, or removes them if negative. 0 records a count that found no difference. */
   strictObject({
     type: Type.Literal('stock'),
-    key: Key,
+    key: IdempotencyKey,
     name: Name,
     quantity: Type.Integer({ minimum: -quantityMax, maximum: quantityMax }),
     counted: Type.Optional(Type.Integer({ minimum: 0 })),
     reason: Type.Optional(Reason),
   }),
-  strictObject({ type: Type.Literal('withdraw'), key: Key, name: Name }),
+  strictObject({ type: Type.Literal('withdraw'), key: IdempotencyKey, name: Name }),
   /** Sets a product's stock to `quantity`, but only if the product is sold out. */
-  strictObject({ type: Type.Literal('restock'), key: Key, name: Name, quantity: Quantity }),
-  strictObject({ type: Type.Literal('clock'), key: Key, timeZone: Type.String() }),
-  /** The owner confirms today's date after a wrong server clock was fixed. Timestamps in the future are reset to now. */
-  strictObject({ type: Type.Literal('clock'), key: Key, today: Type.String() }),
+  strictObject({ type: Type.Literal('restock'), key: IdempotencyKey, name: Name, quantity: Quantity }),
+  strictObject({ type: Type.Literal('clock'), key: IdempotencyKey, timeZone: Type.String() }),
+  /** Confirms today's date after a wrong server clock was fixed. Timestamps in the future are reset to now. */
+  strictObject({ type: Type.Literal('clock'), key: IdempotencyKey, today: Type.String() }),
   /** Records that all of the shop's initial products have been created. */
-  strictObject({ type: Type.Literal('seeded'), key: Key }),
+  strictObject({ type: Type.Literal('seeded'), key: IdempotencyKey }),
 ])
 
 export type Command = Static<typeof Command>
@@ -98,14 +98,14 @@ export type CommandResult = CommandSuccess | { error: ErrorBody['error'] }
 export type CommandSuccess = {
   index: number
   order?: SimpleOrder
-  /** After an order of one product: the product's remaining stock. Missing if the command was a retry. */
+  /** After a single-product order: the product's remaining stock. Omitted if the command was a retry. */
   stock?: number
   /** The order's new state. Set if the command changed an order, or placed an order of several products. */
   record?: LoggedOrder
   /** The products whose stock the order has changed. */
   products?: readonly Product[]
   product?: Product
-  /** Set instead of `product` if the changed product is not on sale. */
+  /** Set instead of `product` if the changed product is inactive. */
   gone?: Product
   error?: undefined
 }
@@ -116,10 +116,10 @@ export interface SimpleOrder extends Order {
   title?: string
 }
 
-/** A read-only query about orders, products or sales. Only the leader answers, except for the `titlesOf` query. */
+/** A read-only query about orders, products, or sales. Only the leader serves queries, except for `titlesOf`. */
 export const OrderQuery = Type.Union([
   strictObject({ number: OrderNumber, withKey: Type.Boolean() }),
-  strictObject({ key: Key }),
+  strictObject({ key: IdempotencyKey }),
   strictObject({ historyOf: OrderNumber }),
   strictObject({ titlesOf: Type.Array(Type.String()) }),
   strictObject({
@@ -164,15 +164,15 @@ export interface OrderHistoryEntry {
   /** The time of the entry, in ms since 1970; 0 if the log has no time for it. */
   at: number
   state: OrderState
-  /** The name of the token that was used; missing for the owner's token. */
+  /** The name of the token that was used; omitted for the owner's token. */
   by?: string
   hold?: number
-  /** The change that a client requested. Missing in the entries for a new order and for an expired reservation. */
+  /** The change that a client requested. Omitted for a new order and for an expired reservation. */
   change?: OrderChange
 }
 
-/** The answer type for each kind of query. For example, a query with the field `historyOf` returns `OrderMoment[]`. */
-interface Answers {
+/** The result type of each kind of query, keyed by the field that identifies the query. */
+interface QueryResults {
   number: SimpleOrder | LoggedOrder | null
   key: LoggedOrder | null
   historyOf: OrderHistoryEntry[]
@@ -182,6 +182,6 @@ interface Answers {
   limit: OrderPage
 }
 
-export type OrderQueryResult<Question extends OrderQuery> = Question extends unknown
-  ? Answers[keyof Question & keyof Answers]
+export type OrderQueryResult<Query extends OrderQuery> = Query extends unknown
+  ? QueryResults[keyof Query & keyof QueryResults]
   : never

@@ -1,4 +1,7 @@
-/** Runs an async function one call at a time. Everyone who asks during a call shares the next call, so no result is stale. */
+/**
+ * Runs an async function one call at a time. All callers that arrive during a call share the next one, so nobody gets a
+ * result that was computed before they arrived.
+ */
 export class CoalescedCall<Result> {
   readonly #call: () => Promise<Result>
   #current: Promise<unknown> = Promise.resolve()
@@ -9,11 +12,11 @@ export class CoalescedCall<Result> {
   }
 
   run(): Promise<Result> {
-    this.#next ??= this.#after(this.#current)
+    this.#next ??= this.#runAfter(this.#current)
     return this.#next
   }
 
-  async #after(current: Promise<unknown>): Promise<Result> {
+  async #runAfter(current: Promise<unknown>): Promise<Result> {
     await current.catch(() => {})
     this.#next = null
     const result = this.#call()
@@ -23,12 +26,12 @@ export class CoalescedCall<Result> {
   }
 }
 
-/** Returns a function that runs async steps one after the other, in the order of the calls. A failed step stops no later step. */
-export function createSerialQueue(): <Result>(step: () => Promise<Result>) => Promise<Result> {
-  let last: Promise<unknown> = Promise.resolve()
-  return step => {
-    const result = last.then(step)
-    last = result.catch(() => {})
+/** Returns a function that runs async tasks one at a time, in call order. A failed task doesn't block later ones. */
+export function createSerialQueue(): <Result>(task: () => Promise<Result>) => Promise<Result> {
+  let tail: Promise<unknown> = Promise.resolve()
+  return task => {
+    const result = tail.then(task)
+    tail = result.catch(() => {})
     return result
   }
 }

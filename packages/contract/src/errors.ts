@@ -1,27 +1,30 @@
 import type { OrderState } from './api.ts'
 
-/** The body of every error. `code` repeats the HTTP status, `reason` is for programs, and `message` is for people. */
+/** The body of every error response. `code` is the HTTP status, `reason` is for code, and `message` is for people. */
 export interface ErrorBody {
   error: { code: number; reason: ErrorReason; message: string; leader?: string | null } & ErrorDetails
 }
 
 export interface ErrorDetails {
-  /** With `OUT_OF_STOCK`: the products that ran short. `stock` does not include reserved units. */
+  /** With `OUT_OF_STOCK`: the products that ran short. `stock` doesn't include reserved units. */
   short?: readonly { name: string; stock: number }[]
-  /** With `OUT_OF_STOCK` when reducing the stock: how many units are reserved for customers, and so cannot be removed. */
+  /** With `OUT_OF_STOCK` when reducing the stock: how many units are reserved and so can't be removed. */
   held?: number
-  /** With `PRICE_CHANGED`: the products whose price differs from the requested one, and their price now. */
+  /** With `PRICE_CHANGED`: the products whose price differs from the requested one, and their current price. */
   prices?: readonly { name: string; price: number }[]
   /** With `WRONG_STATE`: the current state of the order. */
   state?: OrderState
-  /** With `CUSTOMER_LIMIT`: how many more units of the product `name` the customer may have. */
+  /** With `CUSTOMER_LIMIT`: how many more units of the product `name` the customer may buy. */
   left?: number
   name?: string
   /** With `UNAUTHORIZED`: the time at which the shop's owner ended the caller's session. */
   ended?: string
 }
 
-/** All errors of the shop with their HTTP status. `NOT_LEADER` (421, RFC 9110, 15.5.20) occurs only between its own processes. */
+/**
+ * The error catalog: every error reason with its HTTP status. `NOT_LEADER` (421 Misdirected Request, RFC 9110, 15.5.20)
+ * is only sent between the shop's own processes, and its `leader` field names the replica to try instead.
+ */
 export const httpStatusByReason = {
   INVALID: 400,
   UNAUTHORIZED: 401,
@@ -58,13 +61,12 @@ export type ErrorReason = keyof typeof httpStatusByReason
 
 export const retryAfterSeconds = 1
 
-/** An error with a reason from `statusOf`. `packages/service` turns it into an HTTP answer. */
+/** An error with a reason from `httpStatusByReason`. `packages/service` turns it into an HTTP response. */
 export class BazaarError extends Error {
   override readonly name = 'BazaarError'
   readonly reason: ErrorReason
-  /** With `NOT_LEADER`: the name of the replica that leads (`order-3`), or null during an election. */
+  /** With `NOT_LEADER`: the name of the leader (`order-3`), or null during an election. */
   readonly leader: string | null | undefined
-
   readonly details: ErrorDetails
 
   constructor(reason: ErrorReason, message: string, leader?: string | null, details: ErrorDetails = {}) {
@@ -84,20 +86,24 @@ export class BazaarError extends Error {
     return { error: leader === undefined ? error : { ...error, leader } }
   }
 
+  /** Parses an error response. Returns null if the body isn't one of the shop's errors. */
   static from(body: unknown): BazaarError | null {
     const error = (body as Partial<ErrorBody> | null)?.error
     if (typeof error !== 'object' || error === null || !Object.hasOwn(httpStatusByReason, error.reason)) return null
+
     const { code: _, reason, message, leader, ...details } = error
     return new BazaarError(reason, message, leader, details)
   }
 }
 
-/** Another process refused or closed the connection, or was too slow (see `cause`). It may still have carried out the request. */
+/**
+ * Another process refused or closed the connection, or timed out (see `cause`). It may still have handled the request.
+ */
 export class ConnectionError extends Error {
   override readonly name = 'ConnectionError'
 }
 
-/** For `catch` blocks: ignores an error response or a connection failure, which are expected. Rethrows any other error. */
+/** For `catch` blocks: ignores error responses and connection failures, which are expected. Rethrows anything else. */
 export function rethrowUnexpected(error: unknown): void {
   if (!(error instanceof BazaarError) && !(error instanceof ConnectionError)) throw error
 }

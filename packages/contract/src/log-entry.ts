@@ -1,8 +1,8 @@
 import type { Extra, Order, OrderChange, OrderData, OrderLine, OrderState } from './api.ts'
 
 /**
- * One entry of the shop's log, stored as a line of JSON in `log.jsonl`. The log format has a version, and each version adds to
- * the one before. Version 1 has these entry types:
+ * One entry of the order log, stored as a line of JSON in `log.jsonl`. The log format is versioned, and each version
+ * extends the previous one. Version 1 has these entry types:
  * - `noop`: the first entry of a new leader
  * - `product`: a new product with its price and its stock (`quantity`, or 0), or a new price of an existing product
  * - `stock`: `quantity` units were added to the stock.
@@ -11,18 +11,20 @@ import type { Extra, Order, OrderChange, OrderData, OrderLine, OrderState } from
  *
  * Version 2 adds timestamps (`at`, in ms since 1970), a `reason` and a negative `quantity` in `stock`, and these types:
  * - `order`: a new order of several products, or any change of an order
- * - `withdrawn`: the product is off sale until its next `product` entry.
+ * - `withdrawn`: the product is inactive until its next `product` entry.
  *
  * Version 3 allows long product names, and edits to an order's `data` and reserved quantities. It also adds:
  * - the fields `perCustomer`, `title` and `sku` in `product`, where null removes the value
- * - the fields `reference`, `customer`, `data`, `dataAt` and `paid` in `order` (see `OrderFact`)
- * - the field `counted` in `stock`: the number of units found in a stocktake
- * - `restored`: the shop was restored from a backup. So that no id is used twice, order numbers resume after `lastOrder` and
- *   event ids resume at `position`. If the restore left out old orders, `since` is the cut-off date.
+ * - the fields `reference`, `customer`, `data`, `dataAt` and `paid` in `order` (see `OrderLogEvent`)
+ * - the field `counted` in `stock`: the number of units found in an inventory count
+ * - `restored`: the shop was restored from a backup. To avoid reusing IDs, order numbers resume after `lastOrder` and
+ *   event IDs resume at `position`. If the restore left out old orders, `since` is the cutoff date.
  *
- * Version 4 adds the fields `extras`, `refunded`, `packed` and `toPack` in `order`, and lets a payment also edit the order.
+ * Version 4 adds the fields `extras`, `refunded`, `packed` and `toPack` in `order`, and lets a payment also edit the
+ * order.
  *
- * Version 5 lets the time zone change, and adds the type `clock`, which corrects timestamps from a clock that ran ahead.
+ * Version 5 lets the time zone change, and adds the type `clock`, which corrects timestamps from a clock that ran
+ * ahead.
  *
  * An entry of the type `format` marks where a new version begins.
  */
@@ -52,7 +54,7 @@ interface FormatLogEvent {
   chosenBy?: string
 }
 
-/** Creates or updates a product. Omitted fields keep their values. `quantity` is the initial stock, ignored in an update. */
+/** Creates or updates a product. Omitted fields keep their values. `quantity` is only used as the initial stock. */
 export interface ProductLogEvent {
   type: 'product'
   name: string
@@ -65,27 +67,28 @@ export interface ProductLogEvent {
   key: string
 }
 
-/** A log entry with the full state of an order after a change. Times are in ms since 1970; 0 means none. */
+/** An order's full state after a change. Times are in ms since 1970 by the leader's clock; 0 means none. */
 export interface OrderLogEvent {
   type: 'order'
   number: number
   state: OrderState
-  /** When the reservation of the units ends, or when it ended. */
+  /** When the reservation ends or ended. */
   until: number
   at: number
-  /** What this entry adds to three shop-wide counters: units reserved, units whose reservation expired, and units returned. */
+  /** What this entry adds to three shop-wide counters: units reserved, expired, and returned. */
   held: number
   expired: number
   returned: number
+  /** The idempotency key of the command, or '' if the leader changed the order on its own. */
   key: string
-  /** `stock` is the change in the product's stock: -2 if this entry takes two units, 2 if it gives them back. */
+  /** `stock` is the change in the product's stock: -2 if this entry takes two units, 2 if it restocks them. */
   lines: readonly (OrderLine & { stock: number })[]
   created: number
   /** The idempotency key of the command that created the order. Omitted if it equals this entry's own `key`. */
   orderKey?: string
   /** Set only if the order began as a `buy` or `sell` log entry (one product, paid at once): the type of that entry. */
   plain?: Order['type']
-  /** The index of the previous log entry about this order; missing if the order is new. */
+  /** The index of the previous log entry about this order; omitted if the order is new. */
   before?: number
   /** For a new order: how many seconds the client asked to reserve the units. */
   hold?: number
@@ -99,21 +102,22 @@ export interface OrderLogEvent {
   dataAt?: number
   extras?: readonly Extra[]
   refunded?: number
-  /** Whether the order is packed for shipping; missing if the shop does not track packing. */
+  /** Whether the order has shipped; omitted if the shop doesn't track shipping. */
   packed?: boolean
-  /** For each order line, the change in the number of units waiting to be packed: packing 2 units gives -2. */
+  /** For each line item, the change in the number of units waiting to ship: shipping 2 units gives -2. */
   toPack?: readonly number[]
   /** When the order was paid. Set only in entries after the payment; the payment's own entry has the time in `at`. */
   paid?: number
-  /** For each order line: how many units were returned with this entry, but not put back into the stock. */
+  /** For each line item, how many units this entry returned without restocking them. */
   broken?: readonly number[]
 }
 
 /**
- * Fields that stop old releases from misreading a log in a newer format. Old releases do not check the format version,
- * so `key` has the wrong type on purpose, which makes them fail. `release` is the first git commit that reads the format.
+ * Fields that stop old releases from misreading a log in a newer format. Old releases don't check the format version,
+ * so `key` has the wrong type on purpose, which makes them fail. `release` is the first git commit that reads the
+ * format.
  */
-const formatMarks: Readonly<Record<number, Pick<FormatLogEvent, 'release' | 'key'>>> = {
+const formatGuards: Readonly<Record<number, Pick<FormatLogEvent, 'release' | 'key'>>> = {
   4: { release: '7007e95', key: 4 },
   /** Releases that read format 4 accept a number as `key`, so only null stops them from reading format 5. */
   5: { release: '1bbf48c9', key: null },
@@ -125,31 +129,32 @@ export function createFormatEvent(version: number, shop: { readonly zone: string
     version,
     zone: version < 3 ? undefined : shop.zone,
     key: `format ${version}`,
-    ...formatMarks[version],
+    ...formatGuards[version],
   }
 }
 
-/** The idempotency key of the command that made the entry; '' if the leader wrote the entry by itself. */
-export function getEventKey(fact: LogEvent): string {
-  return fact.type === 'noop' || fact.type === 'format' ? '' : fact.key
+/** The idempotency key of the command that caused the entry; '' if the leader wrote the entry on its own. */
+export function getEventKey(event: LogEvent): string {
+  return event.type === 'noop' || event.type === 'format' ? '' : event.key
 }
 
 /** The oldest log format version that can store this entry. */
-export function getMinFormatVersion(fact: LogEvent): number {
-  switch (fact.type) {
+export function getMinFormatVersion(event: LogEvent): number {
+  switch (event.type) {
     case 'order':
-      return isOfFormat4(fact) ? 4 : isOfFormat3(fact) ? 3 : 2
+      if (needsFormat4(event)) return 4
+      return needsFormat3(event) ? 3 : 2
     case 'product':
-      return isPlainProduct(fact) ? 1 : 3
+      return fitsFormat1(event) ? 1 : 3
     case 'withdrawn':
       return 2
     case 'stock':
-      if (fact.counted !== undefined) return 3
-      return fact.quantity < 0 || fact.reason !== undefined ? 2 : 1
+      if (event.counted !== undefined) return 3
+      return event.quantity < 0 || event.reason !== undefined ? 2 : 1
     case 'restored':
       return 3
     case 'format':
-      return fact.version
+      return event.version
     case 'clock':
       return 5
     default:
@@ -157,25 +162,29 @@ export function getMinFormatVersion(fact: LogEvent): number {
   }
 }
 
-const shortName = /^[^/]{1,64}$/u
+/** Formats 1 and 2 only allow product names of up to 64 characters without a slash. */
+const legacyNamePattern = /^[^/]{1,64}$/u
 
-function isPlainProduct({ name, title, perCustomer, sku }: ProductLogEvent): boolean {
-  return shortName.test(name) && title === undefined && perCustomer === undefined && sku === undefined
+function fitsFormat1({ name, title, perCustomer, sku }: ProductLogEvent): boolean {
+  return legacyNamePattern.test(name) && title === undefined && perCustomer === undefined && sku === undefined
 }
 
-function isOfFormat3({ reference, customer, data, dataAt, paid, change }: OrderLogEvent): boolean {
-  const carries = reference !== undefined || customer !== undefined || data !== undefined || dataAt !== undefined
-  const isNewChange = change?.data !== undefined || change?.lines?.some(({ quantity }) => quantity !== undefined)
-  return carries || paid !== undefined || isNewChange === true
+function needsFormat3({ reference, customer, data, dataAt, paid, change }: OrderLogEvent): boolean {
+  const hasMetadata = reference !== undefined || customer !== undefined || data !== undefined || dataAt !== undefined
+  const editsDataOrQuantity =
+    change?.data !== undefined || change?.lines?.some(({ quantity }) => quantity !== undefined)
+  return hasMetadata || paid !== undefined || editsDataOrQuantity === true
 }
 
-function isOfFormat4({ extras, refunded, packed, change = {} }: OrderLogEvent): boolean {
-  const told = [extras, refunded, packed, change.extras, change.refunded, change.packed]
-  const isNew = told.some(each => each !== undefined)
-  return isNew || (change.state !== undefined && (change.lines ?? change.data) !== undefined)
+function needsFormat4({ extras, refunded, packed, change = {} }: OrderLogEvent): boolean {
+  const newFields = [extras, refunded, packed, change.extras, change.refunded, change.packed]
+  if (newFields.some(value => value !== undefined)) return true
+
+  // Earlier formats can't change an order's state and edit the order in the same entry.
+  return change.state !== undefined && (change.lines ?? change.data) !== undefined
 }
 
-/** True for the entry with which an order first becomes paid. Reports of sales count each order at this one entry. */
+/** True for the entry in which an order first becomes paid. Sales reports count each order at this entry. */
 export function isSaleEvent({ state, before, change, paid }: OrderLogEvent): boolean {
   return state === 'placed' && (before === undefined || (change?.state === 'placed' && paid === undefined))
 }
@@ -184,12 +193,12 @@ export function isAwaitingShipment({ state, packed }: { state: OrderState; packe
   return state === 'placed' && packed === false
 }
 
-/** Whether an order is or was paid. Single-product orders (`plain`) count as paid even without a payment time (`paid` is 0). */
+/** Whether an order is or was paid. Single-product orders (`plain`) count as paid even without a payment time. */
 export function wasPaid({ state, paid, plain }: Pick<LoggedOrder, 'state' | 'paid' | 'plain'>): boolean {
   return state === 'placed' || (state === 'cancelled' && (paid !== 0 || plain !== undefined))
 }
 
-/** The state of an order: an `OrderFact` without the fields that describe one change, such as `at` and `change`. */
+/** An order's state: an `OrderLogEvent` without the fields that describe one change, such as `at` and `change`. */
 export interface OrderRecord {
   number: number
   state: OrderState
@@ -209,7 +218,10 @@ export interface OrderRecord {
 export interface LoggedOrder extends OrderRecord {
   index: number
   updated: number
-  /** When the order was paid. May be missing, because old releases recorded the time only in the payment's own log entry. */
+  /**
+   * When the order was paid. May be missing, because old releases recorded the time only in the payment's own log
+   * entry.
+   */
   paid?: number
   data?: OrderData
   /** Old releases wrote `data` only once for each order. This is the index of the log entry that has it. */
@@ -224,41 +236,41 @@ export function toLoggedOrder(entry: LogEntry): LoggedOrder | null {
   if (entry.type !== 'order') return { ...record, index, updated: record.created, paid: record.created }
 
   const { at, data, dataAt } = entry
-  return { ...record, index, updated: at, paid: paidBy(entry), data, dataAt }
+  return { ...record, index, updated: at, paid: getPaymentTime(entry), data, dataAt }
 }
 
-/** The `ETag` of an order: its last log index and time. The index alone could be reused after a restore from a backup. */
+/** An order's `ETag`: its last log index and time. The index alone could be reused after a restore from a backup. */
 export function getOrderETag({ index, updated }: Pick<LoggedOrder, 'index' | 'updated'>): string {
   return `"${index}-${updated.toString(36)}"`
 }
 
-function paidBy(fact: OrderLogEvent): number | undefined {
-  if (fact.paid !== undefined) return fact.paid
-  if (fact.state === 'held' || fact.state === 'expired') return 0
-  return isSaleEvent(fact) ? fact.at : undefined
+function getPaymentTime(event: OrderLogEvent): number | undefined {
+  if (event.paid !== undefined) return event.paid
+  if (event.state === 'held' || event.state === 'expired') return 0
+  return isSaleEvent(event) ? event.at : undefined
 }
 
-export function toOrderRecord(fact: LogEvent): OrderRecord | null {
-  if (fact.type === 'order') {
-    const { number, state, until, created, key, orderKey = key, plain, reference, customer } = fact
-    const { extras, refunded, packed } = fact
+export function toOrderRecord(event: LogEvent): OrderRecord | null {
+  if (event.type === 'order') {
+    const { number, state, until, created, key, orderKey = key, plain, reference, customer } = event
+    const { extras, refunded, packed } = event
 
-    // A product that was removed from the order is logged with quantity 0, to record that its units went back into stock.
-    const lines = fact.lines.flatMap(({ name, quantity, price, returned }) =>
+    // A removed line item is logged with quantity 0, to record that its units were restocked.
+    const lines = event.lines.flatMap(({ name, quantity, price, returned }) =>
       quantity === 0 ? [] : { name, quantity, price, returned },
     )
-    const marks = { reference, customer }
 
-    return { number, state, until, created, key: orderKey, lines, plain, ...marks, extras, refunded, packed }
+    return { number, state, until, created, key: orderKey, lines, plain, reference, customer, extras, refunded, packed }
   }
-  if (fact.type !== 'buy' && fact.type !== 'sell') return null
 
-  const { number, name, type, quantity, price, key, at = 0 } = fact
+  if (event.type !== 'buy' && event.type !== 'sell') return null
+
+  const { number, name, type, quantity, price, key, at = 0 } = event
   const lines = [{ name, quantity, price, returned: 0 }]
   return { number, state: 'placed', until: 0, created: at, key, lines, plain: type }
 }
 
-/** By how many units a log entry changes the reserved stock of one product in an order. Negative if the reservation shrinks. */
+/** How a log entry changes the reserved units of one line item. Negative if the reservation shrinks. */
 export function getReservedDelta(
   { state, held }: Pick<OrderLogEvent, 'state' | 'held'>,
   line: { quantity: number; stock: number },
@@ -266,21 +278,21 @@ export function getReservedDelta(
   if (state === 'held') return -line.stock
   if (held >= 0) return 0
 
-  // The whole reservation is released. An order is 'placed' once it is paid, and the customer may have paid for fewer units
-  // than were reserved. So the reservation was the units bought (`quantity`) plus the units put back into stock (`stock`).
+  // The whole reservation is released. A customer may pay for fewer units than were reserved, so the reservation of a
+  // paid order was the units bought (`quantity`) plus the units restocked (`stock`).
   return state === 'placed' ? -line.quantity - line.stock : -line.quantity
 }
 
-/** How a log entry changes the stock of each product. Returns [] for an entry that creates a product, even with initial stock. */
-export function getStockChanges(fact: LogEvent): readonly { name: string; stock: number }[] {
-  switch (fact.type) {
+/** How a log entry changes each product's stock. Returns [] for a new product, even if it has initial stock. */
+export function getStockChanges(event: LogEvent): readonly { name: string; stock: number }[] {
+  switch (event.type) {
     case 'buy':
-      return [{ name: fact.name, stock: -fact.quantity }]
+      return [{ name: event.name, stock: -event.quantity }]
     case 'sell':
     case 'stock':
-      return [{ name: fact.name, stock: fact.quantity }]
+      return [{ name: event.name, stock: event.quantity }]
     case 'order':
-      return fact.lines
+      return event.lines
     default:
       return []
   }

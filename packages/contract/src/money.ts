@@ -1,52 +1,58 @@
 import type { Extra, OrderDetails, OrderLine } from './api.ts'
 
 /** Sums of money are exact up to this many decimal places. A price with more, such as 1/3, is rounded. */
-const decimalsMax = 9
+const maxDecimals = 9
 
 /** The total price of order lines. Adds whole cents (or finer units if needed) to avoid floating-point errors. */
 export function sumLineItems<Line extends { price: number }>(
   lines: readonly Line[],
-  unitsOf: (line: Line) => number,
+  getUnits: (line: Line) => number,
 ): number {
   let scale = 100
   for (const { price } of lines) {
-    while (!isWhole(price, scale) && scale < 10 ** decimalsMax) scale *= 10
+    while (!isExactAtScale(price, scale) && scale < 10 ** maxDecimals) scale *= 10
   }
 
   let sum = 0
-  for (const line of lines) sum += Math.round(line.price * scale) * unitsOf(line)
+  for (const line of lines) sum += Math.round(line.price * scale) * getUnits(line)
   return sum / scale
 }
 
-/** The exact sum of these amounts, without the rounding errors of fractions. */
+/** Adds amounts without floating-point rounding errors. */
 export function sumAmounts(amounts: readonly number[]): number {
   const lines = amounts.map(price => ({ price }))
   return sumLineItems(lines, () => 1)
 }
 
-export function calculateOrderTotal({
-  lines,
-  extras = [],
-}: {
+interface PricedOrder {
   lines: readonly OrderLine[]
   extras?: readonly Extra[]
-}): number {
-  if (extras.length === 0) return sumLineItems(lines, ({ quantity }) => quantity)
-  return sumLineItems([...lines, ...extras.map(({ price }) => ({ price, quantity: 1 }))], ({ quantity }) => quantity)
 }
 
-type Refundable = Pick<OrderDetails, 'state' | 'refunded'> & Parameters<typeof calculateOrderTotal>[0]
+export function calculateOrderTotal({ lines, extras = [] }: PricedOrder): number {
+  if (extras.length === 0) return sumLineItems(lines, ({ quantity }) => quantity)
 
-/** The refund still owed for a paid order. To preview a return before it is saved, pass the return's value as `more`. */
-export function calculateRefundDue(order: Refundable, more = 0): number {
-  const due =
+  const adjustments = extras.map(({ price }) => ({ price, quantity: 1 }))
+  return sumLineItems([...lines, ...adjustments], ({ quantity }) => quantity)
+}
+
+type RefundableOrder = PricedOrder & Pick<OrderDetails, 'state' | 'refunded'>
+
+/** The refund still owed for a paid order. To preview an unsaved return, pass its value as `pendingReturn`. */
+export function calculateRefundDue(order: RefundableOrder, pendingReturn = 0): number {
+  const returnedValue =
     order.state === 'cancelled'
       ? calculateOrderTotal(order)
-      : sumLineItems(order.lines, ({ returned }) => returned) + more
-  return due === 0 ? 0 : Math.max(0, sumAmounts([Math.min(due, calculateOrderTotal(order)), -(order.refunded ?? 0)]))
+      : sumLineItems(order.lines, ({ returned }) => returned) + pendingReturn
+  if (returnedValue === 0) return 0
+
+  // After a discount, the returned items may be worth more than the customer paid.
+  const refundable = Math.min(returnedValue, calculateOrderTotal(order))
+  const alreadyRefunded = order.refunded ?? 0
+  return Math.max(0, sumAmounts([refundable, -alreadyRefunded]))
 }
 
-function isWhole(price: number, scale: number): boolean {
+function isExactAtScale(price: number, scale: number): boolean {
   return Math.round(price * scale) / scale === price
 }
 
@@ -56,12 +62,13 @@ export function formatAmount(amount: number): string {
   return amount.toFixed(Math.max(2, Math.min(decimals.length, 3)))
 }
 
-const usualDecimals = 2
+const defaultDecimals = 2
 
-/** How many decimals prices have in a currency (a code of ISO 4217, such as EUR); null if the currency does not exist. */
+/** How many decimals prices have in a currency (an ISO 4217 code such as EUR); null if the currency is unknown. */
 export function getCurrencyDecimals(currency: string): number | null {
-  if (currency === '') return usualDecimals
+  if (currency === '') return defaultDecimals
   if (!Intl.supportedValuesOf('currency').includes(currency)) return null
+
   const format = new Intl.NumberFormat('en', { style: 'currency', currency })
-  return format.resolvedOptions().maximumFractionDigits ?? usualDecimals
+  return format.resolvedOptions().maximumFractionDigits ?? defaultDecimals
 }

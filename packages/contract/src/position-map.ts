@@ -1,14 +1,14 @@
-/** A jump in the event ids after a restore from a backup: the log entry `index` gets the id `position`. */
+/** A jump in the event IDs after a restore from a backup: the log entry `index` gets the ID `position`. */
 export interface PositionJump {
   readonly index: number
   readonly position: number
-  /** The cut-off date, if the backup was restored with `--since DATE`, which drops the orders finished before that date. */
+  /** The cutoff date, if the backup was restored with `--since DATE`, which drops orders completed before that date. */
   readonly since?: string
 }
 
 /**
- * Maps log indexes to positions, the event ids that clients see. The two are equal until the shop is restored from a backup.
- * After a restore, positions jump ahead, so that new events never reuse ids that clients have already seen.
+ * Maps log indexes to positions, the event IDs that clients see. The two are equal until the shop is restored from a
+ * backup. Positions then jump ahead, so that new events never reuse IDs that clients have already seen.
  */
 export class PositionMap {
   readonly steps: PositionJump[]
@@ -23,25 +23,27 @@ export class PositionMap {
     }
   }
 
-  /** The cut-off date that was given to `restore --since`: orders finished earlier are gone. Undefined if none were dropped. */
+  /** The cutoff date given to `restore --since`: orders completed earlier are gone. Undefined if none were dropped. */
   get since(): string | undefined {
     return this.steps.findLast(({ since }) => since)?.since
   }
 
   toPosition(index: number): number {
-    const step = this.steps.findLast(step => step.index <= index)
-    return step === undefined ? index : step.position + index - step.index
+    const jump = this.steps.findLast(jump => jump.index <= index)
+    return jump === undefined ? index : jump.position + index - jump.index
   }
 
-  /** Converts an event id (`position`) to a log index. An id that a restore skipped maps to the last entry before the gap. */
+  /** Converts an event ID to a log index. An ID that a restore skipped maps to the last entry before the gap. */
   toIndex(position: number): number {
-    const at = this.steps.findLastIndex(step => step.position <= position)
-    const step = this.steps[at]
-    const index = step === undefined ? position : step.index + position - step.position
-    return Math.min(index, (this.steps[at + 1]?.index ?? Number.POSITIVE_INFINITY) - 1)
+    const jumpIndex = this.steps.findLastIndex(jump => jump.position <= position)
+    const jump = this.steps[jumpIndex]
+    const index = jump === undefined ? position : jump.index + position - jump.position
+
+    const nextJump = this.steps[jumpIndex + 1]
+    return nextJump === undefined ? index : Math.min(index, nextJump.index - 1)
   }
 
-  /** False if no event can ever have the id `position`, because the ids jumped over it when a backup was restored. */
+  /** False if no event can ever have the ID `position`, because a restore skipped it. */
   has(position: number): boolean {
     return this.toPosition(this.toIndex(position)) === position
   }

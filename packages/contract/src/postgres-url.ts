@@ -1,31 +1,44 @@
-const example = 'postgres://user:password@host:5432/name'
+const exampleUrl = 'postgres://user:password@host:5432/name'
 
-/** Splits a PostgreSQL URL into credentials, hosts and the rest. Special characters in the password must be percent-encoded. */
-const form = /^(postgres(?:ql)?:\/\/(?:[^/?#]*@)?)([^/?#@]*)((?:\/[^?#@]*)?(?:\?\w+=[^#]*)?)$/
-const server = /^(\[[^\]]*\]|[^:]*)(:\d+)?$/
-const halfEncoded = /%(?![0-9a-f]{2})/i
+/** Splits a PostgreSQL URL into a prefix (scheme and credentials), the hosts, and a suffix (database and options). */
+const urlPattern = /^(postgres(?:ql)?:\/\/(?:[^/?#]*@)?)([^/?#@]*)((?:\/[^?#@]*)?(?:\?\w+=[^#]*)?)$/
+const hostPattern = /^(\[[^\]]*\]|[^:]*)(:\d+)?$/
+const strayPercentPattern = /%(?![0-9a-f]{2})/i
 
-/** Matches user and password in a database URL, even if the password is not percent-encoded: it ends at the last `@`. */
-const typed = /^(postgres(?:ql)?:\/\/[^/?#@:]+:)(.+)(?=@[^@]*$)/
+/** Matches the user and password even if the password isn't percent-encoded: it ends at the last `@`. */
+const rawCredentialsPattern = /^(postgres(?:ql)?:\/\/[^/?#@:]+:)(.+)(?=@[^@]*$)/
 
-/** Splits a URL with several hosts into one URL per host, for node-postgres. Error messages never include the password. */
+/** Splits a multi-host URL into one URL per host, for node-postgres. Error messages never include the password. */
 export function splitPostgresUrl(url: string): string[] {
-  const encoded = url.replace(typed, (_, user, password) => user + password.replace(/[/?#@]/g, encodeURIComponent))
-  const [, start = '', hosts = '', end] = form.exec(url) ?? form.exec(encoded) ?? []
-  const each = hosts.split(',')
-  const addresses = each.map(host => `${start}${host}${end}`)
-  const areHosts =
-    each.every(host => server.test(host)) && addresses.every(address => URL.canParse(address.replace('@/', '@host/')))
-  if (start === '' || halfEncoded.test(start) || !areHosts) {
+  const match = urlPattern.exec(url) ?? urlPattern.exec(encodePassword(url))
+  const [, prefix = '', hostList = '', suffix] = match ?? []
+  const hosts = hostList.split(',')
+  const urls = hosts.map(host => `${prefix}${host}${suffix}`)
+
+  const isPrefixValid = prefix !== '' && !strayPercentPattern.test(prefix)
+  const areHostsValid = hosts.every(host => hostPattern.test(host)) && urls.every(canParseUrl)
+  if (!isPrefixValid || !areHostsValid) {
     throw new Error(
-      `must be an address such as ${example}; in user and password, / ? # @ % are written %2F %3F %23 %40 %25`,
+      `must be a URL such as ${exampleUrl}; in the user name and password, write / ? # @ % as %2F %3F %23 %40 %25`,
     )
   }
 
-  return addresses
+  return urls
 }
 
-/** The host and port of a server, without user and password, for messages. */
+/** A server's host and port without the credentials, for use in messages. */
 export function getPostgresHost(url: string): string {
-  return form.exec(url)?.[2] || 'the database'
+  return urlPattern.exec(url)?.[2] || 'the database'
+}
+
+function encodePassword(url: string): string {
+  return url.replace(
+    rawCredentialsPattern,
+    (_, prefix, password) => prefix + password.replace(/[/?#@]/g, encodeURIComponent),
+  )
+}
+
+/** PostgreSQL allows credentials without a host, but `URL` doesn't, so a placeholder fills the gap. */
+function canParseUrl(url: string): boolean {
+  return URL.canParse(url.replace('@/', '@host/'))
 }

@@ -2,7 +2,7 @@ import Type, { type Static } from 'typebox'
 import { Extra, Name, OrderData, type OrderLine, Price } from './api.ts'
 import { sumAmounts } from './money.ts'
 
-const words = [
+const changeKinds = [
   'stocked',
   'counted',
   'held',
@@ -16,14 +16,14 @@ const words = [
 ] as const
 
 /**
- * What one log entry did to a product. `change` is how many units it added to the stock, and `quantity` is the stock after it.
- * `by` names the token that was used. `at` is null if an old release stored no timestamp. Units that are held for a
- * customer have already left the stock, so their later sale has a `change` of 0.
+ * What one log entry did to a product. `change` is how many units it added to the stock, and `quantity` is the stock
+ * afterward. `by` names the token that was used. `at` is null if an old release stored no timestamp. Reserved units
+ * have already left the stock, so their later sale has a `change` of 0.
  */
 export const ProductChange = Type.Object({
   at: Type.Union([Type.String(), Type.Null()]),
   by: Type.Optional(Type.String()),
-  what: Type.Unsafe<(typeof words)[number]>(Type.Union(words.map(word => Type.Literal(word)))),
+  what: Type.Unsafe<(typeof changeKinds)[number]>(Type.Union(changeKinds.map(kind => Type.Literal(kind)))),
   reason: Type.Optional(Type.String()),
   order: Type.Optional(Type.Integer({ minimum: 1 })),
   change: Type.Integer(),
@@ -38,14 +38,14 @@ export interface ProductHistoryPage {
   next: string | null
 }
 
-/** How many units of a product were sold at one price, and how many of them came back. */
+/** How many units of a product were sold at one price, and how many of them were returned. */
 export interface Sale extends Pick<OrderLine, 'name' | 'price'> {
   title?: string
   sold: number
   returned: number
 }
 
-/** One batch of a paginated sales report. `next` is the cursor for the next batch, or null after the last. */
+/** One page of a sales report. `next` is the cursor for the next page, or null on the last page. */
 export interface SalesReportPage extends AdjustmentTotals {
   sales: readonly Sale[]
   refunded: number
@@ -53,16 +53,16 @@ export interface SalesReportPage extends AdjustmentTotals {
   next: string | null
 }
 
-/** A row of the bookkeeping export: a payment, or a refund if `amount` is negative. `lines` has all products of the order. */
+/** A row of the accounting export: a payment, or a refund if `amount` is negative. `lines` lists the whole order. */
 export const Payment = Type.Object({
   at: Type.String(),
   order: Type.Integer({ minimum: 1 }),
   reference: Type.Optional(Type.String()),
-  payment: Type.Optional(Type.String({ title: "The text `payment` in the order's `data`, such as `cash`." })),
+  payment: Type.Optional(Type.String({ title: "The `payment` field of the order's `data`, such as `cash`." })),
   lines: Type.Array(Type.Object({ name: Name, quantity: Type.Integer({ minimum: 0 }) })),
   extras: Type.Array(Extra),
   amount: Type.Number(),
-  /** The order's custom text fields as they are today. Only for tokens with the permission `orders`. */
+  /** The order's current custom fields. Only for tokens with the `orders` permission. */
   data: Type.Optional(OrderData),
 })
 
@@ -82,11 +82,11 @@ export type ProductSales = Static<typeof ProductSales>
 export const ExtraSales = Type.Object({ title: Type.String(), total: Type.Number() })
 export type ExtraSales = Static<typeof ExtraSales>
 
-/** The money totals of a sales report for a range of days. `charged` is what customers paid, including extra charges. */
+/** The totals of a sales report for a date range. `charged` is what customers paid, including adjustments. */
 export const salesTotalsProperties = {
   charged: Type.Number({ minimum: 0 }),
   refunded: Type.Number({ minimum: 0 }),
-  /** The 50 largest kinds of extra charges, such as shipping. `otherExtras` is the sum of the rest. */
+  /** The 50 largest kinds of adjustments, such as shipping. `otherExtras` is the sum of the rest. */
   extras: Type.Array(ExtraSales),
   otherExtras: Type.Number(),
 }
@@ -96,12 +96,19 @@ export interface AdjustmentTotals {
   otherExtras: number
 }
 
-/** Sums extra charges, such as shipping, by title. Lists the `count` largest sums and adds the rest up in `otherExtras`. */
-export function sumAdjustments(each: readonly ExtraSales[], count: number, otherExtrasSoFar = 0): AdjustmentTotals {
-  const titles = Map.groupBy(each, ({ title }) => title)
-  const extras = Array.from(titles, ([title, those]) => ({ title, total: sumAmounts(those.map(({ total }) => total)) }))
-  extras.sort((one, other) => Math.abs(other.total) - Math.abs(one.total))
-  const rest = extras.splice(count).map(({ total }) => total)
+/** Sums adjustments, such as shipping, by title. Lists the `limit` largest and adds up the rest in `otherExtras`. */
+export function sumAdjustments(
+  adjustments: readonly ExtraSales[],
+  limit: number,
+  otherExtrasSoFar = 0,
+): AdjustmentTotals {
+  const byTitle = Map.groupBy(adjustments, ({ title }) => title)
+  const extras = Array.from(byTitle, ([title, group]) => ({
+    title,
+    total: sumAmounts(group.map(({ total }) => total)),
+  }))
+  extras.sort((a, b) => Math.abs(b.total) - Math.abs(a.total))
+  const remainingTotals = extras.splice(limit).map(({ total }) => total)
 
-  return { extras, otherExtras: sumAmounts([otherExtrasSoFar, ...rest]) }
+  return { extras, otherExtras: sumAmounts([otherExtrasSoFar, ...remainingTotals]) }
 }

@@ -4,7 +4,7 @@ import { maxCommandsPerRequest } from './commands.ts'
 import type { ErrorBody } from './errors.ts'
 import { splitLines } from './log-line.ts'
 
-/** A product lookup. The answer must reflect the log up to `index`. If `inside` is true, it includes staff-only fields. */
+/** A product lookup. The response must reflect the log up to `index`. With `inside`, it includes staff-only fields. */
 export const ProductLookup = strictObject({
   name: Name,
   index: Type.Integer({ minimum: 0 }),
@@ -18,7 +18,7 @@ export interface ReadResult<T> {
   data: T
 }
 
-/** A line of a catalog's `GET /changes`. Without a price, the product went off sale. Without a name, the line is a heartbeat. */
+/** A line of a catalog's `GET /changes`. No price means the product is inactive. No name means a heartbeat. */
 export interface CatalogChange {
   index: number
   name?: string
@@ -38,7 +38,7 @@ export interface RpcEndpoint {
   readonly protocol: string
 }
 
-/** The RPC endpoint that takes a batch of commands for the leader. It returns one result per command, in the same order. */
+/** Takes a batch of commands for the leader and returns one result per command, in the same order. */
 export const commandEndpoint: RpcEndpoint = { path: '/commands', protocol: 'bazaar-commands' }
 export const queryEndpoint: RpcEndpoint = { path: '/queries', protocol: 'bazaar-queries' }
 export const lookupEndpoint: RpcEndpoint = { path: '/lookups', protocol: 'bazaar-lookups' }
@@ -46,9 +46,9 @@ export const lookupEndpoint: RpcEndpoint = { path: '/lookups', protocol: 'bazaar
 /** The size limit of an RPC message. A full batch of commands fits, even if every character is escaped. */
 export const maxRpcMessageBytes = (maxCommandsPerRequest + 1) * 4096
 
-export interface RpcRequest<Asked> {
+export interface RpcRequest<Call> {
   id: number
-  call: Asked
+  call: Call
 }
 
 export type RpcResponse<Result> = { id: number; result: Result; error?: undefined } | ({ id: number } & ErrorBody)

@@ -18,11 +18,11 @@ export type SeedProduct = Static<typeof SeedProduct>
 export interface SeedChanges {
   added: string[]
   repriced: { name: string; from: number; to: number }[]
-  /** Products whose price was changed by hand. They keep that `price`, although the product file says `listed`. */
+  /** Products whose price was changed in the shop. They keep that `price`, although the file says `listed`. */
   overruled: { name: string; price: number; listed: number }[]
   /** Products that were removed from the owner's product file. The shop still sells them. */
   unlisted: string[]
-  /** New products that were refused, because a shop has at most `listedProductsMax` products. Missing if there are none. */
+  /** New products that were rejected because the shop already has `maxProducts`. Omitted if there are none. */
   refused?: string[]
 }
 

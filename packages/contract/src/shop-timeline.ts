@@ -1,14 +1,16 @@
 import { getTimeZoneName, type ShopTimeZone } from './days.ts'
 import type { LogEntry } from './log-entry.ts'
 
-/** A time difference above this many ms means a wrong clock. Smaller differences are normal between machines. */
+/** A time difference above this means a wrong clock. Smaller differences are normal between servers. */
 export const minClockJumpMs = 60_000
 
-/** Limits the memory that a faulty clock can use up: beyond this many backward jumps, the oldest jump is forgotten. */
-const stepsBackMax = 1000
+/** Limits the memory that a faulty clock can use up: beyond this many backward jumps, the oldest is dropped. */
+const maxBackwardJumps = 1000
 
-/** A backward jump of the clock: a log entry with the time `from` is followed by one with the much earlier time `to`. */
-interface StepBack {
+/**
+ * A backward jump of the clock: a log entry with the time `from` is followed by one with the much earlier time `to`.
+ */
+interface BackwardJump {
   readonly from: number
   readonly to: number
 }
@@ -18,14 +20,14 @@ interface Correction {
   readonly index: number
   readonly at: number
   /** The earlier clock jumps that went from a time after `at` back to `at` or before. Sorted by `from`. */
-  readonly steps: readonly StepBack[]
+  readonly jumps: readonly BackwardJump[]
 }
 
 /**
  * Tracks the shop's time zone and clock corrections from the log. All times are in ms since 1970.
  *
- * A clock that ran ahead leaves wrong timestamps in the log, which cannot be edited. So the owner appends a `clock` entry.
- * From then on, each wrong timestamp is read as the next correct one: [2025, 2099, 2026] is read as [2025, 2026, 2026].
+ * A clock that ran ahead leaves wrong timestamps in the log, which can't be edited, so the owner appends a `clock`
+ * entry. From then on, each wrong timestamp reads as the next correct one: [2025, 2099, 2026] as [2025, 2026, 2026].
  */
 export class ShopTimeline {
   /** The shop's time zone. Null if the log has an old format, which stores no zone. */
@@ -34,27 +36,35 @@ export class ShopTimeline {
   readonly zoneByKey = new Map<string, string>()
   /** The latest time of an order or of a time zone change in the log; 0 if there is none. */
   latest = 0
-  #previous = 0
-  readonly #stepsBack: StepBack[] = []
+  #previousTime = 0
+  readonly #backwardJumps: BackwardJump[] = []
   readonly #corrections: Correction[] = []
 
   apply(entry: LogEntry): void {
     if (entry.type === 'format') this.#applyZone(entry)
     if (!('at' in entry) || entry.at === undefined) return
 
-    const { index, at } = entry
-    if (at < this.#previous - minClockJumpMs && this.#stepsBack.push({ from: this.#previous, to: at }) > stepsBackMax) {
-      this.#stepsBack.shift()
+    this.#recordTimestamp(entry.at)
+    if ('number' in entry && entry.at > this.latest) this.latest = entry.at
+    if (entry.type === 'clock') this.#applyCorrection(entry.index, entry.at)
+  }
+
+  #recordTimestamp(time: number): void {
+    if (time < this.#previousTime - minClockJumpMs) {
+      this.#backwardJumps.push({ from: this.#previousTime, to: time })
+      if (this.#backwardJumps.length > maxBackwardJumps) this.#backwardJumps.shift()
     }
 
-    this.#previous = at
-    if ('number' in entry && at > this.latest) this.latest = at
-    if (entry.type !== 'clock') return
+    this.#previousTime = time
+  }
 
-    const steps = this.#stepsBack.splice(0).filter(({ from, to }) => from > at && to <= at)
-    this.#corrections.push({ index, at, steps: steps.sort((one, other) => one.from - other.from) })
-    this.latest = Math.min(this.latest, at)
-    this.zone &&= withNoChangeLaterThan(at, this.zone)
+  #applyCorrection(index: number, trueTime: number): void {
+    const jumps = this.#backwardJumps.splice(0).filter(({ from, to }) => from > trueTime && to <= trueTime)
+    jumps.sort((a, b) => a.from - b.from)
+    this.#corrections.push({ index, at: trueTime, jumps })
+
+    this.latest = Math.min(this.latest, trueTime)
+    this.zone &&= clampZoneSwitches(trueTime, this.zone)
   }
 
   #applyZone({ zone: name, since, chosenBy }: LogEntry & { type: 'format' }): void {
@@ -64,8 +74,9 @@ export class ShopTimeline {
     if (since === undefined || chosenBy === undefined) return
 
     this.zoneByKey.set(chosenBy, name)
-    if (typeof this.zone === 'string' || name !== getTimeZoneName(this.zone))
+    if (typeof this.zone === 'string' || name !== getTimeZoneName(this.zone)) {
       this.zone = { name, since, before: this.zone }
+    }
     this.latest = Math.max(this.latest, since)
   }
 
@@ -75,10 +86,13 @@ export class ShopTimeline {
   }
 
   /** Corrects a timestamp from the log entry at `index`, if the clock was ahead when that entry was written. */
-  correctTimestamp(index: number, written: number): number {
-    let ms = written
-    for (const { index: place, at, steps } of this.#corrections) {
-      if (index < place && ms > at) ms = steps.find(({ from }) => from >= ms)?.to ?? at
+  correctTimestamp(index: number, timestamp: number): number {
+    let ms = timestamp
+    for (const correction of this.#corrections) {
+      if (index >= correction.index || ms <= correction.at) continue
+
+      const nextJump = correction.jumps.find(({ from }) => from >= ms)
+      ms = nextJump?.to ?? correction.at
     }
 
     return ms
@@ -87,18 +101,19 @@ export class ShopTimeline {
   correctEntry(entry: LogEntry): LogEntry {
     if (!this.isBeforeCorrection(entry.index) || !('at' in entry) || entry.at === undefined) return entry
 
-    const right = (ms: number): number => this.correctTimestamp(entry.index, ms)
-    if (entry.type !== 'order') return { ...entry, at: right(entry.at) }
+    const correct = (ms: number): number => this.correctTimestamp(entry.index, ms)
+    if (entry.type !== 'order') return { ...entry, at: correct(entry.at) }
 
     const { at, created, paid, state, until } = entry
-    const times = { at: right(at), created: right(created), paid: paid && right(paid) }
+    const times = { at: correct(at), created: correct(created), paid: paid && correct(paid) }
 
-    // The expiry of an open reservation lies in the future even with a correct clock, so it is left as it is.
-    return { ...entry, ...times, until: state === 'held' ? until : right(until) }
+    // An open reservation expires in the future even with a correct clock, so its expiry is left unchanged.
+    return { ...entry, ...times, until: state === 'held' ? until : correct(until) }
   }
 }
 
-function withNoChangeLaterThan(at: number, zone: ShopTimeZone): ShopTimeZone {
+/** Moves any zone switch that is dated after `latest` back to that time. */
+function clampZoneSwitches(latest: number, zone: ShopTimeZone): ShopTimeZone {
   if (typeof zone === 'string') return zone
-  return { ...zone, since: Math.min(zone.since, at), before: withNoChangeLaterThan(at, zone.before) }
+  return { ...zone, since: Math.min(zone.since, latest), before: clampZoneSwitches(latest, zone.before) }
 }

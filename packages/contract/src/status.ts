@@ -1,52 +1,52 @@
 import type { ShopTimeZone } from './days.ts'
 import type { PositionJump } from './position-map.ts'
 
-/** The name that a replica reports for the leader if the leader runs on another machine. */
+/** The name that a replica reports for a leader that runs on another server. */
 export const remoteLeaderName = 'elsewhere'
 
-/** The answer of an order replica to `GET /status`. Every index in it is the index of a log entry. */
+/** An order replica's response to `GET /status`. All indexes are log indexes. */
 export interface OrderStatus {
   name: string
   role: 'leader' | 'follower' | 'candidate' | 'learner'
   term: number
-  /** The name of the replica that leads; `elsewhere` if it runs on another machine, with the same database. */
+  /** The leader's name; `elsewhere` if it runs on another server that shares the database. */
   leader: string | null
   lastIndex: number
   commitIndex: number
   appliedIndex: number
   orders: number
-  /** Counts of product units. `held`: reserved now. `expired`: were reserved, but never paid. `returned`: sent back. */
+  /** Unit counts. `held`: currently reserved. `expired`: reserved but never paid. `returned`: sent back. */
   units: { held: number; expired: number; returned: number }
   format: number
   /** True while a new shop starts up: every log begins in the oldest format, and the leader has yet to upgrade it. */
   isOpening?: true
-  /** The shop's time zone as an IANA name. If missing, the shop uses the machine's time zone. */
+  /** The shop's time zone as an IANA name. If omitted, the shop uses the server's time zone. */
   zone?: string
-  /** The current time zone together with the shop's earlier zones. Missing if nobody has chosen a zone. */
+  /** The current time zone together with the shop's earlier zones. Omitted if nobody has chosen a zone. */
   chosenZone?: ShopTimeZone
   /** Set only if the log has timestamps in the future: the latest of them, in ms since 1970. */
   datedUntil?: number
   /** What may be wrong with the clock or the time zone, and what to do. */
   clockWarning?: string
-  /** Where the ids of the shop's event stream skip ahead. A restore from a backup skips ids that clients may have seen. */
+  /** Where the event IDs jump ahead. A restore from a backup skips IDs that clients may have seen. */
   steps?: readonly PositionJump[]
   diskFull: boolean
-  /** Only in a shop with PostgreSQL: whether the database has just confirmed that this replica leads. */
+  /** Only with PostgreSQL: whether the database has just confirmed that this replica is the leader. */
   confirmed?: boolean
-  /** Only in a shop with PostgreSQL: what is wrong with the database. */
+  /** Only with PostgreSQL: the current database error. */
   trouble?: string
   rssMiB: number
 }
 
 export interface VoteRecord {
-  /** When the replica answered the candidate, in ms since 1970. */
+  /** When the replica responded to the candidate, in ms since 1970. */
   at: number
   term: number
   candidate: string
   /** True for a Raft pre-vote, in which a candidate only asks whether it would get the vote. */
   isFirstRound: boolean
   granted: boolean
-  /** Why the vote was refused: the candidate's log lacks entries, there is a leader, or this replica has voted for another candidate. */
+  /** Why the vote was denied: the candidate's log is behind, there is a leader, or the replica has already voted. */
   why?: 'lacks entries' | 'has a leader' | 'voted already'
 }
 
@@ -62,7 +62,7 @@ export interface CatalogStatus {
   rssMiB: number
 }
 
-/** The answer to `GET /status` of a front-end, on its internal socket. */
+/** A frontend's response to `GET /status` on its internal socket. */
 export interface FrontendStatus {
   name: string
   leader: string | null

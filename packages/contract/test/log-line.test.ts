@@ -6,14 +6,14 @@ import { parseScopedKey, toScopedKey } from '../src/idempotency-key.ts'
 import type { LogEntry, LogEvent, OrderLogEvent } from '../src/log-entry.ts'
 import { decodeLogLine, encodeLogEvent, encodeLogLine, LineCursor, maxLogLineBytes } from '../src/log-line.ts'
 
-/** No line of a log of format 1 is longer: the code that wrote it takes a longer one for rot. */
-const firstFormatBytesMax = 2048
+/** Releases that write format 1 treat a longer line as corruption. */
+const maxFormat1LineBytes = 2048
 
-const buy = (number: number, quantity: number, key: string): LogEvent => {
+const createBuyEvent = (number: number, quantity: number, key: string): LogEvent => {
   return { type: 'buy', number, name: 'Tux', quantity, price: 25.99, key }
 }
 
-/** A cursor at a line in the middle of others. */
+/** Returns a cursor positioned at `line`, with other lines around it. */
 function cursorAt(line: string): LineCursor {
   const before = '{"index":1,}\n'
   const cursor = new LineCursor(Buffer.from(`${before}${line}{"index":`, 'latin1'))
@@ -21,19 +21,19 @@ function cursorAt(line: string): LineCursor {
   return cursor
 }
 
-/** Its place, if it passes. */
-function open(line: string) {
+/** The line's index and term, if it passes verification. */
+function verifyLine(line: string) {
   const cursor = cursorAt(line)
   return cursor.text === line && cursor.verify() ? { index: cursor.index, term: cursor.term } : null
 }
 
-t.test('a line of the log', async t => {
+t.test('a log line is encoded, decoded, and verified', async t => {
   const awkward = 'Zoë "the\\ 🦊" \u2028'
-  const facts: LogEvent[] = [
+  const events: LogEvent[] = [
     { type: 'product', name: 'Tux', price: 25.99, quantity: 10, key: 'seed:Tux' },
     { type: 'seeded', key: 'seed' },
     { type: 'stock', name: awkward, quantity: 3, key: 'k"\\' },
-    buy(1, 2, 'a-key'),
+    createBuyEvent(1, 2, 'a-key'),
     { type: 'sell', number: 2, name: awkward, quantity: 1_000_000, price: 1e-7, key: '"' },
     { type: 'buy', number: 3, name: ',"quantity":9,"price":', quantity: 1, price: 0, key: ',"crc":"00000000"}' },
     { type: 'sell', number: 4, name: awkward, quantity: 7, price: 1e21, key: "it's-{plain}," },
@@ -45,41 +45,43 @@ t.test('a line of the log', async t => {
     { type: 'withdrawn', name: awkward, key: 'gone' },
   ]
 
-  for (const fact of facts) {
-    const line = encodeLogLine(12, 3, encodeLogEvent(fact))
+  for (const event of events) {
+    const line = encodeLogLine(12, 3, encodeLogEvent(event))
     t.match(line, /^[\x20-\x7e]+\n$/, 'is one line of ASCII')
     t.equal(
-      JSON.stringify(JSON.parse(`{${encodeLogEvent(fact)}}`)),
-      JSON.stringify(fact),
+      JSON.stringify(JSON.parse(`{${encodeLogEvent(event)}}`)),
+      JSON.stringify(event),
       'has its members in their order',
     )
-    t.same(JSON.parse(line), { index: 12, term: 3, ...fact, crc: line.slice(-11, -3) }, 'is JSON that anybody reads')
+    t.same(JSON.parse(line), { index: 12, term: 3, ...event, crc: line.slice(-11, -3) }, 'is JSON that anybody reads')
 
     const { crc: _, ...read } = { crc: '', ...decodeLogLine(line) } as LogEntry & { crc: string }
-    t.same(read, { index: 12, term: 3, ...fact }, 'reads back as it was written')
+    t.same(read, { index: 12, term: 3, ...event }, 'reads back as it was written')
     t.same(decodeLogLine(line.trimEnd()), decodeLogLine(line), 'with its newline or without')
-    t.same(open(line), { index: 12, term: 3 }, 'passes its own checksum')
+    t.same(verifyLine(line), { index: 12, term: 3 }, 'passes its own checksum')
   }
 
   const longest = encodeLogLine(
     2 ** 40,
     2 ** 40,
-    encodeLogEvent({ ...buy(2 ** 40, 1e6, '"'.repeat(255)), name: '🦊'.repeat(64) } as LogEvent),
+    encodeLogEvent({ ...createBuyEvent(2 ** 40, 1e6, '"'.repeat(255)), name: '🦊'.repeat(64) } as LogEvent),
   )
-  t.ok(longest.length <= firstFormatBytesMax, 'is never longer than the limit')
+  t.ok(longest.length <= maxFormat1LineBytes, 'is never longer than the limit')
 
-  const withKeyOf = (length: number) => encodeLogLine(1, 1, encodeLogEvent(buy(1, 1, 'k'.repeat(length))))
-  const roomForKey = maxLogLineBytes - withKeyOf(0).length
-  t.same(open(withKeyOf(roomForKey)), { index: 1, term: 1 })
-  t.equal(open(withKeyOf(roomForKey + 1)), null, 'does not pass if it is')
+  const encodeWithKeyLength = (length: number) =>
+    encodeLogLine(1, 1, encodeLogEvent(createBuyEvent(1, 1, 'k'.repeat(length))))
+  const roomForKey = maxLogLineBytes - encodeWithKeyLength(0).length
+  t.same(verifyLine(encodeWithKeyLength(roomForKey)), { index: 1, term: 1 })
+  t.equal(verifyLine(encodeWithKeyLength(roomForKey + 1)), null, 'does not pass if it is')
 
   const greatest = Number.MAX_SAFE_INTEGER
-  const last = encodeLogLine(greatest, greatest, encodeLogEvent(buy(greatest, 1, 'k')))
-  t.same(open(last), { index: greatest, term: greatest }, 'the greatest numbers are read to the last digit')
+  const last = encodeLogLine(greatest, greatest, encodeLogEvent(createBuyEvent(greatest, 1, 'k')))
+  t.same(verifyLine(last), { index: greatest, term: greatest }, 'the greatest numbers are read to the last digit')
   t.match(decodeLogLine(last), { index: greatest, number: greatest })
 
   for (let length = 1; length <= 255; length++) {
-    if (open(withKeyOf(length))?.index !== 1) t.fail(`a line with a key of ${length} characters did not pass`)
+    if (verifyLine(encodeWithKeyLength(length))?.index !== 1)
+      t.fail(`a line with a key of ${length} characters did not pass`)
   }
 
   for (const frame of [
@@ -91,27 +93,28 @@ t.test('a line of the log', async t => {
     const body = `${frame}"type":"noop"`
     const crc = crc32(body).toString(16).padStart(8, '0')
     t.equal(
-      open(`${body},"crc":"${crc}"}\n`),
+      verifyLine(`${body},"crc":"${crc}"}\n`),
       null,
       `a line that begins with ${frame} does not pass, whatever its checksum`,
     )
   }
 
-  const line = encodeLogLine(1, 1, encodeLogEvent(buy(1, 1, 'k')))
-  for (let at = 0; at < line.length; at++) {
+  const line = encodeLogLine(1, 1, encodeLogEvent(createBuyEvent(1, 1, 'k')))
+  for (let offset = 0; offset < line.length; offset++) {
     for (let bit = 0; bit < 8; bit++) {
-      const flipped = line.slice(0, at) + String.fromCharCode(line.charCodeAt(at) ^ (1 << bit)) + line.slice(at + 1)
-      if (open(flipped) !== null) t.fail(`bit ${bit} of byte ${at} flipped and nobody saw: ${flipped}`)
+      const flipped =
+        line.slice(0, offset) + String.fromCharCode(line.charCodeAt(offset) ^ (1 << bit)) + line.slice(offset + 1)
+      if (verifyLine(flipped) !== null) t.fail(`bit ${bit} of byte ${offset} flipped and nobody saw: ${flipped}`)
     }
 
-    if (open(line.slice(0, at)) !== null) t.fail(`a line cut at ${at} passed`)
+    if (verifyLine(line.slice(0, offset)) !== null) t.fail(`a line cut at ${offset} passed`)
   }
 
   t.pass('a flipped bit or a cut is seen, wherever it is')
 })
 
-/** Characters that a line escapes, that end something in it, or that look like its members. */
-const pieces = [
+/** Text that must be escaped, that ends a JSON value, or that looks like a field of the line. */
+const trickyFragments = [
   '"',
   '\\',
   '🦊',
@@ -129,11 +132,11 @@ const pieces = [
   '\u007f',
 ]
 
-const keyPieces = ['"', '\\', '{', '}],', ',"lines":[', ' ', 'a', 'Z', '7', '~']
+const keyFragments = ['"', '\\', '{', '}],', ',"lines":[', ' ', 'a', 'Z', '7', '~']
 
-function randomText(random: Random, from: readonly string[], lengthMax: number): string {
+function randomText(random: Random, from: readonly string[], maxLength: number): string {
   let text = ''
-  for (const length = 1 + random.nextInt(lengthMax); text.length < length; ) text += random.pick(from)
+  for (const length = 1 + random.nextInt(maxLength); text.length < length; ) text += random.pick(from)
   return text
 }
 
@@ -141,7 +144,7 @@ function randomOrder(random: Random): OrderLogEvent {
   const isNew = random.chance(0.5)
   const wholes = [0, 1, 9, 1_000_000, 1_700_000_000_123, Number.MAX_SAFE_INTEGER]
   const lines = Array.from({ length: 1 + random.nextInt(random.pick([1, 4, linesMax])) }, () => ({
-    name: randomText(random, pieces, 20),
+    name: randomText(random, trickyFragments, 20),
     quantity: 1 + random.nextInt(1_000_000),
     price: random.pick([0, 0.1, 25.99, 1e-7, 1.2345e-7, 1_000_000, 999_999.99]),
     returned: random.pick([0, 1, 1_000_000]),
@@ -157,41 +160,48 @@ function randomOrder(random: Random): OrderLogEvent {
     held: random.pick([0, 12, -12]),
     expired: random.pick([0, 12]),
     returned: random.pick([0, 12]),
-    key: random.chance(0.2) ? '' : randomText(random, random.chance(0.5) ? keyPieces : ['a', ' ', '}', '~'], 30),
+    key: random.chance(0.2) ? '' : randomText(random, random.chance(0.5) ? keyFragments : ['a', ' ', '}', '~'], 30),
     lines,
     created: random.pick(wholes),
-    ...(isNew ? { hold: 900 } : { orderKey: randomText(random, keyPieces, 30), before: 1 + random.nextInt(2 ** 40) }),
+    ...(isNew
+      ? { hold: 900 }
+      : { orderKey: randomText(random, keyFragments, 30), before: 1 + random.nextInt(2 ** 40) }),
     ...(random.chance(0.3) && { plain: random.pick(['buy', 'sell'] as const) }),
-    ...(!isNew && { change: { lines: [{ name: randomText(random, pieces, 20), returned: 1 }], restock: false } }),
+    ...(!isNew && {
+      change: { lines: [{ name: randomText(random, trickyFragments, 20), returned: 1 }], restock: false },
+    }),
   }
 }
 
-/** The same, with its members in another order. */
-function shuffled<T extends object>(random: Random, value: T): T {
+/** Returns a copy with its fields in random order. */
+function shuffleFields<T extends object>(random: Random, value: T): T {
   const members = Object.entries(value)
-  for (let at = members.length - 1; at > 0; at--) {
-    const other = random.nextInt(at + 1)
-    ;[members[at], members[other]] = [members[other], members[at]] as [[string, unknown], [string, unknown]]
+  for (let index = members.length - 1; index > 0; index--) {
+    const swapIndex = random.nextInt(index + 1)
+    ;[members[index], members[swapIndex]] = [members[swapIndex], members[index]] as [
+      [string, unknown],
+      [string, unknown],
+    ]
   }
 
   return Object.fromEntries(members) as T
 }
 
-t.test('earlier releases find the members of an order in their places', async t => {
+t.test("an order's fields are written in the order that earlier releases expect", async t => {
   const seed = Number(process.env.SEED ?? Date.now() % 1e9)
   const random = new Random(seed)
   const members = 'type number state until at held expired returned key lines reference customer'
 
   for (let round = 0; round < 300; round++) {
-    const fact = { ...randomOrder(random), reference: 'A-1', customer: '7' }
-    const lines = fact.lines.map(line => shuffled(random, line))
-    const written = JSON.parse(`{${encodeLogEvent(shuffled(random, { ...fact, lines }))}}`)
+    const event = { ...randomOrder(random), reference: 'A-1', customer: '7' }
+    const lines = event.lines.map(line => shuffleFields(random, line))
+    const written = JSON.parse(`{${encodeLogEvent(shuffleFields(random, { ...event, lines }))}}`)
     const places = new Set(written.lines.map((line: object) => Object.keys(line).join(' ')))
-    t.same(written, fact, `SEED=${seed}`)
+    t.same(written, event, `SEED=${seed}`)
     t.same([...places, Object.keys(written).slice(0, 12).join(' ')], ['name quantity price returned stock', members])
   }
 
-  const bought = encodeLogEvent(shuffled(random, { ...buy(1, 2, 'k'), at: 5 }))
+  const bought = encodeLogEvent(shuffleFields(random, { ...createBuyEvent(1, 2, 'k'), at: 5 }))
   t.equal(bought, '"type":"buy","number":1,"name":"Tux","quantity":2,"price":25.99,"at":5,"key":"k"')
 })
 
@@ -201,7 +211,7 @@ t.test('an order with a hundred names of 64 characters fits in a line', async t 
   const most = 1_000_000
   const longest = Number.MAX_SAFE_INTEGER
   const key = '"'.repeat(255)
-  const fact: OrderLogEvent = {
+  const event: OrderLogEvent = {
     ...{ type: 'order', number: longest, state: 'cancelled', until: longest, at: longest },
     ...{ held: -100 * most, expired: 100 * most, returned: 100 * most, key },
     lines: Array(linesMax).fill({ name, quantity: most, price, returned: most, stock: -most }),
@@ -209,12 +219,12 @@ t.test('an order with a hundred names of 64 characters fits in a line', async t 
     change: { lines: Array(linesMax).fill({ name, returned: most }), restock: false },
   }
 
-  const line = encodeLogLine(longest, longest, encodeLogEvent(fact))
+  const line = encodeLogLine(longest, longest, encodeLogEvent(event))
   t.ok(line.length <= maxLogLineBytes, `${line.length} of ${maxLogLineBytes} bytes`)
-  t.same(open(line), { index: longest, term: longest })
+  t.same(verifyLine(line), { index: longest, term: longest })
 })
 
-t.test('a stored key says who sent the command, whatever clients call theirs', async t => {
+t.test('a scoped key identifies the caller, whatever key the client sends', async t => {
   t.same(parseScopedKey(toScopedKey('checkout', 'cart-7')), { by: 'checkout', key: 'cart-7' })
   t.same(parseScopedKey(toScopedKey(undefined, 'cart-7')), { key: 'cart-7' })
   t.same(parseScopedKey('@checkout'), { key: '@checkout' }, 'a key that a client may choose')

@@ -1,7 +1,7 @@
 import { normalizeProductName } from '@bazaar/contract'
 import t from 'tap'
 
-t.test('a name is one name, however it was typed', async t => {
+t.test('different ways of typing a name normalize to the same name', async t => {
   const lamps = [
     'Lamp 2',
     ' Lamp 2 ',
@@ -22,12 +22,12 @@ t.test('a name is one name, however it was typed', async t => {
   t.strictSame([...new Set(foxes.map(normalizeProductName))], ['F\u00fcchsin'])
 })
 
-t.test('what can be seen stays: case, doubled spaces, and joiners that join', async t => {
+t.test('case, double spaces, and meaningful joiners are preserved', async t => {
   const names = ['tux', 'Tux  2', '👩🏽\u200d🚀', '👁️\u200d🗨️', 'می\u200cخواهم', 'क्\u200dष', '½ ㎡ № 5', 'a\tb', '']
   t.strictSame(names.map(normalizeProductName), names)
 })
 
-t.test('the form of a form is itself', async t => {
+t.test('normalization is idempotent', async t => {
   const parts = ['a', 'u\u0308', '\u0308', ' ', '\u00a0', '\u200b', '\u200d', '\u200c', '🚀', 'ب', '\ufeff', '\u2028']
   const texts = parts.flatMap(one =>
     parts.flatMap(two => parts.flatMap(three => parts.map(four => one + two + three + four))),

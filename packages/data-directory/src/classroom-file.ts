@@ -5,23 +5,26 @@ import { JSONFileSync } from 'lowdb/node'
 import { generateToken } from './token-file.ts'
 
 export interface ClassroomData {
-  /** In a classroom demo, the key that signs the pupils' login tokens and order receipts. */
+  /** The key that signs the students' login tokens and order receipts. */
   secret: string
   customers: number
 }
 
 export type ClassroomFile = LowSync<ClassroomData>
 
-export function openClassroomFile(data: string): ClassroomFile {
-  const notes = new LowSync(new JSONFileSync<ClassroomData>(fileIn(data)), { secret: generateToken(), customers: 0 })
-  notes.read()
-  return notes
+export function openClassroomFile(dataDir: string): ClassroomFile {
+  const file = new LowSync(new JSONFileSync<ClassroomData>(classroomFilePath(dataDir)), {
+    secret: generateToken(),
+    customers: 0,
+  })
+  file.read()
+  return file
 }
 
-export function isClassroomShop(data: string): boolean {
-  return existsSync(fileIn(data))
+export function isClassroomShop(dataDir: string): boolean {
+  return existsSync(classroomFilePath(dataDir))
 }
 
-function fileIn(data: string): string {
-  return join(data, 'class.json')
+function classroomFilePath(dataDir: string): string {
+  return join(dataDir, 'class.json')
 }

@@ -2,28 +2,28 @@ import { lchown, open, readFile, rename, rm, stat, writeFile } from 'node:fs/pro
 import { dirname } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 
-/** A marker file in the data folder. Its modification time is the time of the last `bazaar backup`. */
+/** A marker file in the data directory. Its modification time is the time of the last `bazaar backup`. */
 export const lastBackupFile = 'last-copy'
 
-/** While the data folder has this file, the log is not upgraded to a newer format, so that a rollback stays possible. */
+/** While the data directory has this file, the log format isn't upgraded, so that a rollback stays possible. */
 export const keepFormatFile = 'keep-format'
 
-/** File operations for small files. Simulated tests replace them with a fake disk. Errors have a `code` such as `ENOENT`. */
+/** Operations on small files. Simulations replace them with a fake disk. Errors have a `code` such as `ENOENT`. */
 export interface FileStorage {
   read(path: string): Promise<string>
-  /** Makes a file, and replaces a file that is already there. Resolves once the text is on disk. */
-  create(path: string, text: string | Uint8Array, mode: number): Promise<void>
+  /** Creates a file, replacing any existing one. Resolves once the content is on disk. */
+  create(path: string, content: string | Uint8Array, mode: number): Promise<void>
   /** Resolves once the new name is on disk. */
   rename(from: string, to: string): Promise<void>
   remove(path: string): Promise<void>
 }
 
 export const localFileStorage: FileStorage = {
-  read: path => readFile(path, 'utf8').catch(error => failNamed(error, path)),
-  async create(path, text, mode) {
-    // Removes any old file or symbolic link first, so that the write creates a new file and never follows a link.
+  read: path => readFile(path, 'utf8').catch(error => rethrowWithPath(error, path)),
+  async create(path, content, mode) {
+    // Remove any old file or symlink first, so that the write creates a new file and never follows a link.
     await rm(path, { force: true })
-    await writeFile(path, text, { mode, flush: true, flag: 'wx' })
+    await writeFile(path, content, { mode, flush: true, flag: 'wx' })
     await chownToDirectoryOwner(path)
   },
   async rename(from, to) {
@@ -33,99 +33,98 @@ export const localFileStorage: FileStorage = {
   remove: path => rm(path, { force: true }),
 }
 
-/** When run as root, hands a new file over to the owner of its folder, because the shop runs as that user and must read it. */
+/** When run as root, gives a new file to the owner of its directory, because the shop runs as that user. */
 export async function chownToDirectoryOwner(path: string): Promise<void> {
   if (process.getuid?.() !== 0) return
+
   const { uid, gid } = await stat(dirname(path))
   await lchown(path, uid, gid)
 }
 
 /**
- * Replaces a small file, or makes it. Even after a power cut, the file has the old text or the new one, and nothing in between.
- * Two calls for one path must not overlap, because they share a temporary file.
+ * Creates or replaces a small file. Even after a power failure, the file has either the old content or the new.
+ * Calls for the same path must not overlap, because they share a temporary file.
  */
 export async function writeFileAtomic(
   path: string,
-  text: string | Uint8Array,
+  content: string | Uint8Array,
   mode = 0o600,
-  disk = localFileStorage,
+  storage = localFileStorage,
 ): Promise<void> {
-  const next = `${path}.new`
+  const tempPath = `${path}.new`
   try {
-    await disk.create(next, text, mode)
-    await disk.rename(next, path)
+    await storage.create(tempPath, content, mode)
+    await storage.rename(tempPath, path)
   } catch (error) {
-    await disk.remove(next).catch(() => {})
+    await storage.remove(tempPath).catch(() => {})
     throw error
   }
 }
 
-/** Resolves once new files and new names in the folder are on disk. */
+/** Resolves once the directory's new and renamed entries are on disk. */
 export async function syncDirectory(path: string): Promise<void> {
-  const folder = await open(path, 'r')
+  const directory = await open(path, 'r')
   try {
-    await folder.sync()
+    await directory.sync()
   } finally {
-    await folder.close()
+    await directory.close()
   }
 }
 
 /** Rethrows a file error with the path in its message. Node omits the path if a file can be opened but not read. */
-function failNamed(error: NodeJS.ErrnoException, path: string): never {
+function rethrowWithPath(error: NodeJS.ErrnoException, path: string): never {
   if (error.path !== undefined) throw error
   throw Object.assign(new Error(`${error.message} ${path}`, { cause: error }), { code: error.code })
 }
 
-/** The content of a small JSON file, or `empty` if there is no such file. An error never quotes the file, which may have secrets. */
-export async function readJsonFile<Data>(path: string, empty: Data): Promise<Data> {
+/** Reads a small JSON file, or returns `fallback` if it's missing. Errors never quote the file: it may hold secrets. */
+export async function readJsonFile<Data>(path: string, fallback: Data): Promise<Data> {
   try {
     return JSON.parse(await readFile(path, 'utf8'))
   } catch (error) {
-    if ((error as NodeJS.ErrnoException).code === 'ENOENT') return empty
+    if ((error as NodeJS.ErrnoException).code === 'ENOENT') return fallback
 
     const { message, syscall = 'read' } = error as NodeJS.ErrnoException
-    throw Object.assign(
-      new Error(`${path} cannot be read: ${error instanceof SyntaxError ? 'it is not JSON' : message}`),
-      {
-        syscall,
-      },
-    )
+    const reason = error instanceof SyntaxError ? 'it is not valid JSON' : message
+    throw Object.assign(new Error(`${path} cannot be read: ${reason}`), { syscall })
   }
 }
 
-/** A lock file that is older than this was left by a dead process, because changing a file takes only milliseconds. */
-const changeMaxMs = 5000
+/** A lock file older than this was left by a dead process, because an update takes only milliseconds. */
+const staleLockMs = 5000
 
 /** How often to check whether another process has released the lock file. */
-const lookMs = 20
+const lockPollIntervalMs = 20
 
-/** Edits a small JSON file under a lock file (`<path>.tmp`), because both the command line and the front-end may edit it. */
+/** Edits a small JSON file under a lock (`<path>.tmp`), because both the CLI and the frontend may edit it. */
 export async function updateJsonFile<Data extends object, Result>(
   path: string,
   read: () => Promise<Data>,
   edit: (data: Data) => Result,
 ): Promise<Result> {
-  const claim = `${path}.tmp`
-  await take(claim)
+  const lockPath = `${path}.tmp`
+  await acquireLock(lockPath)
+
   try {
     const data = await read()
     const result = edit(data)
     await writeFileAtomic(path, `${JSON.stringify(data, null, 2)}\n`)
     return result
   } finally {
-    await rm(claim, { force: true })
+    await rm(lockPath, { force: true })
   }
 }
 
-async function take(claim: string): Promise<void> {
+async function acquireLock(lockPath: string): Promise<void> {
   for (;;) {
     try {
-      return await writeFile(claim, '', { flag: 'wx', mode: 0o600 })
+      return await writeFile(lockPath, '', { flag: 'wx', mode: 0o600 })
     } catch (error) {
       if ((error as NodeJS.ErrnoException).code !== 'EEXIST') throw error
-      const since = (await stat(claim).catch(() => null))?.mtimeMs ?? Date.now()
-      if (Date.now() - since > changeMaxMs) await rm(claim, { force: true })
-      else await sleep(lookMs)
+
+      const lockedAt = (await stat(lockPath).catch(() => null))?.mtimeMs ?? Date.now()
+      if (Date.now() - lockedAt > staleLockMs) await rm(lockPath, { force: true })
+      else await sleep(lockPollIntervalMs)
     }
   }
 }

@@ -7,23 +7,24 @@ export interface KeyPairFiles {
   key: string
 }
 
-/** Reads both files for a TLS server. Throws an Error that says which file cannot be used, and why. */
+/** Reads both files for a TLS server. Throws an error that says which file is unusable and why. */
 export function readKeyPair(files: KeyPairFiles): { cert: Buffer; key: Buffer } {
   const cert = readFileSync(files.cert)
   const key = readFileSync(files.key)
-  const certificate = parse(`${files.cert} has no certificate in PEM`, () => new X509Certificate(cert))
-  const privateKey = parse(`${files.key} has no private key in PEM without a passphrase`, () => createPrivateKey(key))
+
+  const certificate = withErrorContext(`${files.cert} has no PEM certificate`, () => new X509Certificate(cert))
+  const privateKey = withErrorContext(`${files.key} has no unencrypted PEM private key`, () => createPrivateKey(key))
   if (!certificate.checkPrivateKey(privateKey)) throw new Error(`${files.key} is not the key of ${files.cert}`)
 
   const { createSecureContext } = process.getBuiltinModule('node:tls')
-  parse(`${files.cert} and ${files.key} cannot be used for TLS`, () => createSecureContext({ cert, key }))
+  withErrorContext(`${files.cert} and ${files.key} cannot be used for TLS`, () => createSecureContext({ cert, key }))
   return { cert, key }
 }
 
-function parse<T>(otherwise: string, read: () => T): T {
+function withErrorContext<T>(context: string, action: () => T): T {
   try {
-    return read()
+    return action()
   } catch (error) {
-    throw new Error(`${otherwise}: ${(error as Error).message}`)
+    throw new Error(`${context}: ${(error as Error).message}`)
   }
 }

@@ -3,15 +3,16 @@ import { chmodSync, linkSync, renameSync, rmSync } from 'node:fs'
 import { connect, type Server } from 'node:net'
 import { dirname, join, relative } from 'node:path'
 
-/** The maximum number of attempts to listen on a unix socket. Between attempts, a dead process's socket file is removed. */
-const claimAttemptsMax = 5
+/** The maximum number of attempts to listen on a Unix socket. A stale socket file is removed between attempts. */
+const maxClaimAttempts = 5
 
-let cleared = 0
+/** Makes this process's temporary socket names unique. */
+let removalCount = 0
 
-/** Makes the server listen at this path. Replaces the socket of a dead process, but returns false if a live one listens there. */
+/** Listens at this path, replacing a dead process's socket. Returns false if a live process is listening there. */
 export async function claimSocket(server: Server, path: string): Promise<boolean> {
-  for (let attempt = 0; attempt < claimAttemptsMax; attempt += 1) {
-    if (await listens(server, path)) {
+  for (let attempt = 0; attempt < maxClaimAttempts; attempt += 1) {
+    if (await tryListen(server, path)) {
       chmodSync(path, 0o600)
       return true
     }
@@ -23,29 +24,29 @@ export async function claimSocket(server: Server, path: string): Promise<boolean
 
 /** Removes the socket file of a dead process. Returns false if a server is listening on the socket. */
 export async function removeStaleSocket(path: string): Promise<boolean> {
-  if (await isServed(path)) return false
+  if (await hasListener(path)) return false
 
-  cleared += 1
-  // A short name, because the system allows only short paths for sockets.
-  const aside = join(dirname(path), `.${process.pid}-${cleared}`)
+  removalCount += 1
+  // The name is short because socket paths have a length limit.
+  const tempPath = join(dirname(path), `.${process.pid}-${removalCount}`)
   try {
-    renameSync(path, aside)
+    renameSync(path, tempPath)
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code === 'ENOENT') return true
     throw error
   }
 
   try {
-    // A server may have taken the socket between the first check and the rename. If so, put the socket file back.
-    const isAlive = await isServed(aside)
-    if (isAlive) linkSync(aside, path)
+    // A server may have claimed the socket between the first check and the rename. If so, put its socket file back.
+    const isAlive = await hasListener(tempPath)
+    if (isAlive) linkSync(tempPath, path)
     return !isAlive
   } finally {
-    rmSync(aside)
+    rmSync(tempPath)
   }
 }
 
-async function listens(server: Server, path: string): Promise<boolean> {
+async function tryListen(server: Server, path: string): Promise<boolean> {
   try {
     server.listen(path)
     await once(server, 'listening')
@@ -56,8 +57,8 @@ async function listens(server: Server, path: string): Promise<boolean> {
   }
 }
 
-/** True if a process listens here. A busy or paused process counts, too: connections to it wait, or fail with `EAGAIN`. */
-function isServed(path: string): Promise<boolean> {
+/** True if a process listens here. A busy or paused one counts, too: connections to it wait or fail with `EAGAIN`. */
+function hasListener(path: string): Promise<boolean> {
   return new Promise((resolve, reject) => {
     const probe = connect(path)
     probe.once('connect', () => {
@@ -72,23 +73,24 @@ function isServed(path: string): Promise<boolean> {
   })
 }
 
-/** The longest path of a unix socket: one byte less than `sun_path`, which has 108 bytes on Linux (unix(7)) and 104 on macOS. */
+/** One byte less than `sun_path`, which has 108 bytes on Linux (unix(7)) and 104 on macOS. */
 export const maxSocketPathBytes = process.platform === 'linux' ? 107 : 103
 
-/** Thrown if the data folder's path is too long for a Unix socket. */
+/** Thrown if the data directory's path is too long for a Unix socket. */
 export class SocketPathError extends Error {
   override readonly name = 'SocketPathError'
 }
 
-/** The absolute path of a process's socket; if it is too long, the relative path. Throws SocketPathError if both are too long. */
-export function socketPath(dataFolder: string, name: string): string {
-  const absolute = join(dataFolder, `${name}.sock`)
-  if (Buffer.byteLength(absolute) <= maxSocketPathBytes) return absolute
+/** The path of a process's socket: absolute if it fits, otherwise relative. Throws if both are too long. */
+export function socketPath(dataDir: string, name: string): string {
+  const absolutePath = join(dataDir, `${name}.sock`)
+  if (Buffer.byteLength(absolutePath) <= maxSocketPathBytes) return absolutePath
 
-  const fromHere = relative(process.cwd(), absolute)
-  if (Buffer.byteLength(fromHere) <= maxSocketPathBytes) return fromHere
+  const relativePath = relative(process.cwd(), absolutePath)
+  if (Buffer.byteLength(relativePath) <= maxSocketPathBytes) return relativePath
+
   throw new SocketPathError(
-    `the path of the socket ${absolute} has ${Buffer.byteLength(absolute)} bytes, at most ${maxSocketPathBytes} fit: ` +
-      'choose a shorter data folder, or TMPDIR where it is a temporary one',
+    `the socket path ${absolutePath} is ${Buffer.byteLength(absolutePath)} bytes long, but the limit is ${maxSocketPathBytes}: ` +
+      'choose a shorter data directory, or a shorter TMPDIR if the directory is temporary',
   )
 }

@@ -3,105 +3,117 @@ import { join } from 'node:path'
 import { BazaarError, maxTokens, ownerTokenName, type TokenPermission, tokenNamePattern } from '@bazaar/contract'
 import { readJsonFile, updateJsonFile } from './files.ts'
 
-/** A named token in `tokens.json`. The file has only a digest, so nobody can read the token there. Times are in ms since 1970. */
+/** A named token in `tokens.json`. Only its hash is stored, never the token itself. Times are in ms since 1970. */
 export interface StoredToken {
   name: string
   may: TokenPermission[]
   digest: string
   since: number
-  /** A renewed token's previous secret, which still works for a while: its hash and its expiry time. */
+  /** A rotated token's previous secret, which works for a grace period: its hash and its expiry time. */
   old?: { digest: string; until: number }
-  /** True if this record holds the permissions of an invited person, who signs in by a link instead of sending this token. */
+  /** True if this record holds the permissions of a staff member, who signs in with a link instead of this token. */
   isPerson?: true
 }
 
-export function tokenFilePath(data: string): string {
-  return join(data, 'tokens.json')
+export function tokenFilePath(dataDir: string): string {
+  return join(dataDir, 'tokens.json')
 }
 
-/** The file with the day of each token's last use. You may delete it. */
-export function tokenUsageFilePath(data: string): string {
-  return join(data, 'tokens-used.json')
+/** The file with the date of each token's last use. It's safe to delete. */
+export function tokenUsageFilePath(dataDir: string): string {
+  return join(dataDir, 'tokens-used.json')
 }
 
-export function readTokenUsage(data: string): Promise<Record<string, string>> {
-  return readJsonFile(tokenUsageFilePath(data), {}).catch(() => ({}))
+export function readTokenUsage(dataDir: string): Promise<Record<string, string>> {
+  return readJsonFile(tokenUsageFilePath(dataDir), {}).catch(() => ({}))
 }
 
 export function hashToken(token: string): string {
   return hash('sha256', token)
 }
 
-export async function readTokens(data: string): Promise<StoredToken[]> {
-  return (await readJsonFile(tokenFilePath(data), { tokens: [] })).tokens
+export async function readTokens(dataDir: string): Promise<StoredToken[]> {
+  return (await readJsonFile(tokenFilePath(dataDir), { tokens: [] })).tokens
 }
 
-/** Creates and returns a token; only its digest is stored. Throws INVALID for a bad or taken name, or too many tokens. */
+/** Creates and returns a token. Throws `INVALID` if the name is invalid or taken, or if there are too many tokens. */
 export function addToken(
-  data: string,
+  dataDir: string,
   name: string,
-  may: readonly TokenPermission[],
+  permissions: readonly TokenPermission[],
   isPerson = false,
 ): Promise<string> {
   if (!tokenNamePattern.test(name)) {
-    const rule = 'letters, digits, ".", "_" and "-", at most 32, a letter or digit first'
+    const rule = 'up to 32 letters, digits, ".", "_" or "-", starting with a letter or digit'
     throw new BazaarError('INVALID', `name must be ${rule}, got ${JSON.stringify(name)}`)
   }
 
-  return change(data, tokens => {
-    const known = isSame(name, ownerTokenName) ? ownerTokenName : find(tokens, name)?.name
-    if (known !== undefined) throw new BazaarError('INVALID', `name must be new: there is a token ${known} already`)
+  return updateTokens(dataDir, tokens => {
+    const takenName = isSameName(name, ownerTokenName) ? ownerTokenName : findToken(tokens, name)?.name
+    if (takenName !== undefined)
+      throw new BazaarError('INVALID', `name must be unique: a token named ${takenName} already exists`)
     if (tokens.length >= maxTokens) throw new BazaarError('INVALID', `a shop may have at most ${maxTokens} tokens`)
 
     const token = generateToken()
-    const rights = [...new Set(may)]
-    tokens.push({ name, may: rights, digest: hashToken(token), since: Date.now(), isPerson: isPerson || undefined })
+    const uniquePermissions = [...new Set(permissions)]
+    tokens.push({
+      name,
+      may: uniquePermissions,
+      digest: hashToken(token),
+      since: Date.now(),
+      isPerson: isPerson || undefined,
+    })
     return token
   })
 }
 
-/** Replaces the token with this name. The old token still works for `keepOldSeconds`. Throws BazaarError TOKEN_NOT_FOUND. */
-export function rotateToken(data: string, name: string, keepOldSeconds = 0): Promise<string> {
-  return change(data, tokens => {
-    const known = findOrThrow(tokens, name)
+/** Replaces the named token. The old one keeps working for `gracePeriodSeconds`. Throws `TOKEN_NOT_FOUND`. */
+export function rotateToken(dataDir: string, name: string, gracePeriodSeconds = 0): Promise<string> {
+  return updateTokens(dataDir, tokens => {
+    const stored = findTokenOrThrow(tokens, name)
     const token = generateToken()
-    const until = Date.now() + keepOldSeconds * 1000
-    if (keepOldSeconds > 0) known.old = { digest: known.digest, until }
-    else delete known.old
+    const until = Date.now() + gracePeriodSeconds * 1000
+    if (gracePeriodSeconds > 0) stored.old = { digest: stored.digest, until }
+    else delete stored.old
 
-    Object.assign(known, { digest: hashToken(token), since: Date.now() })
+    stored.digest = hashToken(token)
+    stored.since = Date.now()
     return token
   })
 }
 
-export function removeToken(data: string, name: string): Promise<void> {
-  return change(data, tokens => void tokens.splice(tokens.indexOf(findOrThrow(tokens, name)), 1))
+export function removeToken(dataDir: string, name: string): Promise<void> {
+  return updateTokens(dataDir, tokens => {
+    const index = tokens.indexOf(findTokenOrThrow(tokens, name))
+    tokens.splice(index, 1)
+  })
 }
 
-export async function getTokenByName(data: string, name: string): Promise<StoredToken> {
-  return findOrThrow(await readTokens(data), name)
+export async function getTokenByName(dataDir: string, name: string): Promise<StoredToken> {
+  return findTokenOrThrow(await readTokens(dataDir), name)
 }
 
 export function generateToken(): string {
   return randomBytes(24).toString('base64url')
 }
 
-function find(tokens: readonly StoredToken[], name: string): StoredToken | undefined {
-  return tokens.find(token => isSame(token.name, name))
+function findToken(tokens: readonly StoredToken[], name: string): StoredToken | undefined {
+  return tokens.find(token => isSameName(token.name, name))
 }
 
-function findOrThrow(tokens: readonly StoredToken[], name: string): StoredToken {
-  const known = find(tokens, name)
-  if (known !== undefined) return known
+function findTokenOrThrow(tokens: readonly StoredToken[], name: string): StoredToken {
+  const stored = findToken(tokens, name)
+  if (stored !== undefined) return stored
+
   const names = tokens.map(token => token.name).join(', ') || 'none'
-  throw new BazaarError('TOKEN_NOT_FOUND', `no token is called ${JSON.stringify(name)}; there are: ${names}`)
+  throw new BazaarError('TOKEN_NOT_FOUND', `no token is named ${JSON.stringify(name)}; existing tokens: ${names}`)
 }
 
-function isSame(one: string, other: string): boolean {
-  return one.toLowerCase() === other.toLowerCase()
+function isSameName(a: string, b: string): boolean {
+  return a.toLowerCase() === b.toLowerCase()
 }
 
-function change<Result>(data: string, edit: (tokens: StoredToken[]) => Result): Promise<Result> {
-  const read = async () => ({ tokens: await readTokens(data) })
-  return updateJsonFile(tokenFilePath(data), read, ({ tokens }) => edit(tokens))
+function updateTokens<Result>(dataDir: string, edit: (tokens: StoredToken[]) => Result): Promise<Result> {
+  const read = async () => ({ tokens: await readTokens(dataDir) })
+  return updateJsonFile(tokenFilePath(dataDir), read, ({ tokens }) => edit(tokens))
 }

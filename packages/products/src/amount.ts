@@ -1,95 +1,111 @@
 export type DecimalSeparator = '.' | ','
 
-interface Digits {
-  /** The number, or null if it is ambiguous: `1.234` means 1234 in Germany, but about 1.2 in the USA. */
+interface ParsedNumber {
+  /** The number, or null if it's ambiguous: `1.234` means 1234 in Germany, but about 1.2 in the US. */
   value: number | null
   /** The decimal separator that this number implies; null if it implies none, as `12` does. */
   decimalSeparator: DecimalSeparator | null
 }
 
-export interface ParsedAmount extends Digits {
-  /** The sign of the currency beside the number, such as `€` or `CHF`; empty if there is none. */
+export interface ParsedAmount extends ParsedNumber {
+  /** The currency symbol next to the number, such as `€` or `CHF`; empty if there is none. */
   currency: string
 }
 
 /**
  * Parses an amount such as `1.234,50 €`, or returns null.
- * `fileMark` is the file's decimal separator, if known. It decides whether `1.234` means 1234 or a little over 1.
+ * `fileSeparator` is the file's decimal separator, if known. It decides whether `1.234` means 1234 or just over 1.
  */
-export function parseAmount(text: string, fileMark: DecimalSeparator | null): ParsedAmount | null {
+export function parseAmount(text: string, fileSeparator: DecimalSeparator | null): ParsedAmount | null {
   // NFKC turns full-width digits and no-break spaces into plain ones.
-  const plain = text.normalize('NFKC').replaceAll('−', '-').replaceAll('’', "'").trim()
-  const [, before = '', digits, after = ''] = /^(\D*)(\d(?:.*\d)?)(\D*)$/.exec(plain) ?? []
+  const normalized = text.normalize('NFKC').replaceAll('−', '-').replaceAll('’', "'").trim()
+  const [, prefix = '', digits, suffix = ''] = /^(\D*)(\d(?:.*\d)?)(\D*)$/.exec(normalized) ?? []
   if (digits === undefined) return null
 
-  // Splits the prefix into currency, sign and decimal point. The dot in `Rs.500` belongs to the currency: it is 500, not 0.5.
-  const [, left = '', sign = '', mark = ''] = /^(.*?)\s*([+-]?)((?<!\p{L})[.,])?$/u.exec(before.trimEnd()) ?? []
-  // Drops the `,-` of `9,-`, which means 9.00. A bare `9-` is rejected, because some bookkeepers mean minus 9 by it.
-  const right = after.replace(/^[.,][-–—]*(?!\p{L})/u, '').trim()
-  const currency = currencyOf(left === '' ? right : left)
-  const number = readDigits(mark + digits, fileMark)
-  if (number === null || currency === null || (left !== '' && right !== '')) return null
+  // The prefix has a currency, a sign, and a decimal point. The dot in `Rs.500` belongs to the currency, so that's 500.
+  const [, leadingCurrency = '', sign = '', leadingPoint = ''] =
+    /^(.*?)\s*([+-]?)((?<!\p{L})[.,])?$/u.exec(prefix.trimEnd()) ?? []
+  // `9,-` means 9.00. A bare `9-` is rejected, because some accountants use it for minus 9.
+  const trailingCurrency = suffix.replace(/^[.,][-–—]*(?!\p{L})/u, '').trim()
+  if (leadingCurrency !== '' && trailingCurrency !== '') return null
+
+  const currency = findCurrencySymbol(leadingCurrency || trailingCurrency)
+  const number = parseNumber(leadingPoint + digits, fileSeparator)
+  if (number === null || currency === null) return null
 
   return { ...number, value: sign === '-' && number.value !== null ? -number.value : number.value, currency }
 }
 
-function readDigits(written: string, fileMark: DecimalSeparator | null): Digits | null {
-  const text = written.replace(/^\d{1,3}(?:[ ']\d{3})+(?!\d)/, thousands => thousands.replaceAll(/\D/g, ''))
-  const [isExponential, point, mantissa = '', exponent] = /^\d(?:([.,])(\d+))?E([+-]?\d{1,2})$/i.exec(text) ?? []
-  if (isExponential !== undefined) {
-    // Rejects a number that has lost digits: a spreadsheet may save 123456 from a narrow column as 1.23E+05.
-    const isWhole = mantissa.length >= Number(exponent)
-    return { value: isWhole ? Number(text.replace(',', '.')) : null, decimalSeparator: markOf(point) }
-  }
+function parseNumber(digits: string, fileSeparator: DecimalSeparator | null): ParsedNumber | null {
+  const text = digits.replace(/^\d{1,3}(?:[ ']\d{3})+(?!\d)/, thousands => thousands.replaceAll(/\D/g, ''))
+  const exponential = /^\d(?:([.,])(\d+))?E([+-]?\d{1,2})$/i.exec(text)
+  if (exponential === null) return parseDecimal(text, fileSeparator)
 
-  const [, whole = '', mark, decimals = ''] = /^([\d.,]*?)(?:([.,])(\d+))?$/.exec(text) ?? []
-  if (mark === undefined) return /^\d+$/.test(text) ? { value: Number(text), decimalSeparator: null } : null
-
-  const other = mark === '.' ? ',' : '.'
-  const asGroups = { value: Number(text.replaceAll(mark, '')), decimalSeparator: markOf(other) }
-  if (/^\d*$/.test(whole)) {
-    const mayBeGroups = decimals.length === 3 && /^[1-9]\d{0,2}$/.test(whole)
-    if (!mayBeGroups) return { value: Number(`${whole}.${decimals}`), decimalSeparator: markOf(mark) }
-    return fileMark === other ? asGroups : { value: null, decimalSeparator: null }
-  }
-  if (isGrouped(text, mark)) return asGroups
-  if (!isGrouped(whole, other)) return null
-
-  return { value: Number(`${whole.replaceAll(other, '')}.${decimals}`), decimalSeparator: markOf(mark) }
+  // A number that has lost digits is ambiguous: a spreadsheet may save 123456 from a narrow column as 1.23E+05.
+  const [, point, fraction = '', exponent] = exponential
+  const hasAllDigits = fraction.length >= Number(exponent)
+  return { value: hasAllDigits ? Number(text.replace(',', '.')) : null, decimalSeparator: toSeparator(point) }
 }
 
-/** True if `mark` separates thousands, as in `1.234.567`, or groups of digits as in India: `12.34.567`. */
-function isGrouped(text: string, mark: DecimalSeparator | string): boolean {
-  const [first = '', ...groups] = text.split(mark)
+/** Parses digits with dots and commas. The last of these is either the decimal or a thousands separator. */
+function parseDecimal(text: string, fileSeparator: DecimalSeparator | null): ParsedNumber | null {
+  const [, integerPart = '', separator, decimals = ''] = /^([\d.,]*?)(?:([.,])(\d+))?$/.exec(text) ?? []
+  if (separator === undefined) return /^\d+$/.test(text) ? { value: Number(text), decimalSeparator: null } : null
+
+  const otherSeparator = separator === '.' ? ',' : '.'
+  const asThousands = { value: Number(text.replaceAll(separator, '')), decimalSeparator: toSeparator(otherSeparator) }
+
+  if (/^\d*$/.test(integerPart)) {
+    const couldBeThousands = decimals.length === 3 && /^[1-9]\d{0,2}$/.test(integerPart)
+    if (!couldBeThousands)
+      return { value: Number(`${integerPart}.${decimals}`), decimalSeparator: toSeparator(separator) }
+    return fileSeparator === otherSeparator ? asThousands : { value: null, decimalSeparator: null }
+  }
+
+  if (isGrouped(text, separator)) return asThousands
+  if (!isGrouped(integerPart, otherSeparator)) return null
+
+  return {
+    value: Number(`${integerPart.replaceAll(otherSeparator, '')}.${decimals}`),
+    decimalSeparator: toSeparator(separator),
+  }
+}
+
+/** True if `separator` groups thousands, as in `1.234.567`, or groups digits the Indian way: `12.34.567`. */
+function isGrouped(text: string, separator: string): boolean {
+  const [first = '', ...groups] = text.split(separator)
   const lengths = groups.map(group => (/^\d+$/.test(group) ? group.length : 0))
-  const isUsual = /^\d{1,3}$/.test(first) && lengths.every(length => length === 3)
-  const isIndian = /^\d{1,2}$/.test(first) && lengths.pop() === 3 && lengths.every(length => length === 2)
+  const isWestern = /^\d{1,3}$/.test(first) && lengths.every(length => length === 3)
+  const isIndian = /^\d{1,2}$/.test(first) && lengths.at(-1) === 3 && lengths.slice(0, -1).every(length => length === 2)
 
-  return groups.length > 0 && (isUsual || isIndian)
+  return groups.length > 0 && (isWestern || isIndian)
 }
 
-function markOf(text: string | undefined): DecimalSeparator | null {
+function toSeparator(text: string | undefined): DecimalSeparator | null {
   return text === '.' || text === ',' ? text : null
 }
 
 /** Informal currency names, each with its currency symbol. */
-const otherWords = { euro: '€', fr: 'CHF', sfr: 'CHF', руб: '₽' }
+const informalCurrencyNames = { euro: '€', fr: 'CHF', sfr: 'CHF', руб: '₽' }
 
-/** Maps each currency code, symbol or name, in lower case, to the currency's symbol. Built on first use. */
-let currencies: Map<string, string> | null = null
+/** Maps each lowercase currency code, symbol, or name to the currency's symbol. Built on first use. */
+let symbolsByName: Map<string, string> | null = null
 
-/** Returns the symbol of a currency, such as `€` for `EUR`; null if the text is no currency, and '' for ''. */
-function currencyOf(text: string): string | null {
+/** Returns a currency's symbol, such as `€` for `EUR`; null if the text isn't a currency, and '' for ''. */
+function findCurrencySymbol(text: string): string | null {
   if (text === '') return ''
-  currencies ??= new Map([...Intl.supportedValuesOf('currency').flatMap(wordsOf), ...Object.entries(otherWords)])
-  const word = text.toLowerCase().replace(/\.$/, '')
+  symbolsByName ??= new Map([
+    ...Intl.supportedValuesOf('currency').flatMap(listCurrencyNames),
+    ...Object.entries(informalCurrencyNames),
+  ])
+  const name = text.toLowerCase().replace(/\.$/, '')
 
   // `US$` and `A$` count as `$`.
-  return currencies.get(word) ?? currencies.get(word.replace(/^[a-z]{1,2}(?=\p{Sc}$)/u, '')) ?? null
+  return symbolsByName.get(name) ?? symbolsByName.get(name.replace(/^[a-z]{1,2}(?=\p{Sc}$)/u, '')) ?? null
 }
 
-function wordsOf(currency: string): [string, string][] {
+function listCurrencyNames(currency: string): [string, string][] {
   const format = new Intl.NumberFormat('en', { style: 'currency', currency, currencyDisplay: 'narrowSymbol' })
-  const sign = format.formatToParts(0).find(({ type }) => type === 'currency')?.value ?? currency
-  return [currency, sign].map(word => [word.toLowerCase(), sign])
+  const symbol = format.formatToParts(0).find(({ type }) => type === 'currency')?.value ?? currency
+  return [currency, symbol].map(name => [name.toLowerCase(), symbol])
 }

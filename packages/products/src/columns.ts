@@ -9,7 +9,7 @@ import {
 import { fieldLabels, phrase } from './phrase.ts'
 import { type ImportedProduct, quoteValue } from './validation.ts'
 
-/** The meanings an owner can give a column, as in `--column "Art. no.=SKU"`. With `not used`, the shop ignores the column. */
+/** The roles that an owner can assign to a column, as in `--column "Art. no.=SKU"`. `not used` ignores the column. */
 export const columnRoles = {
   SKU: 'sku',
   title: 'title',
@@ -27,28 +27,32 @@ export type ColumnRole = keyof typeof columnRoles
 
 export type ColumnOverrides = ReadonlyMap<string, ColumnRole>
 
-/** The meanings that the owner assigned to column headings in earlier imports, the newest first. */
-export type SavedColumnMappings = readonly (readonly [heading: string, meaning: ColumnRole])[]
-const rememberedMax = 200
+/** The roles that the owner assigned to column headers in earlier imports, newest first. */
+export type SavedColumnMappings = readonly (readonly [header: string, role: ColumnRole])[]
 
-export function mergeColumnMappings(remembered: SavedColumnMappings, told: ColumnOverrides): SavedColumnMappings {
-  return [...told, ...remembered.filter(([heading]) => !told.has(heading))].slice(0, rememberedMax)
+const maxSavedMappings = 200
+
+export function mergeColumnMappings(
+  savedMappings: SavedColumnMappings,
+  overrides: ColumnOverrides,
+): SavedColumnMappings {
+  return [...overrides, ...savedMappings.filter(([header]) => !overrides.has(header))].slice(0, maxSavedMappings)
 }
 
 export interface FileColumn {
   heading: string
-  /** What the column is imported as. `understood`: detected automatically as a field that the column chooser does not offer. */
+  /** What the column is imported as. `understood`: a detected field that the column picker doesn't offer. */
   role: ColumnRole | 'understood'
   /** The first value in the column. */
   example: string
 }
 
-/** Thrown if a product file has mistakes. The message has a line for each: the row, the value, and how to correct it. */
+/** Thrown if a product file has errors. The message has a line for each: the row, the value, and how to fix it. */
 export class ProductFileError extends Error {
   readonly columns: FileColumn[]
   /** The products in the file that passed validation. */
   readonly validProducts: ImportedProduct[]
-  /** How many products have a mistake. */
+  /** How many products have an error. */
   readonly invalidRowCount: number
 
   constructor(message: string, { columns = [], validProducts = [], invalidRowCount = 0 }: Partial<ProductFileError>) {
@@ -59,7 +63,7 @@ export class ProductFileError extends Error {
   }
 }
 
-/** The column indexes of each product field. A field may have several: `variant` may have one for size and one for colour. */
+/** The column indexes of each product field. A field may have several: `variant` may have a size and a color. */
 export type ColumnIndexes = Record<ProductField, number[]>
 
 export interface HeaderMapping {
@@ -68,117 +72,171 @@ export interface HeaderMapping {
   overriddenFields: ReadonlySet<ProductField>
 }
 
-/** The fields that may span several columns, such as a variant's size and colour. Other fields allow only one column. */
-const several: readonly ProductField[] = ['choices', 'variant', 'attribute', 'published']
-const currencies = new Set(Intl.supportedValuesOf('currency'))
+/** The fields that may span several columns, such as a variant's size and color. */
+const multiColumnFields: readonly ProductField[] = ['choices', 'variant', 'attribute', 'published']
+const currencyCodes = new Set(Intl.supportedValuesOf('currency'))
 
-/** Maps a row of headings to product fields, such as the price. Throws if two headings compete for the same field. */
+/**
+ * Maps a header row to product fields. Explicit overrides win, then mappings saved from earlier imports, then known
+ * export formats, then common aliases. Throws if two headers compete for the same field.
+ */
 export function mapHeaders(
-  row: readonly string[],
-  toldColumns: ColumnOverrides,
-  remembered: SavedColumnMappings,
+  headers: readonly string[],
+  overrides: ColumnOverrides,
+  savedMappings: SavedColumnMappings,
 ): HeaderMapping {
-  const columns = Object.fromEntries(productFields.map(field => [field, []])) as unknown as ColumnIndexes
-  const free = new Set([...row.keys()].filter(column => row[column] !== ''))
+  const mapper = new HeaderMapper(headers)
+  mapper.applyOverrides(overrides)
+  const overriddenFields = mapper.getMappedFields()
 
-  const take = (field: ProductField | null, found: readonly number[]) => {
-    if (field !== null) columns[field].push(...found)
-    for (const column of found) free.delete(column)
+  mapper.applySavedMappings(savedMappings)
+  mapper.applyExportFormat()
+  mapper.applyAliases()
+
+  // If the file has no column with regular prices, the sale prices are the products' prices.
+  const { columns } = mapper
+  if (columns.price.length === 0) columns.price = columns.salePrice.splice(0)
+  return { columns, overriddenFields }
+}
+
+/** Assigns columns to fields in several passes. A column keeps its first assignment. */
+class HeaderMapper {
+  readonly columns = Object.fromEntries(productFields.map(field => [field, [] as number[]])) as ColumnIndexes
+  readonly #headers: readonly string[]
+  readonly #normalizedHeaders: string[]
+  readonly #unassigned: Set<number>
+
+  constructor(headers: readonly string[]) {
+    this.#headers = headers
+    this.#normalizedHeaders = headers.map(normalizeHeader)
+    this.#unassigned = new Set([...headers.keys()].filter(column => headers[column] !== ''))
   }
 
-  for (const [at, heading] of row.entries()) {
-    const meaning = toldColumns.get(heading)
-    if (meaning !== undefined) take(columnRoles[meaning], [at])
+  getMappedFields(): Set<ProductField> {
+    return new Set(productFields.filter(field => this.#isMapped(field)))
   }
 
-  const told = new Set(productFields.filter(field => columns[field].length > 0))
-  for (const [heading, meaning] of remembered) {
-    const [field, at] = [columnRoles[meaning], row.indexOf(heading)]
-    if (free.has(at) && (field === null || several.includes(field) || columns[field].length === 0)) take(field, [at])
-  }
-
-  const settled = new Set(productFields.filter(field => columns[field].length > 0))
-  const words = row.map(normalizeHeader)
-  for (const [word, field] of exporterOf(words)) {
-    const found = [...free].filter(column => isNamed(words[column] ?? '', word))
-    if (field !== '-' && !settled.has(field)) take(field, found)
-  }
-
-  // Two spellings of each heading: in full, and without text in brackets. The full spelling is matched first.
-  const spellings = [words, row.map(bareWord)]
-  for (const field of productFields) {
-    for (const line of headerAliases[field]) {
-      if (columns[field].length > 0) break
-
-      const found = [...new Set(line.split(' ').flatMap(word => columnsNamed(word, spellings, free)))]
-      const [one, other] = found
-      if (one !== undefined && other !== undefined && !several.includes(field)) {
-        const given = { one: quoteValue(row[one]), other: quoteValue(row[other]), field: getFieldLabel(field) }
-        const reason = phrase('the columns {one} and {other} could both be the {field}', given)
-        throw new Error(`${reason}: ${formatColumnHint(String(row[other]), 'not used')}`)
-      }
-
-      take(field, found)
+  applyOverrides(overrides: ColumnOverrides): void {
+    for (const [column, header] of this.#headers.entries()) {
+      const role = overrides.get(header)
+      if (role !== undefined) this.#assign(columnRoles[role], [column])
     }
   }
 
-  // If the file has no column with regular prices, the sale prices are the products' prices.
-  if (columns.price.length === 0) columns.price = columns.salePrice.splice(0)
-  return { columns, overriddenFields: told }
+  applySavedMappings(savedMappings: SavedColumnMappings): void {
+    for (const [header, role] of savedMappings) {
+      const field = columnRoles[role]
+      const column = this.#headers.indexOf(header)
+      const isFieldOpen = field === null || multiColumnFields.includes(field) || !this.#isMapped(field)
+      if (this.#unassigned.has(column) && isFieldOpen) this.#assign(field, [column])
+    }
+  }
+
+  applyExportFormat(): void {
+    const headers = this.#normalizedHeaders
+    const alreadyMapped = this.getMappedFields()
+
+    for (const [pattern, field] of detectExportFormat(headers)) {
+      if (field === '-' || alreadyMapped.has(field)) continue
+      const matches = [...this.#unassigned].filter(column => matchesHeader(headers[column] ?? '', pattern))
+      this.#assign(field, matches)
+    }
+  }
+
+  applyAliases(): void {
+    // Each header has two spellings: in full, and without bracketed text. The full spelling is matched first.
+    const spellings = [this.#normalizedHeaders, this.#headers.map(simplifyHeader)]
+
+    for (const field of productFields) {
+      for (const aliases of headerAliases[field]) {
+        if (this.#isMapped(field)) break
+
+        const matches = [
+          ...new Set(aliases.split(' ').flatMap(alias => findColumnsByAlias(alias, spellings, this.#unassigned))),
+        ]
+        this.#assertUnambiguous(field, matches)
+        this.#assign(field, matches)
+      }
+    }
+  }
+
+  #assertUnambiguous(field: ProductField, matches: readonly number[]): void {
+    if (matches.length < 2 || multiColumnFields.includes(field)) return
+
+    const [first, second] = matches.map(column => this.#headers[column])
+    const values = { one: quoteValue(first), other: quoteValue(second), field: getFieldLabel(field) }
+    const reason = phrase('the columns {one} and {other} could both be the {field}', values)
+    throw new Error(`${reason}: ${formatColumnHint(String(second), 'not used')}`)
+  }
+
+  #isMapped(field: ProductField): boolean {
+    return this.columns[field].length > 0
+  }
+
+  /** A null field marks the columns as ignored. */
+  #assign(field: ProductField | null, columns: readonly number[]): void {
+    if (field !== null) this.columns[field].push(...columns)
+    for (const column of columns) this.#unassigned.delete(column)
+  }
 }
 
 export function getFieldLabel(field: ProductField | null): string {
-  return field === null ? phrase('not used') : ((fieldLabels as Partial<Record<ProductField, string>>)[field] ?? field)
+  if (field === null) return phrase('not used')
+
+  const labels: Partial<Record<ProductField, string>> = fieldLabels
+  return labels[field] ?? field
 }
 
-export function formatColumnHint(heading: string, meaning: ColumnRole): string {
+export function formatColumnHint(header: string, role: ColumnRole): string {
   return phrase('say on the page what each column is, or add --column {option}', {
-    option: quoteValue(`${heading}=${meaning}`),
+    option: quoteValue(`${header}=${role}`),
   })
 }
 
 export function describeColumns(
-  row: readonly string[],
+  headers: readonly string[],
   columns: ColumnIndexes,
   rows: readonly string[][],
 ): FileColumn[] {
-  const names = Object.entries(columnRoles) as [ColumnRole, ProductField | null][]
-  return row.flatMap((heading, at) => {
+  const roles = Object.entries(columnRoles) as [ColumnRole, ProductField | null][]
+  return headers.flatMap((heading, column) => {
     if (heading === '') return []
-    const field = productFields.find(field => columns[field].includes(at)) ?? null
-    const meaning = names.find(([, known]) => known === field)?.[0] ?? 'understood'
-    return { heading, role: meaning, example: rows.find(cells => cells[at])?.[at] ?? '' }
+    const field = productFields.find(field => columns[field].includes(column)) ?? null
+    const role = roles.find(([, roleField]) => roleField === field)?.[0] ?? 'understood'
+    return { heading, role: role, example: rows.find(cells => cells[column])?.[column] ?? '' }
   })
 }
 
-/** Detects which shop program, such as Shopify, exported the file. Returns that program's headings, or an empty list. */
-function exporterOf(words: readonly string[]): ExportFormat {
-  const has = (exporter: ExportFormat) =>
-    exporter.filter(([word]) => words.some(heading => isNamed(heading, word))).length
-  const fitting = exportFormats.filter(exporter => has(exporter.slice(0, 1)) === 1)
-  return fitting.toSorted((one, other) => has(other) - has(one))[0] ?? []
+/** Detects which platform, such as Shopify, exported the file. Returns that platform's headers, or an empty list. */
+function detectExportFormat(headers: readonly string[]): ExportFormat {
+  const countMatches = (format: ExportFormat) =>
+    format.filter(([pattern]) => headers.some(header => matchesHeader(header, pattern))).length
+
+  // A format's first header identifies it. The other headers break ties.
+  const candidates = exportFormats.filter(format => countMatches(format.slice(0, 1)) === 1)
+  return candidates.toSorted((a, b) => countMatches(b) - countMatches(a))[0] ?? []
 }
 
-function isNamed(heading: string, word: string): boolean {
-  return word.endsWith('…') ? heading.startsWith(word.slice(0, -1)) : heading === word
+function matchesHeader(header: string, pattern: string): boolean {
+  return pattern.endsWith('…') ? header.startsWith(pattern.slice(0, -1)) : header === pattern
 }
 
-/** Returns the unassigned (`free`) columns that have the heading `word`. A `word` like "a+b" asks for "a" only if "b" exists. */
-function columnsNamed(word: string, spellings: readonly string[][], free: ReadonlySet<number>): number[] {
-  const [name, beside] = word.split('+')
-  if (beside !== undefined && !spellings.some(headings => headings.includes(beside))) return []
+/** Returns the unassigned columns that match `alias`. An alias like "a+b" matches "a" only if "b" also exists. */
+function findColumnsByAlias(alias: string, spellings: readonly string[][], unassigned: ReadonlySet<number>): number[] {
+  const [name, requiredHeader] = alias.split('+')
+  if (requiredHeader !== undefined && !spellings.some(headers => headers.includes(requiredHeader))) return []
 
-  for (const headings of spellings) {
-    const found = [...free].filter(column => headings[column] === name)
-    if (found.length > 0) return found
+  for (const headers of spellings) {
+    const matches = [...unassigned].filter(column => headers[column] === name)
+    if (matches.length > 0) return matches
   }
 
   return []
 }
 
-/** Returns only a heading's letters, without currencies and text in brackets: `preis` for `Preis in EUR (brutto)`. */
-function bareWord(heading: string): string {
-  const letters = heading.normalize('NFKD').replaceAll(/\p{M}|\(.*\)|\[.*\]/gu, '')
-  const parts = letters.split(/[^\p{L}]+/u).filter(part => part !== 'in' && !currencies.has(part))
-  return parts.join('').toLowerCase()
+/** Returns only a header's letters, without currencies and bracketed text: `preis` for `Preis in EUR (brutto)`. */
+function simplifyHeader(header: string): string {
+  const letters = header.normalize('NFKD').replaceAll(/\p{M}|\(.*\)|\[.*\]/gu, '')
+  const words = letters.split(/[^\p{L}]+/u).filter(word => word !== 'in' && !currencyCodes.has(word))
+  return words.join('').toLowerCase()
 }

@@ -12,93 +12,101 @@ export interface Sheet {
 
 const separators = [';', '\t', ',', '|']
 
-/** Returns one reading of the CSV text for each possible separator, because the file's separator is not known yet. */
+/** Returns one sheet for each possible separator, because the file's separator isn't known yet. */
 export function createCsvSheets(text: string): Sheet[] {
   return separators.map(separator => ({ separator, rows: () => parseCsv(text, separator) }))
 }
 
-/** Parses CSV row by row and trims each value. A quote inside a value, as in `5" pipe`, is kept. Throws on unbalanced quotes. */
+/**
+ * Parses CSV row by row and trims each value. A quote inside a value (`5" pipe`) is kept. Throws on unbalanced ones.
+ */
 function* parseCsv(text: string, separator: string): Generator<string[]> {
-  const end = `(${separator === '|' ? '\\|' : separator}|\\r\\n|\\n|\\r|$)`
-  const cell = new RegExp(` *(?:"([^"]*(?:""[^"]*)*)" *${end}|([^${separator}\\r\\n]*)${end})`, 'y')
+  const cellEnd = `(${separator === '|' ? '\\|' : separator}|\\r\\n|\\n|\\r|$)`
+  const cellPattern = new RegExp(` *(?:"([^"]*(?:""[^"]*)*)" *${cellEnd}|([^${separator}\\r\\n]*)${cellEnd})`, 'y')
   let row: string[] = []
 
-  for (let number = 1; cell.lastIndex < text.length || row.length > 0; ) {
-    const [, quoted, quotedEnd, plain = '', plainEnd] = cell.exec(text) as RegExpExecArray
-    if (plain.startsWith('"') && plain.split('"').length % 2 === 0) {
-      const cure = phrase(
+  for (let rowNumber = 1; cellPattern.lastIndex < text.length || row.length > 0; ) {
+    const [, quoted, quotedEnd, unquoted = '', unquotedEnd] = cellPattern.exec(text) as RegExpExecArray
+    const hasUnbalancedQuotes = unquoted.startsWith('"') && unquoted.split('"').length % 2 === 0
+    if (hasUnbalancedQuotes) {
+      const fix = phrase(
         'a value in quotes ends with a quotation mark, and has two for each one that belongs to the value',
       )
-      throw new Error(phrase('row {number}: a quotation mark is missing or too many: {cure}', { number, cure }))
+      throw new Error(
+        phrase('row {number}: a quotation mark is missing or too many: {cure}', { number: rowNumber, cure: fix }),
+      )
     }
 
-    row.push((quoted?.replaceAll('""', '"') ?? plain).trim())
-    if ((quotedEnd ?? plainEnd) === separator) continue
+    row.push((quoted?.replaceAll('""', '"') ?? unquoted).trim())
+    if ((quotedEnd ?? unquotedEnd) === separator) continue
 
     yield row
     row = []
-    number++
+    rowNumber++
   }
 }
 
 /**
  * Writes CSV for spreadsheets: UTF-8 with a byte order mark, CRLF, and semicolons as separators if numbers use a comma.
- * Quotes any text that a spreadsheet might split into two cells, because the second cell could then run as a formula.
+ * Quotes any text that a spreadsheet might split into two cells, because the second cell could run as a formula.
  */
 export function formatCsv(
   rows: readonly (readonly (string | number)[])[],
-  decimalMark: DecimalSeparator = '.',
+  decimalSeparator: DecimalSeparator = '.',
 ): string {
-  const quoted = (text: string) =>
+  const quoteIfNeeded = (text: string) =>
     /[",;|\t\r\n]|[^\p{L}\p{N}'][=+@＝＋－＠-]/u.test(text) ? `"${text.replaceAll('"', '""')}"` : text
-  const written = (cell: string | number) =>
-    typeof cell === 'string' ? quoted(cell) : String(cell).replace('.', decimalMark)
-  const separator = decimalMark === ',' ? ';' : ','
+  const formatCell = (cell: string | number) =>
+    typeof cell === 'string' ? quoteIfNeeded(cell) : String(cell).replace('.', decimalSeparator)
+  const separator = decimalSeparator === ',' ? ';' : ','
 
-  return `\ufeff${rows.map(row => `${row.map(written).join(separator)}\r\n`).join('')}`
+  return `\ufeff${rows.map(row => `${row.map(formatCell).join(separator)}\r\n`).join('')}`
 }
 
 const months =
   'jan(?:uary)?|feb(?:ruary)?|mar(?:ch)?|apr(?:il)?|may|june?|july?|aug(?:ust)?|sept?(?:ember)?|oct(?:ober)?|nov(?:ember)?|dec(?:ember)?'
 
 /**
- * Texts that a spreadsheet would take for a formula, number, date, time or boolean. For example, a product called `Mar 5` would
- * become a date, and a 20-digit SKU would lose its last digits.
+ * Text that a spreadsheet would mistake for a formula, number, date, time, or boolean. For example, a product named
+ * `Mar 5` would become a date, and a 20-digit SKU would lose its last digits.
  */
-const mistaken = [
+const autoConvertedPatterns = [
   /^\s*[=+\-@|\t\r＝＋－＠]/,
   /^[\s\d.,:/%'()$€£¥-]*\d[\s\d.,:/%'()$€£¥-]*(?:e[+-]?\d+)?(?:\s?[ap]m)?$/i,
   new RegExp(`^(?=.*\\d)(?:\\d{1,4}[\\s./-]*)?(?:${months})\\.?(?:[\\s./,-]*\\d{1,4}){0,2}$`, 'i'),
   /^(?:true|false)$/i,
 ]
 
-/** Old exports mistook texts like `Marbles` for dates (Mar) and prefixed an apostrophe. Imports use this to strip it. */
-const likeMonth =
+/** Old exports mistook names like `Marbles` for dates and prefixed an apostrophe. Imports use this to strip it. */
+const legacyMonthPattern =
   /^(?:\d{1,4}[\s./-]*)?(?:jan|feb|mar|apr|may|jun|jul|aug|sep|oct|nov|dec)[a-z]*\.?(?:[\s./,-]*\d{1,4}){0,2}$/i
 
-/** Prefixes an apostrophe to a text that a spreadsheet would otherwise run as a formula or turn into a number or date. */
+/** Prefixes an apostrophe to text that a spreadsheet would otherwise run as a formula or convert. */
 export function escapeSpreadsheetText(text: string): string {
-  return mistaken.some(pattern => pattern.test(text)) || unescapeSpreadsheetText(text) !== text ? `'${text}` : text
+  return autoConvertedPatterns.some(pattern => pattern.test(text)) || unescapeSpreadsheetText(text) !== text
+    ? `'${text}`
+    : text
 }
 
-/** Removes the leading apostrophe that exports add to stop a spreadsheet from reading a cell as a formula, number or date. */
+/** Reverses `escapeSpreadsheetText`. */
 export function unescapeSpreadsheetText(cell: string): string {
-  const bare = cell.replace(/^'+/, '')
-  const wasEscaped = bare !== cell && [...mistaken, likeMonth].some(pattern => pattern.test(bare))
+  const unprefixed = cell.replace(/^'+/, '')
+  const wasEscaped =
+    unprefixed !== cell && [...autoConvertedPatterns, legacyMonthPattern].some(pattern => pattern.test(unprefixed))
   return wasEscaped ? cell.slice(1) : cell
 }
 
-const signs: Record<string, string> = { amp: '&', lt: '<', gt: '>', quot: '"', apos: "'", nbsp: ' ' }
-const reference = /&(?:(amp|lt|gt|quot|apos|nbsp)|#(\d{1,6})|#x([\da-f]{1,5}));/g
+const namedEntities: Record<string, string> = { amp: '&', lt: '<', gt: '>', quot: '"', apos: "'", nbsp: ' ' }
+const entityPattern = /&(?:(amp|lt|gt|quot|apos|nbsp)|#(\d{1,6})|#x([\da-f]{1,5}));/g
 
-/** Turns `Tom &amp; Kate&#39;s` into `Tom & Kate's`: Etsy and other shops export their texts as HTML. */
+/** Turns `Tom &amp; Kate&#39;s` into `Tom & Kate's`. Etsy and other platforms export their text as HTML. */
 export function decodeHtmlEntities(text: string): string {
-  return text.replace(reference, (_, name, decimal, hex) =>
-    name === undefined ? String.fromCodePoint(decimal ?? Number.parseInt(hex, 16)) : (signs[name] ?? ''),
+  return text.replace(entityPattern, (_, name, decimal, hex) =>
+    name === undefined ? String.fromCodePoint(decimal ?? Number.parseInt(hex, 16)) : (namedEntities[name] ?? ''),
   )
 }
 
-/** Escapes HTML entities for export: `&amp;` becomes `&amp;amp;`. Imports decode entities, and so get the original back. */
+/** Escapes HTML entities for export (`&amp;` becomes `&amp;amp;`), because imports decode them. */
 export function escapeHtmlEntities(text: string): string {
-  return text.replace(reference, found => `&amp;${found.slice(1)}`)
+  return text.replace(entityPattern, entity => `&amp;${entity.slice(1)}`)
 }

@@ -1,9 +1,10 @@
 /**
- * The column headings in the product exports of other shop systems, such as Shopify: one table per system.
- * A table's first row has Bazaar's field names (`-` for an ignored column). Each other row has the headings in one language.
- * A file is recognized by a row's first heading. In a heading, `#` matches any number and `…` any text.
+ * The column headers in the product exports of other platforms, with one table each for WooCommerce, PrestaShop,
+ * Shopify, Square, Etsy, and Google Merchant Center. A table's first row has Bazaar's field names (`-` for an ignored
+ * column), and each other row has the headers in one language. A file is recognized by a row's first header. In a
+ * header, `#` matches any number and `…` any text.
  */
-const exporters = `
+const formatTables = `
 price             | type | sku           | title  | published      | saleStarts                            | saleEnds                              | available     | quantity   | salePrice         | attribute
 Regular price     | Type | SKU           | Name   | Published      | Date sale price starts                | Date sale price ends                  | In stock?     | Stock      | Sale price        | Attribute # value(s)
 Regulärer Preis   | Typ  | Artikelnummer | Name   | Veröffentlicht | Datum, an dem Angebotspreis beginnt   | Datum, an dem Angebotspreis endet     | Vorrätig?     | Lager      | Angebotspreis     | Attribut # Wert(e)
@@ -35,28 +36,31 @@ CURRENCY_CODE | TITLE | SKU | PRICE | QUANTITY | VARIATION # VALUES
 image link | id  | title | availability | price | sale price | sale price effective date
 `
 
-/** Maps the column headings of one shop program's export, such as Shopify's, to product fields. `-` means "ignore". */
-export type ExportFormat = readonly (readonly [word: string, field: ProductField | '-'])[]
+/** Maps the column headers of one platform's export to product fields. `-` means "ignore". */
+export type ExportFormat = readonly (readonly [pattern: string, field: ProductField | '-'])[]
 
-export const exportFormats: readonly ExportFormat[] = exporters
-  .trim()
-  .split(/\n\n/)
-  .flatMap(table => {
-    const [fields = [], ...languages] = table.split('\n').map(line => line.split('|').map(cell => cell.trim()))
-    return languages.map(headings => {
-      const word = (heading: string) => normalizeHeader(heading) + (heading.endsWith('…') ? '…' : '')
-      return fields.map((field, at) => [word(headings[at] ?? ''), field as ProductField] as const)
-    })
-  })
+export const exportFormats: readonly ExportFormat[] = formatTables.trim().split(/\n\n/).flatMap(parseFormatTable)
 
-/** Normalises a heading for matching: lower case, no accents, spaces or punctuation except `?`, and `#` for each number. */
-export function normalizeHeader(heading: string): string {
-  const letters = heading.normalize('NFKD').toLowerCase().replaceAll('_', ' ')
+/** Returns one format for each language in the table. */
+function parseFormatTable(table: string): ExportFormat[] {
+  const [fields = [], ...headerRows] = table.split('\n').map(line => line.split('|').map(cell => cell.trim()))
+  return headerRows.map(headers =>
+    fields.map((field, column) => [toHeaderPattern(headers[column] ?? ''), field as ProductField] as const),
+  )
+}
+
+function toHeaderPattern(header: string): string {
+  return normalizeHeader(header) + (header.endsWith('…') ? '…' : '')
+}
+
+/** Normalizes a header for matching: lowercase, no accents, spaces, or punctuation except `?`, and `#` for numbers. */
+export function normalizeHeader(header: string): string {
+  const letters = header.normalize('NFKD').toLowerCase().replaceAll('_', ' ')
   return letters.replaceAll(/\d+/g, '#').replaceAll(/[^\p{L}#?]/gu, '')
 }
 
 /**
- * For each product field, the headings that people use in hand-made lists, in seven languages. Earlier entries win.
+ * For each product field, the headers that people use in handmade lists, in seven languages. Earlier entries win.
  * An entry such as `name+title` matches the column `name`, but only if the file also has a column `title`.
  */
 export const headerAliases = {

@@ -3,125 +3,140 @@ import { formatImportNotes, type ImportedProduct, type ImportNote, quoteValue } 
 
 export interface ShopProduct {
   name: string
-  /** The article number in the owner's files, if it differs from `name`, as when the owner added article numbers later. */
+  /** The SKU in the owner's files, if it differs from `name`, as when the owner added SKUs later. */
   sku?: string
   title?: string
   price: number
   /** The units that customers can buy. */
   quantity: number
-  /** The units physically in the shop: those for sale, those reserved for unpaid orders, and those paid but not yet packed. */
+  /** The units on hand: available, reserved for unpaid orders, or paid but not yet shipped. */
   onShelf?: number
   perCustomer?: number
 }
 
 export interface ImportPlan {
-  /** The new products, and the changed values of products that the shop already has. `PUT /products` takes this list. */
+  /** The new products and the changed values of existing ones. `PUT /products` takes this list. */
   changes: { name: string; sku?: string; title?: string; price?: number; quantity?: number; perCustomer?: number }[]
-  /** Stock corrections. `counted` is the quantity in the file; `seen` is the shop's own figure when the plan was made. */
+  /** Stock corrections. `counted` is the quantity in the file; `seen` is the shop's figure when the plan was made. */
   counts: { name: string; counted: number; seen: number }[]
-  /** The names of the products that go off sale. */
+  /** The names of the products to deactivate. */
   gone: string[]
-  /** The whole plan in words for the owner, with a line for each kind of change. */
+  /** A summary of the plan for the owner, with a line for each kind of change. */
   lines: string[]
 }
 
 export interface ImportOptions {
-  /** Whether the quantities in the file replace the stock of products that are in the shop already. */
+  /** Whether the quantities in the file replace the stock of existing products. */
   counted?: boolean
-  /** Whether products that are not in the file go off sale. */
+  /** Whether to deactivate products that aren't in the file. */
   removeOthers?: boolean
   /** True if the file has only SKUs and prices. Such an import updates existing products, but creates none. */
   isPriceList?: boolean
 }
 
-const compared = { price: 'new prices', title: 'new titles', perCustomer: 'new limits per customer' } as const
+const changeLabels = { price: 'new prices', title: 'new titles', perCustomer: 'new limits per customer' } as const
+const comparedFields = Object.keys(changeLabels) as (keyof typeof changeLabels)[]
 
 export function planImport(
-  file: readonly ImportedProduct[],
-  shop: readonly ShopProduct[],
+  fileProducts: readonly ImportedProduct[],
+  shopProducts: readonly ShopProduct[],
   { counted = false, removeOthers = false, isPriceList = false }: ImportOptions,
 ): ImportPlan {
   const plan: ImportPlan = { changes: [], counts: [], gone: [], lines: [] }
-  const remarks: ImportNote[] = []
-  const known = matched(file, shop)
+  const notes: ImportNote[] = []
+  const matches = matchProducts(fileProducts, shopProducts)
 
-  for (const wanted of file) {
-    const held = known.get(wanted)
-    if (held === undefined) {
-      const kind = isPriceList ? 'not in the shop, and not made, since the file has only their prices' : 'new'
-      if (!isPriceList) plan.changes.push(wanted)
-      remarks.push([kind, quoteValue(textOf(wanted))])
+  for (const imported of fileProducts) {
+    const existing = matches.get(imported)
+    if (existing === undefined) {
+      if (!isPriceList) plan.changes.push(imported)
+      const label = isPriceList ? 'not in the shop, and skipped because the file has only prices' : 'new'
+      notes.push([label, quoteValue(getDisplayTitle(imported))])
       continue
     }
 
-    const { name, title = name, price, perCustomer, quantity, onShelf: seen = quantity } = held
-    const before = { title, price, perCustomer }
-    const change = { name }
+    const { name, onShelf: onHand = existing.quantity } = existing
+    const changedFields = diffProduct(existing, imported, notes)
+    if (Object.keys(changedFields).length > 0) plan.changes.push({ name, ...changedFields })
 
-    for (const [field, kind] of Object.entries(compared) as [keyof typeof compared, string][]) {
-      const [from, to] = [before[field], wanted[field]]
-      if (to === undefined || to === from) continue
-      Object.assign(change, { [field]: to })
-      const texts =
-        field === 'title' ? [quoteValue(title), quoteValue(to)] : [`${quoteValue(title)} ${from ?? 'none'}`, to]
-      remarks.push([kind, texts.join(' → ')])
+    if (imported.quantity !== undefined && imported.quantity !== onHand) {
+      if (counted) plan.counts.push({ name, counted: imported.quantity, seen: onHand })
+      const label = counted ? 'counted' : 'quantities ignored (use --counted to apply them)'
+      notes.push([label, `${quoteValue(getDisplayTitle(existing))} ${onHand} → ${imported.quantity}`])
     }
-
-    if (wanted.title !== undefined && wanted.name !== name && wanted.name !== held.sku) {
-      Object.assign(change, { sku: wanted.name })
-      remarks.push(['article numbers from now on', `${quoteValue(title)} ${wanted.name}`])
-    }
-
-    if (Object.keys(change).length > 1) plan.changes.push(change)
-    if (wanted.quantity === undefined || wanted.quantity === seen) continue
-
-    if (counted) plan.counts.push({ name, counted: wanted.quantity, seen })
-    const kind = counted ? 'counted' : 'quantities not taken (--counted takes them)'
-    remarks.push([kind, `${quoteValue(title)} ${seen} → ${wanted.quantity}`])
   }
 
-  const kept = new Set(known.values())
-  for (const held of shop) {
-    if (kept.has(held)) continue
-    if (removeOthers) plan.gone.push(held.name)
-    const kind = removeOthers ? 'off sale from now on' : 'still sold, though the file leaves them out'
-    remarks.push([kind, quoteValue(textOf(held))])
+  const matchedProducts = new Set(matches.values())
+  for (const existing of shopProducts) {
+    if (matchedProducts.has(existing)) continue
+
+    if (removeOthers) plan.gone.push(existing.name)
+    const label = removeOthers ? 'deactivated' : 'still sold, though the file leaves them out'
+    notes.push([label, quoteValue(getDisplayTitle(existing))])
   }
 
-  return { ...plan, lines: formatImportNotes(remarks) }
+  return { ...plan, lines: formatImportNotes(notes) }
+}
+
+/** Returns the fields that the import changes, and adds a note for each to `notes`. */
+function diffProduct(existing: ShopProduct, imported: ImportedProduct, notes: ImportNote[]): Partial<ShopProduct> {
+  const current = { ...existing, title: getDisplayTitle(existing) }
+  const quotedTitle = quoteValue(current.title)
+  const changes: Partial<ShopProduct> = {}
+
+  for (const field of comparedFields) {
+    const newValue = imported[field]
+    if (newValue === undefined || newValue === current[field]) continue
+
+    Object.assign(changes, { [field]: newValue })
+    const description = field === 'title' ? `→ ${quoteValue(newValue)}` : `${current[field] ?? 'none'} → ${newValue}`
+    notes.push([changeLabels[field], `${quotedTitle} ${description}`])
+  }
+
+  const hasNewSku = imported.title !== undefined && imported.name !== existing.name && imported.name !== existing.sku
+  if (hasNewSku) {
+    changes.sku = imported.name
+    notes.push(['new SKUs', `${quotedTitle} ${imported.name}`])
+  }
+
+  return changes
 }
 
 /**
- * Pairs each product in the file with the same product in the shop. A product's `name` is its SKU, or its title if it has no SKU.
- * Adding SKUs to a file thus changes the names, so titles are compared as a fallback, to avoid creating duplicates.
+ * Pairs each product in the file with the same product in the shop. A product's `name` is its SKU, or its title if it
+ * has no SKU. Adding SKUs to a file changes the names, so titles are compared as a fallback to avoid duplicates.
  */
-function matched(file: readonly ImportedProduct[], shop: readonly ShopProduct[]): Map<ImportedProduct, ShopProduct> {
-  // Normalises the shop's names again, because an older release may have stored them in another form.
-  const byName = new Map(shop.map(held => [normalizeProductName(held.name), held]))
-  const bySku = new Map(shop.map(held => [held.sku, held]))
-  const byTitle = Map.groupBy(shop, ({ title }) => title)
-  const found = new Map<ImportedProduct, ShopProduct>()
+function matchProducts(
+  fileProducts: readonly ImportedProduct[],
+  shopProducts: readonly ShopProduct[],
+): Map<ImportedProduct, ShopProduct> {
+  // The shop's names are normalized again, because an older release may have stored them in another form.
+  const byName = new Map(shopProducts.map(existing => [normalizeProductName(existing.name), existing]))
+  const bySku = new Map(shopProducts.map(existing => [existing.sku, existing]))
+  const byTitle = Map.groupBy(shopProducts, ({ title }) => title)
+  const matches = new Map<ImportedProduct, ShopProduct>()
 
-  for (const wanted of file) {
-    const held = byName.get(wanted.name) ?? bySku.get(wanted.name)
-    if (held !== undefined) found.set(wanted, held)
+  for (const imported of fileProducts) {
+    const existing = byName.get(imported.name) ?? bySku.get(imported.name)
+    if (existing !== undefined) matches.set(imported, existing)
   }
 
-  const taken = new Set(found.values())
-  for (const wanted of file) {
-    if (found.has(wanted)) continue
+  const taken = new Set(matches.values())
+  for (const imported of fileProducts) {
+    if (matches.has(imported)) continue
 
-    const [held, other] = wanted.title === undefined ? (byTitle.get(wanted.name) ?? []) : [byName.get(wanted.title)]
-    if (held === undefined || other !== undefined || taken.has(held)) continue
-    if (wanted.title !== undefined && held.sku !== undefined) continue
+    const [existing, duplicate] =
+      imported.title === undefined ? (byTitle.get(imported.name) ?? []) : [byName.get(imported.title)]
+    if (existing === undefined || duplicate !== undefined || taken.has(existing)) continue
+    if (imported.title !== undefined && existing.sku !== undefined) continue
 
-    taken.add(held)
-    found.set(wanted, held)
+    taken.add(existing)
+    matches.set(imported, existing)
   }
 
-  return found
+  return matches
 }
 
-function textOf({ name, title = name }: { name: string; title?: string }): string {
+function getDisplayTitle({ name, title = name }: { name: string; title?: string }): string {
   return title
 }

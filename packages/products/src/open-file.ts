@@ -4,22 +4,26 @@ import { createCsvSheets, type Sheet } from './csv.ts'
 import { phrase } from './phrase.ts'
 
 /** The largest size of an unpacked workbook. A list of 100,000 products with many columns is smaller. */
-const unpackedBytesMax = 256 * 1024 * 1024
+const maxUnpackedBytes = 256 * 1024 * 1024
 
 /** The limit on a sheet's size, as rows times columns. Empty cells count, because they take memory, too. */
-const cellsMax = 20_000_000
+const maxCells = 20_000_000
 
-/** Sheets with more rows are refused, because reading them would take minutes. */
-const rowsMax = 200_000
+/** Sheets with more rows are rejected, because reading them would take minutes. */
+const maxRows = 200_000
 
-/** Finds rows without a value in the XML of a sheet. A sheet has thousands of them if somebody has coloured whole columns. */
-const emptyRows = /<row [^>]*(?:\/>|>\s*(?:<c [^>]*\/>\s*)*<\/row>)/g
+/** Matches empty rows in a sheet's XML. A sheet has thousands of them if someone has colored whole columns. */
+const emptyRowPattern = /<row [^>]*(?:\/>|>\s*(?:<c [^>]*\/>\s*)*<\/row>)/g
 
-/** A file counts as UTF-16 if at least this share of its bytes are zero. In UTF-16, each ASCII character has a zero byte. */
-const zerosMin = 0.1
+/** A file counts as UTF-16 if at least this share of its bytes is zero. Each ASCII character has one zero byte. */
+const minZeroByteShare = 0.1
+
+/** The first bytes of an .xlsx file (a ZIP archive) and of an old .xls file. */
+const zipSignature = 'PK\x03\x04'
+const xlsSignature = '\xd0\xcf\x11\xe0'
 
 /** Patterns of garbled text (mojibake), which appears if a file in another encoding is decoded as windows-1252. */
-const implausible = [
+const mojibakePatterns = [
   // Cyrillic or Greek text that is wrongly read as windows-1252, such as `Êóêëà`.
   /[\p{L}--\p{ASCII}]{3}/v,
   // Polish or Chinese text that is wrongly read as windows-1252, such as `¯ó³w` or `¾ß¿¯¼â`.
@@ -37,43 +41,44 @@ export interface OpenedFile {
   sheets: Sheet[]
   /** The content of a JSON file; null for other files. */
   json: unknown
-  /** Whether the encoding of the text is only a guess, so that letters with accents may be wrong. */
+  /** Whether the text's encoding is only a guess, so that accented letters may be wrong. */
   isEncodingGuessed: boolean
 }
 
 /** Opens an Excel, CSV or JSON file of products. `decimals` is the number of decimals in the shop's currency. */
 export async function openProductFile(bytes: Uint8Array, fileName: string, decimals = 2): Promise<OpenedFile> {
-  const start = String.fromCharCode(...bytes.subarray(0, 4))
-  if (start === 'PK\x03\x04')
-    return { sheets: await workbookSheets(bytes, decimals), json: null, isEncodingGuessed: false }
-  if (start === '\xd0\xcf\x11\xe0') throw new Error(phrase('it is a workbook of Excel before 2007: save it as .xlsx'))
+  const signature = String.fromCharCode(...bytes.subarray(0, 4))
+  if (signature === zipSignature) {
+    return { sheets: await readWorkbookSheets(bytes, decimals), json: null, isEncodingGuessed: false }
+  }
+  if (signature === xlsSignature) throw new Error(phrase('it is a workbook of Excel before 2007: save it as .xlsx'))
 
   const { text, isGuessed } = decodeText(bytes)
   if (text.trim() === '') throw new Error(phrase('it is empty'))
 
-  const isJSON = /\.json$/i.test(fileName) || /^\s*[[{]/.test(text)
-  return isJSON
-    ? { sheets: [], json: parseJSON(text), isEncodingGuessed: isGuessed }
+  const isJson = /\.json$/i.test(fileName) || /^\s*[[{]/.test(text)
+  return isJson
+    ? { sheets: [], json: parseJson(text), isEncodingGuessed: isGuessed }
     : { sheets: createCsvSheets(text), json: null, isEncodingGuessed: isGuessed }
 }
 
-function parseJSON(text: string): unknown {
+function parseJson(text: string): unknown {
   try {
     return JSON.parse(text)
   } catch (error) {
-    // Removes control characters from the message, because `JSON.parse` quotes a piece of the file in it.
+    // The message quotes part of the file, which may contain control characters.
     throw new Error((error as Error).message.replaceAll(/\p{Cc}+/gu, ' '))
   }
 }
 
-/** Decodes UTF-8 or UTF-16, and falls back to windows-1252, in which Excel often saves CSV. Throws if the result is garbled. */
+/** Decodes UTF-8 or UTF-16, falling back to windows-1252, which Excel often uses. Throws if the result is garbled. */
 function decodeText(bytes: Uint8Array): { text: string; isGuessed: boolean } {
-  const utf16 = utf16Of(bytes)
+  const utf16 = detectUtf16(bytes)
   try {
     return { text: new TextDecoder(utf16 ?? 'utf-8', { fatal: utf16 === null }).decode(bytes), isGuessed: false }
   } catch {
     const text = new TextDecoder('windows-1252').decode(bytes)
-    const line = text.split(/\r\n|\r|\n/).findIndex(line => implausible.some(pattern => pattern.test(line)))
+    const line = text.split(/\r\n|\r|\n/).findIndex(line => mojibakePatterns.some(pattern => pattern.test(line)))
     if (line === -1) return { text, isGuessed: true }
 
     throw new Error(
@@ -84,33 +89,35 @@ function decodeText(bytes: Uint8Array): { text: string; isGuessed: boolean } {
   }
 }
 
-/** Recognises UTF-16 by its byte order mark or by its zero bytes. Returns null for other encodings. */
-function utf16Of(bytes: Uint8Array): 'utf-16le' | 'utf-16be' | null {
+/** Detects UTF-16 by its byte order mark or by its zero bytes. Returns null for other encodings. */
+function detectUtf16(bytes: Uint8Array): 'utf-16le' | 'utf-16be' | null {
   if (bytes[0] === 0xff && bytes[1] === 0xfe) return 'utf-16le'
   if (bytes[0] === 0xfe && bytes[1] === 0xff) return 'utf-16be'
   if (!bytes.includes(0)) return null
 
-  const zeros = [0, 0]
-  for (const [at, byte] of bytes.entries()) {
-    if (byte === 0) zeros[at % 2] = (zeros[at % 2] ?? 0) + 1
+  let evenZeros = 0
+  let oddZeros = 0
+  for (const [offset, byte] of bytes.entries()) {
+    if (byte !== 0) continue
+    if (offset % 2 === 0) evenZeros += 1
+    else oddZeros += 1
   }
 
-  const [even = 0, odd = 0] = zeros
-  if (Math.max(even, odd) < zerosMin * bytes.length || bytes.length === 0) return null
-  return odd > even ? 'utf-16le' : 'utf-16be'
+  if (Math.max(evenZeros, oddZeros) < minZeroByteShare * bytes.length) return null
+  return oddZeros > evenZeros ? 'utf-16le' : 'utf-16be'
 }
 
-/** The sheets of a workbook, with each cell as text. Throws if the file is damaged, or too large for the memory. */
-async function workbookSheets(bytes: Uint8Array, decimals: number): Promise<Sheet[]> {
+/** Reads a workbook's sheets, with each cell as text. Throws if the file is corrupt or too large. */
+async function readWorkbookSheets(bytes: Uint8Array, decimals: number): Promise<Sheet[]> {
   try {
-    // Repacks the workbook without compression. The library would otherwise unzip it in a web worker, which the Content Security
-    // Policy of the shop's page forbids.
-    const parts = zipSync(unpack(bytes), { level: 0 })
-    const sheets = await readWorkbook(parts.buffer as ArrayBuffer)
+    // The workbook is repacked without compression. The library would otherwise unzip it in a web worker, which the
+    // admin's Content Security Policy forbids.
+    const archive = zipSync(unpackWorkbook(bytes), { level: 0 })
+    const sheets = await readWorkbook(archive.buffer as ArrayBuffer)
     return sheets.map(({ data }) => ({
       separator: null,
-      rows: () => data.map(row => row.map(textOf)),
-      priceAt: (row, column) => textOf(rounded(data[row]?.[column], decimals)),
+      rows: () => data.map(row => row.map(cellToText)),
+      priceAt: (row, column) => cellToText(roundPrice(data[row]?.[column], decimals)),
     }))
   } catch (error) {
     throw new Error(
@@ -120,58 +127,68 @@ async function workbookSheets(bytes: Uint8Array, decimals: number): Promise<Shee
 }
 
 /** Unpacks the parts of a workbook that contain values. Throws if they are too large. */
-function unpack(bytes: Uint8Array): Record<string, Uint8Array> {
-  let size = 0
+function unpackWorkbook(bytes: Uint8Array): Record<string, Uint8Array> {
+  let totalBytes = 0
 
   const filter = ({ name, originalSize }: UnzipFileInfo) => {
     if (!/\.(?:xml|rels)$/i.test(name)) return false
 
-    size += originalSize
-    if (size > unpackedBytesMax) {
-      throw new Error(phrase('it unpacks to more than {max} MiB', { max: unpackedBytesMax / 2 ** 20 }))
+    totalBytes += originalSize
+    if (totalBytes > maxUnpackedBytes) {
+      throw new Error(phrase('it unpacks to more than {max} MiB', { max: maxUnpackedBytes / 2 ** 20 }))
     }
 
     return true
   }
 
-  const parts: Record<string, Uint8Array> = unzipSync(bytes, { filter })
-  for (const [name, part] of Object.entries(parts)) {
-    if (/worksheets\/[^/]+$/.test(name)) parts[name] = filledRows(part)
+  const entries: Record<string, Uint8Array> = unzipSync(bytes, { filter })
+  for (const [name, content] of Object.entries(entries)) {
+    if (/worksheets\/[^/]+$/.test(name)) entries[name] = removeEmptyRows(content)
   }
 
-  return parts
+  return entries
 }
 
 /** Removes the empty rows from a sheet's XML. Throws if the sheet has too many rows or cells. */
-function filledRows(sheet: Uint8Array): Uint8Array {
-  const text = new TextDecoder().decode(sheet).replaceAll(emptyRows, '')
-  let [rows, columns, last] = [0, 0, '']
+function removeEmptyRows(sheet: Uint8Array): Uint8Array {
+  const text = new TextDecoder().decode(sheet).replaceAll(emptyRowPattern, '')
+  let rows = 0
+  let columns = 0
+  let outermostCell = ''
   const cells = text.matchAll(/ r="(([A-Z]{1,3})(\d+))"/g)
 
   for (const [, cell = '', letters = '', row] of cells) {
-    const column = [...letters].reduce((sum, letter) => sum * 26 + letter.charCodeAt(0) - 64, 0)
-    if (column > columns || Number(row) > rows) last = cell
+    const column = toColumnNumber(letters)
+    if (column > columns || Number(row) > rows) outermostCell = cell
     rows = Math.max(rows, Number(row))
     columns = Math.max(columns, column)
   }
 
-  if (rows * columns > cellsMax) {
-    throw new Error(phrase('a cell stands far from all others, at {last}: delete it', { last }))
+  if (rows * columns > maxCells) {
+    throw new Error(phrase('a cell stands far from all others, at {last}: delete it', { last: outermostCell }))
   }
-  if (rows > rowsMax) throw new Error(phrase('it has {rows} rows, and may have {rowsMax}', { rows, rowsMax }))
+  if (rows > maxRows) throw new Error(phrase('it has {rows} rows, and may have {rowsMax}', { rows, rowsMax: maxRows }))
 
   return new TextEncoder().encode(text)
 }
 
-/** Rounds a price as a spreadsheet displays it: 23.680999999999997 becomes 23.68, and 2.675 becomes 2.68. */
-function rounded(value: unknown, decimals: number): unknown {
-  return typeof value === 'number'
-    ? Math.round(Number((value * 10 ** decimals).toPrecision(15))) / 10 ** decimals
-    : value
+/** Converts a column's letters to its number: A is 1, and AA is 27. */
+function toColumnNumber(letters: string): number {
+  return [...letters].reduce((number, letter) => number * 26 + letter.charCodeAt(0) - 'A'.charCodeAt(0) + 1, 0)
 }
 
-function textOf(value: unknown): string {
+/** Rounds a price as a spreadsheet displays it: 23.680999999999997 becomes 23.68, and 2.675 becomes 2.68. */
+function roundPrice(value: unknown, decimals: number): unknown {
+  if (typeof value !== 'number') return value
+
+  const scale = 10 ** decimals
+  return Math.round(Number((value * scale).toPrecision(15))) / scale
+}
+
+function cellToText(value: unknown): string {
   if (value instanceof Date) return value.toISOString().slice(0, 10)
   if (typeof value !== 'number') return String(value ?? '').trim()
+
+  // Spreadsheets keep 15 significant digits. Longer numbers have lost some, which exponential notation makes visible.
   return Math.abs(value) < 1e15 ? String(Number(value.toPrecision(15))) : value.toExponential()
 }

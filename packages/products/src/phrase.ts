@@ -1,9 +1,9 @@
 /**
- * Fills the `{name}` placeholders of a message for the owner. `sentence` must be a string literal, because the build of the web
- * page replaces it with its translation. The command line prints it in English.
+ * Fills the `{name}` placeholders of a message. `template` must be a string literal, because the web build replaces it
+ * with its translation. The CLI prints it in English.
  */
-export function phrase(sentence: string, values: Readonly<Record<string, unknown>> = {}): string {
-  return sentence.replaceAll(/\{(\w+)\}/g, (_, name) => String(values[name]))
+export function phrase(template: string, values: Readonly<Record<string, unknown>> = {}): string {
+  return template.replaceAll(/\{(\w+)\}/g, (_, name) => String(values[name]))
 }
 
 /** The names of the product fields as they appear in messages. */

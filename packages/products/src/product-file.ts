@@ -3,9 +3,9 @@ import { maxProducts } from '@bazaar/contract/limits'
 import { type ColumnOverrides, type FileColumn, ProductFileError, type SavedColumnMappings } from './columns.ts'
 import { hasThirdPartyColumns } from './csv-export.ts'
 import type { OpenedFile } from './open-file.ts'
-import { parseProductRows } from './parse-rows.ts'
+import { type ParsedProducts, parseProductRows } from './parse-rows.ts'
 import { phrase } from './phrase.ts'
-import { findProductTable } from './table.ts'
+import { findProductTable, type ProductTable } from './table.ts'
 import { formatErrorList, type ImportedProduct, quoteValue, type RawProduct, validateProducts } from './validation.ts'
 
 export interface ProductFile {
@@ -20,16 +20,16 @@ export interface ProductFile {
 }
 
 export interface ReadProductsOptions {
-  /** The meanings that the owner has assigned to columns for this import, by heading. */
+  /** The roles that the owner has assigned to columns for this import, by header. */
   overrides?: ColumnOverrides
   savedMappings?: SavedColumnMappings
   /** Today's date, such as `2026-12-24`. It decides whether a product has its sale price or its regular price. */
   today?: string
-  /** How many decimals a price has in the currency of the shop; 2 if this is left out. */
+  /** How many decimals the shop's currency has. Defaults to 2. */
   decimals?: number
 }
 
-/** Reads products from a file. Throws `UnreadableProducts` if rows have mistakes, or if names or prices have no column. */
+/** Reads products from a file. Throws `ProductFileError` if rows have errors, or if names or prices have no column. */
 export function readProducts(
   { sheets, json, isEncodingGuessed }: OpenedFile,
   options: ReadProductsOptions = {},
@@ -40,41 +40,52 @@ export function readProducts(
     today = toLocalDate(Date.now(), getSystemTimeZone()),
     decimals = 2,
   } = options
+
   let columns: FileColumn[] = []
   try {
     const table = sheets.length === 0 ? null : findProductTable(sheets, overrides, savedMappings)
     columns = table?.fileColumns ?? []
-    const { drafts, remarks } =
-      table === null ? { drafts: listDrafts(json), remarks: [] } : parseProductRows(table, today, decimals)
-    if (drafts.length === 0) throw new Error(phrase('it has no products'))
+    const { rawProducts, notes } = table === null ? parseJsonProducts(json) : parseProductRows(table, today, decimals)
 
-    const { products: others, mistakes } = validateProducts(drafts, decimals)
-    if (mistakes.length > 0) {
-      throw new ProductFileError(formatErrorList(mistakes), {
-        columns,
-        validProducts: others,
-        invalidRowCount: drafts.length - others.length,
-      })
-    }
+    const products = validateOrThrow(rawProducts, decimals, columns)
+    if (isEncodingGuessed) notes.push(...getEncodingNotes(products))
 
-    const accented = others.map(({ name, title = name }) => title).find(text => /[^\0-\x7f]/.test(text))
-    if (isEncodingGuessed && accented !== undefined) {
-      const title = quoteValue(accented)
-      remarks.push(
-        phrase('read as windows-1252, so that one is {title}: if that is wrong, save the file as UTF-8', { title }),
-      )
-    }
-
-    const has = (field: 'title' | 'quantity' | 'available') => (table?.columns[field].length ?? 1) > 0
-    const isPriceList = !has('title') && !has('quantity') && !has('available')
-    return { products: others, notes: remarks, columns, isPriceList, isThirdPartyExport: hasThirdPartyColumns(columns) }
+    const isPriceList = table !== null && hasOnlySkusAndPrices(table)
+    return { products, notes, columns, isPriceList, isThirdPartyExport: hasThirdPartyColumns(columns) }
   } catch (error) {
     if (error instanceof ProductFileError) throw error
     throw new ProductFileError((error as Error).message, { columns })
   }
 }
 
-function listDrafts(list: unknown): RawProduct[] {
+function validateOrThrow(
+  rawProducts: readonly RawProduct[],
+  decimals: number,
+  columns: FileColumn[],
+): ImportedProduct[] {
+  if (rawProducts.length === 0) throw new Error(phrase('it has no products'))
+
+  const { products, errors } = validateProducts(rawProducts, decimals)
+  if (errors.length === 0) return products
+
+  const invalidRowCount = rawProducts.length - products.length
+  throw new ProductFileError(formatErrorList(errors), { columns, validProducts: products, invalidRowCount })
+}
+
+/** Quotes a title with non-ASCII letters, if there is one, so that the owner can check the guessed encoding. */
+function getEncodingNotes(products: readonly ImportedProduct[]): string[] {
+  const sample = products.map(({ name, title = name }) => title).find(text => /[^\0-\x7f]/.test(text))
+  if (sample === undefined) return []
+
+  const title = quoteValue(sample)
+  return [phrase('read as windows-1252, so that one is {title}: if that is wrong, save the file as UTF-8', { title })]
+}
+
+function hasOnlySkusAndPrices({ columns }: ProductTable): boolean {
+  return columns.title.length === 0 && columns.quantity.length === 0 && columns.available.length === 0
+}
+
+function parseJsonProducts(list: unknown): ParsedProducts {
   const example = '[{"name":"Tux","price":25.99,"quantity":3}]'
   if (!Array.isArray(list)) {
     throw new Error(phrase('it must be a list such as {example}, got {got}', { example, got: quoteValue(list) }))
@@ -83,18 +94,18 @@ function listDrafts(list: unknown): RawProduct[] {
     throw new Error(phrase('it has {all} products, and a shop takes {max}', { all: list.length, max: maxProducts }))
   }
 
-  return list.map((item: unknown, at): RawProduct => {
+  const rawProducts = list.map((item: unknown, index): RawProduct => {
     const fields: Record<string, unknown> = typeof item === 'object' ? { ...item } : {}
-    const { name, title, price, quantity, perCustomer, ...others } = fields
-    const [other] = Object.keys(others)
-    const fault =
-      other === undefined
+    const { name, title, price, quantity, perCustomer, ...unknownFields } = fields
+    const [unknownField] = Object.keys(unknownFields)
+    const rowError =
+      unknownField === undefined
         ? null
-        : phrase('{other} is none of name, title, price, quantity, perCustomer', { other: quoteValue(other) })
+        : phrase('{other} is none of name, title, price, quantity, perCustomer', { other: quoteValue(unknownField) })
 
     return {
-      location: phrase('product {number}', { number: at + 1 }),
-      rowError: fault,
+      location: phrase('product {number}', { number: index + 1 }),
+      rowError: rowError,
       name,
       title,
       price,
@@ -102,4 +113,6 @@ function listDrafts(list: unknown): RawProduct[] {
       perCustomer,
     }
   })
+
+  return { rawProducts, notes: [] }
 }

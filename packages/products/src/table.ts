@@ -15,8 +15,8 @@ import type { ProductField } from './export-formats.ts'
 import { fieldLabels, phrase } from './phrase.ts'
 import { formatTruncatedList, quoteValue } from './validation.ts'
 
-/** How many rows are searched for the headings. Above them, a table may have a title and a date. */
-const rowsAboveMax = 100
+/** How many rows are searched for the header row. A table may have a title and a date above it. */
+const maxHeaderSearchRows = 100
 
 export interface ProductTable extends HeaderMapping {
   /** The table's data rows, which are parsed lazily. */
@@ -27,110 +27,136 @@ export interface ProductTable extends HeaderMapping {
 export interface ProductRow {
   /** The number of the row in a spreadsheet. */
   row: number
-  /** An error that concerns the whole row, such as a filled cell in a column that has no heading; otherwise null. */
+  /** An error that concerns the whole row, such as a value in a column that has no header; otherwise null. */
   rowError: string | null
-  /** Returns the row's values in all columns of a field, for example in one for the size and one for the colour. */
+  /** Returns the row's values in all columns of a field, such as a variant's size and color. */
   getAll(field: ProductField): string[]
   /** Returns the row's value for a field such as `price`, or '' if the table has no column for that field. */
   get(field: ProductField): string
 }
 
-/** Finds the first table with names and prices. If there is none, throws an error that says what the closest table lacks. */
+/** Finds the first table with names and prices. If there is none, the error says what the closest match lacks. */
 export function findProductTable(
   sheets: readonly Sheet[],
-  told: ColumnOverrides,
-  remembered: SavedColumnMappings,
+  overrides: ColumnOverrides,
+  savedMappings: SavedColumnMappings,
 ): ProductTable {
-  let refusal: unknown = null
-  const none = phrase('no row has the headings of a table of products: name, price and quantity')
-  let nearest = { score: 0, error: new ProductFileError(none, {}) }
+  let firstError: unknown = null
+  const noTableMessage = phrase('no row has the headings of a table of products: name, price and quantity')
+  let closest = { score: 0, error: new ProductFileError(noTableMessage, {}) }
 
   for (const sheet of sheets) {
     try {
-      const top = firstRows(sheet)
-      for (const [at, cells] of top.entries()) {
-        const headings = mapHeaders(cells, told, remembered)
-        const { columns } = headings
-        const isNamed = columns.title.length + columns.sku.length > 0
-        const fileColumns = describeColumns(cells, columns, top.slice(at + 1))
-        if (isNamed && columns.price.length > 0) {
-          checkTold(fileColumns, told)
-          return { ...headings, fileColumns, rows: rowsOf(sheet, { at, texts: cells, columns }) }
+      const topRows = readTopRows(sheet)
+      for (const [index, cells] of topRows.entries()) {
+        const mapping = mapHeaders(cells, overrides, savedMappings)
+        const { columns } = mapping
+        const hasNameColumn = columns.title.length + columns.sku.length > 0
+        const fileColumns = describeColumns(cells, columns, topRows.slice(index + 1))
+        if (hasNameColumn && columns.price.length > 0) {
+          assertOverridesExist(fileColumns, overrides)
+          return { ...mapping, fileColumns, rows: iterateRows(sheet, { index: index, cells, columns }) }
         }
 
+        // Recognized columns matter most; the total number of columns only breaks ties.
         const score = 1000 * Object.values(columns).flat().length + fileColumns.length
-        if (fileColumns.length < 2 || score <= nearest.score || cells.some(cell => parseAmount(cell, null))) continue
-
-        const missing = isNamed ? 'price' : 'title'
-        const unused = fileColumns.filter(({ role }) => role === 'not used').map(({ heading }) => heading)
-        const given = { row: at + 1, field: fieldLabels[missing], unused: formatTruncatedList(unused.map(quoteValue)) }
-        const cure = formatColumnHint(unused[0] ?? '', missing)
-        const message = phrase('row {row}: none of its columns is known to be the {field}: {unused}; {cure}', {
-          ...given,
-          cure,
-        })
-        nearest = { score, error: new ProductFileError(message, { columns: fileColumns }) }
+        const looksLikeHeader = fileColumns.length >= 2 && !cells.some(cell => parseAmount(cell, null))
+        if (looksLikeHeader && score > closest.score) {
+          closest = {
+            score,
+            error: createMissingColumnError(hasNameColumn ? 'price' : 'title', index + 1, fileColumns),
+          }
+        }
       }
     } catch (error) {
-      refusal ??= error
+      firstError ??= error
     }
   }
 
-  if (refusal === null && nearest.score > 0) checkTold(nearest.error.columns, told)
-  throw refusal ?? nearest.error
+  if (firstError === null && closest.score > 0) assertOverridesExist(closest.error.columns, overrides)
+  throw firstError ?? closest.error
 }
 
-function firstRows(sheet: Sheet): string[][] {
+function createMissingColumnError(
+  field: 'price' | 'title',
+  rowNumber: number,
+  columns: FileColumn[],
+): ProductFileError {
+  const unusedHeaders = columns.filter(({ role }) => role === 'not used').map(({ heading }) => heading)
+  const message = phrase('row {row}: none of its columns is known to be the {field}: {unused}; {cure}', {
+    row: rowNumber,
+    field: fieldLabels[field],
+    unused: formatTruncatedList(unusedHeaders.map(quoteValue)),
+    cure: formatColumnHint(unusedHeaders[0] ?? '', field),
+  })
+
+  return new ProductFileError(message, { columns })
+}
+
+function readTopRows(sheet: Sheet): string[][] {
   const rows: string[][] = []
   for (const row of sheet.rows()) {
-    if (rows.push(row) === rowsAboveMax) break
+    rows.push(row)
+    if (rows.length === maxHeaderSearchRows) break
   }
 
   return rows
 }
 
-/** Throws if the owner has assigned a meaning to a column heading that the file does not have. */
-function checkTold(columns: readonly FileColumn[], told: ColumnOverrides): void {
-  const headings = columns.map(({ heading }) => heading)
-  const unknown = [...told.keys()].find(heading => !headings.includes(heading))
-  if (unknown === undefined) return
-  throw new Error(`no column is called ${quoteValue(unknown)}; there are ${headings.map(quoteValue).join(', ')}`)
+/** Throws if the owner has assigned a role to a header that the file doesn't have. */
+function assertOverridesExist(columns: readonly FileColumn[], overrides: ColumnOverrides): void {
+  const headers = columns.map(({ heading }) => heading)
+  const unknownHeader = [...overrides.keys()].find(heading => !headers.includes(heading))
+  if (unknownHeader === undefined) return
+  throw new Error(
+    `no column is named ${quoteValue(unknownHeader)}; the columns are ${headers.map(quoteValue).join(', ')}`,
+  )
 }
 
-function* rowsOf(
-  { rows, priceAt, separator }: Sheet,
-  headings: { at: number; texts: readonly string[]; columns: ColumnIndexes },
-): Generator<ProductRow> {
+interface HeaderRow {
+  index: number
+  cells: readonly string[]
+  columns: ColumnIndexes
+}
+
+function* iterateRows(sheet: Sheet, header: HeaderRow): Generator<ProductRow> {
   let index = -1
-  for (const cells of rows()) {
+  for (const cells of sheet.rows()) {
     index++
-    if (index === headings.at || cells.every(cell => cell === '')) continue
+    if (index === header.index || cells.every(cell => cell === '')) continue
 
-    const at = index
-    const cellOf = (field: ProductField, column: number) =>
-      priceAt && /price$/i.test(field) ? priceAt(at, column) : cells[column]
-    const all = (field: ProductField) =>
-      headings.columns[field].map(column => decodeHtmlEntities(unescapeSpreadsheetText(cellOf(field, column) ?? '')))
-    const row = { row: index + 1, rowError: null, getAll: all, get: (field: ProductField) => all(field)[0] ?? '' }
-    if (index < headings.at) {
-      if (isProduct(row)) {
-        yield { ...row, rowError: phrase('it stands above the headings of row {row}', { row: headings.at + 1 }) }
-      }
-      continue
+    const row = createRow(sheet, header.columns, cells, index)
+    if (index > header.index) {
+      yield { ...row, rowError: findStrayValueError(sheet, header, cells) }
+    } else if (looksLikeProduct(row)) {
+      yield { ...row, rowError: phrase('it stands above the headings of row {row}', { row: header.index + 1 }) }
     }
-
-    // Finds a value in a column without a heading. This happens when an unquoted comma splits a value and shifts the rest.
-    const stray = cells.find((cell, column) => cell !== '' && (headings.texts[column] ?? '') === '')
-    const quotes =
-      separator === null
-        ? ''
-        : phrase(', or write a value that has {separator} in it in quotes', { separator: quoteValue(separator) })
-    const fault = phrase('{stray} has no heading above it: give the column one', { stray: quoteValue(stray) }) + quotes
-    yield stray === undefined ? row : { ...row, rowError: fault }
   }
 }
 
-function isProduct(row: ProductRow): boolean {
+function createRow({ priceAt }: Sheet, columns: ColumnIndexes, cells: readonly string[], index: number): ProductRow {
+  const readCell = (field: ProductField, column: number): string => {
+    const text = priceAt && /price$/i.test(field) ? priceAt(index, column) : cells[column]
+    return decodeHtmlEntities(unescapeSpreadsheetText(text ?? ''))
+  }
+  const getAll = (field: ProductField) => columns[field].map(column => readCell(field, column))
+
+  return { row: index + 1, rowError: null, getAll, get: field => getAll(field)[0] ?? '' }
+}
+
+/** Reports a value in a column without a header, as when an unquoted comma splits a value and shifts the rest. */
+function findStrayValueError({ separator }: Sheet, header: HeaderRow, cells: readonly string[]): string | null {
+  const stray = cells.find((cell, column) => cell !== '' && (header.cells[column] ?? '') === '')
+  if (stray === undefined) return null
+
+  const message = phrase('{stray} has no heading above it: give the column one', { stray: quoteValue(stray) })
+  if (separator === null) return message
+  return (
+    message + phrase(', or write a value that has {separator} in it in quotes', { separator: quoteValue(separator) })
+  )
+}
+
+function looksLikeProduct(row: ProductRow): boolean {
   const quantity = row.get('quantity') || '0'
   return row.get('title') !== '' && parseAmount(row.get('price'), null) !== null && parseAmount(quantity, null) !== null
 }

@@ -2,11 +2,11 @@ import { nameLengthMax, namePattern, priceMax, quantityMax } from '@bazaar/contr
 import { normalizeProductName, unsafeCharacterPattern } from '@bazaar/contract/product-name'
 import { fieldLabels, phrase } from './phrase.ts'
 
-/** A product as the file has it, before it is checked. */
+/** A product as it appears in the file, before validation. */
 export interface RawProduct {
   /** Where the owner finds the product in the file: `row 5` in a table, `product 5` in a JSON file. */
   location: string
-  /** What is wrong with the row as a whole, such as a value without a heading; null if nothing is. */
+  /** What is wrong with the row as a whole, such as a value without a header; null if nothing is. */
   rowError: string | null
   name: unknown
   /** The text that customers see instead of the name. If there is no title, they see the name. */
@@ -26,85 +26,99 @@ export interface ImportedProduct {
   perCustomer?: number
 }
 
-/** A placeholder for a value in a product file that could not be parsed. Its message says why. */
+/** A placeholder for a value that couldn't be parsed. Its message says why. */
 export class CellError extends Error {}
 
-const wholeName = new RegExp(namePattern, 'u')
+const validNamePattern = new RegExp(namePattern, 'u')
 
-/** Returns the products that have no mistakes, and the mistakes in all other products, such as `row 5: the price is missing`. */
+/** Returns the valid products and the errors in all the others, such as `row 5: the price is missing`. */
 export function validateProducts(
-  drafts: readonly RawProduct[],
+  rawProducts: readonly RawProduct[],
   decimals: number,
-): { products: ImportedProduct[]; mistakes: string[] } {
-  const places = new Map<string, string>()
-  const mistakes: string[] = []
-  const products = drafts.flatMap(draft => {
-    const { location, rowError, name, title, price, quantity, perCustomer } = draft
-    const product: ImportedProduct = {
-      name: typeof name === 'string' ? normalizeProductName(name) : '',
-      price: price as number,
-    }
+): { products: ImportedProduct[]; errors: string[] } {
+  const products: ImportedProduct[] = []
+  const errors: string[] = []
+  const locationByName = new Map<string, string>()
 
-    // Collapses whitespace, because a title from a spreadsheet cell may contain line breaks.
-    if (title !== undefined) product.title = normalizeProductName(String(title).replaceAll(/\s+/g, ' '))
-    if (quantity !== undefined) product.quantity = quantity as number
-    if (perCustomer !== undefined) product.perCustomer = perCustomer as number
-    const found = [
-      rowError,
-      mistakeIn(name, () => textMistake(fieldLabels.name, name, product.name)),
-      title === undefined
-        ? null
-        : textMistake(fieldLabels.title, title, typeof title === 'string' ? (product.title ?? '') : ''),
-      mistakeIn(price, () => priceMistake(price, decimals)),
-      mistakeIn(quantity, () => countMistake(fieldLabels.quantity, quantity, 0)),
-      mistakeIn(perCustomer, () => countMistake(fieldLabels.perCustomer, perCustomer, 1)),
-    ]
+  for (const raw of rawProducts) {
+    const product = normalizeProduct(raw)
+    const productErrors = findErrors(raw, product, decimals)
 
-    const earlier = places.get(product.name)
+    const earlier = locationByName.get(product.name)
     if (earlier !== undefined && product.name !== '') {
-      found.push(phrase('{name} stands in {earlier} already: remove one', { name: quoteValue(product.name), earlier }))
+      productErrors.push(
+        phrase('{name} stands in {earlier} already: remove one', { name: quoteValue(product.name), earlier }),
+      )
     } else {
-      places.set(product.name, location)
+      locationByName.set(product.name, raw.location)
     }
 
-    const wrong = found.filter(mistake => mistake !== null)
-    for (const mistake of wrong) mistakes.push(`${location}: ${mistake}`)
-    return wrong.length === 0 ? [product] : []
-  })
+    if (productErrors.length === 0) products.push(product)
+    for (const error of productErrors) errors.push(`${raw.location}: ${error}`)
+  }
 
-  return { products, mistakes }
+  return { products, errors }
 }
 
-function mistakeIn(value: unknown, mistake: () => string | null): string | null {
-  return value instanceof CellError ? value.message : mistake()
+/** The result only matches its type if `findErrors` finds nothing. */
+function normalizeProduct({ name, title, price, quantity, perCustomer }: RawProduct): ImportedProduct {
+  const product: ImportedProduct = {
+    name: typeof name === 'string' ? normalizeProductName(name) : '',
+    price: price as number,
+  }
+
+  // A title from a spreadsheet cell may contain line breaks.
+  if (title !== undefined) product.title = normalizeProductName(String(title).replaceAll(/\s+/g, ' '))
+  if (quantity !== undefined) product.quantity = quantity as number
+  if (perCustomer !== undefined) product.perCustomer = perCustomer as number
+
+  return product
 }
 
-function textMistake(field: string, written: unknown, text: string): string | null {
-  if (written === undefined || written === '') return phrase('the {field} is missing', { field })
+function findErrors(raw: RawProduct, normalized: ImportedProduct, decimals: number): string[] {
+  const normalizedTitle = typeof raw.title === 'string' ? (normalized.title ?? '') : ''
+  const errors = [
+    raw.rowError,
+    getCellError(raw.name) ?? checkText(fieldLabels.name, raw.name, normalized.name),
+    raw.title === undefined ? null : checkText(fieldLabels.title, raw.title, normalizedTitle),
+    getCellError(raw.price) ?? checkPrice(raw.price, decimals),
+    getCellError(raw.quantity) ?? checkCount(fieldLabels.quantity, raw.quantity, 0),
+    getCellError(raw.perCustomer) ?? checkCount(fieldLabels.perCustomer, raw.perCustomer, 1),
+  ]
+
+  return errors.filter(error => error !== null)
+}
+
+function getCellError(value: unknown): string | null {
+  return value instanceof CellError ? value.message : null
+}
+
+function checkText(field: string, rawValue: unknown, text: string): string | null {
+  if (rawValue === undefined || rawValue === '') return phrase('the {field} is missing', { field })
   if (text.includes('\ufffd')) {
     return phrase('the {field} {text} has lost a letter, where the � is', { field, text: quoteValue(text) })
   }
-  if (wholeName.test(text)) return null
+  if (validNamePattern.test(text)) return null
 
-  const given = { field, max: nameLengthMax, got: quoteValue(written) }
-  return phrase('the {field} must be 1..{max} characters without control characters, got {got}', given)
+  const values = { field, max: nameLengthMax, got: quoteValue(rawValue) }
+  return phrase('the {field} must be 1..{max} characters without control characters, got {got}', values)
 }
 
-const decimalWords = [phrase('no decimals'), phrase('one decimal'), phrase('two decimals'), phrase('three decimals')]
+const decimalsLabels = [phrase('no decimals'), phrase('one decimal'), phrase('two decimals'), phrase('three decimals')]
 
-function priceMistake(price: unknown, decimals: number): string | null {
+function checkPrice(price: unknown, decimals: number): string | null {
   if (price === undefined) return phrase('the {field} is missing', { field: fieldLabels.price })
 
   // The `toFixed` comparison rejects a price with more decimals than the currency has.
-  const isPrice =
+  const isValid =
     typeof price === 'number' && price >= 0 && price <= priceMax && Number(price.toFixed(decimals)) === price
-  const given = { max: priceMax, decimals: decimalWords[decimals], got: quoteValue(price) }
-  return isPrice ? null : phrase('the price must be a number 0..{max} with at most {decimals}, got {got}', given)
+  const values = { max: priceMax, decimals: decimalsLabels[decimals], got: quoteValue(price) }
+  return isValid ? null : phrase('the price must be a number 0..{max} with at most {decimals}, got {got}', values)
 }
 
-function countMistake(field: string, count: unknown, min: number): string | null {
-  const isCount = Number.isInteger(count) && (count as number) >= min && (count as number) <= quantityMax
-  if (count === undefined || isCount) return null
+function checkCount(field: string, count: unknown, min: number): string | null {
+  const isValid = Number.isInteger(count) && (count as number) >= min && (count as number) <= quantityMax
+  if (count === undefined || isValid) return null
   return phrase('the {field} must be a whole number {min}..{max}, got {got}', {
     field,
     min,
@@ -113,27 +127,29 @@ function countMistake(field: string, count: unknown, min: number): string | null
   })
 }
 
-/** How many mistakes or products one message shows. */
-const shownMax = 10
+/** How many errors or products one message lists. */
+const maxListedItems = 10
 
 /** How many characters of a value a message shows. */
-const valueLengthMax = 60
+const maxQuotedLength = 60
 
-export function formatErrorList(mistakes: readonly string[]): string {
-  const more = mistakes.length - shownMax
-  return [...mistakes.slice(0, shownMax), ...(more > 0 ? [phrase('and {more} more', { more })] : [])].join('\n  ')
+export function formatErrorList(errors: readonly string[]): string {
+  const lines = errors.slice(0, maxListedItems)
+  const more = errors.length - maxListedItems
+  if (more > 0) lines.push(phrase('and {more} more', { more }))
+  return lines.join('\n  ')
 }
 
 /** Formats a value as shortened JSON for a message. Escapes control characters, which a terminal would interpret. */
 export function quoteValue(value: unknown): string {
-  const text = textOf(value).replace(
+  const text = safeStringify(value).replace(
     unsafeCharacterPattern,
-    found => `\\u${found.charCodeAt(0).toString(16).padStart(4, '0')}`,
+    character => `\\u${character.charCodeAt(0).toString(16).padStart(4, '0')}`,
   )
-  return text.length <= valueLengthMax ? text : `${text.slice(0, valueLengthMax)}…`
+  return text.length <= maxQuotedLength ? text : `${text.slice(0, maxQuotedLength)}…`
 }
 
-function textOf(value: unknown): string {
+function safeStringify(value: unknown): string {
   try {
     return JSON.stringify(value) ?? String(value)
   } catch (error) {
@@ -143,15 +159,16 @@ function textOf(value: unknown): string {
   }
 }
 
-export function formatTruncatedList(things: readonly string[]): string {
-  const more = things.length - shownMax
-  return things.slice(0, shownMax).join(', ') + (more > 0 ? ` ${phrase('and {more} more', { more })}` : '')
+export function formatTruncatedList(items: readonly string[]): string {
+  const list = items.slice(0, maxListedItems).join(', ')
+  const more = items.length - maxListedItems
+  return more > 0 ? `${list} ${phrase('and {more} more', { more })}` : list
 }
 
-export type ImportNote = readonly [kind: string, thing: string]
+export type ImportNote = readonly [label: string, item: string]
 
-/** Joins the remarks of each kind to one line, such as `new: "Tux", "Kite"`. */
-export function formatImportNotes(remarks: readonly ImportNote[]): string[] {
-  const kinds = Map.groupBy(remarks, ([kind]) => kind)
-  return Array.from(kinds, ([kind, all]) => `${kind}: ${formatTruncatedList(all.map(([, thing]) => thing))}`)
+/** Joins the notes with the same label into one line, such as `new: "Tux", "Kite"`. */
+export function formatImportNotes(notes: readonly ImportNote[]): string[] {
+  const byLabel = Map.groupBy(notes, ([label]) => label)
+  return Array.from(byLabel, ([label, group]) => `${label}: ${formatTruncatedList(group.map(([, item]) => item))}`)
 }

@@ -9,23 +9,23 @@ const shop = [
   { name: '新しい', price: 3, quantity: 2 },
 ]
 
-/** A table as a strict reader of CSV has it: commas, quotes, the first line as its headings. */
-function rowsOf(sheet: string): Record<string, string>[] {
+/** Parses CSV strictly: commas, quotes, and the first line as the header row. */
+function parseStrictCsv(sheet: string): Record<string, string>[] {
   const lines = sheet
     .replace(/^\ufeff/, '')
     .split('\r\n')
     .slice(0, -1)
-  const [headings = [], ...rows] = lines.map(line =>
+  const [headers = [], ...rows] = lines.map(line =>
     Array.from(line.matchAll(/(?:^|,)(?:"((?:[^"]|"")*)"|([^",]*))/g), ([, quoted, plain = '']) =>
       quoted === undefined ? plain : quoted.replaceAll('""', '"'),
     ),
   )
 
-  return rows.map(cells => Object.fromEntries(headings.map((heading, at) => [heading, cells[at] ?? ''])))
+  return rows.map(cells => Object.fromEntries(headers.map((header, index) => [header, cells[index] ?? ''])))
 }
 
-t.test('Shopify takes an export as its documents say what it needs', async t => {
-  const rows = rowsOf(exportProductsCsv(shop, 'shopify'))
+t.test("the Shopify export follows Shopify's documented format", async t => {
+  const rows = parseStrictCsv(exportProductsCsv(shop, 'shopify'))
   const handles = rows.map(row => row['URL handle'])
   t.strictSame(handles, ['tea-07', 'tea-07-2', '4006381333931', '1-1', 'product'])
   t.match(
@@ -43,27 +43,27 @@ t.test('Shopify takes an export as its documents say what it needs', async t => 
   }
 })
 
-t.test('WooCommerce takes an export as its documents say what it needs', async t => {
-  const rows = rowsOf(exportProductsCsv(shop, 'woocommerce'))
+t.test("the WooCommerce export follows WooCommerce's documented format", async t => {
+  const rows = parseStrictCsv(exportProductsCsv(shop, 'woocommerce'))
   t.match(rows[0], { Type: 'simple', SKU: 'TEA-07', Name: 'Green tea; 100 g', Published: '1', Stock: '38' })
   t.match(rows[1], { 'In stock?': '0', 'Regular price': '12.00' })
   t.match(rows[2], { SKU: '4006381333931' })
   t.match(rows[3], { SKU: "'=1+1", Name: "'-10 % lamp" }, 'as its own exporter writes what could be a formula')
 })
 
-t.test('an export for another shop comes back without a difference', async t => {
+t.test('an export for another platform can be imported again unchanged', async t => {
   for (const reader of ['shopify', 'woocommerce', 'spreadsheet'] satisfies ExportTarget[]) {
     const file = await openProductFile(Buffer.from(exportProductsCsv(shop, reader)), 'export.csv')
     const { products, isThirdPartyExport } = readProducts(file)
     t.equal(isThirdPartyExport, reader !== 'spreadsheet', 'an export for another shop is no count of the shelf')
 
     const { lines } = planImport(products, shop, { counted: !isThirdPartyExport, removeOthers: true })
-    const kept = ['quantities not taken (--counted takes them): "Green tea; 100 g" 40 → 38']
-    t.strictSame(lines, isThirdPartyExport ? kept : [], reader)
+    const expectedNotes = ['quantities ignored (use --counted to apply them): "Green tea; 100 g" 40 → 38']
+    t.strictSame(lines, isThirdPartyExport ? expectedNotes : [], reader)
   }
 })
 
-/** How many units a shop sells of a row that it has imported, by the rules in its documents about product files. */
+/** How many units each platform sells for an imported row, according to its documentation. */
 const importers = {
   shopify(row: Record<string, string>): number {
     if (row.Status?.toLowerCase() !== 'active' || row['Published on online store']?.toLowerCase() === 'false') return 0
@@ -79,7 +79,7 @@ const importers = {
   },
 }
 
-t.test('another shop sells what is free here, and nothing that is held or paid', async t => {
+t.test('another platform sells only available units, not reserved or paid ones', async t => {
   const products = [
     { name: 'SOME', price: 1.125, quantity: 5, onShelf: 10 },
     { name: 'ALL-PAID', price: 2, quantity: 0, onShelf: 3 },
@@ -87,7 +87,7 @@ t.test('another shop sells what is free here, and nothing that is held or paid',
   ]
 
   for (const reader of ['shopify', 'woocommerce'] as const) {
-    const sold = rowsOf(exportProductsCsv(products, reader)).map(row => [
+    const sold = parseStrictCsv(exportProductsCsv(products, reader)).map(row => [
       row.SKU,
       importers[reader](row),
       row.Price ?? row['Regular price'],

@@ -4,7 +4,7 @@ import { exportProductsCsv, type ImportedProduct, openProductFile, planImport, r
 const today = '2026-12-21'
 const read = async (text: string) => readProducts(await openProductFile(Buffer.from(text), 'export.csv'), { today })
 
-const mistakeOf = async (text: string) => {
+const getErrorMessage = async (text: string) => {
   try {
     return JSON.stringify((await read(text)).products)
   } catch (error) {
@@ -12,8 +12,8 @@ const mistakeOf = async (text: string) => {
   }
 }
 
-/** What each shop system exports, shortened by columns that say nothing of price or stock. */
-const exports: Record<string, { file: string; products: ImportedProduct[]; remarks: RegExp[] }> = {
+/** Each platform's export, without the columns that don't affect price or stock. */
+const exports: Record<string, { file: string; products: ImportedProduct[]; expectedNotes: RegExp[] }> = {
   Shopify: {
     file: `Handle,Title,Body (HTML),Vendor,Type,Tags,Published,Option1 Name,Option1 Value,Option2 Name,Option2 Value,Variant SKU,Variant Inventory Tracker,Variant Inventory Qty,Variant Inventory Policy,Variant Price,Variant Compare At Price,Variant Barcode,Image Src,Image Position,Price / International,Status
 tee,"Tee ""Sun""",<p>Soft</p>,Acme,Shirts,"a, b",true,Size,S,Colour,Red,TEE-S-R,shopify,4,deny,24.90,29.90,'4006381333931,https://shop.example/1.jpg,1,,active
@@ -27,7 +27,7 @@ old,Old tee,,Acme,Shirts,,false,Title,Default Title,,,OLD,shopify,5,deny,2.00,,,
       { name: 'TEE-M-R', title: 'Tee "Sun" - M, Red', price: 24.9, quantity: 0 },
       { name: 'Wrapping', price: 2 },
     ],
-    remarks: [
+    expectedNotes: [
       /^not used/,
       /^more of them .* none: "TEE-M-R"$/,
       /^without a stock .*: "Wrapping"$/,
@@ -43,7 +43,7 @@ Candle,candle,,Home,TRUE,active,C-S,,Size,Small,12.00,,shopify,10,DENY
       { name: 'C-S', title: 'Candle - Small', price: 12, quantity: 10 },
       { name: 'C-L', title: 'Candle - Large', price: 18, quantity: 4 },
     ],
-    remarks: [/^not used/],
+    expectedNotes: [/^not used/],
   },
   WooCommerce: {
     file: `ID,Type,SKU,Name,Published,"Is featured?","Date sale price starts","Date sale price ends","In stock?",Stock,"Low stock amount","Backorders allowed?","Sale price","Regular price",Categories,Parent,Position,"Attribute 1 name","Attribute 1 value(s)"
@@ -62,21 +62,21 @@ Candle,candle,,Home,TRUE,active,C-S,,Size,Small,12.00,,shopify,10,DENY
       { name: 'TS-RED', title: 'T-Shirt - Red', price: 19.9, quantity: 3 },
       { name: '1984', title: 'T-Shirt - Blue', price: 19.9, quantity: 0 },
     ],
-    remarks: [/^not used/, /a sale: "Green tea"$/, /^without a stock .*"TEA-08"$/, /^left out, .*"OLD"$/],
+    expectedNotes: [/^not used/, /a sale: "Green tea"$/, /^without a stock .*"TEA-08"$/, /^left out, .*"OLD"$/],
   },
   'WooCommerce in German': {
     file: `ID,Typ,Artikelnummer,Name,Veröffentlicht,"Datum, an dem Angebotspreis beginnt","Datum, an dem Angebotspreis endet",Vorrätig?,Lager,"Geringe Lagermenge",Angebotspreis,"Regulärer Preis",Position,"Attribut 1 Name","Attribut 1 Wert(e)"
 11,simple,MUG-01,"Blaue Tasse, 0,3 l",1,,,1,12,,"12,90","14,90",0,,
 `,
     products: [{ name: 'MUG-01', title: 'Blaue Tasse, 0,3 l', price: 12.9, quantity: 12 }],
-    remarks: [/^not used/, /a sale/],
+    expectedNotes: [/^not used/, /a sale/],
   },
   PrestaShop: {
     file: `"Product ID";Image;Name;Reference;Category;"Price (tax excl.)";"Price (tax incl.)";Quantity;Status;Position
 1;https://shop.example/1-small.jpg;"Hummingbird T-shirt";demo_1;Men;23.900000;28.680000;2400;0;1
 `,
     products: [{ name: 'demo_1', title: 'Hummingbird T-shirt', price: 28.68, quantity: 2400 }],
-    remarks: [/^not used: .*"Price \(tax excl.\)"/],
+    expectedNotes: [/^not used: .*"Price \(tax excl.\)"/],
   },
   Square: {
     file: `Reference Handle,Token,Item Name,Variation Name,SKU,Description,Price,Online Sale Price,Archived,Current Quantity Main St,New Quantity Main St,Current Quantity [Market],Tax - Sales Tax (8%)
@@ -89,7 +89,7 @@ Candle,candle,,Home,TRUE,active,C-S,,Size,Small,12.00,,shopify,10,DENY
       { name: 'C-L', title: 'Coffee - Large', price: 4.5, quantity: 4 },
       { name: 'Tee - Red, L', price: 20 },
     ],
-    remarks: [/^not used/, /^without a stock .*"Tee - Red, L"$/],
+    expectedNotes: [/^not used/, /^without a stock .*"Tee - Red, L"$/],
   },
   Etsy: {
     file: `TITLE,DESCRIPTION,PRICE,CURRENCY_CODE,QUANTITY,TAGS,IMAGE1,VARIATION 1 TYPE,VARIATION 1 NAME,VARIATION 1 VALUES,SKU
@@ -100,7 +100,7 @@ Ring,Silver,35.00,EUR,12,ring,,Ring size,Size,"52,54,56","R-52,R-54,R-56"
       { name: 'Q-1', title: "Grandma's quilt, red & blue", price: 120, quantity: 1 },
       { name: 'Ring', price: 35, quantity: 12 },
     ],
-    remarks: [/^not used/, /^one product, .*"Ring"$/],
+    expectedNotes: [/^not used/, /^one product, .*"Ring"$/],
   },
   Odoo: {
     file: `"Internal Reference","Name","Variant Values","Sales Price","Cost","Quantity On Hand","Forecasted Quantity"
@@ -111,7 +111,7 @@ Ring,Silver,35.00,EUR,12,ring,,Ring size,Size,"52,54,56","R-52,R-54,R-56"
       { name: 'FURN_0096', title: 'Desk - Legs: Steel', price: 750, quantity: 60 },
       { name: '-X1', title: 'Lamp', price: 40, quantity: 12 },
     ],
-    remarks: [/^not used/],
+    expectedNotes: [/^not used/],
   },
   'Google Merchant': {
     file: `id	title	description	link	image_link	availability	price	sale_price	sale_price_effective_date
@@ -122,20 +122,20 @@ A-2	Tea	Green	https://shop.example/t	https://shop.example/t.jpg	out_of_stock	7.0
       { name: 'A-1', title: 'Mug', price: 19.9 },
       { name: 'A-2', title: 'Tea', price: 5.5, quantity: 0 },
     ],
-    remarks: [/^not used/, /^without a stock .*"A-1"$/, /a sale/],
+    expectedNotes: [/^not used/, /^without a stock .*"A-1"$/, /a sale/],
   },
 }
 
-for (const [system, { file, products, remarks }] of Object.entries(exports)) {
-  t.test(`an export of ${system} is read as it is`, async t => {
-    const found = await read(file)
-    t.same(found.products, products)
-    t.equal(found.notes.length, remarks.length, found.notes.join('\n'))
-    t.match(found.notes, remarks)
+for (const [system, { file, products, expectedNotes }] of Object.entries(exports)) {
+  t.test(`a ${system} export is imported without edits`, async t => {
+    const result = await read(file)
+    t.same(result.products, products)
+    t.equal(result.notes.length, expectedNotes.length, result.notes.join('\n'))
+    t.match(result.notes, expectedNotes)
   })
 }
 
-t.test('what an export leaves open is refused, with its row and value', async t => {
+t.test('an ambiguous export is rejected with the row and the value', async t => {
   const woo = 'Type,SKU,Name,In stock?,Stock,Sale price,Date sale price ends,Regular price\n'
   const refusals: [string, RegExp][] = [
     [`${woo}simple,A,One,1,2,,,5\nsimple,A,Two,1,2,,,5\n`, /^row 3: "A" stands in row 2 already: remove one$/],
@@ -148,7 +148,7 @@ t.test('what an export leaves open is refused, with its row and value', async t 
     ['Title,Price,Currency code,Quantity\nA,1,EUR,1\nB,2,USD,1\n', /^row 3: the price "2" is not in €, as others are/],
   ]
 
-  for (const [file, reason] of refusals) t.match(await mistakeOf(file), reason)
+  for (const [file, reason] of refusals) t.match(await getErrorMessage(file), reason)
 })
 
 const shop = [
@@ -159,7 +159,7 @@ const shop = [
   { name: 'Old tea', sku: 'TEA-01', price: 3, quantity: 0 },
 ]
 
-t.test('what was exported is imported without a difference, and text stays text in a spreadsheet', async t => {
+t.test('an export can be imported again unchanged, and text stays text in a spreadsheet', async t => {
   const sheet = exportProductsCsv(shop)
   t.equal(sheet.split('\r\n')[2], `'1984,"Orwell's &amp;amp; ""1984""",12,3,`)
   const { products, notes } = await read(sheet)
@@ -170,7 +170,7 @@ t.test('what was exported is imported without a difference, and text stays text 
   t.match(exportProductsCsv(shop.slice(3, 4)), /^\ufeffname,price,quantity\r\n'Mar 5,1000,1\r\n$/)
 })
 
-t.test('a spreadsheet neither computes nor converts a text, and only what it would has an apostrophe', async t => {
+t.test('only text that a spreadsheet would evaluate or convert gets an apostrophe', async t => {
   const texts: Record<string, string> = {
     '=1+1': "'=1+1",
     'cart;=1+41;x': '"cart;=1+41;x"',
@@ -201,7 +201,7 @@ t.test('a spreadsheet neither computes nor converts a text, and only what it wou
   t.equal(old.products[0]?.name, 'Marbles', 'as released programs wrote it')
 })
 
-t.test('an import changes what the file says, stock only where it was counted, and makes no twins', async t => {
+t.test('an import applies changes, updates stock only if counted, and creates no duplicates', async t => {
   const file = [
     { name: 'TEA-07', title: 'Green tea, 100 g', price: 6, quantity: 39 },
     { name: 'BOOK', title: 'Mar 5', price: 1000, quantity: 5 },
@@ -218,8 +218,8 @@ t.test('an import changes what the file says, stock only where it was counted, a
     lines: [
       'new prices: "Green tea" 5.5 → 6',
       'new titles: "Green tea" → "Green tea, 100 g"',
-      'quantities not taken (--counted takes them): "Green tea" 40 → 39, "Mar 5" 1 → 5',
-      'article numbers from now on: "Mar 5" BOOK',
+      'quantities ignored (use --counted to apply them): "Green tea" 40 → 39, "Mar 5" 1 → 5',
+      'new SKUs: "Mar 5" BOOK',
       'new: "Mug"',
       `still sold, though the file leaves them out: ${JSON.stringify(shop[1]?.title)}, "'=1+1", "Old tea"`,
     ],

@@ -5,8 +5,8 @@ const today = '2026-12-21'
 const read = async (text: string) => readProducts(await openProductFile(Buffer.from(text), 'export.csv'), { today })
 
 /**
- * The headings of WooCommerce's product export, each language's from its translation of the plugin on translate.wordpress.org. Where
- * a column is left out here, no shop needs it.
+ * The headings of WooCommerce's product export, each language's from its translation of the plugin on
+ * translate.wordpress.org. Where a column is left out here, no shop needs it.
  */
 const wooCommerce = {
   English:
@@ -40,7 +40,7 @@ simple,REVIEW,Waits for review,2,,,1,5,,"3,00",,
 `
 
 for (const [language, headings] of Object.entries(wooCommerce)) {
-  t.test(`variants, sales and stock of WooCommerce in ${language}`, async t => {
+  t.test(`WooCommerce variants, sales, and stock are imported in ${language}`, async t => {
     const { products, notes } = await read(headings + wooRows)
     t.strictSame(products, [
       { name: 'TS-1', price: 14.9, title: 'T-Shirt - Red', quantity: 3 },
@@ -59,7 +59,7 @@ for (const [language, headings] of Object.entries(wooCommerce)) {
   })
 }
 
-/** The headings of PrestaShop's list of products, as its own translations have them, and a price as it writes it there. */
+/** The headers of PrestaShop's product list in its own translations, each with a price in the local format. */
 const prestaShop: Record<string, [headings: string, price: string]> = {
   English: [
     '"Product ID";Image;Name;Reference;Category;"Price (tax excl.)";"Price (tax incl.)";Quantity;Status;Position',
@@ -80,31 +80,31 @@ const prestaShop: Record<string, [headings: string, price: string]> = {
 }
 
 for (const [language, [headings, price]] of Object.entries(prestaShop)) {
-  t.test(`prices, stock and what is disabled of PrestaShop in ${language}`, async t => {
+  t.test(`PrestaShop prices, stock, and disabled products are imported in ${language}`, async t => {
     const row = (id: number, stock: number, status: number) =>
       `${id};https://shop.example/${id}.jpg;"Mug ${id}";demo_${id};Home;19.900000;"${price}";${stock};${status};${id}\n`
     const mug = (id: number, quantity: number) => ({ name: `demo_${id}`, price: 23.88, title: `Mug ${id}`, quantity })
     const { products } = await read(`${headings}\n${row(1, 300, 1)}${row(2, 5, 0)}${row(3, 0, 1)}`)
     t.strictSame(products, [mug(1, 300), mug(3, 0)], 'the second is disabled')
 
-    // Up to version 8 the column says whether a product is sold out: 1 where it is.
+    // Up to version 8, 1 in this column means that the product is sold out.
     const older = await read(`${headings}\n${row(1, 300, 0)}${row(2, 5, 0)}${row(3, 0, 1)}`)
     t.strictSame(older.products, [mug(1, 300), mug(2, 5), mug(3, 0)])
   })
 }
 
-t.test('an owner says what a column is, and sees what each is taken for', async t => {
+t.test('the owner can assign column roles and sees the role of each column', async t => {
   const file = await openProductFile(Buffer.from('Nazwa;Cena;Stan;Kolor\nTux;"12,50";3;red\n'), 'lista.csv')
   const error = t.throws(() => readProducts(file)) as unknown as { columns: unknown }
   t.match(error.columns, [
-    { heading: 'Nazwa', meaning: 'not used', example: 'Tux' },
-    { heading: 'Cena', meaning: 'not used', example: '12,50' },
-    { heading: 'Stan', meaning: 'not used', example: '3' },
-    { heading: 'Kolor', meaning: 'not used', example: 'red' },
+    { heading: 'Nazwa', role: 'not used', example: 'Tux' },
+    { heading: 'Cena', role: 'not used', example: '12,50' },
+    { heading: 'Stan', role: 'not used', example: '3' },
+    { heading: 'Kolor', role: 'not used', example: 'red' },
   ])
 
-  const told = new Map([['Nazwa', 'title'] as const, ['Cena', 'price'] as const, ['Stan', 'quantity'] as const])
-  const { products, columns } = readProducts(file, { overrides: told })
+  const overrides = new Map([['Nazwa', 'title'] as const, ['Cena', 'price'] as const, ['Stan', 'quantity'] as const])
+  const { products, columns } = readProducts(file, { overrides: overrides })
   t.strictSame(products, [{ name: 'Tux', price: 12.5, quantity: 3 }])
   t.strictSame(
     columns.map(({ role }) => role),
@@ -112,7 +112,7 @@ t.test('an owner says what a column is, and sees what each is taken for', async 
   )
   t.throws(
     () => readProducts(file, { overrides: new Map([['Cana', 'price']]) }),
-    /^no column is called "Cana"; there are "Nazwa",/,
+    /^no column is named "Cana"; the columns are "Nazwa",/,
   )
 
   const sale = await openProductFile(Buffer.from('Name,Net,Gross,Sale price\nTux,10,12,9\n'), 'sale.csv')
@@ -123,7 +123,7 @@ t.test('an owner says what a column is, and sees what each is taken for', async 
   t.match(readProducts(sale, { overrides: isOff }).products, [{ price: 12 }])
 })
 
-t.test('the short headings of German and French lists are known, and the price with tax counts', async t => {
+t.test('abbreviated German and French headers are recognized, and the price with tax wins', async t => {
   for (const headings of [
     'Art.-Nr.;Bezeichnung;VK netto;VK brutto;Bestand',
     'Art.Nr;Artikel;VK (netto);VK brutto (€);Menge',
@@ -134,12 +134,14 @@ t.test('the short headings of German and French lists are known, and the price w
   }
 })
 
-t.test('a column that was told once is known in later files', async t => {
+t.test('a column mapping is reused for later files', async t => {
   const first = mergeColumnMappings([], new Map([['Netto', 'price'] as const, ['Akcja', 'sale price'] as const]))
   const remembered = mergeColumnMappings(first, new Map([['Brutto', 'price'] as const]))
-  const priceIn = async (text: string, told = new Map()) =>
-    readProducts(await openProductFile(Buffer.from(text), 'next.csv'), { savedMappings: remembered, overrides: told })
-      .products[0]?.price
+  const priceIn = async (text: string, overrides = new Map()) =>
+    readProducts(await openProductFile(Buffer.from(text), 'next.csv'), {
+      savedMappings: remembered,
+      overrides: overrides,
+    }).products[0]?.price
   t.equal(await priceIn('Name,Netto\nTux,10\n'), 10)
   t.equal(await priceIn('Name,Price\nTux,11\n'), 11, 'a file need not have the column')
   t.equal(await priceIn('Name,Netto,Brutto\nTux,10,12\n'), 12, 'the newer word counts')

@@ -7,8 +7,8 @@ const today = '2026-12-21'
 const read = async (content: string | Uint8Array, name = 'products.csv') =>
   readProducts(await openProductFile(typeof content === 'string' ? Buffer.from(content) : content, name), { today })
 
-/** What is wrong with a file. */
-const mistakesOf = async (content: string | Uint8Array, name?: string) => {
+/** Returns the error message for an invalid file. */
+const getErrors = async (content: string | Uint8Array, name?: string) => {
   try {
     return `nothing: ${JSON.stringify((await read(content, name)).products)}`
   } catch (error) {
@@ -37,7 +37,7 @@ Lego, 3 pieces;9,50;3
 const utf16be = (text: string) => Buffer.from(text, 'utf16le').swap16()
 const tabs = clean.replaceAll(/,(?! )/g, '\t')
 
-const forms: Record<string, string | Buffer> = {
+const fileVariants: Record<string, string | Buffer> = {
   'as it should be': clean,
   'with a byte-order mark': `\ufeff${clean}`,
   'with the line ends of Windows': clean.replaceAll('\n', '\r\n'),
@@ -69,13 +69,14 @@ const forms: Record<string, string | Buffer> = {
   'as JSON of Notepad': Buffer.from(`\ufeff${JSON.stringify(products, null, 2).replaceAll('\n', '\r\n')}`, 'utf16le'),
 }
 
-t.test('a file of products is read alike in whatever form it was saved', async t => {
-  for (const [form, content] of Object.entries(forms)) t.strictSame((await read(content)).products, products, form)
+t.test('a product file gives the same products in every format and encoding', async t => {
+  for (const [form, content] of Object.entries(fileVariants))
+    t.strictSame((await read(content)).products, products, form)
 })
 
-t.test('what was not taken as it stands is said', async t => {
+t.test("notes report anything that wasn't imported as written", async t => {
   t.strictSame((await read(clean)).notes, [])
-  t.match((await read(forms['in windows-1252'] as Buffer)).notes, [/^read as windows-1252, .* "Füchsin"/])
+  t.match((await read(fileVariants['in windows-1252'] as Buffer)).notes, [/^read as windows-1252, .* "Füchsin"/])
   t.match((await read('name,price,quantity,colour\nTux,1,2,x')).notes, ['not used: "colour"'])
 
   const odd = await read('name,price,quantity,a\u009b2Jb\u202ec\nTux,1,2,x')
@@ -84,7 +85,7 @@ t.test('what was not taken as it stands is said', async t => {
   t.match(await read('name;price\nTux;1\n'), { products: [{ name: 'Tux', price: 1 }], notes: [] })
 })
 
-t.test('a number is read in every usual spelling, and one that has two meanings in none', async t => {
+t.test('numbers are parsed in all common notations, and ambiguous ones are rejected', async t => {
   const spellings: Record<string, string[]> = {
     1234.5: [
       '1234.5',
@@ -129,13 +130,13 @@ t.test('a number is read in every usual spelling, and one that has two meanings 
   for (const text of none) t.equal(parseAmount(text, null), null, text)
 })
 
-t.test('a price has the decimals of the currency, and a cell the price that it shows', async t => {
+t.test("a price has the currency's decimals, and a cell is read as displayed", async t => {
   const dinars = 'Name,Price\nDates,1.275\nFigs,0.5\n'
   const file = await openProductFile(Buffer.from(dinars), 'prices.csv', 3)
   t.match(readProducts(file, { today, decimals: 3 }).products, [{ price: 1.275 }, { price: 0.5 }])
 })
 
-t.test('mistakes are shown together, each with its row as a spreadsheet counts, its value and the cure', async t => {
+t.test('all errors are listed, each with its spreadsheet row, its value, and a fix', async t => {
   const table = `Toys,,
 
 name,price,quantity
@@ -150,7 +151,7 @@ Fox,€ 5,3
 Robot,12,50,3
 `
   t.equal(
-    await mistakesOf(table),
+    await getErrors(table),
     `row 4: the price "1.234" can be read in two ways: write it with two decimals, such as 1234.00
   row 5: the price "about 3" is not a number
   row 5: the quantity must be a whole number 0..1000000, got 1.5
@@ -172,7 +173,7 @@ Robot,12,50,3
     { name: 'Fox', price: 9.999 },
   ]
   t.equal(
-    await mistakesOf(JSON.stringify(list)),
+    await getErrors(JSON.stringify(list)),
     `product 1: the price must be a number 0..1000000 with at most two decimals, got "1"
   product 2: "color" is none of name, title, price, quantity, perCustomer
   product 2: "Tux" stands in product 1 already: remove one
@@ -183,7 +184,7 @@ Robot,12,50,3
   )
 })
 
-t.test('a file that would be misread is refused, with the reason', async t => {
+t.test('a file that would be misread is rejected with a reason', async t => {
   const heads = 'name,price,quantity\n'
   const refusals: [content: string | Buffer, reason: RegExp, name?: string][] = [
     ['', /^it is empty$/],
@@ -220,22 +221,22 @@ t.test('a file that would be misread is refused, with the reason', async t => {
     ],
   ]
 
-  for (const [content, reason, name] of refusals) t.match(await mistakesOf(content, name), reason)
+  for (const [content, reason, name] of refusals) t.match(await getErrors(content, name), reason)
 })
 
-/** A workbook as Excel stores it: texts once for all sheets, a day as a number with a style of its own. */
-function workbook(...sheets: string[]): Uint8Array {
+/** Builds a workbook the way Excel does, with shared strings and dates as styled numbers. */
+function createWorkbook(...sheets: string[]): Uint8Array {
   const main = 'http://schemas.openxmlformats.org/spreadsheetml/2006/main'
   const links = 'http://schemas.openxmlformats.org/officeDocument/2006/relationships'
   const texts = ['SKU', 'Name', 'Price', 'Stock', 'Sale price', 'Date sale price starts', 'Füchsin &amp; Co', '0012']
   const parts = {
-    'xl/workbook.xml': `<workbook xmlns="${main}" xmlns:r="${links}"><sheets>${sheets.map((_, at) => `<sheet name="S${at}" sheetId="${at + 1}" r:id="r${at}"/>`).join('')}</sheets></workbook>`,
-    'xl/_rels/workbook.xml.rels': `<Relationships xmlns="http://schemas.openxmlformats.org/package/2006/relationships">${sheets.map((_, at) => `<Relationship Id="r${at}" Type="${links}/worksheet" Target="worksheets/sheet${at + 1}.xml"/>`).join('')}</Relationships>`,
+    'xl/workbook.xml': `<workbook xmlns="${main}" xmlns:r="${links}"><sheets>${sheets.map((_, index) => `<sheet name="S${index}" sheetId="${index + 1}" r:id="r${index}"/>`).join('')}</sheets></workbook>`,
+    'xl/_rels/workbook.xml.rels': `<Relationships xmlns="http://schemas.openxmlformats.org/package/2006/relationships">${sheets.map((_, index) => `<Relationship Id="r${index}" Type="${links}/worksheet" Target="worksheets/sheet${index + 1}.xml"/>`).join('')}</Relationships>`,
     'xl/styles.xml': `<styleSheet xmlns="${main}"><cellXfs count="2"><xf numFmtId="0"/><xf numFmtId="14"/></cellXfs></styleSheet>`,
     'xl/sharedStrings.xml': `<sst xmlns="${main}">${texts.map(text => `<si><t>${text}</t></si>`).join('')}</sst>`,
     ...Object.fromEntries(
-      sheets.map((rows, at) => [
-        `xl/worksheets/sheet${at + 1}.xml`,
+      sheets.map((rows, index) => [
+        `xl/worksheets/sheet${index + 1}.xml`,
         `<worksheet xmlns="${main}"><sheetData>${rows}</sheetData></worksheet>`,
       ]),
     ),
@@ -244,53 +245,56 @@ function workbook(...sheets: string[]): Uint8Array {
   return zipSync(Object.fromEntries(Object.entries(parts).map(([name, part]) => [name, Buffer.from(part)])))
 }
 
-t.test('the first sheet of a workbook that has products is read, and none fills the memory', async t => {
+t.test('the first sheet with products is read, and oversized sheets are rejected', async t => {
   const notes = '<row r="1"><c r="A1" t="s"><v>1</v></c></row>'
-  const headings = `<row r="2">${['A', 'B', 'C', 'D', 'E', 'F'].map((column, at) => `<c r="${column}2" t="s"><v>${at}</v></c>`).join('')}</row>`
+  const headerRow = `<row r="2">${['A', 'B', 'C', 'D', 'E', 'F'].map((column, index) => `<c r="${column}2" t="s"><v>${index}</v></c>`).join('')}</row>`
   const cells = (values: string) => `<row r="4">${values}</row>`
-  const one = '<c r="A4" t="s"><v>7</v></c><c r="B4" t="s"><v>6</v></c><c r="C4"><v>14.900000000000001</v></c>'
+  const productRow = '<c r="A4" t="s"><v>7</v></c><c r="B4" t="s"><v>6</v></c><c r="C4"><v>14.900000000000001</v></c>'
 
   // 46447 is the first of March 2027.
   const sale = '<c r="D4"><v>3</v></c><c r="E4"><v>5</v></c><c r="F4" s="1"><v>46447</v></c>'
-  t.strictSame((await read(workbook(notes, headings + cells(one + sale)), 'list.xlsx')).products, [
+  t.strictSame((await read(createWorkbook(notes, headerRow + cells(productRow + sale)), 'list.xlsx')).products, [
     { name: '0012', price: 14.9, title: 'Füchsin & Co', quantity: 3 },
   ])
 
-  const barcode = `${one}${sale}`.replace('<c r="A4" t="s"><v>7</v></c>', '<c r="A4"><v>4006381333931</v></c>')
-  t.match((await read(workbook(headings + cells(barcode)))).products, [{ name: '4006381333931' }])
-  for (const [held, price] of [
+  const barcode = `${productRow}${sale}`.replace('<c r="A4" t="s"><v>7</v></c>', '<c r="A4"><v>4006381333931</v></c>')
+  t.match((await read(createWorkbook(headerRow + cells(barcode)))).products, [{ name: '4006381333931' }])
+  for (const [storedValue, price] of [
     ['23.680999999999997', 23.68],
     ['2.675', 2.68],
     ['1.0049999999999999', 1.01],
   ] as const) {
-    const calculated = `<c r="A4"><v>100.125</v></c><c r="C4"><v>${held}</v></c><c r="D4"><v>3</v></c>`
+    const calculated = `<c r="A4"><v>100.125</v></c><c r="C4"><v>${storedValue}</v></c><c r="D4"><v>3</v></c>`
     t.strictSame(
-      (await read(workbook(headings + cells(calculated)))).products,
+      (await read(createWorkbook(headerRow + cells(calculated)))).products,
       [{ name: '100.125', price, quantity: 3 }],
-      held,
+      storedValue,
     )
   }
 
   const coloured = '<row r="1048576" s="1"><c r="A1048576" s="1"/><c r="XFD1048576" s="1"/></row>'
   t.equal(
-    (await read(workbook(headings + cells(one + sale) + coloured))).products.length,
+    (await read(createWorkbook(headerRow + cells(productRow + sale) + coloured))).products.length,
     1,
     'a cell may have only a format',
   )
 
   const long = '<row r="200001"><c r="A200001"><v>1</v></c></row>'
-  t.match(await mistakesOf(workbook(headings + cells(one) + long)), /it has 200001 rows, and may have 200000/)
+  t.match(
+    await getErrors(createWorkbook(headerRow + cells(productRow) + long)),
+    /it has 200001 rows, and may have 200000/,
+  )
   const stray = '<row r="1048576"><c r="XFD1048576"><v>1</v></c></row>'
   t.match(
-    await mistakesOf(workbook(headings + cells(one) + stray)),
+    await getErrors(createWorkbook(headerRow + cells(productRow) + stray)),
     /a cell stands far from all others, at XFD1048576: delete/,
   )
 
   const bomb = zipSync({ 'xl/workbook.xml': Buffer.alloc(257 * 2 ** 20) })
-  t.match(await mistakesOf(bomb), /it unpacks to more than 256 MiB/)
+  t.match(await getErrors(bomb), /it unpacks to more than 256 MiB/)
 })
 
-t.test('a file with far too many rows is refused after the first', async t => {
-  const rows = Array.from({ length: 300_000 }, (_, at) => `Product ${at},1,2\n`)
-  t.match(await mistakesOf(`name,price,quantity\n${rows.join('')}"never closed`), /^it has more than 100000 products/)
+t.test('a file with far too many rows is rejected early', async t => {
+  const rows = Array.from({ length: 300_000 }, (_, index) => `Product ${index},1,2\n`)
+  t.match(await getErrors(`name,price,quantity\n${rows.join('')}"never closed`), /^it has more than 100000 products/)
 })

@@ -1,4 +1,4 @@
-// A process that behaves as the supervisor expects of every process, and misbehaves as its environment says.
+// A stub service for the supervisor tests. `STUB=crash` makes it exit, and `STUB=stubborn` makes it ignore SIGTERM.
 import { rmSync } from 'node:fs'
 import { createServer } from 'node:http'
 
@@ -8,13 +8,13 @@ const inherited = { BAZAAR_CACHE, ADMIN_TOKEN }
 console.log(JSON.stringify({ name, cwd: process.cwd(), supervised: process.env.BAZAAR_SUPERVISED, ...inherited }))
 
 if (STUB === 'crash') {
-  console.error('no such thing as luck')
+  console.error('simulated crash')
   process.exit(3)
 }
 
 process.on('SIGTERM', () => {
   if (STUB === 'stubborn') return
-  console.log('asked to end')
+  console.log('received SIGTERM')
   process.exit(0)
 })
 

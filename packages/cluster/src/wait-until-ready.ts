@@ -1,0 +1,83 @@
+import { pollUntil } from '@bazaar/contract'
+import { ClusterError } from './errors.ts'
+import type { ManagedProcess } from './managed-process.ts'
+import { formatShopCommand } from './shell.ts'
+import { baseReadyTimeoutMs, calculateReadyTimeoutMs, createStartupTimeout } from './startup-timeout.ts'
+import type { Readiness, SupervisorStatus } from './status.ts'
+import { getServiceName } from './topology.ts'
+
+/** If a process crashes this many times before the shop is ready, the startup has failed. */
+const maxStartupCrashes = 3
+
+/** With `--machines`: how long `up` waits for the other nodes before it reports that it's on standby. */
+const peerWaitMs = 3000
+
+interface StartingShop {
+  dataDir: string
+  /** The processes on this server, with the frontend last. */
+  processes: readonly ManagedProcess[]
+  getStatus(): Promise<SupervisorStatus>
+  getReadiness(): Promise<Readiness>
+  isMultiNode: boolean
+  signal?: AbortSignal
+}
+
+/** Waits until the shop takes orders (returns null) or is on standby (returns why). Throws `NOT_READY` otherwise. */
+export async function waitUntilReady(shop: StartingShop): Promise<string | null> {
+  const { dataDir, processes } = shop
+  const names = processes.map(({ name }) => name)
+  const startedAtMs = performance.now()
+  const hasTimedOut = createStartupTimeout(calculateReadyTimeoutMs(dataDir, names), baseReadyTimeoutMs)
+  let allUpSinceMs = startedAtMs
+  let readiness: Readiness = { state: 'not ready', message: null }
+
+  const isSettled = async () => {
+    shop.signal?.throwIfAborted()
+    assertNoCrashLoop(processes)
+
+    if (processes.at(-1)?.state === 'up') readiness = await shop.getReadiness()
+    if (processes.some(({ state }) => state !== 'up')) allUpSinceMs = performance.now()
+
+    // A node keeps running even if the shop isn't ready, because the other nodes may start later and need this one.
+    if (shop.isMultiNode && readiness.state === 'not ready' && performance.now() - allUpSinceMs > peerWaitMs) {
+      readiness = { state: 'standing by', message: readiness.message ?? 'the frontend is not responding' }
+    }
+
+    return readiness.state !== 'not ready' || hasTimedOut(processes)
+  }
+
+  await pollUntil(isSettled, Number.POSITIVE_INFINITY)
+  if (readiness.state !== 'not ready') return readiness.message
+
+  const advice = getRecoveryAdvice(await shop.getStatus())
+  const details = [readiness.message, processes.map(describeState).join(', '), advice].filter(text => text !== null)
+  const seconds = Math.round((performance.now() - startedAtMs) / 1000)
+  throw new ClusterError('NOT_READY', `not ready after ${seconds} s: ${details.join('; ')}`)
+}
+
+function assertNoCrashLoop(processes: readonly ManagedProcess[]): void {
+  for (const { name, crashCount, exitReason, lastError } of processes) {
+    // Exit status 2 means invalid settings, so a restart wouldn't help.
+    if (crashCount < maxStartupCrashes && !exitReason.endsWith('status 2')) continue
+
+    const output = lastError === '' ? ' without any output' : `; last output: ${lastError}`
+    throw new ClusterError('NOT_READY', `${name} keeps crashing: it ${exitReason}${output}`)
+  }
+}
+
+function describeState({ name, state, lastError }: ManagedProcess): string {
+  return lastError === '' ? `${name} ${state}` : `${name} ${state} (${lastError})`
+}
+
+/** Recovery advice if most replicas are non-voting, so that no leader can be elected; otherwise null. */
+function getRecoveryAdvice({ data: dataDir, processes }: SupervisorStatus): string | null {
+  const replicas = processes.filter(({ name }) => getServiceName(name) === 'order')
+  const learners = replicas.filter(({ role }) => role === 'learner')
+
+  // A replica that has lost its data becomes a learner, but so does every replica of a new shop.
+  const isNewShop = replicas.every(({ lastIndex }) => (lastIndex ?? 0) === 0)
+  if (isNewShop || learners.length <= replicas.length / 2) return null
+
+  const command = formatShopCommand(dataDir, 'recover')
+  return `too few voting replicas to elect a leader; to open the shop with the remaining data, run: ${command}`
+}
