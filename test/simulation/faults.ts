@@ -119,7 +119,7 @@ function drawFault(
     case 'ring':
       return { type, durationMs }
     case 'cut':
-      return { type, first: first, second: second }
+      return { type, first, second }
     case 'slowDisk':
       return { type, target: replica, factor: random.pick([10, 100, 500]), durationMs }
     case 'eio':

@@ -118,7 +118,7 @@ export class ShopClient {
   ): Promise<ShopOutcome | null> {
     const { history, instance } = this.#options
     const frontend = this.#pickFrontend()
-    const recordOutcome = history.beginCall({ client: instance.name, frontend, request: request })
+    const recordOutcome = history.beginCall({ client: instance.name, frontend, request })
     const response = await this.#send(frontend, JSON.stringify(request), invoke)
     if (response === null || (response instanceof BazaarError && retryableReasons.has(response.reason))) return null
 

@@ -146,7 +146,7 @@ class SimulationRun {
     const { products, restockIntervalMs, maxCacheEntries } = this.#profile
     for (const name of world.replicas) {
       this.#supervisor.add(name, (instance, diskHealth, onFatalError) =>
-        startOrderProcess({ world, instance: instance, diskHealth: diskHealth, bug, onFatalError: onFatalError }),
+        startOrderProcess({ world, instance, diskHealth, bug, onFatalError }),
       )
     }
 
@@ -154,18 +154,18 @@ class SimulationRun {
       this.#supervisor.add(name, (instance, diskHealth, onFatalError) =>
         startCatalogProcess({
           world,
-          instance: instance,
-          diskHealth: diskHealth,
+          instance,
+          diskHealth,
           products,
           restockIntervalMs,
-          onFatalError: onFatalError,
+          onFatalError,
         }),
       )
     }
 
     for (const name of this.#frontends) {
       this.#supervisor.add(name, (instance, _, onFatalError) =>
-        startFrontendProcess({ world, instance: instance, maxCacheEntries, bug, onFatalError: onFatalError }),
+        startFrontendProcess({ world, instance, maxCacheEntries, bug, onFatalError }),
       )
     }
   }
@@ -207,7 +207,7 @@ class SimulationRun {
       const { wallClocks } = world
       const shopper = new Shopper({
         shop,
-        instance: instance,
+        instance,
         random,
         history,
         wallClocks,
@@ -226,7 +226,7 @@ class SimulationRun {
     const { world, history } = this
     return new ShopClient({
       world,
-      instance: instance,
+      instance,
       random,
       history,
       frontends: this.#frontends,

@@ -39,7 +39,7 @@ export async function buildCatalogService(options: CatalogServiceOptions) {
   const commands = new CatalogCommandSender(replicas, clock)
 
   const keyPrefix = hasCustomProducts ? priceImportKeyPrefix(null) : seedKeyPrefix
-  const importDeps = { catalog, commands, clock, products: initialProducts, keyPrefix: keyPrefix }
+  const importDeps = { catalog, commands, clock, products: initialProducts, keyPrefix }
   const seeder = new ProductSeeder(importDeps)
   const listSync = hasCustomProducts ? new ProductListSync(importDeps) : null
   catalog.onReady = () => {
@@ -51,7 +51,7 @@ export async function buildCatalogService(options: CatalogServiceOptions) {
 
   const directory = join(dataDirectory, name)
   await mkdir(directory, { recursive: true, mode: 0o700 })
-  const snapshotFile = await SnapshotFile.open({ directory: directory, products: catalog.products, clock, warn })
+  const snapshotFile = await SnapshotFile.open({ directory, products: catalog.products, clock, warn })
 
   const intervalMs = restockIntervalMs ?? defaultRestockIntervalMs
   const policy =
@@ -65,7 +65,7 @@ export async function buildCatalogService(options: CatalogServiceOptions) {
     /** Follows the log until `stop` is called. Throws only if there is a bug. */
     run() {
       snapshotFile.start()
-      if (intervalMs > 0) stopRestocking = startRestocking({ catalog, commands, clock, intervalMs, policy: policy })
+      if (intervalMs > 0) stopRestocking = startRestocking({ catalog, commands, clock, intervalMs, policy })
       return follower.run()
     },
     async stop() {

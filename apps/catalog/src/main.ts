@@ -19,7 +19,7 @@ await runMain(async () => {
 
   const catalog = await buildCatalogService({
     name,
-    dataDirectory: dataDirectory,
+    dataDirectory,
     replicas,
     clock: systemClock,
     products: await readProductList(config.BAZAAR_PRODUCTS),

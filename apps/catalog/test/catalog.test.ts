@@ -419,7 +419,7 @@ t.test('the snapshot is written lazily, and a corrupt one is set aside', async t
   const products = createStore()
   products.reset()
 
-  const file = await SnapshotFile.open({ directory: directory, products, clock, warn })
+  const file = await SnapshotFile.open({ directory, products, clock, warn })
   for (const line of lines.slice(0, 7)) products.apply(createLineCursor(line))
   file.start()
   t.notOk(existsSync(path))
@@ -440,7 +440,7 @@ t.test('the snapshot is written lazily, and a corrupt one is set aside', async t
   file.stop()
 
   const restored = new ProductStore()
-  const reopened = await SnapshotFile.open({ directory: directory, products: restored, clock, warn })
+  const reopened = await SnapshotFile.open({ directory, products: restored, clock, warn })
   t.strictSame(restored.snapshot(), products.snapshot())
 
   rmSync(path)
@@ -450,7 +450,7 @@ t.test('the snapshot is written lazily, and a corrupt one is set aside', async t
   for (const corrupt of ['{"appliedIndex":8', '[]', '{"appliedIndex":8,"products":[]}', '7']) {
     writeFileSync(path, corrupt)
     const rebuilt = new ProductStore()
-    await SnapshotFile.open({ directory: directory, products: rebuilt, clock, warn })
+    await SnapshotFile.open({ directory, products: rebuilt, clock, warn })
     t.equal(rebuilt.appliedIndex, 0)
     t.match(warnings.pop(), /catalog.json is corrupt: moved it to/)
     t.equal(readFileSync(`${path}.corrupt`, 'utf8'), corrupt)
@@ -471,7 +471,7 @@ t.test('a full disk causes a warning, but any other disk error is thrown', async
   const warnings: string[] = []
   const products = new ProductStore()
   const file = await SnapshotFile.open({
-    directory: directory,
+    directory,
     products,
     clock: new FakeClock(),
     warn: message => void warnings.push(message),

@@ -53,7 +53,7 @@ t.test('every sold-out product is restocked at each interval, with one key per s
   })
   const levels: Record<string, number> = { Tux: 5, 'Füchsin 🦊': 0 }
   const policy = ({ name }: { name: string }) => levels[name] ?? 0
-  const stop = startRestocking({ catalog, commands, clock, intervalMs: 1000, policy: policy })
+  const stop = startRestocking({ catalog, commands, clock, intervalMs: 1000, policy })
   catalog.apply(linesToBuffer(lines))
   await clock.advance(1000)
   t.strictSame(commands.received, [], 'not before the catalog has caught up')
@@ -229,7 +229,7 @@ async function openShop(products: readonly Required<SeedProduct>[], keyPrefix: s
   }
 
   catalog.catchUpTo({ index: 0, term: 0 })
-  await new ProductSeeder({ catalog, commands: { execute }, clock, products, keyPrefix: keyPrefix }).run()
+  await new ProductSeeder({ catalog, commands: { execute }, clock, products, keyPrefix }).run()
   const setPrice = (name: string, price: number) =>
     execute([{ type: 'product', key: `by-hand-${cluster.lines.length}`, name, price }])
 

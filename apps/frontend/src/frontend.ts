@@ -94,15 +94,15 @@ export function buildFrontend(deps: FrontendDeps): Frontend {
   const appDeps = {
     ...deps,
     services,
-    webhooks: webhooks,
+    webhooks,
     cache,
     commands,
     queries,
     cluster,
     events,
     orderEvents,
-    requestDurations: requestDurations,
-    withIdempotencyKey: withIdempotencyKey,
+    requestDurations,
+    withIdempotencyKey,
   }
 
   const ownMetrics: MetricsSource = { metrics: async () => (await internalApp.inject('/metrics')).body }

@@ -30,7 +30,7 @@ await runMain(async () => {
   const nodeNumber = config.BAZAAR_ON_MACHINES === 1 ? Number(config.BAZAAR_NAME.split('-')[1]) : undefined
   const frontend = buildFrontend({
     name: config.BAZAAR_NAME,
-    nodeNumber: nodeNumber,
+    nodeNumber,
     replicas: createClients(
       'order',
       1,

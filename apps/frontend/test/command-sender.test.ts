@@ -40,7 +40,7 @@ async function setUpSender(t: Test, limits: Partial<OrderLimits> = {}) {
     cluster,
     leader,
     answers,
-    orders: new CommandSender({ ...deps, onResult: onResult }),
+    orders: new CommandSender({ ...deps, onResult }),
     queries: new OrderQueries(deps),
   }
 }

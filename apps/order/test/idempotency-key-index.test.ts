@@ -32,8 +32,8 @@ t.test('a key is kept for at least a day, and not much longer', async t => {
   const minEntries = 1000
   const maxEntries = 50_000
   const startTime = 1_700_000_000_000
-  const index = new IdempotencyKeyIndex({ minEntries: minEntries, maxEntries: 10_000_000 }, 1)
-  const smallIndex = new IdempotencyKeyIndex({ minEntries: minEntries, maxEntries: maxEntries }, 1)
+  const index = new IdempotencyKeyIndex({ minEntries, maxEntries: 10_000_000 }, 1)
+  const smallIndex = new IdempotencyKeyIndex({ minEntries, maxEntries }, 1)
   const find = (keyIndex: IdempotencyKeyIndex, entry: number): number | null =>
     keyIndex.find(`key-${entry}`, candidate => (candidate === entry ? entry : null))
 

@@ -145,7 +145,7 @@ t.test('invalid and incomplete messages are rejected', async t => {
 t.test('a sender that is not in the cluster or addresses another replica is disconnected', async t => {
   const directory = mkdtempSync(join(tmpdir(), 'bazaar-wire-'))
   const getSocketPath = (member: number): string => join(directory, `${member}.sock`)
-  const transport = new UnixTransport({ id: 2, members: [1, 2], clock: systemClock, getSocketPath: getSocketPath })
+  const transport = new UnixTransport({ id: 2, members: [1, 2], clock: systemClock, getSocketPath })
   const received: Message[] = []
   transport.onMessage = message => received.push(message)
   await transport.start()
@@ -181,7 +181,7 @@ async function createPair(t: Test) {
   const getSocketPath = (member: number): string => join(directory, `${member}.sock`)
 
   const createReplica = (id: number) => {
-    const transport = new UnixTransport({ id, members: [1, 2], clock: systemClock, getSocketPath: getSocketPath })
+    const transport = new UnixTransport({ id, members: [1, 2], clock: systemClock, getSocketPath })
     const received: { count: number; lines: string }[] = []
     const connected = new Set<number>()
 

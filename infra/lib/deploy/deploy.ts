@@ -27,7 +27,7 @@ export async function deploy(
     target === 'existing' ? await requireInstance(requested) : await aws.findInstance(requested.settings.stackName)
   const deployment = await resolveInstanceType(requested, instance, prompt)
   const { settings } = deployment
-  await runPreflightChecks(environmentChecks, { aws, settings, instance: instance })
+  await runPreflightChecks(environmentChecks, { aws, settings, instance })
 
   // AWS student accounts (Learner Lab) stop the instance after each session, but a deployment needs it running.
   if (instance?.state === 'stopped') {

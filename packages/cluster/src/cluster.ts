@@ -117,7 +117,7 @@ async function launch(dataDir: string, options: ClusterOptions, cleanups: Cleanu
 
   const readiness = () => fetchReadiness(url, probeTimeoutMs, adminToken)
   const standbyReason = await waitUntilReady({
-    dataDir: dataDir,
+    dataDir,
     processes: supervisor.processes,
     getStatus: control.status,
     getReadiness: readiness,
@@ -147,7 +147,7 @@ async function linkNodes(
   cleanups: Cleanup[],
 ) {
   const links = new NodeLinks({
-    dataDir: dataDir,
+    dataDir,
     nodes,
     handshake: createHandshake(dataDir, nodes, settings),
     onNotice,

@@ -187,7 +187,7 @@ t.test('an existing shop keeps its stock, because purchases are either returned 
 
   const measure = async (p: string, acceptsReturns: boolean) => {
     const options = parseBenchOptions({ ...baseArgs, p, url: 'http://shop' })
-    const shop = new FakeShop({ products: lowStock, acceptsReturns: acceptsReturns })
+    const shop = new FakeShop({ products: lowStock, acceptsReturns })
     const result = await runBenchmark(options, cache => shop.createTarget(cache, 2)).catch((error: Error) => error)
     return { result, orders: shop.orders.length, stock: [...shop.stock.values()] }
   }

@@ -373,7 +373,7 @@ t.test('a client retries with the same key, and a failure counts unless the fron
       random: createSeededRandom(5),
       products: ['Tux', 'Whale'],
       shouldSendLookups: true,
-      history: history,
+      history,
       shouldStop: () => started++ >= iterations,
     })
   }
@@ -408,7 +408,7 @@ t.test('a lookup that misses an existing product is a failure', async t => {
     random: createSeededRandom(5),
     products: ['Tux'],
     shouldSendLookups: true,
-    history: history,
+    history,
     shouldStop: () => lookupCount > 0,
   })
   t.strictSame([history.failed, history.lookups.length], [1, 1])
@@ -466,9 +466,9 @@ t.test('the history records each request, its response, its frontend, and its ti
       name: `${shouldSendLookups}`,
       random: createSeededRandom(5),
       products: names,
-      shouldSendLookups: shouldSendLookups,
+      shouldSendLookups,
     }
-    await runChaosClient({ ...client, history: history, shouldStop: shouldStop })
+    await runChaosClient({ ...client, history, shouldStop })
   }
 
   await run(true)

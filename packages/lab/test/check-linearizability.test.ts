@@ -23,7 +23,7 @@ function call(
   returned: number | null,
   outcome: ShopOutcome | null,
 ): ShopCall {
-  return { client: 'c', frontend: 'f', request: request, invoked, returned, outcome }
+  return { client: 'c', frontend: 'f', request, invoked, returned, outcome }
 }
 
 /** The order as its customer sees it. */

@@ -13,7 +13,7 @@ t.test('lookups may lag, but never behind what their frontend has shown or ackno
 
   const buildPurchase = (key: string, quantity: number, invoked: number): ShopCall => {
     const request = { type: 'buy', key, name: 'Tux', quantity } as const
-    return { client: 'c', frontend: 'f', request: request, invoked, returned: invoked + 10, outcome: { done: true } }
+    return { client: 'c', frontend: 'f', request, invoked, returned: invoked + 10, outcome: { done: true } }
   }
 
   const acknowledged = [buildPurchase('a', 1, 0), buildPurchase('b', 2, 20)]

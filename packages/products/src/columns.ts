@@ -203,7 +203,7 @@ export function describeColumns(
     if (heading === '') return []
     const field = productFields.find(field => columns[field].includes(column)) ?? null
     const role = roles.find(([, roleField]) => roleField === field)?.[0] ?? 'understood'
-    return { heading, role: role, example: rows.find(cells => cells[column])?.[column] ?? '' }
+    return { heading, role, example: rows.find(cells => cells[column])?.[column] ?? '' }
   })
 }
 

@@ -105,7 +105,7 @@ function parseJsonProducts(list: unknown): ParsedProducts {
 
     return {
       location: phrase('product {number}', { number: index + 1 }),
-      rowError: rowError,
+      rowError,
       name,
       title,
       price,

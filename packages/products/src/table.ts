@@ -55,7 +55,7 @@ export function findProductTable(
         const fileColumns = describeColumns(cells, columns, topRows.slice(index + 1))
         if (hasNameColumn && columns.price.length > 0) {
           assertOverridesExist(fileColumns, overrides)
-          return { ...mapping, fileColumns, rows: iterateRows(sheet, { index: index, cells, columns }) }
+          return { ...mapping, fileColumns, rows: iterateRows(sheet, { index, cells, columns }) }
         }
 
         // Recognized columns matter most; the total number of columns only breaks ties.

@@ -104,7 +104,7 @@ t.test('the owner can assign column roles and sees the role of each column', asy
   ])
 
   const overrides = new Map([['Nazwa', 'title'] as const, ['Cena', 'price'] as const, ['Stan', 'quantity'] as const])
-  const { products, columns } = readProducts(file, { overrides: overrides })
+  const { products, columns } = readProducts(file, { overrides })
   t.strictSame(products, [{ name: 'Tux', price: 12.5, quantity: 3 }])
   t.strictSame(
     columns.map(({ role }) => role),
@@ -140,7 +140,7 @@ t.test('a column mapping is reused for later files', async t => {
   const priceIn = async (text: string, overrides = new Map()) =>
     readProducts(await openProductFile(Buffer.from(text), 'next.csv'), {
       savedMappings: remembered,
-      overrides: overrides,
+      overrides,
     }).products[0]?.price
   t.equal(await priceIn('Name,Netto\nTux,10\n'), 10)
   t.equal(await priceIn('Name,Price\nTux,11\n'), 11, 'a file need not have the column')

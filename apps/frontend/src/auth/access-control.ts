@@ -216,7 +216,7 @@ export class AccessControl {
     if (token === undefined) return undefined
 
     const participant = this.findParticipant(token)
-    return participant === null ? this.#findCaller(hashToken(token)) : { permissions: [], participant: participant }
+    return participant === null ? this.#findCaller(hashToken(token)) : { permissions: [], participant }
   }
 
   #findCaller(digest: string): Caller | undefined {

@@ -53,7 +53,7 @@ export class OrderEventReader {
           const changes = await this.#toOrderChanges(entries, replica)
           lastIndex = entries.at(-1)?.index ?? lastIndex
           failures = 0
-          yield { changes, lastIndex: lastIndex }
+          yield { changes, lastIndex }
         }
       } catch (error) {
         if (!signal.aborted) rethrowUnexpected(error)

@@ -50,8 +50,8 @@ export function registerClassroomRoutes(
   const demo = new ClassroomDemo({
     ...deps,
     supervisor,
-    stateFile: stateFile,
-    getUrl: getUrl,
+    stateFile,
+    getUrl,
     publish: state => events.publish('class', state),
   })
 

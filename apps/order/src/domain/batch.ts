@@ -157,7 +157,7 @@ export class Batch {
   upgradeFormat(version: number): Decision {
     const payload = this.#raiseFormat(version)
     if (payload === null) return this.confirm()
-    return { type: 'accept', formatUpgrade: null, payload: payload, result: { index: this.#lastIndex } }
+    return { type: 'accept', formatUpgrade: null, payload, result: { index: this.#lastIndex } }
   }
 
   /**

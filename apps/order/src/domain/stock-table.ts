@@ -61,7 +61,7 @@ export class StockTable {
       normalizedName !== name && !this.#legacyNames.has(normalizedName) && !this.#products.has(normalizedName)
     if (needsAlias) this.#legacyNames.set(normalizedName, name)
 
-    this.#products.set(name, { name, ...item, createdAtIndex: createdAtIndex, nameHash: hashString(name, 0) >>> 2 })
+    this.#products.set(name, { name, ...item, createdAtIndex, nameHash: hashString(name, 0) >>> 2 })
     this.titles.invalidate()
   }
 

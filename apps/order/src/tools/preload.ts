@@ -22,7 +22,7 @@ async function openReplica(dataDirectory: string, name: string, replicaCount: nu
   const createLedger = (): Ledger => new Ledger(index => logFile.read(index, index), 1)
   let ledger = createLedger()
   const { logPath, logFile, stateFile } = await openReplicaFiles(join(dataDirectory, name), {
-    replicaCount: replicaCount,
+    replicaCount,
     stateMachine: { apply: line => ledger.apply(line), reset: () => (ledger = createLedger()) },
     getTimestamp: () => String(Date.now()),
     warn: message => console.error(`${name}: ${message}`),

@@ -25,7 +25,7 @@ async function startMember(databaseUrl: string, dataDirectory: string, id: numbe
     name: `order-${id}`,
     replicaCount: 3,
     dataDirectory,
-    databaseUrl: databaseUrl,
+    databaseUrl,
     warn: message => warnings.push(message),
     onFatalError: error => failures.push(error),
   })

@@ -58,7 +58,7 @@ async function startMember(
     logPath: join(directory, 'log.jsonl'),
     ringPath: join(directory, 'log.ring'),
     stateAdapter: wrapStateAdapter(new DurableJSONFile<StoredReplicaState | null>(join(directory, 'state.json'))),
-    replicaCount: replicaCount,
+    replicaCount,
     stateMachine: {
       apply: line => void applied.push(line.text),
       reset: () => void applied.splice(0),
@@ -68,7 +68,7 @@ async function startMember(
   })
 
   const getSocketPath = (member: number): string => join(dataDirectory, `${member}.sock`)
-  const transport = customTransport ?? new UnixTransport({ id, members, clock, getSocketPath: getSocketPath })
+  const transport = customTransport ?? new UnixTransport({ id, members, clock, getSocketPath })
   const log = new RaftLog({
     id,
     members,
@@ -893,9 +893,7 @@ t.test('a silent leader is detected even if every timer fires late', async t => 
     setTimer: (call, delayMs) => systemClock.setTimer(call, delayMs + randomDelayMs()),
   }
   const getSocketPath = (member: number): string => join(dataDirectory, `${member}.sock`)
-  const transports = members.map(
-    id => new UnixTransport({ id, members, clock: systemClock, getSocketPath: getSocketPath }),
-  )
+  const transports = members.map(id => new UnixTransport({ id, members, clock: systemClock, getSocketPath }))
   const running = await Promise.all(
     members.map((id, index) =>
       startMember(dataDirectory, id, realDisk, undefined, undefined, transports[index], lateClock),

@@ -277,7 +277,7 @@ t.test('stops reporting a process that keeps crashing', async t => {
     name: 'order-1',
     how: 'ended with status 1',
     restartInMs,
-    lastError: lastError,
+    lastError,
     log: '/logs/order-1.log',
   })
 

@@ -58,9 +58,9 @@ async function startNode(t: Test, overrides: Partial<ClusterSettings>, files: Re
   const notices: string[] = []
   const handshake = createHandshake(dataDir, machines, settings)
   const links = new NodeLinks({
-    dataDir: dataDir,
+    dataDir,
     nodes: machines,
-    handshake: handshake,
+    handshake,
     onNotice: notice => notices.push(Object.values(notice).join(' ')),
   })
 

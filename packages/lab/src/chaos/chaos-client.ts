@@ -173,7 +173,7 @@ function sendAndRecord(
       return outcome
     } finally {
       const returned = outcome === null ? null : performance.now()
-      history.calls.push({ ...attempt, client, request: request, returned, outcome })
+      history.calls.push({ ...attempt, client, request, returned, outcome })
     }
   })
 }

@@ -80,7 +80,7 @@ async function runClientsUnderFaults(
     random: createSeededRandom(options.seed, streams.firstClient + index),
     products: products.map(({ name }) => name),
     shouldSendLookups: index > 0 || options.clients === 1,
-    history: history,
+    history,
     shouldStop: () => isFinished,
   }))
 

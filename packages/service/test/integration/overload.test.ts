@@ -9,7 +9,7 @@ const post = (path: string): string => `POST ${path} HTTP/1.1\r\nhost: x\r\ncont
 
 /** Starts a service that responds to `/held` only after `release` is called. */
 async function startShop(t: Test, hasCapacity = () => true) {
-  const app = buildService({ name: 'shop', hasCapacity: hasCapacity })
+  const app = buildService({ name: 'shop', hasCapacity })
   const held = Promise.withResolvers<void>()
   const requestedUrls: string[] = []
 

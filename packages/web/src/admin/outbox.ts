@@ -119,21 +119,18 @@ export function dismissNotice({ request: { key } }: OutboxNotice): void {
 
 /** Sends a request and keeps its notice up to date. */
 async function sendWithNotices<T>(request: OutboxRequest): Promise<T> {
-  showNotice({ request: request, state: request.isInDoubt ? 'doubt' : 'sent' })
-  const slowTimer = setTimeout(
-    () => showNotice({ request: request, state: request.isInDoubt ? 'doubt' : 'slow' }),
-    slowAfterMs,
-  )
+  showNotice({ request, state: request.isInDoubt ? 'doubt' : 'sent' })
+  const slowTimer = setTimeout(() => showNotice({ request, state: request.isInDoubt ? 'doubt' : 'slow' }), slowAfterMs)
 
   try {
     const response = await retryUntilSettled<T>(request)
     const orderNumber = (response as { data?: Partial<OrderDetails> } | null)?.data?.number
-    settle({ request: request, state: 'done', orderNumber: orderNumber }, response)
+    settle({ request, state: 'done', orderNumber }, response)
     return response
   } catch (error) {
     if (!(error instanceof ApiRequestError)) throw error
 
-    settle({ request: request, state: error.reason === 'TOO_LATE' ? 'too late' : 'refused', error }, null)
+    settle({ request, state: error.reason === 'TOO_LATE' ? 'too late' : 'refused', error }, null)
     throw error
   } finally {
     clearTimeout(slowTimer)

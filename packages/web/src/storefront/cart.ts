@@ -64,7 +64,7 @@ export const cartLines = computed(() =>
   Object.entries(cart.value.units).flatMap(([name, requested]) => {
     const product = storefrontProducts.value.get(name)
     if (product === undefined) return []
-    return [{ product, requested: requested, quantity: Math.min(requested, getAvailableQuantity(product)) }]
+    return [{ product, requested, quantity: Math.min(requested, getAvailableQuantity(product)) }]
   }),
 )
 

@@ -71,7 +71,7 @@ export const productGroups = computed((): ProductGroup[] => {
   for (const product of storefrontProducts.value.values()) {
     // A product without a size gets its own card. Its key starts with a line break, which no real title has.
     const [, title = `\n${product.name}`, size = ''] = /^(.+)(?: - |, )(.+)$/.exec(getDisplayName(product)) ?? []
-    groups.set(title, [...(groups.get(title) ?? []), { size, product: product }])
+    groups.set(title, [...(groups.get(title) ?? []), { size, product }])
   }
 
   return Array.from(groups, ([title, variants]) => toProductGroup(title, variants))

@@ -47,7 +47,7 @@ const titleCollator = new Intl.Collator('en', { numeric: true })
 function sortNamesByTitle(products: Iterable<NamedProduct>): string[] {
   const sortKeys = Array.from(products, product => {
     const [baseTitle, size] = splitSize(product)
-    return { name: product.name, baseTitle: baseTitle, sizeRank: clothingSizes.indexOf(size.toUpperCase()) }
+    return { name: product.name, baseTitle, sizeRank: clothingSizes.indexOf(size.toUpperCase()) }
   })
 
   return sortKeys

@@ -81,7 +81,7 @@ function ReservationCard({ order }: { order: OrderDetails }) {
 function Cart() {
   const lines = Array.from(registerCart.value, ([name, units]) => {
     const { price = 0, quantity: available = 0 } = products.value.get(name) ?? {}
-    return { name, units, available: available, price }
+    return { name, units, available, price }
   })
   const total = sumLineItems(lines, ({ units }) => units)
 

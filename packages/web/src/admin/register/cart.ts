@@ -151,7 +151,7 @@ const formatLines = (lines: readonly { name: string; quantity: number }[]): stri
 function showConfirmation(title: string, startedAtMs: number): void {
   const time = formatElapsedTime(performance.now() - startedAtMs)
   registerMessage.value = {
-    title: title,
+    title,
     subtitle: t('Two of three disks have it, so it counts. This took {time}.', { time }),
   }
 }

@@ -74,8 +74,7 @@ async function observeRecovery(fault: ObservedFault, injectedAtMs: number): Prom
 
   const reportRecovery = (lost: number | null) => {
     const clientImpact = fault.clientImpact && { longestWaitMs, lost }
-    if (lastFault.value?.atMs === fault.atMs)
-      lastFault.value = { ...fault, isRecovered: true, clientImpact: clientImpact }
+    if (lastFault.value?.atMs === fault.atMs) lastFault.value = { ...fault, isRecovered: true, clientImpact }
   }
 
   reportRecovery(null)
