@@ -6,130 +6,150 @@ import { fileURLToPath } from 'node:url'
 import t from 'tap'
 import { buyOneUnit, startBuyers } from '../support/buyers.ts'
 
-/** A shop as its owner looks after it: started in the background, restarted and copied while it sells, stopped. */
-const bazaar = fileURLToPath(new URL('../../bin/bazaar', import.meta.url))
-const folder = mkdtempSync(join(tmpdir(), 'bazaar look '))
-const env = { ...process.env, NODE_OPTIONS: '', ADMIN_TOKEN: '', BAZAAR_DATA: join(folder, 'shop'), BAZAAR_PORT: '0' }
+// These tests follow one shop through routine operations: start it in the background, restart it and back it up under
+// load, stop it, and restore it.
 
-interface Outcome {
+const bazaar = fileURLToPath(new URL('../../bin/bazaar', import.meta.url))
+const directory = mkdtempSync(join(tmpdir(), 'bazaar look '))
+const env = {
+  ...process.env,
+  NODE_OPTIONS: '',
+  ADMIN_TOKEN: '',
+  BAZAAR_DATA: join(directory, 'shop'),
+  BAZAAR_PORT: '0',
+}
+
+interface CommandResult {
   status: number
   stdout: string
   stderr: string
 }
 
-function run(words: string[], variables: Record<string, string> = {}): Promise<Outcome> {
+function run(args: string[], variables: Record<string, string> = {}): Promise<CommandResult> {
   return new Promise(resolve => {
-    execFile(bazaar, words, { cwd: folder, env: { ...env, ...variables } }, (error, stdout, stderr) => {
+    execFile(bazaar, args, { cwd: directory, env: { ...env, ...variables } }, (error, stdout, stderr) => {
       resolve({ status: error === null ? 0 : Number(error.code), stdout, stderr })
     })
   })
 }
 
-const urlIn = ({ stdout }: Outcome): string => /^ready (\S+)$/m.exec(stdout)?.[1] ?? ''
+const findReadyURL = ({ stdout }: CommandResult): string => /^ready (\S+)$/m.exec(stdout)?.[1] ?? ''
 
-const up = await run(['up', '-d', '--stock', '1000000'])
-const url = urlIn(up)
+/** Parses a backup's last line, which summarizes the log entries before it. */
+function readBackup(name: string) {
+  const lines = readFileSync(join(directory, name), 'utf8').trimEnd().split('\n')
+  const trailer = JSON.parse(lines.pop() as string).copy as { entries: number; orders: number }
+  return { entryCount: lines.length, trailer }
+}
+
+const upResult = await run(['up', '-d', '--stock', '1000000'])
+const url = findReadyURL(upResult)
 
 t.teardown(async () => {
   await run(['down'])
-  rmSync(folder, { recursive: true })
+  rmSync(directory, { recursive: true })
 })
 
-t.test('a shop in the background is told apart from one that does not start', async t => {
-  t.match(up, { status: 0, stdout: /\n {2}stop: {2}\S*\/bin\/bazaar down --data '.*shop'\n$/ })
+t.test('up -d starts a shop in the background, or explains why it could not', async t => {
+  t.match(upResult, { status: 0, stdout: /\n {2}stop: {2}\S*\/bin\/bazaar down --data '.*shop'\n$/ })
   t.ok((await buyOneUnit(url)) > 0)
-  t.match(await run(['up', '-d']), { status: 1, stdout: /a cluster runs on .* already/ })
+
+  t.match(await run(['up', '-d']), { status: 1, stdout: /a shop is already running in / })
   t.match(await run(['up'], { BAZAAR_REPLICAS: '2' }), { status: 2, stderr: /--replicas must be/ })
+
   t.match(await run(['logs', 'up']), { status: 0, stdout: /ready http/ })
-  t.match(await run(['logs', 'nobody']), { status: 2, stderr: /one of catalog-1, frontend-1, order-1/ })
-  t.match(await run(['help', 'backup']), { status: 0, stdout: /^Copies all orders/ })
+  t.match(await run(['logs', 'nobody']), { status: 2, stderr: /available logs: catalog-1, frontend-1, order-1/ })
+  t.match(await run(['help', 'backup']), { status: 0, stdout: /^Back up a running shop's orders/ })
 })
 
-t.test(
-  'every process is restarted while clients order, and none of them notices, though a replica was paused',
-  async t => {
-    t.match(await run(['pause', 'leader']), { status: 0 })
-    const { numbers, stop } = startBuyers(url, 10)
-    const { status, stdout } = await run(['restart'])
-    t.strictSame(await stop(), [])
-    t.equal(status, 0)
-    t.match(stdout, /^(order-\d restarted\n){3}catalog-1 restarted\nfrontend-1 restarted\n$/)
-    t.equal(new Set(numbers).size, numbers.length, `${numbers.length} orders`)
-  },
-)
+t.test('restart replaces every process without failing a request, even with a paused replica', async t => {
+  t.match(await run(['pause', 'leader']), { status: 0 })
 
-t.test('a restart does not begin while a replica is down', async t => {
+  const { numbers, stop } = startBuyers(url, 10)
+  const { status, stdout } = await run(['restart'])
+  t.strictSame(await stop(), [])
+
+  t.equal(status, 0)
+  t.match(stdout, /^(order-\d restarted\n){3}catalog-1 restarted\nfrontend-1 restarted\n$/)
+  t.equal(new Set(numbers).size, numbers.length, `${numbers.length} orders`)
+})
+
+t.test('restart refuses to begin while a replica is down', async t => {
   await run(['kill', 'order-3', '--hold'])
-  t.match(await run(['restart']), { status: 1, stdout: /^$/, stderr: /while order-3 is down: .*start order-3/ })
+  t.match(await run(['restart']), { status: 1, stdout: /^$/, stderr: /while order-3 is down; .*start order-3/ })
   await run(['start', 'order-3'])
 })
 
-t.test('a copy that is made while the leader dies has every order that was acknowledged before', async t => {
+t.test('a backup taken while the leader dies contains every order acknowledged before it began', async t => {
   const { numbers, stop } = startBuyers(url, 10)
-  for (let copy = 1; copy <= 3; copy++) {
-    const before = Math.max(0, ...numbers)
-    const [made] = await Promise.all([run(['backup', `copy-${copy}`]), run(['kill', 'leader'])])
-    t.match(made, { status: 0, stderr: /^\d+ orders are in / })
 
-    const lines = readFileSync(join(folder, `copy-${copy}`), 'utf8')
-      .trimEnd()
-      .split('\n')
-    t.match(JSON.parse(lines.at(-1) as string), { copy: { entries: lines.length - 1 } })
-    t.ok(JSON.parse(lines.at(-1) as string).copy.orders >= before)
+  for (const file of ['backup-1', 'backup-2', 'backup-3']) {
+    const lastAcknowledged = Math.max(0, ...numbers)
+    const [backup] = await Promise.all([run(['backup', file]), run(['kill', 'leader'])])
+    t.match(backup, { status: 0, stderr: /^\d+ orders backed up to / })
+
+    const { entryCount, trailer } = readBackup(file)
+    t.equal(trailer.entries, entryCount)
+    t.ok(trailer.orders >= lastAcknowledged)
   }
 
   t.strictSame(await stop(), [])
-  // As the standard for these keys writes them.
+})
+
+t.test('the latest order is in the next backup, and can be found by its idempotency key', async t => {
+  // The IETF draft for this header puts the key in quotes.
   const headers = { 'idempotency-key': '"8e03978e"' }
-  const last = await fetch(`${url}/orders`, { method: 'POST', headers, body: '{"name":"Tux","quantity":1}' })
-  const { number } = ((await last.json()) as { data: { number: number } }).data
-  t.match(await run(['backup', 'copy-3']), { status: 0, stderr: new RegExp(`^${number} orders are in `) })
+  const response = await fetch(`${url}/orders`, { method: 'POST', headers, body: '{"name":"Tux","quantity":1}' })
+  const { number } = ((await response.json()) as { data: { number: number } }).data
+
+  t.match(await run(['backup', 'backup-3']), { status: 0, stderr: new RegExp(`^${number} orders backed up to `) })
   t.match(await run(['orders', '--key', '8e03978e', '--json']), {
     status: 0,
     stdout: new RegExp(`"number":${number}\\b`),
   })
-  t.match(await run(['orders', '--key', 'none']), { status: 1, stderr: /no order was made with the key none/ })
+  t.match(await run(['orders', '--key', 'none']), { status: 1, stderr: /no order found with idempotency key none/ })
+})
 
-  const customers = startBuyers(url, 16)
+t.test('down finishes the requests in progress before it stops the shop', async t => {
+  const buyers = startBuyers(url, 16)
   t.match(await run(['down']), { status: 0, stdout: 'stopped\n' })
-  const failures = await customers.stop()
+
+  const failures = await buyers.stop()
   t.strictSame(
     failures.filter(failure => !failure.includes('ECONNREFUSED')),
     [],
-    'who came before the end has an answer',
+    'every request that was accepted got a response',
   )
-  t.match(await run(['status']), { status: 1, stderr: /nothing runs on/ })
+  t.match(await run(['status']), { status: 1, stderr: /no shop is running in/ })
 })
 
-t.test('a shop is made of a copy, with every order, and not of a damaged one', async t => {
-  const whole = readFileSync(join(folder, 'copy-3'))
-  const damaged = Buffer.from(whole)
-  damaged[whole.length >> 1] = 0
-  writeFileSync(join(folder, 'damaged'), damaged)
-  writeFileSync(join(folder, 'cut'), whole.subarray(0, whole.length >> 1))
+t.test('restore rejects a damaged backup, and recovers every order from an intact one', async t => {
+  const intact = readFileSync(join(directory, 'backup-3'))
+  const midpoint = Math.floor(intact.length / 2)
+  const damaged = Buffer.from(intact)
+  damaged[midpoint] = 0
+  writeFileSync(join(directory, 'damaged'), damaged)
+  writeFileSync(join(directory, 'truncated'), intact.subarray(0, midpoint))
 
-  const data = join(folder, 'restored')
-  for (const [file, why] of [
-    ['damaged', /is damaged: line \d+ is not/],
-    ['cut', /is not whole: its end is missing; nothing was restored/],
-    [bazaar, /is no copy of a shop/],
-  ] as const) {
-    t.match(await run(['restore', file, '--data', data]), { status: 2, stderr: why })
-  }
+  const dataDirectory = join(directory, 'restored')
+  const restore = (file: string) => run(['restore', file, '--data', dataDirectory])
+  t.match(await restore('damaged'), { status: 2, stderr: /is damaged: line \d+ is corrupt or out of sequence/ })
+  t.match(await restore('truncated'), { status: 2, stderr: /is incomplete: its end is missing; nothing was restored/ })
+  t.match(await restore(bazaar), { status: 2, stderr: /is not a Bazaar backup/ })
+  t.notOk(existsSync(join(dataDirectory, 'order-1')))
 
-  t.notOk(existsSync(join(data, 'order-1')))
-  const { copy } = JSON.parse(whole.toString('latin1').trimEnd().split('\n').at(-1) as string)
-  const restored = await run(['restore', 'copy-3', '--data', data])
-  t.match(restored, { status: 0, stdout: `restored ${copy.orders} orders, the last of ` })
-  t.match(await run(['restore', 'copy-3', '--data', data]), { status: 2, stderr: /has a shop already/ })
+  const orderCount = readBackup('backup-3').trailer.orders
+  const restored = await restore('backup-3')
+  t.match(restored, { status: 0, stdout: `restored ${orderCount} orders (latest: ` })
+  t.match(await restore('backup-3'), { status: 2, stderr: /already contains a shop/ })
 
-  const again = urlIn(await run(['up', '-d', '--data', data]))
-  t.teardown(() => run(['down', '--data', data]))
-  const next = Number(/the next order gets number (\d+)/.exec(restored.stdout)?.[1])
-  t.ok(next > copy.orders + 1000, 'customers may have the numbers between')
-  t.equal(await buyOneUnit(again), next)
+  const restoredURL = findReadyURL(await run(['up', '-d', '--data', dataDirectory]))
+  t.teardown(() => run(['down', '--data', dataDirectory]))
+  const nextNumber = Number(/the next order gets number (\d+)/.exec(restored.stdout)?.[1])
+  t.ok(nextNumber > orderCount + 1000, 'numbers that may have been issued after the backup are skipped')
+  t.equal(await buyOneUnit(restoredURL), nextNumber)
 
-  for (const number of [1, copy.orders >> 1, copy.orders]) {
-    t.equal((await fetch(`${again}/orders/${number}`)).status, 200, `order ${number}`)
+  for (const number of [1, Math.floor(orderCount / 2), orderCount]) {
+    t.equal((await fetch(`${restoredURL}/orders/${number}`)).status, 200, `order ${number}`)
   }
 })

@@ -11,110 +11,122 @@ import t from 'tap'
 import { readProductFile } from '../../packages/cli/src/products/product-file.ts'
 
 const bazaar = fileURLToPath(new URL('../../bin/bazaar', import.meta.url))
-const run = promisify(execFile)
+const execFileAsync = promisify(execFile)
 
-const shirts = 500
+const shirtCount = 500
 
-/** An export of WooCommerce: a tea in a sale, and many shirts, each in two colours. */
-const moved = [
+/** A WooCommerce export with one tea at a sale price and many shirts, each in two colors. */
+const wooCommerceExport = [
   'ID,Type,SKU,Name,Published,"In stock?",Stock,"Sale price","Regular price",Parent,"Attribute 1 name","Attribute 1 value(s)","Date sale price starts","Date sale price ends"',
   `1,simple,TEA-07,"Green tea, 100 g",1,1,40,5.5,7,,,`,
-  ...Array.from({ length: shirts }, (_, at) => [
-    `,variable,TS-${at},"T-Shirt ${at}",1,1,,,,,Colour,"Red, Blue"`,
-    `,variation,TS-${at}/R,"T-Shirt ${at} - Red",1,1,3,,19.9,TS-${at},Colour,Red`,
-    `,variation,TS-${at}/B,"T-Shirt ${at} - Blue",1,1,${at % 5},,19.9,TS-${at},Colour,Blue`,
+  ...Array.from({ length: shirtCount }, (_, index) => [
+    `,variable,TS-${index},"T-Shirt ${index}",1,1,,,,,Colour,"Red, Blue"`,
+    `,variation,TS-${index}/R,"T-Shirt ${index} - Red",1,1,3,,19.9,TS-${index},Colour,Red`,
+    `,variation,TS-${index}/B,"T-Shirt ${index} - Blue",1,1,${index % 5},,19.9,TS-${index},Colour,Blue`,
   ]).flat(),
 ].join('\n')
 
-t.test('a shop sells what the old one exported, and files change it while it sells', async t => {
-  const folder = mkdtempSync(join(tmpdir(), 'bazaar-move-'))
-  t.teardown(() => rmSync(folder, { recursive: true }))
-  writeFileSync(join(folder, 'woo.csv'), moved)
-  const { products } = await readProductFile(join(folder, 'woo.csv'))
-  const cluster = await startCluster({ data: join(folder, 'data'), products, restock: 0 })
-  const shop = new FrontendClient(cluster.url)
+t.test("a shop sells the products from another platform's export, and imports update them while it runs", async t => {
+  const directory = mkdtempSync(join(tmpdir(), 'bazaar-move-'))
+  t.teardown(() => rmSync(directory, { recursive: true }))
+
+  writeFileSync(join(directory, 'woo.csv'), wooCommerceExport)
+  const { products } = await readProductFile(join(directory, 'woo.csv'))
+  const cluster = await startCluster({ data: join(directory, 'data'), products, restock: 0 })
+
+  const client = new FrontendClient(cluster.url)
   t.teardown(async () => {
-    await shop.close()
+    await client.close()
     await cluster.stop()
   })
 
-  const bazaarIn = async (zone: string | undefined, ...words: string[]) => {
+  /** Runs a command on the shop, optionally in another time zone, and returns the lines it printed. */
+  const runInTimeZone = async (zone: string | undefined, ...args: string[]) => {
     const env = { ...process.env, ADMIN_TOKEN: '', NODE_OPTIONS: '', ...(zone !== undefined && { TZ: zone }) }
-    const { stdout } = await run(bazaar, [...words, '--data', 'data'], { cwd: folder, env })
+    const { stdout } = await execFileAsync(bazaar, [...args, '--data', 'data'], { cwd: directory, env })
     return stdout.trimEnd().split('\n')
   }
 
-  const command = (...words: string[]) => bazaarIn(undefined, 'products', ...words)
+  const runProducts = (...args: string[]) => runInTimeZone(undefined, 'products', ...args)
 
-  t.match(await shop.order({ name: 'TS-499/R', quantity: 1 }), { number: 1, price: 19.9 })
-  t.match(await shop.order({ name: 'TEA-07', quantity: 2 }), { price: 5.5 })
+  t.match(await client.order({ name: 'TS-499/R', quantity: 1 }), { number: 1, price: 19.9 })
+  t.match(await client.order({ name: 'TEA-07', quantity: 2 }), { price: 5.5 })
 
-  // It is never the same day in these two.
+  // These two time zones never have the same date.
   for (const zone of ['Pacific/Kiritimati', 'Pacific/Pago_Pago']) {
     t.match(
-      (await bazaarIn(zone, 'sales', '--day', 'today')).join('\n'),
+      (await runInTimeZone(zone, 'sales', '--day', 'today')).join('\n'),
       /^sold on \d{4}-\d\d-\d\d: charged \d+\.\d\d\n.*Green tea, 100 g +2 /s,
       zone,
     )
-    t.match(await bazaarIn(zone, 'sales'), [/^nothing was sold on \d{4}-\d\d-\d\d$/])
-    t.match(await bazaarIn(zone, 'orders'), [new RegExp(`^number  time \\(${getSystemTimeZone()}\\) `)])
+    t.match(await runInTimeZone(zone, 'sales'), [/^nothing was sold on \d{4}-\d\d-\d\d$/])
+    t.match(await runInTimeZone(zone, 'orders'), [new RegExp(`^number  time \\(${getSystemTimeZone()}\\) `)])
   }
 
-  t.strictSame(await command('--low', '7'), [''], 'nothing sells out soon, so cron has nothing to send')
-  await shop.order({ name: 'TS-4/B', quantity: 3 })
-  await shop.order({ name: 'TS-1/B', quantity: 1 })
-  t.match(await command('--low', '7'), {
+  t.strictSame(await runProducts('--low', '7'), [''], 'nothing is low on stock, so cron has no output to email')
+  await client.order({ name: 'TS-4/B', quantity: 3 })
+  await client.order({ name: 'TS-1/B', quantity: 1 })
+  t.match(await runProducts('--low', '7'), {
     length: 4,
     2: /^TS-1\/B .* 0 +sold out$/,
     3: /^TS-4\/B +T-Shirt 4 - Blue +1 +5$/,
   })
-  t.match(await command('--low', '28'), { length: 5, 4: /^TS-499\/R .* 2 +28$/ })
+  t.match(await runProducts('--low', '28'), { length: 5, 4: /^TS-499\/R .* 2 +28$/ })
 
-  await command('export', 'shop.csv')
-  t.strictSame(await command('import', 'shop.csv', '--counted', '--replace'), ['nothing to change'])
+  await runProducts('export', 'shop.csv')
+  t.strictSame(await runProducts('import', 'shop.csv', '--counted', '--replace'), ['nothing to change'])
 
-  const exported = readFileSync(join(folder, 'shop.csv'), 'utf8')
+  const exported = readFileSync(join(directory, 'shop.csv'), 'utf8')
   t.match(exported, /\r\nTEA-07,"Green tea, 100 g",5.5,38\r\n/)
-  const changed = exported.replace('"Green tea, 100 g",5.5,38', 'Sencha,6,37').replace(/\r\nTS-0\/R.*/, '')
-  writeFileSync(join(folder, 'shop.csv'), `${changed}MUG,Mug,"14,90 €",5\r\n`)
-  t.strictSame(await command('import', 'shop.csv', '--counted', '--replace', '--yes'), [
+
+  const edited = exported.replace('"Green tea, 100 g",5.5,38', 'Sencha,6,37').replace(/\r\nTS-0\/R.*/, '')
+  writeFileSync(join(directory, 'shop.csv'), `${edited}MUG,Mug,"14,90 €",5\r\n`)
+
+  t.strictSame(await runProducts('import', 'shop.csv', '--counted', '--replace', '--yes'), [
     'new prices: "Green tea, 100 g" 5.5 → 6',
     'new titles: "Green tea, 100 g" → "Sencha"',
     'counted: "Green tea, 100 g" 38 → 37',
     'new: "Mug"',
-    'off sale from now on: "T-Shirt 0 - Red"',
+    'deactivated: "T-Shirt 0 - Red"',
     'changed: 4 of 4',
   ])
-  t.match((await shop.product('TEA-07')).product, { title: 'Sencha', price: 6, quantity: 37 })
-  t.match((await shop.product('MUG')).product, { title: 'Mug', price: 14.9, quantity: 5 })
-  t.equal((await shop.product('TS-0/R')).product, null)
-  t.strictSame(await command('import', 'shop.csv', '--counted', '--replace'), ['nothing to change'])
 
-  writeFileSync(join(folder, 'prices.csv'), 'SKU,Price,Colour\nTEA-07,6.5,green\nNEW-1,3,\n')
-  t.match(await command('import', 'prices.csv', '--yes'), [
+  t.match((await client.product('TEA-07')).product, { title: 'Sencha', price: 6, quantity: 37 })
+  t.match((await client.product('MUG')).product, { title: 'Mug', price: 14.9, quantity: 5 })
+  t.equal((await client.product('TS-0/R')).product, null)
+  t.strictSame(await runProducts('import', 'shop.csv', '--counted', '--replace'), ['nothing to change'])
+
+  writeFileSync(join(directory, 'prices.csv'), 'SKU,Price,Colour\nTEA-07,6.5,green\nNEW-1,3,\n')
+  t.match(await runProducts('import', 'prices.csv', '--yes'), [
     'not used: "Colour"',
     'new prices: "Sencha" 6 → 6.5',
-    'not in the shop, and not made, since the file has only their prices: "NEW-1"',
+    'not in the shop, and skipped because the file has only prices: "NEW-1"',
     /^still sold, though the file leaves them out: /,
     'changed: 1 of 1',
   ])
-  t.match(await shop.order({ name: 'Sencha', quantity: 1 }), { name: 'TEA-07', price: 6.5 }, 'by its title')
-  t.match((await shop.product('Sencha')).product, { name: 'TEA-07', quantity: 36 })
+  t.match(
+    await client.order({ name: 'Sencha', quantity: 1 }),
+    { name: 'TEA-07', price: 6.5 },
+    'ordering by title works',
+  )
+  t.match((await client.product('Sencha')).product, { name: 'TEA-07', quantity: 36 })
 
-  writeFileSync(join(folder, 'lista.csv'), 'Kod;Cena\nMUG;"15,00"\n')
-  await t.rejects(command('import', 'lista.csv', '--yes'), { stderr: /none of its columns .* --column "Kod=title"/ })
-  t.match(await command('import', 'lista.csv', '--yes', '--column', 'Kod=SKU', '--column', 'Cena=price'), [
+  writeFileSync(join(directory, 'lista.csv'), 'Kod;Cena\nMUG;"15,00"\n')
+  await t.rejects(runProducts('import', 'lista.csv', '--yes'), {
+    stderr: /none of its columns .* --column "Kod=title"/,
+  })
+  t.match(await runProducts('import', 'lista.csv', '--yes', '--column', 'Kod=SKU', '--column', 'Cena=price'), [
     'new prices: "Mug" 14.9 → 15',
   ])
 
-  writeFileSync(join(folder, 'lista.csv'), 'Cena;Kod\n"16,00";MUG\n')
+  writeFileSync(join(directory, 'lista.csv'), 'Cena;Kod\n"16,00";MUG\n')
   t.match(
-    await command('import', 'lista.csv', '--yes'),
+    await runProducts('import', 'lista.csv', '--yes'),
     ['new prices: "Mug" 15 → 16'],
-    'the shop remembers the columns',
+    'the column mappings are remembered',
   )
 
-  await command('export', 'other.csv', '--for', 'shopify')
-  await t.rejects(command('import', 'other.csv', '--counted'), { stderr: /was exported for another shop/ })
-  t.equal((await command('import', 'other.csv', '--replace')).at(-1), 'nothing to change')
+  await runProducts('export', 'other.csv', '--for', 'shopify')
+  await t.rejects(runProducts('import', 'other.csv', '--counted'), { stderr: /was exported for another shop/ })
+  t.equal((await runProducts('import', 'other.csv', '--replace')).at(-1), 'nothing to change')
 })

@@ -11,71 +11,88 @@ const shop = new TestShop(t)
 shop.environment.BAZAAR_REPLICAS = '1'
 const tux = { name: 'Tux', quantity: 1 }
 
-const statusWith = async (token: string | null) => {
-  return (await shop.request('POST', '/orders', tux, { authorization: token === null ? 'none' : `Bearer ${token}` }))
-    .status
+/** Places an order with the given token, or without one, and returns the response's status. */
+async function getOrderStatus(token: string | null): Promise<number> {
+  const authorization = token === null ? 'none' : `Bearer ${token}`
+  const response = await shop.request('POST', '/orders', tux, { authorization })
+  return response.status
 }
 
-t.test('a shop that is moved as the documents say has every order that a client was told', async t => {
+/** Returns an entry for tokens.json that is as large as a real one gets, and that compresses poorly. */
+function createRandomToken() {
+  const randomHex = (bytes: number) => randomBytes(bytes).toString('hex')
+  const randomTime = () => randomInt(2 ** 41)
+
+  return {
+    name: randomHex(16),
+    may: ['orders', 'stock', 'read'],
+    digest: randomHex(32),
+    since: randomTime(),
+    old: { digest: randomHex(32), until: randomTime() },
+  }
+}
+
+t.test('moving a shop as documented keeps every acknowledged order', async t => {
   await shop.up('--stock', '1000000')
   const { numbers, stop } = startBuyers(shop.url, 4)
-  await waitFor('clients buy', () => numbers.length > 50)
-  const moved = join(shop.directory, 'moved')
-  await shop.runDocCommands('docs/operate.md', '**To move a shop,**', { '/mnt/new/shop': moved }).finally(stop)
-  shop.dataDirectory = moved
+  await waitFor('the clients have placed some orders', () => numbers.length > 50)
+
+  const newDirectory = join(shop.directory, 'moved')
+  await shop.runDocCommands('docs/operate.md', '**To move a shop,**', { '/mnt/new/shop': newDirectory }).finally(stop)
+  shop.dataDirectory = newDirectory
+
   t.equal(await buyOneUnit(shop.url), numbers.length + 1)
   t.equal(Math.max(...numbers), numbers.length)
 })
 
-t.test('a shop that is made from a copy is still closed, and its tokens work', async t => {
+t.test('a restored shop still requires a token for orders, and its tokens work', async t => {
   await shop.runOrThrow('down')
   await shop.up('--orders', 'token')
-  const checkout = (await shop.runOrThrow('token', 'add', 'checkout', '--may', 'orders')).trim()
+  const checkoutToken = (await shop.runOrThrow('token', 'add', 'checkout', '--may', 'orders')).trim()
   await shop.runOrThrow('backup', 'before.copy')
   await shop.runOrThrow('down')
   t.notMatch(
     readFileSync(join(shop.directory, 'before.copy'), 'latin1'),
     shop.adminToken,
-    "the owner's token is not in the copy",
+    "the owner's token is not in the backup",
   )
 
-  shop.dataDirectory = join(shop.directory, 'burnt-and-restored')
-  t.match(await shop.runOrThrow('restore', 'before.copy'), /orders need a token\ntokens work as on the day of the copy/)
-  await shop.up()
-  t.strictSame([await statusWith(null), await statusWith(checkout)], [401, 200])
+  shop.dataDirectory = join(shop.directory, 'restored')
+  t.match(await shop.runOrThrow('restore', 'before.copy'), /orders need a token\ntokens were restored as of the backup/)
 
-  await t.test('on the way back that the documents show, the tokens of today count', async t => {
-    const owner = shop.adminToken
-    const renewed = (await shop.runOrThrow('token', 'renew', 'checkout')).trim()
-    const here = { 'git checkout': ': git checkout', ' data/': ` ${shop.dataDirectory}/` }
-    await shop.runDocCommands('docs/upgrade.md', 'You can then go back only with the copy', here)
-    t.strictSame(await Promise.all([null, checkout, renewed, owner].map(statusWith)), [401, 401, 200, 200])
+  await shop.up()
+  t.strictSame([await getOrderStatus(null), await getOrderStatus(checkoutToken)], [401, 200])
+
+  await t.test('the documented rollback keeps the current tokens', async t => {
+    const ownerToken = shop.adminToken
+    const renewedToken = (await shop.runOrThrow('token', 'renew', 'checkout')).trim()
+
+    // The colon turns `git checkout` into a no-op.
+    const replacements = { 'git checkout': ': git checkout', ' data/': ` ${shop.dataDirectory}/` }
+    await shop.runDocCommands('docs/upgrade.md', 'You can then go back only with the copy', replacements)
+
+    t.strictSame(
+      await Promise.all([null, checkoutToken, renewedToken, ownerToken].map(getOrderStatus)),
+      [401, 401, 200, 200],
+    )
   })
 
-  await t.test("a copy whose store's file is cut off gives a closed shop without a store", async t => {
+  await t.test('with a truncated .store file, the shop is restored with its tokens but no online store', async t => {
     writeFileSync(join(shop.directory, 'before.copy.store'), '{"name":"pictures/0a","bytes":""}\n{"name":"settings.js')
+
     t.match(
       await shop.runOrThrow('restore', 'before.copy', '--data', 'cut'),
-      /\.store cannot be used: .*orders need a token\ntokens work/s,
+      /\.store cannot be used: .*orders need a token\ntokens were restored/s,
     )
     t.notMatch(readdirSync(join(shop.directory, 'cut')).join(), 'store')
   })
 
-  await t.test('as many tokens as a shop can have fit into a copy', async t => {
-    const { tokens } = JSON.parse(readFileSync(join(shop.dataDirectory, 'tokens.json'), 'utf8'))
-    const random = (bytes: number) => randomBytes(bytes).toString('hex')
-    while (tokens.length < maxTokens) {
-      const old = { digest: random(32), until: randomInt(2 ** 41) }
-      tokens.push({
-        name: random(16),
-        may: ['orders', 'stock', 'read'],
-        digest: random(32),
-        since: randomInt(2 ** 41),
-        old,
-      })
-    }
+  await t.test('a backup holds the maximum number of tokens', async t => {
+    const tokensFile = join(shop.dataDirectory, 'tokens.json')
+    const { tokens } = JSON.parse(readFileSync(tokensFile, 'utf8'))
+    while (tokens.length < maxTokens) tokens.push(createRandomToken())
+    writeFileSync(tokensFile, JSON.stringify({ tokens }))
 
-    writeFileSync(join(shop.dataDirectory, 'tokens.json'), JSON.stringify({ tokens }))
     await shop.runOrThrow('backup', 'full.copy')
     await shop.runOrThrow('restore', 'full.copy', '--data', 'full')
     t.strictSame(JSON.parse(readFileSync(join(shop.directory, 'full/tokens.json'), 'utf8')), { tokens })

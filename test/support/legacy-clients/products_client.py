@@ -1,7 +1,7 @@
-"""A client of the course's earlier edition: products, and orders that answer with an order number.
+"""A client from the course's earlier edition, which buys products and expects an order number.
 
 Usage: products_client.py URL
-Every request is a connection of its own; an order has no type, because one could only buy.
+Each request uses a new connection. Orders have no type, because that edition only supported buying.
 """
 
 import json

@@ -1,7 +1,7 @@
-"""A client of the course's later editions: stocks, and orders that answer with a transaction number.
+"""A client from the course's later editions, which trades stocks and expects a transaction number.
 
 Usage: stocks_client.py HOST PORT
-Looks stocks up, trades them, and compares the orders that the server has with those it made.
+Looks up stocks, trades them, and checks that the server's orders match the trades it made.
 """
 
 import http.client
