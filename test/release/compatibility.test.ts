@@ -5,62 +5,75 @@ import { encodeLogLine } from '@bazaar/contract'
 import t from 'tap'
 import { repoRoot } from '../support/exec.ts'
 import { postgresSkipReason, ReplicatedPostgresServer } from '../support/postgres.ts'
+import { skipUnlessSoak } from '../support/soak.ts'
 import { repoUnderTest, TestShop } from '../support/test-shop.ts'
 import { waitFor } from '../support/wait.ts'
 
 const replicas = ['order-1', 'order-2', 'order-3']
-const basket = { lines: [{ name: 'Tux', quantity: 1 }], extras: [{ title: 'Shipping', price: 4.9 }], packed: false }
+const cart = { lines: [{ name: 'Tux', quantity: 1 }], extras: [{ title: 'Shipping', price: 4.9 }], packed: false }
 
-const logOf = ({ dataDirectory }: TestShop, replica = 'order-1') => {
-  const copy = join(dataDirectory, replica, 'copy.jsonl')
-  return readFileSync(existsSync(copy) ? copy : join(dataDirectory, replica, 'log.jsonl'), 'latin1')
+function readOrderLog({ dataDirectory }: TestShop, replica = 'order-1'): string {
+  // With PostgreSQL, a replica keeps its local copy of the order log in `copy.jsonl`.
+  const localCopy = join(dataDirectory, replica, 'copy.jsonl')
+  const path = existsSync(localCopy) ? localCopy : join(dataDirectory, replica, 'log.jsonl')
+  return readFileSync(path, 'latin1')
 }
 
-const filesOf = ({ dataDirectory }: TestShop) => replicas.map(name => readdirSync(join(dataDirectory, name)))
+function listReplicaFiles({ dataDirectory }: TestShop): string[][] {
+  return replicas.map(name => readdirSync(join(dataDirectory, name)))
+}
 
-t.test('a log is closed to older releases, and the log of a newer release is left alone', async t => {
+function readReplicaState(shop: TestShop) {
+  return { files: listReplicaFiles(shop), logs: replicas.map(name => readOrderLog(shop, name)) }
+}
+
+t.test('an order log locks out older releases, and the log of a newer release is left untouched', async t => {
   const shop = new TestShop(t)
   await shop.up()
   await shop.request('PUT', '/products/Tux', { price: 25.99, title: 'Penguin' })
-  await waitFor('an entry that stops 6557d3f', () => logOf(shop).includes('"type":"restored","lastOrder":0,'))
-  t.match(await shop.request('POST', '/orders', basket), { data: { number: 1, total: 30.89 } })
+  await waitFor('the entry that locks out 6557d3f', () =>
+    readOrderLog(shop).includes('"type":"restored","lastOrder":0,'),
+  )
+  t.match(await shop.request('POST', '/orders', cart), { data: { number: 1, total: 30.89 } })
 
   await shop.runOrThrow('down')
-  t.match(logOf(shop), /"type":"format","version":4,.*"key":4,/, 'an entry that stops b636a80')
+  t.match(readOrderLog(shop), /"type":"format","version":4,.*"key":4,/, 'the log has the entry that locks out b636a80')
 
   for (const name of replicas) {
-    const { index, term } = JSON.parse(logOf(shop, name).trimEnd().split('\n').at(-1) as string)
-    const format = encodeLogLine(index + 1, term, '"type":"format","version":99,"key":null,"release":"9.1.0"')
+    const lastLine = readOrderLog(shop, name).trimEnd().split('\n').at(-1) as string
+    const { index, term } = JSON.parse(lastLine)
+    const formatLine = encodeLogLine(index + 1, term, '"type":"format","version":99,"key":null,"release":"9.1.0"')
     appendFileSync(
       join(shop.dataDirectory, name, 'log.jsonl'),
-      `${format}a line of that format, which looks damaged today\n`,
+      `${formatLine}a line in the future format, which looks corrupt today\n`,
     )
   }
 
   rmSync(join(shop.dataDirectory, 'order-2/state.json'))
-  const before = [filesOf(shop), replicas.map(name => logOf(shop, name))]
-  const advice =
-    /the log has format 99, and this release of Bazaar reads no newer one than \d: install release 9\.1\.0 or a later/
-  t.match(await shop.run('up', '-d'), { status: 1, stdout: advice })
-  t.match(await shop.run('recover'), { status: 1, stderr: advice })
-  t.strictSame([filesOf(shop), replicas.map(name => logOf(shop, name))], before)
+  const stateBefore = readReplicaState(shop)
+
+  const expectedError =
+    /the log has format 99, but this release of Bazaar only reads formats up to \d: install release 9\.1\.0 or later/
+  t.match(await shop.run('up', '-d'), { status: 1, stdout: expectedError })
+  t.match(await shop.run('recover'), { status: 1, stderr: expectedError })
+  t.strictSame(readReplicaState(shop), stateBefore)
 })
 
 const releases = ['6557d3f', 'b636a80', '7007e95']
 const hasReleases = releases.every(
   commit => spawnSync('git', ['cat-file', '-e', commit], { cwd: repoRoot }).status === 0,
 )
-const isLong =
-  (process.env.BAZAAR_SOAK !== '1' && 'installs three releases; with --soak') || !hasReleases || postgresSkipReason
+const skip = skipUnlessSoak || (!hasReleases && 'needs the full Git history') || postgresSkipReason
 
-t.test('each release opens the logs that it can read, and no other', { skip: isLong }, async t => {
+t.test('each release opens only the order logs that it can read', { skip }, async t => {
   const server = await ReplicatedPostgresServer.create()
   t.teardown(() => server.destroy())
   const { directory } = new TestShop(t)
 
-  const cloneOf = (commit: string): string => {
+  const getClone = (commit: string): string => {
     const clone = join(directory, commit)
     if (existsSync(clone)) return clone
+
     execFileSync('git', ['clone', '--quiet', repoRoot, clone])
     execFileSync('git', ['checkout', '--quiet', commit], { cwd: clone })
 
@@ -72,31 +85,34 @@ t.test('each release opens the logs that it can read, and no other', { skip: isL
       const shop = new TestShop(t)
       if (storage === 'postgres') shop.environment.BAZAAR_DATABASE = server.url
 
-      const upWith = async (clone: string) => {
+      const startWith = async (clone: string) => {
         shop.repoDirectory = clone
         await shop.up()
       }
 
-      const isRefusedBy = async (commit: string) => {
-        const before = filesOf(shop)
-        // Release 6557d3f has no `up -d`. `timeout` ends a shop that has opened.
-        const { status, stdout } = await shop.exec('timeout', '120', join(cloneOf(commit), 'bin/bazaar'), 'up')
+      const assertRejectedBy = async (commit: string) => {
+        const filesBefore = listReplicaFiles(shop)
+
+        // Release 6557d3f has no `up -d`, so `timeout` stops the shop in case it does open.
+        const { status, stdout } = await shop.exec('timeout', '120', join(getClone(commit), 'bin/bazaar'), 'up')
         t.match(
           { status, isOpen: stdout.includes('ready http') },
           { status: 1, isOpen: false },
-          `${commit} does not open`,
+          `${commit} doesn't start`,
         )
-        t.strictSame(filesOf(shop), before, 'and puts nothing aside')
+        t.strictSame(listReplicaFiles(shop), filesBefore, `${commit} doesn't move any files`)
       }
 
-      await upWith(cloneOf('b636a80'))
+      await startWith(getClone('b636a80'))
       await shop.request('PUT', '/products/Tux', { price: 25.99, title: 'Penguin' })
       await shop.runOrThrow('down')
-      await upWith(repoUnderTest)
-      await waitFor('format 3 is closed', () => logOf(shop).includes('"type":"restored"'))
+
+      await startWith(repoUnderTest)
+      await waitFor('the entry that locks format 3', () => readOrderLog(shop).includes('"type":"restored"'))
       await shop.runOrThrow('down')
-      await isRefusedBy('6557d3f')
-      await upWith(cloneOf('b636a80'))
+      await assertRejectedBy('6557d3f')
+
+      await startWith(getClone('b636a80'))
       t.match(
         await shop.request('POST', '/orders', { name: 'Tux', quantity: 1 }),
         { data: { number: 1 } },
@@ -105,27 +121,30 @@ t.test('each release opens the logs that it can read, and no other', { skip: isL
 
       await shop.runOrThrow('down')
 
-      await upWith(cloneOf('7007e95'))
-      t.match(await shop.request('POST', '/orders', basket), { data: { number: 2, total: 30.89 } })
+      await startWith(getClone('7007e95'))
+      t.match(await shop.request('POST', '/orders', cart), { data: { number: 2, total: 30.89 } })
       await shop.runOrThrow('down')
-      await upWith(repoUnderTest)
-      await waitFor('format 4 is closed', () => logOf(shop).includes('"key":4,'))
+
+      await startWith(repoUnderTest)
+      await waitFor('the entry that locks format 4', () => readOrderLog(shop).includes('"key":4,'))
 
       if (storage === 'postgres') {
-        const lead = "SET application_name = 'bazaar order-1 reads format 3'; UPDATE bazaar_leader SET term = term"
+        const leadAsOldRelease =
+          "SET application_name = 'bazaar order-1 reads format 3'; UPDATE bazaar_leader SET term = term"
         await waitFor(
           'the trigger',
           () => server.sql("SELECT 1 FROM pg_trigger WHERE tgname = 'bazaar_format_4'") === '1',
         )
-        t.throws(() => server.sql(lead), /the log has format 4, which this release of Bazaar cannot read/)
+        t.throws(() => server.sql(leadAsOldRelease), /the log has format 4, which this release of Bazaar cannot read/)
       }
 
       await shop.runOrThrow('down')
-      for (const commit of ['b636a80', '6557d3f']) await isRefusedBy(commit)
-      for (const clone of [cloneOf('7007e95'), repoUnderTest]) {
-        await upWith(clone)
+      for (const commit of ['b636a80', '6557d3f']) await assertRejectedBy(commit)
+
+      for (const clone of [getClone('7007e95'), repoUnderTest]) {
+        await startWith(clone)
         t.match(await shop.request('GET', '/orders?packed=false'), { data: [{ number: 2, total: 30.89 }] })
-        t.notMatch(await shop.runOrThrow('status'), 'learner', 'every replica has its vote')
+        t.notMatch(await shop.runOrThrow('status'), 'learner', 'every replica is a voting member')
         await shop.runOrThrow('down')
       }
     })

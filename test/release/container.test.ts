@@ -7,46 +7,37 @@ import { findFreePort } from '../support/free-port.ts'
 import { createPackageTarball } from '../support/npm-pack.ts'
 import { waitFor } from '../support/wait.ts'
 
-// The image of `Containerfile` as docker would run it: no root, nothing to write on but its volume, 512 MB.
+// Runs the image from `Containerfile` the way Docker would: without root, with 512 MB of memory, and with a read-only
+// file system apart from its volume.
 
-/** A release gives the saved image `bazaar` that it is about to publish. The test is then never skipped. */
+type Podman = (...args: string[]) => Promise<string>
+
+/** The release workflow passes in the saved `bazaar` image that it's about to publish. The test then always runs. */
 const imageFile = process.env.IMAGE_FILE
-const lacking = findMissingPrograms('podman', 'runc', 'dpkg-query', 'npm')
-const whyNot = process.getuid?.() !== 0 ? 'needs root' : lacking.length > 0 && `needs ${lacking.join(', ')}`
-const skip = imageFile === undefined && whyNot
-const folder = mkdtempSync(join(tmpdir(), 'bazaar-container-'))
-t.teardown(() => rmSync(folder, { recursive: true }))
+const skip = imageFile === undefined && getSkipReason()
 
-/** Archives Node and the programs that every Debian has, with their libraries. This stands in for the image of Node. */
-const archiveSystem = `
+const directory = mkdtempSync(join(tmpdir(), 'bazaar-container-'))
+t.teardown(() => rmSync(directory, { recursive: true }))
+
+/** Archives Node.js and Debian's essential programs with their libraries, as a substitute for the Node.js image. */
+const archiveSystemScript = `
   essential=$(dpkg-query -Wf '\${Essential} \${binary:Package}\\n' | sed -n 's/^yes //p')
   programs=$(dpkg -L $essential | sed -nE 's,^(/usr)?/bin/,/bin/,p' | xargs ls -d 2>/dev/null)
   libraries=$(ldd $programs "$1" 2>/dev/null | sed -nE 's,^\\s.*(\\s|^)(/\\S+) \\(0x.*,\\2,p; s,^\\s(/\\S+) \\(0x.*,\\1,p' | sort -u)
   mkdir -p system/usr/local/bin system/etc && cp "$1" system/usr/local/bin/node
   cp --parents --dereference $programs /usr/bin/env $libraries system && tar -cf system.tar -C system .`
 
-t.test('a shop in a container', { skip }, async t => {
+t.test('a shop runs in a container and keeps its orders when the container is killed', { skip }, async t => {
   const limits = ['--ulimit', 'nofile=8192:8192']
-  const podman = (...words: string[]) =>
-    run('podman', ['--runtime', 'runc', '--root', join(folder, 'images'), '--runroot', join(folder, 'run'), ...words])
-  t.teardown(async () => {
-    await podman('rm', '--force', '--ignore', 'shop')
-    // Whoever looked after the container cleans up for a moment longer, which mounts the storage of the images again.
-    await waitFor('podman is done', () => !globSync('/proc/[0-9]*/cmdline').some(path => read(path).includes(folder)))
+  const globalOptions = ['--runtime', 'runc', '--root', join(directory, 'images'), '--runroot', join(directory, 'run')]
+  const podman: Podman = (...args) => run('podman', [...globalOptions, ...args])
+  t.teardown(() => removeContainer(podman))
 
-    const mounts = read('/proc/self/mounts')
-      .split('\n')
-      .map(line => line.split(' ')[1] ?? '')
-
-    for (const place of mounts.filter(place => place.startsWith(folder)).reverse()) {
-      await run('umount', ['--lazy', place])
-    }
-  })
-
-  await (imageFile === undefined ? build(podman, limits) : podman('load', '--input', imageFile))
+  if (imageFile === undefined) await buildImage(podman, limits)
+  else await podman('load', '--input', imageFile)
 
   const port = await findFreePort()
-  const shop = `http://127.0.0.1:${port}`
+  const url = `http://127.0.0.1:${port}`
   const settings = ['--env', `BAZAAR_PORT=${port}`, '--env', 'BAZAAR_HOST=127.0.0.1', '--network', 'host']
   const options = [
     '--read-only',
@@ -62,68 +53,76 @@ t.test('a shop in a container', { skip }, async t => {
   await podman('run', '--detach', '--name', 'shop', ...options, ...settings, 'bazaar')
 
   const isReady = () =>
-    fetch(`${shop}/ready`).then(
+    fetch(`${url}/ready`).then(
       ({ ok }) => ok,
       () => false,
     )
 
-  await waitFor('ready', isReady)
-  const bought = await fetch(`${shop}/orders`, { method: 'POST', body: '{"name":"Tux","quantity":1}' })
-  t.equal(bought.status, 200)
+  await waitFor('the shop to be ready', isReady)
+  const response = await fetch(`${url}/orders`, { method: 'POST', body: '{"name":"Tux","quantity":1}' })
+  t.equal(response.status, 200)
   t.match(await podman('exec', 'shop', 'id'), 'uid=1000')
-  t.match(await podman('logs', 'shop'), `ready ${shop}`)
+  t.match(await podman('logs', 'shop'), `ready ${url}`)
 
   await podman('healthcheck', 'run', 'shop')
 
   await podman('kill', '--signal', 'KILL', 'shop')
   await podman('wait', 'shop')
   await podman('start', 'shop')
-  await waitFor('ready again', isReady)
-  t.match(await (await fetch(`${shop}/orders/1`)).json(), { data: { name: 'Tux' } }, 'every order is there')
+  await waitFor('the shop to be ready again', isReady)
+
+  const orderResponse = await fetch(`${url}/orders/1`)
+  t.match(await orderResponse.json(), { data: { name: 'Tux' } }, 'the order is still there')
 })
 
-async function build(podman: (...words: string[]) => Promise<string>, limits: readonly string[]): Promise<void> {
-  const [tarball] = await Promise.all([
-    createPackageTarball(folder),
-    run('sh', ['-ec', archiveSystem, 'sh', process.execPath], { cwd: folder }),
-  ])
-  await podman(
-    'import',
-    '--quiet',
-    '--change',
-    'ENV PATH=/usr/local/bin:/usr/bin:/bin',
-    join(folder, 'system.tar'),
-    'node',
-  )
+function getSkipReason(): string | false {
+  if (process.getuid?.() !== 0) return 'needs root'
 
-  // The first stage of the file packs the sources, which `pack` has done.
-  const context = join(folder, 'context')
-  mkdirSync(join(context, 'package'), { recursive: true })
-  await run('tar', ['-xzf', tarball, '-C', join(context, 'package'), '--strip-components=1'])
-  const text = readFileSync(join(repoRoot, 'Containerfile'), 'utf8')
-  const last = text.slice(text.lastIndexOf('FROM ')).replace('COPY --from=build /package', 'COPY package')
-  writeFileSync(join(context, 'Containerfile'), `ARG NODE\n${last}`)
-
-  // Only this format has the check of its health.
-  const words = [
-    'build',
-    '--quiet',
-    '--layers=false',
-    '--pull=never',
-    '--format',
-    'docker',
-    ...limits,
-    '--build-arg',
-    'NODE=localhost/node',
-    '--tag',
-    'bazaar',
-  ]
-
-  await podman(...words, '--file', join(context, 'Containerfile'), context)
+  const missingPrograms = findMissingPrograms('podman', 'runc', 'dpkg-query', 'npm')
+  return missingPrograms.length > 0 && `needs ${missingPrograms.join(', ')}`
 }
 
-/** Empty where the process has ended. */
-function read(path: string): string {
+async function buildImage(podman: Podman, limits: readonly string[]): Promise<void> {
+  const [tarball] = await Promise.all([
+    createPackageTarball(directory),
+    run('sh', ['-ec', archiveSystemScript, 'sh', process.execPath], { cwd: directory }),
+  ])
+  const systemArchive = join(directory, 'system.tar')
+  await podman('import', '--quiet', '--change', 'ENV PATH=/usr/local/bin:/usr/bin:/bin', systemArchive, 'node')
+
+  // The first stage of `Containerfile` only packs the sources, which is already done, so we build just the last one.
+  const context = join(directory, 'context')
+  mkdirSync(join(context, 'package'), { recursive: true })
+  await run('tar', ['-xzf', tarball, '-C', join(context, 'package'), '--strip-components=1'])
+
+  const containerfile = readFileSync(join(repoRoot, 'Containerfile'), 'utf8')
+  const lastStage = containerfile
+    .slice(containerfile.lastIndexOf('FROM '))
+    .replace('COPY --from=build /package', 'COPY package')
+  writeFileSync(join(context, 'Containerfile'), `ARG NODE\n${lastStage}`)
+
+  // Only the Docker image format supports health checks.
+  const buildOptions = ['--quiet', '--layers=false', '--pull=never', '--format', 'docker', ...limits]
+  const imageOptions = ['--build-arg', 'NODE=localhost/node', '--tag', 'bazaar']
+  await podman('build', ...buildOptions, ...imageOptions, '--file', join(context, 'Containerfile'), context)
+}
+
+async function removeContainer(podman: Podman): Promise<void> {
+  await podman('rm', '--force', '--ignore', 'shop')
+
+  // Podman's cleanup process runs a little longer, and it mounts the image storage again.
+  const usesDirectory = (cmdlinePath: string) => readProcFile(cmdlinePath).includes(directory)
+  await waitFor('Podman to finish', () => !globSync('/proc/[0-9]*/cmdline').some(usesDirectory))
+
+  const mountPoints = readProcFile('/proc/self/mounts')
+    .split('\n')
+    .map(line => line.split(' ')[1] ?? '')
+    .filter(mountPoint => mountPoint.startsWith(directory))
+  for (const mountPoint of mountPoints.reverse()) await run('umount', ['--lazy', mountPoint])
+}
+
+/** Returns an empty string if the process has already exited. */
+function readProcFile(path: string): string {
   try {
     return readFileSync(path, 'utf8')
   } catch {

@@ -15,22 +15,25 @@ import { createSelfSignedCertificate, opensslSkipReason } from '../support/certi
 import { repoRoot } from '../support/exec.ts'
 import { FakeClockShop } from '../support/fake-clock-shop.ts'
 import { postgresSkipReason } from '../support/postgres.ts'
+import { skipUnlessSoak } from '../support/soak.ts'
 import { runAsNobodyPrefix } from '../support/test-shop.ts'
 import { waitFor } from '../support/wait.ts'
 
-/** A year of a shop, from the release b636a80 to the last commit. Clients buy all the while, and note what they are told. */
-const isLong = process.env.BAZAAR_SOAK !== '1' && 'builds three releases; with --soak'
-const skip = isLong || postgresSkipReason || opensslSkipReason || (process.getuid?.() !== 0 && 'needs root')
+// Simulates a year in the life of a shop, from release b636a80 to the latest commit. Clients place orders the whole
+// time and record the responses, which the shop must still agree with at the end.
 
-const stock = 1_000_000
-const names = ['Tux', 'Fox', 'Whale']
+const skip = skipUnlessSoak || postgresSkipReason || opensslSkipReason || (process.getuid?.() !== 0 && 'needs root')
 
-/** How long a client repeats a request while the shop is closed. A way back builds a release meanwhile. */
-const closedMaxMs = 600_000
-const cents = (amount = 0): number => Math.round(amount * 100)
-const sum = (numbers: readonly number[]): number => numbers.reduce((sum, number) => sum + number, 0)
+const initialStock = 1_000_000
+const productNames = ['Tux', 'Fox', 'Whale']
 
-interface Told {
+/** How long a client retries a request while the shop is closed. A rollback has to build a release in that time. */
+const retryTimeoutMs = 600_000
+
+const toCents = (amount = 0): number => Math.round(amount * 100)
+const sum = (numbers: readonly number[]): number => numbers.reduce((total, number) => total + number, 0)
+
+interface OrderSummary {
   number: number
   state: string
   total: number
@@ -38,8 +41,8 @@ interface Told {
   lines: { name: string; quantity: number; price: number; returned: number }[]
 }
 
-/** What counts of an order: what the client was told last must be in the shop for ever. */
-const essenceOf = ({ number, state, total, refunded = 0, lines }: Told): Told => {
+/** Keeps only the fields that must never change after the shop has confirmed them to a client. */
+function summarizeOrder({ number, state, total, refunded = 0, lines }: OrderSummary): OrderSummary {
   return {
     number,
     state,
@@ -49,17 +52,18 @@ const essenceOf = ({ number, state, total, refunded = 0, lines }: Told): Told =>
   }
 }
 
+/** Four clients that keep placing, returning, and refunding random orders. */
 class Clients {
-  told = new Map<number, Told>()
-  /** Every number that a client has got, also for orders that a restore has lost. */
+  /** The latest confirmed state of each order, by order number. */
+  confirmedOrders = new Map<number, OrderSummary>()
+  /** Every order number that a client has received, including those of orders that were lost in a restore. */
   readonly numbers = new Set<number>()
-  readonly faults: string[] = []
-  /** How many requests had to be sent again. */
-  repeats = 0
-  /** False while the shop may still go back to a release without extras and refunds. */
-  usesAll = false
-  #isBuying = false
-  #running: Promise<unknown> = Promise.resolve()
+  readonly errors: string[] = []
+  retryCount = 0
+  /** False while the shop may still roll back to a release without adjustments and refunds. */
+  usesNewFeatures = false
+  #isRunning = false
+  #finished: Promise<unknown> = Promise.resolve()
   readonly #url: string
   readonly #token: string
 
@@ -69,329 +73,370 @@ class Clients {
   }
 
   start(): void {
-    this.#isBuying = true
-
-    const client = async () => {
-      for (; this.#isBuying; await sleep(20)) await this.#shop().catch(error => this.faults.push(String(error)))
-    }
-
-    this.#running = Promise.all(Array.from({ length: 4 }, client))
+    this.#isRunning = true
+    this.#finished = Promise.all(Array.from({ length: 4 }, () => this.#runClient()))
   }
 
-  /** Resolves when each client has finished its order. */
+  /** Resolves once every client has finished its current order. */
   async stop(): Promise<void> {
-    this.#isBuying = false
-    await this.#running
+    this.#isRunning = false
+    await this.#finished
   }
 
-  async haveBought(): Promise<void> {
-    const before = this.numbers.size
-    await waitFor(`more orders, after ${this.faults.slice(0, 3)}`, () => this.numbers.size > before + 50)
-  }
-
-  async #shop(): Promise<void> {
-    const lines = names.slice(randomInt(names.length)).map(name => ({ name, quantity: randomInt(1, 4) }))
-    const extras = this.usesAll ? [{ title: 'Shipping', price: randomInt(1, 999) / 100 }] : undefined
-    const isPlain = randomInt(3) === 0
-    const { number } = await this.#send(
-      'POST',
-      '/orders',
-      isPlain ? (lines[0] as object) : { lines, extras, hold: 3600 },
+  async waitForOrders(): Promise<void> {
+    const initialCount = this.numbers.size
+    await waitFor(
+      `more orders (errors so far: ${this.errors.slice(0, 3)})`,
+      () => this.numbers.size > initialCount + 50,
     )
-    if (this.numbers.has(number)) this.faults.push(`number ${number} was given twice`)
+  }
+
+  async #runClient(): Promise<void> {
+    while (this.#isRunning) {
+      await this.#placeRandomOrder().catch(error => this.errors.push(String(error)))
+      await sleep(20)
+    }
+  }
+
+  async #placeRandomOrder(): Promise<void> {
+    const lines = productNames.slice(randomInt(productNames.length)).map(name => ({ name, quantity: randomInt(1, 4) }))
+    const extras = this.usesNewFeatures ? [{ title: 'Shipping', price: randomInt(1, 999) / 100 }] : undefined
+    const isSingleItem = randomInt(3) === 0
+    const body = isSingleItem ? (lines[0] as object) : { lines, extras, hold: 3600 }
+
+    const { number } = await this.#send('POST', '/orders', body)
+    if (this.numbers.has(number)) this.errors.push(`order number ${number} was assigned twice`)
     this.numbers.add(number)
 
-    const change = (body: object) => this.#send('PATCH', `/orders/${number}`, body)
-    const order = await change({ state: 'placed' })
-    if (randomInt(4) > 0) return
+    const updateOrder = (changes: object) => this.#send('PATCH', `/orders/${number}`, changes)
+    const order = await updateOrder({ state: 'placed' })
 
-    await change({ lines: [{ name: order.lines[0]?.name, returned: 1 }] })
-    if (this.usesAll) await change({ refunded: order.lines[0]?.price })
+    const hasReturn = randomInt(4) === 0
+    if (!hasReturn) return
+
+    await updateOrder({ lines: [{ name: order.lines[0]?.name, returned: 1 }] })
+    if (this.usesNewFeatures) await updateOrder({ refunded: order.lines[0]?.price })
   }
 
-  /** Sends a request with the same key until the shop answers. */
-  async #send(method: string, path: string, body: object): Promise<Told> {
+  /** Retries a request with the same idempotency key until the shop responds. */
+  async #send(method: string, path: string, body: object): Promise<OrderSummary> {
     const headers = {
       authorization: `Bearer ${this.#token}`,
       'content-type': 'application/json',
       'idempotency-key': randomUUID(),
     }
+    const deadline = performance.now() + retryTimeoutMs
 
-    for (const deadline = performance.now() + closedMaxMs; performance.now() < deadline; await sleep(100)) {
-      const answer = await fetch(this.#url + path, { method, headers, body: JSON.stringify(body) })
-        .then(response => response.json() as Promise<{ data?: Told; error?: { code: number } }>)
+    while (performance.now() < deadline) {
+      const result = await fetch(this.#url + path, { method, headers, body: JSON.stringify(body) })
+        .then(response => response.json() as Promise<{ data?: OrderSummary; error?: { code: number } }>)
         .catch(() => null)
-      if (answer?.data !== undefined) {
-        if (method === 'PATCH') this.told.set(answer.data.number, essenceOf(answer.data))
-        return answer.data
-      }
-      if (answer !== null && answer.error?.code !== 503) throw new Error(`${method} ${path}: ${JSON.stringify(answer)}`)
 
-      this.repeats++
+      if (result?.data !== undefined) {
+        if (method === 'PATCH') this.confirmedOrders.set(result.data.number, summarizeOrder(result.data))
+        return result.data
+      }
+
+      const isRetryable = result === null || result.error?.code === 503
+      if (!isRetryable) throw new Error(`${method} ${path}: ${JSON.stringify(result)}`)
+
+      this.retryCount++
+      await sleep(100)
     }
 
-    throw new Error('the shop stays closed')
+    throw new Error("the shop didn't reopen")
   }
 }
 
-t.test(
-  'after a year of upgrades, dumps, clocks, certificates, users and moves, every cent is right',
-  { skip },
-  async t => {
-    // The certificates of this test vouch for themselves.
-    process.env.NODE_TLS_REJECT_UNAUTHORIZED = '0'
-    if (tmpdir() !== '/tmp') chmodSync(tmpdir(), 0o711)
-    const shop = new FakeClockShop(t, '2027-01-10T12:00Z')
-    const database = await PostgresServer.create()
-    const [live, renewed] = [
-      createSelfSignedCertificate(shop.directory, 'live.example'),
-      createSelfSignedCertificate(shop.directory, 'renewed.example'),
-    ]
-    shop.repoDirectory = join(shop.directory, 'clone')
-    Object.assign(shop.environment, {
-      BAZAAR_PORT: String(await findAvailablePort()),
-      BAZAAR_STOCK: String(stock),
-      BAZAAR_TLS_CERT: live.cert,
-      BAZAAR_TLS_KEY: live.key,
-      // The files will belong to `nobody`, so they must not be links into root's cache of packages.
-      npm_config_package_import_method: 'copy',
-    })
+t.test('the totals are exact after a year of upgrades, restores, clock errors, and migrations', { skip }, async t => {
+  // This test's certificates are self-signed.
+  process.env.NODE_TLS_REJECT_UNAUTHORIZED = '0'
+  if (tmpdir() !== '/tmp') chmodSync(tmpdir(), 0o711)
 
-    const git = (...words: string[]) =>
-      execFileSync('git', ['-c', 'safe.directory=*', ...words], { encoding: 'utf8' }).trim()
-    const checkOut = (commit: string) => git('-C', shop.repoDirectory, 'checkout', '--quiet', commit)
-    const giveToUser = () => execFileSync('chown', ['-Rh', 'nobody:', shop.directory])
+  const shop = new FakeClockShop(t, '2027-01-10T12:00Z')
+  const database = await PostgresServer.create()
+  const liveCertificate = createSelfSignedCertificate(shop.directory, 'live.example')
+  const renewedCertificate = createSelfSignedCertificate(shop.directory, 'renewed.example')
 
-    const asRoot = async (...words: string[]) => {
-      shop.commandPrefix = []
-      return shop.runOrThrow(...words).finally(() => {
-        shop.commandPrefix = runAsNobodyPrefix
-      })
-    }
+  shop.repoDirectory = join(shop.directory, 'clone')
+  Object.assign(shop.environment, {
+    BAZAAR_PORT: String(await findAvailablePort()),
+    BAZAAR_STOCK: String(initialStock),
+    BAZAAR_TLS_CERT: liveCertificate.cert,
+    BAZAAR_TLS_KEY: liveCertificate.key,
+    // The files will belong to `nobody`, so they can't be hard links into root's package cache.
+    npm_config_package_import_method: 'copy',
+  })
 
-    const newest = git('-C', repoRoot, 'rev-parse', 'HEAD')
-    git('clone', '--quiet', repoRoot, shop.repoDirectory)
-    checkOut('b636a80')
-    await shop.up('--orders', 'token')
+  const git = (...args: string[]) =>
+    execFileSync('git', ['-c', 'safe.directory=*', ...args], { encoding: 'utf8' }).trim()
+  const checkOut = (commit: string) => git('-C', shop.repoDirectory, 'checkout', '--quiet', commit)
+  const chownToNobody = () => execFileSync('chown', ['-Rh', 'nobody:', shop.directory])
 
-    const token = (await shop.runOrThrow('token', 'add', 'checkout', '--may', 'orders')).trim()
-    const signed = { authorization: `Bearer ${token}` }
-    await waitFor(
-      'the shop knows the token',
-      async () => (await shop.request('GET', '/orders', undefined, signed)).status === 200,
-    )
-
-    const clients = new Clients(shop.url, token)
-    t.teardown(async () => {
-      await clients.stop()
-      database.destroy()
-    })
-    clients.start()
-
-    const month = async (day: string, name: string, story: (t: Test) => Promise<unknown>) => {
-      await t.test(`${day}: ${name}`, async t => {
-        shop.setClock(`${day}T12:00Z`)
-        await clients.haveBought()
-        await story(t)
-        await clients.haveBought()
-        t.strictSame(clients.faults.splice(0).slice(0, 3), [])
-      })
-    }
-
-    const withoutRepeats = async (t: Test, work: () => Promise<unknown>) => {
-      const { repeats } = clients
-      await work()
-      t.equal(clients.repeats, repeats, 'no request has failed')
-    }
-
-    /** Makes a copy, lets clients buy, and goes back to the copy. Only the orders between are lost, and no number comes again. */
-    const goBack = async (copy: () => unknown, meanwhile: () => unknown, restore: () => Promise<unknown>) => {
-      await clients.stop()
-      await copy()
-      const copied = new Map(clients.told)
-      clients.start()
-      await meanwhile()
-      await clients.haveBought()
-      await clients.stop()
-      await restore()
-      clients.told = copied
-      clients.start()
-    }
-
-    await month('2027-01-20', 'an upgrade from b636a80, and the way back with the copy', async t => {
-      const upgrade = () => {
-        checkOut(newest)
-        return withoutRepeats(t, () => shop.runOrThrow('upgrade'))
-      }
-
-      const wayBack = () =>
-        shop.runDocCommands('docs/upgrade.md', 'You can then go back only with the copy', {
-          '6557d3f': 'b636a80',
-          'restore before.copy': `restore before.copy --next-number ${Math.max(...clients.numbers) + 1}`,
-          'git checkout': `git -C ${shop.repoDirectory} checkout`,
-        })
-
-      await goBack(() => shop.runOrThrow('backup', 'before.copy'), upgrade, wayBack)
-      t.equal(
-        (await shop.request('POST', '/orders', { name: 'Tux', quantity: 1 }, { authorization: 'none' })).status,
-        401,
-      )
-    })
-
-    await month('2027-02-15', 'the shop gets a user of its own, and root upgrades it', async t => {
-      await shop.runOrThrow('down')
-      giveToUser()
+  const runAsRoot = async (...args: string[]) => {
+    shop.commandPrefix = []
+    return shop.runOrThrow(...args).finally(() => {
       shop.commandPrefix = runAsNobodyPrefix
-      await shop.up()
-      await clients.haveBought()
-      checkOut(newest)
-      await withoutRepeats(t, () => asRoot('upgrade'))
-      clients.usesAll = true
-      await asRoot('backup', 'nightly.copy')
-      await shop.runOrThrow('backup', 'nightly.copy')
     })
+  }
 
-    await month('2027-03-15', 'the shop moves to another folder', async () => {
-      const moved = join(shop.directory, 'moved')
-      await shop.runDocCommands('docs/operate.md', '**To move a shop,**', { '/mnt/new/shop': moved })
-      shop.dataDirectory = moved
-    })
+  const latestCommit = git('-C', repoRoot, 'rev-parse', 'HEAD')
+  git('clone', '--quiet', repoRoot, shop.repoDirectory)
+  checkOut('b636a80')
+  await shop.up('--orders', 'token')
 
-    await month('2027-04-15', 'a certificate is renewed, and its key comes later', async t => {
-      await withoutRepeats(t, async () => {
-        copyFileSync(renewed.cert, live.cert)
-        await waitFor('the metric', async () =>
-          /^bazaar_certificate_unusable\S* 1$/m.test((await shop.request('GET', '/metrics')).text),
-        )
-        t.match(await shop.run('restart'), { status: 1, stderr: /is not the key of/ })
+  const token = (await shop.runOrThrow('token', 'add', 'checkout', '--may', 'orders')).trim()
+  const authHeaders = { authorization: `Bearer ${token}` }
+  await waitFor(
+    'the shop to accept the token',
+    async () => (await shop.request('GET', '/orders', undefined, authHeaders)).status === 200,
+  )
 
-        copyFileSync(renewed.key, live.key)
-        await waitFor('the log', () =>
-          shop.readLog('frontend-1').includes('now serves the certificate for CN=renewed.example'),
-        )
-        await shop.runOrThrow('restart')
-      })
-    })
-
-    const wrongClock = async (today: string) => {
-      shop.setClock('2028-09-01T12:00Z')
-      await clients.haveBought()
-      shop.setClock(`${today}T13:00Z`)
-      await clients.haveBought()
-      await shop.runOrThrow('clock', '--today', today)
-    }
-
-    await month('2027-05-15', 'the clock is a year ahead, and is set right', () => wrongClock('2027-05-15'))
-    await month('2027-06-15', 'the time zone changes', () => shop.runOrThrow('clock', '--time-zone', 'Europe/Berlin'))
-
-    await month('2027-07-15', 'root moves the orders into PostgreSQL', async () => {
-      await shop.runOrThrow('down')
-      await shop.up('--port', '0')
-      await asRoot('backup', 'last.copy')
-      await shop.runOrThrow('down')
-      shop.dataDirectory = join(shop.directory, 'with-database')
-      shop.environment.BAZAAR_DATABASE = database.url
-      await asRoot('restore', 'last.copy')
-      await shop.up()
-    })
-
-    for (const [day, isStopped] of [
-      ['2027-08-15', true],
-      ['2027-09-15', false],
-    ] as const) {
-      await month(day, `a dump is restored while the shop ${isStopped ? 'is stopped' : 'runs'}`, async () => {
-        const dump = join(shop.directory, 'shop.sql')
-        const postgres = (program: string, ...words: string[]) =>
-          execFileSync(join(findPostgresBinDirectory() ?? '', program), words, { stdio: 'ignore' })
-
-        const restore = async () => {
-          if (isStopped) await shop.runOrThrow('down')
-          database.sql('CREATE DATABASE dumped', 'postgres')
-          postgres('psql', '-f', dump, database.url.replace(/shop$/, 'dumped'))
-          database.sql('DROP DATABASE shop WITH (FORCE)', 'postgres')
-          database.sql('ALTER DATABASE dumped RENAME TO shop', 'postgres')
-          if (isStopped) await shop.up()
-        }
-
-        await goBack(
-          () => postgres('pg_dump', '-f', dump, database.url),
-          () => {},
-          restore,
-        )
-      })
-    }
-
-    await month('2027-10-15', 'the leader and the database are killed, and the clock is ahead once more', async () => {
-      await shop.runOrThrow('kill', 'leader')
-      await clients.haveBought()
-      database.kill()
-      await waitFor('PostgreSQL starts again', () =>
-        Promise.try(() => database.start()).then(
-          () => true,
-          () => false,
-        ),
-      )
-
-      await wrongClock('2027-10-15')
-    })
-
-    await month('2027-11-15', 'root moves the orders back into files', async () => {
-      await shop.runOrThrow('down')
-      await shop.up('--port', '0')
-      await shop.runOrThrow('backup', 'last.copy')
-      await shop.runOrThrow('down')
-      shop.dataDirectory = join(shop.directory, 'in-files')
-      shop.environment.BAZAAR_DATABASE = ''
-      await asRoot('restore', 'last.copy')
-      await shop.up()
-    })
-
-    await month('2027-12-15', 'prices change', () => shop.request('PUT', '/products/Tux', { price: 19.99 }))
+  const clients = new Clients(shop.url, token)
+  t.teardown(async () => {
     await clients.stop()
+    database.destroy()
+  })
+  clients.start()
 
-    /** Compares the stock, the orders from a number on, and the sales from a day on with what the clients were told. */
-    const compare = async (t: Test, after: number, from: string, to: string) => {
-      const all = [...clients.told.values()].sort((one, other) => one.number - other.number)
-      const told = all.filter(({ number }) => number > after)
-      const stored: Told[] = []
+  /** Sets the date and runs a scenario, with orders before and after it. */
+  const testMonth = async (date: string, title: string, scenario: (t: Test) => Promise<unknown>) => {
+    await t.test(`${date}: ${title}`, async t => {
+      shop.setClock(`${date}T12:00Z`)
+      await clients.waitForOrders()
+      await scenario(t)
+      await clients.waitForOrders()
 
-      for (let next: number | null = after; next !== null; ) {
-        const page = await shop.request('GET', `/orders?after=${next}&limit=1000`)
-        stored.push(...page.data.map(essenceOf))
-        next = page.next
-      }
+      const errors = clients.errors.splice(0)
+      t.strictSame(errors.slice(0, 3), [])
+    })
+  }
 
-      t.equal(stored.length, told.length, `${told.length} orders`)
-      t.strictSame(
-        told.filter((order, at) => !isDeepStrictEqual(order, stored[at])).slice(0, 3),
-        [],
-        'each as its client was told',
-      )
+  const assertNoRetries = async (t: Test, action: () => Promise<unknown>) => {
+    const { retryCount } = clients
+    await action()
+    t.equal(clients.retryCount, retryCount, 'no request failed')
+  }
 
-      const sales = await shop.request('GET', `/sales?from=${from}&to=${to}`)
-      t.equal(cents(sales.charged), sum(told.map(({ total }) => cents(total))), `charged: ${sales.charged}`)
-      t.equal(cents(sales.refunded), sum(told.map(({ refunded }) => cents(refunded))), `refunded: ${sales.refunded}`)
+  /** Only the orders between the backup and the restore may be lost, and their numbers must not be reused. */
+  const backUpAndRestore = async (steps: {
+    backUp: () => unknown
+    afterBackup?: () => unknown
+    restore: () => Promise<unknown>
+  }) => {
+    await clients.stop()
+    await steps.backUp()
+    const backedUpOrders = new Map(clients.confirmedOrders)
 
-      const lines = all.flatMap(({ lines }) => lines)
-      for (const name of names) {
-        const sold = sum(lines.filter(line => line.name === name).map(({ quantity, returned }) => quantity - returned))
-        t.equal((await shop.request('GET', `/products/${name}`)).data.quantity, stock - sold, `the stock of ${name}`)
-      }
-    }
-
-    await t.test('every order and every cent of the year', t => compare(t, 0, '2027-01-01', '2027-12-15'))
-
-    const lastOfYear = Math.max(...clients.numbers)
-    shop.setClock('2028-01-01T12:00Z')
     clients.start()
-    await month('2028-01-10', 'the old year is put away', async t => {
-      const here = { '2026-01-01': '2028-01-01', ' data/': ` ${shop.dataDirectory}/` }
-      t.match(await shop.runDocCommands('docs/operate.md', '**To put old orders away,**', here), /put away: \d{4}/)
-    })
+    await steps.afterBackup?.()
+    await clients.waitForOrders()
     await clients.stop()
-    await t.test('every order and every cent of the new year', t => compare(t, lastOfYear, '2028-01-01', '2028-01-10'))
-    t.comment(
-      `${clients.numbers.size} orders, ${clients.numbers.size - clients.told.size} of them after a copy that was restored`,
+
+    await steps.restore()
+    clients.confirmedOrders = backedUpOrders
+    clients.start()
+  }
+
+  await testMonth('2027-01-20', 'the shop is upgraded from b636a80 and rolled back from a backup', async t => {
+    const upgrade = () => {
+      checkOut(latestCommit)
+      return assertNoRetries(t, () => shop.runOrThrow('upgrade'))
+    }
+
+    const rollBack = () =>
+      shop.runDocCommands('docs/upgrade.md', 'You can then go back only with the copy', {
+        '6557d3f': 'b636a80',
+        'restore before.copy': `restore before.copy --next-number ${Math.max(...clients.numbers) + 1}`,
+        'git checkout': `git -C ${shop.repoDirectory} checkout`,
+      })
+
+    await backUpAndRestore({
+      backUp: () => shop.runOrThrow('backup', 'before.copy'),
+      afterBackup: upgrade,
+      restore: rollBack,
+    })
+
+    const response = await shop.request('POST', '/orders', { name: 'Tux', quantity: 1 }, { authorization: 'none' })
+    t.equal(response.status, 401, 'orders still require a token')
+  })
+
+  await testMonth('2027-02-15', 'the shop gets its own user, and root upgrades it', async t => {
+    await shop.runOrThrow('down')
+    chownToNobody()
+    shop.commandPrefix = runAsNobodyPrefix
+    await shop.up()
+    await clients.waitForOrders()
+
+    checkOut(latestCommit)
+    await assertNoRetries(t, () => runAsRoot('upgrade'))
+    clients.usesNewFeatures = true
+
+    await runAsRoot('backup', 'nightly.copy')
+    await shop.runOrThrow('backup', 'nightly.copy')
+  })
+
+  await testMonth('2027-03-15', 'the shop moves to another directory', async () => {
+    const newDirectory = join(shop.directory, 'moved')
+    await shop.runDocCommands('docs/operate.md', '**To move a shop,**', { '/mnt/new/shop': newDirectory })
+    shop.dataDirectory = newDirectory
+  })
+
+  await testMonth('2027-04-15', 'a certificate is renewed, and its key arrives later', async t => {
+    await assertNoRetries(t, async () => {
+      copyFileSync(renewedCertificate.cert, liveCertificate.cert)
+      await waitFor('the metric', async () =>
+        /^bazaar_certificate_unusable\S* 1$/m.test((await shop.request('GET', '/metrics')).text),
+      )
+      t.match(await shop.run('restart'), { status: 1, stderr: /is not the key of/ })
+
+      copyFileSync(renewedCertificate.key, liveCertificate.key)
+      await waitFor('the log', () =>
+        shop.readLog('frontend-1').includes('now serves the certificate for CN=renewed.example'),
+      )
+      await shop.runOrThrow('restart')
+    })
+  })
+
+  const skewAndCorrectClock = async (today: string) => {
+    shop.setClock('2028-09-01T12:00Z')
+    await clients.waitForOrders()
+
+    shop.setClock(`${today}T13:00Z`)
+    await clients.waitForOrders()
+    await shop.runOrThrow('clock', '--today', today)
+  }
+
+  await testMonth('2027-05-15', 'the clock jumps a year ahead and is corrected', () =>
+    skewAndCorrectClock('2027-05-15'),
+  )
+  await testMonth('2027-06-15', 'the time zone changes', () => shop.runOrThrow('clock', '--time-zone', 'Europe/Berlin'))
+
+  await testMonth('2027-07-15', 'root moves the orders into PostgreSQL', async () => {
+    await shop.runOrThrow('down')
+    await shop.up('--port', '0')
+    await runAsRoot('backup', 'last.copy')
+    await shop.runOrThrow('down')
+
+    shop.dataDirectory = join(shop.directory, 'with-database')
+    shop.environment.BAZAAR_DATABASE = database.url
+    await runAsRoot('restore', 'last.copy')
+    await shop.up()
+  })
+
+  for (const [date, isStopped] of [
+    ['2027-08-15', true],
+    ['2027-09-15', false],
+  ] as const) {
+    await testMonth(date, `a dump is restored while the shop is ${isStopped ? 'stopped' : 'running'}`, async () => {
+      const dump = join(shop.directory, 'shop.sql')
+      const runPostgresTool = (program: string, ...args: string[]) =>
+        execFileSync(join(findPostgresBinDirectory() ?? '', program), args, { stdio: 'ignore' })
+
+      const restore = async () => {
+        if (isStopped) await shop.runOrThrow('down')
+        database.sql('CREATE DATABASE dumped', 'postgres')
+        runPostgresTool('psql', '-f', dump, database.url.replace(/shop$/, 'dumped'))
+        database.sql('DROP DATABASE shop WITH (FORCE)', 'postgres')
+        database.sql('ALTER DATABASE dumped RENAME TO shop', 'postgres')
+        if (isStopped) await shop.up()
+      }
+
+      await backUpAndRestore({ backUp: () => runPostgresTool('pg_dump', '-f', dump, database.url), restore })
+    })
+  }
+
+  await testMonth('2027-10-15', 'the leader and the database are killed, and the clock jumps again', async () => {
+    await shop.runOrThrow('kill', 'leader')
+    await clients.waitForOrders()
+
+    database.kill()
+    await waitFor('PostgreSQL to restart', () =>
+      Promise.try(() => database.start()).then(
+        () => true,
+        () => false,
+      ),
     )
-  },
-)
+
+    await skewAndCorrectClock('2027-10-15')
+  })
+
+  await testMonth('2027-11-15', 'root moves the orders back into files', async () => {
+    await shop.runOrThrow('down')
+    await shop.up('--port', '0')
+    await shop.runOrThrow('backup', 'last.copy')
+    await shop.runOrThrow('down')
+
+    shop.dataDirectory = join(shop.directory, 'in-files')
+    shop.environment.BAZAAR_DATABASE = ''
+    await runAsRoot('restore', 'last.copy')
+    await shop.up()
+  })
+
+  await testMonth('2027-12-15', 'a price changes', () => shop.request('PUT', '/products/Tux', { price: 19.99 }))
+  await clients.stop()
+
+  await t.test('the orders, sales, and stock of the year are correct', t =>
+    assertShopMatchesClients(t, shop, clients, { afterOrder: 0, from: '2027-01-01', to: '2027-12-15' }),
+  )
+
+  const lastOrderOfYear = Math.max(...clients.numbers)
+  shop.setClock('2028-01-01T12:00Z')
+  clients.start()
+
+  await testMonth('2028-01-10', "last year's orders are archived", async t => {
+    const replacements = { '2026-01-01': '2028-01-01', ' data/': ` ${shop.dataDirectory}/` }
+    const output = await shop.runDocCommands('docs/operate.md', '**To put old orders away,**', replacements)
+    t.match(output, /orders archived: \d{4}/)
+  })
+  await clients.stop()
+
+  await t.test('the orders, sales, and stock of the new year are correct', t =>
+    assertShopMatchesClients(t, shop, clients, { afterOrder: lastOrderOfYear, from: '2028-01-01', to: '2028-01-10' }),
+  )
+
+  const lostCount = clients.numbers.size - clients.confirmedOrders.size
+  t.comment(`${clients.numbers.size} orders, ${lostCount} of them placed after a backup that was later restored`)
+})
+
+/** Compares the stock, and the orders and sales of a period, with what the shop confirmed to the clients. */
+async function assertShopMatchesClients(
+  t: Test,
+  shop: FakeClockShop,
+  clients: Clients,
+  { afterOrder, from, to }: { afterOrder: number; from: string; to: string },
+): Promise<void> {
+  const allOrders = [...clients.confirmedOrders.values()].sort((a, b) => a.number - b.number)
+  const expectedOrders = allOrders.filter(({ number }) => number > afterOrder)
+
+  const storedOrders = await fetchOrders(shop, afterOrder)
+  const mismatches = expectedOrders.filter((order, index) => !isDeepStrictEqual(order, storedOrders[index]))
+  t.equal(storedOrders.length, expectedOrders.length, `the shop has ${expectedOrders.length} orders`)
+  t.strictSame(mismatches.slice(0, 3), [], 'every order matches its last response')
+
+  const sales = await shop.request('GET', `/sales?from=${from}&to=${to}`)
+  const chargedCents = sum(expectedOrders.map(({ total }) => toCents(total)))
+  const refundedCents = sum(expectedOrders.map(({ refunded }) => toCents(refunded)))
+  t.equal(toCents(sales.charged), chargedCents, `charged: ${sales.charged}`)
+  t.equal(toCents(sales.refunded), refundedCents, `refunded: ${sales.refunded}`)
+
+  const allLines = allOrders.flatMap(({ lines }) => lines)
+  for (const name of productNames) {
+    const unitsSold = sum(allLines.filter(line => line.name === name).map(line => line.quantity - line.returned))
+    const { data: product } = await shop.request('GET', `/products/${name}`)
+    t.equal(product.quantity, initialStock - unitsSold, `the stock of ${name}`)
+  }
+}
+
+async function fetchOrders(shop: FakeClockShop, afterOrder: number): Promise<OrderSummary[]> {
+  const orders: OrderSummary[] = []
+  let cursor: number | null = afterOrder
+
+  while (cursor !== null) {
+    const page = await shop.request('GET', `/orders?after=${cursor}&limit=1000`)
+    orders.push(...page.data.map(summarizeOrder))
+    cursor = page.next
+  }
+
+  return orders
+}

@@ -19,110 +19,128 @@ import t, { type Test } from 'tap'
 import { startBuyers } from '../support/buyers.ts'
 import { isExecutable, repoRoot, run } from '../support/exec.ts'
 import { createPackageTarball } from '../support/npm-pack.ts'
+import { isSoak } from '../support/soak.ts'
 import { waitFor } from '../support/wait.ts'
 
-/** What the package must stay below, so that it is there in seconds. */
-const packageBytesMax = 3_000_000
+/** The package should download in seconds. */
+const maxPackageBytes = 3_000_000
 
-/** Of the client without the shop, for a storefront on another machine. */
-const clientBytesMax = 300_000
-const nobody = 65534
+/** A storefront on another server installs only the client. */
+const maxClientBytes = 300_000
 
-/** A release gives the file that it is about to publish. The test is then never skipped. */
+/** The user ID and group ID of `nobody`. */
+const nobodyId = 65534
+
+/** The release workflow passes in the tarball that it's about to publish. The test then always runs. */
 const packageFile = process.env.PACKAGE_FILE
 
 const isRoot = process.getuid?.() === 0
-const folder = mkdtempSync(join(tmpdir(), 'bazaar package '))
-t.teardown(() => rmSync(folder, { recursive: true, force: true }))
-const project = join(folder, 'my shop')
+const directory = mkdtempSync(join(tmpdir(), 'bazaar package '))
+t.teardown(() => rmSync(directory, { recursive: true, force: true }))
 
-/** The programs of the machine, without those of this clone: its `npm`, and the Node that a user has. */
-const machine = (process.env.PATH ?? '').split(delimiter).filter(path => path !== '' && !path.startsWith(repoRoot))
-const ownNode = machine.find(path => isExecutable(join(path, 'node')))
-const hasNpm = machine.some(path => isExecutable(join(path, 'npm')))
+const project = join(directory, 'my shop')
+const installedPackage = join(project, 'node_modules/@bazaar/shop')
 
-/** Node 24 in a folder of its own, where everybody may read it. */
-const newNode = join(folder, 'node')
+/** The PATH without this clone's directories, so that it leads to the npm and Node.js that a user would have. */
+const systemPath = (process.env.PATH ?? '').split(delimiter).filter(path => path !== '' && !path.startsWith(repoRoot))
+const hasNpm = systemPath.some(path => isExecutable(join(path, 'npm')))
 
-/** As somebody who is not root, with nothing of this clone at hand. */
-function asUser(node: string): ExecFileOptions {
-  const env = { PATH: [node, ...machine].join(delimiter), HOME: folder, TMPDIR: process.env.TMPDIR }
-  return { cwd: project, env, ...(isRoot && { uid: nobody, gid: nobody }) }
+/** Holds a copy of this clone's Node.js that every user can read. */
+const pinnedNodeDirectory = join(directory, 'node')
+const userNodeDirectory = systemPath.find(path => isExecutable(join(path, 'node'))) ?? pinnedNodeDirectory
+
+/** Returns the options for running a program as an unprivileged user who has nothing from this clone. */
+function asUser(nodeDirectory = userNodeDirectory): ExecFileOptions {
+  const env = { PATH: [nodeDirectory, ...systemPath].join(delimiter), HOME: directory, TMPDIR: process.env.TMPDIR }
+  return { cwd: project, env, ...(isRoot && { uid: nobodyId, gid: nobodyId }) }
 }
 
-t.test('the package', { skip: hasNpm || packageFile !== undefined ? false : 'the machine has no npm' }, async t => {
-  mkdirSync(project)
-  mkdirSync(newNode)
-  copyFileSync(process.execPath, join(newNode, 'node'))
-  const tarball = join(folder, 'package.tgz')
-  copyFileSync(packageFile ?? (await createPackageTarball(folder)), tarball)
-  t.ok(statSync(tarball).size < packageBytesMax, `${statSync(tarball).size} bytes are few`)
+const skip = packageFile === undefined && !hasNpm && 'needs npm'
 
-  writeFileSync(join(project, 'package.json'), '{ "type": "module", "scripts": { "which": "node --version" } }')
-  if (isRoot) {
-    for (const path of [folder, project, join(project, 'package.json')]) chownSync(path, nobody, nobody)
-    // The folder for temporary files may be root's alone.
-    if ((statSync(tmpdir()).mode & 0o001) === 0) chmodSync(tmpdir(), 0o711)
-  }
+t.test('the npm package installs and runs in a new project', { skip }, async t => {
+  createProject()
+  const tarball = join(directory, 'package.tgz')
+  copyFileSync(packageFile ?? (await createPackageTarball(directory)), tarball)
+  const { size } = statSync(tarball)
+  t.ok(size < maxPackageBytes, `the package is small (${size} bytes)`)
 
-  await run('npm', ['install', '--offline', tarball], asUser(ownNode ?? newNode))
-  t.strictSame(
-    readdirSync(join(project, 'node_modules/.bin')),
-    ['bazaar'],
-    'it installs without a network, and no Node',
-  )
+  await run('npm', ['install', '--offline', tarball], asUser())
+  const executables = readdirSync(join(project, 'node_modules/.bin'))
+  t.strictSame(executables, ['bazaar'], "it installs offline and doesn't bring its own Node.js")
 
-  const licences = join(project, 'node_modules/@bazaar/shop/packages/cli/bundle/licences.txt')
   t.match(
-    readFileSync(licences, 'utf8'),
+    readFileSync(join(installedPackage, 'packages/cli/bundle/licences.txt'), 'utf8'),
     /^fastify 5\.[\d.]+\n(?:(?!^\S+ \d+\.)[\s\S])*?Permission is hereby granted/m,
-    'licences travel with what is bundled',
+    'it includes the licenses of bundled dependencies',
   )
-
-  const installed = join(project, 'node_modules/@bazaar/shop')
-  const documents = ['README.md', ...readdirSync(join(installed, 'docs')).map(name => join('docs', name))]
-  for (const document of documents.filter(name => name.endsWith('.md'))) {
-    const links = readFileSync(join(installed, document), 'utf8').matchAll(/\]\((?!https?:|#)([^)#]+)/g)
-    for (const [, path = ''] of links) {
-      t.ok(existsSync(join(installed, dirname(document), path)), `${document}: ${path}`)
-    }
-  }
+  assertDocLinksResolve(t)
 
   const example = /```js\n(.*?)```/s.exec(readFileSync(join(repoRoot, 'docs/api.md'), 'utf8'))?.[1] ?? ''
-  await t.test('the documented program compiles in a strict project, and one that loads the client with require', () =>
-    compiles({ 'program.ts': example, 'required.cts': required }),
+  await t.test('the documented example and a CommonJS program compile in a strict project', () =>
+    compile({ 'program.ts': example, 'required.cts': commonJsProgram }),
   )
 
-  const clientAlone = await run('npm', ['pack', '--json', '--dry-run', join(installed, 'packages/client/bundle')])
-  t.ok(JSON.parse(clientAlone)[0].size < clientBytesMax, 'the client alone is small')
+  const packOutput = await run('npm', ['pack', '--json', '--dry-run', join(installedPackage, 'packages/client/bundle')])
+  t.ok(JSON.parse(packOutput)[0].size < maxClientBytes, 'the standalone client is small')
 
-  // All other tests run on the new Node, so only a soak tries the package on it, too.
-  for (const node of new Set([ownNode ?? newNode, ...(process.env.BAZAAR_SOAK === '1' ? [newNode] : [])])) {
-    const version = (await run(join(node, 'node'), ['--version'])).trim()
-    await t.test(`sells on Node ${version}`, t => sells(t, asUser(node), version, example))
+  // All other tests use the pinned Node.js, so the package is tested on it only in a soak run.
+  const nodeDirectories = new Set([userNodeDirectory])
+  if (isSoak) nodeDirectories.add(pinnedNodeDirectory)
+
+  for (const nodeDirectory of nodeDirectories) {
+    const version = (await run(join(nodeDirectory, 'node'), ['--version'])).trim()
+    await t.test(`it takes orders on Node.js ${version}`, t => testShop(t, asUser(nodeDirectory), version, example))
   }
 
-  await t.test('what needs a clone says so, and what needs another package', async t => {
-    const bazaar = (...words: string[]) => run('npx', ['--no', '--', 'bazaar', ...words], asUser(ownNode ?? newNode))
+  await t.test('commands that need a clone or another package say so', async t => {
+    const bazaar = (...args: string[]) => run('npx', ['--no', '--', 'bazaar', ...args], asUser())
     await Promise.all([
-      t.resolveMatch(bazaar('--help'), /^Bazaar takes orders/),
+      t.resolveMatch(bazaar('--help'), /^Bazaar is a self-hosted/),
       t.rejects(bazaar('status'), /start it with: npx --no -- bazaar up --data /),
-      t.rejects(bazaar('test'), /test works on the project's sources.* in a clone/),
-      t.rejects(bazaar('deploy'), /deploy works on the project's sources.* in a clone/),
+      t.rejects(bazaar('test'), /test needs the source code.* clone the repository/),
+      t.rejects(bazaar('deploy'), /deploy needs the source code.* clone the repository/),
       t.rejects(bazaar('bench', '--plot', 'a.svg'), /run "npm install @observablehq\/plot linkedom"/),
     ])
   })
 })
 
-const required = `import shop = require('@bazaar/shop/client')
+function createProject(): void {
+  mkdirSync(pinnedNodeDirectory)
+  copyFileSync(process.execPath, join(pinnedNodeDirectory, 'node'))
+
+  mkdirSync(project)
+  const manifest = join(project, 'package.json')
+  writeFileSync(manifest, '{ "type": "module", "scripts": { "which": "node --version" } }')
+  if (!isRoot) return
+
+  for (const path of [directory, project, manifest]) chownSync(path, nobodyId, nobodyId)
+
+  // The temporary directory may be accessible only to root.
+  const canOthersEnter = (statSync(tmpdir()).mode & 0o001) !== 0
+  if (!canOthersEnter) chmodSync(tmpdir(), 0o711)
+}
+
+function assertDocLinksResolve(t: Test): void {
+  const guides = readdirSync(join(installedPackage, 'docs')).filter(name => name.endsWith('.md'))
+
+  for (const document of ['README.md', ...guides.map(name => join('docs', name))]) {
+    const links = readFileSync(join(installedPackage, document), 'utf8').matchAll(/\]\((?!https?:|#)([^)#]+)/g)
+    for (const [, path = ''] of links) {
+      t.ok(existsSync(join(installedPackage, dirname(document), path)), `${document}: ${path}`)
+    }
+  }
+}
+
+const commonJsProgram = `import shop = require('@bazaar/shop/client')
 const client = new shop.BazaarClient('http://127.0.0.1:8080', { token: 'secret' })
 export const order: Promise<shop.OrderDetails | null> = client.findOrder(1)
 export const paid: Promise<'placed' | 'refund'> = client.paid(1, { data: { payment: 'pi_3X' } })
-// @ts-expect-error Packing stands alone.
+// @ts-expect-error "packed" can't be combined with other changes.
 export const wrong = client.changeOrder(1, { state: 'placed', packed: true })`
 
-async function compiles(programs: Record<string, string>): Promise<void> {
+async function compile(programs: Record<string, string>): Promise<void> {
   for (const [name, text] of Object.entries(programs)) writeFileSync(join(project, name), text)
+
   const compilerOptions = {
     strict: true,
     exactOptionalPropertyTypes: true,
@@ -136,8 +154,8 @@ async function compiles(programs: Record<string, string>): Promise<void> {
   await run(process.execPath, [join(repoRoot, 'node_modules/typescript/bin/tsc'), '--project', project])
 }
 
-/** Orders of many customers at once, by the package's own client. */
-const crowd = `import { BazaarClient } from '@bazaar/shop/client'
+/** Places orders for many customers at once through the package's client. */
+const loadProgram = `import { BazaarClient } from '@bazaar/shop/client'
 const shop = new BazaarClient(process.argv[2], 64)
 const numbers = new Set()
 const customer = async () => {
@@ -147,63 +165,61 @@ await Promise.all(Array.from({ length: 64 }, customer))
 console.log(numbers.size)
 await shop.close()`
 
-async function sells(t: Test, user: ExecFileOptions, version: string, example: string): Promise<void> {
-  t.equal(
-    (await run('npm', ['run', '--silent', 'which'], user)).trim(),
-    version,
-    "the project's scripts have this Node",
-  )
+async function testShop(t: Test, user: ExecFileOptions, nodeVersion: string, example: string): Promise<void> {
+  const scriptNodeVersion = await run('npm', ['run', '--silent', 'which'], user)
+  t.equal(scriptNodeVersion.trim(), nodeVersion, "the project's scripts use this Node.js")
 
-  // The machine's own Node may have the same version.
-  const data = mkdtempSync(join(project, 'data '))
-  if (isRoot) chownSync(data, nobody, nobody)
-  const words = ['--no', '--', 'bazaar', 'up', '--port', '0', '--stock', '5000', '--data', data]
+  // The name is random because the system's Node.js may have the same version as the pinned one.
+  const dataDirectory = mkdtempSync(join(project, 'data '))
+  if (isRoot) chownSync(dataDirectory, nobodyId, nobodyId)
 
-  // A group of its own, which Ctrl-C reaches as a whole.
-  const up = spawn('npx', words, { ...user, detached: true, stdio: ['ignore', 'pipe', 'inherit'] })
+  // The shop gets its own process group, so that the test can interrupt all of it like Ctrl-C does.
+  const upArgs = ['--no', '--', 'bazaar', 'up', '--port', '0', '--stock', '5000', '--data', dataDirectory]
+  const up = spawn('npx', upArgs, { ...user, detached: true, stdio: ['ignore', 'pipe', 'inherit'] })
   t.teardown(() => interrupt(up))
-  let said = ''
+
+  let output = ''
   up.stdout.on('data', text => {
-    said += text
+    output += text
   })
-  await waitFor('ready, or an end', () => /^ready .*\n/m.test(said) || up.exitCode !== null)
+  await waitFor('the shop to be ready or to exit', () => /^ready .*\n/m.test(output) || up.exitCode !== null)
+  const url = /^ready (.*)\n/m.exec(output)?.[1] ?? ''
 
-  const url = /^ready (.*)\n/m.exec(said)?.[1] ?? ''
+  // Calling the executable directly saves half a second of npx startup per command.
+  const bazaar = (...args: string[]) =>
+    run(join(project, 'node_modules/.bin/bazaar'), [...args, '--data', dataDirectory], user)
+  const readPids = async (): Promise<number[]> => {
+    const { processes } = JSON.parse(await bazaar('status', '--json'))
+    return processes.map(({ pid }: { pid: number }) => pid)
+  }
+  const initialPids = await readPids()
 
-  // The program that npx has just found, without half a second of npm for each call.
-  const bazaar = (...words: string[]) =>
-    run(join(project, 'node_modules/.bin/bazaar'), [...words, '--data', data], user)
-  const status = async () => JSON.parse(await bazaar('status', '--json'))
-  const pids = async (): Promise<number[]> => (await status()).processes.map(({ pid }: { pid: number }) => pid)
-  const before = await pids()
-  const node = (program: string, ...args: string[]) =>
-    run('node', ['--input-type=module', '-e', program, ...args], user)
-  t.match(await node(example.replace('http://127.0.0.1:8080', url)), /^1 /, 'the documented program buys')
+  const exampleProgram = example.replace('http://127.0.0.1:8080', url)
+  t.match(await run('node', ['--input-type=module', '-e', exampleProgram], user), /^1 /, 'the example places an order')
 
-  const loaded = "console.log(typeof require('@bazaar/shop/client').BazaarClient)"
-  t.match(await run('node', ['--input-type=commonjs', '-e', loaded], user), 'function')
-  writeFileSync(join(project, 'crowd.js'), crowd)
-  t.equal((await run('node', ['crowd.js', url], user)).trim(), '3200', 'every customer has an order')
-  t.strictSame(await pids(), before, 'no process died')
+  const requireProgram = "console.log(typeof require('@bazaar/shop/client').BazaarClient)"
+  t.match(await run('node', ['--input-type=commonjs', '-e', requireProgram], user), 'function')
+
+  writeFileSync(join(project, 'load.js'), loadProgram)
+  t.equal((await run('node', ['load.js', url], user)).trim(), '3200', 'every order succeeds')
+  t.strictSame(await readPids(), initialPids, 'no process crashed')
 
   const { numbers, stop } = startBuyers(url, 5)
   await bazaar('restart')
   await bazaar('kill', 'leader')
-  const last = numbers.length
-  await waitFor('orders go on', () => numbers.length > last + 5)
-  t.strictSame(await stop(), [], 'no client notices a restart, or a leader that is killed')
-  t.equal(new Set(numbers).size, numbers.length, 'no number is given twice')
+  const countAfterKill = numbers.length
+  await waitFor('more orders', () => numbers.length > countAfterKill + 5)
+  t.strictSame(await stop(), [], "clients don't notice a restart or a killed leader")
+  t.equal(new Set(numbers).size, numbers.length, 'order numbers are unique')
 
-  const exit = once(up, 'exit')
-  const after = await pids()
+  const exited = once(up, 'exit')
+  const finalPids = await readPids()
   interrupt(up)
-  await exit
-  t.match(said, /\nstopped\n$/, 'it stops in order')
-  t.strictSame(
-    after.filter(pid => existsSync(`/proc/${pid}`)),
-    [],
-    'no process is left',
-  )
+  await exited
+
+  const leftoverPids = finalPids.filter(pid => existsSync(`/proc/${pid}`))
+  t.match(output, /\nstopped\n$/, 'the shop shuts down cleanly')
+  t.strictSame(leftoverPids, [], 'no process is left running')
 }
 
 function interrupt({ pid, exitCode, signalCode }: ChildProcess): void {

@@ -6,156 +6,181 @@ import { join } from 'node:path'
 import t, { type Test } from 'tap'
 import { buyOneUnit, startBuyers } from '../support/buyers.ts'
 import { repoRoot } from '../support/exec.ts'
+import { skipUnlessSoak } from '../support/soak.ts'
 import { copyBuiltRepo } from '../support/test-shop.ts'
 import { waitFor } from '../support/wait.ts'
 
-interface Outcome {
+interface CommandResult {
   status: number | null
   stdout: string
   stderr: string
-  /** When it began to write on standard output (`performance.now()`). */
-  firstWordMs: number
+  /** The value of `performance.now()` when the command first wrote to stdout. */
+  firstOutputAt: number
 }
 
-/** A clone in a folder of its own, with a shop that it starts. */
+/** A clone of the repository in a temporary directory, and the shop that it starts. */
 class Clone {
-  readonly folder = mkdtempSync(join(tmpdir(), 'bz-'))
-  readonly data = join(this.folder, 'data')
-  readonly #env = { ...process.env, NODE_OPTIONS: '', ADMIN_TOKEN: '', BAZAAR_DATA: this.data, BAZAAR_PORT: '0' }
+  readonly directory = mkdtempSync(join(tmpdir(), 'bz-'))
+  readonly dataDirectory = join(this.directory, 'data')
+  readonly #executable = join(this.directory, 'bin/bazaar')
+  readonly #env = {
+    ...process.env,
+    NODE_OPTIONS: '',
+    ADMIN_TOKEN: '',
+    BAZAAR_DATA: this.dataDirectory,
+    BAZAAR_PORT: '0',
+  }
 
   constructor(t: Test) {
     t.teardown(async () => {
       await this.run('down')
-      rmSync(this.folder, { recursive: true })
+      rmSync(this.directory, { recursive: true })
     })
   }
 
-  async run(...words: string[]): Promise<Outcome> {
-    const child = spawn(join(this.folder, 'bin/bazaar'), words, { cwd: this.folder, env: this.#env })
-    const outcome = { stdout: '', stderr: '' }
-    for (const name of ['stdout', 'stderr'] as const) {
-      child[name].setEncoding('utf8').on('data', text => {
-        outcome[name] += text
+  async run(...args: string[]): Promise<CommandResult> {
+    const child = spawn(this.#executable, args, { cwd: this.directory, env: this.#env })
+    const output = { stdout: '', stderr: '' }
+    for (const stream of ['stdout', 'stderr'] as const) {
+      child[stream].setEncoding('utf8').on('data', text => {
+        output[stream] += text
       })
     }
 
-    let firstWordMs = 0
+    let firstOutputAt = 0
     child.stdout.once('data', () => {
-      firstWordMs = performance.now()
+      firstOutputAt = performance.now()
     })
 
     const [status] = await once(child, 'close')
-    return { status, firstWordMs, ...outcome }
+    return { status, firstOutputAt, ...output }
   }
 
-  /** Starts a shop as releases without `--detach` can, too, and returns its URL. */
+  /** Starts a shop and returns its URL. It runs in the foreground because old releases have no `--detach`. */
   async up(): Promise<string> {
-    const words = ['up', '--stock', '1000000']
-    const child = spawn(join(this.folder, 'bin/bazaar'), words, {
-      cwd: this.folder,
+    const child = spawn(this.#executable, ['up', '--stock', '1000000'], {
+      cwd: this.directory,
       env: this.#env,
       stdio: ['ignore', 'pipe', 'inherit'],
     })
-    let said = ''
+
+    let output = ''
     child.stdout.setEncoding('utf8').on('data', text => {
-      said += text
+      output += text
     })
-    while (!said.includes('ready ')) await Promise.race([once(child.stdout, 'data'), once(child, 'exit')])
+    while (!output.includes('ready ')) await Promise.race([once(child.stdout, 'data'), once(child, 'exit')])
 
-    return /^ready (\S+)$/m.exec(said)?.[1] ?? ''
+    return parseShopUrl(output)
   }
 
-  async pids(): Promise<number[]> {
-    const { processes, pid } = JSON.parse((await this.run('status', '--json')).stdout)
-    return [pid, ...processes.map((each: { pid: number }) => each.pid)]
+  async readPids(): Promise<{ supervisor: number; children: number[] }> {
+    const { stdout } = await this.run('status', '--json')
+    const { processes, pid } = JSON.parse(stdout)
+    return { supervisor: pid, children: processes.map((child: { pid: number }) => child.pid) }
   }
 
-  log(name: string): string {
-    return readFileSync(join(this.data, `logs/${name}.log`), 'utf8')
+  readLog(processName: string): string {
+    return readFileSync(join(this.dataDirectory, `logs/${processName}.log`), 'utf8')
   }
 }
 
-t.test('new code waits until the upgrade, which no client notices', async t => {
+/** Three order replicas, a catalog, and a frontend. */
+const processCount = 5
+
+t.test("new code doesn't run until the upgrade, and clients don't notice the upgrade", async t => {
   const clone = new Clone(t)
-  copyBuiltRepo(repoRoot, clone.folder)
+  copyBuiltRepo(repoRoot, clone.directory)
   const { numbers, stop } = startBuyers(await clone.up(), 10)
 
-  const source = join(clone.folder, 'apps/order/src/main.ts')
-  appendFileSync(source, "console.log('this is new')\n")
-  const before = await clone.pids()
-  t.match(await clone.run('status'), { status: 0, stderr: /newer than the shop that runs here: "\S+ upgrade" gives/ })
-  t.match(await clone.run('install'), { status: 1, stderr: /nothing is built/ })
+  appendFileSync(join(clone.directory, 'apps/order/src/main.ts'), "console.log('this is new')\n")
+  const pidsBefore = await clone.readPids()
+  t.match(await clone.run('status'), { status: 0, stderr: /newer than the running shop; apply it with "\S+ upgrade"/ })
+  t.match(await clone.run('install'), { status: 1, stderr: /can't build in/ })
 
   await clone.run('kill', 'order-1')
-  await waitFor('it is back', async () => (await clone.run('status')).stdout.split(' up ').length === 6)
-  t.notMatch(clone.log('order-1'), 'this is new', 'what dies comes back as it was')
+  await waitFor('order-1 to restart', async () => {
+    const { stdout } = await clone.run('status')
+    return stdout.match(/ up /g)?.length === processCount
+  })
+  t.notMatch(clone.readLog('order-1'), 'this is new', 'a crashed process restarts with the old code')
 
   t.match(await clone.run('upgrade'), { status: 0, stdout: /(\S+ restarted\n){5}upgraded/ })
-  for (const name of ['order-1', 'order-2', 'order-3']) t.match(clone.log(name), 'this is new')
-  const after = await clone.pids()
-  t.equal(after[0], before[0], 'the supervisor stays')
-  t.notOk(
-    after.slice(1).some(pid => before.includes(pid)),
-    'all others are new',
-  )
-  t.strictSame(await stop(), [])
-  t.equal(new Set(numbers).size, numbers.length)
-  t.match(await clone.run('status'), { status: 0, stderr: '' }, 'all is built')
+  for (const name of ['order-1', 'order-2', 'order-3']) t.match(clone.readLog(name), 'this is new')
+
+  const pidsAfter = await clone.readPids()
+  const oldPids = [pidsBefore.supervisor, ...pidsBefore.children]
+  const survivors = pidsAfter.children.filter(pid => oldPids.includes(pid))
+  t.equal(pidsAfter.supervisor, pidsBefore.supervisor, 'the supervisor keeps running')
+  t.strictSame(survivors, [], 'all other processes are new')
+
+  t.strictSame(await stop(), [], 'no request failed')
+  t.equal(new Set(numbers).size, numbers.length, 'order numbers are unique')
+  t.match(await clone.run('status'), { status: 0, stderr: '' }, 'the build is up to date')
 })
 
-const git = (folder: string, ...words: string[]) => execFileSync('git', words, { cwd: folder, encoding: 'utf8' }).trim()
-const hasRelease = (commit: string) => spawnSync('git', ['cat-file', '-e', commit], { cwd: repoRoot }).status === 0
-const isLong = process.env.BAZAAR_SOAK !== '1' && 'installs two releases; with --soak'
-
-function checkout(clone: Clone, commit: string): void {
-  git(repoRoot, 'clone', '--quiet', repoRoot, clone.folder)
-  git(clone.folder, 'checkout', '--quiet', commit)
-}
-
 t.test(
-  'a shop of 6557d3f is upgraded and goes back while it sells',
-  { skip: isLong || !hasRelease('6557d3f') },
+  'a shop on 6557d3f is upgraded and rolled back while it takes orders',
+  { skip: getSkipReason('6557d3f') },
   async t => {
     const clone = new Clone(t)
-    checkout(clone, '6557d3f')
+    cloneRelease(clone, '6557d3f')
     const url = await clone.up()
     const { numbers, stop } = startBuyers(url, 20)
-    git(clone.folder, 'checkout', '--quiet', git(repoRoot, 'rev-parse', 'HEAD'))
+
+    checkOutLatestCommit(clone)
     t.match(await clone.run('upgrade'), { status: 0, stdout: /upgraded/ })
 
-    const headers = { authorization: `Bearer ${readFileSync(join(clone.data, 'admin-token'), 'latin1').trim()}` }
-    const toPack = await fetch(`${url}/orders?packed=false`, { headers })
-    t.match(await toPack.json(), { data: [], next: null }, 'of the orders from before nothing is to pack')
+    const adminToken = readFileSync(join(clone.dataDirectory, 'admin-token'), 'latin1').trim()
+    const response = await fetch(`${url}/orders?packed=false`, { headers: { authorization: `Bearer ${adminToken}` } })
+    t.match(await response.json(), { data: [], next: null }, "older orders aren't waiting to be shipped")
 
-    const upgraded = numbers.length
+    const countAfterUpgrade = numbers.length
     t.match(await clone.run('upgrade', '--to', '6557d3f'), { status: 0 })
-    t.ok(numbers.length > upgraded)
-    t.strictSame(await stop(), [])
-    t.strictSame(
-      numbers.toSorted((one, other) => one - other),
-      Array.from(numbers, (_, place) => place + 1),
-    )
+    t.ok(numbers.length > countAfterUpgrade, 'orders continue during the rollback')
+    t.strictSame(await stop(), [], 'no request failed')
+
+    const sortedNumbers = numbers.toSorted((a, b) => a - b)
+    const consecutiveNumbers = Array.from(numbers, (_, index) => index + 1)
+    t.strictSame(sortedNumbers, consecutiveNumbers)
     t.equal((await fetch(`${url}/orders/${numbers.length}`)).status, 200)
   },
 )
 
-t.test(
-  'a shop of ae5cb29 closes for its upgrade, and says so before',
-  { skip: isLong || !hasRelease('ae5cb29') },
-  async t => {
-    const clone = new Clone(t)
-    checkout(clone, 'ae5cb29')
-    const last = await buyOneUnit(await clone.up())
-    git(clone.folder, 'checkout', '--quiet', git(repoRoot, 'rev-parse', 'HEAD'))
-    t.match(await clone.run('upgrade'), { status: 1, stderr: /up to half a minute, and there is no way back/ })
-    t.match(await clone.run('restart'), { status: 1, stderr: /an older release started the shop .* upgrade --close/ })
+t.test('a shop on ae5cb29 warns before it closes for an upgrade', { skip: getSkipReason('ae5cb29') }, async t => {
+  const clone = new Clone(t)
+  cloneRelease(clone, 'ae5cb29')
+  const lastOrderNumber = await buyOneUnit(await clone.up())
 
-    const { status, stdout, firstWordMs } = await clone.run('upgrade', '--close')
-    t.match({ status, stdout }, { status: 0, stdout: /^closing the shop/ })
-    t.ok(performance.now() - firstWordMs < 30_000)
+  checkOutLatestCommit(clone)
+  t.match(await clone.run('upgrade'), { status: 1, stderr: /up to 30 seconds, and you can't roll back/ })
+  t.match(await clone.run('restart'), { status: 1, stderr: /an older release started the shop .* upgrade --close/ })
 
-    const url = /^ready (\S+)$/m.exec(stdout)?.[1] ?? ''
-    t.equal(await buyOneUnit(url), last + 1)
-    await waitFor('the new format', async () => (await clone.run('upgrade', '--to', 'ae5cb29')).status === 2)
-  },
-)
+  const { status, stdout, firstOutputAt } = await clone.run('upgrade', '--close')
+  t.match({ status, stdout }, { status: 0, stdout: /^closing the shop/ })
+  t.ok(performance.now() - firstOutputAt < 30_000, 'the shop is closed for less than the promised 30 seconds')
+
+  t.equal(await buyOneUnit(parseShopUrl(stdout)), lastOrderNumber + 1)
+  await waitFor('the new log format', async () => (await clone.run('upgrade', '--to', 'ae5cb29')).status === 2)
+})
+
+function parseShopUrl(output: string): string {
+  return /^ready (\S+)$/m.exec(output)?.[1] ?? ''
+}
+
+function getSkipReason(commit: string): string | false {
+  const hasCommit = spawnSync('git', ['cat-file', '-e', commit], { cwd: repoRoot }).status === 0
+  return skipUnlessSoak || (!hasCommit && 'needs the full Git history')
+}
+
+function git(cwd: string, ...args: string[]): string {
+  return execFileSync('git', args, { cwd, encoding: 'utf8' }).trim()
+}
+
+function cloneRelease(clone: Clone, commit: string): void {
+  git(repoRoot, 'clone', '--quiet', repoRoot, clone.directory)
+  git(clone.directory, 'checkout', '--quiet', commit)
+}
+
+function checkOutLatestCommit(clone: Clone): void {
+  git(clone.directory, 'checkout', '--quiet', git(repoRoot, 'rev-parse', 'HEAD'))
+}

@@ -22,53 +22,65 @@ import {
 } from '../support/docs/markdown.ts'
 import { createSandbox, sandboxSkipReason, type Terminal } from '../support/docs/sandbox.ts'
 
-/** The names by which GitHub's pages link to headings. */
-function anchorsOf(text: string): string[] {
-  const headings = Array.from(text.matchAll(/^#+ (.+)$/gm), ([, heading = '']) => heading.toLowerCase())
+/** Returns the anchors that GitHub generates for a document's headings. */
+function listAnchors(markdown: string): string[] {
+  const headings = Array.from(markdown.matchAll(/^#+ (.+)$/gm), ([, heading = '']) => heading.toLowerCase())
   return headings.map(heading => heading.replaceAll(/[^\p{L}\p{N} _-]/gu, '').replaceAll(' ', '-'))
 }
 
-t.test('every link in the documents leads somewhere', async t => {
+t.test('every relative link in the docs resolves', async t => {
+  const linkPattern = /\]\((?!https?:)([^)#]*)(?:#([^)]+))?\)/g
+
   for (const document of docPaths) {
-    for (const [link, path = '', anchor] of readRepoFile(document).matchAll(
-      /\]\((?!https?:)([^)#]*)(?:#([^)]+))?\)/g,
-    )) {
+    for (const [link, path = '', anchor] of readRepoFile(document).matchAll(linkPattern)) {
       const target = path === '' ? document : join(dirname(document), path)
       t.ok(existsSync(join(repoRoot, target)), `${document}: ${link}`)
-      if (anchor !== undefined)
-        t.ok(anchorsOf(readRepoFile(target)).includes(anchor), `${document}: ${link}, a heading`)
+
+      if (anchor !== undefined) {
+        t.ok(listAnchors(readRepoFile(target)).includes(anchor), `${document}: the heading of ${link}`)
+      }
     }
   }
 })
 
-t.test('every file and folder that the documents name is there', async t => {
+t.test('every file and directory mentioned in the docs exists', async t => {
+  const pathPattern = /(?:`|\bnode )((?:apps|bin|docs|infra|packages|test)\/[^`\s]*)/gm
+
   for (const document of docPaths) {
-    const named = readRepoFile(document).matchAll(/(?:`|\bnode )((?:apps|bin|docs|infra|packages|test)\/[^`\s]*)/gm)
-    for (const [, path = ''] of named) t.ok(existsSync(join(repoRoot, path)), `${document}: ${path}`)
+    for (const [, path = ''] of readRepoFile(document).matchAll(pathPattern)) {
+      t.ok(existsSync(join(repoRoot, path)), `${document}: ${path}`)
+    }
   }
 })
 
-const productList = (/```csv\n(.*?)```/s.exec(readRepoFile('docs/store.md'))?.[1] ?? '').replaceAll(/^ +/gm, '')
+const csvBlock = /```csv\n(.*?)```/s.exec(readRepoFile('docs/store.md'))?.[1] ?? ''
+const exampleProductsCsv = csvBlock.replaceAll(/^ +/gm, '')
 
-t.test('a shop takes the list of products that the documents show', async t => {
-  const folder = mkdtempSync(join(tmpdir(), 'bazaar-readme-'))
-  t.teardown(() => rmSync(folder, { recursive: true }))
-  const path = join(folder, 'products.csv')
-  writeFileSync(path, productList)
+t.test('the example product file can be imported', async t => {
+  const directory = mkdtempSync(join(tmpdir(), 'bazaar-readme-'))
+  t.teardown(() => rmSync(directory, { recursive: true }))
+  const path = join(directory, 'products.csv')
+  writeFileSync(path, exampleProductsCsv)
 
   const { products, notes } = await readProductFile(path)
   t.match(products[0], { name: 'LP-01', title: 'Night Trains, vinyl', price: 24, quantity: 300 })
-  t.strictSame(notes, [], 'without a doubt')
+  t.strictSame(notes, [], 'there are no warnings')
 })
 
-const [contract, frontend] = [createConstantReader('packages/contract'), createConstantReader('apps/frontend')]
-const [days, KiB, MiB] = [24 * 60 * 60, 2 ** 10, 2 ** 20]
+const readContractConstant = createConstantReader('packages/contract')
+const readServiceConstant = createConstantReader('packages/service')
+const readFrontendConstant = createConstantReader('apps/frontend')
+const readOrderConstant = createConstantReader('apps/order')
+
+const secondsPerDay = 24 * 60 * 60
+const KiB = 2 ** 10
+const MiB = 2 ** 20
 
 /**
- * The numbers that documents and code share. A sentence that is about the `topic`, and has numbers before the `unit`, must have the
- * code's value among these numbers. So a sentence may be worded anew, or move to another document.
+ * Numbers that appear in both the docs and the code. If a sentence matches `topic` and has numbers followed by `unit`,
+ * one of them must be `value`. This lets you reword a sentence or move it to another document.
  */
-const numbers: [topic: RegExp, unit: RegExp, value: number][] = [
+const documentedNumbers: [topic: RegExp, unit: RegExp, value: number][] = [
   [/mistakes|bugs/, /(planted )?(mistakes|bugs)/, Object.keys(injectedBugs).length],
   [/--soak/, /known seeds|simulated runs/, seedCounts.knownInSoak],
   [/--soak/, /(with )?new seeds/, seedCounts.fresh],
@@ -76,164 +88,169 @@ const numbers: [topic: RegExp, unit: RegExp, value: number][] = [
   [/127\.0\.0\.1:\d+, until/, /, until/, shopSettings.port.defaultValue],
   [/without a quantity/, /units/, shopSettings.stock.defaultValue],
   [/\bcache[sd]?\b/, /products|of the 12/, shopSettings.cache.defaultValue],
-  [/^#+ .* products/, /products/, contract('listedProductsMax')],
-  [/\bhold\b.* lasts/, /days/, contract('holdSecondsMax') / days],
-  [/order has|at most/, /extras/, contract('extrasMax')],
-  [/`data`/, /texts/, contract('dataTextsMax')],
-  [/`data`/, /KiB/, contract('dataBytesMax') / KiB],
-  [/`reference`|It has 1–/, /characters/, contract('nameLengthMax')],
-  [/PUT \/products`/, /products/, frontend('productsTogetherMax')],
-  [/\?name=/, /names/, frontend('namesMax')],
-  [/`extras`/, /titles/, frontend('titlesShown')],
-  [/get a 503 after|After \d+ s they get a 503/, /s\b/, frontend('orderDeadlineMs') / 1000],
-  [/travel together/, /ms/, frontend('gatherMs')],
-  [/Connections/, /in all/, frontend('publicConnectionsMax')],
-  [/GET \/events/, /readers/, frontend('subscribersMax')],
-  [/token/, /places/, frontend('placesForTokens')],
-  [/connection/, /waiting requests/, createConstantReader('packages/service')('waitingMax')],
-  [/not paid|unpaid/, /baskets/, frontend('unpaidOfClientMax')],
-  [/a second/, /payment pages/, frontend('requestsPerSecond')],
-  [/Minutes to pay/, /minutes/, frontend('payMinutes')],
-  [/at most/, /ways of delivery/, frontend('deliveryMax')],
-  [/ways of delivery/, /pages/, frontend('pagesMax')],
-  [/Pictures/, /Mi?B/, frontend('pictureBytesMax') / MiB],
-  [/restore.* skips/, /numbers/, contract('gapMin')],
-  [/leader writes nothing/, /s\b/, createConstantReader('apps/order')('leaseMs') / 1000],
+  [/^#+ .* products/, /products/, readContractConstant('maxProducts')],
+  [/\bhold\b.* lasts/, /days/, readContractConstant('holdSecondsMax') / secondsPerDay],
+  [/order has|at most/, /extras/, readContractConstant('extrasMax')],
+  [/`data`/, /texts/, readContractConstant('dataTextsMax')],
+  [/`data`/, /KiB/, readContractConstant('dataBytesMax') / KiB],
+  [/`reference`|It has 1–/, /characters/, readContractConstant('nameLengthMax')],
+  [/PUT \/products`/, /products/, readFrontendConstant('maxProductsPerRequest')],
+  [/\?name=/, /names/, readFrontendConstant('maxNamesPerRequest')],
+  [/`extras`/, /titles/, readFrontendConstant('maxListedAdjustments')],
+  [/get a 503 after|After \d+ s they get a 503/, /s\b/, readFrontendConstant('orderDeadlineMs') / 1000],
+  [/travel together/, /ms/, readFrontendConstant('minWindowMs')],
+  [/Connections/, /in all/, readFrontendConstant('maxPublicConnections')],
+  [/GET \/events/, /readers/, readFrontendConstant('maxEventSubscribers')],
+  [/token/, /places/, readFrontendConstant('reservedTokenSlots')],
+  [/connection/, /waiting requests/, readServiceConstant('maxQueuedPerConnection')],
+  [/not paid|unpaid/, /baskets/, readFrontendConstant('unpaidOfClientMax')],
+  [/a second/, /payment pages/, readFrontendConstant('requestsPerSecond')],
+  [/Minutes to pay/, /minutes/, readFrontendConstant('payMinutes')],
+  [/at most/, /ways of delivery/, readFrontendConstant('deliveryMax')],
+  [/ways of delivery/, /pages/, readFrontendConstant('pagesMax')],
+  [/Pictures/, /Mi?B/, readFrontendConstant('pictureBytesMax') / MiB],
+  [/restore.* skips/, /numbers/, readContractConstant('minOrderNumberGap')],
+  [/leader writes nothing/, /s\b/, readOrderConstant('leaderLeaseMs') / 1000],
 ]
 
-t.test('the documents have the numbers that the code has', async t => {
+t.test('the numbers in the docs match the code', async t => {
   const sentences = docPaths.flatMap(document => extractSentences(document).map(sentence => ({ document, sentence })))
-  const unnamed = numbers.filter(([topic, unit, value]) => {
-    const beforeUnit = new RegExp(`\\d[\\d,.]*(?= ?(?:${unit.source}))`, 'g')
-    const naming = sentences.filter(({ sentence }) => topic.test(sentence) && sentence.match(beforeUnit) !== null)
-    for (const { document, sentence } of naming) {
-      t.ok(
-        sentence.match(beforeUnit)?.map(parseNumber).includes(value),
-        `the code has ${value} where ${document} says: ${sentence}`,
-      )
+  const unusedRows: string[] = []
+
+  for (const [topic, unit, value] of documentedNumbers) {
+    const numberPattern = new RegExp(`\\d[\\d,.]*(?= ?(?:${unit.source}))`, 'g')
+    const mentions = sentences.filter(({ sentence }) => topic.test(sentence) && sentence.match(numberPattern) !== null)
+    if (mentions.length === 0) unusedRows.push(`${topic} ${unit}`)
+
+    for (const { document, sentence } of mentions) {
+      const numbers = sentence.match(numberPattern)?.map(parseNumber)
+      t.ok(numbers?.includes(value), `the code has ${value} where ${document} says: ${sentence}`)
     }
+  }
 
-    return naming.length === 0
-  })
-
-  // A document may stop naming a number. But if many rows find no sentence, the table checks too little.
-  const rows = unnamed.map(([topic, unit]) => `${topic} ${unit}`).join('; ')
+  // The docs may drop a number. But if many rows match no sentence, the table no longer checks enough.
   t.ok(
-    unnamed.length <= numbers.length / 5,
-    `rows of the table that no sentence fits, to mend or remove: ${rows || 'none'}`,
+    unusedRows.length <= documentedNumbers.length / 5,
+    `rows that match no sentence and should be fixed or removed: ${unusedRows.join('; ') || 'none'}`,
   )
 })
 
-/** True if `shown` is `measured`, rounded to the digits that it has: 16,000 for 16,292, or 0.19 for 0.185. */
-function isRounded(shown: string, measured: number): boolean {
-  const [whole = '', decimals] = (/\d[\d,]*(\.\d+)?/.exec(shown)?.[0] ?? '').replaceAll(',', '').split('.')
-  const step = decimals === undefined ? 10 ** (/(?<=\d\d)0*$/.exec(whole)?.[0].length ?? 0) : 10 ** -decimals.length
-  return Math.abs(parseNumber(shown) - measured) <= step * 0.5001
+/** True if `shown` is `measured` rounded to the precision of `shown`, such as 16,000 for 16,292 or 0.19 for 0.185. */
+function isRoundedFrom(shown: string, measured: number): boolean {
+  const digits = /\d[\d,]*(\.\d+)?/.exec(shown)?.[0] ?? ''
+  const [integerPart = '', decimals] = digits.replaceAll(',', '').split('.')
+
+  // The first two digits are always significant.
+  const trailingZeros = /(?<=\d\d)0*$/.exec(integerPart)?.[0].length ?? 0
+  const precision = decimals === undefined ? 10 ** trailingZeros : 10 ** -decimals.length
+
+  // Slightly more than half allows for floating-point error.
+  return Math.abs(parseNumber(shown) - measured) <= precision * 0.5001
 }
 
-t.test('the README has the figures of the evaluation', async t => {
-  const [readme, evaluation] = [extractTableRows('README.md'), extractTableRows('docs/evaluation.md')]
-  const figure = (row: RegExp, column: number) =>
-    parseNumber(evaluation.find(([name = '']) => row.test(name))?.[column])
-  let compared = 0
+t.test("the README's figures match the evaluation", async t => {
+  const readmeRows = extractTableRows('README.md')
+  const evaluationRows = extractTableRows('docs/evaluation.md')
+  let comparisonCount = 0
 
-  const compare = (shown: string, measured: number, what: string): void => {
-    t.ok(isRounded(shown, measured), `${what}: the README has ${shown}, docs/evaluation.md ${measured}`)
-    compared += 1
+  const readFigure = (rowLabel: RegExp, column: number): number => {
+    const row = evaluationRows.find(([label = '']) => rowLabel.test(label))
+    return parseNumber(row?.[column])
   }
 
-  // The table with a column for each probability p.
-  const probabilities = readme.find(cells => cells[1]?.startsWith('p = '))?.map(cell => cell.replace('p = ', '')) ?? []
-  for (const [name = '', ...cells] of readme.filter(cells => cells.length === probabilities.length)) {
-    const column = /^Bazaar/.test(name) ? 1 : /original/.test(name) ? 3 : null
-    if (column === null) continue
-    for (const [at, cell] of cells.entries()) {
-      compare(cell, figure(new RegExp(`^${probabilities[at + 1]}$`), column), name)
+  const compare = (shown: string, measured: number, label: string): void => {
+    t.ok(isRoundedFrom(shown, measured), `${label}: the README has ${shown}, docs/evaluation.md has ${measured}`)
+    comparisonCount += 1
+  }
+
+  // The README has a column for each order probability p, where the evaluation has a row.
+  const header = readmeRows.find(cells => cells[1]?.startsWith('p = ')) ?? []
+  const probabilities = header.slice(1).map(cell => cell.replace('p = ', ''))
+  const evaluationColumns = { bazaar: 1, original: 3 }
+
+  for (const [label = '', ...cells] of readmeRows.filter(cells => cells.length === header.length)) {
+    const isBazaar = label.startsWith('Bazaar')
+    if (!isBazaar && !label.includes('original')) continue
+
+    const column = isBazaar ? evaluationColumns.bazaar : evaluationColumns.original
+    for (const [index, cell] of cells.entries()) {
+      compare(cell, readFigure(new RegExp(`^${probabilities[index]}$`), column), label)
     }
   }
 
-  // Rows that are named after a load have the columns of the evaluation's first table.
-  for (const [name = '', ...cells] of readme.filter(([name = '']) => /^\d+( connection|, )/.test(name))) {
-    const load = new RegExp(`^${parseNumber(name)} connections?${/hot/.test(name) ? ', one hot' : '(, 12|$)'}`)
-    for (const [at, cell] of cells.entries()) compare(cell, figure(load, at + 1), name)
+  // Rows that are labeled with a load have the same columns as the evaluation's first table.
+  for (const [label = '', ...cells] of readmeRows.filter(([label = '']) => /^\d+( connection|, )/.test(label))) {
+    const suffix = label.includes('hot') ? ', one hot' : '(, 12|$)'
+    const rowLabel = new RegExp(`^${parseNumber(label)} connections?${suffix}`)
+    for (const [index, cell] of cells.entries()) compare(cell, readFigure(rowLabel, index + 1), label)
   }
 
   for (const sentence of extractSentences('README.md').filter(sentence => /64 (connections|clients)/.test(sentence))) {
     const shown = /([\d,]+) orders a second/.exec(sentence)?.[1]
-    if (shown !== undefined) compare(shown, figure(/^64 connections, 12/, 1), 'orders a second with 64 connections')
+    if (shown !== undefined) compare(shown, readFigure(/^64 connections, 12/, 1), 'throughput with 64 connections')
   }
 
-  t.ok(compared > 0, 'the README has figures that this test understands')
+  t.ok(comparisonCount > 0, 'the README has figures that this test understands')
 })
 
-/** The commands that are not typed here, with the test that runs them or the reason why none can. */
-const notTyped: [command: RegExp, why: string][] = [
-  [
-    /bazaar (deploy|install --aws)|^npx cdk|^cd infra/,
-    'infra/test/deploy.test.ts runs them against an imitation of AWS',
-  ],
-  [/^aws |^ssh-keygen /, 'programs of others, for an account at AWS'],
-  [
-    /bazaar service |systemctl |^cd .*\/opt\/bazaar/,
-    'they need a machine with systemd, which test/deploy/ec2-instance.test.ts has',
-  ],
-  [/^docker /, 'test/release/container.test.ts builds and runs the image with podman'],
-  [/^(npm|npx|echo allow-git)/, 'test/release/package.test.ts installs the package in a project of its own'],
-  [
-    /bazaar (upgrade|install)|^git /,
-    'they would change this clone; test/release/upgrade.test.ts upgrades a clone of its own',
-  ],
-  [
-    /BAZAAR_DATABASE=|--database /,
-    'the address names another host; test/cluster/postgres.test.ts has a database of its own',
-  ],
-  [/hooks \w+ https:/, 'the address names another host; test/api/webhooks.test.ts has a receiver of its own'],
-  [/--machines /, 'it names other hosts; test/cluster/three-nodes.test.ts has three of its own'],
-  [/all\.copy|\bbooks\b|up -d --port 0/, 'test/cli/archive.test.ts types them into a shop with old orders'],
+/** Commands that this file doesn't run, each with the test that covers it or the reason why no test can. */
+const excludedCommands: [pattern: RegExp, reason: string][] = [
+  [/bazaar (deploy|install --aws)|^npx cdk|^cd infra/, 'infra/test/deploy.test.ts runs them against a mock of AWS'],
+  [/^aws |^ssh-keygen /, 'these are third-party programs for use with an AWS account'],
+  [/bazaar service |systemctl |^cd .*\/opt\/bazaar/, 'they need systemd, which test/deploy/ec2-instance.test.ts has'],
+  [/^docker /, 'test/release/container.test.ts builds and runs the image with Podman'],
+  [/^(npm|npx|echo allow-git)/, 'test/release/package.test.ts installs the package in a new project'],
+  [/bazaar (upgrade|install)|^git /, 'they would change this clone; test/release/upgrade.test.ts uses its own'],
+  [/BAZAAR_DATABASE=|--database /, 'the URL is on another host; test/cluster/postgres.test.ts has its own database'],
+  [/hooks \w+ https:/, 'the URL is on another host; test/api/webhooks.test.ts has its own receiver'],
+  [/--machines /, 'it needs other hosts; test/cluster/three-nodes.test.ts has three'],
+  [/all\.copy|\bbooks\b|up -d --port 0/, 'test/cli/archive.test.ts runs them on a shop with old orders'],
   [/bazaar test\b/, 'it runs this test'],
-  [
-    /bazaar (bench|chaos)\b/,
-    'they keep all processors busy; test/cli/bench.test.ts runs them with fewer rounds, some only in a soak',
-  ],
-  [/reliability\.ts/, 'it takes a quarter of an hour; test/simulation/simulation.test.ts makes fewer of the same runs'],
-  [/^(GET|POST|PUT|PATCH|DELETE|→) /, 'no commands but requests, as test/support/scenarios/checkout.ts sends them'],
+  [/bazaar (bench|chaos)\b/, 'they use every CPU; test/cli/bench.test.ts runs shorter versions, some only in a soak'],
+  [/reliability\.ts/, 'it takes 15 minutes; test/simulation/simulation.test.ts runs fewer of the same simulations'],
+  [/^(GET|POST|PUT|PATCH|DELETE|→) /, 'these are HTTP requests, which test/support/scenarios/checkout.ts sends'],
 ]
 
-/** A command after `cd` or `export` depends on it, and so shares its reason. */
-function whyNotTyped({ line, precedingLines }: DocCommand): string | undefined {
-  const lines = [line, ...precedingLines.filter(earlier => /^(cd|export) /.test(earlier))]
-  return notTyped.find(([command]) => lines.some(line => command.test(line)))?.[1]
+/** A command that follows `cd` or `export` depends on it, so it is excluded for the same reason. */
+function findExclusionReason({ line, precedingLines }: DocCommand): string | undefined {
+  const lines = [line, ...precedingLines.filter(precedingLine => /^(cd|export) /.test(precedingLine))]
+  return excludedCommands.find(([pattern]) => lines.some(line => pattern.test(line)))?.[1]
 }
 
-/** The commands that are typed here: those of this project, curl to this computer, and those that copy or move files. */
-const programs =
+/** This file runs only the project's own commands, curl against localhost, and commands that copy or move files. */
+const allowedProgramPattern =
   /^(\w+=\S+ )*(\.\/bin\/bazaar|(\.\/node_modules\/\.bin\/)?node|export|openssl rand|cp|mkdir|mv|curl .*(127\.0\.0\.1|localhost)\S*)( |$)/
 
-/** A path that leads out of the newcomer's own folders. */
-const outside = /[ =](\/(?!mnt\/)|~|\.\.)/
+/** A path outside the sandbox's directories. */
+const outsidePathPattern = /[ =](\/(?!mnt\/)|~|\.\.)/
 
-/** The address of another host. After `--cors` and `--trust-proxy` it is only compared, and nothing is sent there. */
-const otherHost = /:\/\/(?!127\.0\.0\.1|localhost)|\b(?!127\.0\.0\.1|0\.0\.0\.0)\d+(\.\d+){3}|\.example\b/
-const isTypable = (line: string): boolean =>
-  programs.test(line) && !outside.test(line) && !otherHost.test(line.replaceAll(/--(cors|trust-proxy) \S+/g, ''))
+const remoteHostPattern = /:\/\/(?!127\.0\.0\.1|localhost)|\b(?!127\.0\.0\.1|0\.0\.0\.0)\d+(\.\d+){3}|\.example\b/
 
-/** Commands that run until Ctrl-C, and what they print once they work. */
-const lasting: [command: RegExp, works: RegExp][] = [
+function isSafeToRun(line: string): boolean {
+  // The shop only compares the values of these options. It never connects to them.
+  const withoutAllowlists = line.replaceAll(/--(cors|trust-proxy) \S+/g, '')
+  return (
+    allowedProgramPattern.test(line) && !outsidePathPattern.test(line) && !remoteHostPattern.test(withoutAllowlists)
+  )
+}
+
+/** Commands that run until Ctrl-C, and what they print once they're ready. */
+const longRunningCommands: [pattern: RegExp, readyOutput: RegExp][] = [
   [/bazaar up\b(?!.* -d\b)/, /Ctrl-C/],
   [/bazaar logs.* -f\b/, /^/],
-  [/node (examples\/|test\/stripe)/, /http:\/\//],
+  [/node (examples\/|test\/support\/mocks\/stripe)/, /http:\/\//],
 ]
 
-/** What the reader copies from the output of an earlier command, where a document has an ellipsis or an example. */
-const blanks: [blank: RegExp, printed: RegExp][] = [
+/** Placeholders in the docs, and the values that the reader copies into them from the output of earlier commands. */
+const placeholders: [placeholder: RegExp, value: RegExp][] = [
   [/(?<=TOKEN=)…/, /(?<=^|\s)[\w-]{32,}$/gm],
   [/(?<=--today )\S+/, /(?<=today is )\S+/g],
   [/c_…/, /c_[\w-]+/g],
   [/(?<=pages\/)…/, /(?<=pages\/)[\w-]+/g],
 ]
 
-/** What a command must print, where its exit status does not say enough. */
-const outcomes: [command: RegExp, status: number, printed: RegExp][] = [
+/** Commands for which exit code 0 is either wrong or not enough. */
+const expectedResults: [pattern: RegExp, exitCode: number, output: RegExp][] = [
   [/replay\.ts.* --bug 'leader is/, 1, /both lead in term \d/],
   [/^curl .*8080\/orders/, 0, /^\{"data":\{"number":\d/],
   [/^curl .*3000\/orders/, 0, /"placed"/],
@@ -241,112 +258,152 @@ const outcomes: [command: RegExp, status: number, printed: RegExp][] = [
 ]
 
 const commands = docPaths.flatMap(extractCommands)
-const advice = 'If it cannot run on a new shop, add it with the reason to notTyped in test/repo/docs.test.ts'
-const commandMsMax = 60_000
-const rereadMsMax = 20_000
+const failureHint = "If it can't run on a new shop, add it to excludedCommands in test/repo/docs.test.ts"
 
-t.test('every command in the documents is typed below, or has a reason and options that exist', async t => {
-  const helps = new Map<string, string>()
+/** These timeouts only end a hang. */
+const commandTimeoutMs = 180_000
+const readRetryTimeoutMs = 60_000
+
+t.test('every documented command is either run below, or excluded for a reason and uses real options', async t => {
+  const helpTexts = new Map<string, string>()
+
   for (const command of commands) {
     const { document, line } = command
-    const why = whyNotTyped(command)
-    if (why === undefined) t.ok(isTypable(line), `${document}: no test runs ${line}. ${advice}`)
-    for (const [file = ''] of why?.matchAll(/\S+\.ts\b/g) ?? []) t.ok(existsSync(join(repoRoot, file)), file)
-    const [, name, words = ''] = /^(?:sudo )?\.\/bin\/bazaar (\w+)(.*)/.exec(line) ?? []
-    if (name === undefined || (why === undefined && sandboxSkipReason === false)) continue
+    const reason = findExclusionReason(command)
+    if (reason === undefined) t.ok(isSafeToRun(line), `${document}: no test runs ${line}. ${failureHint}`)
+    for (const [file = ''] of reason?.matchAll(/\S+\.ts\b/g) ?? []) t.ok(existsSync(join(repoRoot, file)), file)
 
-    const help = helps.get(name) ?? (await promisify(execFile)(join(repoRoot, 'bin/bazaar'), [name, '--help'])).stdout
-    helps.set(name, help)
-    for (const [option] of words.matchAll(/(?<= )--?[a-z][\w-]*/g)) {
+    const [, name, args = ''] = /^(?:sudo )?\.\/bin\/bazaar (\w+)(.*)/.exec(line) ?? []
+    const runsInSandbox = reason === undefined && sandboxSkipReason === false
+    if (name === undefined || runsInSandbox) continue
+
+    const help = helpTexts.get(name) ?? (await readHelp(name))
+    helpTexts.set(name, help)
+    for (const [option] of args.matchAll(/(?<= )--?[a-z][\w-]*/g)) {
       t.ok(help.includes(option), `${document}: ${line}: ${option}`)
     }
   }
 })
 
-t.test('a newcomer types the commands of the documents, and each works', { skip: sandboxSkipReason }, async t => {
-  const { folder, type } = await createSandbox(t)
-  const { cert, key } = createSelfSignedCertificate(folder, 'localhost')
-  renameSync(cert, join(folder, 'fullchain.pem'))
-  renameSync(key, join(folder, 'privkey.pem'))
-  writeFileSync(join(folder, 'FILE'), productList)
-  writeFileSync(join(folder, 'liste.csv'), 'Code;Titre;Montant;Remise\nTHE-1;Thé vert;4,50;10\n')
+t.test('the documented commands work for a new user', { skip: sandboxSkipReason }, async t => {
+  const { directory, openTerminal } = await createSandbox(t)
+  writeExampleFiles(directory)
 
-  const typed = commands.filter(command => whyNotTyped(command) === undefined && isTypable(command.line))
-  const repeats = Map.groupBy(typed, command => `${turnOf(command)} ${command.line}`)
-  const [first, ...rest] = Array.from(repeats.values(), ([command]) => command as DocCommand)
-  const printed: string[] = []
-  const lastingOnes = new Map<string, Terminal>()
+  const runnableCommands = commands.filter(
+    command => findExclusionReason(command) === undefined && isSafeToRun(command.line),
+  )
+  const [firstCommand, ...otherCommands] = removeDuplicates(runnableCommands)
+  const outputs: string[] = []
+  const backgroundTerminals = new Map<string, Terminal>()
 
-  const run = async ({ document, line }: DocCommand, variables = ''): Promise<Terminal> => {
-    const exported = typed.filter(other => other.document === document && other.line.startsWith('export '))
-    const copied = (text: string, [blank, value]: [RegExp, RegExp]) =>
-      text.replace(blank, printed.join('\n').match(value)?.at(-1) ?? '…')
-    const whole = [...exported.map(other => other.line), variables + blanks.reduce(copied, line)].join('; ')
-    const { works, status, printing } = expectationOf(line)
+  const run = async ({ document, line }: DocCommand, envPrefix = ''): Promise<Terminal> => {
+    const exportLines = runnableCommands
+      .filter(command => command.document === document && command.line.startsWith('export '))
+      .map(command => command.line)
+    const script = [...exportLines, envPrefix + fillPlaceholders(line, outputs.join('\n'))].join('; ')
+    const expected = getExpectedResult(line)
     let terminal!: Terminal
 
-    const isRight = async (): Promise<boolean> => {
-      terminal = type(whole)
-      await pollUntil(() => terminal.exitCode() !== null || works?.test(terminal.output()) === true, commandMsMax)
-      return terminal.exitCode() === status && printing.test(terminal.output())
+    const attempt = async (): Promise<boolean> => {
+      terminal = openTerminal(script)
+      const isReady = () => expected.readyOutput?.test(terminal.output()) === true
+      await pollUntil(() => terminal.exitCode() !== null || isReady(), commandTimeoutMs)
+      return terminal.exitCode() === expected.exitCode && expected.output.test(terminal.output())
     }
 
-    // A person types more slowly than this test. So a request that only reads is repeated until its answer is right.
-    if (await pollUntil(isRight, /^curl (?!.* -d )/.test(line) ? rereadMsMax : 0)) {
+    // This test types faster than a person, so a read-only request is retried until the shop has caught up.
+    const isReadOnly = /^curl (?!.* -d )/.test(line)
+    if (await pollUntil(attempt, isReadOnly ? readRetryTimeoutMs : 0)) {
       t.pass(`${document}: ${line}`)
     } else {
-      t.fail(`${document}: ${line} does not work as typed. ${advice}`, {
-        status: terminal.exitCode(),
-        said: terminal.output(),
+      t.fail(`${document}: ${line} doesn't work as written. ${failureHint}`, {
+        exitCode: terminal.exitCode(),
+        output: terminal.output(),
       })
     }
 
-    if (works !== undefined && !line.includes('bazaar up')) lastingOnes.set(line, terminal)
-    printed.push(terminal.output())
+    if (expected.readyOutput !== undefined && !line.includes('bazaar up')) backgroundTerminals.set(line, terminal)
+    outputs.push(terminal.output())
     return terminal
   }
 
-  t.match(first?.line, /bazaar up$/, 'the README begins with the shop that all documents share')
-  await run(first as DocCommand)
-  const turns = Object.groupBy(rest, turnOf)
-
-  for (const command of [turns.whileOpen, turns.down, turns.recover].flatMap(commands => commands ?? [])) {
-    await run(command)
-  }
-
-  const runAndStop = async (command: DocCommand, variables?: string): Promise<void> => {
-    const terminal = await run(command, variables)
+  const runAndStopShop = async (command: DocCommand, envPrefix?: string): Promise<void> => {
+    const terminal = await run(command, envPrefix)
     if (!/bazaar up\b/.test(command.line)) return
 
-    if (terminal.exitCode() === 0) {
-      await run({ ...command, line: `./bin/bazaar down ${/--data \S+/.exec(command.line) ?? ''}` })
-    }
-
+    const isDetached = terminal.exitCode() === 0
+    if (isDetached) await run({ ...command, line: `./bin/bazaar down ${/--data \S+/.exec(command.line) ?? ''}` })
     await terminal.interrupt()
   }
 
-  for (const command of turns.afterDown ?? []) await runAndStop(command)
-  // The other shops in ./data have one replica, because a start with three takes half as long again.
-  rmSync(join(folder, 'data'), { recursive: true })
-  writeFileSync(join(folder, 'products.csv'), productList)
+  t.match(firstCommand?.line, /bazaar up$/, 'the README begins by starting the shop that all documents share')
+  await run(firstCommand as DocCommand)
 
-  for (const command of turns.up ?? []) {
-    await runAndStop(command, /--class|--data (?!\.\/data\b)/.test(command.line) ? '' : 'BAZAAR_REPLICAS=1 ')
+  const { whileOpen = [], down = [], recover = [], afterDown = [], up = [] } = Object.groupBy(otherCommands, getPhase)
+  for (const command of [...whileOpen, ...down, ...recover]) await run(command)
+  for (const command of afterDown) await runAndStopShop(command)
+
+  rmSync(join(directory, 'data'), { recursive: true })
+  writeFileSync(join(directory, 'products.csv'), exampleProductsCsv)
+
+  // The remaining shops in ./data get one replica, because starting three takes 50% longer.
+  for (const command of up) {
+    const usesOtherDirectory = /--class|--data (?!\.\/data\b)/.test(command.line)
+    await runAndStopShop(command, usesOtherDirectory ? '' : 'BAZAAR_REPLICAS=1 ')
   }
 
-  for (const [line, { exitCode, output }] of lastingOnes) {
-    t.equal(exitCode(), null, `${line} runs until Ctrl-C`, { said: output() })
+  for (const [line, { exitCode, output }] of backgroundTerminals) {
+    t.equal(exitCode(), null, `${line} runs until Ctrl-C`, { output: output() })
   }
 })
 
-/** Commands that stop the shared shop, need it stopped, or start another shop on its port come after the others. */
-function turnOf({ line, precedingLines }: DocCommand) {
-  if (precedingLines.some(earlier => earlier.includes('bazaar down'))) return 'afterDown'
+async function readHelp(commandName: string): Promise<string> {
+  const { stdout } = await promisify(execFile)(join(repoRoot, 'bin/bazaar'), [commandName, '--help'])
+  return stdout
+}
+
+/** Creates the files that the documented commands expect the reader to have. */
+function writeExampleFiles(directory: string): void {
+  const { cert, key } = createSelfSignedCertificate(directory, 'localhost')
+  renameSync(cert, join(directory, 'fullchain.pem'))
+  renameSync(key, join(directory, 'privkey.pem'))
+
+  writeFileSync(join(directory, 'FILE'), exampleProductsCsv)
+  writeFileSync(join(directory, 'liste.csv'), 'Code;Titre;Montant;Remise\nTHE-1;Thé vert;4,50;10\n')
+}
+
+/** Keeps the first occurrence of each command in each phase. */
+function removeDuplicates(commands: readonly DocCommand[]): DocCommand[] {
+  const groups = Map.groupBy(commands, command => `${getPhase(command)} ${command.line}`)
+  return Array.from(groups.values(), ([command]) => command as DocCommand)
+}
+
+/** Commands that stop the shared shop, need it stopped, or start another shop on its port run after the others. */
+function getPhase({ line, precedingLines }: DocCommand) {
+  if (precedingLines.some(precedingLine => precedingLine.includes('bazaar down'))) return 'afterDown'
   return (['down', 'recover', 'up'] as const).find(name => new RegExp(`bazaar ${name}\\b`).test(line)) ?? 'whileOpen'
 }
 
-function expectationOf(line: string) {
-  const works = lasting.find(([command]) => command.test(line))?.[1]
-  const [, status = works ? null : 0, printing = works ?? /^/] = outcomes.find(([command]) => command.test(line)) ?? []
-  return { works, status, printing }
+function fillPlaceholders(line: string, earlierOutput: string): string {
+  let filledLine = line
+  for (const [placeholder, valuePattern] of placeholders) {
+    const latestValue = earlierOutput.match(valuePattern)?.at(-1)
+    filledLine = filledLine.replace(placeholder, latestValue ?? '…')
+  }
+
+  return filledLine
+}
+
+/** The expected `exitCode` is null for a command that should still be running. */
+function getExpectedResult(line: string) {
+  const readyOutput = longRunningCommands.find(([pattern]) => pattern.test(line))?.[1]
+
+  const expectedResult = expectedResults.find(([pattern]) => pattern.test(line))
+  if (expectedResult !== undefined) {
+    const [, exitCode, output] = expectedResult
+    return { readyOutput, exitCode, output }
+  }
+
+  if (readyOutput !== undefined) return { readyOutput, exitCode: null, output: readyOutput }
+  return { readyOutput, exitCode: 0, output: /^/ }
 }

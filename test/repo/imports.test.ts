@@ -1,12 +1,17 @@
 import { globSync, readFileSync } from 'node:fs'
-import { dirname, join, relative, resolve } from 'node:path'
+import { basename, dirname, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import t, { type Test } from 'tap'
 
-const root = fileURLToPath(new URL('../..', import.meta.url))
+const repoRoot = fileURLToPath(new URL('../..', import.meta.url))
 
-/** Which parts of the project a part may import: each only parts that stand above it in this list. */
-const arrows: Record<string, readonly string[]> = {
+/**
+ * The workspaces that each workspace may import. They must come before it in this list.
+ *
+ * Apps import packages, with one exception: the lab replays logs with the order app's domain code, so that its checker
+ * can't drift from the product. Nothing imports the lab.
+ */
+const allowedImports: Record<string, readonly string[]> = {
   'packages/raft': [],
   'packages/contract': [],
   'packages/data-directory': ['packages/contract'],
@@ -42,186 +47,213 @@ const arrows: Record<string, readonly string[]> = {
   infra: ['packages/cli', 'packages/contract'],
 }
 
-interface Source {
-  /** `apps/order/src/main.ts` */
+interface SourceFile {
+  /** For example, `apps/order/src/main.ts`. */
   path: string
-  /** `apps/order` */
-  part: string
+  /** For example, `apps/order`. */
+  workspace: string
   text: string
-  /** The text without its comments. */
+  /** The text without comments. */
   code: string
   imports: string[]
 }
 
-const sources = globSync(['{apps,packages}/*/src/**/*.{ts,tsx}', 'infra/{bin,lib}/**/*.ts'], { cwd: root })
+const sourceFiles = globSync(['{apps,packages}/*/src/**/*.{ts,tsx}', 'infra/{bin,lib}/**/*.ts'], { cwd: repoRoot })
   .sort()
-  .map(readSource)
+  .map(readSourceFile)
 
-t.ok(sources.length > 50, 'the sources are found')
+t.ok(sourceFiles.length > 50, 'the source files were found')
 
-t.test('imports run one way', async t => {
-  none(t, ({ part, imports }) => {
-    const allowed = [part, ...(arrows[part] ?? [])]
-    if (arrows[part] === undefined) return [`${part} has no place in this test's list of arrows`]
-    return imports.filter(name => name.startsWith('@bazaar/') && !allowed.includes(partOf(name)))
+t.test("a workspace imports only the workspaces that it's allowed to", async t => {
+  assertNoViolations(t, ({ workspace, imports }) => {
+    const dependencies = allowedImports[workspace]
+    if (dependencies === undefined) return [`${workspace} is missing from allowedImports`]
+
+    const allowed = [workspace, ...dependencies]
+    return imports.filter(name => name.startsWith('@bazaar/') && !allowed.includes(findWorkspace(name)))
   })
 })
 
-t.test('what a part may import does not import it in turn', async t => {
-  const parts = Object.keys(arrows)
-  for (const [at, part] of parts.entries()) {
-    t.strictSame(
-      arrows[part]?.filter(other => parts.indexOf(other) >= at),
-      [],
-      part,
-    )
+t.test('the allowed imports between workspaces have no cycles', async t => {
+  const workspaces = Object.keys(allowedImports)
+  for (const [index, workspace] of workspaces.entries()) {
+    const laterDependencies = allowedImports[workspace]?.filter(dependency => workspaces.indexOf(dependency) >= index)
+    t.strictSame(laterDependencies, [], workspace)
   }
 })
 
-t.test('no files import each other in a circle', async t => {
-  const importsOfFile = new Map(
-    sources.map(({ path, imports }) => [path, imports.map(name => join(dirname(path), name))]),
+t.test('there are no import cycles between files', async t => {
+  const importsByPath = new Map(
+    sourceFiles.map(({ path, imports }) => [path, imports.map(name => resolveImport(path, name))]),
   )
+  const cycleFreePaths = new Set<string>()
 
-  /** Files from which no circle is reached. */
-  const clear = new Set<string>()
+  const findCycle = (path: string, ancestors: readonly string[]): readonly string[] | null => {
+    if (ancestors.includes(path)) return [...ancestors.slice(ancestors.indexOf(path)), path]
+    if (cycleFreePaths.has(path)) return null
 
-  const circleFrom = (path: string, way: readonly string[]): readonly string[] | null => {
-    if (way.includes(path)) return [...way.slice(way.indexOf(path)), path]
-    if (clear.has(path)) return null
-
-    for (const next of importsOfFile.get(path) ?? []) {
-      const circle = circleFrom(next, [...way, path])
-      if (circle !== null) return circle
+    for (const importedPath of importsByPath.get(path) ?? []) {
+      const cycle = findCycle(importedPath, [...ancestors, path])
+      if (cycle !== null) return cycle
     }
 
-    clear.add(path)
+    cycleFreePaths.add(path)
     return null
   }
 
-  none(t, ({ path }) => [circleFrom(path, [])?.join(' → ') ?? []].flat())
+  assertNoViolations(t, ({ path }) => {
+    const cycle = findCycle(path, [])
+    return cycle === null ? [] : [cycle.join(' → ')]
+  })
 })
 
-t.test('what is imported is named in so many words, so that nothing escapes these rules', async t => {
-  const loadsLaboratory = 'packages/cli/src/main.ts'
-  none(t, ({ path, code }) =>
-    path === loadsLaboratory ? [] : (code.match(/\bimport\((?!\s*').*|\b(?:createRequire|require)\(.*/g) ?? []),
+t.test('imports use string literals, so that none escapes these rules', async t => {
+  assertNoViolations(t, ({ path, code }) => {
+    // The CLI loads the lab's commands by path.
+    if (path === 'packages/cli/src/main.ts') return []
+    return code.match(/\bimport\((?!\s*').*|\b(?:createRequire|require)\(.*/g) ?? []
+  })
+})
+
+t.test('a relative import stays within its workspace', async t => {
+  assertNoViolations(t, ({ path, workspace, imports }) =>
+    imports.filter(name => name.startsWith('.') && !resolveImport(path, name).startsWith(`${workspace}/`)),
   )
 })
 
-t.test('a relative import stays in its own part', async t => {
-  none(t, ({ path, part, imports }) => {
-    const leaves = (name: string) => relative(resolve(root, part), resolve(root, dirname(path), name)).startsWith('..')
-    return imports.filter(name => name.startsWith('.') && leaves(name))
+t.test("only app.ts and other routes import the frontend's routes", async t => {
+  const routesDirectory = 'apps/frontend/src/routes/'
+
+  assertNoViolations(t, ({ path, imports }) => {
+    if (path === 'apps/frontend/src/app.ts' || path.startsWith(routesDirectory)) return []
+    return imports.filter(name => resolveImport(path, name).startsWith(routesDirectory))
   })
 })
 
-t.test('the core of Raft needs nothing: no package, no module of Node, no clock, no dice', async t => {
-  const world =
+t.test('the contract uses neither files nor sockets', async t => {
+  // The functions of node:net that only parse IP addresses are allowed.
+  const ipHelperImport = /^import \{(?:\s*isIP(?:v[46])?,?)+\s*\} from 'node:net'$/gm
+
+  assertNoViolations(t, ({ workspace, code }) => {
+    if (workspace !== 'packages/contract') return []
+    return parseImports(code.replace(ipHelperImport, '')).filter(name => /^node:(?:fs|net)(?:\/|$)/.test(name))
+  })
+})
+
+t.test('the Raft core uses no packages, Node.js modules, clocks, or randomness', async t => {
+  const impureCallPattern =
     /\b(?:Date\.now|new Date|performance\.|setTimeout|setInterval|setImmediate|Math\.random|process\.|crypto\.)/g
-  none(t, ({ part, code, imports }) => {
-    if (part !== 'packages/raft') return []
-    return [...imports.filter(name => !name.startsWith('./')), ...(code.match(world) ?? [])]
+
+  assertNoViolations(t, ({ workspace, code, imports }) => {
+    if (workspace !== 'packages/raft') return []
+    return [...imports.filter(name => !name.startsWith('./')), ...(code.match(impureCallPattern) ?? [])]
   })
 })
 
-t.test('an app reads its environment in one file', async t => {
-  none(t, ({ path, part, code }) => {
-    const isConfiguration = path === `${part}/src/config.ts` || path === `${part}/src/main.ts`
-    return part.startsWith('apps/') && !isConfiguration ? (code.match(/\bprocess\.env\b/g) ?? []) : []
+t.test('an app reads environment variables only in config.ts or main.ts', async t => {
+  assertNoViolations(t, ({ path, workspace, code }) => {
+    const mayReadEnv = path === `${workspace}/src/config.ts` || path === `${workspace}/src/main.ts`
+    if (!workspace.startsWith('apps/') || mayReadEnv) return []
+    return code.match(/\bprocess\.env\b/g) ?? []
   })
 })
 
-t.test('only its main knows which implementation of the replicated log the order service uses', async t => {
-  none(t, ({ path, part, imports }) => {
-    const knows = /\/src\/(?:main|tools\/[^/]+|(?:raft|postgres)-log\/[^/]+)\.ts$/.test(path)
-    return part === 'apps/order' && !knows ? imports.filter(name => /\/(?:raft|postgres)-log\//.test(name)) : []
+t.test('in the order app, only main.ts and the tools choose an implementation of the replicated log', async t => {
+  assertNoViolations(t, ({ path, workspace, imports }) => {
+    const isExempt = /\/src\/(?:main|tools\/[^/]+|(?:raft|postgres)-log\/[^/]+)\.ts$/.test(path)
+    if (workspace !== 'apps/order' || isExempt) return []
+    return imports.filter(name => /\/(?:raft|postgres)-log\//.test(name))
   })
 })
 
-t.test('what a part imports is its own, listed among its dependencies, or of Node and says so', async t => {
-  none(t, ({ part, imports }) => {
-    const manifest = JSON.parse(readFileSync(resolve(root, part, 'package.json'), 'utf8'))
-    const listed = Object.keys({
-      ...manifest.dependencies,
-      ...manifest.devDependencies,
-      ...manifest.optionalDependencies,
-    })
+t.test('every import is relative, a declared dependency, or a module with the node: prefix', async t => {
+  assertNoViolations(t, ({ workspace, imports }) => {
+    const { dependencies, devDependencies, optionalDependencies } = readManifest(workspace)
+    const declaredPackages = Object.keys({ ...dependencies, ...devDependencies, ...optionalDependencies })
 
-    return imports.filter(name => !/^(?:\.|node:)/.test(name) && !listed.includes(packageOf(name)))
+    return imports.filter(name => !/^(?:\.|node:)/.test(name) && !declaredPackages.includes(getPackageName(name)))
   })
 })
 
-t.test('what is optional has its types here, for a deployed machine compiles without it', async t => {
-  none(t, ({ part, imports }) => {
-    const { optionalDependencies = {} } = JSON.parse(readFileSync(resolve(root, part, 'package.json'), 'utf8'))
-    const own = sources.filter(source => source.part === part)
-    const isDeclared = (name: string) => own.some(({ code }) => code.includes(`declare module '${name}'`))
-    return imports.filter(name => Object.hasOwn(optionalDependencies, packageOf(name)) && !isDeclared(name))
+t.test('optional dependencies have local type declarations, because a server compiles without them', async t => {
+  assertNoViolations(t, ({ workspace, imports }) => {
+    const { optionalDependencies = {} } = readManifest(workspace)
+    const workspaceFiles = sourceFiles.filter(file => file.workspace === workspace)
+    const isDeclared = (name: string) => workspaceFiles.some(({ code }) => code.includes(`declare module '${name}'`))
+
+    return imports.filter(name => Object.hasOwn(optionalDependencies, getPackageName(name)) && !isDeclared(name))
   })
 })
 
-t.test('a class that a package exports says what it is; a function whose name does needs no comment', async t => {
-  const declared = /^export (?:abstract )?class /
-  none(t, ({ part, text }) => {
+t.test('every class that a package exports has a doc comment', async t => {
+  assertNoViolations(t, ({ workspace, text }) => {
+    // The web package is exempt because nothing imports it.
+    if (!workspace.startsWith('packages/') || workspace === 'packages/web') return []
+
     const lines = text.split('\n')
-    const isBare = (line: string, at: number) => declared.test(line) && !(lines[at - 1] ?? '').endsWith('*/')
-    // Nobody imports the page.
-    return part.startsWith('packages/') && part !== 'packages/web' ? lines.filter(isBare) : []
+    return lines.filter((line, index) => /^export (?:abstract )?class /.test(line) && !lines[index - 1]?.endsWith('*/'))
   })
 })
 
-t.test('no exported name means two things', async t => {
-  const places = new Map<string, string[]>()
-  for (const { path, code } of sources) {
-    for (const name of exportedBy(code)) places.set(name, [...(places.get(name) ?? []), path])
+t.test('exported names are unique across the project', async t => {
+  const pathsByName = new Map<string, string[]>()
+  for (const { path, code } of sourceFiles) {
+    for (const name of parseExportedNames(code)) pathsByName.set(name, [...(pathsByName.get(name) ?? []), path])
   }
 
-  const doubled = [...places].filter(([, paths]) => paths.length > 1)
-  t.strictSame(doubled, [])
+  const duplicates = [...pathsByName].filter(([, paths]) => paths.length > 1)
+  t.strictSame(duplicates, [])
 })
 
-/** One assertion for a rule that holds in every source; what breaks it is shown with its file. */
-function none(t: Test, violationsOf: (source: Source) => string[]): void {
-  const found = sources.flatMap(source => violationsOf(source).map(violation => `${source.path}: ${violation}`))
-  t.strictSame(found, [])
+/** Checks a rule against every source file in one assertion, which lists each violation with its file. */
+function assertNoViolations(t: Test, findViolations: (file: SourceFile) => string[]): void {
+  const violations = sourceFiles.flatMap(file => findViolations(file).map(violation => `${file.path}: ${violation}`))
+  t.strictSame(violations, [])
 }
 
-function readSource(path: string): Source {
-  const text = readFileSync(resolve(root, path), 'utf8')
-  const part = path
-    .split('/')
-    .slice(0, path.startsWith('infra') ? 1 : 2)
-    .join('/')
+function readSourceFile(path: string): SourceFile {
+  const text = readFileSync(join(repoRoot, path), 'utf8')
+  const workspace = path.startsWith('infra/') ? 'infra' : path.split('/').slice(0, 2).join('/')
   const code = text.replace(/\/\*[\s\S]*?\*\//g, '').replace(/(^|\s)\/\/.*$/gm, '$1')
 
-  return { path, part, text, code, imports: importsOf(code) }
+  return { path, workspace, text, code, imports: parseImports(code) }
 }
 
-/** The modules that a file names: in statements, in `import(…)`, types and re-exports included. */
-function importsOf(code: string): string[] {
+function readManifest(workspace: string) {
+  return JSON.parse(readFileSync(join(repoRoot, workspace, 'package.json'), 'utf8'))
+}
+
+/** Returns the specifiers of all static and dynamic imports, including type imports and re-exports. */
+function parseImports(code: string): string[] {
   const statements = /(?:^|\n)\s*(?:import|export)\s(?:[^'"`;]*?\sfrom\s)?\s*'([^']+)'/g
   const calls = /\bimport\(\s*'([^']+)'\s*\)/g
   return [...code.matchAll(statements), ...code.matchAll(calls)].map(([, name]) => name ?? '')
 }
 
-/** The names that a file declares and exports; what it passes on from another is that one's. A type and its value are one. */
-function exportedBy(code: string): ReadonlySet<string> {
-  const declared = /^export (?:(?:declare|abstract|async) )*(?:const|let|function\*?|class|interface|type|enum) (\w+)/gm
-  const listed = /^export (?:type )?\{([^}]*)\}(?!\s*from)/gm
-  const names = [...code.matchAll(listed)].flatMap(([, list = '']) => list.match(/\w+(?=\s*(?:,|$))/g) ?? [])
-  return new Set([...Array.from(code.matchAll(declared), ([, name = '']) => name), ...names])
+/** Returns the names that a file declares and exports, without re-exports. A type and a value may share a name. */
+function parseExportedNames(code: string): ReadonlySet<string> {
+  const declarationPattern =
+    /^export (?:(?:declare|abstract|async) )*(?:const|let|function\*?|class|interface|type|enum) (\w+)/gm
+  const exportListPattern = /^export (?:type )?\{([^}]*)\}(?!\s*from)/gm
+
+  const declaredNames = Array.from(code.matchAll(declarationPattern), ([, name = '']) => name)
+  const exportLists = Array.from(code.matchAll(exportListPattern), ([, list = '']) => list)
+  const listedNames = exportLists.flatMap(list => list.match(/\w+(?=\s*(?:,|$))/g) ?? [])
+  return new Set([...declaredNames, ...listedNames])
 }
 
-/** The part of the project that an import leads to: `packages/client` for `@bazaar/client`. */
-function partOf(name: string): string {
-  const [, short] = packageOf(name).split('/')
-  return Object.keys(arrows).find(part => part.split('/').at(-1) === short) ?? name
+/** Returns the path of a relative import from the repository root. */
+function resolveImport(importerPath: string, specifier: string): string {
+  return join(dirname(importerPath), specifier)
 }
 
-function packageOf(name: string): string {
-  return name
-    .split('/')
-    .slice(0, name.startsWith('@') ? 2 : 1)
-    .join('/')
+/** Returns the workspace that an import refers to, such as `packages/client` for `@bazaar/client`. */
+function findWorkspace(specifier: string): string {
+  const unscopedName = basename(getPackageName(specifier))
+  return Object.keys(allowedImports).find(workspace => basename(workspace) === unscopedName) ?? specifier
+}
+
+function getPackageName(specifier: string): string {
+  const segmentCount = specifier.startsWith('@') ? 2 : 1
+  return specifier.split('/').slice(0, segmentCount).join('/')
 }

@@ -73,174 +73,200 @@ import {
 } from '../../packages/service/src/service.ts'
 import { gracefulShutdownTimeoutMs } from '../../packages/service/src/start.ts'
 
-/** Times, each named: each has to be over before the next. */
-function inTime(t: Test, why: string, times: Record<string, number>): void {
-  check(t, `${why}: ${listed(times, '<')}`, times, (one, next) => one < next)
+type NamedLimits = Record<string, number>
+
+/** Asserts that each duration is shorter than the next. */
+function assertIncreasing(t: Test, description: string, durations: NamedLimits): void {
+  const isIncreasing = listAdjacentPairs(durations).every(([current, next]) => current < next)
+  t.ok(isIncreasing, `${description}: ${formatLimits(durations, '<')}`)
 }
 
-/** Amounts, each named: each has to fit into the next. */
-function fits(t: Test, why: string, amounts: Record<string, number>): void {
-  check(t, `${why}: ${listed(amounts, '≤')}`, amounts, (one, next) => one <= next)
+/** Asserts that each size is at most as large as the next. */
+function assertFits(t: Test, description: string, sizes: NamedLimits): void {
+  const fits = listAdjacentPairs(sizes).every(([current, next]) => current <= next)
+  t.ok(fits, `${description}: ${formatLimits(sizes, '≤')}`)
 }
 
-type Rule = (one: number, next: number) => boolean
-
-function check(t: Test, text: string, limits: Record<string, number>, rule: Rule): void {
+function listAdjacentPairs(limits: NamedLimits): [number, number][] {
   const values = Object.values(limits)
-  t.ok(
-    values.slice(1).every((next, at) => rule(values[at] as number, next)),
-    text,
-  )
+  return values.slice(1).map((next, index) => [values[index] as number, next])
 }
 
-function listed(limits: Record<string, number>, sign: string): string {
+function formatLimits(limits: NamedLimits, operator: string): string {
   return Object.entries(limits)
     .map(([name, value]) => `${name} ${value}`)
-    .join(` ${sign} `)
+    .join(` ${operator} `)
 }
 
-/** `count` heartbeats, and half of one for the way. */
-const beats = (count: number, intervalMs: number): number => (count + 0.5) * intervalMs
+/** The time that `count` heartbeats take, plus half an interval for network delay. */
+const heartbeatSpanMs = (count: number, intervalMs: number): number => (count + 0.5) * intervalMs
+
 const electionMs = electionTicks * raftTickMs
 
-/** The last of the most replicas stands for election after so long; the votes take a round trip. */
+/** How long the least preferred replica of the largest cluster waits before it starts an election. */
 const longestElectionMs = (electionTicks + preferenceTicks * (maxReplicas - 1) + jitterTicks) * raftTickMs
 
-t.test('who leads in a database gives up before another one takes over', async t => {
-  const longestMs = leaderHeartbeatIntervalMs + 2 * databasePollIntervalMs + writeTimeoutMs
-  inTime(t, 'the last write that may still succeed was sent', { longestMs, leaseMs: leaderLeaseMs })
+t.test('with PostgreSQL, a leader steps down before another replica takes over', async t => {
+  const lastWriteMs = leaderHeartbeatIntervalMs + 2 * databasePollIntervalMs + writeTimeoutMs
+  assertIncreasing(t, 'the last write ends before the lease', { lastWriteMs, leaderLeaseMs })
 })
 
-t.test('whoever may answer late is heard out', async t => {
+t.test('callers wait long enough for a slow response', async t => {
   const { orderDeadlineMs } = defaultOrderLimits
   const { lookupDeadlineMs } = defaultCatalogLimits
-  inTime(t, 'an order is answered before its socket is given up', { orderDeadlineMs, connectionTimeoutMs })
-  inTime(t, 'and a look-up', { lookupDeadlineMs, connectionTimeoutMs })
-  inTime(t, 'a benchmark waits for as long as the shop tries', {
+  assertIncreasing(t, 'an order ends before its socket times out', { orderDeadlineMs, connectionTimeoutMs })
+  assertIncreasing(t, 'a lookup ends before its socket times out', { lookupDeadlineMs, connectionTimeoutMs })
+  assertIncreasing(t, 'a benchmark waits as long as the shop retries', {
     orderDeadlineMs,
-    answerTimeoutMs: httpResponseTimeoutMs,
+    httpResponseTimeoutMs,
   })
-  inTime(t, 'a request may be sent slowly', {
-    usualRequestTimeoutMs: defaultServerRequestTimeoutMs,
+  assertIncreasing(t, 'a slow request times out before its socket', {
+    defaultServerRequestTimeoutMs,
     connectionTimeoutMs,
   })
-  inTime(t, 'an order is tried more than once', { twice: 2 * defaultOrderLimits.attemptTimeoutMs, orderDeadlineMs })
-  inTime(t, 'and a look-up', { twice: 2 * defaultCatalogLimits.attemptTimeoutMs, lookupDeadlineMs })
-})
-
-t.test('who gives up is forgotten by who waits', async t => {
-  const { attemptTimeoutMs } = defaultCatalogLimits
-  inTime(t, 'a look-up waits for the log while somebody waits for it', {
-    waitMaxMs: lookupWaitTimeoutMs,
-    attemptTimeoutMs,
-  })
-  const attemptsWaiting = 1 + Math.ceil(electionMs / defaultOrderLimits.attemptTimeoutMs)
-  fits(t, 'a read waits until its replica knows that it no longer leads, and is repeated meanwhile', {
-    repeated: attemptsWaiting * maxPendingOrderQueries,
-    readsWaitingMax: maxPendingReads,
-  })
-})
-
-t.test('silence that counts as death is longer than the pause between two heartbeats', async t => {
-  inTime(t, 'of a leader to which nothing is proposed', { threeTimes: 3 * idleHeartbeatTicks, electionTicks })
-  inTime(t, 'of one that is busy', { heartbeatTicks, idleHeartbeatTicks })
-  const { feedTimeoutMs } = defaultCacheLimits
-  inTime(t, 'of a catalog', {
-    threeTimes: beats(3, changeFeedHeartbeatMs),
-    feedTimeoutMs,
-    idleTimeoutMs: streamIdleTimeoutMs,
-  })
-  inTime(t, 'of a replica’s log', { once: beats(1, logHeartbeatMs), suspectAfterMs: leaderSilenceThresholdMs })
-  inTime(t, 'for good', {
-    threeTimes: beats(3, logHeartbeatMs),
-    followTimeoutMs: logStreamIdleTimeoutMs,
-    idleTimeoutMs: streamIdleTimeoutMs,
-  })
-  inTime(t, 'of the public events', { twice: beats(2, eventStreamHeartbeatMs), connectionTimeoutMs })
-
-  const askedMs = leaderSilenceThresholdMs + followerStatusTimeoutMs
-  inTime(t, 'a silent leader’s successor is asked for in time', { askedMs, followTimeoutMs: logStreamIdleTimeoutMs })
-})
-
-t.test('who waits for a leader outlasts an election', async t => {
-  const { orderDeadlineMs } = defaultOrderLimits
-  inTime(t, 'with the most replicas', {
-    longestElectionMs,
-    leaderSearchMaxMs: leaderSearchTimeoutMs,
-    leaderWaitMs: leaderWaitTimeoutMs,
+  assertIncreasing(t, 'an order gets more than one attempt', {
+    twoAttempts: 2 * defaultOrderLimits.attemptTimeoutMs,
     orderDeadlineMs,
   })
-  inTime(t, 'quick votes after a hint come first', { hints: defaultMaxFastRetries * fastRetryTicks, electionTicks })
-  fits(t, 'ranks are further apart than chance brings them together', { jitterTicks, preferenceTicks })
+  assertIncreasing(t, 'a lookup gets more than one attempt', {
+    twoAttempts: 2 * defaultCatalogLimits.attemptTimeoutMs,
+    lookupDeadlineMs,
+  })
 })
 
-t.test('who asks for a status waits for longer than who gathers it', async t => {
-  inTime(t, 'the supervisor asks whether the shop is ready', { clusterStatusTimeoutMs, probeTimeoutMs })
-  inTime(t, 'a client asks for the cluster', { clusterStatusTimeoutMs, requestTimeoutMs })
-  inTime(t, 'readers of the events hear of it', { clusterStatusTimeoutMs, clusterPollMs: clusterPollIntervalMs })
-  inTime(t, 'a command asks the supervisor', { statusTimeoutMs, leaderWaitMs: leaderWaitTimeoutMs, actionTimeoutMs })
-  inTime(t, 'and so does the page', { actionTimeoutMs, pageActionTimeoutMs: supervisorActionTimeoutMs })
-  inTime(t, 'a database says whether its replica still leads', {
-    confirmationMaxMs: leaderConfirmationTimeoutMs,
-    roleTimeoutMs: leaderProbeTimeoutMs,
+t.test('abandoned requests do not pile up', async t => {
+  const { attemptTimeoutMs } = defaultCatalogLimits
+  assertIncreasing(t, 'a lookup waits for the log only while its caller waits', {
+    lookupWaitTimeoutMs,
+    attemptTimeoutMs,
   })
-  inTime(t, 'a catalog looks for another replica', {
-    confirmationMaxMs: leaderConfirmationTimeoutMs,
+
+  const pendingAttempts = 1 + Math.ceil(electionMs / defaultOrderLimits.attemptTimeoutMs)
+  assertFits(t, 'a deposed leader can queue the reads that are retried until it steps down', {
+    retriedQueries: pendingAttempts * maxPendingOrderQueries,
+    maxPendingReads,
+  })
+})
+
+t.test('failure timeouts are longer than heartbeat intervals', async t => {
+  assertIncreasing(t, 'an idle leader', { threeHeartbeats: 3 * idleHeartbeatTicks, electionTicks })
+  assertIncreasing(t, 'a busy leader', { heartbeatTicks, idleHeartbeatTicks })
+
+  const { feedTimeoutMs } = defaultCacheLimits
+  assertIncreasing(t, 'the change feed of a catalog', {
+    threeHeartbeats: heartbeatSpanMs(3, changeFeedHeartbeatMs),
+    feedTimeoutMs,
+    streamIdleTimeoutMs,
+  })
+  assertIncreasing(t, 'a log stream becomes suspect', {
+    oneHeartbeat: heartbeatSpanMs(1, logHeartbeatMs),
+    leaderSilenceThresholdMs,
+  })
+  assertIncreasing(t, 'a log stream is dropped', {
+    threeHeartbeats: heartbeatSpanMs(3, logHeartbeatMs),
+    logStreamIdleTimeoutMs,
+    streamIdleTimeoutMs,
+  })
+  assertIncreasing(t, 'the public event stream', {
+    twoHeartbeats: heartbeatSpanMs(2, eventStreamHeartbeatMs),
+    connectionTimeoutMs,
+  })
+
+  const successorFoundMs = leaderSilenceThresholdMs + followerStatusTimeoutMs
+  assertIncreasing(t, 'a catalog finds the successor of a silent leader in time', {
+    successorFoundMs,
+    logStreamIdleTimeoutMs,
+  })
+})
+
+t.test('waiting for a leader outlasts an election', async t => {
+  const { orderDeadlineMs } = defaultOrderLimits
+  assertIncreasing(t, 'in the largest cluster', {
+    longestElectionMs,
+    leaderSearchTimeoutMs,
+    leaderWaitTimeoutMs,
+    orderDeadlineMs,
+  })
+  assertIncreasing(t, 'fast retries end before the election timeout', {
+    fastRetries: defaultMaxFastRetries * fastRetryTicks,
+    electionTicks,
+  })
+  assertFits(t, 'jitter cannot reorder the preferred candidates', { jitterTicks, preferenceTicks })
+})
+
+t.test('a status request waits longer than it takes to collect the status', async t => {
+  assertIncreasing(t, 'the supervisor probes the shop', { clusterStatusTimeoutMs, probeTimeoutMs })
+  assertIncreasing(t, 'a client requests the cluster status', { clusterStatusTimeoutMs, requestTimeoutMs })
+  assertIncreasing(t, 'the event stream polls the cluster status', { clusterStatusTimeoutMs, clusterPollIntervalMs })
+  assertIncreasing(t, 'a command calls the supervisor', { statusTimeoutMs, leaderWaitTimeoutMs, actionTimeoutMs })
+  assertIncreasing(t, 'the admin calls the supervisor', { actionTimeoutMs, supervisorActionTimeoutMs })
+  assertIncreasing(t, 'a replica confirms its leadership with the database', {
+    leaderConfirmationTimeoutMs,
+    leaderProbeTimeoutMs,
+  })
+  assertIncreasing(t, 'a catalog looks for another replica', {
+    leaderConfirmationTimeoutMs,
     followerStatusTimeoutMs,
   })
-  inTime(t, 'a process is started', {
+  assertIncreasing(t, 'a process starts', {
     probeTimeoutMs,
     startTimeoutMs,
     actionTimeoutMs,
-    readyTimeoutMs: baseReadyTimeoutMs,
+    baseReadyTimeoutMs,
   })
 })
 
-t.test('a process that stops is not killed meanwhile', async t => {
-  inTime(t, 'each part of it has its time', {
-    lastAnswersMaxMs: callDrainTimeoutMs,
-    gracefulStopMaxMs: gracefulShutdownTimeoutMs,
-    killAfterMs: shutdownGracePeriodMs,
+t.test('a process has time to shut down before it is killed', async t => {
+  assertIncreasing(t, 'each shutdown step has time to finish', {
+    callDrainTimeoutMs,
+    gracefulShutdownTimeoutMs,
+    shutdownGracePeriodMs,
   })
-  // The front-end stops first, and then all others together.
-  inTime(t, 'nor is the shop given up', { twice: 2 * shutdownGracePeriodMs, stopMaxMs: shopStopTimeoutMs })
+
+  // The frontend stops first, and then all other processes stop together.
+  assertIncreasing(t, 'the CLI waits for the whole shop', {
+    twoGracePeriods: 2 * shutdownGracePeriodMs,
+    shopStopTimeoutMs,
+  })
 })
 
-t.test('what one process has under way, the next has room for', async t => {
+t.test('each process has room for everything that the previous one can have in flight', async t => {
   const { maxPendingOrders } = defaultOrderLimits
   const { maxPendingFetches } = defaultCacheLimits
-  fits(t, 'the orders of a front-end', { ordersWaitingMax: maxPendingOrders, commandsWaitingMax: maxQueuedCommands })
-  fits(t, 'what travels together is judged together', {
+  assertFits(t, 'the pending orders of a frontend', { maxPendingOrders, commandsWaitingMax: maxQueuedCommands })
+  assertFits(t, 'one request fits in one batch', {
     commandsPerRequestMax: maxCommandsPerRequest,
-    batchCommandsMax: maxCommandsPerBatch,
+    maxCommandsPerBatch,
   })
-  fits(t, 'and its lines are in memory when followers ask for them', {
-    batchCommandsMax: maxCommandsPerBatch,
-    recentLinesMin: minCachedLines,
+  assertFits(t, 'a batch is still cached when followers request it', {
+    maxCommandsPerBatch,
+    minCachedLines,
   })
-  fits(t, 'as are those sent together', { linesTogetherMax: maxLinesPerBatch, recentLinesMin: minCachedLines })
-  fits(t, 'the look-ups of a front-end', { fetchesMax: maxPendingFetches, waitersMax: maxWaitingLookups })
+  assertFits(t, 'lines that are sent together are cached', { maxLinesPerBatch, minCachedLines })
+  assertFits(t, 'the pending lookups of a frontend', { maxPendingFetches, maxWaitingLookups })
 
-  // Whoever was cut off may connect again before the old connection is gone; a front-end has one for orders, one for queries.
-  fits(t, 'callers of a replica', { frontendAndCatalogs: 2 * (2 + maxCatalogs), channelsMax: maxCallChannels })
-  fits(t, 'followers of its log', { catalogs: 2 * maxCatalogs, feedsMax: maxLogSubscribers })
-  fits(t, 'front-ends of a catalog', { frontends: 2, feedReadersMax: maxFeedSubscribers })
-  fits(t, 'readers of the events leave room for customers', {
-    twice: 2 * maxEventSubscribers,
-    publicConnectionsMax: maxPublicConnections,
+  // A disconnected client may reconnect before its old connection is gone. A frontend has one connection for orders
+  // and one for queries.
+  assertFits(t, 'callers of a replica', { frontendAndCatalogs: 2 * (2 + maxCatalogs), maxCallChannels })
+  assertFits(t, 'subscribers of the order log', { catalogs: 2 * maxCatalogs, maxLogSubscribers })
+  assertFits(t, 'subscribers of a catalog', { frontends: 2, maxFeedSubscribers })
+  assertFits(t, 'event subscribers leave room for customers', {
+    twiceTheSubscribers: 2 * maxEventSubscribers,
+    maxPublicConnections,
   })
 })
 
-t.test('what may be sent fits into what carries it', async t => {
-  // JSON has two characters for a quotation mark, and up to four bytes for any other; the log twelve where it escapes.
+t.test('the largest messages fit in their transports', async t => {
+  // In JSON, a quotation mark takes two bytes. An emoji takes four, or twelve when it is escaped.
   const name = '🦊'.repeat(nameLengthMax)
   const key = '"'.repeat(maxScopedKeyLength)
   const command: Command = { type: 'product', key, name, price: priceMax - 1e-9, quantity: quantityMax }
   const escaped = JSON.stringify({ name, quantity: quantityMax, type: 'sell' }).replaceAll('🦊', '\\ud83e\\udd8a')
-  fits(t, 'an order, however it is written', { order: Buffer.byteLength(escaped), bodyBytesMax })
+  assertFits(t, 'an order with every character escaped', { order: Buffer.byteLength(escaped), bodyBytesMax })
 
   const commands = Buffer.byteLength(JSON.stringify(Array(maxCommandsPerRequest).fill(command)))
-  fits(t, 'a call with the most commands', { commands, callLineBytesMax: maxRpcMessageBytes })
+  assertFits(t, 'a call with the most commands', { commands, maxRpcMessageBytes })
+
   const order = {
     type: 'sell',
     number: Number.MAX_SAFE_INTEGER,
@@ -251,24 +277,31 @@ t.test('what may be sent fits into what carries it', async t => {
   } as const
 
   const line = encodeLogLine(Number.MAX_SAFE_INTEGER, Number.MAX_SAFE_INTEGER, encodeLogEvent(order)).length
-  fits(t, 'a line of the log', { line, logLineBytesMax: maxLogLineBytes, lineBytesMax: maxStreamLineBytes })
-  fits(t, 'what is written to the ring', { ringWriteBytesMax: maxRingWriteBytes, ringBytes: ringSizeBytes })
-  fits(t, 'a name in a path, which a schema judges', { maxHeaderSize, paramLengthMax: maxRouteParamLength })
+  assertFits(t, 'a log line', { line, maxLogLineBytes, maxStreamLineBytes })
+  assertFits(t, 'a write to the ring buffer', { maxRingWriteBytes, ringSizeBytes })
+  assertFits(t, 'any name in a URL reaches schema validation', { maxHeaderSize, maxRouteParamLength })
 })
 
-t.test('every limit says its reason where it stands', async t => {
-  const root = fileURLToPath(new URL('../..', import.meta.url))
-  const limit = /^(?:export )?const \w+(?:Max|Min|Ms|Ticks) =/
-  const bare = globSync(['apps/*/src/**/*.ts', 'packages/{client,cluster,contract,raft,service}/src/**/*.ts'], {
-    cwd: root,
-  })
-    .sort()
-    .flatMap(path => {
-      const lines = readFileSync(`${root}${path}`, 'utf8').split('\n')
-      // Of limits that stand together the first speaks for all.
-      const isSaid = (at: number): boolean =>
-        /\*\/$/.test(lines[at - 1] ?? '') || (limit.test(lines[at - 1] ?? '') && isSaid(at - 1))
-      return lines.flatMap((line, at) => (limit.test(line) && !isSaid(at) ? [`${path}: ${line}`] : []))
-    })
-  t.strictSame(bare, [])
+/** A top-level constant named like `maxLines`, `minLines`, `priceMax`, or `timeoutMs`, unless it's a function. */
+const limitPattern = /^(?:export )?const (?:(?:max|min)[A-Z]\w*|\w+(?:Max|Min|Ms|Ticks)) =(?! \(.*=>)/
+
+/** One comment covers a group of limits on consecutive lines. */
+function hasComment(lines: readonly string[], index: number): boolean {
+  const previousLine = lines[index - 1] ?? ''
+  return previousLine.endsWith('*/') || (limitPattern.test(previousLine) && hasComment(lines, index - 1))
+}
+
+t.test('every limit has a comment that explains it', async t => {
+  const repoRoot = fileURLToPath(new URL('../..', import.meta.url))
+  const patterns = ['apps/*/src/**/*.ts', 'packages/{client,cluster,contract,data-directory,raft,service}/src/**/*.ts']
+  const undocumentedLimits: string[] = []
+
+  for (const path of globSync(patterns, { cwd: repoRoot }).sort()) {
+    const lines = readFileSync(`${repoRoot}${path}`, 'utf8').split('\n')
+    for (const [index, line] of lines.entries()) {
+      if (limitPattern.test(line) && !hasComment(lines, index)) undocumentedLimits.push(`${path}: ${line}`)
+    }
+  }
+
+  t.strictSame(undocumentedLimits, [])
 })

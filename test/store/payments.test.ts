@@ -246,7 +246,7 @@ t.test('A restored copy sells, and gives back only its own money until the old s
   const held = (await begin(one('J'))).body.data
   const copy = join(folder, 'shop.copy')
   const bazaar = (...args: string[]) => spawnSync(join(root, 'bin/bazaar'), args, { encoding: 'utf8' })
-  t.match(bazaar('backup', copy, '--data', main.cluster.data), { status: 0, stderr: /the store is in/ })
+  t.match(bazaar('backup', copy, '--data', main.cluster.data), { status: 0, stderr: /online store backed up to/ })
 
   const restored = join(folder, 'restored')
   t.match(bazaar('restore', copy, '--data', restored), { status: 0 })

@@ -2,18 +2,26 @@ import { copyFileSync, cpSync, mkdirSync, readdirSync, rmSync, symlinkSync } fro
 import { delimiter, dirname, join } from 'node:path'
 import { repoRoot, run } from './exec.ts'
 
-/** Packs a copy of this clone into the folder, because others run its bundles meanwhile. Returns the path of the tarball. */
-export async function createPackageTarball(folder: string): Promise<string> {
-  const copy = join(folder, 'clone')
-  const isOurs = (path: string) =>
+/**
+ * Runs `npm pack` and returns the path of the tarball, which is in `directory`. It packs a copy of this clone, because
+ * packing rebuilds the bundles that other tests are running.
+ */
+export async function createPackageTarball(directory: string): Promise<string> {
+  const copy = join(directory, 'clone')
+  const shouldCopy = (path: string) =>
     !/\/(?:\.git|\.bazaar|data|infra)$/.test(path) && path !== join(repoRoot, 'node_modules')
-  cpSync(repoRoot, copy, { recursive: true, filter: isOurs, verbatimSymlinks: true, preserveTimestamps: true })
+  cpSync(repoRoot, copy, { recursive: true, filter: shouldCopy, verbatimSymlinks: true, preserveTimestamps: true })
+
+  // The copy shares this clone's dependencies, so mark them as installed.
   symlinkSync(join(repoRoot, 'node_modules'), join(copy, 'node_modules'))
   mkdirSync(join(copy, '.bazaar'))
   copyFileSync(join(repoRoot, 'pnpm-lock.yaml'), join(copy, '.bazaar/installed'))
 
   const env = { ...process.env, PATH: [dirname(process.execPath), process.env.PATH].join(delimiter) }
-  await run('npm', ['pack', '--silent', '--pack-destination', folder], { cwd: copy, env })
+  await run('npm', ['pack', '--silent', '--pack-destination', directory], { cwd: copy, env })
   rmSync(copy, { recursive: true })
-  return join(folder, readdirSync(folder).find(name => name.endsWith('.tgz')) ?? 'no package')
+
+  const tarball = readdirSync(directory).find(name => name.endsWith('.tgz'))
+  if (tarball === undefined) throw new Error(`npm pack didn't create a tarball in ${directory}`)
+  return join(directory, tarball)
 }

@@ -5,77 +5,95 @@ import { fileURLToPath } from 'node:url'
 export const repoRoot = fileURLToPath(new URL('../../..', import.meta.url))
 export const readRepoFile = (path: string): string => readFileSync(join(repoRoot, path), 'utf8')
 
-/** All documents, the README first, because its reader starts the shop that the others use. */
+/** All Markdown files. The README comes first, because it starts the shop that the other documents use. */
 export const docPaths = [
   ...new Set([
     'README.md',
-    ...['*.md', 'docs/*.md', 'examples/*/README.md'].flatMap(files => globSync(files, { cwd: repoRoot }).sort()),
+    ...['*.md', 'docs/*.md', 'examples/*/README.md'].flatMap(pattern => globSync(pattern, { cwd: repoRoot }).sort()),
   ]),
 ]
 
 export interface DocCommand {
   document: string
-  /** The command without the remark behind it. */
+  /** The command without its trailing comment. */
   line: string
-  /** The commands before it in the same block. */
+  /** The commands before it in the same code block. */
   precedingLines: readonly string[]
 }
 
-const fenced = /^ *```(\w*)\n(.*?)```/gms
+const codeBlockPattern = /^ *```(\w*)\n(.*?)```/gms
+const shellLanguages = ['sh', 'bash', 'shell', 'console']
 
-/** How the lines begin that are commands although their block does not say `sh`. */
-const program = /^(?:\.\/|(?:sudo|npm|npx|node|git|curl|docker|echo|export) )/
+/** A code block without a language counts as a shell block if it starts like this. */
+const commandStartPattern = /^(?:\.\/|(?:sudo|npm|npx|node|git|curl|docker|echo|export) )/
 
-/** The lines of all shell blocks, and each `bazaar` command in the text that has more than its name. */
+/** Inline code that is either a `bazaar` command with arguments, or another `./program` with arguments. */
+const inlineCommandPattern = /`(?:(?:\.\/bin\/)?bazaar (\w+\s[^`]+)|(\.\/[^`\s]+\s[^`]+))`/g
+
+/** Returns the commands in a document's shell blocks, followed by its inline commands. */
 export function extractCommands(document: string): DocCommand[] {
-  const text = readRepoFile(document)
-  const inBlocks = Array.from(text.matchAll(fenced)).flatMap(([, language = '', block = '']) => {
-    const typed = block.replaceAll('\\\n', '').split('\n')
-    const lines = typed.map(line => line.trim()).filter(line => /^[^#]/.test(line))
-    const isShell = /^(?:sh|bash|shell|console)$/.test(language) || (language === '' && program.test(lines[0] ?? ''))
-    const commands = (isShell ? lines : []).map(line => line.split(/ +# /))
+  const markdown = readRepoFile(document)
+  const commands: DocCommand[] = []
 
-    return commands.map(([line = ''], at) => {
-      return { document, line, precedingLines: commands.slice(0, at).map(([earlier = '']) => earlier) }
-    })
-  })
+  for (const [, language = '', code = ''] of markdown.matchAll(codeBlockPattern)) {
+    const lines = parseShellBlock(language, code)
+    for (const [index, line] of lines.entries())
+      commands.push({ document, line, precedingLines: lines.slice(0, index) })
+  }
 
-  const inText = text.replaceAll(fenced, '').matchAll(/`(?:(?:\.\/bin\/)?bazaar (\w+\s[^`]+)|(\.\/[^`\s]+\s[^`]+))`/g)
-  const lines = Array.from(inText, ([, words, whole]) => (whole ?? `./bin/bazaar ${words}`).replaceAll(/\s+/g, ' '))
-  return [...inBlocks, ...lines.map(line => ({ document, line, precedingLines: [] }))]
+  const prose = markdown.replaceAll(codeBlockPattern, '')
+  for (const [, bazaarArgs, otherCommand] of prose.matchAll(inlineCommandPattern)) {
+    const line = (otherCommand ?? `./bin/bazaar ${bazaarArgs}`).replaceAll(/\s+/g, ' ')
+    commands.push({ document, line, precedingLines: [] })
+  }
+
+  return commands
 }
 
-/** The sentences of a document, each on one line. A row of a table, an item of a list and a line of a block count as one, too. */
+/** Returns the commands of a code block without comments, or nothing if it isn't a shell block. */
+function parseShellBlock(language: string, code: string): string[] {
+  const lines = code
+    .replaceAll('\\\n', '')
+    .split('\n')
+    .map(line => line.trim())
+    .filter(line => line !== '' && !line.startsWith('#'))
+
+  const isShell = shellLanguages.includes(language) || (language === '' && commandStartPattern.test(lines[0] ?? ''))
+  return isShell ? lines.map(line => line.replace(/ +# .*/, '')) : []
+}
+
+/** Splits a document into sentences. A table row, a list item, and a line of code each count as a sentence too. */
 export function extractSentences(document: string): string[] {
-  const text = readRepoFile(document).replaceAll(/(?<=[\w,`])\n *(?=[a-z\d`(])/g, ' ')
-  return text.split(/\n|(?<=[.?]) (?=[A-Z`*[])/)
+  const unwrapped = readRepoFile(document).replaceAll(/(?<=[\w,`])\n *(?=[a-z\d`(])/g, ' ')
+  return unwrapped.split(/\n|(?<=[.?]) (?=[A-Z`*[])/)
 }
 
-/** The cells of each row of a document's tables. */
+/** Returns the cells of every table row in a document, except for the separator rows. */
 export function extractTableRows(document: string): string[][] {
   const rows = Array.from(readRepoFile(document).matchAll(/^\|(.*)\|$/gm), ([, row = '']) =>
     row.split('|').map(cell => cell.trim()),
   )
-  return rows.filter(([first = '']) => !/^:?-+:?$/.test(first))
+  return rows.filter(([firstCell = '']) => !/^:?-+:?$/.test(firstCell))
 }
 
 export const parseNumber = (text = ''): number => Number.parseFloat(text.replaceAll(',', ''))
 
-/** Returns a function that reads constants, exported or not, from the sources of a package. A value may be a product: `24 * 60`. */
-export function createConstantReader(folder: string): (name: string) => number {
-  const sources = globSync(`${folder}/src/**/*.ts`, { cwd: repoRoot }).map(readRepoFile).join('\n')
+/**
+ * Returns a function that reads a numeric constant, exported or not, from the sources of a package. The value may be a
+ * multiplication such as `24 * 60`.
+ */
+export function createConstantReader(packageDirectory: string): (name: string) => number {
+  const source = globSync(`${packageDirectory}/src/**/*.ts`, { cwd: repoRoot }).map(readRepoFile).join('\n')
+
   return name => {
-    const found = Array.from(
-      sources.matchAll(new RegExp(`\\b${name}(?: =|:) (\\d[\\d_ *.]*),?$`, 'gm')),
-      ([, value = '']) => value,
-    )
-    const [value] = found
-    if (value === undefined || found.length > 1) {
+    const definitions = [...source.matchAll(new RegExp(`\\b${name}(?: =|:) (\\d[\\d_ *.]*),?$`, 'gm'))]
+    const expression = definitions[0]?.[1]
+    if (expression === undefined || definitions.length > 1) {
       throw new Error(
-        `${folder} has ${found.length} constants ${name}, not one: mend the table in test/repo/docs.test.ts`,
+        `expected one constant named ${name} in ${packageDirectory}, found ${definitions.length}; update the table in test/repo/docs.test.ts`,
       )
     }
 
-    return value.split('*').reduce((product, factor) => product * Number(factor.replaceAll('_', '')), 1)
+    return expression.split('*').reduce((product, factor) => product * Number(factor.replaceAll('_', '')), 1)
   }
 }

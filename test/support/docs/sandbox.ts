@@ -1,4 +1,4 @@
-import { spawn, spawnSync } from 'node:child_process'
+import { type ChildProcessWithoutNullStreams, spawn, spawnSync } from 'node:child_process'
 import { once } from 'node:events'
 import { mkdirSync, mkdtempSync, rmSync, symlinkSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -7,8 +7,8 @@ import { stripVTControlCharacters } from 'node:util'
 import type { Test } from 'tap'
 import { repoRoot } from './markdown.ts'
 
-/** A network with only this computer in it, which has an address beside 127.0.0.1, as in a classroom. */
-const network = [
+/** Sets up an isolated network in which this computer also has a LAN address, as it would in a classroom. */
+const setUpNetwork = [
   'ip link set lo up',
   'ip link add eth0 type veth peer name eth1',
   'ip address add 192.168.7.2/24 dev eth0',
@@ -17,97 +17,101 @@ const network = [
 ].join(' && ')
 
 const isRoot = process.getuid?.() === 0
-const unshare = ['--net', '--mount', ...(isRoot ? [] : ['--map-root-user']), 'bash', '-c']
+const unshareArgs = ['--net', '--mount', ...(isRoot ? [] : ['--map-root-user']), 'bash', '-c']
 
-/** Why no newcomer can be imitated on this machine; false if one can. */
+/** The reason why the sandbox isn't available on this computer, or false if it is. */
 export const sandboxSkipReason =
-  spawnSync('unshare', [...unshare, `${network} && type script nsenter curl openssl`]).status !== 0 &&
+  spawnSync('unshare', [...unshareArgs, `${setUpNetwork} && type script nsenter curl openssl`]).status !== 0 &&
   'needs namespaces, ip, script, curl and openssl'
 
 export interface Terminal {
-  /** All that the command has printed so far. */
+  /** Everything that the command has printed so far. */
   output(): string
-  /** The exit status; null while the command runs. */
+  /** The exit code, or null while the command is running. */
   exitCode(): number | null
-  /** Presses Ctrl-C, and waits until the command has ended. */
+  /** Presses Ctrl-C and waits for the command to exit. */
   interrupt(): Promise<void>
 }
 
 /**
- * Somebody who has just cloned the project, and types commands into terminals. He has the machine's own Node on his PATH, and
- * nothing of the clone. His network is his own, so the usual ports are free, and no command can reach another host.
- * His /mnt is his own, too.
+ * Simulates a new user who has just cloned the project and types commands into terminals. Their PATH has the system's
+ * Node.js and nothing from the clone. They get their own network namespace, so the default ports are free and no
+ * command can reach another host. They also get their own /mnt.
  */
 export async function createSandbox(t: Test) {
-  const folder = mkdtempSync(join(tmpdir(), 'bazaar-documents-'))
-  for (const own of ['bin', 'docs', 'mnt/new']) mkdirSync(join(folder, own), { recursive: true })
-  for (const shared of ['bin/bazaar', 'node_modules', 'examples', 'test']) {
-    symlinkSync(join(repoRoot, shared), join(folder, shared))
-  }
+  const directory = createHomeDirectory()
 
-  const holder = spawn('unshare', [...unshare, `${network} && mount --bind mnt /mnt && echo && exec cat`], {
-    cwd: folder,
-  })
+  // This process keeps the namespaces alive until its stdin is closed. It prints a line once they're ready.
+  const holderScript = `${setUpNetwork} && mount --bind mnt /mnt && echo && exec cat`
+  const holder = spawn('unshare', [...unshareArgs, holderScript], { cwd: directory })
   await once(holder.stdout, 'data')
 
   const terminals: Terminal[] = []
   t.teardown(async () => {
     await Promise.all(terminals.map(terminal => terminal.interrupt()))
     holder.stdin.end()
-    rmSync(folder, { recursive: true })
+    rmSync(directory, { recursive: true })
   })
 
-  const PATH = (process.env.PATH ?? '').split(delimiter).filter(path => !path.includes('node_modules'))
+  const systemPath = (process.env.PATH ?? '').split(delimiter).filter(path => !path.includes('node_modules'))
   const env = {
-    PATH: PATH.join(delimiter),
-    HOME: folder,
+    PATH: systemPath.join(delimiter),
+    HOME: directory,
     TMPDIR: tmpdir(),
     SHELL: '/bin/bash',
     TERM: 'xterm',
     LANG: 'C.UTF-8',
   }
 
-  const enter = [
-    '--target',
-    `${holder.pid}`,
-    '--net',
-    '--mount',
-    '--wd',
-    ...(isRoot ? [] : ['--user', '--preserve-credentials']),
-  ]
+  const userArgs = isRoot ? [] : ['--user', '--preserve-credentials']
+  const nsenterArgs = ['--target', `${holder.pid}`, '--net', '--mount', '--wd', ...userArgs]
 
-  /** Types a command into a new terminal, and answers yes if it asks. */
-  const type = (line: string): Terminal => {
-    const child = spawn('nsenter', [...enter, 'script', '--quiet', '--return', '--command', line, '/dev/null'], {
-      cwd: folder,
-      env,
-    })
-    let said = ''
-    let status: number | null = null
-    child.stdin.on('error', () => {})
-    child.stdout.setEncoding('utf8').on('data', text => {
-      said += text
-      if (/\[y\/N\]/i.test(text)) child.stdin.write('y\n')
-    })
-
-    const ended = once(child, 'close').then(([code]) => {
-      status = code ?? 1
-    })
-
-    const interrupt = (): Promise<void> => {
-      if (status === null) child.stdin.write('\x03')
-      return ended
-    }
-
-    const terminal = {
-      output: () => stripVTControlCharacters(said).replaceAll('\r', ''),
-      exitCode: () => status,
-      interrupt,
-    }
+  /** Runs a command in a new terminal. */
+  const openTerminal = (line: string): Terminal => {
+    const scriptArgs = ['--quiet', '--return', '--command', line, '/dev/null']
+    const terminal = attachTerminal(
+      spawn('nsenter', [...nsenterArgs, 'script', ...scriptArgs], { cwd: directory, env }),
+    )
     terminals.push(terminal)
-
     return terminal
   }
 
-  return { folder, type }
+  return { directory, openTerminal }
+}
+
+/** Creates a directory that looks enough like a clone for the documented commands, which can then write to it. */
+function createHomeDirectory(): string {
+  const directory = mkdtempSync(join(tmpdir(), 'bazaar-documents-'))
+  for (const path of ['bin', 'docs', 'mnt/new']) mkdirSync(join(directory, path), { recursive: true })
+  for (const path of ['bin/bazaar', 'node_modules', 'examples', 'test']) {
+    symlinkSync(join(repoRoot, path), join(directory, path))
+  }
+
+  return directory
+}
+
+/** Collects the output of a command, and answers yes to its confirmation prompts. */
+function attachTerminal(child: ChildProcessWithoutNullStreams): Terminal {
+  let output = ''
+  let exitCode: number | null = null
+
+  // The command may exit just before we write to it.
+  child.stdin.on('error', () => {})
+  child.stdout.setEncoding('utf8').on('data', text => {
+    output += text
+    if (/\[y\/N\]/i.test(text)) child.stdin.write('y\n')
+  })
+
+  const closed = once(child, 'close').then(([code]) => {
+    exitCode = code ?? 1
+  })
+
+  return {
+    output: () => stripVTControlCharacters(output).replaceAll('\r', ''),
+    exitCode: () => exitCode,
+    interrupt() {
+      if (exitCode === null) child.stdin.write('\x03')
+      return closed
+    },
+  }
 }
