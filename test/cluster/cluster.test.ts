@@ -10,13 +10,16 @@ import t, { type Test } from 'tap'
 import { hashReplicaLogs } from '../../packages/lab/src/chaos/log-audit.ts'
 import { createCheckoutClient } from '../../packages/lab/src/workload/checkout-client.ts'
 import { waitForConvergence } from '../../packages/lab/src/workload/test-cluster.ts'
+import { isSoak } from '../support/soak.ts'
 import { measureSlowdown, waitFor } from '../support/wait.ts'
 
-/** Real processes, real files, real SIGKILL: one shop that goes through everything, one test after another. */
-const stock = 100_000
-const data = mkdtempSync(join(tmpdir(), 'bazaar-test-'))
-t.teardown(() => rmSync(data, { recursive: true }))
-const cluster = await startCluster({ data, stock, restock: 0 })
+// These tests use real processes, real files, and real signals. They share one shop and run in order.
+
+const replicaNames = ['order-1', 'order-2', 'order-3']
+const dataDirectory = mkdtempSync(join(tmpdir(), 'bazaar-test-'))
+t.teardown(() => rmSync(dataDirectory, { recursive: true }))
+
+const cluster = await startCluster({ data: dataDirectory, stock: 100_000, restock: 0 })
 const shop = new FrontendClient(cluster.url)
 const checkout = createCheckoutClient(cluster.url, cluster.adminToken)
 t.teardown(() => Promise.all([shop.close(), checkout.close()]))
@@ -24,266 +27,280 @@ t.teardown(() => cluster.stop())
 
 const buy = (name: string, quantity = 1): Promise<Order> => shop.order({ name, quantity, type: 'buy' }, randomUUID())
 
-const buyMany = async (name: string, times: number): Promise<Order[]> => {
+async function buyMany(name: string, count: number): Promise<Order[]> {
   const orders: Order[] = []
-  while (orders.length < times) orders.push(await buy(name))
+  while (orders.length < count) orders.push(await buy(name))
   return orders
 }
 
-/** Every order reads back as it was acknowledged, no number twice, and every replica ends with the same file. */
-async function sameEverywhere(t: Test, orders: readonly Order[]): Promise<void> {
+/** Checks that the orders read back as acknowledged, that their numbers are unique, and that all logs are identical. */
+async function assertConsistent(t: Test, orders: readonly Order[]): Promise<void> {
   await waitForConvergence(cluster, checkout)
-  const found = await Promise.all(orders.map(({ number }) => shop.getOrder(number)))
-  const different = orders.filter((order, at) => !isSame(order, found[at]))
-  t.strictSame(different, [], `${orders.length} orders read back as they were acknowledged`)
-  t.equal(new Set(orders.map(({ number }) => number)).size, orders.length, 'no number twice')
 
-  const hashes = await hashReplicaLogs(cluster.data, ['order-1', 'order-2', 'order-3'])
-  t.equal(new Set(hashes).size, 1, `one sha256 for three files: ${hashes[0]}`)
+  const storedOrders = await Promise.all(orders.map(({ number }) => shop.getOrder(number)))
+  const mismatches = orders.filter((order, index) => !isSameOrder(order, storedOrders[index]))
+  t.strictSame(mismatches, [], `${orders.length} orders read back as they were acknowledged`)
+  t.equal(new Set(orders.map(({ number }) => number)).size, orders.length, 'order numbers are unique')
+
+  const hashes = await hashReplicaLogs(cluster.data, replicaNames)
+  t.equal(new Set(hashes).size, 1, `all three logs have the SHA-256 hash ${hashes[0]}`)
 }
 
-/** Every replica runs and follows one leader, although orders go on. */
-async function allFollow(): Promise<void> {
-  await waitFor('three replicas with one leader', async () => {
+/** Waits for one leader and two followers. Unlike `waitForConvergence`, this works while orders keep coming in. */
+async function waitForStableRoles(): Promise<void> {
+  await waitFor('one leader and two followers', async () => {
     const roles = (await cluster.status()).processes.map(({ role }) => role)
-    const count = (wanted: string) => roles.filter(role => role === wanted).length
+    const count = (expectedRole: string) => roles.filter(role => role === expectedRole).length
     return count('leader') === 1 && count('follower') === 2
   })
 }
 
-async function followers(): Promise<string[]> {
+async function findFollowers(): Promise<[string, string]> {
   const leader = await cluster.leader()
-  return ['order-1', 'order-2', 'order-3'].filter(name => name !== leader)
+  return replicaNames.filter(name => name !== leader) as [string, string]
 }
 
-t.test('20 clients that want one product each of 100 in stock: exactly 100 orders succeed', async t => {
+t.test('when 20 clients compete for 100 units, exactly 100 orders succeed', async t => {
   await shop.putProduct('Ticket', 5, cluster.adminToken)
   await shop.addStock('Ticket', 100, cluster.adminToken)
-  const outcomes = await Promise.all(
-    Array.from({ length: 20 }, async () => {
-      const client = new FrontendClient(cluster.url, 1)
-      const outcomes: string[] = []
-      for (let turn = 0; turn < 8; turn += 1) {
-        const order = client.order({ name: 'Ticket', quantity: 1 })
-        outcomes.push(await order.then(() => 'bought').catch((error: BazaarError) => `${error.code} ${error.reason}`))
-      }
 
-      await client.close()
-      return outcomes
-    }),
-  )
+  const outcomes: string[] = []
+  const buyEightTickets = async () => {
+    const client = new FrontendClient(cluster.url, 1)
+    for (let attempt = 0; attempt < 8; attempt += 1) {
+      const order = client.order({ name: 'Ticket', quantity: 1 })
+      const outcome = await order.then(() => 'bought').catch((error: BazaarError) => `${error.code} ${error.reason}`)
+      outcomes.push(outcome)
+    }
 
-  const count = (outcome: string) => outcomes.flat().filter(each => each === outcome).length
+    await client.close()
+  }
+  await Promise.all(Array.from({ length: 20 }, buyEightTickets))
+
+  const count = (expected: string) => outcomes.filter(outcome => outcome === expected).length
   t.equal(count('bought'), 100)
   t.equal(count('409 OUT_OF_STOCK'), 60)
   t.equal((await shop.product('Ticket')).product?.quantity, 0)
 })
 
-t.test('no client can take a key that the shop has for itself, and so keep it from doing what it is for', async t => {
+t.test("a client can't block the shop's own commands by using their idempotency keys", async t => {
   const lines = readFileSync(join(cluster.data, 'order-1/log.jsonl'), 'utf8').split('\n').slice(0, 14)
-  const own: string[] = lines.map(line => JSON.parse(line).key).filter(key => key !== undefined)
-  t.equal(own.length, 13, 'twelve products, and a note that they are there')
+  const internalKeys: string[] = lines.map(line => JSON.parse(line).key).filter(key => key !== undefined)
+  t.equal(internalKeys.length, 13, 'one key for each of the 12 products, and one that marks them as created')
 
-  for (const key of own) {
+  for (const key of internalKeys) {
     await t.rejects(shop.order({ name: 'Tux', quantity: 1 }, key), { message: /^Idempotency-Key must be/ }, key)
   }
 })
 
-t.test('only the leader tells of orders, since they change, and others name it', async t => {
+t.test('only the leader serves order lookups, because orders can change, and followers point to it', async t => {
   const order = await buy('Tux')
   await waitForConvergence(cluster, checkout)
   const leader = await cluster.leader()
 
-  for (const name of ['order-1', 'order-2', 'order-3']) {
+  for (const name of replicaNames) {
     const replica = new OrderClient(socketPath(cluster.data, name))
     t.teardown(() => replica.close())
-    const orderAt = (number: number) => replica.query({ number, withKey: false }) as Promise<Order | null>
+    const queryOrder = (number: number) => replica.query({ number, withKey: false }) as Promise<Order | null>
 
     if (name === leader) {
-      t.ok(isSame(order, await orderAt(order.number)), name)
-      t.equal(await orderAt(order.number + 1), null)
+      t.ok(isSameOrder(order, await queryOrder(order.number)), name)
+      t.equal(await queryOrder(order.number + 1), null)
     } else {
-      await t.rejects(orderAt(order.number), { name: 'BazaarError', reason: 'NOT_LEADER', leader })
+      await t.rejects(queryOrder(order.number), { name: 'BazaarError', reason: 'NOT_LEADER', leader })
     }
 
-    for (const number of [0, 1.5, 2 ** 53]) await t.rejects(orderAt(number), { name: 'BazaarError', reason: 'INVALID' })
+    for (const number of [0, 1.5, 2 ** 53])
+      await t.rejects(queryOrder(number), { name: 'BazaarError', reason: 'INVALID' })
   }
 })
 
-t.test('two leaders killed one after the other, with no order in between: every order reads back', async t => {
-  const before = await buyMany('Tux', 20)
-  const first = await cluster.kill('leader', { keepDown: true })
-  const after = await buyMany('Tux', 20)
-  await cluster.start(first)
+t.test('every order survives two leader crashes in a row', async t => {
+  const earlierOrders = await buyMany('Tux', 20)
+  const firstLeader = await cluster.kill('leader', { keepDown: true })
+  const laterOrders = await buyMany('Tux', 20)
+  await cluster.start(firstLeader)
 
-  const second = await cluster.kill('leader')
-  t.not(first, second)
-  await sameEverywhere(t, [...before, ...after])
+  // No order is placed between the first leader's return and the second leader's crash.
+  const secondLeader = await cluster.kill('leader')
+  t.not(firstLeader, secondLeader)
+  await assertConsistent(t, [...earlierOrders, ...laterOrders])
 })
 
-t.test('a leader that was paused while another took its place joins in again', async t => {
-  const paused = await cluster.pause('leader')
+t.test('a leader that was replaced while it was paused rejoins the cluster', async t => {
+  const pausedLeader = await cluster.pause('leader')
   const orders = await buyMany('Fox', 10)
-  t.not(await cluster.leader(), paused)
+  t.not(await cluster.leader(), pausedLeader)
 
-  await cluster.resume(paused)
+  await cluster.resume(pausedLeader)
   orders.push(...(await buyMany('Fox', 10)))
-  await sameEverywhere(t, orders)
+  await assertConsistent(t, orders)
 })
 
-t.test('a replica whose folder was deleted gets everything back', async t => {
-  const [follower] = await followers()
-  await cluster.kill(follower as string, { keepDown: true })
-  rmSync(join(cluster.data, follower as string), { recursive: true })
+t.test('a replica whose directory was deleted recovers every order', async t => {
+  const [follower] = await findFollowers()
+  await cluster.kill(follower, { keepDown: true })
+  rmSync(join(cluster.data, follower), { recursive: true })
+
   const orders = await buyMany('Crab', 5)
-  await cluster.start(follower as string)
-  await sameEverywhere(t, orders)
+  await cluster.start(follower)
+  await assertConsistent(t, orders)
 })
 
-t.test('a replica whose log has a flipped bit in the middle ends with the same file again', async t => {
+t.test('a replica repairs a flipped bit in the middle of its log', async t => {
   const orders = await buyMany('Crab', 20)
-  const [, follower] = await followers()
-  await cluster.kill(follower as string, { keepDown: true })
-  const log = join(cluster.data, follower as string, 'log.jsonl')
-  const bytes = readFileSync(log)
-  const middle = bytes.length >> 1
+  const [, follower] = await findFollowers()
+  await cluster.kill(follower, { keepDown: true })
+
+  const logPath = join(cluster.data, follower, 'log.jsonl')
+  const bytes = readFileSync(logPath)
+  const middle = Math.floor(bytes.length / 2)
   bytes[middle] = (bytes[middle] as number) ^ 1
-  writeFileSync(log, bytes)
+  writeFileSync(logPath, bytes)
+
   orders.push(...(await buyMany('Crab', 5)))
-  await cluster.start(follower as string)
-  await sameEverywhere(t, orders)
+  await cluster.start(follower)
+  await assertConsistent(t, orders)
 })
 
-t.test('without its catalog the shop goes on selling, and look-ups are back within two seconds', async t => {
-  const initial = (await shop.product('Kite')).product?.quantity ?? 0
-  const selling = buyMany('Kite', 150)
-  const isBack = () => waitFor('a look-up is answered', () => shop.product('Kite').then(isThere, isNot))
-  await recovers(t, 'catalog-1', 2000, isBack)
+t.test('the shop keeps taking orders while its catalog is down, and lookups recover', async t => {
+  const initialStock = (await shop.product('Kite')).product?.quantity ?? 0
+  const pendingOrders = buyMany('Kite', 150)
 
-  const sold = (await selling).length
-  t.equal((await shop.product('Kite')).product?.quantity, initial - sold)
+  const tryLookup = () => shop.product('Kite').catch(() => null)
+  await assertRecovers(t, 'catalog-1', 2000, () => waitFor('a lookup succeeds', tryLookup))
+
+  const unitsSold = (await pendingOrders).length
+  t.equal((await shop.product('Kite')).product?.quantity, initialStock - unitsSold)
 })
 
-t.test('a front-end that was killed is back within a second', async t => {
-  await recovers(t, 'frontend-1', 1000, () => waitFor('the front-end is ready', () => shop.ready()))
+t.test('a killed frontend comes back', async t => {
+  await assertRecovers(t, 'frontend-1', 1000, () => waitFor('the frontend is ready', () => shop.ready()))
   t.ok((await buy('Tux')).number > 0)
 })
 
-t.test('who comes while there is no front-end is not refused, but served by the next', async t => {
+t.test('requests that arrive while the frontend is down are served by its replacement', async t => {
   const { port } = new URL(cluster.url)
+
   for (const host of ['127.0.0.1', 'localhost']) {
+    const lookUp = () => fetch(`http://${host}:${port}/products/Tux`, { headers: { connection: 'close' } })
     await cluster.kill('frontend-1')
-    const answers = await Promise.all(
-      Array.from({ length: 50 }, () =>
-        fetch(`http://${host}:${port}/products/Tux`, { headers: { connection: 'close' } }),
-      ),
-    )
-    t.strictSame([...new Set(answers.map(({ status }) => status))], [200], host)
+
+    const responses = await Promise.all(Array.from({ length: 50 }, lookUp))
+    t.strictSame([...new Set(responses.map(({ status }) => status))], [200], host)
     await waitForConvergence(cluster, checkout)
   }
 })
 
-/** The best of three counts: what else the machine does at the moment must not decide. */
-async function recovers(t: Test, name: string, limitMs: number, recovery: () => Promise<unknown>): Promise<void> {
-  const times: number[] = []
-  while (times.length < 3) {
+t.test('five clients see no errors while ten leaders are killed', { timeout: 900_000 }, async t => {
+  const productsBefore = await shop.products()
+  let isStopped = false
+  const shoppers = Array.from({ length: 5 }, (_, index) => runShopper(index, () => isStopped))
+
+  const killedLeaders: string[] = []
+  while (killedLeaders.length < 10) {
+    killedLeaders.push(await cluster.kill('leader'))
+    await waitForStableRoles()
+  }
+
+  isStopped = true
+  const results = await Promise.all(shoppers)
+  const orders = results.flatMap(result => result.orders)
+  const failures = results.flatMap(result => result.failures)
+  t.comment(`killed ${killedLeaders.join(', ')} during ${orders.length} orders`)
+  t.strictSame(failures, [], 'no request failed')
+
+  const slowestMs = Math.round(Math.max(...results.map(result => result.slowestRequestMs)))
+  checkSpeedGoal(t, `the slowest request took ${slowestMs} ms`, slowestMs, 1000)
+
+  await assertConsistent(t, orders)
+  const productsAfter = await shop.products()
+  const sumStock = (products: { quantity: number }[]) => products.reduce((sum, { quantity }) => sum + quantity, 0)
+  t.equal(sumStock(productsBefore) - sumStock(productsAfter), orders.length, 'stock dropped by exactly the units sold')
+})
+
+t.test('if a process keeps crashing silently at startup, the error says how it died', async t => {
+  const directory = mkdtempSync(join(tmpdir(), 'bazaar-test-'))
+  t.teardown(() => rmSync(directory, { recursive: true }))
+
+  const message = 'order-1 keeps crashing: it was killed by SIGKILL without any output'
+  const rejection = t.rejects(startCluster({ data: directory }), { reason: 'NOT_READY', message })
+
+  const { kill } = connectCluster(directory)
+  for (const ordinal of ['first', 'second', 'third']) {
+    await waitFor(`order-1 is killed for the ${ordinal} time`, () => kill('order-1').catch(() => null))
+  }
+
+  await rejection
+})
+
+/** Kills a process three times and waits for it to recover. The best time counts, since any one may be an outlier. */
+async function assertRecovers(
+  t: Test,
+  name: string,
+  goalMs: number,
+  waitForRecovery: () => Promise<unknown>,
+): Promise<void> {
+  const durationsMs: number[] = []
+  while (durationsMs.length < 3) {
     await cluster.kill(name)
     const killedAt = performance.now()
-    await recovery()
-    times.push(Math.round(performance.now() - killedAt))
+    await waitForRecovery()
+    durationsMs.push(Math.round(performance.now() - killedAt))
     await waitForConvergence(cluster, checkout)
   }
 
-  const allowedMs = Math.round(limitMs * measureSlowdown())
-  t.ok(Math.min(...times) < allowedMs, `${name} was back after ${times.join(', ')} ms, at most ${allowedMs} allowed`)
+  checkSpeedGoal(t, `${name} recovered after ${durationsMs.join(', ')} ms`, Math.min(...durationsMs), goalMs)
 }
 
-t.test('five clients do not notice that ten leaders are killed', { timeout: 180_000 }, async t => {
-  const before = await shop.products()
-  let over = false
-  const clients = Array.from({ length: 5 }, (_, at) => shopper(at, () => over))
-  const killed: string[] = []
-
-  while (killed.length < 10) {
-    killed.push(await cluster.kill('leader'))
-    await allFollow()
+/** Asserts a speed goal in a soak, where this file runs alone. Otherwise it only reports the measurement. */
+function checkSpeedGoal(t: Test, description: string, actualMs: number, goalMs: number): void {
+  if (!isSoak) {
+    t.comment(description)
+    return
   }
 
-  over = true
-  const visits = await Promise.all(clients)
+  const limitMs = Math.round(goalMs * measureSlowdown())
+  t.ok(actualMs < limitMs, `${description}; the limit is ${limitMs} ms`)
+}
 
-  const orders = visits.flatMap(({ orders }) => orders)
-  t.comment(`killed ${killed.join(', ')} under ${orders.length} orders`)
-  t.strictSame(
-    visits.flatMap(({ failures }) => failures),
-    [],
-    'no request failed',
-  )
-
-  const longest = Math.round(Math.max(...visits.map(({ longestMs }) => longestMs)))
-  const allowedMs = Math.round(1000 * measureSlowdown())
-  t.ok(longest < allowedMs, `the longest request took ${longest} ms, at most ${allowedMs} allowed`)
-
-  await sameEverywhere(t, orders)
-  const after = await shop.products()
-  const left = (products: { quantity: number }[]) => products.reduce((sum, { quantity }) => sum + quantity, 0)
-  t.equal(left(before) - left(after), orders.length, 'what was sold is what is missing')
-})
-
-t.test('a shop that does not open because a process dies without a word says how it died', async t => {
-  const data = mkdtempSync(join(tmpdir(), 'bazaar-test-'))
-  t.teardown(() => rmSync(data, { recursive: true }))
-  const opening = startCluster({ data })
-  const message = 'order-1 keeps dying: it was killed by SIGKILL and said nothing'
-  const refused = t.rejects(opening, { reason: 'NOT_READY', message })
-  const { kill } = connectCluster(data)
-
-  for (const time of ['first', 'second', 'third']) {
-    await waitFor(`dead for the ${time} time`, () => kill('order-1').catch(() => null))
-  }
-
-  await refused
-})
-
-interface Visit {
+interface ShopperResult {
   orders: Order[]
   failures: string[]
-  longestMs: number
+  slowestRequestMs: number
 }
 
-/** Looks products up and orders with probability 0.8, until it is over. No request is repeated. */
-async function shopper(at: number, isOver: () => boolean): Promise<Visit> {
+/** Looks up products and buys four out of five of them until it's stopped. It never retries a request. */
+async function runShopper(index: number, isStopped: () => boolean): Promise<ShopperResult> {
   const client = new FrontendClient(cluster.url, 1)
   const names = (await client.products()).map(({ name }) => name).filter(name => name !== 'Ticket')
-  const visit: Visit = { orders: [], failures: [], longestMs: 0 }
+  const result: ShopperResult = { orders: [], failures: [], slowestRequestMs: 0 }
 
-  const timed = async <T>(request: Promise<T>): Promise<T | null> => {
-    const began = performance.now()
-    const answer = await request.catch((error: Error) => {
-      visit.failures.push(error.message)
+  const track = async <T>(request: Promise<T>): Promise<T | null> => {
+    const startedAt = performance.now()
+    const response = await request.catch((error: Error) => {
+      result.failures.push(error.message)
       return null
     })
-    visit.longestMs = Math.max(visit.longestMs, performance.now() - began)
+    result.slowestRequestMs = Math.max(result.slowestRequestMs, performance.now() - startedAt)
 
-    return answer
+    return response
   }
 
-  for (let turn = 0; !isOver(); turn += 1) {
-    const name = names[(turn * 7 + at) % names.length] as string
-    await timed(client.product(name))
-    if (turn % 5 === 0) continue
-    const order = await timed(client.order({ name, quantity: 1 }))
-    if (order !== null) visit.orders.push(order)
+  for (let step = 0; !isStopped(); step += 1) {
+    const name = names[(step * 7 + index) % names.length] as string
+    await track(client.product(name))
+    if (step % 5 === 0) continue
+
+    const order = await track(client.order({ name, quantity: 1 }))
+    if (order !== null) result.orders.push(order)
   }
 
   await client.close()
-  return visit
+  return result
 }
 
-function isSame(one: Order, other: Order | null | undefined): boolean {
+function isSameOrder(expected: Order, actual: Order | null | undefined): boolean {
   const fields = ['number', 'name', 'type', 'quantity', 'price'] as const
-  return other != null && fields.every(field => one[field] === other[field])
+  return actual != null && fields.every(field => expected[field] === actual[field])
 }
-
-const isThere = () => true
-const isNot = () => false

@@ -9,40 +9,56 @@ import { postgresSkipReason, ReplicatedPostgresServer } from '../support/postgre
 import { TestShop } from '../support/test-shop.ts'
 import { waitFor } from '../support/wait.ts'
 
-const poolerMissing = spawnSync('pgbouncer', ['--version']).status !== 0 && 'no PgBouncer'
+const poolerSkipReason = spawnSync('pgbouncer', ['--version']).status !== 0 && 'no PgBouncer'
 
-t.test('beside the marked ways of PostgreSQL', { skip: postgresSkipReason }, async t => {
+const findProgram = (name: string) => join(findPostgresBinDirectory() as string, name)
+const runProgram = (name: string, args: string[], input = '') =>
+  execFileSync(findProgram(name), args, { input, encoding: 'utf8' })
+
+/** Returns the order numbers in each `lost-` file of the replicas, as one comma-separated string per file. */
+function readLostOrderNumbers(dataDirectory: string): string[] {
+  const paths = ['order-1', 'order-2', 'order-3'].flatMap(replica => {
+    const files = readdirSync(join(dataDirectory, replica)).filter(file => file.startsWith('lost-'))
+    return files.map(file => join(dataDirectory, replica, file))
+  })
+
+  return paths.map(path => {
+    const matches = readFileSync(path, 'latin1').matchAll(/"number":(\d+)/g)
+    return Array.from(matches, match => match[1]).join()
+  })
+}
+
+t.test('the shop handles PostgreSQL failures and misconfiguration', { skip: postgresSkipReason }, async t => {
   const server = await ReplicatedPostgresServer.create()
   t.teardown(() => server.destroy())
   const shop = new TestShop(t)
-  const at = (name: string, { url } = server) => url.replace(/shop$/, name)
-  const program = (name: string, words: string[], input = '') =>
-    execFileSync(join(findPostgresBinDirectory() as string, name), words, { input, encoding: 'utf8' })
 
-  const restore = (dump: string, name: string) => {
-    server.sql(`CREATE DATABASE ${name}`, 'postgres')
-    program('psql', ['-q', '-v', 'ON_ERROR_STOP=1', at(name)], dump)
+  const restoreDump = (dump: string, database: string) => {
+    server.sql(`CREATE DATABASE ${database}`, 'postgres')
+    runProgram('psql', ['-q', '-v', 'ON_ERROR_STOP=1', server.url.replace(/shop$/, database)], dump)
   }
 
-  const buySome = async (count: number) => {
-    for (let bought = 1; bought < count; bought++) await buyOneUnit(shop.url)
+  /** Places `count` orders and returns the number of the last one. */
+  const placeOrders = async (count: number) => {
+    for (let placed = 1; placed < count; placed++) await buyOneUnit(shop.url)
     return buyOneUnit(shop.url)
   }
 
-  const whyNotReady = async () => (await shop.request('GET', '/ready')).error?.message ?? null
+  const fetchReadinessError = async () => (await shop.request('GET', '/ready')).error?.message ?? null
 
-  await t.test('after an older dump was restored, no order number is given twice', async t => {
+  await t.test('no order number is reused after an older dump is restored', async t => {
     shop.environment.BAZAAR_DATABASE = server.url
     await shop.up()
-    await buySome(3)
-    const dump = program('pg_dump', [server.url])
-    t.equal(await buySome(4), 7)
+    await placeOrders(3)
+    const dump = runProgram('pg_dump', [server.url])
+    t.equal(await placeOrders(4), 7)
 
-    const events = await shop.request('GET', '/cluster')
+    const clusterStatus = await shop.request('GET', '/cluster')
     await shop.runOrThrow('down')
     server.sql('DROP DATABASE shop', 'postgres')
-    restore(dump, 'shop')
+    restoreDump(dump, 'shop')
     await shop.up()
+
     t.equal(await buyOneUnit(shop.url), 1101)
     t.match(
       [await shop.request('GET', '/orders/3'), await shop.request('GET', '/orders/4')],
@@ -50,107 +66,116 @@ t.test('beside the marked ways of PostgreSQL', { skip: postgresSkipReason }, asy
     )
     t.equal((await shop.request('GET', '/products/Tux')).data.quantity, 96)
 
-    const lostPosition = Math.max(...events.data.replicas.map(({ appliedIndex }) => appliedIndex))
+    const lostPosition = Math.max(...clusterStatus.data.replicas.map(({ appliedIndex }) => appliedIndex))
     t.match(await shop.request('GET', `/events?orders&after=${lostPosition}`), { status: 400, text: /restored/ })
-    const asides = ['order-1', 'order-2', 'order-3'].flatMap(name =>
-      readdirSync(join(shop.dataDirectory, name)).flatMap(file =>
-        file.startsWith('lost-') ? join(shop.dataDirectory, name, file) : [],
-      ),
-    )
-    const numbers = asides.map(path =>
-      Array.from(readFileSync(path, 'latin1').matchAll(/"number":(\d+)/g), ([, n]) => n).join(),
-    )
-    t.ok(numbers.includes('4,5,6,7'), 'the owner can read the lost orders')
+    t.ok(readLostOrderNumbers(shop.dataDirectory).includes('4,5,6,7'), 'the lost orders are saved to a file')
     t.match(await shop.runOrThrow('logs'), /no longer has the entries \d+ to \d+, which are now in \S+lost-/)
 
     await shop.runOrThrow('kill', 'leader')
-    t.equal(await buyOneUnit(shop.url), 1102, 'the next leader skips nothing')
+    t.equal(await buyOneUnit(shop.url), 1102, "the next leader doesn't skip any more numbers")
 
-    // The same dump once more, and this time under a shop that runs.
-    restore(dump, 'again')
+    // Restore the same dump again, this time while the shop is running.
+    restoreDump(dump, 'again')
     server.sql('DROP DATABASE shop WITH (FORCE)', 'postgres')
     server.sql('ALTER DATABASE again RENAME TO shop', 'postgres')
-    const next = await waitFor('it sells again', () => buyOneUnit(shop.url).catch((): null => null))
-    t.equal(next, 2201)
-    await waitFor('look-ups follow', async () => (await shop.request('GET', '/products/Tux')).data?.quantity === 96)
+
+    const nextNumber = await waitFor('the shop takes orders again', () => buyOneUnit(shop.url).catch((): null => null))
+    t.equal(nextNumber, 2201)
+    await waitFor(
+      'lookups show the new stock',
+      async () => (await shop.request('GET', '/products/Tux')).data?.quantity === 96,
+    )
   })
 
   const standby = await server.standby()
   t.teardown(() => standby.destroy())
 
-  await t.test('a shop whose database waits for a standby that is gone says so, with the two commands', async t => {
+  await t.test('if the database is waiting for a dead standby, the shop says so and suggests a fix', async t => {
     await buyOneUnit(shop.url)
     standby.kill()
-    const why = await waitFor('the cause', async () => /waits for a standby.*/.exec(await whyNotReady())?.[0] ?? null)
-    t.match(await shop.runOrThrow('logs'), why)
+    const message = await waitFor(
+      '/ready reports the cause',
+      async () => /is waiting for a standby.*/.exec(await fetchReadinessError())?.[0] ?? null,
+    )
+    t.match(await shop.runOrThrow('logs'), message)
 
-    const commands = why.split('psql: ')[1]?.split(/(?<=;) /) ?? []
+    const commands = message.split('psql: ')[1]?.split(/(?<=;) /) ?? []
     t.equal(commands.length, 2)
+
     for (const command of commands) server.sql(command)
-    await waitFor('it is ready', async () => (await whyNotReady()) === null)
+    await waitFor('the shop is ready', async () => (await fetchReadinessError()) === null)
     t.equal(await buyOneUnit(shop.url), 2203)
   })
 
-  await t.test('of two servers the one with the newest log counts, though the other has taken over later', async t => {
+  await t.test('the shop uses the server with the newest log, even if the other was promoted later', async t => {
     await shop.runOrThrow('down')
     server.kill()
     standby.start()
     standby.promote()
     server.start()
+
     shop.environment.BAZAAR_DATABASE = standby.getMultiHostUrl(server)
     await shop.up()
     t.equal(await buyOneUnit(shop.url), 2204)
     t.equal(standby.sql('SELECT max(number) FROM orders'), '2202')
 
     server.kill()
-    await waitFor('the stale server is refused', async () =>
+    await waitFor('the stale server is rejected', async () =>
       /a standby has replaced this server/.test(await shop.runOrThrow('logs')),
     )
+
     server.start()
-    t.equal(await buyOneUnit(shop.url), 2205, 'also while it was the only one that answered')
+    t.equal(await buyOneUnit(shop.url), 2205, "the stale server wasn't used, even while it was the only one up")
     await shop.runOrThrow('down')
   })
 
-  await t.test('a pooler is called a pooler, and one in session mode works', { skip: poolerMissing }, async t => {
-    const folder = mkdtempSync('/tmp/bazaar-pooler-')
-    const port = await findAvailablePort()
-    const database = (mode: string) => `${mode} = host=127.0.0.1 port=${server.port} dbname=shop pool_mode=${mode}`
-    const settings = [`listen_addr = 127.0.0.1`, `listen_port = ${port}`, 'unix_socket_dir =', 'auth_type = trust']
-    const lines = [
-      '[databases]',
-      database('transaction'),
-      database('session'),
-      '[pgbouncer]',
-      ...settings,
-      'auth_file = users',
-    ]
+  await t.test(
+    'a pooler is rejected in transaction mode and works in session mode',
+    { skip: poolerSkipReason },
+    async t => {
+      const directory = mkdtempSync('/tmp/bazaar-pooler-')
+      const port = await findAvailablePort()
+      const formatDatabaseEntry = (mode: string) =>
+        `${mode} = host=127.0.0.1 port=${server.port} dbname=shop pool_mode=${mode}`
+      const settings = [
+        '[databases]',
+        formatDatabaseEntry('transaction'),
+        formatDatabaseEntry('session'),
+        '[pgbouncer]',
+        'listen_addr = 127.0.0.1',
+        `listen_port = ${port}`,
+        'unix_socket_dir =',
+        'auth_type = trust',
+        'auth_file = users',
+      ]
 
-    writeFileSync(join(folder, 'settings'), lines.join('\n'))
-    writeFileSync(join(folder, 'users'), '"bazaar" ""\n')
-    chmodSync(folder, 0o755)
-    const asUser = process.getuid?.() === 0 ? ['-u', 'postgres'] : []
-    const pooler = spawn('pgbouncer', [...asUser, 'settings'], { cwd: folder, stdio: 'ignore' })
-    t.teardown(async () => {
-      pooler.kill('SIGKILL')
-      await once(pooler, 'exit')
-      rmSync(folder, { recursive: true })
-    })
+      writeFileSync(join(directory, 'settings'), settings.join('\n'))
+      writeFileSync(join(directory, 'users'), '"bazaar" ""\n')
+      chmodSync(directory, 0o755)
 
-    const through = (mode: string) => `postgres://bazaar@127.0.0.1:${port}/${mode}`
-    await waitFor(
-      'the pooler',
-      () =>
-        spawnSync(join(findPostgresBinDirectory() as string, 'pg_isready'), ['-d', through('session')]).status === 0,
-    )
-    shop.environment.BAZAAR_DATABASE = through('transaction')
-    t.match(await shop.run('up', '-d'), {
-      status: 1,
-      stdout: /the address is that of a pooler.* IPv6 only .* session mode/,
-    })
+      // PgBouncer won't run as root.
+      const userArgs = process.getuid?.() === 0 ? ['-u', 'postgres'] : []
+      const pooler = spawn('pgbouncer', [...userArgs, 'settings'], { cwd: directory, stdio: 'ignore' })
+      t.teardown(async () => {
+        pooler.kill('SIGKILL')
+        await once(pooler, 'exit')
+        rmSync(directory, { recursive: true })
+      })
 
-    shop.environment.BAZAAR_DATABASE = through('session')
-    await shop.up()
-    t.equal(await buyOneUnit(shop.url), 2206)
-    await shop.runOrThrow('down')
-  })
+      const getPoolerUrl = (mode: string) => `postgres://bazaar@127.0.0.1:${port}/${mode}`
+      const isPoolerReady = () => spawnSync(findProgram('pg_isready'), ['-d', getPoolerUrl('session')]).status === 0
+      await waitFor('the pooler is ready', isPoolerReady)
+
+      shop.environment.BAZAAR_DATABASE = getPoolerUrl('transaction')
+      t.match(await shop.run('up', '-d'), {
+        status: 1,
+        stdout: /the database URL points to a connection pooler.* IPv6 only .* session mode/,
+      })
+
+      shop.environment.BAZAAR_DATABASE = getPoolerUrl('session')
+      await shop.up()
+      t.equal(await buyOneUnit(shop.url), 2206)
+      await shop.runOrThrow('down')
+    },
+  )
 })

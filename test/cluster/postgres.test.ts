@@ -12,259 +12,286 @@ import { findPostgresBinDirectory, PostgresServer } from '../../packages/lab/src
 import { createGermanLocale, postgresSkipReason } from '../support/postgres.ts'
 import { runOrderScenarios } from '../support/scenarios/orders.ts'
 import { runPostPaymentScenarios } from '../support/scenarios/post-payment.ts'
+import { isSoak, skipUnlessSoak } from '../support/soak.ts'
 import { waitFor } from '../support/wait.ts'
 
-/** A small disk is a file system in memory. */
-const noMount = process.getuid?.() !== 0 && 'only root can mount a small disk'
+const isRoot = process.getuid?.() === 0
+const mountSkipReason = !isRoot && 'only root can mount a small disk'
 const command = join(import.meta.dirname, '../../bin/bazaar')
 
-if (postgresSkipReason !== false) t.pass('a shop on PostgreSQL', { skip: postgresSkipReason })
-else await onPostgres()
+if (postgresSkipReason !== false) t.pass('a shop runs on PostgreSQL', { skip: postgresSkipReason })
+else await runPostgresTests()
 
-async function onPostgres(): Promise<void> {
-  const folder = mkdtempSync(join(tmpdir(), 'bazaar-on-postgres-'))
-  t.teardown(() => rmSync(folder, { recursive: true }))
+/** The tests share one server and run in order, because some reuse the databases and backups of earlier ones. */
+async function runPostgresTests(): Promise<void> {
+  const directory = mkdtempSync(join(tmpdir(), 'bazaar-on-postgres-'))
+  t.teardown(() => rmSync(directory, { recursive: true }))
 
-  // For what the server's own user reads or writes, who may not get into root's folder for temporary files.
-  const common = mkdtempSync(join(process.getuid?.() === 0 ? '/tmp' : folder, 'bazaar-common-'))
-  t.teardown(() => rmSync(common, { recursive: true, force: true }))
-  chmodSync(common, 0o755)
-  const language = createGermanLocale(common)
-  const server = await PostgresServer.create(language)
+  // Under root, the server runs as its own user, which may not have access to root's temporary directory.
+  const sharedDirectory = mkdtempSync(join(isRoot ? '/tmp' : directory, 'bazaar-common-'))
+  t.teardown(() => rmSync(sharedDirectory, { recursive: true, force: true }))
+  chmodSync(sharedDirectory, 0o755)
+
+  // The server's messages are in German, which shows that the shop doesn't depend on their wording.
+  const server = await PostgresServer.create(createGermanLocale(sharedDirectory))
   t.teardown(() => server.destroy())
 
-  const databaseAt = (name: string): string => server.url.replace(/shop$/, name)
+  const getDatabaseUrl = (name: string): string => server.url.replace(/shop$/, name)
 
-  const newDatabase = (name: string): string => {
+  const createDatabase = (name: string): string => {
     server.sql(`CREATE DATABASE ${name}`)
-    return databaseAt(name)
+    return getDatabaseUrl(name)
   }
 
-  const bazaar = (...words: string[]): string => {
-    const { stdout, stderr } = spawnSync(command, words, { encoding: 'utf8' })
-    return `${stdout}${stderr}`
-  }
+  await t.test('the order scenarios pass', t => runOrderScenarios(t, server.url))
 
-  await t.test('what a shop lives through', t => runOrderScenarios(t, server.url))
+  await t.test('the post-payment scenarios pass', { skip: skipUnlessSoak }, t =>
+    runPostPaymentScenarios(t, createDatabase('after')),
+  )
 
-  const soakOnly = { skip: process.env.BAZAAR_SOAK !== '1' && 'runs on files; with --soak also here' }
-  await t.test('the work after the payment', soakOnly, t => runPostPaymentScenarios(t, newDatabase('after')))
-
-  await t.test('a shop moves into a database and back, with every order and its number', async t => {
-    const buy = async ({ url }: Cluster, count: number): Promise<void> => {
-      const shop = new FrontendClient(url)
-      for (let placed = 0; placed < count; placed++) await shop.order({ name: 'Tux', quantity: 1, type: 'buy' })
-      await shop.close()
-    }
-
-    const copyOf = async (cluster: Cluster, name: string): Promise<string> => {
-      const copy = join(folder, name)
-      t.match(bazaar('backup', copy, '--data', cluster.data), /orders are in/)
+  await t.test('a shop moves from files to a database and back, keeping every order and its number', async t => {
+    const backUpAndStop = async (cluster: Cluster, name: string): Promise<string> => {
+      const backupPath = join(directory, name)
+      t.match(runBazaar('backup', backupPath, '--data', cluster.data), /orders backed up to/)
       await cluster.stop()
-      return copy
+      return backupPath
     }
+    const wrongStorageError = { reason: 'OTHER_STORAGE' } as unknown as Error
 
-    const first = await startCluster({ data: join(folder, 'files') })
-    await buy(first, 3)
-    const there = await copyOf(first, 'there')
-    const database = newDatabase('moved')
-    const moved = ['restore', there, '--database', database, '--next-number', '4']
+    const original = await startCluster({ data: join(directory, 'files') })
+    await placeOrders(original, 3)
+    const filesBackup = await backUpAndStop(original, 'files-backup')
+
+    // Move the shop into a database.
+    const database = createDatabase('moved')
+    const restoreToDatabase = (nextNumber: string) =>
+      runBazaar('restore', filesBackup, '--database', database, '--next-number', nextNumber)
+    t.match(restoreToDatabase('3'), /must be above 3.*nothing was restored/)
+    t.match(restoreToDatabase('4'), /^restored 3 orders.*\nthe next order gets number 4\n/)
+    t.match(restoreToDatabase('4'), /already contains a shop; nothing was restored/)
+    await t.rejects(startCluster({ data: join(directory, 'files'), database }), wrongStorageError)
+
+    const onDatabase = await startCluster({ data: join(directory, 'cache'), database })
+    await placeOrders(onDatabase, 2)
+    const databaseBackup = await backUpAndStop(onDatabase, 'database-backup')
+    await t.rejects(startCluster({ data: join(directory, 'cache') }), wrongStorageError)
+
+    // Move it back into files.
+    const output = runBazaar('restore', databaseBackup, '--data', join(directory, 'back-in-files'))
+    t.match(output, /^restored 5 orders.*\nthe next order gets number 1101, because orders placed after the backup/)
+
+    const restored = await startCluster({ data: join(directory, 'back-in-files') })
+    await placeOrders(restored, 1)
+    t.match(await (await fetch(`${restored.url}/orders/1101`)).json(), { data: { number: 1101, name: 'Tux' } })
+    t.equal((await fetch(`${restored.url}/orders/6`)).status, 404)
+
+    const headers = { authorization: `Bearer ${restored.adminToken}` }
+    const fetchEvents = (after: number) => fetch(`${restored.url}/events?orders&after=${after}`, { headers })
+    const lostEvents = await fetchEvents(500)
+    t.equal(lostEvents.status, 400)
+    t.match(await lostEvents.text(), /event 500 no longer exists: the shop was restored from a backup that ends at/)
+
+    const events = await readUntil(await fetchEvents(1), /"number":1101/)
     t.match(
-      bazaar('restore', there, '--database', database, '--next-number', '3'),
-      /must be above 3.*nothing was restored/,
-    )
-    t.match(bazaar(...moved), /^restored 3 orders.*\nthe next order gets number 4\n/)
-    t.match(bazaar(...moved), /has a shop already; nothing was restored/)
-    await t.rejects(startCluster({ data: join(folder, 'files'), database }), {
-      reason: 'OTHER_STORAGE',
-    } as unknown as Error)
-
-    const second = await startCluster({ data: join(folder, 'copies'), database })
-    await buy(second, 2)
-    const back = await copyOf(second, 'back')
-    await t.rejects(startCluster({ data: join(folder, 'copies') }), { reason: 'OTHER_STORAGE' } as unknown as Error)
-
-    const restored = bazaar('restore', back, '--data', join(folder, 'back-in-files'))
-    t.match(restored, /^restored 5 orders.*\nthe next order gets number 1101: customers may have lower ones/)
-    const third = await startCluster({ data: join(folder, 'back-in-files') })
-    await buy(third, 1)
-
-    const shop = new FrontendClient(third.url)
-    t.match(await (await fetch(`${third.url}/orders/1101`)).json(), { data: { number: 1101, name: 'Tux' } })
-    t.equal((await fetch(`${third.url}/orders/6`)).status, 404)
-
-    const events = (after: number) =>
-      fetch(`${third.url}/events?orders&after=${after}`, { headers: { authorization: `Bearer ${third.adminToken}` } })
-    const lost = await events(500)
-    t.match(
-      [lost.status, await lost.text()],
-      [400, /no events up to 500: the shop was restored from a copy that ends at/],
+      events,
+      /^id: 10000000\d\d\nevent: order\ndata: \{"number":1101,/m,
+      'new events get IDs that no client has seen',
     )
 
-    const reader = (await events(1)).body?.pipeThrough(new TextDecoderStream()).getReader()
-    let heard = ''
-    while (!heard.includes('"number":1101')) heard += (await reader?.read())?.value
-    t.match(heard, /^id: 10000000\d\d\nevent: order\ndata: \{"number":1101,/m, 'new ones are where nobody has read')
-
-    await reader?.cancel()
+    const shop = new FrontendClient(restored.url)
     t.equal((await shop.product('Tux')).product?.quantity, 94)
     await shop.close()
-    await third.stop()
+    await restored.stop()
   })
 
-  await t.test('a copy that no standby confirms is stored, and restore says so', async t => {
+  await t.test('restore reports when the orders were stored but no standby confirmed them', async t => {
     server.sql('CREATE DATABASE unconfirmed TEMPLATE moved')
     server.sql('TRUNCATE bazaar_log, bazaar_stock; UPDATE bazaar_counted SET index = 0', 'unconfirmed')
     server.sql('UPDATE bazaar_leader SET term = 0', 'unconfirmed')
 
-    const confirming = (names: string): void => {
+    const setSynchronousStandbys = (names: string): void => {
       server.sql(`ALTER SYSTEM SET synchronous_standby_names = '${names}'`)
       server.sql('SELECT pg_reload_conf()')
     }
 
-    confirming('none')
-    const words = ['restore', join(folder, 'there'), '--database', databaseAt('unconfirmed')]
-    const restoring = spawn(command, words, { stdio: 'pipe' })
-    const said = text(restoring.stderr)
-    const waiting = "pid FROM pg_stat_activity WHERE wait_event = 'SyncRep' AND query = 'COMMIT'"
-    await waitFor('it waits', () => server.sql(`SELECT ${waiting}`) !== '')
-    server.sql(`SELECT pg_cancel_backend(pid) FROM (SELECT ${waiting}) AS waiting`)
-    t.match(await said, /^bazaar: all orders are stored, but no standby .* has confirmed it/)
+    // No standby has this name, so the commit waits until it's canceled.
+    setSynchronousStandbys('none')
+    const args = ['restore', join(directory, 'files-backup'), '--database', getDatabaseUrl('unconfirmed')]
+    const restoreProcess = spawn(command, args, { stdio: 'pipe' })
+    const stderr = text(restoreProcess.stderr)
 
-    confirming('')
+    const waitingCommits = "SELECT pid FROM pg_stat_activity WHERE wait_event = 'SyncRep' AND query = 'COMMIT'"
+    await waitFor('the commit waits for a standby', () => server.sql(waitingCommits) !== '')
+    server.sql(`SELECT pg_cancel_backend(pid) FROM (${waitingCommits}) AS waiting`)
+    t.match(await stderr, /^bazaar: all orders are stored, but no standby database has confirmed them/)
+
+    setSynchronousStandbys('')
     t.equal(server.sql('SELECT count(*) FROM orders', 'unconfirmed'), '3')
   })
 
-  await t.test('what clients were told holds, whatever is killed and paused', async t => {
+  await t.test('acknowledged orders survive while replicas are killed and paused', async t => {
     const faults = ['--fault', 'kill,down,pause', '--target', 'leader,follower', '--seconds', '3']
-    t.match(bazaar('chaos', ...faults, '--database', newDatabase('chaos')), /\nall well\n$/)
+    t.match(runBazaar('chaos', ...faults, '--database', createDatabase('chaos')), /\nall checks passed\n$/)
   })
 
-  await t.test('a class hears that a database keeps its orders', async t => {
-    const words = ['up', '--class', '--host', '127.0.0.1', '--port', '0', '--data', join(folder, 'class')]
-    const env = { ...process.env, BAZAAR_DATABASE: newDatabase('class') }
-    const teacher = spawn(command, words, { env, stdio: ['ignore', 'pipe', 'inherit'] })
-    let told = ''
-    teacher.stdout.on('data', text => {
-      told += text
+  await t.test('the classroom events say that the orders are stored in a database', async t => {
+    const args = ['up', '--class', '--host', '127.0.0.1', '--port', '0', '--data', join(directory, 'class')]
+    const env = { ...process.env, BAZAAR_DATABASE: createDatabase('class') }
+    const classroom = spawn(command, args, { env, stdio: ['ignore', 'pipe', 'inherit'] })
+    let output = ''
+    classroom.stdout.on('data', chunk => {
+      output += chunk
     })
 
-    const url = await waitFor('the address for phones', () => /phones: +(\S+)/.exec(told)?.[1] ?? null)
-    const reader = (await fetch(`${url}/events?after=0`)).body?.pipeThrough(new TextDecoderStream()).getReader()
-    let heard = ''
-    while (!/"leader":"order-\d","isInDatabase":true/.test(heard)) heard += (await reader?.read())?.value
-    t.pass('and the wall does not speak of votes')
+    const url = await waitFor('the URL for phones', () => /phones: +(\S+)/.exec(output)?.[1] ?? null)
+    await readUntil(await fetch(`${url}/events?after=0`), /"leader":"order-\d","isInDatabase":true/)
+    t.pass('the projector view knows not to mention votes')
 
-    await reader?.cancel()
-    teacher.kill('SIGTERM')
-    await once(teacher, 'exit')
+    classroom.kill('SIGTERM')
+    await once(classroom, 'exit')
   })
 
-  await t.test('a database that lets nobody in is told at once', async t => {
-    const data = mkdtempSync(join(folder, 'refused-'))
-    const began = performance.now()
-    const database = server.url.replace(/shop$/, 'nowhere')
-    await t.rejects(startCluster({ data, database }), { message: /the database lets nobody in: .*nowhere/ })
-    t.ok(performance.now() - began < 15_000)
+  await t.test('startup fails with the reason if the database rejects the connection', async t => {
+    const data = mkdtempSync(join(directory, 'rejected-'))
+    const database = getDatabaseUrl('nowhere')
+    const startedAt = performance.now()
+
+    await t.rejects(startCluster({ data, database }), { message: /the database rejected the connection: .*nowhere/ })
+    if (isSoak) t.ok(performance.now() - startedAt < 15_000, 'it fails without waiting for a timeout')
   })
 
-  await t.test('two shops on one database: one sells, and the other takes over', async t => {
-    const database = newDatabase('two')
-    const first = await startCluster({ data: join(folder, 'one'), database })
-    const second = await startCluster({ data: join(folder, 'other'), database })
-    t.equal(first.standbyReason, null)
-    t.match(second.standbyReason, /another machine with the same database is selling/)
+  await t.test('of two shops on one database, one is active and the other takes over when it stops', async t => {
+    const database = createDatabase('two')
+    const active = await startCluster({ data: join(directory, 'active'), database })
+    const standby = await startCluster({ data: join(directory, 'standby'), database })
+    t.equal(active.standbyReason, null)
+    t.match(standby.standbyReason, /another server with the same database is taking orders/)
 
-    const order = { method: 'POST', body: '{"name":"Tux","quantity":1,"type":"buy"}' }
-    const placed = async ({ url }: Cluster) => (await fetch(`${url}/orders`, order)).json()
-    t.match(await placed(first), { data: { number: 1 } })
-    t.match(await placed(second), { error: { code: 503, reason: 'STANDBY' } })
+    const request = { method: 'POST', body: '{"name":"Tux","quantity":1,"type":"buy"}' }
+    const placeOrder = async ({ url }: Cluster) => (await fetch(`${url}/orders`, request)).json()
+    t.match(await placeOrder(active), { data: { number: 1 } })
+    t.match(await placeOrder(standby), { error: { code: 503, reason: 'STANDBY' } })
 
-    await first.stop()
-    await waitFor('the other one is ready', async () => (await fetch(`${second.url}/ready`)).ok)
-    t.match(await placed(second), { data: { number: 2 } })
-    await second.stop()
+    await active.stop()
+    await waitFor('the standby is ready', async () => (await fetch(`${standby.url}/ready`)).ok)
+    t.match(await placeOrder(standby), { data: { number: 2 } })
+    await standby.stop()
   })
 
-  await t.test('a shop goes on while its database is cleaned up, and says what is wrong with it', async t => {
-    // As after `pg_dump` and `psql`: who sold last was another machine.
+  await t.test('a shop keeps running during a vacuum, and reports when its database is down', async t => {
+    // As after restoring a dump, the database says that another server was the last one to take orders.
     server.sql('CREATE DATABASE restored TEMPLATE two')
-    const cluster = await startCluster({ data: join(folder, 'restored'), database: databaseAt('restored') })
+    const cluster = await startCluster({ data: join(directory, 'restored'), database: getDatabaseUrl('restored') })
     t.teardown(() => cluster.stop())
-    t.equal(cluster.standbyReason, null, 'no other machine is blamed')
+    t.equal(cluster.standbyReason, null, "the shop doesn't stand by for a server that is gone")
 
-    const order = async (): Promise<unknown> => {
-      const answer = await fetch(`${cluster.url}/orders`, { method: 'POST', body: '{"name":"Tux","quantity":1}' })
-      return answer.json()
+    const placeOrder = async (): Promise<unknown> => {
+      const response = await fetch(`${cluster.url}/orders`, { method: 'POST', body: '{"name":"Tux","quantity":1}' })
+      return response.json()
     }
 
-    t.match(await order(), { data: { number: 3 } })
+    t.match(await placeOrder(), { data: { number: 3 } })
 
-    // What VACUUM of the log holds for as long as it takes, and VACUUM FULL of the table beside it.
-    const held = `BEGIN; LOCK TABLE bazaar_log IN SHARE UPDATE EXCLUSIVE MODE;
+    // Hold the locks that VACUUM takes on the log table and that VACUUM FULL takes on the stock table.
+    const holdLocks = `BEGIN; LOCK TABLE bazaar_log IN SHARE UPDATE EXCLUSIVE MODE;
       LOCK TABLE bazaar_stock IN ACCESS EXCLUSIVE MODE; SELECT pg_sleep(600)`
     const psql = join(findPostgresBinDirectory() as string, 'psql')
-    const vacuum = spawn(psql, [databaseAt('restored'), '-c', held], { stdio: 'ignore' })
-    const cleaning = "SELECT count(*) FROM pg_stat_activity WHERE wait_event = 'PgSleep'"
-    await waitFor('it is cleaned up', () => server.sql(cleaning, 'restored') === '1')
-    for (const name of ['order-1', 'order-2', 'order-3']) await cluster.restart(name)
-    t.match(await order(), { data: { number: 4 } }, 'with new connections')
+    const vacuum = spawn(psql, [getDatabaseUrl('restored'), '-c', holdLocks], { stdio: 'ignore' })
+    const countSleepers = "SELECT count(*) FROM pg_stat_activity WHERE wait_event = 'PgSleep'"
+    await waitFor('the locks are held', () => server.sql(countSleepers, 'restored') === '1')
 
+    for (const name of ['order-1', 'order-2', 'order-3']) await cluster.restart(name)
+    t.match(await placeOrder(), { data: { number: 4 } }, "the locks don't block new connections")
     vacuum.kill()
 
     server.kill()
-    const why = async () => (await (await fetch(`${cluster.url}/ready`)).json()).error?.message
-    const cause = 'the database cannot be reached, or does not answer'
-    await waitFor('the cause', async () => (await why()) === cause)
+    const cause = 'the database is unreachable or not responding'
+    await waitFor('/ready reports the cause', async () => (await fetchReadinessError(cluster)) === cause)
 
-    // Each replica notices by itself, and one of them is enough for the answer above.
-    const told = async () => formatSupervisorStatus(await cluster.status()).includes(`order-1: ${cause}\n`)
-    await waitFor('the status has the cause, too', told)
+    // Each replica notices the outage on its own, so `/ready` may have reported it before order-1 does.
+    const statusShowsCause = async () => formatSupervisorStatus(await cluster.status()).includes(`order-1: ${cause}\n`)
+    await waitFor('the status shows the cause', statusShowsCause)
+
     server.start()
-    await waitFor('it is ready', async () => (await why()) === undefined)
-    t.match(await order(), { data: { number: 5 } })
+    await waitFor('the shop is ready', async () => (await fetchReadinessError(cluster)) === undefined)
+    t.match(await placeOrder(), { data: { number: 5 } })
   })
 
   await t.test(
-    'a full disk closes the shop until there is room, and no leader gives way',
-    { skip: noMount },
+    'a full disk stops orders until space is freed, without elections',
+    { skip: mountSkipReason },
     async t => {
-      const disk = join(common, 'disk')
+      const disk = join(sharedDirectory, 'disk')
       mkdirSync(disk)
       execFileSync('mount', ['-t', 'tmpfs', '-o', 'size=32m,mode=777', 'tmpfs', disk])
       t.teardown(() => execFileSync('umount', ['--lazy', disk]))
+
       execFileSync('install', ['-d', '-o', 'postgres', join(disk, 'space')])
       server.sql(`CREATE TABLESPACE small LOCATION '${join(disk, 'space')}'`)
       server.sql('CREATE DATABASE small TABLESPACE small')
 
-      const cluster = await startCluster({ data: join(folder, 'small'), database: databaseAt('small') })
+      const cluster = await startCluster({ data: join(directory, 'small'), database: getDatabaseUrl('small') })
       t.teardown(() => cluster.stop())
 
-      const order = async (): Promise<number> => {
+      /** Returns the HTTP status. The order is a buyback, so the shop can't run out of stock. */
+      const placeOrder = async (): Promise<number> => {
         const body = JSON.stringify({ name: 'Tux', quantity: 1, type: 'sell' })
         const headers = { authorization: `Bearer ${cluster.adminToken}` }
         return (await fetch(`${cluster.url}/orders`, { method: 'POST', headers, body })).status
       }
 
-      const termOf = async () => (await cluster.status()).processes[0]?.term
-      const term = await termOf()
+      const fetchTerm = async () => (await cluster.status()).processes[0]?.term as number
+      const initialTerm = await fetchTerm()
       spawnSync('dd', ['if=/dev/zero', `of=${join(disk, 'filler')}`, 'bs=4k'])
-      await waitFor('it is full', async () => (await order()) === 503)
+      await waitFor('orders are rejected', async () => (await placeOrder()) === 503)
 
-      const ready = async () => (await (await fetch(`${cluster.url}/ready`)).json()).error?.message
-      const cause = 'the disk of the database is full: it stores nothing until there is room'
-      t.equal(await ready(), cause)
+      const cause = 'the database disk is full: nothing can be stored until space is freed'
+      t.equal(await fetchReadinessError(cluster), cause)
       t.match(formatSupervisorStatus(await cluster.status()), cause)
-      t.same(new Set(await Promise.all(Array.from({ length: 100 }, order))), new Set([503]))
-      t.equal(await termOf(), term)
+      t.same(new Set(await Promise.all(Array.from({ length: 100 }, placeOrder))), new Set([503]))
+      t.equal(await fetchTerm(), initialTerm)
 
+      // The next leader notices the full disk when it writes its first entry or its first order.
       await cluster.restart('leader')
-      // The next one notices with its first entry, or with the first order.
-      await waitFor('it says so, too', async () => (await ready()) === cause || ((await order()) === 0 && null))
+      await waitFor('the new leader reports the cause', async () => {
+        if ((await fetchReadinessError(cluster)) === cause) return true
+
+        await placeOrder()
+        return false
+      })
+
       rmSync(join(disk, 'filler'))
-      await waitFor('it sells again', async () => (await order()) === 200)
-      t.ok(((await termOf()) as number) - (term as number) <= 2)
-      t.equal(await ready(), undefined)
+      await waitFor('the shop takes orders again', async () => (await placeOrder()) === 200)
+      t.ok((await fetchTerm()) - initialTerm <= 2)
+      t.equal(await fetchReadinessError(cluster), undefined)
     },
   )
+}
+
+/** Runs a `bazaar` command and returns its combined output. */
+function runBazaar(...args: string[]): string {
+  const { stdout, stderr } = spawnSync(command, args, { encoding: 'utf8' })
+  return `${stdout}${stderr}`
+}
+
+async function placeOrders({ url }: Cluster, count: number): Promise<void> {
+  const shop = new FrontendClient(url)
+  for (let placed = 0; placed < count; placed++) await shop.order({ name: 'Tux', quantity: 1, type: 'buy' })
+  await shop.close()
+}
+
+async function fetchReadinessError({ url }: Cluster): Promise<string | undefined> {
+  const response = await fetch(`${url}/ready`)
+  return (await response.json()).error?.message
+}
+
+/** Reads a streaming response until its text matches the pattern, then closes it and returns the text. */
+async function readUntil(response: Response, pattern: RegExp): Promise<string> {
+  let received = ''
+  for await (const chunk of response.body?.pipeThrough(new TextDecoderStream()) ?? []) {
+    received += chunk
+    if (pattern.test(received)) return received
+  }
+
+  throw new Error(`the stream ended without matching ${pattern}: ${received}`)
 }

@@ -9,49 +9,50 @@ import { waitFor } from '../support/wait.ts'
 const skip = !existsSync(`/proc/self/task/${process.pid}/children`) && 'needs /proc'
 t.jobs = 2
 
-/** Restarts the only replica of a new shop, and stops the new process with SIGSTOP before it has read its log. */
-async function restartAndStop(t: Test) {
+/** Restarts a new shop's only replica, and suspends the new process with SIGSTOP before it has read its log. */
+async function restartAndSuspend(t: Test) {
   const shop = new TestShop(t)
   await shop.up('--replicas', '1')
   await shop.runOrThrow('down')
-  await shop.exec(
-    process.execPath,
-    join(shop.repoDirectory, 'apps/order/dist/preload.js'),
-    ...['--data', shop.dataDirectory, '--orders', '30000', '--replicas', '1'],
-  )
+
+  const preloadScript = join(shop.repoDirectory, 'apps/order/dist/preload.js')
+  await shop.exec(process.execPath, preloadScript, '--data', shop.dataDirectory, '--orders', '30000', '--replicas', '1')
   await shop.up('--replicas', '1')
 
-  const supervisor: number = JSON.parse(await shop.runOrThrow('status', '--json')).pid
-  const children = () => readFileSync(`/proc/${supervisor}/task/${supervisor}/children`, 'latin1').trim().split(' ')
-  const before = children()
-  const isNew = (pid: string) =>
-    !before.includes(pid) && readFileSync(`/proc/${pid}/cmdline`, 'latin1').includes('apps/order')
-  const restarted = shop.run('restart', 'order-1')
-  const pid = Number(await waitFor('a new replica', () => children().find(isNew) ?? null))
+  const supervisorPid: number = JSON.parse(await shop.runOrThrow('status', '--json')).pid
+  const listChildPids = () =>
+    readFileSync(`/proc/${supervisorPid}/task/${supervisorPid}/children`, 'latin1').trim().split(' ')
+  const oldPids = listChildPids()
+  const isNewReplica = (pid: string) =>
+    !oldPids.includes(pid) && readFileSync(`/proc/${pid}/cmdline`, 'latin1').includes('apps/order')
+
+  const restartResult = shop.run('restart', 'order-1')
+  const pid = Number(await waitFor('a new replica', () => listChildPids().find(isNewReplica) ?? null))
   process.kill(pid, 'SIGSTOP')
 
-  return { shop, pid, restarted }
+  return { shop, pid, restartResult }
 }
 
-t.test('restart waits for a replica that needs more than 10 s for its log', { skip }, async t => {
-  const { shop, pid, restarted } = await restartAndStop(t)
-  const processorTime = () => readFileSync(`/proc/${pid}/stat`, 'latin1').split(' ').slice(13, 15).join()
+t.test('restart waits for a replica that takes more than 10 s to read its log', { skip }, async t => {
+  const { shop, pid, restartResult } = await restartAndSuspend(t)
+  // These two fields of /proc/PID/stat are the user time and the system time.
+  const readCpuTime = () => readFileSync(`/proc/${pid}/stat`, 'latin1').split(' ').slice(13, 15).join()
 
-  // The replica works for a moment every two seconds, which is as slow as a log with millions of orders.
-  for (let turn = 0; turn < 6; turn++) {
-    const before = processorTime()
+  // Let the replica run for a moment every two seconds, so it starts as slowly as it would with millions of orders.
+  for (let round = 0; round < 6; round++) {
+    const previousCpuTime = readCpuTime()
     process.kill(pid, 'SIGCONT')
-    await waitFor('it has worked', () => processorTime() !== before)
+    await waitFor('the replica uses some CPU time', () => readCpuTime() !== previousCpuTime)
     process.kill(pid, 'SIGSTOP')
     await sleep(2000)
   }
 
   process.kill(pid, 'SIGCONT')
-  t.match(await restarted, { status: 0, stdout: 'order-1 restarted\n' })
+  t.match(await restartResult, { status: 0, stdout: 'order-1 restarted\n' })
   t.equal(await buyOneUnit(shop.url), 30_001)
 })
 
-t.test('restart gives up a replica that hangs while it starts', { skip }, async t => {
-  const { restarted } = await restartAndStop(t)
-  t.match(await restarted, { status: 1, stderr: /order-1 hangs during its start; see: \S+ logs order-1/ })
+t.test('restart gives up on a replica that hangs during startup', { skip }, async t => {
+  const { restartResult } = await restartAndSuspend(t)
+  t.match(await restartResult, { status: 1, stderr: /order-1 hung during startup; see: \S+ logs order-1/ })
 })

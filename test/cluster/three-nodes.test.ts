@@ -4,23 +4,19 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import t from 'tap'
 
-/** In these namespaces, no packet can leave the test, and no process can outlive it. */
-const unshare = ['--net', '--mount', '--pid', '--fork', '--kill-child', '--mount-proc', '--']
-const probe = 'ip link add a-link type veth peer name its-end && nft add table ip probe'
-const missing =
-  spawnSync('unshare', [...unshare, 'sh', '-c', probe]).status !== 0 && 'needs namespaces of its own, and nft'
+/** Inside these namespaces, no packet can leave the test and no process can outlive it. */
+const unshareArgs = ['--net', '--mount', '--pid', '--fork', '--kill-child', '--mount-proc', '--']
 
-const folder = mkdtempSync(join(tmpdir(), 'bz-'))
-process.on('exit', () => rmSync(folder, { recursive: true, maxRetries: 5 }))
+const probeScript = 'ip link add probe type veth peer name probe-peer && nft add table ip probe'
+const isSupported = spawnSync('unshare', [...unshareArgs, 'sh', '-c', probeScript]).status === 0
+const skip = !isSupported && 'needs nft and permission to create namespaces'
 
-// The shell is the first process, because it takes care of the processes whose parents were killed.
-const stories = [
-  'sh',
-  '-c',
-  '"$@"; exit',
-  'sh',
-  process.execPath,
-  join(import.meta.dirname, '../support/three-nodes/scenarios.ts'),
-]
+const workDirectory = mkdtempSync(join(tmpdir(), 'bz-'))
+process.on('exit', () => rmSync(workDirectory, { recursive: true, maxRetries: 5 }))
 
-t.spawn('unshare', [...unshare, ...stories, folder], { skip: missing }, 'a shop on three machines')
+// A shell runs as PID 1 because, unlike Node.js, it reaps the processes whose parents were killed.
+const initShell = ['sh', '-c', '"$@"; exit', 'sh']
+const scenariosFile = join(import.meta.dirname, '../support/three-nodes/scenarios.ts')
+const args = [...unshareArgs, ...initShell, process.execPath, scenariosFile, workDirectory]
+
+t.spawn('unshare', args, { skip }, 'a shop runs on three nodes')

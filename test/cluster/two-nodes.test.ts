@@ -2,51 +2,39 @@ import { spawnSync } from 'node:child_process'
 import { join } from 'node:path'
 import t from 'tap'
 import { postgresSkipReason } from '../support/postgres.ts'
+import { isSoak } from '../support/soak.ts'
 
-/** How often each of how many faults. */
-const [rounds, faultKinds] = process.env.BAZAAR_SOAK === '1' ? [10, 4] : [1, 2]
+const rounds = isSoak ? 10 : 1
+const faultCount = isSoak ? 4 : 2
 
-function missing(): string | false {
+/** Orders should resume within this time after the active node fails. The test reports the gaps for comparison. */
+const failoverGoalMs = 4000
+
+function getSkipReason(): string | false {
   if (postgresSkipReason !== false) return postgresSkipReason
 
-  const namespaces = [
-    'unshare',
-    '--net',
-    '--mount',
-    'ip',
-    'link',
-    'add',
-    'a-link',
-    'type',
-    'veth',
-    'peer',
-    'name',
-    'its-end',
-  ]
-
-  return spawnSync(namespaces[0] as string, namespaces.slice(1)).status !== 0 && 'needs namespaces of its own'
+  const probeScript = 'ip link add probe type veth peer name probe-peer'
+  const { status } = spawnSync('unshare', ['--net', '--mount', 'sh', '-c', probeScript])
+  return status !== 0 && 'needs permission to create namespaces'
 }
 
-/** Orders go on within so long after the machine that sells is gone. */
-const gapMaxMs = 4000
+t.test(
+  'with two nodes on one database, the standby takes over without losing orders',
+  { skip: getSkipReason() },
+  async t => {
+    const script = join(import.meta.dirname, '../support/scenarios/postgres-failover.ts')
+    const args = ['--net', '--mount', '--', process.execPath, script, String(rounds), String(faultCount)]
+    const { stdout, stderr } = spawnSync('unshare', args, { encoding: 'utf8' })
+    t.comment(stderr)
 
-t.test('two machines on one database: one sells, whatever happens to it', { skip: missing() }, async t => {
-  const experiment = [
-    process.execPath,
-    join(import.meta.dirname, '../support/scenarios/postgres-failover.ts'),
-    String(rounds),
-    String(faultKinds),
-  ]
+    const { acknowledged, gapsMs, ...violations } = JSON.parse(stdout)
+    t.strictSame(violations, { lost: 0, duplicated: 0, bothReady: 0 })
+    t.ok(acknowledged > faultCount * 500 * rounds)
+    t.equal(Object.keys(gapsMs).length, faultCount)
 
-  const { stdout, stderr } = spawnSync('unshare', ['--net', '--mount', '--', ...experiment], { encoding: 'utf8' })
-  t.comment(stderr)
-  const { acknowledged, gapsMs, ...faults } = JSON.parse(stdout)
-  t.strictSame(faults, { lost: 0, doubled: 0, bothReady: 0 })
-  t.ok(acknowledged > faultKinds * 500 * rounds)
-  t.equal(Object.keys(gapsMs).length, faultKinds)
-
-  for (const [fault, gaps] of Object.entries(gapsMs as Record<string, number[]>)) {
-    t.equal(gaps.length, rounds)
-    t.comment(`${fault}: at most ${Math.max(...gaps)} ms without an order, of ${gapMaxMs} that it may take`)
-  }
-})
+    for (const [fault, gaps] of Object.entries(gapsMs as Record<string, number[]>)) {
+      t.equal(gaps.length, rounds)
+      t.comment(`${fault}: at most ${Math.max(...gaps)} ms without an order; the goal is ${failoverGoalMs} ms`)
+    }
+  },
+)

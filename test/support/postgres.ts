@@ -7,23 +7,23 @@ import {
   PostgresServer,
 } from '../../packages/lab/src/bench/comparison/postgres-server.ts'
 
-/** Why tests that need PostgreSQL are skipped; false where they are not. */
+/** The `skip` option of a test that needs PostgreSQL: false if it's installed. */
 export const postgresSkipReason = findPostgresBinDirectory() === null && 'no PostgreSQL'
 
 /**
- * Makes the language in this folder, for servers that are started from now on. Returns the setting that has them speak it, and none
- * where the system cannot make it.
+ * Builds the German locale in a directory, for servers that are started afterward. Returns the setting that makes a
+ * server use it for messages, or no settings if the system can't build the locale.
  */
-export function createGermanLocale(folder: string): Readonly<Record<string, string>> {
+export function createGermanLocale(directory: string): Readonly<Record<string, string>> {
   const locale = 'de_DE.UTF-8'
-  const { status } = spawnSync('localedef', ['-i', 'de_DE', '-f', 'UTF-8', join(folder, locale)])
+  const { status } = spawnSync('localedef', ['-i', 'de_DE', '-f', 'UTF-8', join(directory, locale)])
   if (status !== 0) return {}
-  process.env.LOCPATH = folder
 
+  process.env.LOCPATH = directory
   return { lc_messages: locale }
 }
 
-/** A server that may have a standby, or be one. */
+/** A PostgreSQL server that can be a primary or a standby. */
 export class ReplicatedPostgresServer extends PostgresServer {
   static override async create(): Promise<ReplicatedPostgresServer> {
     const server = new ReplicatedPostgresServer(await findAvailablePort())
@@ -31,27 +31,29 @@ export class ReplicatedPostgresServer extends PostgresServer {
     return server
   }
 
-  /** The address of its shop, wherever that has moved meanwhile. */
-  getMultiHostUrl(other: PostgresServer): string {
-    return this.url.replace(/@[^/]*/, `$&,127.0.0.1:${other.port}`)
+  /** Returns a URL that lists both servers, so a client can find the database after a failover. */
+  getMultiHostUrl(otherServer: PostgresServer): string {
+    return this.url.replace(/@[^/]*/, `$&,127.0.0.1:${otherServer.port}`)
   }
 
   promote(): void {
     this.run('pg_ctl', '-D', this.dataDirectory, '-w', 'promote')
   }
 
-  /** Uses up transaction numbers until the server warns with every write that they will end. */
+  /** Advances the transaction ID until the server warns about wraparound on every write. */
   exhaustTransactionIds(): void {
-    const next = 2 ** 31 - 30_000_000
-    const transactionsInFile = 2 ** 20
-    const name = Math.floor(next / transactionsInFile).toString(16)
-    const file = join(this.dataDirectory, 'pg_xact', name.toUpperCase().padStart(4, '0'))
+    const nextId = 2 ** 31 - 30_000_000
+    const transactionsPerSegment = 2 ** 20
+    const segmentName = Math.floor(nextId / transactionsPerSegment).toString(16)
+    const segmentPath = join(this.dataDirectory, 'pg_xact', segmentName.toUpperCase().padStart(4, '0'))
     this.run('pg_ctl', '-D', this.dataDirectory, '-m', 'fast', '-w', 'stop')
-    writeFileSync(file, Buffer.alloc(transactionsInFile / 4))
 
+    // The server needs the commit log segment for the new ID, which has two bits per transaction.
+    writeFileSync(segmentPath, Buffer.alloc(transactionsPerSegment / 4))
     const { uid, gid } = statSync(this.dataDirectory)
-    chownSync(file, uid, gid)
-    this.run('pg_resetwal', '-f', '-x', `${next}`, '-D', this.dataDirectory)
+    chownSync(segmentPath, uid, gid)
+
+    this.run('pg_resetwal', '-f', '-x', `${nextId}`, '-D', this.dataDirectory)
     this.start()
   }
 }

@@ -1,8 +1,8 @@
 import { execFileSync, type SpawnOptions, spawn, spawnSync } from 'node:child_process'
 import { randomInt } from 'node:crypto'
-import { mkdirSync, mkdtempSync, openSync, rmSync } from 'node:fs'
+import { mkdirSync, mkdtempSync, openSync, readFileSync, rmSync } from 'node:fs'
 import { Agent, request } from 'node:http'
-import { connect, createServer, type Server, type Socket } from 'node:net'
+import { type AddressInfo, connect, createServer, type Server, type Socket } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { text } from 'node:stream/consumers'
@@ -10,60 +10,64 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { PostgresServer } from '../../../packages/lab/src/bench/comparison/postgres-server.ts'
 import { waitFor } from '../wait.ts'
 
-/**
- * `unshare --net --mount node experiment.ts ROUNDS FAULTS`: two machines, each a network namespace with a whole shop, on one database
- * behind a slow network. Customers come through a proxy that sends them to whichever answers `/ready`. In each round the machine
- * that sells is cut off, loses its database alone, is paused, and is killed, under load. Prints what came of it as JSON.
- */
-const rounds = Number(process.argv[2] ?? 1)
+// Usage: unshare --net --mount node postgres-failover.ts ROUNDS FAULTS
+//
+// Runs two nodes, each a complete shop in its own network namespace, that share one database over a slow network.
+// Clients go through a load balancer, which sends them to whichever node is ready. Each round injects the first FAULTS
+// of the faults below into the active node, under load. The results are printed as JSON.
 
-/** The first so many of the four. */
-const kinds = Number(process.argv[3] ?? 4)
-const clients = 16
-const products = 12
+const rounds = Number(process.argv[2] ?? 1)
+const faultCount = Number(process.argv[3] ?? 4)
+const clientCount = 16
+const productCount = 12
 const shopPort = 8080
 const command = join(import.meta.dirname, '../../../bin/bazaar')
 
-const folder = mkdtempSync(join(tmpdir(), 'bazaar-two-machines-'))
+const healthCheckTimeoutMs = 400
+const healthCheckIntervalMs = 100
+
+/** The database link delays each chunk by 1 ms. One chunk in 200 is "lost" and arrives late, as if TCP resent it. */
+const latencyMs = 1
+const lossRate = 0.005
+const retransmitDelayMs = 200
+
+const workDirectory = mkdtempSync(join(tmpdir(), 'bazaar-two-machines-'))
 process.umask(0o022)
 run('ip', 'link', 'set', 'lo', 'up')
 mkdirSync('/run/netns', { recursive: true })
 run('mount', '-t', 'tmpfs', 'none', '/run/netns')
 
-function run(program: string, ...words: string[]): string {
-  return execFileSync(program, words, { encoding: 'utf8' })
+function run(program: string, ...args: string[]): string {
+  return execFileSync(program, args, { encoding: 'utf8' })
 }
 
-/** Every packet's way takes 1 ms; one in 200 chunks is lost at first, and comes when TCP has sent it again. */
-const wayMs = 1
-const lossPerChunk = 0.005
-const resentAfterMs = 200
-
-/** The way from one machine to the database. */
-class DatabaseLine {
+/** A proxy that simulates the network between one node and the database. */
+class DatabaseLink {
   readonly #server: Server
   isCut = false
 
-  constructor(address: string, port: number, databasePort: number) {
-    this.#server = createServer(near => {
-      const far = connect(databasePort, '127.0.0.1')
-      this.#pass(near, far)
-      this.#pass(far, near)
-    }).listen(port, address)
+  constructor(ip: string, port: number, databasePort: number) {
+    this.#server = createServer(downstream => {
+      const upstream = connect(databasePort, '127.0.0.1')
+      this.#forward(downstream, upstream)
+      this.#forward(upstream, downstream)
+    }).listen(port, ip)
   }
 
-  #pass(from: Socket, to: Socket): void {
+  #forward(from: Socket, to: Socket): void {
     let dueAtMs = 0
 
-    const deliver = (carry: () => void): void => {
+    const schedule = (deliver: () => void): void => {
       const now = performance.now()
-      const lostMs = Math.random() < lossPerChunk ? resentAfterMs : 0
-      dueAtMs = Math.max(dueAtMs, now + wayMs + lostMs)
-      setTimeout(() => this.isCut || carry(), dueAtMs - now)
+      const extraDelayMs = Math.random() < lossRate ? retransmitDelayMs : 0
+      dueAtMs = Math.max(dueAtMs, now + latencyMs + extraDelayMs)
+      setTimeout(() => {
+        if (!this.isCut) deliver()
+      }, dueAtMs - now)
     }
 
-    from.on('data', chunk => deliver(() => to.write(chunk)))
-    from.on('close', () => deliver(() => to.destroy()))
+    from.on('data', chunk => schedule(() => to.write(chunk)))
+    from.on('close', () => schedule(() => to.destroy()))
     from.on('error', () => {})
   }
 
@@ -72,243 +76,281 @@ class DatabaseLine {
   }
 }
 
-class Machine {
+class ShopNode {
   readonly name: string
-  readonly address: string
-  readonly line: DatabaseLine
-  readonly #gateway: string
+  readonly ip: string
+  readonly databaseLink: DatabaseLink
+  readonly #gatewayIp: string
 
-  constructor(name: string, net: number, database: PostgresServer) {
+  constructor(name: string, subnet: number, database: PostgresServer) {
     this.name = name
-    this.#gateway = `10.7.${net}.1`
-    this.address = `10.7.${net}.2`
+    this.#gatewayIp = `10.7.${subnet}.1`
+    this.ip = `10.7.${subnet}.2`
+
     run('ip', 'netns', 'add', name)
     run('ip', 'link', 'add', name, 'type', 'veth', 'peer', 'name', 'eth0', 'netns', name)
-    run('ip', 'addr', 'add', `${this.#gateway}/24`, 'dev', name)
+    run('ip', 'addr', 'add', `${this.#gatewayIp}/24`, 'dev', name)
     run('ip', 'link', 'set', name, 'up')
-    run('ip', '-n', name, 'addr', 'add', `${this.address}/24`, 'dev', 'eth0')
+    run('ip', '-n', name, 'addr', 'add', `${this.ip}/24`, 'dev', 'eth0')
     for (const device of ['eth0', 'lo']) run('ip', '-n', name, 'link', 'set', device, 'up')
-    this.line = new DatabaseLine(this.#gateway, 5432, database.port)
+
+    this.databaseLink = new DatabaseLink(this.#gatewayIp, 5432, database.port)
   }
 
   start(): void {
-    const log = openSync(join(folder, `${this.name}.log`), 'a')
+    const log = openSync(join(workDirectory, `${this.name}.log`), 'a')
     const options: SpawnOptions = { stdio: ['ignore', log, log], detached: true }
-    const database = `postgres://bazaar@${this.#gateway}:5432/shop`
-    const up = ['up', '--host', '0.0.0.0', '--port', `${shopPort}`, '--restock', 'off', '--database', database]
-    spawn('ip', ['netns', 'exec', this.name, command, ...up, '--data', join(folder, this.name)], options).unref()
+    const databaseUrl = `postgres://bazaar@${this.#gatewayIp}:5432/shop`
+    const args = ['up', '--host', '0.0.0.0', '--port', `${shopPort}`, '--restock', 'off', '--database', databaseUrl]
+    spawn(
+      'ip',
+      ['netns', 'exec', this.name, command, ...args, '--data', join(workDirectory, this.name)],
+      options,
+    ).unref()
   }
 
-  signal(signal: NodeJS.Signals): void {
+  signal(signal: 'STOP' | 'CONT' | 'KILL'): void {
     const pids = run('ip', 'netns', 'pids', this.name).split('\n').filter(Boolean)
-    spawnSync('kill', [`-${signal.slice(3)}`, ...pids])
+    spawnSync('kill', [`-${signal}`, ...pids])
   }
 
-  /** All at once: nobody is left who would start another again. */
+  /** Suspends every process before killing it, so that none of them can restart another. */
   kill(): void {
-    this.signal('SIGSTOP')
-    this.signal('SIGKILL')
+    this.signal('STOP')
+    this.signal('KILL')
   }
 
-  link(state: 'up' | 'down'): void {
+  setNetwork(state: 'up' | 'down'): void {
     run('ip', 'link', 'set', this.name, state)
   }
 
-  async standsBy(): Promise<boolean> {
-    return (await ask(this.address, 'GET', '/ready', 400)).body.includes('STANDBY')
+  async isStandby(): Promise<boolean> {
+    return (await this.#checkHealth()).body.includes('STANDBY')
   }
 
   async isReady(): Promise<boolean> {
-    return (await ask(this.address, 'GET', '/ready', 400)).status === 200
+    return (await this.#checkHealth()).status === 200
+  }
+
+  #checkHealth(): Promise<HttpResult> {
+    return send(this.ip, 'GET', '/ready', { timeoutMs: healthCheckTimeoutMs })
   }
 }
 
-const agents = new Map<string, Agent>()
+interface SendOptions {
+  timeoutMs: number
+  port?: number
+  body?: object
+  headers?: Record<string, string>
+}
 
-async function ask(
-  host: string,
-  method: string,
-  path: string,
-  timeoutMs: number,
-  body?: object,
-  headers: Record<string, string> = {},
-  port = shopPort,
-): Promise<{ status: number; body: string }> {
-  const agent = agents.get(host) ?? new Agent({ keepAlive: true })
-  agents.set(host, agent)
+interface HttpResult {
+  /** The status is 0 if there was no response. */
+  status: number
+  body: string
+}
+
+const agent = new Agent({ keepAlive: true })
+
+function send(host: string, method: string, path: string, options: SendOptions): Promise<HttpResult> {
+  const { timeoutMs, port = shopPort, body } = options
+  const headers = { ...options.headers, 'content-type': 'application/json' }
+
   return new Promise(resolve => {
-    const none = (): void => resolve({ status: 0, body: '' })
-    const signal = AbortSignal.timeout(timeoutMs)
-    const sent = request({
-      host,
-      port,
-      method,
-      path,
-      agent,
-      signal,
-      headers: { ...headers, 'content-type': 'application/json' },
-    })
+    const onFailure = (): void => resolve({ status: 0, body: '' })
+    const outgoing = request({ host, port, method, path, agent, headers, signal: AbortSignal.timeout(timeoutMs) })
 
-    sent.on('error', none)
-    sent.on('response', answer => text(answer).then(body => resolve({ status: answer.statusCode ?? 0, body }), none))
-    sent.end(body === undefined ? '' : JSON.stringify(body))
+    outgoing.on('error', onFailure)
+    outgoing.on('response', response => {
+      text(response).then(body => resolve({ status: response.statusCode ?? 0, body }), onFailure)
+    })
+    outgoing.end(body === undefined ? '' : JSON.stringify(body))
   })
 }
 
 const database = await PostgresServer.create()
-const machines = [new Machine('shop-a', 1, database), new Machine('shop-b', 2, database)] as const
+const nodes = [new ShopNode('shop-a', 1, database), new ShopNode('shop-b', 2, database)] as const
 
-/** As a load balancer does: looks four times a second, and cuts the connections to who is not ready any more. */
-let selling: Machine | null = null
-const customers = new Map<Socket, Machine>()
+let isStopped = false
+let activeNode: ShopNode | null = null
+const nodeByClientSocket = new Map<Socket, ShopNode>()
 
-const door = createServer(near => {
-  if (selling === null) return void near.destroy()
-
-  const far = connect(shopPort, selling.address)
-  customers.set(near, selling)
-  for (const [from, to] of [
-    [near, far],
-    [far, near],
-  ] as const) {
-    from.on('error', () => {})
-    from.on('close', () => to.destroy())
-    from.pipe(to)
+const loadBalancer = createServer(downstream => {
+  if (activeNode === null) {
+    downstream.destroy()
+    return
   }
 
-  near.on('close', () => customers.delete(near))
+  const upstream = connect(shopPort, activeNode.ip)
+  pipeSocket(downstream, upstream)
+  pipeSocket(upstream, downstream)
+
+  nodeByClientSocket.set(downstream, activeNode)
+  downstream.on('close', () => nodeByClientSocket.delete(downstream))
 }).listen(0, '127.0.0.1')
 
-let isOver = false
+function pipeSocket(from: Socket, to: Socket): void {
+  from.on('error', () => {})
+  from.on('close', () => to.destroy())
+  from.pipe(to)
+}
 
-/** Times at which both said at once that they sell. */
+/** How many health checks found both nodes ready at the same time. */
 let bothReady = 0
 
-async function balance(): Promise<void> {
-  while (!isOver) {
-    const ready = await Promise.all(machines.map(machine => machine.isReady()))
-    if (ready.every(Boolean)) bothReady++
-    const next = machines.find((_, at) => ready[at]) ?? null
+/** Polls both nodes, as a load balancer does, and drops the connections to a node that is no longer ready. */
+async function runHealthChecks(): Promise<void> {
+  while (!isStopped) {
+    const readiness = await Promise.all(nodes.map(node => node.isReady()))
+    if (readiness.every(Boolean)) bothReady++
 
-    if (next !== selling) {
-      selling = next
-      for (const [socket, machine] of customers) {
-        if (machine !== next) socket.destroy()
+    const readyNode = nodes.find((_, index) => readiness[index]) ?? null
+    if (readyNode !== activeNode) {
+      activeNode = readyNode
+      for (const [socket, node] of nodeByClientSocket) {
+        if (node !== readyNode) socket.destroy()
       }
     }
 
-    await sleep(100)
+    await sleep(healthCheckIntervalMs)
   }
 }
 
+/** The number of each acknowledged order, by idempotency key. */
 const acknowledged = new Map<string, number>()
-let lastAtMs = 0
-let longestMs = 0
+let lastOrderAtMs = 0
+let longestGapMs = 0
 
-async function shop(client: number): Promise<void> {
-  const { port } = door.address() as { port: number }
-  for (let count = 0; !isOver; count++) {
-    const key = `${client}-${count}`
-    const order = { name: `P${randomInt(products)}`, quantity: 1, type: 'buy' }
-    for (;;) {
-      const answer = await ask('127.0.0.1', 'POST', '/orders', 2000, order, { 'idempotency-key': key }, port)
-      if (answer.status === 200) {
-        const now = performance.now()
-        acknowledged.set(key, JSON.parse(answer.body).data.number)
-        longestMs = Math.max(longestMs, now - lastAtMs)
-        lastAtMs = now
-        break
-      }
-      if (isOver) break
+/** Places one order after another, retrying each one until it's acknowledged. */
+async function runClient(client: number): Promise<void> {
+  const { port } = loadBalancer.address() as AddressInfo
 
-      await sleep(20)
+  for (let sequence = 0; !isStopped; sequence++) {
+    const key = `${client}-${sequence}`
+    const body = { name: `P${randomInt(productCount)}`, quantity: 1, type: 'buy' }
+    const options = { port, body, headers: { 'idempotency-key': key }, timeoutMs: 2000 }
+
+    while (!isStopped && !acknowledged.has(key)) {
+      const response = await send('127.0.0.1', 'POST', '/orders', options)
+      if (response.status === 200) recordOrder(key, JSON.parse(response.body).data.number)
+      else await sleep(20)
     }
   }
 }
 
-const faults: Record<string, { begin(machine: Machine): void; end(machine: Machine): void }> = {
-  killed: { begin: machine => machine.kill(), end: machine => machine.start() },
-  'cut off': { begin: machine => machine.link('down'), end: machine => machine.link('up') },
-  'without its database': {
-    begin: ({ line }) => {
-      line.isCut = true
+function recordOrder(key: string, number: number): void {
+  const now = performance.now()
+  acknowledged.set(key, number)
+  longestGapMs = Math.max(longestGapMs, now - lastOrderAtMs)
+  lastOrderAtMs = now
+}
+
+async function createProducts({ name, ip }: ShopNode): Promise<void> {
+  const token = readFileSync(join(workDirectory, name, 'admin-token'), 'utf8').trim()
+  const options = { headers: { authorization: `Bearer ${token}` }, timeoutMs: 60_000 }
+
+  for (let index = 0; index < productCount; index++) {
+    await send(ip, 'PUT', `/products/P${index}`, { ...options, body: { price: 1 } })
+    await send(ip, 'POST', `/products/P${index}/stock`, { ...options, body: { quantity: 1_000_000 } })
+  }
+}
+
+interface Fault {
+  name: string
+  begin(node: ShopNode): void
+  end(node: ShopNode): void
+}
+
+const faults: Fault[] = [
+  { name: 'killed', begin: node => node.kill(), end: node => node.start() },
+  { name: 'cut off', begin: node => node.setNetwork('down'), end: node => node.setNetwork('up') },
+  {
+    name: 'without its database',
+    begin: ({ databaseLink }) => {
+      databaseLink.isCut = true
     },
-    end: ({ line }) => {
-      line.isCut = false
+    end: ({ databaseLink }) => {
+      databaseLink.isCut = false
     },
   },
-  paused: { begin: machine => machine.signal('SIGSTOP'), end: machine => machine.signal('SIGCONT') },
+  { name: 'paused', begin: node => node.signal('STOP'), end: node => node.signal('CONT') },
+]
+
+/** Injects a fault into the active node and waits for the failover. Returns the longest time without an order. */
+async function injectFault({ name, begin, end }: Fault): Promise<number> {
+  const failedNode = await waitFor('a node is active', () => activeNode)
+  const countBeforeFault = acknowledged.size
+  const startedAtMs = performance.now()
+  longestGapMs = 0
+  begin(failedNode)
+
+  const successor = await waitFor('the standby takes over', () => activeNode !== failedNode && activeNode)
+  const failoverMs = Math.round(performance.now() - startedAtMs)
+  const countAfterFailover = acknowledged.size
+  await waitFor('orders resume', () => acknowledged.size > countAfterFailover + 500)
+  end(failedNode)
+
+  const gapMs = Math.round(longestGapMs)
+  const failover = `${failedNode.name} to ${successor.name} after ${failoverMs} ms`
+  console.error(`${name}: ${failover}, ${gapMs} ms without an order, ${acknowledged.size - countBeforeFault} orders`)
+
+  await waitFor('the failed node returns as the standby', () => failedNode.isStandby())
+  return gapMs
 }
 
-const gapsMs: Record<string, number[]> = {}
+/** Compares the acknowledged orders with the orders in the database. */
+function auditOrders(): { lost: number; duplicated: number } {
+  const rows = database.sql(`SELECT key, number FROM orders WHERE type = 'buy'`).split('\n')
+  const stored = new Map<string, number>()
+  for (const row of rows) {
+    const [key, number] = row.split('|') as [string, string]
+    stored.set(key.replace(/^.*:/, ''), Number(number))
+  }
+
+  const lostOrders = [...acknowledged].filter(([key, number]) => stored.get(key) !== number)
+  return { lost: lostOrders.length, duplicated: rows.length - stored.size }
+}
 
 try {
-  for (const machine of machines) {
-    machine.start()
-    await waitFor('it has started', async () => (await machine.isReady()) || machine.standsBy())
+  for (const node of nodes) {
+    node.start()
+    await waitFor(`${node.name} has started`, async () => (await node.isReady()) || node.isStandby())
   }
 
-  const watching = balance()
-  await waitFor('one sells', () => selling !== null)
-  const token = run('cat', join(folder, 'shop-a/admin-token')).trim()
-  const headers = { authorization: `Bearer ${token}` }
+  const healthChecks = runHealthChecks()
+  await waitFor('a node is active', () => activeNode !== null)
+  await createProducts(nodes[0])
 
-  for (let at = 0; at < products; at++) {
-    await ask(machines[0].address, 'PUT', `/products/P${at}`, 5000, { price: 1 }, headers)
-    await ask(machines[0].address, 'POST', `/products/P${at}/stock`, 5000, { quantity: 1_000_000 }, headers)
-  }
-
-  const shopping = Array.from({ length: clients }, (_, client) => shop(client))
+  const clients = Array.from({ length: clientCount }, (_, client) => runClient(client))
   await waitFor('the first orders', () => acknowledged.size > 100)
+
+  const gapsMs: Record<string, number[]> = {}
   for (let round = 0; round < rounds; round++) {
-    for (const [name, { begin, end }] of Object.entries(faults).slice(0, kinds)) {
-      const machine = await waitFor('one sells', () => selling)
-      const before = acknowledged.size
-      longestMs = 0
-      const beganAtMs = performance.now()
-      begin(machine)
-
-      const next = await waitFor('the other one sells', () => selling !== machine && selling)
-      const readyMs = Math.round(performance.now() - beganAtMs)
-      const taken = acknowledged.size
-      await waitFor('orders go on', () => acknowledged.size > taken + 500)
-      end(machine)
-      gapsMs[name] = [...(gapsMs[name] ?? []), Math.round(longestMs)]
-      process.stderr.write(
-        `${name}: ${machine.name} to ${next.name} after ${readyMs} ms, ${Math.round(longestMs)} ms without an order, ${acknowledged.size - before} orders\n`,
-      )
-
-      // It is back, and stands by.
-      await waitFor('the other is back', () => machine.standsBy())
+    for (const fault of faults.slice(0, faultCount)) {
+      const gapMs = await injectFault(fault)
+      gapsMs[fault.name] = [...(gapsMs[fault.name] ?? []), gapMs]
     }
   }
 
-  isOver = true
-  await Promise.all([watching, ...shopping])
-  const rows = database.sql(`SELECT key, number FROM orders WHERE type = 'buy'`).split('\n')
-  const stored = new Map(
-    rows
-      .map(row => row.split('|') as [string, string])
-      .map(([key, number]) => [key.replace(/^.*:/, ''), Number(number)]),
-  )
-  const lost = [...acknowledged].filter(([key, number]) => stored.get(key) !== number).length
-  const doubled = rows.length - stored.size
-  console.log(JSON.stringify({ acknowledged: acknowledged.size, lost, doubled, bothReady, gapsMs }))
+  isStopped = true
+  await Promise.all([healthChecks, ...clients])
+  console.log(JSON.stringify({ acknowledged: acknowledged.size, ...auditOrders(), bothReady, gapsMs }))
 } catch (error) {
-  for (const { name } of machines) {
-    process.stderr.write(spawnSync('tail', ['-n', '15', join(folder, `${name}.log`)]).stdout)
-  }
-  throw error
-} finally {
-  isOver = true
-  for (const machine of machines) {
-    machine.kill()
-    machine.line.close()
+  for (const { name } of nodes) {
+    process.stderr.write(spawnSync('tail', ['-n', '15', join(workDirectory, `${name}.log`)]).stdout)
   }
 
-  door.close()
+  throw error
+} finally {
+  isStopped = true
+  for (const node of nodes) {
+    node.kill()
+    node.databaseLink.close()
+  }
+
+  loadBalancer.close()
   database.destroy()
-  rmSync(folder, { recursive: true, maxRetries: 5 })
+  rmSync(workDirectory, { recursive: true, maxRetries: 5 })
 }
 
 process.exit()

@@ -2,97 +2,123 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { Requester } from '@bazaar/client'
 import type { OrderDetails } from '@bazaar/contract'
 import type { ShopCall } from '@bazaar/lab'
+import { isSoak } from '../soak.ts'
 import { waitFor } from '../wait.ts'
 import { type ClusterNode, clusterNodes } from './network.ts'
 
-const perMachine = 2
+const clientsPerNode = 2
 
-/** The rest after each order, so that the test leaves the processors to the nine processes of the shop. */
-const restMs = process.env.BAZAAR_SOAK === '1' ? 5 : 150
+/** The pause after each order, which leaves CPU time for the shop's nine processes. */
+const pauseMs = isSoak ? 5 : 150
 
-/** Customers at all machines, who order and read orders, and note every call. Each repeats a failed order at the next machine. */
+/** After `stop`, a client gives up on its last order once it has retried this many times. */
+const maxRetriesAfterStop = 10
+
+/**
+ * Clients that place and read orders on every node and record each call for the linearizability check. A client
+ * retries a failed order on the next node.
+ */
 export class LoadGenerator {
   readonly calls: ShopCall[] = []
-  /** The number of each confirmed order, by its key. */
+  /** The number of each confirmed order, by idempotency key. */
   readonly confirmed = new Map<string, number>()
-  /** For each machine, when it confirmed an order. */
-  readonly #times = new Map(clusterNodes.map(machine => [machine, [] as number[]]))
-  readonly #shopping: Promise<void>[]
-  #isOver = false
+  readonly #confirmationTimes = new Map(clusterNodes.map(node => [node, [] as number[]]))
+  readonly #token: string
+  readonly #clients: Promise<void>[]
+  #isStopped = false
 
   constructor(token: string) {
-    this.#shopping = Array.from({ length: perMachine * clusterNodes.length }, (_, client) => this.#shop(client, token))
+    this.#token = token
+    this.#clients = Array.from({ length: clientsPerNode * clusterNodes.length }, (_, client) => this.#runClient(client))
   }
 
-  /** Waits until each of these machines has confirmed some more orders. */
-  async waitForOrdersAt(serving: readonly ClusterNode[], orders = 10): Promise<void> {
+  /** Waits until each of the nodes has confirmed `count` more orders. */
+  async waitForOrdersAt(nodes: readonly ClusterNode[], count = 10): Promise<void> {
     const since = performance.now()
-    const isServing = (machine: ClusterNode) => (this.#times.get(machine)?.at(-orders) ?? 0) > since
-    await waitFor(`orders at ${serving.map(({ name }) => name)}`, () => serving.every(isServing))
+    const hasNewOrders = (node: ClusterNode) => (this.#confirmationTimes.get(node)?.at(-count) ?? 0) > since
+    await waitFor(`orders on ${nodes.map(({ name }) => name)}`, () => nodes.every(hasNewOrders))
   }
 
-  /** The longest time since `since` in which one of these machines has confirmed no order, in ms. */
-  getLongestGapMs(serving: readonly ClusterNode[], since: number): number {
-    const pauses = serving.flatMap(machine => {
-      const times = [since, ...(this.#times.get(machine) ?? []).filter(time => time > since)]
-      return times.slice(1).map((time, at) => time - (times[at] as number))
-    })
+  /** Returns the longest time after `since` that any of the nodes went without confirming an order. */
+  getLongestGapMs(nodes: readonly ClusterNode[], since: number): number {
+    let longestGapMs = 0
 
-    return Math.round(pauses.reduce((longest, pause) => Math.max(longest, pause), 0))
+    for (const node of nodes) {
+      const times = (this.#confirmationTimes.get(node) ?? []).filter(time => time > since)
+      let previousTime = since
+      for (const time of times) {
+        longestGapMs = Math.max(longestGapMs, time - previousTime)
+        previousTime = time
+      }
+    }
+
+    return Math.round(longestGapMs)
   }
 
   async stop(): Promise<void> {
-    this.#isOver = true
-    await Promise.all(this.#shopping)
+    this.#isStopped = true
+    await Promise.all(this.#clients)
   }
 
-  async #shop(client: number, token: string): Promise<void> {
+  async #runClient(client: number): Promise<void> {
     const requesters = clusterNodes.map(({ url }) => new Requester(url, 1))
+    const homeIndex = client % clusterNodes.length
+    let latestNumber = 0
 
-    const call = async (at: number, asked: ShopCall['request']): Promise<OrderDetails | null> => {
-      const requester = requesters[at] as Requester
-      const headers = { authorization: `Bearer ${token}` }
+    const callAndRecord = async (nodeIndex: number, request: ShopCall['request']): Promise<OrderDetails | null> => {
       const invoked = performance.now()
-      const request =
-        'lines' in asked
-          ? requester.send('POST', '/orders', JSON.stringify({ lines: asked.lines }), {
-              headers: { ...headers, 'idempotency-key': asked.key },
-            })
-          : requester.send('GET', `/orders/${'number' in asked && asked.number}`, undefined, { headers })
+      const response = await this.#send(requesters[nodeIndex] as Requester, request).catch(() => null)
 
-      const { status = 0, body } = (await request.catch(() => null)) ?? {}
+      const { status, body } = response ?? {}
       const order = status === 200 || status === 201 ? (body as { data: OrderDetails }).data : null
-      const isAnswered = order !== null || status === 404
-      const end = isAnswered ? { returned: performance.now(), outcome: { order } } : { returned: null, outcome: null }
-      this.calls.push({ client: String(client), frontend: String(at), request: asked, invoked, ...end })
+      const hasOutcome = order !== null || status === 404
+      const result = hasOutcome
+        ? { returned: performance.now(), outcome: { order } }
+        : { returned: null, outcome: null }
+      this.calls.push({ client: String(client), frontend: String(nodeIndex), request, invoked, ...result })
 
       return order
     }
 
-    const home = client % clusterNodes.length
-    for (let count = 0, newest = 0; !this.#isOver; count++) {
-      const asked = {
-        type: 'order' as const,
-        key: `${client}-${count}`,
-        lines: [{ name: 'Tux', quantity: 1 + (count % 3) }],
-      }
+    for (let sequence = 0; !this.#isStopped; sequence++) {
+      const key = `${client}-${sequence}`
+      const lines = [{ name: 'Tux', quantity: getOrderQuantity(key) }]
 
-      for (let tries = 0; !this.confirmed.has(asked.key) && !(this.#isOver && tries > 10); tries++) {
-        const at = (home + tries) % clusterNodes.length
-        const order = await call(at, asked)
+      for (let attempt = 0; !this.confirmed.has(key); attempt++) {
+        if (this.#isStopped && attempt > maxRetriesAfterStop) break
+
+        const nodeIndex = (homeIndex + attempt) % clusterNodes.length
+        const order = await callAndRecord(nodeIndex, { type: 'order', key, lines })
         if (order !== null) {
-          newest = order.number
-          this.confirmed.set(asked.key, newest)
-          this.#times.get(clusterNodes[at] as ClusterNode)?.push(performance.now())
+          latestNumber = order.number
+          this.confirmed.set(key, order.number)
+          this.#confirmationTimes.get(clusterNodes[nodeIndex] as ClusterNode)?.push(performance.now())
         }
 
-        await sleep(restMs)
+        await sleep(pauseMs)
       }
 
-      // Reads an order that another customer has just placed, or is about to place.
-      if (count % 4 === 0) await call(home, { number: newest + (count % 5), withKey: true })
+      // Now and then, read an order that another client has just placed or is about to place.
+      if (sequence % 4 === 0) await callAndRecord(homeIndex, { number: latestNumber + (sequence % 5), withKey: true })
     }
 
     await Promise.all(requesters.map(requester => requester.close()))
   }
+
+  #send(requester: Requester, request: ShopCall['request']) {
+    const headers = { authorization: `Bearer ${this.#token}` }
+
+    if ('lines' in request) {
+      const body = JSON.stringify({ lines: request.lines })
+      return requester.send('POST', '/orders', body, { headers: { ...headers, 'idempotency-key': request.key } })
+    }
+
+    return requester.send('GET', `/orders/${'number' in request && request.number}`, undefined, { headers })
+  }
+}
+
+/** Returns how many units the order with this idempotency key buys: one to three, depending on its sequence number. */
+export function getOrderQuantity(key: string): number {
+  const sequence = Number(key.split('-')[1])
+  return 1 + (sequence % 3)
 }

@@ -9,8 +9,9 @@ import { connectCluster, type SupervisorStatus } from '@bazaar/cluster'
 import type { LogEntry } from '@bazaar/contract'
 import { checkLinearizability } from '@bazaar/lab'
 import t, { type Test } from 'tap'
+import { isSoak, skipUnlessSoak } from '../soak.ts'
 import { waitFor } from '../wait.ts'
-import { LoadGenerator } from './load-generator.ts'
+import { getOrderQuantity, LoadGenerator } from './load-generator.ts'
 import {
   type ClusterNode,
   clusterNodes,
@@ -21,245 +22,263 @@ import {
   workDirectory,
 } from './network.ts'
 
-const isSoak = process.env.BAZAAR_SOAK === '1'
-const soakOnly = { skip: !isSoak && 'takes long: BAZAAR_SOAK=1' }
+// test/cluster/three-nodes.test.ts runs this file in its own namespaces. The scenarios share one shop and run in order.
+
 const [a, b, c] = clusterNodes
-const without = (machine: ClusterNode): ClusterNode[] => clusterNodes.filter(each => each !== machine)
-const tokenOf = ({ dataDirectory }: ClusterNode): string =>
-  readFileSync(join(dataDirectory, 'admin-token'), 'utf8').trim()
-const asOwner = () => ({ authorization: `Bearer ${tokenOf(a)}` })
-const tux = { name: 'Tux', quantity: 1 }
-const statusAt = ({ dataDirectory }: ClusterNode) => connectCluster(dataDirectory).status()
 let customers: LoadGenerator
 
-t.teardown(() => Promise.all(clusterNodes.map(machine => machine.kill())))
+const getOtherNodes = (node: ClusterNode): ClusterNode[] => clusterNodes.filter(candidate => candidate !== node)
+const readAdminToken = (node: ClusterNode) => readFileSync(join(node.dataDirectory, 'admin-token'), 'utf8').trim()
+const getAdminHeaders = () => ({ authorization: `Bearer ${readAdminToken(a)}` })
+const fetchStatus = (node: ClusterNode) => connectCluster(node.dataDirectory).status()
+
+t.teardown(() => Promise.all(clusterNodes.map(node => node.kill())))
 
 t.on('bailout', () => {
-  for (const { name, output } of clusterNodes) console.error(`machine ${name} said:\n${output}`)
+  for (const { name, output } of clusterNodes) console.error(`output of node ${name}:\n${output}`)
 })
 
-const story = (name: string, tell: (t: Test) => Promise<void>, options = {}) =>
-  t.test(name, { bail: true, ...options }, tell)
+/** Each scenario builds on the previous one, so the first failure ends the run. */
+const scenario = (title: string, body: (t: Test) => Promise<void>) => t.test(title, { bail: true }, body)
+const soakScenario: typeof scenario = (title, body) => t.test(title, { bail: true, skip: skipUnlessSoak }, body)
 
-/** Waits until all machines are linked and ready, and all replicas have a vote. Returns the machine that leads. */
-function whole(): Promise<ClusterNode> {
-  const isWhole = ({ processes }: SupervisorStatus) =>
+/** Waits until every node is connected and ready and every replica can vote. Returns the leader's node. */
+function waitUntilHealthy(): Promise<ClusterNode> {
+  const isHealthy = ({ processes }: SupervisorStatus) =>
     processes.every(({ state, role }) => state === 'up' && role !== 'learner')
-  return waitFor('the shop is whole', async () => {
+
+  return waitFor('the cluster is healthy', async () => {
     await sleep(100)
-    for (const machine of clusterNodes) {
-      if (!(await machine.isReady()) || !isWhole(await statusAt(machine))) return null
+    for (const node of clusterNodes) {
+      if (!(await node.isReady()) || !isHealthy(await fetchStatus(node))) return null
     }
 
-    const { leader } = await statusAt(a)
+    const { leader } = await fetchStatus(a)
     return clusterNodes.find(({ number }) => leader === `order-${number}`) ?? null
   })
 }
 
-/** Kills leaders until this machine leads. The others are held down in turn, because the highest number wins elections. */
-async function letLead(machine: ClusterNode): Promise<void> {
-  for (let leader = await whole(); leader !== machine; leader = await whole()) {
-    const third = without(machine).find(each => each !== leader) as ClusterNode
-    // A replica that lacks the latest entries cannot win.
-    const behind = `order-${third.number}`
-    const cluster = connectCluster(machine.dataDirectory)
-    await cluster.kill(behind, { keepDown: true })
-    await customers.waitForOrdersAt([machine])
+/** Forces elections until the node is the leader. */
+async function makeLeader(node: ClusterNode): Promise<void> {
+  const cluster = connectCluster(node.dataDirectory)
+
+  for (let leader = await waitUntilHealthy(); leader !== node; leader = await waitUntilHealthy()) {
+    // The replica with the highest number normally wins an election, but it can't if it lacks the latest entries.
+    // So keep the third replica down while more orders are placed.
+    const rival = getOtherNodes(node).find(candidate => candidate !== leader) as ClusterNode
+    const rivalReplica = `order-${rival.number}`
+    await cluster.kill(rivalReplica, { keepDown: true })
+    await customers.waitForOrdersAt([node])
+
     await cluster.kill(`order-${leader.number}`, { keepDown: true })
-    await cluster.start(behind)
-    await customers.waitForOrdersAt([machine])
+    await cluster.start(rivalReplica)
+    await customers.waitForOrdersAt([node])
     await cluster.start(`order-${leader.number}`)
   }
 }
 
-story('machines start in any order, and a difference between them is told on both sides', async t => {
+scenario('nodes start in any order, and both sides report a configuration mismatch', async t => {
   c.start()
   a.start('--currency', 'EUR')
-  await a.waitForOutput(/machine c has --currency \(none\), but this machine has EUR/)
-  await c.waitForOutput(/machine a has --currency EUR, but this machine has \(none\)/)
-  await c.waitForOutput(/^waiting http.*\n {2}this machine is cut off from order-1 and order-2/m)
+  await a.waitForOutput(/machine c has --currency \(none\), but this node has EUR/)
+  await c.waitForOutput(/machine a has --currency EUR, but this node has \(none\)/)
+  await c.waitForOutput(/^waiting http.*\n {2}this node is cut off from order-1 and order-2/m)
   t.match((await c.run('status')).text, /^machine a has --currency EUR.*\nmachine b does not answer at 10.8.2.2:7000$/m)
 
   await a.kill()
-  for (const machine of [a, b]) machine.start()
-  for (const machine of clusterNodes) await machine.waitForOutput(/^ready http/m)
-  t.strictSame(clusterNodes.map(tokenOf), Array(3).fill(tokenOf(a)), 'the owner has one token')
+  for (const node of [a, b]) node.start()
+  for (const node of clusterNodes) await node.waitForOutput(/^ready http/m)
+  t.strictSame(clusterNodes.map(readAdminToken), Array(3).fill(readAdminToken(a)), 'all nodes share one admin token')
 
-  const store = await b.request('PUT', '/store', { key: 'sk_test_123456789', currency: 'EUR' }, asOwner())
+  const store = await b.request('PUT', '/store', { key: 'sk_test_123456789', currency: 'EUR' }, getAdminHeaders())
   t.match(store, { status: 400, text: /--machines has no store/ })
-  customers = new LoadGenerator(tokenOf(a))
+
+  customers = new LoadGenerator(readAdminToken(a))
   await customers.waitForOrdersAt(clusterNodes)
 })
 
-story('the metrics of all machines together have each process once', async t => {
-  const texts = clusterNodes.map(async ({ url }) => {
+scenario('each node reports the metrics of its own processes only', async t => {
+  const fetchProcessNames = async ({ url }: ClusterNode): Promise<string[]> => {
     const requester = new Requester(url, 1)
-    return requester.text('/metrics', { headers: asOwner() }).finally(() => requester.close())
-  })
-  const processes = (await Promise.all(texts)).map(text => [...new Set(text.match(/(?<=process=")[^"]+/g))].sort())
+    const options = { headers: getAdminHeaders(), timeoutMs: 60_000 }
+    const metrics = await requester.text('/metrics', options).finally(() => requester.close())
+    return [...new Set(metrics.match(/(?<=process=")[^"]+/g))].sort()
+  }
+
   t.strictSame(
-    processes,
+    await Promise.all(clusterNodes.map(fetchProcessNames)),
     [1, 2, 3].map(number => [`catalog-${number}`, `frontend-${number}`, `order-${number}`]),
   )
 })
 
-story('status and kill reach every machine', async t => {
-  const leader = await whole()
-  const [other] = without(leader) as [ClusterNode]
-  const [status, killed, unknown] = [
-    await other.run('status'),
-    await other.run('kill', 'leader'),
-    await a.run('kill', 'order-4'),
-  ]
+scenario('status and kill work across nodes', async t => {
+  const leader = await waitUntilHealthy()
+  const [follower] = getOtherNodes(leader) as [ClusterNode]
+
+  const status = await follower.run('status')
   t.match(status.text, new RegExp(`^${leader.name} +order-${leader.number} +up +leader`, 'm'))
   t.equal(status.text.match(/^[abc] +\w+-\d +up /gm)?.length, 9)
-  t.strictSame(killed, { status: 0, text: `order-${leader.number} killed\n` })
-  t.match(unknown, { status: 2, text: /one of leader, .*frontend-3/ })
+
+  t.strictSame(await follower.run('kill', 'leader'), { status: 0, text: `order-${leader.number} killed\n` })
+  t.match(await a.run('kill', 'order-4'), { status: 2, text: /one of leader, .*frontend-3/ })
 })
 
-story('a hook that is added on each machine gets every order, also when the machine that sends is killed', async t => {
-  const ids = new Map<number, Set<unknown>>()
+scenario('a webhook added on every node receives every order, even if the sending node is killed', async t => {
+  const webhookIdsByOrder = new Map<number, Set<unknown>>()
   const receiver = createServer(async (request, response) => {
-    const message = (await json(request).catch(() => null)) as { data: { number: number } } | null
-    if (message) ids.set(message.data.number, new Set(ids.get(message.data.number)).add(request.headers['webhook-id']))
+    const event = (await json(request).catch(() => null)) as { data: { number: number } } | null
+    if (event) {
+      const ids = webhookIdsByOrder.get(event.data.number) ?? new Set()
+      ids.add(request.headers['webhook-id'])
+      webhookIdsByOrder.set(event.data.number, ids)
+    }
+
     response.end()
   })
   await once(receiver.listen(8000, routerIp), 'listening')
   t.teardown(() => receiver.close().closeAllConnections())
 
   const url = `http://${routerIp}:8000/`
-  const leader = await whole()
-  const onEach = (...words: string[]) =>
-    Promise.all(clusterNodes.map(async machine => (await machine.run(...words)).status))
-  t.same(await onEach('hooks', 'add', url, '--yes'), [0, 0, 0])
+  const leader = await waitUntilHealthy()
+  const runOnEveryNode = (...args: string[]) =>
+    Promise.all(clusterNodes.map(async node => (await node.run(...args)).status))
+  t.same(await runOnEveryNode('hooks', 'add', url, '--yes'), [0, 0, 0])
 
-  const first = Math.max(...customers.confirmed.values()) + 1
-  await waitFor('the leader sends', () => ids.has(first))
+  const firstNumber = Math.max(...customers.confirmed.values()) + 1
+  await waitFor('the leader delivers a webhook', () => webhookIdsByOrder.has(firstNumber))
   await leader.kill()
-  await customers.waitForOrdersAt(without(leader))
+  await customers.waitForOrdersAt(getOtherNodes(leader))
 
-  const numbers = [...customers.confirmed.values()].filter(number => number >= first)
-  for (const number of numbers) await waitFor(`order ${number} arrives`, () => ids.has(number))
+  const numbers = [...customers.confirmed.values()].filter(number => number >= firstNumber)
+  for (const number of numbers) await waitFor(`order ${number} is delivered`, () => webhookIdsByOrder.has(number))
   t.ok(
-    [...ids.values()].every(({ size }) => size === 1),
-    'a change that comes twice has one id',
+    [...webhookIdsByOrder.values()].every(({ size }) => size === 1),
+    'a redelivered event keeps its ID',
   )
-  t.same(await onEach('hooks', 'remove', url), [0, 0, 0])
+
+  t.same(await runOnEveryNode('hooks', 'remove', url), [0, 0, 0])
   leader.start()
 })
 
 interface Fault {
-  begin(machine: ClusterNode): unknown
-  end(machine: ClusterNode): unknown
-  /** What customers at the machine get meanwhile. */
-  customersGet: 'no answer' | 'a refusal' | 'their orders'
+  begin(node: ClusterNode): unknown
+  end(node: ClusterNode): unknown
+  /** What the node's clients get during the fault. */
+  clientsGet: 'no response' | 'a rejection' | 'their orders'
 }
 
-const cut = (begin: Fault['begin']): Fault => ({ begin, end: healNetwork, customersGet: 'a refusal' })
+const createPartition = (begin: Fault['begin']): Fault => ({ begin, end: healNetwork, clientsGet: 'a rejection' })
 
-const slow = (delayMs: number, customersGet: Fault['customersGet']): Fault => ({
-  begin: machine => Object.assign(machine, { delayMs }),
-  end: machine => Object.assign(machine, { delayMs: 0 }),
-  customersGet,
+const createDelay = (delayMs: number, clientsGet: Fault['clientsGet']): Fault => ({
+  begin: node => Object.assign(node, { delayMs }),
+  end: node => Object.assign(node, { delayMs: 0 }),
+  clientsGet,
 })
 
 const faults = {
-  killed: { begin: machine => machine.kill(), end: machine => machine.start(), customersGet: 'no answer' },
-  frozen: {
-    begin: machine => machine.signal('STOP'),
-    end: machine => machine.signal('CONT'),
-    customersGet: 'no answer',
-  },
-  'cut off': cut(machine => Promise.all([dropPackets(machine, null), dropPackets(null, machine)])),
-  mute: cut(machine => dropPackets(machine, null)),
-  deaf: cut(machine => dropPackets(null, machine)),
-  'slow by 20 ms each way': slow(20, 'their orders'),
-  'slow by 80 ms each way': slow(80, 'their orders'),
-  'slow by 200 ms each way': slow(200, 'a refusal'),
+  killed: { begin: node => node.kill(), end: node => node.start(), clientsGet: 'no response' },
+  frozen: { begin: node => node.signal('STOP'), end: node => node.signal('CONT'), clientsGet: 'no response' },
+  'cut off': createPartition(node => Promise.all([dropPackets(node, null), dropPackets(null, node)])),
+  'unable to send': createPartition(node => dropPackets(node, null)),
+  'unable to receive': createPartition(node => dropPackets(null, node)),
+  'delayed by 20 ms each way': createDelay(20, 'their orders'),
+  'delayed by 80 ms each way': createDelay(80, 'their orders'),
+  'delayed by 200 ms each way': createDelay(200, 'a rejection'),
 } satisfies Record<string, Fault>
 
 type FaultName = keyof typeof faults
 
-async function isRefusedAtOnce(t: Test, machine: ClusterNode): Promise<void> {
-  const refusal = { status: 503, text: /this machine is cut off/ }
-  await waitFor('/ready says it', async () => refusal.text.test((await machine.request('GET', '/ready')).text))
-
-  // `ask` gives up long before the 10 s for which a front-end waits for a leader.
-  t.match(await machine.request('POST', '/orders', { name: 'nothing', quantity: 1 }), refusal, 'an order is refused')
-  t.match(await machine.request('GET', '/orders/1'), refusal, 'and a question about an order')
-  const asCron = { ...asOwner(), accept: 'application/json' }
-  t.match(
-    await machine.request('GET', '/events?orders', undefined, asCron),
-    { status: 503 },
-    'nobody is told that there is no news',
+/** Checks that a partitioned node rejects requests instead of leaving them waiting or serving stale data. */
+async function assertRejectsRequests(t: Test, node: ClusterNode): Promise<void> {
+  const rejection = { status: 503, text: /this node is cut off/ }
+  await waitFor('/ready reports the partition', async () =>
+    rejection.text.test((await node.request('GET', '/ready')).text),
   )
+
+  t.match(await node.request('POST', '/orders', { name: 'nothing', quantity: 1 }), rejection, 'an order is rejected')
+  t.match(await node.request('GET', '/orders/1'), rejection, 'an order lookup is rejected')
+
+  const pollingHeaders = { ...getAdminHeaders(), accept: 'application/json' }
+  const events = await node.request('GET', '/events?orders', undefined, pollingHeaders)
+  t.match(events, { status: 503 }, 'polling for events fails instead of returning an empty list')
+
   await waitFor(
-    'the old stock is not shown',
-    async () => (await machine.request('GET', '/products/Tux')).status === 503,
+    'stale stock is no longer served',
+    async () => (await node.request('GET', '/products/Tux')).status === 503,
   )
 }
 
-/** Causes a fault and ends it. Prints the longest time for which customers at one of the other machines got no order. */
-async function suffer(t: Test, name: FaultName, machine: ClusterNode): Promise<void> {
-  const { begin, end, customersGet } = faults[name]
-  const role = (await whole()) === machine ? 'leader' : 'follower'
+/** Injects a fault and heals it. Reports the longest time that any other node went without confirming an order. */
+async function injectFault(t: Test, name: FaultName, node: ClusterNode): Promise<void> {
+  const { begin, end, clientsGet } = faults[name]
+  const otherNodes = getOtherNodes(node)
+  const role = (await waitUntilHealthy()) === node ? 'leader' : 'follower'
   await customers.waitForOrdersAt(clusterNodes)
-  await machine.request('GET', '/products/Tux')
 
-  const beganAt = performance.now()
-  await begin(machine)
-  if (customersGet === 'a refusal') await isRefusedAtOnce(t, machine)
-  const refusedMs = customersGet === 'a refusal' ? `, refuses after ${Math.round(performance.now() - beganAt)} ms` : ''
+  // Put the product in the node's cache, so that the node has stale stock it could serve.
+  await node.request('GET', '/products/Tux')
 
-  // The fault lasts until every time-out has passed, and the machine has something to catch up with.
+  const startedAt = performance.now()
+  await begin(node)
+  let rejectionNote = ''
+  if (clientsGet === 'a rejection') {
+    await assertRejectsRequests(t, node)
+    rejectionNote = `, rejected requests after ${Math.round(performance.now() - startedAt)} ms`
+  }
+
+  // Keep the fault until the node has orders to catch up on and, in a soak, until every timeout has expired.
   if (isSoak) await sleep(3000)
-  await customers.waitForOrdersAt(customersGet === 'their orders' ? clusterNodes : without(machine))
-  const duringMs = customers.getLongestGapMs(without(machine), beganAt)
-  const endedAt = performance.now()
-  await end(machine)
-  await whole()
-  await customers.waitForOrdersAt(clusterNodes)
+  await customers.waitForOrdersAt(clientsGet === 'their orders' ? clusterNodes : otherNodes)
+  const faultGapMs = customers.getLongestGapMs(otherNodes, startedAt)
 
-  const afterMs = customers.getLongestGapMs(without(machine), endedAt)
-  t.pass(`${machine.name} (${role}) ${name}: longest pause ${duringMs} ms, at its return ${afterMs} ms${refusedMs}`)
+  const endedAt = performance.now()
+  await end(node)
+  await waitUntilHealthy()
+  await customers.waitForOrdersAt(clusterNodes)
+  const recoveryGapMs = customers.getLongestGapMs(otherNodes, endedAt)
+
+  const pauses = `longest pause ${faultGapMs} ms, ${recoveryGapMs} ms during recovery`
+  t.pass(`${node.name} (${role}) ${name}: ${pauses}${rejectionNote}`)
 }
 
-/** In a soak, each machine suffers each fault as leader and as follower. Otherwise the leader suffers the `usual` faults. */
-async function sufferAll(t: Test, usual: FaultName[], more: FaultName[]): Promise<void> {
-  if (!isSoak) for (const name of usual) await suffer(t, name, await whole())
-  for (const name of isSoak ? [...usual, ...more] : []) {
-    for (const machine of clusterNodes) {
-      await letLead(machine)
-      await suffer(t, name, clusterNodes[machine.number % clusterNodes.length] as ClusterNode)
-      await letLead(machine)
-      await suffer(t, name, machine)
+/** Injects the default faults into the leader. A soak injects every fault into every node, as leader and follower. */
+async function injectFaults(t: Test, defaultFaults: FaultName[], soakFaults: FaultName[]): Promise<void> {
+  if (!isSoak) {
+    for (const name of defaultFaults) await injectFault(t, name, await waitUntilHealthy())
+    return
+  }
+
+  for (const name of [...defaultFaults, ...soakFaults]) {
+    for (const node of clusterNodes) {
+      const nextNode = clusterNodes[node.number % clusterNodes.length] as ClusterNode
+      await makeLeader(node)
+      await injectFault(t, name, nextNode)
+      await makeLeader(node)
+      await injectFault(t, name, node)
     }
   }
 }
 
-story('the shop sells while a machine is killed or cut off', t =>
-  sufferAll(t, ['killed', 'cut off'], ['deaf', 'mute', 'frozen']),
+scenario('the shop keeps taking orders while a node is killed or cut off', t =>
+  injectFaults(t, ['killed', 'cut off'], ['unable to receive', 'unable to send', 'frozen']),
 )
 
-story(
-  'a machine that reaches a follower but not the leader sends its customers away',
-  async t => {
-    const leader = await whole()
-    const [lonely, between] = without(leader) as [ClusterNode, ClusterNode]
-    await dropPackets(lonely, leader)
-    await isRefusedAtOnce(t, lonely)
-    await customers.waitForOrdersAt([leader, between])
-    await healNetwork()
-  },
-  soakOnly,
-)
+soakScenario('a node that can reach a follower but not the leader rejects requests', async t => {
+  const leader = await waitUntilHealthy()
+  const [isolatedNode, connectedNode] = getOtherNodes(leader) as [ClusterNode, ClusterNode]
 
-story('a machine is replaced by one with an empty folder, but not by one with the folder of another', async t => {
-  await whole()
+  await dropPackets(isolatedNode, leader)
+  await assertRejectsRequests(t, isolatedNode)
+  await customers.waitForOrdersAt([leader, connectedNode])
+  await healNetwork()
+})
+
+scenario("a replacement node can start with an empty data directory, but not with another node's", async t => {
+  await waitUntilHealthy()
   await b.kill()
-  await waitFor('a misses b', async () => (await statusAt(a)).machines?.[1]?.trouble ?? null)
-  t.match(await a.run('restart'), { status: 1, text: /nothing is restarted while machine b / })
-  t.match(await b.run('recover', '--accept-loss'), { status: 2, text: /the others may have newer orders/ })
+  await waitFor('a notices that b is gone', async () => (await fetchStatus(a)).machines?.[1]?.trouble ?? null)
+  t.match(await a.run('restart'), { status: 1, text: /can't restart while machine b / })
+  t.match(await b.run('recover', '--accept-loss'), { status: 2, text: /other nodes may have newer orders/ })
 
   rmSync(b.dataDirectory, { recursive: true })
   cpSync(join(a.dataDirectory, 'machine.json'), join(b.dataDirectory, 'machine.json'))
@@ -269,106 +288,123 @@ story('a machine is replaced by one with an empty folder, but not by one with th
 
   const since = performance.now()
   b.start()
-  await whole()
+  await waitUntilHealthy()
   await customers.waitForOrdersAt(clusterNodes)
   t.pass(`b has caught up; longest pause ${customers.getLongestGapMs([a, c], since)} ms`)
 })
 
-story('upgrades that begin at once take one machine after the other', async t => {
-  const pidsOf = ({ processes }: SupervisorStatus) => processes.map(({ pid }) => pid)
-  const before = pidsOf(await statusAt(c))
-  let isOver = false
-  const upgrades = Promise.all([a.run('upgrade'), b.run('upgrade')]).finally(() => {
-    isOver = true
-  })
-  const since = performance.now()
-  let downMax = 0
+/**
+ * Runs `upgrade` on a node. A busy machine can stall a node for long enough that its links drop, which aborts the
+ * upgrade. Only in that case is the command run again, as its error message advises.
+ */
+async function upgradeNode(node: ClusterNode): Promise<{ status: number; text: string }> {
+  const outputOffset = node.output.length
+  const result = await node.run('upgrade')
+  const hasLostLink = node.output.slice(outputOffset).includes('has stopped answering')
+  if (result.status === 0 || !hasLostLink || isSoak) return result
 
-  for (; !isOver; await sleep(50)) {
-    const down = (await statusAt(c)).processes.filter(({ state }) => state === 'starting')
-    downMax = Math.max(downMax, new Set(down.map(({ machine }) => machine)).size)
+  await waitUntilHealthy()
+  return upgradeNode(node)
+}
+
+scenario('simultaneous upgrades restart one node at a time', async t => {
+  const getPids = ({ processes }: SupervisorStatus) => processes.map(({ pid }) => pid)
+  const oldPids = getPids(await fetchStatus(c))
+  const since = performance.now()
+
+  let isDone = false
+  const upgrades = Promise.all([upgradeNode(a), upgradeNode(b)]).finally(() => {
+    isDone = true
+  })
+
+  let maxNodesRestarting = 0
+  while (!isDone) {
+    const starting = (await fetchStatus(c)).processes.filter(({ state }) => state === 'starting')
+    const restartingNodes = new Set(starting.map(({ machine }) => machine))
+    maxNodesRestarting = Math.max(maxNodesRestarting, restartingNodes.size)
+    await sleep(50)
   }
 
   t.match(await upgrades, [
     { status: 0, text: /^order-1 restarted\ncatalog-1 restarted\nfrontend-1 restarted\nupgraded/ },
     { status: 0, text: /^order-2 restarted\ncatalog-2 restarted\nfrontend-2 restarted\nupgraded/ },
   ])
-  t.equal(downMax, 1)
+  t.equal(maxNodesRestarting, 1)
 
-  const isNew = pidsOf(await statusAt(c)).map((pid, at) => pid !== before[at])
-  t.strictSame(isNew, [...Array(6).fill(true), ...Array(3).fill(false)])
-  t.pass(`longest pause at c ${customers.getLongestGapMs([c], since)} ms`)
+  const wasRestarted = getPids(await fetchStatus(c)).map((pid, index) => pid !== oldPids[index])
+  t.strictSame(wasRestarted, [...Array(6).fill(true), ...Array(3).fill(false)], 'only a and b were restarted')
+  t.pass(`longest pause on c: ${customers.getLongestGapMs([c], since)} ms`)
 })
 
-story(
-  'restart takes all machines, and two machines open a shop that has run before',
-  async t => {
-    t.equal((await b.run('restart')).text.match(/ restarted$/gm)?.length, 9)
-    for (const machine of clusterNodes) t.equal((await machine.run('down')).status, 0)
-    for (const machine of [b, a]) machine.start()
-    await customers.waitForOrdersAt([a, b])
-    c.start()
-    await whole()
-  },
-  soakOnly,
-)
+soakScenario('restart covers every node, and two nodes are enough to reopen an existing shop', async t => {
+  t.equal((await b.run('restart')).text.match(/ restarted$/gm)?.length, 9)
+  for (const node of clusterNodes) t.equal((await node.run('down')).status, 0)
 
-story('the shop sells while a machine is slow', async t => {
-  const said = clusterNodes.map(({ output }) => output.length)
+  for (const node of [b, a]) node.start()
+  await customers.waitForOrdersAt([a, b])
+
+  c.start()
+  await waitUntilHealthy()
+})
+
+scenario('the shop keeps taking orders while a node has a slow network', async t => {
+  const outputOffsets = clusterNodes.map(({ output }) => output.length)
+  const hasReconnected = ({ output }: ClusterNode, index: number) => {
+    const newLinks = output.slice(outputOffsets[index]).match(/is linked/g) ?? []
+    return newLinks.length >= 2
+  }
+
   enableDelayProxies()
-  const isLinkedAgain = ({ output }: ClusterNode, at: number) =>
-    (output.slice(said[at]).match(/is linked/g) ?? []).length >= 2
-  await waitFor('the links go through the proxies', () => clusterNodes.every(isLinkedAgain))
-  await sufferAll(t, ['slow by 80 ms each way'], ['slow by 20 ms each way', 'slow by 200 ms each way'])
+  await waitFor('the nodes reconnect through the proxies', () => clusterNodes.every(hasReconnected))
+  await injectFaults(t, ['delayed by 80 ms each way'], ['delayed by 20 ms each way', 'delayed by 200 ms each way'])
 })
 
-story(
-  'each confirmed order is there once, the stock is exact, the logs are identical, and the history is linearizable',
-  async t => {
-    await customers.stop()
-    const text = await waitFor('the logs are identical', () => {
-      const [first = '', ...others] = clusterNodes.map(({ logPath }) => readFileSync(logPath, 'latin1'))
-      return others.every(other => other === first) && first
-    })
-    const log: LogEntry[] = text
-      .trimEnd()
-      .split('\n')
-      .map(line => JSON.parse(line))
-    const orders = log.flatMap(entry => (entry.type === 'order' ? [entry] : []))
-    t.strictSame(new Map(orders.map(({ key, number }) => [key, number])), customers.confirmed)
-    t.equal(orders.length, customers.confirmed.size, `${orders.length} orders`)
-    t.strictSame(checkLinearizability(log, customers.calls), { ok: true })
+scenario('the logs are identical and linearizable, each confirmed order appears once, and stock is exact', async t => {
+  await customers.stop()
+  const logText = await waitFor('the logs are identical', () => {
+    const [firstLog = '', ...otherLogs] = clusterNodes.map(({ logPath }) => readFileSync(logPath, 'latin1'))
+    return otherLogs.every(log => log === firstLog) ? firstLog : null
+  })
 
-    const sold = [...customers.confirmed.keys()].reduce((sum, key) => sum + 1 + (Number(key.split('-')[1]) % 3), 0)
-    for (const machine of clusterNodes) {
-      const isExact = async () =>
-        (await machine.request('GET', '/products/Tux')).text.includes(`"quantity":${1_000_000 - sold}`)
-      t.ok(await waitFor(`${machine.name} shows the stock`, isExact))
-    }
-  },
-)
+  const lines = logText.trimEnd().split('\n')
+  const entries: LogEntry[] = lines.map(line => JSON.parse(line))
+  const orders = entries.filter(entry => entry.type === 'order')
+  t.strictSame(new Map(orders.map(({ key, number }) => [key, number])), customers.confirmed)
+  t.equal(orders.length, customers.confirmed.size, `${orders.length} orders`)
+  t.strictSame(checkLinearizability(entries, customers.calls), { ok: true })
 
-story(
-  'a copy opens on three machines, but its folder does not open on one machine any more',
-  async t => {
-    const [copy, restored] = [join(workDirectory, 'shop.copy'), join(workDirectory, 'restored')]
-    t.match(await b.run('backup', copy), { status: 0, text: `${customers.confirmed.size} orders` })
-    for (const machine of clusterNodes) await machine.run('down')
-    t.match(await a.run('up'), { status: 1, text: /belongs to machine 1 of 3/ })
-    t.match(await a.run('restore', copy, '--data', restored), { status: 0 })
+  const unitsSold = [...customers.confirmed.keys()].reduce((sum, key) => sum + getOrderQuantity(key), 0)
+  for (const node of clusterNodes) {
+    const hasExactStock = async () =>
+      (await node.request('GET', '/products/Tux')).text.includes(`"quantity":${1_000_000 - unitsSold}`)
+    t.ok(await waitFor(`${node.name} shows the remaining stock`, hasExactStock))
+  }
+})
 
-    for (const machine of [a, b]) rmSync(machine.dataDirectory, { recursive: true })
-    for (const machine of [a, b]) cpSync(restored, machine.dataDirectory, { recursive: true })
-    for (const machine of clusterNodes) machine.start()
-    await c.waitForOutput(/machine a has the orders of another shop/)
-    await a.waitForOutput(/machine c has the orders of another shop/)
-    await a.waitForOutput(/^ready /m)
-    await c.kill()
-    rmSync(c.dataDirectory, { recursive: true })
-    c.start()
-    await whole()
-    t.match(await c.request('GET', `/orders/${customers.confirmed.size}`, undefined, asOwner()), { status: 200 })
-    t.match(await c.request('POST', '/orders', tux), { status: 200 })
-  },
-  soakOnly,
-)
+soakScenario("a backup can be restored to three nodes, but a node's data directory can't run on its own", async t => {
+  const backupFile = join(workDirectory, 'shop.copy')
+  const restoredDirectory = join(workDirectory, 'restored')
+  t.match(await b.run('backup', backupFile), { status: 0, text: `${customers.confirmed.size} orders` })
+
+  for (const node of clusterNodes) await node.run('down')
+  t.match(await a.run('up'), { status: 1, text: /belongs to machine 1 of 3/ })
+  t.match(await a.run('restore', backupFile, '--data', restoredDirectory), { status: 0 })
+
+  // Nodes a and b get the restored shop, while c still has the original.
+  for (const node of [a, b]) {
+    rmSync(node.dataDirectory, { recursive: true })
+    cpSync(restoredDirectory, node.dataDirectory, { recursive: true })
+  }
+
+  for (const node of clusterNodes) node.start()
+  await c.waitForOutput(/machine a has another shop's orders/)
+  await a.waitForOutput(/machine c has another shop's orders/)
+  await a.waitForOutput(/^ready /m)
+
+  await c.kill()
+  rmSync(c.dataDirectory, { recursive: true })
+  c.start()
+  await waitUntilHealthy()
+  t.match(await c.request('GET', `/orders/${customers.confirmed.size}`, undefined, getAdminHeaders()), { status: 200 })
+  t.match(await c.request('POST', '/orders', { name: 'Tux', quantity: 1 }), { status: 200 })
+})
