@@ -6,6 +6,7 @@ import * as ec2 from '@aws-sdk/client-ec2'
 import { PutParameterCommand, SSMClient } from '@aws-sdk/client-ssm'
 import t from 'tap'
 import { TestRepository } from '../../test/support/deploy/repository.ts'
+import { isSoak, skipUnlessSoak } from '../../test/support/soak.ts'
 import { copyBuiltRepo } from '../../test/support/test-shop.ts'
 import {
   findFreeLoopbackPort,
@@ -86,7 +87,7 @@ if (!hasMoto()) {
     t.match(await runToCompletion('npx', ['cdk', 'synth'], infra, env), installHint)
     t.match(await runToCompletion(process.execPath, ['bin/app.ts'], infra, env), installHint)
 
-    if (process.env.BAZAAR_SOAK === '1') {
+    if (isSoak) {
       t.equal(failureOutput(await runToCompletion('sh', ['-c', command], clone.directory, environment)), '')
     } else {
       // The command takes a minute and has already run in this checkout, so copy its results.
@@ -250,7 +251,7 @@ if (!hasMoto()) {
     t.same(JSON.parse(readFileSync(contextFile, 'utf8')), Object.fromEntries(kept))
   })
 
-  const soak = { skip: process.env.BAZAAR_SOAK !== '1' && 'needs --soak' }
+  const soak = { skip: skipUnlessSoak }
   // This comes after the destroy tests, because the mock loses track of an updated instance and can't destroy it.
   await t.test('deploying another commit updates the same instance and volume', soak, async t => {
     t.equal(failureOutput(await cdk(...deployNow, '--context', `commit=${first}`)), '')

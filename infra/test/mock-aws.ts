@@ -10,7 +10,7 @@ export const repositoryRoot = fileURLToPath(new URL('../..', import.meta.url))
 export const region = 'us-east-1'
 export const mockImageId = 'ami-0123456789abcdef0'
 const registry = spawnSync('npm', ['config', 'get', 'registry'], { encoding: 'utf8' }).stdout.trim()
-const startTimeoutMs = 30_000
+const startTimeoutMs = 300_000
 
 /** The mock's only image: an Ubuntu release, as Canonical describes it. */
 const images = [

@@ -358,7 +358,7 @@ t.test('deploy parses its arguments and rejects unknown ones', async t => {
     context: {},
   })
   t.throws(() => parseDeployOptions(['statsu']), /unknown command "deploy statsu": use one of status, logs/)
-  t.throws(() => parseDeployOptions(['--prot', '80']), /Unknown option '--prot'; it takes --stack/)
+  t.throws(() => parseDeployOptions(['--prot', '80']), /Unknown option '--prot'; valid options: --stack/)
   t.throws(() => parseDeployOptions(['logs', '--lines', '0']), /--lines must be an integer 1..10000, got "0"/)
 })
 

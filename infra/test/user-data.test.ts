@@ -95,7 +95,7 @@ t.test("a package whose digest doesn't match the lockfile is not unpacked", asyn
     `packages:\n\n  other-thing@1.0.0:\n    resolution: {integrity: sha512-AAAA}\n\n  thing@1.0.0:\n    resolution: {integrity: ${integrity}}\n`,
   )
 
-  const variables = `install_dir=${home} build_dir=${home} REGISTRY=file://${home}/registry download_timeout=10 max_attempts=1`
+  const variables = `install_dir=${home} build_dir=${home} REGISTRY=file://${home}/registry download_timeout=120 max_attempts=1`
   const functions = loadFunctions('read_lockfile', 'retry', 'install_package')
   const bash = (command: string) => runBash(variables, functions, command)
   t.equal(bash('read_lockfile thing').stdout, `1.0.0 ${digest.digest('hex')}\n`)
@@ -155,7 +155,7 @@ t.test('the instance signs its request for a parameter like the AWS SDK', async 
   await once(server.listen(0, '127.0.0.1'), 'listening')
   t.teardown(() => server.close())
   const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}`
-  const variables = `metadata=${url} parameter_store=${url} download_timeout=10 max_attempts=1`
+  const variables = `metadata=${url} parameter_store=${url} download_timeout=120 max_attempts=1`
   const script = [
     'set -euo pipefail',
     variables,

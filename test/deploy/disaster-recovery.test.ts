@@ -14,13 +14,16 @@ import {
 } from '../support/deploy/mock-ec2-instance.ts'
 import { TestRepository } from '../support/deploy/repository.ts'
 import { extractUserData, getCdkSkipReason, synthesizeTemplate } from '../support/deploy/template.ts'
+import { skipUnlessSoak } from '../support/soak.ts'
 import { waitFor } from '../support/wait.ts'
 
-const customers = 4
-const shop = 'http://127.0.0.1'
+const customerCount = 4
+const ordersPerPhase = 200
+const shopUrl = 'http://127.0.0.1'
 
-/** With characters that mean something to a shell or to systemd. */
-const password = `${randomUUID()}$HOME"'\`/x`
+/** The password ends with characters that are special to a shell or to systemd. */
+const passwordPrefix = randomUUID()
+const password = `${passwordPrefix}$HOME"'\`/x`
 const token = randomUUID()
 
 const parameters = {
@@ -28,129 +31,138 @@ const parameters = {
   '/bazaar/token': token,
 }
 
-const postgres = findPostgresBinDirectory()
-const isWanted = process.env.BAZAAR_SOAK === '1'
+const authenticatedCurl = `curl -sf --max-time 15 -H 'authorization: Bearer ${token}'`
 
-const skip = isWanted
-  ? (getInstanceSkipReason() ?? getCdkSkipReason() ?? (postgres === null && 'needs PostgreSQL'))
-  : 'needs --soak'
+const postgresBin = findPostgresBinDirectory()
+const skip =
+  skipUnlessSoak || getInstanceSkipReason() || getCdkSkipReason() || (postgresBin === null && 'needs PostgreSQL')
 
-t.test('a closed shop whose machine and disks are deleted while customers buy goes on selling', { skip }, async t => {
-  const folder = createInstanceDirectory()
-  const server = mkdtempSync('/tmp/bazaar-postgres-')
+t.test('a private shop on PostgreSQL survives losing its instance and disks while taking orders', { skip }, async t => {
+  const directory = createInstanceDirectory()
+  const postgresDirectory = mkdtempSync('/tmp/bazaar-postgres-')
   t.teardown(() => {
-    for (const path of [folder, server]) rmSync(path, { recursive: true, force: true })
+    for (const path of [directory, postgresDirectory]) rmSync(path, { recursive: true, force: true })
   })
 
-  const repository = new TestRepository(join(folder, 'repository'))
-  const machine = new MockEc2Instance(folder, await buildBaseImage(folder), repository.directory, parameters)
-  t.teardown(() => machine.destroy())
-  await Promise.all([repository.create(), machine.create()])
+  const repository = new TestRepository(join(directory, 'repository'))
+  const instance = new MockEc2Instance(directory, await buildBaseImage(directory), repository.directory, parameters)
+  t.teardown(() => instance.destroy())
+  await Promise.all([repository.create(), instance.create()])
 
-  // The database is in the network of the cloud, which outlives the machine.
-  const asPostgres = (program: string, ...words: string[]) =>
-    machine.execInNetwork('runuser', '-u', 'postgres', '--', 'env', '-C', '/', join(postgres ?? '', program), ...words)
-  writeFileSync(join(server, 'password'), password)
-  execFileSync('chown', ['-R', 'postgres', server])
-
-  const cluster = ['-D', join(server, 'data')]
-  await asPostgres(
-    'initdb',
-    ...cluster,
-    '-U',
-    'shop',
-    '-A',
-    'scram-sha-256',
-    '--pwfile',
-    join(server, 'password'),
-    '--no-sync',
-  )
-
-  await asPostgres(
-    'pg_ctl',
-    ...cluster,
-    '-l',
-    join(server, 'log'),
-    '-o',
-    "-c unix_socket_directories=''",
-    '-w',
-    'start',
-  )
-
-  t.teardown(() => asPostgres('pg_ctl', ...cluster, '-m', 'immediate', 'stop'))
+  const stopPostgres = await startPostgres(instance, postgresDirectory)
+  t.teardown(stopPostgres)
 
   const commit = await repository.head()
-  const secrets = { database: '/bazaar/database', adminToken: '/bazaar/token' }
-  const settings = { orders: 'token', stock: '100000', timeZone: 'Europe/Berlin', ...secrets }
-  const template = await synthesizeTemplate(
-    { repository: 'file:///srv/bazaar', commit, registry: mockAwsUrl, ...settings },
-    folder,
-  )
+  const context = {
+    repository: 'file:///srv/bazaar',
+    commit,
+    registry: mockAwsUrl,
+    orders: 'token',
+    stock: '100000',
+    timeZone: 'Europe/Berlin',
+    database: '/bazaar/database',
+    adminToken: '/bazaar/token',
+  }
+  const template = await synthesizeTemplate(context, directory)
   const userData = extractUserData(template, signalUrl)
-  const sells = { Status: 'SUCCESS', Reason: `commit ${commit} sells` }
-  t.match(await machine.boot(userData), sells)
 
-  for (const [secret, file] of [
-    [password.slice(0, 36), '/etc/bazaar-secrets 600 root'],
+  const successSignal = { Status: 'SUCCESS', Reason: `commit ${commit} is taking orders` }
+  t.match(await instance.boot(userData), successSignal)
+  t.match(await instance.exec('systemctl', 'show', 'bazaar-order-1'), 'BAZAAR_TIME_ZONE=Europe/Berlin')
+
+  // Each secret is in exactly one file, which only its owner can read.
+  for (const [secret, expectedFile] of [
+    [passwordPrefix, '/etc/bazaar-secrets 600 root'],
     [token, '/var/lib/bazaar/admin-token 600 bazaar'],
   ] as const) {
-    const places = '/var/log /run /etc /root /tmp /opt/bazaar /var/lib/cloud /var/lib/bazaar'
-    const files = await machine.exec('sh', '-c', `grep -rlF ${secret} ${places} | xargs stat --format='%n %a %U'`)
-    t.equal(files.trim(), file)
+    const searchPaths = '/var/log /run /etc /root /tmp /opt/bazaar /var/lib/cloud /var/lib/bazaar'
+    const files = await instance.exec('sh', '-c', `grep -rlF ${secret} ${searchPaths} | xargs stat --format='%n %a %U'`)
+    t.equal(files.trim(), expectedFile)
 
-    const shown = [machine.console(), JSON.stringify(template), await machine.exec('systemctl', 'show', 'bazaar-*')]
-    t.notMatch(shown.join(), secret)
+    const unitProperties = await instance.exec('systemctl', 'show', 'bazaar-*')
+    t.notMatch([instance.console(), JSON.stringify(template), unitProperties].join(), secret)
   }
 
-  t.match(await machine.exec('systemctl', 'show', 'bazaar-order-1'), 'BAZAAR_TIME_ZONE=Europe/Berlin')
+  const customers = startCustomers(instance, directory)
+  t.teardown(customers.stop)
+  await waitFor('customers have placed orders', () => customers.getOrders().length > ordersPerPhase)
 
-  const [answers, end] = [join(folder, 'answers'), join(folder, 'end')]
-  writeFileSync(answers, '')
-  const curl = `curl -sf --max-time 15 -H 'authorization: Bearer ${token}'`
-  const buyOnce = (quantity: number) => `answer=$(${curl} ${shop}/orders -d '{"name":"Tux","quantity":${quantity}}')`
-  const buying = Array.from({ length: customers }, (_, at) =>
-    machine.execInNetwork(
-      'sh',
-      '-c',
-      `until [ -e ${end} ]; do ${buyOnce(at + 1)} && echo "$answer" >>${answers} || sleep 0.2; done`,
-    ),
+  await instance.killAndWipeDisks()
+  const countBeforeLoss = customers.getOrders().length
+  t.match(await instance.boot(userData), successSignal)
+  await waitFor(
+    'the new instance takes orders with the same token',
+    () => customers.getOrders().length > countBeforeLoss + ordersPerPhase,
+  )
+  await customers.stop()
+
+  const confirmedOrders = customers.getOrders()
+  const orderNumbers = confirmedOrders.map(({ number }) => number)
+  t.comment(`${countBeforeLoss} orders before the loss, ${confirmedOrders.length - countBeforeLoss} after it`)
+  t.equal(new Set(orderNumbers).size, orderNumbers.length, 'no order number was used twice')
+  t.same(await fetchOrders(instance, orderNumbers), confirmedOrders, 'no confirmed order was lost')
+
+  const printStatus = ['-so', '/dev/null', '-w', '%{http_code}']
+  const orderWithoutToken = [`${shopUrl}/orders`, '-d', '{"name":"Tux","quantity":1}']
+  t.equal(
+    await instance.execInNetwork('curl', ...printStatus, ...orderWithoutToken),
+    '401',
+    'orders still need a token',
   )
 
-  const stopBuying = () => {
-    writeFileSync(end, '')
-    return Promise.all(buying)
-  }
-
-  t.teardown(stopBuying)
-
-  const ordersIn = (lines: string) =>
-    Array.from(lines.matchAll(/^.+\n/gm), ([line]) => {
-      const { number, name, quantity, price } = JSON.parse(line).data
-      return { number, name, quantity, price }
-    })
-
-  const acknowledged = () => ordersIn(readFileSync(answers, 'utf8'))
-  await waitFor('customers have bought', () => acknowledged().length > 200)
-
-  await machine.killAndWipeDisks()
-  const before = acknowledged().length
-  t.match(await machine.boot(userData), sells)
-
-  await waitFor('the new machine sells, with the same token', () => acknowledged().length > before + 200)
-  await stopBuying()
-  const bought = acknowledged()
-  t.comment(`${before} orders before the fire, ${bought.length - before} after it`)
-  t.equal(new Set(bought.map(({ number }) => number)).size, bought.length, 'no number was given twice')
-
-  const read = `${curl} -w '\\n' ${bought.map(({ number }) => `${shop}/orders/${number}`).join(' ')}`
-  const kept = async () => ordersIn(await machine.execInNetwork('sh', '-c', read))
-  t.same(await kept(), bought, 'no acknowledged order is lost')
-
-  const stranger = ['-so', '/dev/null', '-w', '%{http_code}', `${shop}/orders`, '-d', '{"name":"Tux","quantity":1}']
-  t.equal(await machine.execInNetwork('curl', ...stranger), '401', 'the shop is still closed')
-
-  await machine.stop()
-  const forgotten = await machine.boot(userData.replace("DATABASE='/bazaar/database'", "DATABASE=''"))
-  t.match(forgotten, { Status: 'FAILURE', Reason: /^step services failed: .*are in a database/s })
-  t.same(await kept(), bought, 'a deployment without the database fails, and the shop sells on')
+  // A deployment that leaves out the database must fail instead of starting an empty shop.
+  await instance.stop()
+  const signal = await instance.boot(userData.replace("DATABASE='/bazaar/database'", "DATABASE=''"))
+  t.match(signal, { Status: 'FAILURE', Reason: /^step services failed: .*are in a database/s })
+  t.same(await fetchOrders(instance, orderNumbers), confirmedOrders, 'the previous deployment keeps running')
 })
+
+/** Starts PostgreSQL in the instance's network, which outlives the instance. Returns a function that stops it. */
+async function startPostgres(instance: MockEc2Instance, directory: string): Promise<() => Promise<string>> {
+  const asPostgresUser = ['runuser', '-u', 'postgres', '--', 'env', '-C', '/']
+  const runTool = (program: string, ...args: string[]) =>
+    instance.execInNetwork(...asPostgresUser, join(postgresBin ?? '', program), '-D', join(directory, 'data'), ...args)
+
+  const passwordFile = join(directory, 'password')
+  writeFileSync(passwordFile, password)
+  execFileSync('chown', ['-R', 'postgres', directory])
+
+  await runTool('initdb', '-U', 'shop', '-A', 'scram-sha-256', '--pwfile', passwordFile, '--no-sync')
+  await runTool('pg_ctl', '-l', join(directory, 'log'), '-o', "-c unix_socket_directories=''", '-w', 'start')
+
+  return () => runTool('pg_ctl', '-m', 'immediate', 'stop')
+}
+
+/** Starts shell loops that place orders until stopped. They retry failures, and record every successful response. */
+function startCustomers(instance: MockEc2Instance, directory: string) {
+  const responsesFile = join(directory, 'responses')
+  const stopFile = join(directory, 'stop')
+  writeFileSync(responsesFile, '')
+
+  const loops = Array.from({ length: customerCount }, (_, index) => {
+    const order = `${authenticatedCurl} ${shopUrl}/orders -d '{"name":"Tux","quantity":${index + 1}}'`
+    const attempt = `response=$(${order}) && echo "$response" >>${responsesFile} || sleep 0.2`
+    return instance.execInNetwork('sh', '-c', `until [ -e ${stopFile} ]; do ${attempt}; done`)
+  })
+
+  return {
+    getOrders: () => parseOrders(readFileSync(responsesFile, 'utf8')),
+    stop: () => {
+      writeFileSync(stopFile, '')
+      return Promise.all(loops)
+    },
+  }
+}
+
+async function fetchOrders(instance: MockEc2Instance, orderNumbers: number[]) {
+  const urls = orderNumbers.map(number => `${shopUrl}/orders/${number}`)
+  return parseOrders(await instance.execInNetwork('sh', '-c', `${authenticatedCurl} -w '\\n' ${urls.join(' ')}`))
+}
+
+/** Parses one response per line, ignoring a last line that is still being written. */
+function parseOrders(responses: string) {
+  return Array.from(responses.matchAll(/^.+\n/gm), ([line]) => {
+    const { number, name, quantity, price } = JSON.parse(line).data
+    return { number, name, quantity, price }
+  })
+}

@@ -5,12 +5,12 @@ import { fileURLToPath } from 'node:url'
 import { promisify } from 'node:util'
 
 export const repoRoot = fileURLToPath(new URL('../..', import.meta.url))
-const outputBytesMax = 32 * 1024 * 1024
+const maxOutputBytes = 32 * 1024 * 1024
 
-/** Runs a program to its end and returns what it wrote on standard output. Rejects with all that it said otherwise. */
+/** Runs a program and returns its standard output. If it fails, the error message includes all of its output. */
 export async function run(program: string, args: readonly string[], options: ExecFileOptions = {}): Promise<string> {
   try {
-    const { stdout } = await promisify(execFile)(program, [...args], { maxBuffer: outputBytesMax, ...options })
+    const { stdout } = await promisify(execFile)(program, [...args], { maxBuffer: maxOutputBytes, ...options })
     return String(stdout)
   } catch (error) {
     const { message, stdout, stderr } = error as Error & { stdout?: string; stderr?: string }
@@ -18,10 +18,10 @@ export async function run(program: string, args: readonly string[], options: Exe
   }
 }
 
-/** Which of the programs are not on the path. */
+/** Returns those of the given programs that aren't on the PATH. */
 export function findMissingPrograms(...programs: string[]): string[] {
-  const folders = (process.env.PATH ?? '').split(delimiter)
-  return programs.filter(program => !folders.some(folder => isExecutable(join(folder, program))))
+  const directories = (process.env.PATH ?? '').split(delimiter)
+  return programs.filter(program => !directories.some(directory => isExecutable(join(directory, program))))
 }
 
 export function isExecutable(path: string): boolean {

@@ -148,7 +148,7 @@ t.test('a batch fails if the log cannot be read, and the next batch still runs',
   t.same(await execute([buy('a', 2)]), [1])
   reads.fail = true
   const waiting = execute([buy('b')])
-  t.match(await describeRejection(execute([buy('a', 2)])), /log.jsonl is bad/)
+  t.match(await describeRejection(execute([buy('a', 2)])), /log.jsonl is corrupt/)
   t.same(await waiting, [2])
 
   reads.fail = false

@@ -18,7 +18,7 @@ export async function createTestShop(stock: Readonly<Record<string, number>>, fo
   const wallTime = { start: Date.UTC(2026, 0, 1) }
   const wallClock = () => wallTime.start + clock.now()
   const ledger = new Ledger(index => {
-    if (reads.fail) throw new Error(`log.jsonl is bad at index ${index}`)
+    if (reads.fail) throw new Error(`log.jsonl is corrupt at index ${index}`)
     return log.readLines(index, index)
   }, 3)
   const listeners = { onApplied: () => {} }

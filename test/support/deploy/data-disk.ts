@@ -1,12 +1,12 @@
 import { closeSync, openSync, readSync, statSync, truncateSync, writeFileSync, writeSync } from 'node:fs'
 import { run } from '../exec.ts'
 
-const bytes = 256 * 1024 * 1024
+const diskBytes = 256 * 1024 * 1024
 
-/** A byte of the number by which a superblock of ext4 is known. */
-const magicAt = 1024 + 0x38
+/** The offset of the magic number that identifies an ext4 superblock. */
+const magicNumberOffset = 1024 + 0x38
 
-/** What a machine has for its data volume: a file as a block device. Damage it only while no machine runs. */
+/** An instance's data volume: a loop device backed by a file. Damage it only while the instance is stopped. */
 export class DataDisk {
   readonly device: string
   readonly #image: string
@@ -16,33 +16,34 @@ export class DataDisk {
     this.#image = image
   }
 
-  /** A blank one, kept in this file. */
+  /** Creates a blank disk backed by the given file. */
   static async create(image: string): Promise<DataDisk> {
     writeFileSync(image, '')
-    truncateSync(image, bytes)
+    truncateSync(image, diskBytes)
 
-    // Past the cache, where a read behind the end of the file fails.
+    // Direct I/O bypasses the page cache, so reads fail once `failReads` has truncated the file.
     const device = await run('losetup', ['--find', '--show', '--direct-io=on', image])
     return new DataDisk(device.trim(), image)
   }
 
   corruptSuperblock(): void {
-    const disk = openSync(this.device, 'r+')
+    const fd = openSync(this.device, 'r+')
     const byte = Buffer.alloc(1)
-    readSync(disk, byte, 0, 1, magicAt)
-    writeSync(disk, Buffer.from([byte.readUInt8() ^ 1]), 0, 1, magicAt)
-    closeSync(disk)
+    readSync(fd, byte, 0, 1, magicNumberOffset)
+    writeSync(fd, Buffer.from([byte.readUInt8() ^ 1]), 0, 1, magicNumberOffset)
+    closeSync(fd)
   }
 
-  /** Lets every read fail until the returned function is called, which tells whether anything was written meanwhile. */
+  /** Makes every read fail. The returned function restores the disk, and reports whether anything wrote to it. */
   async failReads(): Promise<() => Promise<boolean>> {
-    const copy = `${this.#image}.kept`
-    await run('cp', ['--sparse=always', this.#image, copy])
+    const backup = `${this.#image}.kept`
+    await run('cp', ['--sparse=always', this.#image, backup])
     truncateSync(this.#image, 0)
+
     return async () => {
-      const isWritten = statSync(this.#image).size > 0
-      await run('cp', ['--sparse=always', copy, this.#image])
-      return isWritten
+      const wasWritten = statSync(this.#image).size > 0
+      await run('cp', ['--sparse=always', backup, this.#image])
+      return wasWritten
     }
   }
 

@@ -1,33 +1,34 @@
 import { existsSync, mkdirSync, readFileSync, rmdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 
-const hierarchy = '/sys/fs/cgroup'
+const cgroupRoot = '/sys/fs/cgroup'
 
-/** A control group whose processes share so much memory and no swap. */
+/** A cgroup that limits the combined memory of its processes. */
 export class MemoryLimit {
-  /** The group's folder: a process joins by its number in `cgroup.procs`. */
+  /** The cgroup's directory. A process joins by writing its pid to `cgroup.procs` there. */
   readonly directory: string
 
-  private constructor(folder: string) {
-    this.directory = folder
+  private constructor(directory: string) {
+    this.directory = directory
   }
 
-  /** Null where this system lets nobody make one. */
+  /** Returns null if this host doesn't allow creating a memory cgroup. */
   static create(name: string, bytes: number): MemoryLimit | null {
-    const isUnified = existsSync(join(hierarchy, 'cgroup.controllers'))
-    const folder = join(hierarchy, isUnified ? name : `memory/${name}`)
+    const isCgroupV2 = existsSync(join(cgroupRoot, 'cgroup.controllers'))
+    const directory = join(cgroupRoot, isCgroupV2 ? name : `memory/${name}`)
+
     try {
-      mkdirSync(folder)
-      writeFileSync(join(folder, isUnified ? 'memory.max' : 'memory.limit_in_bytes'), String(bytes))
+      mkdirSync(directory)
+      writeFileSync(join(directory, isCgroupV2 ? 'memory.max' : 'memory.limit_in_bytes'), String(bytes))
     } catch {
-      if (existsSync(folder)) rmdirSync(folder)
+      if (existsSync(directory)) rmdirSync(directory)
       return null
     }
 
-    return new MemoryLimit(folder)
+    return new MemoryLimit(directory)
   }
 
-  /** How often the kernel killed a process for want of memory. */
+  /** Counts the processes that the kernel has killed for lack of memory. */
   countOomKills(): number {
     const file = ['memory.events', 'memory.oom_control']
       .map(name => join(this.directory, name))

@@ -1,9 +1,9 @@
-/** Where `cloud.ts` listens, in its own network, so any port is free. */
+/** The port of mock-aws.ts. It's always free, because the mock has its own network namespace. */
 export const mockAwsPort = 9000
 export const mockAwsUrl = `http://127.0.0.1:${mockAwsPort}`
 
-/** Where the repository is for who has the token. */
+/** Serves the test repository to clients that have the token. */
 export const privateRepositoryUrl = `${mockAwsUrl}/git/repository`
 
-/** What the metadata service says; a machine keeps it however often it is restarted and its user-data changes. */
+/** The id that the metadata service reports. It stays the same across reboots and changes to the user data. */
 export const instanceId = 'i-0123456789abcdef0'

@@ -1,8 +1,8 @@
-// What EC2 puts around a machine, on one loopback port of a network of its own (run it under `unshare --net`): the
-// instance metadata service, the package registry, Parameter Store, a host of a private repository, and whoever takes the
-// signal. It ends when standard input closes.
+// Mocks the services that an EC2 instance talks to, all on one loopback port: the instance metadata service, the npm
+// registry, Parameter Store, a private git host, and CloudFormation's signal URL. It prints each signal as a line of
+// JSON, and exits when its standard input closes. Run it in its own network namespace:
 //
-// node cloud.ts USER_DATA_FILE PACKAGES_FOLDER PARAMETERS_FILE REPOSITORY
+// unshare --net node mock-aws.ts USER_DATA_FILE ARCHIVES_DIR PARAMETERS_FILE REPOSITORY
 import { execFileSync, spawn } from 'node:child_process'
 import { readFileSync } from 'node:fs'
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http'
@@ -10,9 +10,9 @@ import { dirname, join } from 'node:path'
 import { buffer, text } from 'node:stream/consumers'
 import { instanceId, mockAwsPort } from './mock-aws-config.ts'
 
-const [userDataFile = '', packagesFolder = '', parametersFile = '', repository = ''] = process.argv.slice(2)
+const [userDataFile = '', archivesDirectory = '', parametersFile = '', repository = ''] = process.argv.slice(2)
 
-/** The metadata tree, as far as cloud-init walks it; a folder ends with `/`. */
+/** The parts of the metadata tree that the instance reads. Directory names end with a slash. */
 const metadata: Record<string, string> = {
   '': 'instance-id\ninstance-type\nlocal-hostname\nplacement/',
   'instance-id': instanceId,
@@ -27,7 +27,7 @@ const metadata: Record<string, string> = {
 
 const parameters = JSON.parse(readFileSync(parametersFile, 'utf8')) as Record<string, string>
 
-async function answer(request: IncomingMessage, response: ServerResponse): Promise<void> {
+async function handleRequest(request: IncomingMessage, response: ServerResponse): Promise<void> {
   const path = request.url ?? '/'
   if (path.startsWith('/signal/')) {
     console.log(JSON.stringify(JSON.parse(await text(request))))
@@ -40,45 +40,53 @@ async function answer(request: IncomingMessage, response: ServerResponse): Promi
   } else if (path.startsWith('/git/')) {
     await serveRepository(request, response)
   } else {
-    const found = find(path)
-    response.writeHead(found === null ? 404 : 200).end(found ?? '')
+    const body = readResource(path)
+    response.writeHead(body === null ? 404 : 200).end(body ?? '')
   }
 }
 
 async function serveRepository(request: IncomingMessage, response: ServerResponse): Promise<void> {
-  const { authorization = '', 'content-type': type = '', 'content-encoding': encoding = '' } = request.headers
-  if (Buffer.from(authorization.slice('Basic '.length), 'base64').toString() !== `x-access-token:${parameters.token}`) {
+  const { authorization = '', 'content-type': contentType = '', 'content-encoding': encoding = '' } = request.headers
+  const credentials = Buffer.from(authorization.slice('Basic '.length), 'base64').toString()
+  if (credentials !== `x-access-token:${parameters.token}`) {
     response.writeHead(401, { 'www-authenticate': 'Basic realm="private"' }).end()
     return
   }
 
   const [path = '', query = ''] = (request.url ?? '').slice('/git'.length).split('?')
   const env = {
-    ...{ ...process.env, GIT_PROJECT_ROOT: dirname(repository), GIT_HTTP_EXPORT_ALL: '1', PATH_INFO: path },
-    ...{ REQUEST_METHOD: request.method, QUERY_STRING: query, CONTENT_TYPE: type, HTTP_CONTENT_ENCODING: encoding },
+    ...process.env,
+    GIT_PROJECT_ROOT: dirname(repository),
+    GIT_HTTP_EXPORT_ALL: '1',
+    PATH_INFO: path,
+    REQUEST_METHOD: request.method,
+    QUERY_STRING: query,
+    CONTENT_TYPE: contentType,
+    HTTP_CONTENT_ENCODING: encoding,
     GIT_PROTOCOL: String(request.headers['git-protocol'] ?? ''),
   }
   const backend = spawn('git', ['http-backend'], { env, stdio: ['pipe', 'pipe', 'inherit'] })
   request.pipe(backend.stdin)
 
-  const answer = await buffer(backend.stdout)
-  const end = answer.indexOf('\r\n\r\n')
-  for (const line of answer.subarray(0, end).toString().split('\r\n')) {
+  // The backend is a CGI program, so it prints headers, a blank line, and the body.
+  const output = await buffer(backend.stdout)
+  const headersEnd = output.indexOf('\r\n\r\n')
+  for (const line of output.subarray(0, headersEnd).toString().split('\r\n')) {
     const [name = '', value = ''] = line.split(': ')
     if (name !== 'Status') response.setHeader(name, value)
   }
 
-  response.end(answer.subarray(end + 4))
+  response.end(output.subarray(headersEnd + 4))
 }
 
-function find(path: string): string | Buffer | null {
+function readResource(path: string): string | Buffer | null {
   const [, scope, archive] = /^\/(?:@([^/]+)\/)?[^/]+\/-\/([^/]+)$/.exec(path) ?? []
-  // `npm pack` puts the scope into the name of the file.
   if (archive !== undefined) {
-    return readFileSync(join(packagesFolder, scope === undefined ? archive : `${scope}-${archive}`))
+    // `npm pack` prefixes the file name with the package's scope.
+    return readFileSync(join(archivesDirectory, scope === undefined ? archive : `${scope}-${archive}`))
   }
 
-  // The first part of a metadata path is the version of its format.
+  // A metadata path starts with the API version, which the mock ignores.
   const [, kind, rest = ''] = /^\/[^/]+\/(meta-data|user-data)\/?(.*)$/.exec(path) ?? []
   if (kind === 'user-data') return readFileSync(userDataFile)
   return kind === undefined ? null : (metadata[rest] ?? null)
@@ -88,5 +96,5 @@ execFileSync('ip', ['link', 'set', 'lo', 'up'])
 process.stdin.resume().once('close', () => process.exit())
 
 createServer((request, response) => {
-  answer(request, response).catch(error => response.writeHead(500).end(String(error)))
+  handleRequest(request, response).catch(error => response.writeHead(500).end(String(error)))
 }).listen(mockAwsPort, '127.0.0.1', () => console.log('listening'))

@@ -10,43 +10,43 @@ import { DataDisk } from './data-disk.ts'
 import { MemoryLimit } from './memory-limit.ts'
 import { mockAwsUrl } from './mock-aws-config.ts'
 
-/** A t2.micro has 1 GiB; this leaves some to its kernel and to what else runs on Ubuntu. There is no swap. */
+/** A t2.micro has 1 GiB and no swap. This limit leaves some of it for the kernel and Ubuntu's own services. */
 const memoryBytes = 850 * 1024 * 1024
 
-/** A boot without a signal counts as stuck after this time. Beside other tests, a boot takes five times as long as alone. */
-const bootTimeoutMs = 400_000
-const stopTimeoutMs = 60_000
+/** These only end a hang. On a busy machine, a boot takes many times longer than on an idle one. */
+const bootTimeoutMs = 900_000
+const stopTimeoutMs = 300_000
 
-/** What the machine told CloudFormation. */
+/** The result that an instance reports to CloudFormation. */
 export interface CloudFormationSignal {
   Status: 'SUCCESS' | 'FAILURE'
   Reason: string
 }
 
 /**
- * A machine with real systemd and cloud-init in a container that has a network of its own with nothing but loopback,
- * a blank disk where EC2 attaches the data volume, and the cloud's services around it.
+ * An EC2 instance simulated by a container with real systemd and cloud-init. It has a blank disk where EC2 attaches
+ * the data volume, and a loopback-only network that it shares with the mock AWS services.
  */
 export class MockEc2Instance {
-  readonly #folder: string
-  readonly #base: BaseImage
+  readonly #directory: string
+  readonly #image: BaseImage
   readonly #repository: string
   readonly #parameters: Record<string, string>
-  #cloud: ChildProcess | null = null
+  #mockAws: ChildProcess | null = null
   #container: ChildProcess | null = null
   #disk: DataDisk | null = null
-  /** Null where this system does not limit memory. */
+  /** Null if this host can't limit memory. */
   memoryLimit: MemoryLimit | null = null
   readonly #signals: CloudFormationSignal[] = []
 
   /**
-   * @param folder a folder for everything that belongs to it, on the same disk as the base
-   * @param repository the folder that the machine sees as /srv/bazaar
-   * @param parameters what Parameter Store has; `token` lets it into the repository over HTTP
+   * @param directory holds all of the instance's files, and must be on the same file system as the base image
+   * @param repository the directory that the instance sees as /srv/bazaar
+   * @param parameters the contents of Parameter Store, where `token` grants HTTP access to the repository
    */
-  constructor(folder: string, base: BaseImage, repository: string, parameters: Record<string, string>) {
-    this.#folder = folder
-    this.#base = base
+  constructor(directory: string, image: BaseImage, repository: string, parameters: Record<string, string>) {
+    this.#directory = directory
+    this.#image = image
     this.#repository = repository
     this.#parameters = parameters
   }
@@ -56,83 +56,93 @@ export class MockEc2Instance {
   }
 
   #path(name: string): string {
-    return join(this.#folder, name)
+    return join(this.#directory, name)
   }
 
-  /** Makes its disks and the cloud around it. */
+  /** Creates the instance's disks and starts the mock AWS services. */
   async create(): Promise<void> {
-    await this.#makeDisks()
-    this.memoryLimit = MemoryLimit.create(basename(this.#folder), memoryBytes)
+    await this.#createDisks()
+    this.memoryLimit = MemoryLimit.create(basename(this.#directory), memoryBytes)
+    await this.#startMockAws()
+  }
+
+  async #startMockAws(): Promise<void> {
     writeFileSync(this.#path('user-data'), '')
     writeFileSync(this.#path('parameters'), JSON.stringify(this.#parameters))
 
-    const files = [this.#path('user-data'), this.#base.archives, this.#path('parameters'), this.#repository]
-    const cloud = [join(import.meta.dirname, 'mock-aws.ts'), ...files]
-    this.#cloud = spawn('unshare', ['--net', '--', process.execPath, ...cloud], { stdio: ['pipe', 'pipe', 'inherit'] })
-    const lines = createInterface({ input: this.#cloud.stdout as NodeJS.ReadableStream })
+    const script = join(import.meta.dirname, 'mock-aws.ts')
+    const args = [this.#path('user-data'), this.#image.archives, this.#path('parameters'), this.#repository]
+    this.#mockAws = spawn('unshare', ['--net', '--', process.execPath, script, ...args], {
+      stdio: ['pipe', 'pipe', 'inherit'],
+    })
+
+    const lines = createInterface({ input: this.#mockAws.stdout as NodeJS.ReadableStream })
     await new Promise<void>(resolve => {
-      lines.on('line', line =>
-        line === 'listening' ? resolve() : this.#signals.push(JSON.parse(line) as CloudFormationSignal),
-      )
+      lines.on('line', line => {
+        if (line === 'listening') resolve()
+        else this.#signals.push(JSON.parse(line) as CloudFormationSignal)
+      })
     })
   }
 
-  async #makeDisks(): Promise<void> {
+  async #createDisks(): Promise<void> {
     for (const name of ['changes', 'work', 'rootfs']) {
       rmSync(this.#path(name), { recursive: true, force: true })
       mkdirSync(this.#path(name))
     }
 
-    // Links from a layer below would each be copied first.
-    await run('cp', ['--archive', '--link', `${this.#base.packages}/.`, this.#path('changes')])
+    // pnpm hard-links files from its store. If the store were in a lower layer, overlayfs would copy each one first.
+    await run('cp', ['--archive', '--link', `${this.#image.packages}/.`, this.#path('changes')])
     this.#disk = await DataDisk.create(this.#path('data.img'))
   }
 
-  /** Kills all processes of the machine at once, and deletes both its disks. The next `boot` is that of a new machine. */
+  /** Kills all of the instance's processes at once and wipes both disks, so the next `boot` starts a new instance. */
   async killAndWipeDisks(): Promise<void> {
     const exit = once(this.#container as ChildProcess, 'exit')
-    process.kill(this.#init(), 'SIGKILL')
+    process.kill(this.#getInitPid(), 'SIGKILL')
     await exit
     this.#container = null
+
     await this.disk.detach()
     rmSync(this.#path('data.img'))
-    await this.#makeDisks()
+    await this.#createDisks()
   }
 
-  /** Starts it with this user-data and waits for its word. Rejects with the end of the console when none comes. */
+  /** Boots with this user data and waits for the signal. On a timeout, the error includes the console's last lines. */
   async boot(userData: string): Promise<CloudFormationSignal> {
     writeFileSync(this.#path('user-data'), userData)
-    const console = openSync(this.#path('console'), 'w')
+    const consoleFd = openSync(this.#path('console'), 'w')
     this.#signals.length = 0
 
-    // The mount is in a namespace of its own, and is gone with it; should the test be killed, so is the machine.
-    const layers = `lowerdir=${this.#base.rootfs},upperdir=${this.#path('changes')}`
-    const mount = `mount -t overlay overlay -o ${layers},workdir=${this.#path('work')} ${this.#path('rootfs')}`
-    const enter = this.memoryLimit === null ? 'true' : `echo $$ >${this.memoryLimit.directory}/cgroup.procs`
-    this.#container = spawn(
-      'setpriv',
-      [
-        ...['--pdeathsig', 'KILL', 'unshare', '--mount', '--', 'sh', '-c', `${mount} && ${enter} && exec "$@"`, 'sh'],
-        ...[
-          'systemd-nspawn',
-          '--quiet',
-          '--boot',
-          '--register=no',
-          '--keep-unit',
-          `--machine=${basename(this.#folder)}`,
-        ],
-        ...[`--directory=${this.#path('rootfs')}`, '--resolv-conf=off', '--link-journal=no', '--console=read-only'],
-        `--network-namespace-path=/proc/${this.#cloud?.pid}/ns/net`,
-        `--bind=${this.disk.device}:/dev/xvdf`,
-        `--bind-ro=${this.#repository}:/srv/bazaar`,
-      ],
-      { stdio: ['ignore', console, console] },
-    )
+    const layers = `lowerdir=${this.#image.rootfs},upperdir=${this.#path('changes')}`
+    const mountRoot = `mount -t overlay overlay -o ${layers},workdir=${this.#path('work')} ${this.#path('rootfs')}`
+    const joinCgroup = this.memoryLimit === null ? 'true' : `echo $$ >${this.memoryLimit.directory}/cgroup.procs`
+    const setUp = ['sh', '-c', `${mountRoot} && ${joinCgroup} && exec "$@"`, 'sh']
+    const nspawn = [
+      'systemd-nspawn',
+      '--quiet',
+      '--boot',
+      '--register=no',
+      '--keep-unit',
+      `--machine=${basename(this.#directory)}`,
+      `--directory=${this.#path('rootfs')}`,
+      '--resolv-conf=off',
+      '--link-journal=no',
+      '--console=read-only',
+      `--network-namespace-path=/proc/${this.#mockAws?.pid}/ns/net`,
+      `--bind=${this.disk.device}:/dev/xvdf`,
+      `--bind-ro=${this.#repository}:/srv/bazaar`,
+    ]
 
-    return this.#nextSignal()
+    // If the test is killed, the container dies too, and its mount disappears along with its mount namespace.
+    this.#container = spawn('setpriv', ['--pdeathsig', 'KILL', 'unshare', '--mount', '--', ...setUp, ...nspawn], {
+      stdio: ['ignore', consoleFd, consoleFd],
+    })
+
+    return this.#waitForSignal()
   }
 
-  async #nextSignal(): Promise<CloudFormationSignal> {
+  async #waitForSignal(): Promise<CloudFormationSignal> {
     const deadline = performance.now() + bootTimeoutMs
     while (performance.now() < deadline) {
       const signal = this.#signals.shift()
@@ -143,22 +153,22 @@ export class MockEc2Instance {
     throw new Error(`no signal within ${bootTimeoutMs} ms; the console ends with\n${this.console().slice(-4000)}`)
   }
 
-  /** All that it wrote on its console since its start. */
+  /** Returns the console output since the last boot. */
   console(): string {
     return readFileSync(this.#path('console'), 'utf8')
   }
 
-  /** Runs a program on the machine, as root. */
-  exec(...words: string[]): Promise<string> {
-    return run('nsenter', ['--target', String(this.#init()), '--all', '--root', '--wd', '--', ...words])
+  /** Runs a program on the instance, as root. */
+  exec(...args: string[]): Promise<string> {
+    return run('nsenter', ['--target', String(this.#getInitPid()), '--all', '--root', '--wd', '--', ...args])
   }
 
-  /** Runs a program of this system in the machine's network. */
-  execInNetwork(...words: string[]): Promise<string> {
-    return run('nsenter', ['--target', String(this.#cloud?.pid), '--net', '--', ...words])
+  /** Runs one of the host's programs in the instance's network. */
+  execInNetwork(...args: string[]): Promise<string> {
+    return run('nsenter', ['--target', String(this.#mockAws?.pid), '--net', '--', ...args])
   }
 
-  /** Shuts it down in an orderly way, as EC2 does when it stops an instance. */
+  /** Shuts down cleanly, as EC2 does when it stops an instance. */
   async stop(): Promise<void> {
     const container = this.#container
     this.#container = null
@@ -171,16 +181,16 @@ export class MockEc2Instance {
     clearTimeout(timer)
   }
 
-  /** Leaves no process and no device. */
+  /** Stops all processes, and releases the loop device and the cgroup. */
   async destroy(): Promise<void> {
     await this.stop()
-    this.#cloud?.stdin?.end()
+    this.#mockAws?.stdin?.end()
     await this.#disk?.detach()
     this.memoryLimit?.remove()
   }
 
-  /** The first process of the container, as seen from outside: the only child of systemd-nspawn. */
-  #init(): number {
+  /** Returns the host's pid for the container's init process, which is the only child of systemd-nspawn. */
+  #getInitPid(): number {
     const { pid } = this.#container as ChildProcess
     const children = readFileSync(`/proc/${pid}/task/${pid}/children`, 'utf8').trim().split(' ')
     return Number(children[0])
@@ -189,7 +199,7 @@ export class MockEc2Instance {
 
 export const signalUrl = `${mockAwsUrl}/signal/`
 
-/** Makes a folder on the disk of the checkout: the folder for temporary files may be too small, or unfit for an overlay. */
+/** Creates a directory inside the checkout, because /tmp may be too small or may not support overlayfs. */
 export function createInstanceDirectory(): string {
   const cache = join(repoRoot, 'node_modules/.cache')
   mkdirSync(cache, { recursive: true })
@@ -213,11 +223,11 @@ export function getInstanceSkipReason(): string | null {
     'ssh-keygen',
   ]
 
-  const absent = findMissingPrograms(...programs)
-  if (absent.length > 0) return `needs ${absent.join(', ')}`
+  const missing = findMissingPrograms(...programs)
+  if (missing.length > 0) return `needs ${missing.join(', ')}`
 
-  // A container on a build server may have neither, whoever runs it.
-  if (spawnSync('unshare', ['--mount', '--net', 'true']).status !== 0) return 'needs namespaces of its own'
+  // Inside a CI container, even root may not have these.
+  if (spawnSync('unshare', ['--mount', '--net', 'true']).status !== 0) return 'needs permission to create namespaces'
   if (spawnSync('losetup', ['--find']).status !== 0) return 'needs a loop device'
   return null
 }

@@ -1,27 +1,35 @@
-// Orders from a shop until it has sold this much, and reads some of it back. Run it where the shop can be reached.
+// Stocks a product, sells all of it, reads some of the orders back, and prints the highest order number. It's a
+// separate program so that it can run in the mock instance's network.
 //
-// node shopper.ts URL ADMIN_TOKEN ORDERS
+// node place-orders.ts URL ADMIN_TOKEN ORDER_COUNT
 import assert from 'node:assert/strict'
 import { FrontendClient } from '@bazaar/client'
 
 const [url = '', token = '', count = '0'] = process.argv.slice(2)
-const clients = 32
+const concurrency = 32
 const name = 'Shopper'
-const readBack = 200
+const ordersToReadBack = 200
 
-const shop = new FrontendClient(url, clients)
+const shop = new FrontendClient(url, concurrency)
 await shop.putProduct(name, 1.5, token)
 await shop.addStock(name, Number(count), token)
-const numbers: number[] = []
-let left = Number(count)
 
-const client = async () => {
-  while (left-- > 0) numbers.push((await shop.order({ name, quantity: 1 })).number)
+const orderNumbers: number[] = []
+let remaining = Number(count)
+
+const buyUntilSoldOut = async () => {
+  while (remaining > 0) {
+    remaining--
+    const order = await shop.order({ name, quantity: 1 })
+    orderNumbers.push(order.number)
+  }
 }
 
-await Promise.all(Array.from({ length: clients }, client))
-assert.equal(new Set(numbers).size, Number(count), 'every order has a number of its own')
-for (const number of numbers.slice(-readBack)) assert.equal((await shop.getOrder(number))?.name, name)
-assert.equal((await shop.product(name)).product?.quantity, 0, 'all of it is sold')
+await Promise.all(Array.from({ length: concurrency }, buyUntilSoldOut))
+
+assert.equal(new Set(orderNumbers).size, Number(count), 'every order has a unique number')
+for (const number of orderNumbers.slice(-ordersToReadBack)) assert.equal((await shop.getOrder(number))?.name, name)
+assert.equal((await shop.product(name)).product?.quantity, 0, 'the product is sold out')
+
 await shop.close()
-console.log(Math.max(...numbers))
+console.log(Math.max(...orderNumbers))

@@ -472,9 +472,9 @@ t.test('a full log file is rotated, and the last error is tracked', async t => {
   t.equal(log.lastError, 'Error: no module x')
 
   const writeJsonLine = (line: object) => log.write(Buffer.from(`${JSON.stringify(line)}\n`))
-  writeJsonLine({ level: 60, name: 'order-1', msg: 'cannot go on: Error: fdatasync: EIO\n    at a (b)' })
+  writeJsonLine({ level: 60, name: 'order-1', msg: 'cannot continue: Error: fdatasync: EIO\n    at a (b)' })
   writeJsonLine({ level: 30, name: 'order-1', msg: 'nothing wrong' })
-  t.equal(log.lastError, 'cannot go on: Error: fdatasync: EIO', 'a service logs JSON')
+  t.equal(log.lastError, 'cannot continue: Error: fdatasync: EIO', 'a service logs JSON')
 
   writeJsonLine({ level: 40, msg: 'a warning' })
   t.equal(log.lastError, 'a warning')
