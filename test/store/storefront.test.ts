@@ -9,10 +9,10 @@ import { createTranslator } from '../../bin/translate.js'
 import { browserErrors, findAccessibilityViolations, launchBrowser, openPage } from '../support/browser.ts'
 import { startMockStripe } from '../support/mocks/stripe.ts'
 
-/** The store as customers see it: real browsers, a shop of real processes, and a stand-in for Stripe. */
+// Tests the storefront in real browsers, against a shop of real processes and a mock of Stripe.
 const browser = await launchBrowser()
-const data = mkdtempSync(join(tmpdir(), 'bazaar-store-page-'))
-t.teardown(() => rmSync(data, { recursive: true, force: true }))
+const dataDirectory = mkdtempSync(join(tmpdir(), 'bazaar-store-page-'))
+t.teardown(() => rmSync(dataDirectory, { recursive: true, force: true }))
 const stripe = await startMockStripe({ maxRequestsPerSecond: 1000 })
 t.teardown(() => stripe.stop())
 process.env.BAZAAR_STRIPE_URL = stripe.url
@@ -30,15 +30,15 @@ const products = [
   { name: 'PO-01', title: 'Poster, signed', price: 15, quantity: 1 },
 ]
 
-const cluster = await startCluster({ data, products, currency: 'EUR', restock: 0 })
+const cluster = await startCluster({ data: dataDirectory, products, currency: 'EUR', restock: 0 })
 t.teardown(() => cluster.stop())
 const shop = new BazaarClient(cluster.url, { token: cluster.adminToken })
 t.teardown(() => shop.close())
 
 async function setStore(settings: object): Promise<void> {
   const headers = { authorization: `Bearer ${cluster.adminToken}` }
-  const answer = await fetch(`${cluster.url}/store`, { method: 'PUT', headers, body: JSON.stringify(settings) })
-  if (!answer.ok) throw new Error(await answer.text())
+  const response = await fetch(`${cluster.url}/store`, { method: 'PUT', headers, body: JSON.stringify(settings) })
+  if (!response.ok) throw new Error(await response.text())
 }
 
 await setStore({
@@ -55,14 +55,14 @@ await setStore({
 const phone = { viewport: { width: 390, height: 844 }, locale: 'en-GB' }
 const open = (t: Pick<Test, 'teardown'>, path = '/', options: BrowserContextOptions = phone): Promise<Page> =>
   openPage(t, browser, cluster.url + path, options)
-const item = (page: Page, title: string) => page.getByRole('listitem').filter({ hasText: title })
-const heading = (page: Page, name: string | RegExp) => page.getByRole('heading', { name }).waitFor()
+const getItem = (page: Page, title: string) => page.getByRole('listitem').filter({ hasText: title })
+const waitForHeading = (page: Page, name: string | RegExp) => page.getByRole('heading', { name }).waitFor()
 
-t.test('a customer buys by keyboard alone, pays, and later sees that his order is packed', async t => {
+t.test('a customer buys and pays using only the keyboard, then sees that the order has shipped', async t => {
   const page = await open(t)
   const { keyboard } = page
 
-  /** Goes on to the control of this name, as somebody does who cannot point. */
+  /** Presses Tab until the control with this name has the focus. */
   const tabTo = async (name: string) => {
     for (let steps = 0; steps < 30; steps++) {
       await keyboard.press('Tab')
@@ -71,11 +71,12 @@ t.test('a customer buys by keyboard alone, pays, and later sees that his order i
       if (text === name) return
     }
 
-    throw new Error(`the keyboard does not reach ${name}`)
+    throw new Error(`${name} can't be reached with the keyboard`)
   }
 
-  await item(page, 'Tour shirt, red').waitFor()
+  await getItem(page, 'Tour shirt, red').waitFor()
   t.same(await page.locator('fieldset label').allTextContents(), ['S', 'M', 'L', 'XL'])
+
   await keyboard.press('Tab')
   await keyboard.press('ArrowRight')
   await tabTo('Add Tour shirt, red')
@@ -84,65 +85,68 @@ t.test('a customer buys by keyboard alone, pays, and later sees that his order i
   await keyboard.press('Enter')
   await tabTo('Check out')
   await keyboard.press('Enter')
-  await heading(page, 'Your basket')
+
+  await waitForHeading(page, 'Your basket')
   await tabTo('Order and pay €67.90')
   await keyboard.press('Enter')
+
   await page.waitForURL(`${stripe.url}/**`)
   await keyboard.press('Tab')
   await keyboard.press('Enter')
-  await heading(page, /^Thank you, order \d+ is yours\.$/)
+  await waitForHeading(page, /^Thank you, order \d+ is yours\.$/)
   t.same(await page.locator('.pieces b').allTextContents(), ['Tour shirt, red, M', 'Night Trains, vinyl'])
 
   const [order] = (await shop.orders()).data
   await shop.changeOrder(order?.number as number, { packed: true })
   await page.reload()
-  await heading(page, `Order ${order?.number} is packed.`)
+  await waitForHeading(page, `Order ${order?.number} is packed.`)
+
   await page.getByRole('link', { name: 'Withdraw from contract here' }).click()
   await page.getByLabel('Your name').fill('Mara Example')
   await page.getByRole('button', { name: 'Confirm withdrawal' }).click()
   await page.getByText(`I withdraw from the contract of order ${order?.number}.`).waitFor()
 })
 
-t.test('of two customers for the last piece one pays, and the other has paid nothing and goes on', async t => {
+t.test('when two customers want the last unit, one pays and the other continues without being charged', async t => {
   const [first, second] = await Promise.all([open(t), open(t)])
   for (const page of [first, second]) await page.getByRole('button', { name: 'Add Poster' }).click()
   await second.getByRole('button', { name: 'Add Night Trains' }).click()
   for (const page of [first, second]) await page.getByRole('link', { name: 'Check out' }).click()
   await second.route('**/store/products', route => route.abort())
 
-  // The shop's answer gets lost, and the page asks again for the same order.
-  let lost = 0
+  // Drop the first response, so the storefront retries the same order.
+  let attempts = 0
   await first.route('**/checkout', async route => {
     await route.fetch()
-    if (lost++ === 0) return route.abort()
-    return route.continue()
+    attempts++
+    return attempts === 1 ? route.abort() : route.continue()
   })
   await first.getByRole('button', { name: 'Order and pay €19.90' }).dblclick()
   await first.waitForURL(`${stripe.url}/**`)
 
-  // This customer is quicker than the news.
+  // The second customer orders before learning that the poster is gone.
   await second.getByRole('button', { name: 'Order and pay €53.90' }).click()
   await second.getByText('The last “Poster, signed” has just been sold. You have not paid anything.').waitFor()
   await second.getByRole('button', { name: 'Go on with the rest, €38.90' }).click()
   await second.getByRole('button', { name: 'Order and pay €38.90' }).waitFor()
   await second.unroute('**/store/products')
   await second.getByRole('link', { name: 'Back' }).click()
-  await item(second, 'Poster').getByText('1 is in a basket that is not paid yet.').waitFor()
+  await getItem(second, 'Poster').getByText('1 is in a basket that is not paid yet.').waitFor()
 
-  // Who leaves the payment page still has his piece, and gets it with his next order.
+  // A customer who leaves Stripe Checkout keeps the reserved unit for their next order.
   await first.getByRole('link', { name: 'Back' }).click()
   await first.getByRole('link', { name: 'Check out' }).click()
   await first.getByLabel('Pick up at a concert').check()
   await first.getByRole('button', { name: 'Order and pay €15.00' }).click()
   await first.waitForURL(`${stripe.url}/**`)
   await first.getByRole('button', { name: 'Pay', exact: true }).click()
-  await heading(first, /^Thank you/)
+  await waitForHeading(first, /^Thank you/)
 
   const orders = (await shop.orders()).data.filter(({ lines }) => lines.some(({ name }) => name === 'PO-01'))
   t.same(orders.map(({ state }) => state).sort(), ['cancelled', 'placed'])
 })
 
-t.test('the store opens by itself at its hour, and tells that it is closed', async t => {
+t.test('the store opens by itself at the scheduled time, and says when it’s closed', async t => {
   const hourMs = 3_600_000
   await setStore({ opens: new Date(Date.now() + hourMs).toISOString() })
   const page = await open(t)
@@ -158,29 +162,30 @@ t.test('the store opens by itself at its hour, and tells that it is closed', asy
   await page.clock.fastForward(hourMs)
   await page.getByRole('button', { name: 'Add Night Trains' }).click()
   await page.getByRole('link', { name: 'Check out' }).click()
+
   await setStore({ isOpen: false })
   await page.getByRole('button', { name: 'Order and pay €38.90' }).click()
   await page.getByText('The shop is closed right now. You have not paid anything.').waitFor()
   await setStore({ isOpen: true })
 })
 
-t.test('every view is without a finding of axe and without sideways scroll, in both languages', async t => {
-  for (const [locale, width, add, sold, pay] of [
+t.test('every view passes axe and fits the screen width, in both languages', async t => {
+  for (const [locale, width, addLabel, soldOutText, payLabel] of [
     ['en-GB', 390, 'Add Night Trains', 'Sold out.', 'Order and pay €38.90'],
     ['de-AT', 1440, 'Night Trains, vinyl in den Warenkorb', 'Ausverkauft.', 'Zahlungspflichtig bestellen'],
   ] as const) {
     const page = await open(t, '/', { locale, viewport: { width, height: 900 } })
-    await item(page, 'Poster').getByText(sold).waitFor()
-    await page.getByRole('button', { name: add }).click()
+    await getItem(page, 'Poster').getByText(soldOutText).waitFor()
+    await page.getByRole('button', { name: addLabel }).click()
     await page.locator('a[href="#basket"]').click()
-    await page.getByRole('button', { name: pay, exact: true }).waitFor()
+    await page.getByRole('button', { name: payLabel, exact: true }).waitFor()
 
     for (const view of ['#all', '#basket', '#withdraw', '#page/Terms%20%26%20privacy', '?paid=cs_test_unknown']) {
       await page.goto(`${cluster.url}/${view}`)
       await page.locator('h1').waitFor()
       t.ok(await page.evaluate('document.documentElement.scrollWidth <= innerWidth'), `${view} fits into ${width} px`)
 
-      // In the dark only colours are others.
+      // Dark mode only changes colors.
       for (const [colorScheme, rules] of [['light'], ['dark', ['color-contrast']]] as const) {
         await page.emulateMedia({ colorScheme })
         t.same(await findAccessibilityViolations(page, rules), [], `${view}, ${locale}, ${colorScheme}`)
@@ -189,7 +194,7 @@ t.test('every view is without a finding of axe and without sideways scroll, in b
   }
 })
 
-t.test('saved addresses of the owner’s page lead to it', async t => {
+t.test('bookmarked admin URLs redirect to the admin', async t => {
   const page = await open(t, `/#token=${cluster.adminToken}`)
   await page.getByRole('link', { name: 'Orders', exact: true }).waitFor()
   t.equal(page.url(), `${cluster.url}/shop`)
@@ -198,17 +203,17 @@ t.test('saved addresses of the owner’s page lead to it', async t => {
   await page.waitForURL('**/shop#orders/1')
 })
 
-t.test('a sentence without a translation fails the build, and so does one that no page uses', async t => {
+t.test('a missing or unused translation fails the build', async t => {
   const { sentence, finish } = createTranslator('de')
   t.throws(() => sentence('Nobody has translated this.'), /de\.json does not have "Nobody has translated this\."/)
   t.throws(finish, /de\.json has sentences that no page uses/)
 })
 
-t.test('the store has less than 30 KB, without pictures', async t => {
-  const files = new URL('../../apps/frontend/dist/public/', import.meta.url)
+t.test('the storefront is smaller than 30 KB, excluding images', async t => {
+  const publicDirectory = new URL('../../apps/frontend/dist/public/', import.meta.url)
   for (const language of ['en', 'de']) {
-    t.ok(statSync(new URL(`store.${language}.html.gz`, files)).size < 30_000, language)
+    t.ok(statSync(new URL(`store.${language}.html.gz`, publicDirectory)).size < 30_000, language)
   }
 })
 
-t.test('the browser had nothing to complain of', async t => t.same(browserErrors, []))
+t.test('the browsers logged no errors', async t => t.same(browserErrors, []))

@@ -4,41 +4,52 @@ import axe from 'axe-core'
 import { type Browser, type BrowserContextOptions, chromium, type Page } from 'playwright-core'
 import t, { type Test } from 'tap'
 
-/** A real browser for tests of the page. Chromium's build without windows comes first, because it needs less processor time. */
+/** Chromium's headless build is preferred because it uses less CPU. */
 const executablePath = ['chromium-headless-shell', 'chromium']
-  .flatMap(name => (process.env.PATH ?? '').split(delimiter).map(folder => join(folder, name)))
+  .flatMap(name => (process.env.PATH ?? '').split(delimiter).map(directory => join(directory, name)))
   .find(path => existsSync(path))
 
-/** Without these it looks for its maker's hosts. */
-const quiet = ['--disable-quic', '--no-first-run', '--disable-background-networking', '--disable-component-update']
+/** These flags keep Chromium from contacting Google's servers. */
+const offlineFlags = [
+  '--disable-quic',
+  '--no-first-run',
+  '--disable-background-networking',
+  '--disable-component-update',
+]
 
-/** Errors, warnings and violations of the security policy; that a request got no answer, or a refusal, is no fault of the page. */
+/** How long Playwright waits for an element or a navigation. It's only there to end a hang. */
+export const browserTimeoutMs = 90_000
+
+/** Errors, warnings, and CSP violations from all pages. Failed or rejected requests don't count as page errors. */
 export const browserErrors: string[] = []
 
-/** Ends the test file where there is none. */
-export async function launchBrowser(...options: string[]): Promise<Browser> {
+/** Launches Chromium. If it isn't installed, skips the whole test file. */
+export async function launchBrowser(...extraFlags: string[]): Promise<Browser> {
   if (executablePath === undefined) {
-    t.pass('the page in a browser', { skip: 'no chromium on the PATH' })
+    t.pass('browser tests', { skip: 'no chromium on the PATH' })
     process.exit()
   }
 
   const browser = await chromium.launch({
     executablePath,
-    args: ['--disable-gpu', '--disable-sync', ...quiet, ...options],
+    args: ['--disable-gpu', '--disable-sync', ...offlineFlags, ...extraFlags],
   })
   t.teardown(() => browser.close())
 
   return browser
 }
 
-/** A page of a browser of its own. */
+/** Opens a page in a new browser context, so it shares no storage with other pages. */
 export async function openPage(
   t: Pick<Test, 'teardown'>,
   browser: Browser,
-  address: string,
+  url: string,
   options: BrowserContextOptions = {},
 ): Promise<Page> {
   const context = await browser.newContext({ reducedMotion: 'reduce', ...options })
+  context.setDefaultTimeout(browserTimeoutMs)
+  t.teardown(() => context.close())
+
   const page = await context.newPage()
   page.on('pageerror', error => browserErrors.push(error.message))
   page.on('console', message => {
@@ -46,20 +57,22 @@ export async function openPage(
       browserErrors.push(message.text())
     }
   })
-  t.teardown(() => context.close())
-  await page.goto(address)
+
+  await page.goto(url)
   await page.getByRole('navigation').waitFor()
 
   return page
 }
 
-/** What axe finds, which runs in a world of its own, where the page's policy lets it. */
+/** Runs axe on the page. Injecting it with `evaluate` works despite the page's Content Security Policy. */
 export async function findAccessibilityViolations(page: Page, runOnly?: readonly string[]): Promise<string[]> {
   const options = JSON.stringify({ resultTypes: ['violations'], runOnly })
-  // To read it takes longer than some views do.
+
+  // Loading axe takes longer than checking some views, so it's loaded once per page.
   if ((await page.evaluate('typeof axe')) === 'undefined') await page.evaluate(axe.source)
-  const found = await page.evaluate(`axe.run(${options})`)
-  const { violations } = found as { violations: { id: string; impact: string; nodes: { html: string }[] }[] }
+
+  const results = await page.evaluate(`axe.run(${options})`)
+  const { violations } = results as { violations: { id: string; impact: string; nodes: { html: string }[] }[] }
 
   return violations.map(({ id, nodes }) => `${id}: ${nodes.map(({ html }) => html).join(' ')}`)
 }

@@ -1,96 +1,117 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Cluster } from '@bazaar/cluster'
 import type { Page } from 'playwright-core'
+import { isSoak } from './soak.ts'
 
-const customers = 3
+const clientCount = 3
 
-/** The product of which there is most, which the page buys too: a product whose order is in doubt keeps who looks at it waiting. */
-const name = 'Tux'
-const askAgainMs = 20
-const lookEveryMs = 100
+/** The admin's load test buys this product too, because it has the most stock. Both then wait for the same orders. */
+const productName = 'Tux'
+const retryDelayMs = 20
+const pollIntervalMs = 100
 
-/** What is said may be as old as this, on a busy machine. */
-const staleMaxMs = 2000
+/** How long the status headline may lag behind the cluster. Only a soak checks that it updates quickly. */
+const maxStaleMs = isSoak ? 2000 : 60_000
 
-/** Customers who know nothing of the page, and how long they wait. */
+/** Runs clients that are independent of the admin, and measures how long they wait for responses. */
 export class LatencyProbe {
-  #longestMs = 0
-  #isOver = false
+  #maxLatencyMs = 0
+  #isStopped = false
   readonly #url: string
-  readonly #waiting = new Set<{ sinceMs: number }>()
-  readonly #shopping: Promise<unknown>
+  readonly #pendingRequests = new Set<{ startedAtMs: number }>()
+  readonly #clients: Promise<unknown>
 
   constructor(url: string) {
     this.#url = url
-    this.#shopping = Promise.all(Array.from({ length: customers }, () => this.#shop()))
+    this.#clients = Promise.all(Array.from({ length: clientCount }, () => this.#runClient()))
   }
 
-  /** The longest wait since it was last asked. */
+  /** Returns the longest wait since the previous call, including requests that are still pending. */
   takeMaxLatencyMs(): number {
     const now = performance.now()
-    const longest = Math.max(this.#longestMs, ...[...this.#waiting].map(({ sinceMs }) => now - sinceMs))
-    this.#longestMs = 0
-    return longest
+    const pendingWaitsMs = [...this.#pendingRequests].map(({ startedAtMs }) => now - startedAtMs)
+    const maxLatencyMs = Math.max(this.#maxLatencyMs, ...pendingWaitsMs)
+    this.#maxLatencyMs = 0
+
+    return maxLatencyMs
   }
 
   async stop(): Promise<void> {
-    this.#isOver = true
-    await this.#shopping
+    this.#isStopped = true
+    await this.#clients
   }
 
-  async #shop(): Promise<void> {
-    while (!this.#isOver) {
-      await this.#ask('GET', `/products/${name}`)
-      for (const type of ['buy', 'sell']) await this.#ask('POST', '/orders', { name, quantity: 1, type })
+  async #runClient(): Promise<void> {
+    while (!this.#isStopped) {
+      await this.#measureRequest('GET', `/products/${productName}`)
+      for (const type of ['buy', 'sell']) {
+        await this.#measureRequest('POST', '/orders', { name: productName, quantity: 1, type })
+      }
     }
   }
 
-  async #ask(method: string, path: string, body?: unknown): Promise<void> {
-    const wait = { sinceMs: performance.now() }
-    this.#waiting.add(wait)
+  async #measureRequest(method: string, path: string, body?: unknown): Promise<void> {
     const headers = { 'content-type': 'application/json', 'idempotency-key': crypto.randomUUID() }
     const request = body === undefined ? { method } : { method, headers, body: JSON.stringify(body) }
+    const pending = { startedAtMs: performance.now() }
+    this.#pendingRequests.add(pending)
 
-    const isAnswered = () =>
-      fetch(this.#url + path, request).then(
-        response => response.text().then(() => response.status < 500),
-        () => false,
-      )
+    while (!(await tryRequest(this.#url + path, request))) await sleep(retryDelayMs)
 
-    while (!(await isAnswered().catch(() => false))) await sleep(askAgainMs)
-    this.#longestMs = Math.max(this.#longestMs, performance.now() - wait.sinceMs)
-    this.#waiting.delete(wait)
+    this.#maxLatencyMs = Math.max(this.#maxLatencyMs, performance.now() - pending.startedAtMs)
+    this.#pendingRequests.delete(pending)
   }
 }
 
-/** Compares the page's headline with `bazaar status` all the time. Returns how to stop, with what was untrue for long. */
+/** Returns false if the request should be retried. */
+async function tryRequest(url: string, request: RequestInit): Promise<boolean> {
+  try {
+    const response = await fetch(url, request)
+    await response.text()
+    return response.status < 500
+  } catch {
+    return false
+  }
+}
+
+/** Compares the admin's status headline with the cluster's status. Describes the mismatch, or returns null. */
+export async function findFalseHeadline(page: Page, cluster: Cluster): Promise<string | null> {
+  const headline = (await page.locator('h1').textContent()) ?? ''
+  const { leader, processes } = await cluster.status()
+  const isUp = (prefix: string) =>
+    processes.some(({ name, appliedIndex }) => name.startsWith(prefix) && appliedIndex !== null)
+
+  const shownLeader = /(order-\d)(?: leads|, which leads)/.exec(headline)?.[1]
+  const shownAsDown = /Down: ([^.]+)\./.exec(headline)?.[1]?.split(', ') ?? []
+  if (/catalog is down/.test(headline)) shownAsDown.push('catalog')
+
+  if (shownLeader !== undefined && leader !== null && shownLeader !== leader) return `${headline} But ${leader} leads.`
+
+  const runningProcess = shownAsDown.find(isUp)
+  return runningProcess === undefined ? null : `${headline} But ${runningProcess} is up.`
+}
+
+/** Keeps checking the status headline. The returned function stops and lists the headlines that stayed false. */
 export function watchStatusHeadline(page: Page, cluster: Cluster): () => Promise<string[]> {
-  const lies = new Set<string>()
-  let isOver = false
-  let since = performance.now()
+  const staleHeadlines = new Set<string>()
+  let isStopped = false
+  let lastTrueAtMs = performance.now()
 
   const watch = async () => {
-    while (!isOver) {
-      const head = (await page.locator('h1').textContent()) ?? ''
-      const { leader, processes } = await cluster.status()
-      const isUp = (name = '') => processes.some(each => each.name.startsWith(name) && each.appliedIndex !== null)
-      const [, leads] = /(order-\d)(?: leads|, which leads)/.exec(head) ?? []
-      const down = /Down: ([^.]+)\./.exec(head)?.[1]?.split(', ') ?? []
-      const isLie =
-        (leads !== undefined && leader !== null && leads !== leader) ||
-        down.some(isUp) ||
-        (/catalog is down/.test(head) && isUp('catalog'))
-      if (!isLie) since = performance.now()
-      else if (performance.now() - since > staleMaxMs) lies.add(`${head} But ${leader} leads.`)
+    while (!isStopped) {
+      const mismatch = await findFalseHeadline(page, cluster)
+      if (mismatch === null) lastTrueAtMs = performance.now()
+      else if (performance.now() - lastTrueAtMs > maxStaleMs) staleHeadlines.add(mismatch)
 
-      await sleep(lookEveryMs)
+      await sleep(pollIntervalMs)
     }
   }
 
   const watching = watch()
+
   return async () => {
-    isOver = true
+    isStopped = true
     await watching
-    return [...lies]
+    return [...staleHeadlines]
   }
 }

@@ -5,289 +5,387 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { startCluster } from '@bazaar/cluster'
 import type { OrderDetails, OrderHistoryEntry, ProductChange } from '@bazaar/contract'
 import type { Page } from 'playwright-core'
-import t from 'tap'
+import t, { type Test } from 'tap'
 import { browserErrors, launchBrowser, openPage } from '../support/browser.ts'
+import { isSoak } from '../support/soak.ts'
 import { waitFor } from '../support/wait.ts'
 
-/** Two people click what comes, a checkout sells, and processes die. Then page and shop agree, and nobody's change was another than he meant. */
-const minutes = process.env.BAZAAR_SOAK === '1' ? 60 : 0.2
+// Two staff members click at random while a checkout sells and processes are killed. Afterwards, the admin must match
+// the shop, and every recorded change must be one that someone intended.
+
+const durationMs = isSoak ? 3_600_000 : 12_000
+
+/** A random action is abandoned after this long, because its target may not exist. */
+const actionTimeout = { timeout: 2000 }
+
 let seed = Number(process.env.BAZAAR_SEED ?? Date.now() % 100_000)
 t.comment(`BAZAAR_SEED=${seed}`)
 
-function dice(sides: number): number {
+function randomInt(limit: number): number {
   seed = (seed * 48_271) % 2_147_483_647
-  return seed % sides
+  return seed % limit
 }
 
-const some = <Thing>(things: readonly Thing[]): Thing => things[dice(things.length)] as Thing
+const pick = <T>(items: readonly T[]): T => items[randomInt(items.length)] as T
 
-const products = Array.from({ length: 12 }, (_, at) => ({ name: `Thing ${at}`, price: 10, quantity: 100_000 }))
-const data = mkdtempSync(join(tmpdir(), 'bazaar-random-'))
-t.teardown(() => rmSync(data, { recursive: true, force: true }))
+const products = Array.from({ length: 12 }, (_, index) => ({ name: `Thing ${index}`, price: 10, quantity: 100_000 }))
+const dataDirectory = mkdtempSync(join(tmpdir(), 'bazaar-random-'))
+t.teardown(() => rmSync(dataDirectory, { recursive: true, force: true }))
 const browser = await launchBrowser()
-const cluster = await startCluster({ data, products, currency: 'EUR', restock: 0, orders: 'open' })
+const cluster = await startCluster({ data: dataDirectory, products, currency: 'EUR', restock: 0, orders: 'open' })
 t.teardown(() => cluster.stop())
 
-type Answer<T> = { data: T; next?: string | number | null }
+type ResponseBody<T> = { data: T; next?: string | number | null }
 
-async function ask<T>(method: string, path: string, body?: object): Promise<T | null> {
-  return (await answerTo<T>(method, path, body))?.data ?? null
+interface StaffMember {
+  name: string
+  page: Page
+  /** The orders that Undo may apply to. */
+  recentlyShipped: number[]
 }
 
-async function answerTo<T>(method: string, path: string, body?: object): Promise<Answer<T> | null> {
-  const key = crypto.randomUUID()
-  const authorization = `Bearer ${cluster.adminToken}`
-  const headers = { authorization, 'content-type': 'application/json', 'idempotency-key': key }
-  const request = { method, headers, ...(body && { body: JSON.stringify(body) }) }
-
-  for (;;) {
-    const response = await fetch(cluster.url + path, request).catch(() => null)
-    const answer = await response?.json().catch(() => null)
-    if (response?.ok) return answer as Answer<T>
-    if (response && response.status < 500 && response.status !== 429) return null
-    await sleep(50)
-  }
-}
-
-/** A list from its newest entry on, page by page. */
-async function listOf<T>(path: string, newest = ''): Promise<T[]> {
-  const list: T[] = []
-  for (let before: string | number | null = newest; before !== null; ) {
-    const page: Answer<T[]> | null = await answerTo<T[]>('GET', `${path}?limit=100${before && `&before=${before}`}`)
-    list.push(...(page?.data ?? []))
-    before = page?.next ?? null
-  }
-
-  return list
-}
-
-/** What somebody clicked, and what the page called the order then. */
+/** A click on an order's button, with the status that the admin showed at that moment. */
 interface Click {
   by: string
   number: number
-  shown: string
+  shownStatus: string
   label: string
 }
 
 const clicks: Click[] = []
-const prices = new Set<string>()
 
-/** Units that somebody wanted more of a product than he saw, or fewer. */
-const counts = new Set<string>()
-let until = 0
-const isGoingOn = () => Date.now() < until
+/** The entered prices, as "staff member, product, price" joined by spaces. */
+const enteredPrices = new Set<string>()
 
-/** Which state each button is for, and what it does. */
-const buttons: Readonly<Record<string, readonly [change: string, from: readonly string[]]>> = {
-  'Mark as paid': ['placed', ['Unpaid']],
-  'Paid after all': ['placed', ['Too late']],
-  Cancel: ['cancelled', ['Unpaid']],
-  'Cancel the order': ['cancelled', ['Paid', 'Packed']],
-  Packed: ['packed', ['Paid']],
-  'Not packed yet': ['unpacked', ['Packed']],
-  'I gave back': ['refunded', ['Cancelled']],
+/** The entered stock counts, as "staff member, product, difference from the shown count" joined by spaces. */
+const enteredCounts = new Set<string>()
+
+/** The change that each button makes, and the statuses in which it's offered. */
+const buttons: Readonly<Record<string, { change: string; statuses: readonly string[] }>> = {
+  'Mark as paid': { change: 'placed', statuses: ['Unpaid'] },
+  'Paid after all': { change: 'placed', statuses: ['Too late'] },
+  Cancel: { change: 'cancelled', statuses: ['Unpaid'] },
+  'Cancel the order': { change: 'cancelled', statuses: ['Paid', 'Packed'] },
+  Packed: { change: 'packed', statuses: ['Paid'] },
+  'Not packed yet': { change: 'unpacked', statuses: ['Packed'] },
+  'I gave back': { change: 'refunded', statuses: ['Cancelled'] },
 }
 
-async function person(by: string, page: Page): Promise<void> {
-  const view = (name: string) => page.getByRole('navigation').getByRole('link', { name }).click()
-  let marked: number[] = []
-  while (isGoingOn()) {
+const statusLabels = { held: 'Unpaid', placed: 'Paid', cancelled: 'Cancelled', expired: 'Too late' }
+const getStatusLabel = (state: OrderDetails['state'], isPacked = false) =>
+  isPacked && state === 'placed' ? 'Packed' : statusLabels[state]
+
+let endsAtMs = 0
+const isRunning = () => Date.now() < endsAtMs
+
+const openView = (page: Page, name: string) => page.getByRole('navigation').getByRole('link', { name }).click()
+
+t.test('after random clicks and faults, the admin matches the shop and every change was intended', async t => {
+  const staff = await Promise.all(['anna', 'ben'].map(signIn))
+
+  endsAtMs = Date.now() + durationMs
+  await Promise.all([runCheckout(), killProcesses(), ...staff.map(actRandomly)])
+  await waitFor('all processes to be up', async () => {
+    const { processes } = await cluster.status()
+    return processes.every(({ state }) => state === 'up')
+  })
+
+  // Give pending changes time to complete. In a soak, reservations are short, so let them expire too.
+  await sleep(isSoak ? 70_000 : 2000)
+
+  const orders = await fetchAllPages<OrderDetails>('/orders', String(Number.MAX_SAFE_INTEGER))
+  const unintendedChanges: string[] = []
+  for (const { number } of orders) unintendedChanges.push(...(await findUnintendedChanges(number)))
+  t.same(unintendedChanges, [])
+  t.ok(orders.length > 0, `${orders.length} orders`)
+
+  await assertProductChangesWereEntered(t)
+  for (const member of staff) {
+    await assertOrdersMatch(t, member)
+    await waitForProductsToMatch(member)
+  }
+
+  t.comment(`${clicks.length} clicks that changed nothing, ${enteredPrices.size} prices, ${enteredCounts.size} counts`)
+})
+
+t.test('the browsers logged no errors', async t => {
+  t.same(browserErrors, [])
+})
+
+async function signIn(name: string): Promise<StaffMember> {
+  const created = await callApi<{ token: string }>('POST', '/tokens', { name, may: ['orders', 'stock'] })
+  const page = await openPage(t, browser, `${cluster.url}/#token=${created?.token}`)
+
+  return { name, page, recentlyShipped: [] }
+}
+
+async function actRandomly(member: StaffMember): Promise<void> {
+  while (isRunning()) {
     try {
-      if (dice(4) === 0) {
-        await view('Pack')
-        const undo = page.getByRole('button', { name: 'Undo' })
-        if (dice(3) === 0 && (await undo.isVisible())) {
-          for (const number of marked) clicks.push({ by, number, shown: 'Packed', label: 'Not packed yet' })
-          await undo.click({ timeout: 2000 })
-          continue
-        }
-
-        for (let ticks = 1 + dice(3); ticks > 0; ticks--) {
-          await page.locator('.parcels input:enabled').nth(dice(6)).click({ timeout: 2000 })
-        }
-
-        await sleep(dice(2000))
-        const ticked = await page.evaluate(`(() => {
-          const [button] = document.querySelectorAll('.choose .main:enabled')
-          const ticked = button ? [...document.querySelectorAll('.parcels li:has(:checked) label b')] : []
-          button?.click()
-          return ticked.map(number => Number(number.textContent))
-        })()`)
-
-        for (const number of ticked as number[]) clicks.push({ by, number, shown: 'Paid', label: 'Packed' })
-        // While some are being marked, Undo is still for those before.
-        marked = [...marked, ...(ticked as number[])].slice(-10)
-        continue
-      }
-      if (dice(6) === 0) {
-        await view('Products')
-        await page.getByLabel(`Price of ${products[0]?.name}`, { exact: true }).waitFor({ timeout: 2000 })
-        const counted = await page.evaluate(`(() => {
-          const field = document.querySelectorAll('[data-field=onShelf]')[${dice(12)}]
-          // What could not be saved stands there still, and is no number of the shop.
-          if (field.closest('tr').textContent.includes('Not saved')) return ''
-          const more = ${dice(41) - 20}
-          field.value = Number(field.value) + more
-          field.dispatchEvent(new InputEvent('input', { bubbles: true }))
-          field.dispatchEvent(new FocusEvent('blur'))
-          return field.dataset.key.slice('onShelf '.length) + ' ' + more
-        })()`)
-
-        counts.add(`${by} ${counted}`)
-        continue
-      }
-      if (dice(3) === 0) {
-        await view('Products')
-        const [product, price] = [some(products).name, (1 + dice(999)) / 100]
-        prices.add(`${by} ${product} ${price}`)
-        const field = page.getByLabel(`Price of ${product}`, { exact: true })
-        await field.fill(String(price), { timeout: 2000 })
-        await field.press('Tab')
-        continue
-      }
-
-      await view('Orders')
-      await page.getByRole('searchbox').fill(some(['', '', 'thing 3', 'today', `R-${dice(50)}`]))
-      await sleep(dice(500))
-      await page.locator('tr:has(a[data-at])').nth(dice(8)).click({ timeout: 2000 })
-
-      for (let steps = 1 + dice(3); steps > 0; steps--) {
-        await sleep(dice(600))
-        // Read and clicked at once, so that nothing changes in between.
-        const click = await page.evaluate(`(() => {
-          const panel = document.querySelector('.panel')
-          const own = [...(panel?.querySelectorAll('.row:not(.head) button:not(:disabled)') ?? [])]
-          const button = own[${dice(5)}]
-          const said = { number: Number(panel?.querySelector('h2')?.textContent.slice(6)), label: button?.textContent,
-            shown: panel?.querySelector('.pill')?.textContent.split(',')[0] }
-          button?.click()
-          return said
-        })()`)
-
-        if ((click as Click).label !== undefined) clicks.push({ by, ...(click as Omit<Click, 'by'>) })
-      }
+      if (randomInt(4) === 0) await shipOrUndo(member)
+      else if (randomInt(6) === 0) await editStock(member)
+      else if (randomInt(3) === 0) await editPrice(member)
+      else await clickOrderButtons(member)
     } catch (error) {
       if (!/Timeout|closed/.test(String(error))) throw error
     }
   }
 }
 
-async function checkout(): Promise<void> {
-  for (let at = 1; isGoingOn(); at++) {
-    const lines = [{ name: some(products).name, quantity: 1 + dice(3) }]
-    const more = { hold: minutes < 1 ? 900 : 5 + dice(60), reference: `R-${at}`, packed: false }
-    const order = await ask<OrderDetails>('POST', '/orders', { lines, ...more })
-    await sleep(dice(1500))
+async function shipOrUndo(member: StaffMember): Promise<void> {
+  const { name: by, page } = member
+  await openView(page, 'Pack')
 
-    if (order !== null && dice(3) > 0) {
-      await ask('PATCH', `/orders/${order.number}`, { state: some(['placed', 'cancelled']) })
+  const undoButton = page.getByRole('button', { name: 'Undo' })
+  if (randomInt(3) === 0 && (await undoButton.isVisible())) {
+    for (const number of member.recentlyShipped) {
+      clicks.push({ by, number, shownStatus: 'Packed', label: 'Not packed yet' })
+    }
+
+    await undoButton.click(actionTimeout)
+    return
+  }
+
+  for (let remaining = 1 + randomInt(3); remaining > 0; remaining--) {
+    await page.locator('.parcels input:enabled').nth(randomInt(6)).click(actionTimeout)
+  }
+
+  await sleep(randomInt(2000))
+  const shipped = await page.evaluate<number[]>(`(() => {
+    const [button] = document.querySelectorAll('.choose .main:enabled')
+    const selected = button ? [...document.querySelectorAll('.parcels li:has(:checked) label b')] : []
+    button?.click()
+    return selected.map(number => Number(number.textContent))
+  })()`)
+  for (const number of shipped) clicks.push({ by, number, shownStatus: 'Paid', label: 'Packed' })
+
+  // While these orders are being marked, Undo still applies to the previous ones.
+  member.recentlyShipped = [...member.recentlyShipped, ...shipped].slice(-10)
+}
+
+async function editStock({ name, page }: StaffMember): Promise<void> {
+  await openView(page, 'Products')
+  await page.getByLabel(`Price of ${products[0]?.name}`, { exact: true }).waitFor(actionTimeout)
+
+  const count = await page.evaluate<string>(`(() => {
+    const field = document.querySelectorAll('[data-field=onShelf]')[${randomInt(products.length)}]
+    // A value that couldn't be saved stays in its field, so it isn't the shop's count.
+    if (field.closest('tr').textContent.includes('Not saved')) return ''
+
+    const difference = ${randomInt(41) - 20}
+    field.value = Number(field.value) + difference
+    field.dispatchEvent(new InputEvent('input', { bubbles: true }))
+    field.dispatchEvent(new FocusEvent('blur'))
+    return field.dataset.key.slice('onShelf '.length) + ' ' + difference
+  })()`)
+  enteredCounts.add(`${name} ${count}`)
+}
+
+async function editPrice({ name, page }: StaffMember): Promise<void> {
+  await openView(page, 'Products')
+  const product = pick(products).name
+  const price = (1 + randomInt(999)) / 100
+  enteredPrices.add(`${name} ${product} ${price}`)
+
+  const field = page.getByLabel(`Price of ${product}`, { exact: true })
+  await field.fill(String(price), actionTimeout)
+  await field.press('Tab')
+}
+
+async function clickOrderButtons({ name, page }: StaffMember): Promise<void> {
+  await openView(page, 'Orders')
+  await page.getByRole('searchbox').fill(pick(['', '', 'thing 3', 'today', `R-${randomInt(50)}`]))
+  await sleep(randomInt(500))
+  await page.locator('tr:has(a[data-at])').nth(randomInt(8)).click(actionTimeout)
+
+  for (let remaining = 1 + randomInt(3); remaining > 0; remaining--) {
+    await sleep(randomInt(600))
+
+    // Read and click in one step, so the panel can't change in between.
+    const click = await page.evaluate<Omit<Click, 'by'> | null>(`(() => {
+      const panel = document.querySelector('.panel')
+      const button = panel?.querySelectorAll('.row:not(.head) button:not(:disabled)')[${randomInt(5)}]
+      if (button === undefined) return null
+
+      const click = {
+        number: Number(panel.querySelector('h2')?.textContent.slice('Order '.length)),
+        label: button.textContent,
+        shownStatus: panel.querySelector('.pill')?.textContent.split(',')[0],
+      }
+      button.click()
+      return click
+    })()`)
+    if (click !== null) clicks.push({ by: name, ...click })
+  }
+}
+
+async function runCheckout(): Promise<void> {
+  for (let count = 1; isRunning(); count++) {
+    const lines = [{ name: pick(products).name, quantity: 1 + randomInt(3) }]
+    const hold = isSoak ? 5 + randomInt(60) : 900
+    const order = await callApi<OrderDetails>('POST', '/orders', {
+      lines,
+      hold,
+      reference: `R-${count}`,
+      packed: false,
+    })
+    await sleep(randomInt(1500))
+
+    if (order !== null && randomInt(3) > 0) {
+      await callApi('PATCH', `/orders/${order.number}`, { state: pick(['placed', 'cancelled']) })
     }
   }
 }
 
-async function misfortune(): Promise<void> {
-  while (isGoingOn()) {
-    await sleep(5000 + dice(10_000))
-    await cluster.kill(some(['leader', 'frontend-1', 'catalog-1', 'order-2'])).catch(() => {})
+async function killProcesses(): Promise<void> {
+  while (isRunning()) {
+    await sleep(5000 + randomInt(10_000))
+    await cluster.kill(pick(['leader', 'frontend-1', 'catalog-1', 'order-2'])).catch(() => {})
   }
 }
 
-t.test(
-  'after random clicks, faults and colleagues page and shop agree, and nothing was changed that nobody meant',
-  async t => {
-    const people = await Promise.all(
-      ['anna', 'ben'].map(async name => {
-        const made = await ask<{ token: string }>('POST', '/tokens', { name, may: ['orders', 'stock'] })
-        return { name, page: await openPage(t, browser, `${cluster.url}/#token=${made?.token}`) }
-      }),
+/** Matches each staff change in an order's history to a recorded click, and describes the changes that have none. */
+async function findUnintendedChanges(number: number): Promise<string[]> {
+  const history = (await callApi<OrderHistoryEntry[]>('GET', `/page/orders/${number}/history`)) ?? []
+  const unintended: string[] = []
+  let previousStatus = ''
+
+  for (const entry of history.reverse()) {
+    const { state, by, change } = entry
+    const kind = getChangeKind(entry)
+    const status = getStatusLabel(state, kind === 'packed')
+
+    // Shipping an order that someone else has already shipped succeeds, but changes nothing.
+    const hasEffect = status !== previousStatus || kind === 'refunded'
+    if (hasEffect && change !== undefined && by !== undefined && !takeClick(by, number, kind, previousStatus)) {
+      unintended.push(`order ${number}, ${previousStatus}: ${by} ${JSON.stringify(change)}`)
+    }
+
+    previousStatus = status
+  }
+
+  return unintended
+}
+
+function getChangeKind({ state, change }: OrderHistoryEntry): string {
+  if (change?.refunded !== undefined) return 'refunded'
+  if (change?.packed === undefined) return state
+
+  return change.packed ? 'packed' : 'unpacked'
+}
+
+/** Removes the recorded click that explains a change to an order in `status`. Returns false if there is none. */
+function takeClick(by: string, number: number, change: string, status: string): boolean {
+  const index = clicks.findIndex(click => {
+    if (click.by !== by || click.number !== number || click.shownStatus !== status) return false
+
+    const button = buttons[click.label.replace(/ €.*/, '')]
+    return button?.change === change && button.statuses.includes(status)
+  })
+  if (index < 0) return false
+
+  clicks.splice(index, 1)
+  return true
+}
+
+async function assertProductChangesWereEntered(t: Test): Promise<void> {
+  for (const { name } of products) {
+    const history = await fetchAllPages<ProductChange>(`/products/${encodeURIComponent(name)}/history`)
+    for (const { by, what, price, change } of history) {
+      if (by === undefined) continue
+
+      if (what === 'price') t.ok(enteredPrices.has(`${by} ${name} ${price}`), `${by} priced ${name} at ${price}`)
+      if (what === 'counted') t.ok(enteredCounts.has(`${by} ${name} ${change}`), `${by} adjusted ${name} by ${change}`)
+    }
+  }
+}
+
+async function assertOrdersMatch(t: Test, { name, page }: StaffMember): Promise<void> {
+  await openView(page, 'Orders')
+  await page.getByRole('searchbox').fill('')
+
+  const readShownRows = () =>
+    page.evaluate(`[...document.querySelectorAll('tr:has(a[data-at])')].slice(0, 40).map(row => {
+      const status = row.querySelector('.pill').textContent.split(',')[0]
+      return [row.querySelector('a').textContent, status, row.lastChild.textContent].join(' ')
+    })`)
+
+  // The shop is read on every attempt, because a change may still be in flight on a busy machine.
+  const fetchExpectedRows = async () => {
+    const orders = (await callApi<OrderDetails[]>('GET', `/orders?limit=40&before=${Number.MAX_SAFE_INTEGER}`)) ?? []
+    return orders.map(
+      ({ number, state, packed, total }) => `${number} ${getStatusLabel(state, packed)} ${total.toFixed(2)}`,
     )
+  }
 
-    until = Date.now() + minutes * 60_000
-    await Promise.all([checkout(), misfortune(), ...people.map(({ name, page }) => person(name, page))])
-    await waitFor('all processes', async () => (await cluster.status()).processes.every(({ state }) => state === 'up'))
+  const isMatch = async () => {
+    // New orders stay hidden behind a button until it's clicked.
+    const newOrdersButton = page.getByRole('button', { name: /^\d+ new orders?$/ })
+    if (await newOrdersButton.isVisible()) await newOrdersButton.click()
 
-    // Holds end, and answers that were lost are found out.
-    await sleep(minutes < 1 ? 2000 : 70_000)
+    return JSON.stringify(await readShownRows()) === JSON.stringify(await fetchExpectedRows())
+  }
 
-    const orders = await listOf<OrderDetails>('/orders', String(Number.MAX_SAFE_INTEGER))
-    const unmeant: string[] = []
-    for (const { number } of orders) {
-      const moments = ((await ask<OrderHistoryEntry[]>('GET', `/page/orders/${number}/history`)) ?? []).reverse()
-      let was = ''
-      for (const { state, by, change } of moments) {
-        const packing = change?.packed === undefined ? state : change.packed ? 'packed' : 'unpacked'
-        const what = change?.refunded === undefined ? packing : 'refunded'
-        const words = { held: 'Unpaid', cancelled: 'Cancelled', expired: 'Too late' }
-        const now = state === 'placed' ? (what === 'packed' ? 'Packed' : 'Paid') : words[state]
+  try {
+    await waitFor(`${name} to see the current orders`, isMatch)
+  } catch {
+    // Compare once more, to report the difference instead of a timeout.
+    t.same(await readShownRows(), await fetchExpectedRows())
+  }
+}
 
-        // Who packs what somebody has packed already is told that it is so, and changes nothing.
-        const isOther = now !== was || what === 'refunded'
-        if (isOther && change !== undefined && by !== undefined) {
-          const at = clicks.findIndex(click => {
-            const [does, from] = buttons[click.label.replace(/ €.*/, '')] ?? ['', []]
-            return (
-              click.by === by && click.number === number && does === what && click.shown === was && from.includes(was)
-            )
-          })
+async function waitForProductsToMatch({ name, page }: StaffMember): Promise<void> {
+  await openView(page, 'Products')
+  const keepButton = page.getByRole('button', { name: /^Keep / }).first()
+  const readField = async (label: string) => Number(await page.getByLabel(label, { exact: true }).inputValue())
 
-          if (at < 0) unmeant.push(`order ${number}, ${was}: ${by} ${JSON.stringify(change)}`)
-          else clicks.splice(at, 1)
-        }
+  for (const product of products) {
+    await waitFor(`${name} to see the price and stock of ${product.name}`, async () => {
+      // Resolve edit conflicts in favor of the shop's values.
+      while (await keepButton.isVisible()) await keepButton.click()
 
-        was = now
-      }
-    }
+      const listed = await callApi<{ name: string; price: number; onShelf: number }[]>('GET', '/products')
+      const expected = listed?.find(({ name }) => name === product.name)
+      const price = await readField(`Price of ${product.name}`)
+      const onHand = await readField(`Number on the shelf of ${product.name}`)
 
-    t.same(unmeant, [])
-    t.ok(orders.length > 0, `${orders.length} orders`)
-    for (const { name } of products) {
-      const path = `/products/${encodeURIComponent(name)}/history`
-      for (const { by, what, price, change } of await listOf<ProductChange>(path)) {
-        if (by === undefined) continue
-        if (what === 'price') t.ok(prices.has(`${by} ${name} ${price}`), `${by} made ${name} ${price}`)
-        if (what === 'counted') t.ok(counts.has(`${by} ${name} ${change}`), `${by} counted ${change} ${name} more`)
-      }
-    }
+      return price === expected?.price && onHand === expected.onShelf
+    })
+  }
+}
 
-    const words = { held: 'Unpaid', placed: 'Paid', cancelled: 'Cancelled', expired: 'Too late' }
-    const wordOf = ({ state, packed }: OrderDetails) => (packed && state === 'placed' ? 'Packed' : words[state])
-    const newest = orders.slice(0, 40).map(order => `${order.number} ${wordOf(order)} ${order.total.toFixed(2)}`)
-    const listed = (await ask<{ name: string; price: number; onShelf: number }[]>('GET', '/products')) ?? []
+async function callApi<T>(method: string, path: string, body?: object): Promise<T | null> {
+  const responseBody = await requestWithRetry<T>(method, path, body)
+  return responseBody?.data ?? null
+}
 
-    for (const { name, page } of people) {
-      await page.getByRole('navigation').getByRole('link', { name: 'Orders' }).click()
-      await page.getByRole('searchbox').fill('')
-      const read = `[...document.querySelectorAll('tr:has(a[data-at])')].slice(0, 40).map(row =>
-      [row.querySelector('a').textContent, row.querySelector('.pill').textContent.split(',')[0], row.lastChild.textContent].join(' '))`
+/** Retries through outages. Returns null if the shop rejects the request. */
+async function requestWithRetry<T>(method: string, path: string, body?: object): Promise<ResponseBody<T> | null> {
+  const authorization = `Bearer ${cluster.adminToken}`
+  const headers = { authorization, 'content-type': 'application/json', 'idempotency-key': crypto.randomUUID() }
+  const request = { method, headers, ...(body && { body: JSON.stringify(body) }) }
 
-      const isSame = async () => {
-        // They wait until somebody asks for them.
-        const newer = page.getByRole('button', { name: /^\d+ new orders?$/ })
-        if (await newer.isVisible()) await newer.click()
-        return JSON.stringify(await page.evaluate(read)) === JSON.stringify(newest)
-      }
+  for (;;) {
+    const response = await fetch(cluster.url + path, request).catch(() => null)
+    const responseBody = await response?.json().catch(() => null)
+    if (response?.ok) return responseBody as ResponseBody<T>
+    if (response && response.status < 500 && response.status !== 429) return null
 
-      await waitFor(`${name} sees the orders`, isSame).catch(async () => t.same(await page.evaluate(read), newest))
-      await page.getByRole('navigation').getByRole('link', { name: 'Products' }).click()
-      const keep = page.getByRole('button', { name: /^Keep / }).first()
-      while (await keep.isVisible()) await keep.click()
+    await sleep(50)
+  }
+}
 
-      for (const product of listed) {
-        const field = page.getByLabel(`Price of ${product.name}`, { exact: true })
-        const isRight = async () => Number(await field.inputValue()) === product.price
-        await waitFor(`${name} sees the price of ${product.name}`, isRight)
-        const shelf = page.getByLabel(`Number on the shelf of ${product.name}`, { exact: true })
-        const isCounted = async () => Number(await shelf.inputValue()) === product.onShelf
-        await waitFor(`${name} sees how many ${product.name} there are`, isCounted)
-      }
-    }
+/** Reads a paginated list, newest first. */
+async function fetchAllPages<T>(path: string, firstCursor = ''): Promise<T[]> {
+  const items: T[] = []
+  let cursor: string | number | null = firstCursor
 
-    t.comment(
-      `${orders.length} orders, ${clicks.length} clicks that changed nothing, ${prices.size} prices, ${counts.size} counts`,
-    )
-  },
-)
+  while (cursor !== null) {
+    const query: string = cursor === '' ? 'limit=100' : `limit=100&before=${cursor}`
+    const page = await requestWithRetry<T[]>('GET', `${path}?${query}`)
+    items.push(...(page?.data ?? []))
+    cursor = page?.next ?? null
+  }
 
-t.test('the browsers had nothing to complain of', async t => {
-  t.same(browserErrors, [])
-})
+  return items
+}

@@ -1,187 +1,257 @@
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { setTimeout as sleep } from 'node:timers/promises'
 import { startCluster } from '@bazaar/cluster'
 import type { Page } from 'playwright-core'
-import t from 'tap'
+import t, { type Test } from 'tap'
 import { browserErrors, launchBrowser, openPage } from '../support/browser.ts'
 import { LossyProxy } from '../support/lossy-proxy.ts'
-import { LatencyProbe, watchStatusHeadline } from '../support/monitors.ts'
+import { findFalseHeadline, LatencyProbe, watchStatusHeadline } from '../support/monitors.ts'
+import { isSoak } from '../support/soak.ts'
 import { waitFor } from '../support/wait.ts'
 
-/** What the page says is what happened, also where nobody answers it. */
-const isSoak = process.env.BAZAAR_SOAK !== undefined
+// Tests that the admin reports what really happened, even when its requests get no response.
 
-/** Each has a purchase, a payment and a change of stock whose answers are lost. */
+/** Each round loses the responses to a purchase, a payment, and a stock change. */
 const rounds = isSoak ? 17 : 2
 
-/** The answers are lost for so long. */
+/** The minimum time for which responses are dropped. */
 const lossMs = isSoak ? 2000 : 0
 
-/** The longest waits of two clients may differ by so much, and by more where other tests run beside this one. */
-const nearMs = isSoak ? 100 : 2000
+/** How long the test stalls the admin's orders, to force a wait of known length. */
+const minStallMs = 2000
 
-const someFaults = [
+/** The admin rounds the wait that it reports. */
+const roundingMs = 50
+
+const basicFaults = [
   ['Kill', 'leader'],
   ['Kill', 'frontend-1'],
   ['Kill', 'catalog-1'],
 ] as const
 
 const allFaults = ['leader', 'order-1', 'order-2', 'order-3', 'catalog-1'].flatMap(
-  who =>
+  target =>
     [
-      ['Kill', who],
-      ['Pause', who],
+      ['Kill', target],
+      ['Pause', target],
     ] as const,
 )
 
-const faults = isSoak ? [...allFaults, ...someFaults, ...someFaults, ...allFaults.slice(0, 4)] : someFaults
+const faults = isSoak ? [...allFaults, ...basicFaults, ...basicFaults, ...allFaults.slice(0, 4)] : basicFaults
 
-const data = mkdtempSync(join(tmpdir(), 'bazaar-truth-'))
-t.teardown(() => rmSync(data, { recursive: true, force: true }))
+const dataDirectory = mkdtempSync(join(tmpdir(), 'bazaar-truth-'))
+t.teardown(() => rmSync(dataDirectory, { recursive: true, force: true }))
 const browser = await launchBrowser()
-const cluster = await startCluster({ data, isDemo: true, currency: 'EUR', restock: 0 })
+const cluster = await startCluster({ data: dataDirectory, isDemo: true, currency: 'EUR', restock: 0 })
 t.teardown(() => cluster.stop())
 const proxy = new LossyProxy(cluster.url)
 t.teardown(() => proxy.close())
-const address = await proxy.listen()
-const page = await openPage(t, browser, `${address}#token=${cluster.adminToken}`)
+const proxyUrl = await proxy.listen()
+const page = await openPage(t, browser, `${proxyUrl}#token=${cluster.adminToken}`)
 
-/** Does something whose answers are lost, and reads what the page has found out about it. */
-async function unheard(page: Page, action: () => Promise<void>): Promise<string | null> {
-  const [before, began] = [proxy.droppedCount, performance.now()]
+/** Runs an action while its responses are dropped, then returns the outcome that the admin reports. */
+async function runWithLostResponses(page: Page, action: () => Promise<void>): Promise<string | null> {
+  const droppedBefore = proxy.droppedCount
+  const startedAtMs = performance.now()
+
   proxy.dropMode = 'everything'
   await action()
   await page.getByText(/^We do not know yet whether/).waitFor()
-  await waitFor('a lost answer', () => proxy.droppedCount > before && performance.now() - began > lossMs)
+  await waitFor(
+    'a dropped response',
+    () => proxy.droppedCount > droppedBefore && performance.now() - startedAtMs > lossMs,
+  )
   proxy.dropMode = 'nothing'
 
-  const note = page.getByRole('status').filter({ has: page.getByRole('button', { name: 'Close' }) })
-  await note.waitFor()
-  const text = await note.locator('p').textContent()
-  await note.getByRole('button', { name: 'Close' }).click()
+  const notice = page.getByRole('status').filter({ has: page.getByRole('button', { name: 'Close' }) })
+  await notice.waitFor()
+  const text = await notice.locator('p').textContent()
+  await notice.getByRole('button', { name: 'Close' }).click()
 
   return text
 }
 
 t.test(
-  'purchases, payments and changes of stock whose answers are lost are done once, and the page says so',
+  'purchases, payments, and stock changes with lost responses are applied once, and the admin says so',
   async t => {
     for (let round = 1; round <= rounds; round++) {
       await page.getByRole('link', { name: 'Shop', exact: true }).click()
       await page.getByRole('button', { name: 'Add Kite' }).click()
-      const held = await unheard(page, () => page.getByRole('button', { name: 'Hold for 15 minutes' }).click())
+      const held = await runWithLostResponses(page, () =>
+        page.getByRole('button', { name: 'Hold for 15 minutes' }).click(),
+      )
       t.equal(held, `Done, once: 1 Kite ordered. Order ${round} is safe.`)
 
-      const paid = await unheard(page, () => page.getByRole('button', { name: 'Pay €12.00' }).click())
+      const paid = await runWithLostResponses(page, () => page.getByRole('button', { name: 'Pay €12.00' }).click())
       t.equal(paid, `Done, once: Order ${round} paid. Order ${round} is safe.`)
+
       await page.getByRole('link', { name: 'Products', exact: true }).click()
       await page.getByRole('link', { name: 'Tux' }).click()
       await page.getByLabel('Units that came or went').fill('3')
 
-      const added = await unheard(page, () => page.getByRole('button', { name: 'Change', exact: true }).click())
+      const added = await runWithLostResponses(page, () =>
+        page.getByRole('button', { name: 'Change', exact: true }).click(),
+      )
       t.equal(added, 'Done, once: 3 Tux added. ')
     }
 
-    t.match(await stockOf('Kite'), 100 - rounds)
-    t.match(await stockOf('Tux'), 100 + 3 * rounds)
-    t.equal(await newestOrder(), rounds)
+    t.match(await fetchStock('Kite'), 100 - rounds)
+    t.match(await fetchStock('Tux'), 100 + 3 * rounds)
+    t.equal(await fetchNewestOrderNumber(), rounds)
   },
 )
 
-t.test('a no that nobody heard is found out, too, and nothing typed is lost', async t => {
+t.test('a rejection whose response was lost is reported too, and the input is kept', async t => {
   await page.getByLabel('Units that came or went').fill('−5000')
-  const removed = await unheard(page, () => page.getByRole('button', { name: 'Change', exact: true }).click())
+  const removed = await runWithLostResponses(page, () =>
+    page.getByRole('button', { name: 'Change', exact: true }).click(),
+  )
   t.equal(removed, `Not done: 5,000 Tux removed. Tux: only ${100 + 3 * rounds} left.`)
   t.equal(await page.getByLabel('Units that came or went').inputValue(), '−5000')
 })
 
-t.test('a page that is loaded anew still finds out, much later too, and has its basket', async t => {
+t.test('after a much later reload, the admin still learns the outcome and keeps its cart', async t => {
   await page.getByRole('link', { name: 'Shop', exact: true }).click()
-  const order = rounds + 1
+  const orderNumber = rounds + 1
 
-  // The page was away for eleven minutes. By then nobody may want it any more, so it is not sent again.
+  // Simulate a page that was closed for eleven minutes. A request that old may be unwanted, so it isn't resent.
   await page.addInitScript(`const key = 'bazaar-outbox ' + location.pathname
-    const kept = sessionStorage.getItem(key) ?? '[]'
-    sessionStorage.setItem(key, kept.replace(/"sinceMs":\\d+/g, '"sinceMs":' + (Date.now() - 660000)))`)
+    const saved = sessionStorage.getItem(key) ?? '[]'
+    sessionStorage.setItem(key, saved.replace(/"sinceMs":\\d+/g, '"sinceMs":' + (Date.now() - 660000)))`)
 
-  for (const [drops, note] of [
-    ['answers to changes', `Done, once: 1 Kite ordered. Order ${order} is safe.`],
+  for (const [dropMode, notice] of [
+    ['answers to changes', `Done, once: 1 Kite ordered. Order ${orderNumber} is safe.`],
     ['changes', 'Not done: 1 Kite ordered. The shop never got the request.'],
   ] as const) {
-    const before = proxy.droppedCount
+    const droppedBefore = proxy.droppedCount
     await page.getByRole('button', { name: 'Add Kite' }).click()
-    proxy.dropMode = drops
+    proxy.dropMode = dropMode
     await page.getByRole('button', { name: 'Hold for 15 minutes' }).click()
-    await waitFor('a loss', () => proxy.droppedCount > before)
+    await waitFor('a dropped request or response', () => proxy.droppedCount > droppedBefore)
+
     await page.reload()
     await page.getByText(/^We do not know yet whether this was done: 1 Kite ordered/).waitFor()
     proxy.dropMode = 'nothing'
-    await page.getByText(note).waitFor()
-    t.equal(await newestOrder(), order)
+    await page.getByText(notice).waitFor()
+    t.equal(await fetchNewestOrderNumber(), orderNumber)
   }
 
-  await page.getByRole('region', { name: `Order ${order}` }).waitFor()
+  await page.getByRole('region', { name: `Order ${orderNumber}` }).waitFor()
   t.match(await page.locator('#basket').getByRole('row').allTextContents(), [/^Kite/, /^Total/])
 })
 
-t.test('the page tells the waits that other clients have, and no headline that is untrue', async t => {
+t.test('the admin reports how long clients really waited, and its status headline is true', async t => {
   await page.getByRole('link', { name: 'Cluster' }).click()
+  const loadStartedAtMs = performance.now()
   await page.getByRole('button', { name: 'Start a load' }).click()
   await page.getByText(/to read back$/).waitFor()
   const stopWatching = watchStatusHeadline(page, cluster)
-  const onlooker = new LatencyProbe(cluster.url)
+  const probe = new LatencyProbe(cluster.url)
 
-  for (const [what, who] of faults) {
-    const name = who === 'leader' ? ((await cluster.status()).leader ?? 'order-1') : who
-    onlooker.takeMaxLatencyMs()
-    await page.getByRole('button', { name: `${what} ${name}` }).click()
+  // The admin reports on a fault only after each of its clients has completed an order that was sent after the
+  // fault. So no wait in the next report can have started before that fault.
+  let previousFaultAtMs = performance.now()
+  const stalledMs = await killCatalogWhileOrdersStall()
+  const reportedStallMs = await readReportedWaitMs('catalog-1 was killed')
+  t.ok(reportedStallMs + roundingMs >= stalledMs, `${reportedStallMs} ms covers a stall of ${Math.round(stalledMs)} ms`)
+  assertWithinElapsedTime(t, reportedStallMs, loadStartedAtMs)
+  await waitUntilRunning('catalog-1')
 
-    const bringBack = async () => {
-      await page.getByRole('button', { name: `${what === 'Kill' ? 'Start' : 'Resume'} ${name}` }).click()
-      await page.getByRole('button', { name: `Pause ${name}` }).waitFor()
+  for (const [action, target] of faults) {
+    const name = target === 'leader' ? await waitFor('a leader', async () => (await cluster.status()).leader) : target
+    const faultAtMs = performance.now()
+    probe.takeMaxLatencyMs()
+    await page.getByRole('button', { name: `${action} ${name}` }).click()
+
+    // The probe's product lookups can block while the catalog is down, so restore it right away.
+    if (name === 'catalog-1') await restoreProcess(action, name)
+    const reportedMs = await readReportedWaitMs(`${name} was ${action === 'Kill' ? 'killed' : 'paused'}`)
+    assertWithinElapsedTime(t, reportedMs, previousFaultAtMs)
+    previousFaultAtMs = faultAtMs
+
+    // Two clients only see similar waits on an idle machine.
+    if (isSoak) {
+      const probedMs = Math.round(probe.takeMaxLatencyMs())
+      const isClose = Math.abs(reportedMs - probedMs) <= Math.max(100, probedMs * 0.2)
+      t.ok(isClose, `${action} ${name}: the admin reports ${reportedMs} ms, and another client waited ${probedMs} ms`)
     }
 
-    // Without the catalog clients wait until it is back.
-    if (name === 'catalog-1') await bringBack()
-    const told = await waitAfter(`${name} was ${what === 'Kill' ? 'killed' : 'paused'}`)
-    const felt = onlooker.takeMaxLatencyMs()
-    const isNear = Math.abs(told - felt) <= Math.max(nearMs, felt * 0.2)
-    t.ok(isNear, `${what} ${name}: the page tells ${Math.round(told)} ms, another client waited ${Math.round(felt)} ms`)
-
     await page.getByRole('heading', { name: '0 orders lost.' }).waitFor()
+    await waitFor('a true headline', async () => (await findFalseHeadline(page, cluster)) === null)
+
+    // The frontend restarts by itself.
     if (name === 'frontend-1') continue
 
-    if (name !== 'catalog-1') await bringBack()
-    await waitFor(`${name} is back`, async () =>
-      (await cluster.status()).processes.some(each => each.name === name && each.appliedIndex !== null),
-    )
+    if (name !== 'catalog-1') await restoreProcess(action, name)
+    await waitUntilRunning(name)
   }
 
-  await onlooker.stop()
+  await probe.stop()
   t.same(await stopWatching(), [])
   await page.getByRole('button', { name: 'Stop the load' }).click()
 })
 
-t.test('behind a path the page asks for nothing beside it, and the browser had nothing to complain of', async t => {
+t.test('under a path prefix, the admin requests nothing outside it, and the browser logged no errors', async t => {
   t.same(proxy.notFoundPaths, [])
   t.same(browserErrors, [])
 })
 
-/** What the page says that clients waited, once each was answered and every order was read back. */
-async function waitAfter(fault: string): Promise<number> {
-  const said = page.getByText(new RegExp(`^${fault}\\. Clients waited [\\d.]+ m?s at most\\.$`))
-  await said.waitFor({ timeout: 60_000 })
-  const [, number, unit] = /([\d.]+) (m?s) at most/.exec((await said.textContent()) ?? '') ?? []
-  return Number(number) * (unit === 'ms' ? 1 : 1000)
+/** Kills the catalog while stalling the admin's orders. Returns a time for which one order certainly waited. */
+async function killCatalogWhileOrdersStall(): Promise<number> {
+  const firstOrderStalled = Promise.withResolvers<void>()
+  const released = Promise.withResolvers<void>()
+  await page.route('**/orders', async route => {
+    firstOrderStalled.resolve()
+    await released.promise
+    await route.continue()
+  })
+  await firstOrderStalled.promise
+  const stalledAtMs = performance.now()
+
+  await page.getByRole('button', { name: 'Kill catalog-1' }).click()
+  await sleep(minStallMs)
+  await restoreProcess('Kill', 'catalog-1')
+
+  const stalledMs = performance.now() - stalledAtMs
+  released.resolve()
+  await page.unrouteAll({ behavior: 'wait' })
+
+  return stalledMs
 }
 
-async function stockOf(name: string): Promise<number> {
+function assertWithinElapsedTime(t: Test, reportedMs: number, sinceMs: number): void {
+  const elapsedMs = performance.now() - sinceMs
+  t.ok(reportedMs - roundingMs <= elapsedMs, `${reportedMs} ms fits into the ${Math.round(elapsedMs)} ms that passed`)
+}
+
+async function restoreProcess(fault: 'Kill' | 'Pause', name: string): Promise<void> {
+  await page.getByRole('button', { name: `${fault === 'Kill' ? 'Start' : 'Resume'} ${name}` }).click()
+  await page.getByRole('button', { name: `Pause ${name}` }).waitFor()
+}
+
+async function waitUntilRunning(name: string): Promise<void> {
+  await waitFor(`${name} to be running`, async () => {
+    const { processes } = await cluster.status()
+    return processes.some(process => process.name === name && process.appliedIndex !== null)
+  })
+}
+
+/** Returns the longest wait that the admin reports once all of its clients have recovered from a fault. */
+async function readReportedWaitMs(fault: string): Promise<number> {
+  const report = page.getByText(new RegExp(`^${fault}\\. Clients waited [\\d.]+ m?s at most\\.$`))
+  const [, amount, unit] = /([\d.]+) (m?s) at most/.exec((await report.textContent()) ?? '') ?? []
+
+  return Math.round(Number(amount) * (unit === 'ms' ? 1 : 1000))
+}
+
+async function fetchStock(name: string): Promise<number> {
   const response = await fetch(`${cluster.url}/products/${name}`)
   return ((await response.json()) as { data: { quantity: number } }).data.quantity
 }
 
-async function newestOrder(): Promise<number> {
+async function fetchNewestOrderNumber(): Promise<number> {
   const authorization = `Bearer ${cluster.adminToken}`
   const response = await fetch(`${cluster.url}/orders?before=9007199254740991&limit=1`, { headers: { authorization } })
   return ((await response.json()) as { data: { number: number }[] }).data[0]?.number ?? 0
