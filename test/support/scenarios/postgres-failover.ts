@@ -8,6 +8,7 @@ import { join } from 'node:path'
 import { text } from 'node:stream/consumers'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { PostgresServer } from '../../../packages/lab/src/bench/comparison/postgres-server.ts'
+import { isSoak } from '../soak.ts'
 import { waitFor } from '../wait.ts'
 
 // Usage: unshare --net --mount node postgres-failover.ts ROUNDS FAULTS
@@ -23,8 +24,10 @@ const productCount = 12
 const shopPort = 8080
 const command = join(import.meta.dirname, '../../../bin/bazaar')
 
-const healthCheckTimeoutMs = 400
+/** A soak measures failover times, so it must notice a dead node quickly. Otherwise, a busy node must not look dead. */
+const healthCheckTimeoutMs = isSoak ? 400 : 5000
 const healthCheckIntervalMs = 100
+const orderTimeoutMs = isSoak ? 2000 : 20_000
 
 /** The database link delays each chunk by 1 ms. One chunk in 200 is "lost" and arrives late, as if TCP resent it. */
 const latencyMs = 1
@@ -228,7 +231,7 @@ async function runClient(client: number): Promise<void> {
   for (let sequence = 0; !isStopped; sequence++) {
     const key = `${client}-${sequence}`
     const body = { name: `P${randomInt(productCount)}`, quantity: 1, type: 'buy' }
-    const options = { port, body, headers: { 'idempotency-key': key }, timeoutMs: 2000 }
+    const options = { port, body, headers: { 'idempotency-key': key }, timeoutMs: orderTimeoutMs }
 
     while (!isStopped && !acknowledged.has(key)) {
       const response = await send('127.0.0.1', 'POST', '/orders', options)
