@@ -17,26 +17,26 @@ import { maxQueuedCommands } from '../../apps/order/src/sequencer.ts'
 import { MemoryLog } from '../../apps/order/test/memory-log.ts'
 import { waitFor } from '../support/wait.ts'
 
-/** What a front-end gives up and sends again must not fill the queues of the process that it asks. */
+// Requests that the frontend abandons and retries must not fill up the queues of the process it sends them to.
 
-/** A folder for sockets. */
-function folderOf(t: Test): string {
-  const folder = mkdtempSync(join(tmpdir(), 'bazaar-given-up-'))
-  t.teardown(() => rmSync(folder, { recursive: true }))
-  return folder
+function createSocketDirectory(t: Test): string {
+  const directory = mkdtempSync(join(tmpdir(), 'bazaar-given-up-'))
+  t.teardown(() => rmSync(directory, { recursive: true }))
+  return directory
 }
 
-t.test('a catalog forgets the look-ups that a front-end has given up, and answers those that it repeats', async t => {
-  const lookUps = 300
-  // All attempts together would be more than the catalog once had room for.
+t.test('the catalog drops lookups that the frontend abandoned, and responds to their retries', async t => {
+  const lookupCount = 300
+  // If abandoned attempts stayed queued, this many would overflow the catalog's queue.
   const attempts = 5
-  const socket = join(folderOf(t), 'catalog-1.sock')
+  const socket = join(createSocketDirectory(t), 'catalog-1.sock')
   const catalog = new Catalog(new ProductStore(), new ChangeFeed(systemClock), systemClock)
-  let asked = 0
-  const lookUp = catalog.lookup.bind(catalog)
-  catalog.lookup = (wanted: ProductLookup) => {
-    asked++
-    return lookUp(wanted)
+
+  let receivedCount = 0
+  const originalLookup = catalog.lookup.bind(catalog)
+  catalog.lookup = (query: ProductLookup) => {
+    receivedCount++
+    return originalLookup(query)
   }
 
   const app = buildCatalogApp({ name: 'catalog-1', catalog, follower: { following: null } })
@@ -49,36 +49,40 @@ t.test('a catalog forgets the look-ups that a front-end has given up, and answer
 
   const cache = new ProductCache(new CatalogPool([client], systemClock), systemClock)
   cache.open(1)
-  const answers = Promise.all(Array.from({ length: lookUps }, (_, at) => cache.fetch(`product ${at}`)))
-  await Promise.race([answers, waitFor('every look-up was repeated', () => asked >= attempts * lookUps)])
-  t.ok(catalog.waitingLookupCount <= lookUps, `${catalog.waitingLookupCount} wait`)
+  const results = Promise.all(Array.from({ length: lookupCount }, (_, index) => cache.fetch(`product ${index}`)))
+  await Promise.race([results, waitFor('every lookup to be retried', () => receivedCount >= attempts * lookupCount)])
+  t.ok(catalog.waitingLookupCount <= lookupCount, `${catalog.waitingLookupCount} lookups are waiting`)
 
   catalog.apply(Buffer.from(encodeLogLine(1, 1, null)))
   catalog.catchUpTo({ index: 1, term: 1 })
-  t.strictSame(await answers, Array(lookUps).fill(null), 'there is no such product')
+  t.strictSame(await results, Array(lookupCount).fill(null), 'every lookup finds that the product does not exist')
 })
 
-t.test('while the log stands still, orders that are sent again and again leave room for others', async t => {
-  const socket = join(folderOf(t), 'order-1.sock')
+t.test('while the order log is stalled, retried orders leave room in the queue for new ones', async t => {
+  const socket = join(createSocketDirectory(t), 'order-1.sock')
   const log = new MemoryLog()
-  const openLog = async () => log
   const replica = await buildReplica({
-    ...{ name: 'order-1', openLog, clock: systemClock, wallClock: Date.now, seed: 1 },
+    name: 'order-1',
+    openLog: async () => log,
+    clock: systemClock,
+    wallClock: Date.now,
+    seed: 1,
     canUpgradeFormat: () => true,
     getRssMiB: () => 0,
   })
   t.teardown(() => replica.backgroundJobs.stop())
 
-  let asked = 0
+  let receivedCount = 0
   const execute = replica.sequencer.execute.bind(replica.sequencer)
   replica.sequencer.execute = (commands, callerGone) => {
-    asked += commands.length
+    receivedCount += commands.length
     return execute(commands, callerGone)
   }
 
   const app = buildOrderApp('order-1', replica)
   await app.listen({ path: socket })
   log.becomeLeader()
+
   const replicas = new Map([['order-1', new OrderClient(socket)]])
   t.teardown(async () => {
     await replicas.get('order-1')?.close()
@@ -96,16 +100,20 @@ t.test('while the log stands still, orders that are sent again and again leave r
 
   await orders.submit({ type: 'product', key: 'product', name: 'Tux', price: 1, quantity: 2000 })
   const buy = (key: string): Command => ({ type: 'buy', key, name: 'Tux', quantity: 1 })
-  log.isPaused = true
-  const early = Array.from({ length: 1000 }, (_, at) => orders.submit(buy(`early ${at}`)))
-  await waitFor('they were sent more often than there is room for', () => asked > 2 * maxQueuedCommands)
 
-  const late = Array.from({ length: 500 }, (_, at) => orders.submit(buy(`late ${at}`)))
-  const sent = asked
-  await Promise.race([Promise.all(late), waitFor('the late ones were sent too', () => asked > sent + 2000)])
+  log.isPaused = true
+  const earlyOrders = Array.from({ length: 1000 }, (_, index) => orders.submit(buy(`early ${index}`)))
+  await waitFor('more retries than the queue can hold', () => receivedCount > 2 * maxQueuedCommands)
+
+  const lateOrders = Array.from({ length: 500 }, (_, index) => orders.submit(buy(`late ${index}`)))
+  const countBeforeLateOrders = receivedCount
+  await Promise.race([
+    Promise.all(lateOrders),
+    waitFor('the late orders to be sent too', () => receivedCount > countBeforeLateOrders + 2000),
+  ])
   log.resume()
 
-  const numbers = (await Promise.all([...early, ...late])).map(({ order }) => order?.number)
-  t.equal(new Set(numbers).size, 1500, 'each is accepted, once')
+  const numbers = (await Promise.all([...earlyOrders, ...lateOrders])).map(({ order }) => order?.number)
+  t.equal(new Set(numbers).size, 1500, 'every order is accepted exactly once')
   t.equal(replica.ledger.orderCount, 1500)
 })

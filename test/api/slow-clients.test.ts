@@ -6,61 +6,66 @@ import { join } from 'node:path'
 import { FrontendClient } from '@bazaar/client'
 import { startCluster } from '@bazaar/cluster'
 import t from 'tap'
+import { skipUnlessSoak } from '../support/soak.ts'
 import { measureSlowdown } from '../support/wait.ts'
 
-const skip = process.env.BAZAAR_SOAK !== '1' && 'needs a shop with 100,000 products; with --soak'
-const readers = 600
-const watchMs = 20_000
+const slowClientCount = 600
+const durationMs = 20_000
 
 t.test(
-  'who asks for a long list and never reads it costs little memory, and others are answered',
-  { skip },
+  'clients that request a long list and never read it use little memory and do not delay others',
+  { skip: skipUnlessSoak },
   async t => {
-    const data = mkdtempSync(join(tmpdir(), 'bazaar-unread-'))
-    t.teardown(() => rmSync(data, { recursive: true }))
-    const products = Array.from({ length: 100_000 }, (_, at) => {
-      return { name: `SKU-${at}`, title: `The product with number ${at}`, price: 9.5, quantity: 1000 }
+    const dataDirectory = mkdtempSync(join(tmpdir(), 'bazaar-unread-'))
+    t.teardown(() => rmSync(dataDirectory, { recursive: true }))
+
+    const products = Array.from({ length: 100_000 }, (_, index) => {
+      return { name: `SKU-${index}`, title: `The product with number ${index}`, price: 9.5, quantity: 1000 }
     })
-    const cluster = await startCluster({ data, products, restock: 0 })
+
+    const cluster = await startCluster({ data: dataDirectory, products, restock: 0 })
     const shop = new FrontendClient(cluster.url)
     t.teardown(() => cluster.stop())
     t.teardown(() => shop.close())
 
-    const memory = async () => {
+    const getFrontendMemoryMiB = async () => {
       const { processes } = await cluster.status()
       return processes.find(({ name }) => name === 'frontend-1')?.rssMiB ?? 0
     }
 
-    // One who reads it all, as a storefront does.
+    // Measure the baseline after one client has read the whole list, as a storefront does.
     t.equal((await shop.products()).length, products.length)
-    const before = await memory()
+    const baselineMiB = await getFrontendMemoryMiB()
 
     const { hostname, port } = new URL(cluster.url)
-    // Each from an address of its own: of one alone, the shop serves only a few.
-    const sockets = Array.from({ length: readers }, (_, at) => {
-      const localAddress = `127.1.${at >> 8}.${at & 255}`
+    // Each client connects from its own loopback address, because the shop limits the downloads per IP address.
+    const sockets = Array.from({ length: slowClientCount }, (_, index) => {
+      const localAddress = `127.1.${index >> 8}.${index & 255}`
       const socket = connect({ port: Number(port), host: hostname, localAddress })
       socket.write(`GET /products HTTP/1.1\r\nhost: ${hostname}:${port}\r\n\r\n`)
       return socket.on('error', () => {})
     })
 
-    let most = before
-    let longestMs = 0
-    for (const endMs = performance.now() + watchMs; performance.now() < endMs; ) {
-      const name = `SKU-${Math.floor(Math.random() * products.length)}`
-      const beganMs = performance.now()
-      await shop.product(name)
-      longestMs = Math.max(longestMs, performance.now() - beganMs)
+    let peakMiB = baselineMiB
+    let slowestLookupMs = 0
 
-      // Each order makes another list.
+    const deadline = performance.now() + durationMs
+    while (performance.now() < deadline) {
+      const name = `SKU-${Math.floor(Math.random() * products.length)}`
+      const startedAtMs = performance.now()
+      await shop.product(name)
+      slowestLookupMs = Math.max(slowestLookupMs, performance.now() - startedAtMs)
+
+      // Every order changes the stock, so the frontend has to build a new list.
       await shop.order({ name, quantity: 1 }, randomUUID())
-      most = Math.max(most, await memory())
+      peakMiB = Math.max(peakMiB, await getFrontendMemoryMiB())
     }
 
     for (const socket of sockets) socket.destroy()
-    t.comment(`${readers} readers: ${before} MiB before, ${most} MiB at most`)
-    t.comment(`the longest look-up took ${longestMs.toFixed()} ms`)
-    t.ok(most - before <= 100, `${most - before} MiB more`)
-    t.ok(longestMs <= 300 * measureSlowdown(), `${longestMs.toFixed()} ms`)
+
+    t.comment(`${slowClientCount} slow clients: ${baselineMiB} MiB before, ${peakMiB} MiB at the peak`)
+    t.comment(`the slowest lookup took ${slowestLookupMs.toFixed()} ms`)
+    t.ok(peakMiB - baselineMiB <= 100, `memory grew by ${peakMiB - baselineMiB} MiB`)
+    t.ok(slowestLookupMs <= 300 * measureSlowdown(), `${slowestLookupMs.toFixed()} ms`)
   },
 )

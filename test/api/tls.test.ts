@@ -14,89 +14,89 @@ import { TestShop } from '../support/test-shop.ts'
 import { waitFor } from '../support/wait.ts'
 
 t.test(
-  'with TLS a shop opens, sells, and refuses nobody while its front-end dies',
+  'a shop with TLS starts, takes orders, and refuses no connections while its frontend restarts',
   { skip: opensslSkipReason },
   async t => {
-    const folder = mkdtempSync(join(tmpdir(), 'bazaar-tls-'))
-    t.teardown(() => rmSync(folder, { recursive: true }))
+    const directory = mkdtempSync(join(tmpdir(), 'bazaar-tls-'))
+    t.teardown(() => rmSync(directory, { recursive: true }))
 
-    // Whoever starts a shop asks more often than this before it is open, and is the owner.
-    const { cert: tlsCert, key: tlsKey } = createSelfSignedCertificate(folder, 'shop.example')
-    const cluster = await startCluster({ data: join(folder, 'data'), tlsCert, tlsKey, rateLimit: 1 })
+    // Startup sends more requests than this rate limit allows, which works because they use the admin token.
+    const { cert: tlsCert, key: tlsKey } = createSelfSignedCertificate(directory, 'shop.example')
+    const cluster = await startCluster({ data: join(directory, 'data'), tlsCert, tlsKey, rateLimit: 1 })
     t.teardown(() => cluster.stop())
     t.match(cluster.url, /^https:/)
 
     const shop = new FrontendClient(cluster.url)
     t.teardown(() => shop.close())
     t.match(await shop.order({ name: 'Tux', quantity: 1 }), { number: 1 })
-    await t.rejects(shop.order({ name: 'Tux', quantity: 1 }), { reason: 'TOO_MANY_REQUESTS' })
+
+    // The allowance refills over time, so send several orders at once to be sure of exceeding it.
+    const burst = Array.from({ length: 20 }, () => shop.order({ name: 'Tux', quantity: 1 }))
+    await t.rejects(Promise.all(burst), { reason: 'TOO_MANY_REQUESTS' })
+    await Promise.allSettled(burst)
 
     const { port } = new URL(cluster.url)
     const headers = { authorization: `Bearer ${cluster.adminToken}`, connection: 'close' }
 
     const lookUp = async (host: string): Promise<number | undefined> => {
-      const asked = get({ host, port, path: '/products/Tux', headers, rejectUnauthorized: false, agent: false })
-      const [answer] = (await once(asked, 'response')) as [IncomingMessage]
-      answer.resume()
-      return answer.statusCode
+      const clientRequest = get({ host, port, path: '/products/Tux', headers, rejectUnauthorized: false, agent: false })
+      const [response] = (await once(clientRequest, 'response')) as [IncomingMessage]
+      response.resume()
+      return response.statusCode
     }
 
     for (const host of ['127.0.0.1', 'localhost', '::1']) {
       await cluster.kill('frontend-1')
-      const answers = await Promise.all(Array.from({ length: 50 }, () => lookUp(host)))
-      t.strictSame([...new Set(answers)], [200], host)
+      const statusCodes = await Promise.all(Array.from({ length: 50 }, () => lookUp(host)))
+      t.strictSame([...new Set(statusCodes)], [200], host)
     }
 
     const connection = new HttpConnection(cluster.url)
     t.teardown(() => connection.close())
     const request = { method: 'GET', path: '/orders/1', token: cluster.adminToken } as const
-    const benchmarked = await waitFor('an answer to the benchmark’s client', () => {
-      return connection.send(request).then<number | false>(
-        ({ status }) => status,
-        () => false,
-      )
-    })
-    t.equal(benchmarked, 200)
+    const getStatus = async () => {
+      const response = await connection.send(request).catch(() => null)
+      return response?.status ?? null
+    }
+
+    t.equal(await waitFor("a response to the benchmark's client", getStatus), 200)
   },
 )
 
 t.test(
-  'half a renewal is told in log, metric and status, and no restart closes the shop',
+  'an incomplete certificate renewal shows up in the logs, metrics, and status, and blocks restarts',
   { skip: opensslSkipReason },
   async t => {
     const shop = new TestShop(t)
-    const [live, next] = [
-      createSelfSignedCertificate(shop.directory, 'old.example', 2),
-      createSelfSignedCertificate(shop.directory, 'new.example', 90),
-    ]
-    const [oldEnd, newEnd] = [live, next].map(
-      ({ cert }) => Date.parse(new X509Certificate(readFileSync(cert)).validTo) / 1000,
-    )
+    const live = createSelfSignedCertificate(shop.directory, 'old.example', 2)
+    const renewed = createSelfSignedCertificate(shop.directory, 'new.example', 90)
+    const oldExpiry = readExpirySeconds(live.cert)
+    const newExpiry = readExpirySeconds(renewed.cert)
     await shop.up('--replicas', '1', '--tls-cert', live.cert, '--tls-key', live.key)
 
     const client = new FrontendClient(shop.url)
     t.teardown(() => client.close())
 
-    const told = async () => {
+    const fetchCertificateMetrics = async () => {
       const options = {
         headers: { authorization: `Bearer ${shop.adminToken}` },
         rejectUnauthorized: false,
         agent: false,
       }
-      const [answer] = (await once(get(`${shop.url}/metrics`, options), 'response')) as [IncomingMessage]
-      const metrics = (await answer.toArray()).join('')
-      const value = (name: string) =>
+      const [response] = (await once(get(`${shop.url}/metrics`, options), 'response')) as [IncomingMessage]
+      const metrics = (await response.toArray()).join('')
+      const getValue = (name: string) =>
         Number(new RegExp(`^bazaar_certificate_${name}\\S* (\\S+)$`, 'm').exec(metrics)?.[1])
 
-      return { end: value('end'), unusable: value('unusable') }
+      return { end: getValue('end'), unusable: getValue('unusable') }
     }
 
-    copyFileSync(next.cert, live.cert)
+    copyFileSync(renewed.cert, live.cert)
     await waitFor('a warning', () => shop.readLog('frontend-1').includes('is not the key of'))
-    t.strictSame(await told(), { end: oldEnd, unusable: 1 })
+    t.strictSame(await fetchCertificateMetrics(), { end: oldExpiry, unusable: 1 })
     t.match(
       shop.readLog('frontend-1'),
-      /cannot start again; it still serves the old certificate for CN=old.example, which ends/,
+      /won't be able to restart; it still serves the old certificate for CN=old.example, which expires/,
     )
     t.match(await shop.runOrThrow('status'), /^frontend-1: \S+ is not the key of /m)
     t.match(await shop.run('restart', 'frontend-1'), {
@@ -105,11 +105,15 @@ t.test(
     })
     t.match(await client.order({ name: 'Tux', quantity: 1 }), { number: 1 })
 
-    copyFileSync(next.key, live.key)
-    await waitFor('the new one', () =>
+    copyFileSync(renewed.key, live.key)
+    await waitFor('the new certificate to be loaded', () =>
       shop.readLog('frontend-1').includes('now serves the certificate for CN=new.example'),
     )
-    t.strictSame(await told(), { end: newEnd, unusable: 0 })
+    t.strictSame(await fetchCertificateMetrics(), { end: newExpiry, unusable: 0 })
     t.match(await shop.run('restart', 'frontend-1'), { status: 0 })
   },
 )
+
+function readExpirySeconds(certPath: string): number {
+  return Date.parse(new X509Certificate(readFileSync(certPath)).validTo) / 1000
+}

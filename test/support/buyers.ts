@@ -1,39 +1,40 @@
 import { setTimeout as sleep } from 'node:timers/promises'
+import { isSoak } from './soak.ts'
 
-/** A client's rest after each order. Without it, the clients would take all processor time from the tests beside them. */
-const restMs = process.env.BAZAAR_SOAK === '1' ? 0 : 40
+/** The pause after each order. Without it, the buyers would starve the tests that run in parallel of CPU time. */
+const pauseMs = isSoak ? 0 : 40
 
-/** Buys one unit with a request that is sent once, and returns the order's number. Throws what the shop answered instead. */
+/** Buys one unit without retrying and returns the order number. If the shop rejects the order, throws the response. */
 export async function buyOneUnit(url: string): Promise<number> {
   const headers = { 'content-type': 'application/json' }
   const response = await fetch(`${url}/orders`, { method: 'POST', headers, body: '{"name":"Tux","quantity":1}' })
-  const answer = (await response.json()) as { data?: { number: number } }
-  if (answer.data === undefined) throw new Error(JSON.stringify(answer))
+  const result = (await response.json()) as { data?: { number: number } }
+  if (result.data === undefined) throw new Error(JSON.stringify(result))
 
-  return answer.data.number
+  return result.data.number
 }
 
-/** So many clients that buy until `stop`, which tells what failed. */
+/** Starts `count` clients that keep buying until `stop` is called. `stop` returns the errors they ran into. */
 export function startBuyers(url: string, count: number) {
   const numbers: number[] = []
   const failures: string[] = []
-  let isOver = false
+  let isStopped = false
 
-  const client = async (): Promise<void> => {
-    while (!isOver) {
+  const runBuyer = async (): Promise<void> => {
+    while (!isStopped) {
       await buyOneUnit(url).then(
         number => numbers.push(number),
         error => failures.push(`${error} ${error.cause ?? ''}`),
       )
-      await sleep(restMs)
+      await sleep(pauseMs)
     }
   }
 
-  const all = Promise.all(Array.from({ length: count }, client))
+  const buyers = Promise.all(Array.from({ length: count }, runBuyer))
 
   const stop = async (): Promise<string[]> => {
-    isOver = true
-    await all
+    isStopped = true
+    await buyers
     return failures
   }
 

@@ -1,55 +1,27 @@
 import { once } from 'node:events'
-import { createServer, request } from 'node:http'
+import { createServer, type IncomingMessage, request, type ServerResponse } from 'node:http'
 import type { AddressInfo } from 'node:net'
 
 /**
- * Stands between a browser and the shop, which it shows below `/shop/`. It can drop what the shop answers: the shop has then done
- * what it was asked, and nobody hears of it.
+ * A reverse proxy that serves the shop under `/shop/` and can lose requests or responses. When it drops a response, the
+ * shop has processed the request, but the client never finds out.
  */
 export class LossyProxy {
-  /** What is lost: changes on their way to the shop, the answers to changes, or every answer. */
+  /** What to drop: write requests before they reach the shop, the responses to write requests, or all responses. */
   dropMode: 'nothing' | 'changes' | 'answers to changes' | 'everything' = 'nothing'
-  /** Answers to anything but questions that were dropped. */
+  /** How many write requests, or responses to them, were dropped. */
   droppedCount = 0
-
-  readonly #server = createServer((asked, answer) => {
-    const path = asked.url ?? ''
-    if (!path.startsWith('/shop/')) {
-      this.notFoundPaths.push(path)
-      return void answer.writeHead(404).end()
-    }
-
-    const { method = 'GET', headers } = asked
-    if (this.dropMode === 'changes' && method !== 'GET') {
-      this.droppedCount++
-      return void asked.socket.destroy()
-    }
-
-    const onward = request(this.#shop + path.slice('/shop'.length), { method, headers }, from => {
-      if (this.dropMode === 'everything' || (this.dropMode === 'answers to changes' && method !== 'GET')) {
-        if (method !== 'GET') this.droppedCount++
-        from.resume()
-        return void asked.socket.destroy()
-      }
-
-      answer.writeHead(from.statusCode ?? 502, from.headers)
-      from.pipe(answer)
-    })
-
-    onward.on('error', () => answer.destroy())
-    answer.on('close', () => onward.destroy())
-    asked.pipe(onward)
-  })
-
-  readonly #shop: string
-  /** What was asked for beside the shop. */
+  /** The requested paths that were outside `/shop/`. */
   readonly notFoundPaths: string[] = []
 
-  constructor(shop: string) {
-    this.#shop = shop
+  readonly #shopUrl: string
+  readonly #server = createServer((incoming, response) => this.#forward(incoming, response))
+
+  constructor(shopUrl: string) {
+    this.#shopUrl = shopUrl
   }
 
-  /** Returns the address of the shop's page. */
+  /** Starts the proxy and returns the shop's URL behind it, with a trailing slash. */
   async listen(): Promise<string> {
     await once(this.#server.listen(0, '127.0.0.1'), 'listening')
     return `http://127.0.0.1:${(this.#server.address() as AddressInfo).port}/shop/`
@@ -58,5 +30,38 @@ export class LossyProxy {
   close(): void {
     this.#server.close()
     this.#server.closeAllConnections()
+  }
+
+  #forward(incoming: IncomingMessage, response: ServerResponse): void {
+    const { url: path = '', method = 'GET', headers } = incoming
+    if (!path.startsWith('/shop/')) {
+      this.notFoundPaths.push(path)
+      response.writeHead(404).end()
+      return
+    }
+
+    const isWrite = method !== 'GET'
+    if (this.dropMode === 'changes' && isWrite) {
+      this.droppedCount++
+      incoming.socket.destroy()
+      return
+    }
+
+    const upstreamUrl = this.#shopUrl + path.slice('/shop'.length)
+    const upstreamRequest = request(upstreamUrl, { method, headers }, upstreamResponse => {
+      if (this.dropMode === 'everything' || (this.dropMode === 'answers to changes' && isWrite)) {
+        if (isWrite) this.droppedCount++
+        upstreamResponse.resume()
+        incoming.socket.destroy()
+        return
+      }
+
+      response.writeHead(upstreamResponse.statusCode ?? 502, upstreamResponse.headers)
+      upstreamResponse.pipe(response)
+    })
+
+    upstreamRequest.on('error', () => response.destroy())
+    response.on('close', () => upstreamRequest.destroy())
+    incoming.pipe(upstreamRequest)
   }
 }

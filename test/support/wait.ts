@@ -1,34 +1,39 @@
 import { spawnSync } from 'node:child_process'
 import { setTimeout as sleep } from 'node:timers/promises'
 
-const patienceMs = 20_000
-const pollMs = 10
+/** Only there to end a hang, so it's long enough for a very busy machine. */
+const timeoutMs = 60_000
+const pollIntervalMs = 10
 
-type Sought<T> = T | false | null
+type PollResult<T> = T | false | null
 
-/** Waits for the first value that is neither false nor null. Throws what was waited for after `patienceMs`. */
-export async function waitFor<T>(what: string, read: () => Sought<T> | Promise<Sought<T>>): Promise<T> {
-  for (const deadline = performance.now() + patienceMs; ; await sleep(pollMs)) {
-    const value = await read()
+/** Polls until the result is neither false nor null, and returns it. On timeout, the error includes `description`. */
+export async function waitFor<T>(description: string, poll: () => PollResult<T> | Promise<PollResult<T>>): Promise<T> {
+  const deadline = performance.now() + timeoutMs
+
+  for (;;) {
+    const value = await poll()
     if (value !== false && value !== null) return value
-    if (performance.now() > deadline) throw new Error(`not within ${patienceMs} ms: ${what}`)
+    if (performance.now() > deadline) throw new Error(`timed out after ${timeoutMs} ms waiting for: ${description}`)
+
+    await sleep(pollIntervalMs)
   }
 }
 
-/** How long Node takes to start and end on a quiet machine with a disk and two processors, in ms. */
-const nodeStartMs = 35
+/** How long Node.js takes to start and exit on an idle machine with two cores. */
+const idleNodeStartupMs = 35
 
 /**
- * How many times slower this machine is at the moment than a quiet one, at least 1. Limits on how fast a process comes
- * back are for a quiet machine; most of that time is the start of Node, so that is what is measured: the median of five.
+ * Returns how many times slower than an idle machine this one is right now, and at least 1. Speed goals assume an idle
+ * machine. Restart times are mostly Node.js startup, so that's what this measures, as the median of five runs.
  */
 export function measureSlowdown(): number {
-  const times = Array.from({ length: 5 }, () => {
-    const began = performance.now()
+  const durationsMs = Array.from({ length: 5 }, () => {
+    const startedAtMs = performance.now()
     spawnSync(process.execPath, ['-e', '0'], { env: { ...process.env, NODE_OPTIONS: '' } })
-    return performance.now() - began
+    return performance.now() - startedAtMs
   })
-  const median = times.sort((one, other) => one - other)[2] as number
+  const medianMs = durationsMs.sort((a, b) => a - b)[2] as number
 
-  return Math.max(1, median / nodeStartMs)
+  return Math.max(1, medianMs / idleNodeStartupMs)
 }

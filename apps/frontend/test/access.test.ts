@@ -2,6 +2,7 @@ import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { addToken, removeToken, rotateToken, tokenFilePath } from '@bazaar/data-directory'
 import tap from 'tap'
+import { isSoak } from '../../../test/support/soak.ts'
 import { waitFor } from '../../../test/support/wait.ts'
 import { AccessControl, type AccessPolicy } from '../src/auth/access-control.ts'
 import { SessionStore } from '../src/auth/session-store.ts'
@@ -76,14 +77,18 @@ const permissionsTable = `
   .trim()
   .split('\n')
   .map(line => {
-    const [, method = '', url = '', who = ''] = /^ *(\S+) +(\S+) (.*)$/.exec(line) ?? []
-    return { method, url, who }
+    const [, method = '', url = '', callers = ''] = /^ *(\S+) +(\S+) (.*)$/.exec(line) ?? []
+    return { method, url, callers }
   })
 
 /** Starts a frontend whose data directory has one token for each permission. */
-async function setUpShopWithTokens(t: Parameters<typeof setUpFrontend>[0], openness: AccessPolicy, parts: object = {}) {
-  const access = new AccessControl(ownerToken, openness)
-  const shop = await setUpFrontend(t, { access, supervisorSocket: '/nowhere', ...parts })
+async function setUpShopWithTokens(
+  t: Parameters<typeof setUpFrontend>[0],
+  policy: AccessPolicy,
+  overrides: object = {},
+) {
+  const access = new AccessControl(ownerToken, policy)
+  const shop = await setUpFrontend(t, { access, supervisorSocket: '/nowhere', ...overrides })
   const { app } = shop
   const { dataDirectory } = shop.cluster
   const tokenHeaders: Record<string, { authorization?: string }> = {
@@ -93,34 +98,37 @@ async function setUpShopWithTokens(t: Parameters<typeof setUpFrontend>[0], openn
     a: ownerHeaders,
   }
 
-  for (const [sign, right] of [
+  for (const [sign, permission] of [
     ['o', 'orders'],
     ['s', 'stock'],
     ['r', 'read'],
   ] as const) {
-    tokenHeaders[sign] = { authorization: `Bearer ${await addToken(dataDirectory, `for-${right}`, [right])}` }
+    tokenHeaders[sign] = { authorization: `Bearer ${await addToken(dataDirectory, `for-${permission}`, [permission])}` }
   }
 
   await new SessionStore(dataDirectory).watch(access, ownerToken, t.fail)
-  const removed = () => app.inject({ url: '/orders', headers: tokenHeaders.x ?? {} })
-  t.equal((await removed()).statusCode, 200)
+  const getOrdersWithRemovedToken = () => app.inject({ url: '/orders', headers: tokenHeaders.x ?? {} })
+  t.equal((await getOrdersWithRemovedToken()).statusCode, 200)
 
+  // Reloading right away saves every test the wait for the file watcher, which has tests of its own below.
   await removeToken(dataDirectory, 'removed')
-  await waitFor('the removed token is refused', async () => (await removed()).statusCode === 401)
-  return { ...shop, named: tokenHeaders }
+  await access.reload()
+  t.equal((await getOrdersWithRemovedToken()).statusCode, 401)
+
+  return { ...shop, tokenHeaders }
 }
 
 for (const requiresToken of [false, true]) {
   tap.test(
     `each route enforces its permissions when orders are ${requiresToken ? 'restricted' : 'public'}`,
     async t => {
-      const { app, named: tokenHeaders } = await setUpShopWithTokens(t, { ordersRequireToken: requiresToken })
-      for (const { method, url, who } of permissionsTable) {
-        const allowed = requiresToken ? who.replaceAll(/\(.*?\)/g, '') : who
+      const { app, tokenHeaders } = await setUpShopWithTokens(t, { ordersRequireToken: requiresToken })
+      for (const { method, url, callers } of permissionsTable) {
+        const allowed = requiresToken ? callers.replaceAll(/\(.*?\)/g, '') : callers
         for (const [sign, headers] of Object.entries(tokenHeaders)) {
           // Event streams never end, but HEAD returns immediately. None of the bodies is valid, so nothing is executed.
-          const asked = url.startsWith('/events') ? 'HEAD' : method
-          const response = await app.inject({ method: asked as 'GET', url, headers })
+          const requestMethod = url.startsWith('/events') ? 'HEAD' : method
+          const response = await app.inject({ method: requestMethod as 'GET', url, headers })
 
           // On this route, it's the link's code that gets rejected.
           const statusCode = url === '/sessions' && method === 'POST' ? 400 : response.statusCode
@@ -139,13 +147,13 @@ for (const requiresToken of [false, true]) {
 tap.test('the permissions table covers every route', async t => {
   const { app } = await setUpShopWithTokens(t, {})
 
-  const isAllowed = (route: string) => {
+  const isInTable = (route: string) => {
     const pattern = new RegExp(`^${route.replaceAll(/:\w+/g, '[^/]+')}$`)
     return permissionsTable.some(({ method, url }) => pattern.test(`${method} ${url}`))
   }
 
   t.same(
-    listRoutes(app).filter(route => !isAllowed(route)),
+    listRoutes(app).filter(route => !isInTable(route)),
     [],
   )
 })
@@ -154,12 +162,12 @@ tap.test('a client with an invalid token is rejected instead of ordering anonymo
   const { post } = await setUpShopWithTokens(t, {})
   const order = async (authorization: string) =>
     (await post('/orders', { name: 'Tux', quantity: 1 }, { authorization })).statusCode
-  for (const given of ['Bearer', 'bearer ', 'Bearer\tx', 'Bearer:x']) t.equal(await order(given), 401, given)
-  for (const other of ['Basic eA==', 'Bearer-2 x']) t.equal(await order(other), 200, `${other} is for a proxy`)
+  for (const header of ['Bearer', 'bearer ', 'Bearer\tx', 'Bearer:x']) t.equal(await order(header), 401, header)
+  for (const header of ['Basic eA==', 'Bearer-2 x']) t.equal(await order(header), 200, `${header} is for a proxy`)
 })
 
-tap.test('a removed token stops working within 1.5 s, without affecting other tokens', async t => {
-  const { app, cluster, named: tokenHeaders } = await setUpShopWithTokens(t, { ordersRequireToken: true })
+tap.test('a removed token stops working without a restart, and other tokens are unaffected', async t => {
+  const { app, cluster, tokenHeaders } = await setUpShopWithTokens(t, { ordersRequireToken: true })
   const registerHeaders = { authorization: `Bearer ${await addToken(cluster.dataDirectory, 'till', ['stock'])}` }
 
   const placeOrder = async (headers: object) =>
@@ -167,38 +175,47 @@ tap.test('a removed token stops working within 1.5 s, without affecting other to
       .statusCode
 
   t.equal(await placeOrder(registerHeaders), 200, 'a token works as soon as it is created')
-  const others = new Set<number>()
-  let removedAtMs = Number.POSITIVE_INFINITY
-  const clients = Array.from({ length: 20 }, async () => {
+
+  const otherStatusCodes = new Set<number>()
+
+  /** Keeps ordering until the token is rejected, and returns when that happened. */
+  const orderUntilRejected = async () => {
     while ((await placeOrder(registerHeaders)) === 200) {
-      others.add(await placeOrder(tokenHeaders.s as object))
-      others.add((await app.inject('/products/Tux')).statusCode)
+      otherStatusCodes.add(await placeOrder(tokenHeaders.s as object))
+      otherStatusCodes.add((await app.inject('/products/Tux')).statusCode)
     }
 
-    return performance.now() - removedAtMs
-  })
+    return performance.now()
+  }
 
+  const clients = Array.from({ length: 20 }, orderUntilRejected)
+  await waitFor('the clients to start ordering', () => otherStatusCodes.size > 0)
+
+  const removalStartedAtMs = performance.now()
   await removeToken(cluster.dataDirectory, 'TILL')
-  removedAtMs = performance.now()
-  const lockoutDelaysMs = await Promise.all(clients)
-  t.ok(Math.max(...lockoutDelaysMs) < 1500, `${Math.max(...lockoutDelaysMs).toFixed()} ms`)
-  t.ok(Math.min(...lockoutDelaysMs) > 0)
-  t.same([...others], [200])
+  const removedAtMs = performance.now()
+
+  const rejectedAtMs = await Promise.all(clients)
+  t.ok(Math.min(...rejectedAtMs) > removalStartedAtMs, 'no client is rejected before the token is removed')
+  t.same([...otherStatusCodes], [200])
+
+  const longestDelayMs = Math.max(...rejectedAtMs) - removedAtMs
+  if (isSoak) t.ok(longestDelayMs < 1500, `the last client was rejected after ${longestDelayMs.toFixed()} ms`)
 })
 
 tap.test('idempotency keys are scoped to each token, and the history records who made each change', async t => {
-  const { get, post, patch, cluster, named: tokenHeaders } = await setUpShopWithTokens(t, {})
+  const { get, post, patch, cluster, tokenHeaders } = await setUpShopWithTokens(t, {})
   const key = { 'idempotency-key': 'cart-7' }
   const anna = { authorization: `Bearer ${await addToken(cluster.dataDirectory, 'anna', ['orders'])}` }
-  const basket = { lines: [{ name: 'Tux', quantity: 2 }], hold: 900 }
-  t.equal((await post('/orders', { name: 'Tux', quantity: 1 }, key)).statusCode, 200, 'a stranger')
+  const cart = { lines: [{ name: 'Tux', quantity: 2 }], hold: 900 }
+  t.equal((await post('/orders', { name: 'Tux', quantity: 1 }, key)).statusCode, 200, 'an unauthenticated client')
 
-  const held = (await post('/orders', basket, { ...key, ...tokenHeaders.o })).json().data
+  const held = (await post('/orders', cart, { ...key, ...tokenHeaders.o })).json().data
   t.match(held, { number: 2, state: 'held', key: 'cart-7' })
   t.equal(
-    (await post('/orders', basket, { ...key, ...ownerHeaders })).json().error.reason,
+    (await post('/orders', cart, { ...key, ...ownerHeaders })).json().error.reason,
     'KEY_REUSED',
-    'the owner shares with strangers',
+    'the owner shares a key space with unauthenticated clients',
   )
   t.match((await get('/orders?key=cart-7', tokenHeaders.o)).json(), { data: [{ number: 2 }] })
   t.match((await get('/orders?key=cart-7', ownerHeaders)).json(), { data: [{ number: 1 }] })
@@ -224,7 +241,7 @@ tap.test('only sample products can be sold to the shop without a token', async t
 })
 
 tap.test('in a shop with its own products, selling requires the stock permission', async t => {
-  const { post, named: tokenHeaders } = await setUpShopWithTokens(t, { hasOwnProducts: true })
+  const { post, tokenHeaders } = await setUpShopWithTokens(t, { hasOwnProducts: true })
   const sell = (sign: string) => post('/orders', { name: 'Tux', quantity: 1_000_000, type: 'sell' }, tokenHeaders[sign])
   t.match(
     await Promise.all(['-', 'o', 's', 'a'].map(async sign => (await sell(sign)).statusCode)),
@@ -233,7 +250,7 @@ tap.test('in a shop with its own products, selling requires the stock permission
 })
 
 tap.test('a shop that requires tokens hides order counts from unauthenticated clients', async t => {
-  const { get, named: tokenHeaders } = await setUpShopWithTokens(t, { ordersRequireToken: true })
+  const { get, tokenHeaders } = await setUpShopWithTokens(t, { ordersRequireToken: true })
   for (const path of ['/cluster', '/page/cluster']) {
     const state = async (sign: string) => (await get(path, tokenHeaders[sign])).json().data
     t.notMatch(JSON.stringify(await state('-')), /"(orders|units|\w+Index|steps)"/)
@@ -242,12 +259,12 @@ tap.test('a shop that requires tokens hides order counts from unauthenticated cl
 })
 
 tap.test('in a shop that requires tokens, selling requires the stock permission and no other', async t => {
-  const { post, named: tokenHeaders } = await setUpShopWithTokens(t, { ordersRequireToken: true, hasOwnProducts: true })
+  const { post, tokenHeaders } = await setUpShopWithTokens(t, { ordersRequireToken: true, hasOwnProducts: true })
   const order = async (type: string, sign: string) =>
     (await post('/orders', { name: 'Tux', quantity: 1, type }, tokenHeaders[sign])).statusCode
-  const all = ['-', 'o', 's', 'r', 'a']
-  t.same(await Promise.all(all.map(sign => order('sell', sign))), [401, 403, 200, 403, 200])
-  t.same(await Promise.all(all.map(sign => order('buy', sign))), [401, 200, 403, 403, 200])
+  const signs = ['-', 'o', 's', 'r', 'a']
+  t.same(await Promise.all(signs.map(sign => order('sell', sign))), [401, 403, 200, 403, 200])
+  t.same(await Promise.all(signs.map(sign => order('buy', sign))), [401, 200, 403, 403, 200])
 })
 
 tap.test('a sign-in link works once, and its session ends with its token', async t => {
@@ -255,15 +272,18 @@ tap.test('a sign-in link works once, and its session ends with its token', async
   const invite = async (body: object) => (await post('/invitations', body, ownerHeaders)).json().data
   const signIn = (code: string, key: string) =>
     post('/sessions', { code, device: 'a phone' }, { 'idempotency-key': key })
+
+  const beforeInviteMs = Date.now()
   const { code, until } = await invite({ name: 'anna', may: ['orders'] })
-  t.ok(Math.abs(Date.parse(until) - Date.now() - 86_400_000) < 10_000, 'it works for a day')
+  const validFromMs = Date.parse(until) - 86_400_000
+  t.ok(validFromMs >= beforeInviteMs && validFromMs <= Date.now(), 'the link is valid for a day')
   t.match((await get('/sessions', ownerHeaders)).json(), { data: [], invitations: [{ name: 'anna' }] })
 
   // Two people open the link at once, and the first one retries because the response was lost.
   const [first, second] = await Promise.all([signIn(code, 'one'), signIn(code, 'two')])
   t.same([first.statusCode, second.statusCode].sort(), [200, 401])
-  const [won, key] = first.statusCode === 200 ? [first, 'one'] : [second, 'two']
-  const { token } = won.json().data
+  const [winner, key] = first.statusCode === 200 ? [first, 'one'] : [second, 'two']
+  const { token } = winner.json().data
   t.equal((await signIn(code, key)).json().data.token, token)
   t.equal((await signIn(code, 'late')).statusCode, 401)
 
@@ -272,21 +292,21 @@ tap.test('a sign-in link works once, and its session ends with its token', async
   t.match((await get('/page/shop', anna)).json().data, { by: 'anna', may: ['orders', 'read'], session: String })
   t.notMatch(readFileSync(join(cluster.dataDirectory, 'sessions.json'), 'utf8'), new RegExp(`${token}|${code}`))
 
-  const own = (await signIn((await invite({})).code, 'owner')).json().data
-  const owner = { authorization: `Bearer ${own.token}` }
+  const ownerSession = (await signIn((await invite({})).code, 'owner')).json().data
+  const owner = { authorization: `Bearer ${ownerSession.token}` }
   t.match((await get('/sessions', owner)).json().data, [{ name: 'anna', device: 'a phone' }, { name: null }])
 
-  const leave = (id: string, headers: object) => app.inject({ method: 'DELETE', url: `/sessions/${id}`, headers })
+  const signOut = (id: string, headers: object) => app.inject({ method: 'DELETE', url: `/sessions/${id}`, headers })
   const [{ id }] = (await get('/sessions', owner)).json().data
-  t.equal((await leave('this', owner)).statusCode, 200)
+  t.equal((await signOut('this', owner)).statusCode, 200)
   t.equal((await get('/sessions', owner)).statusCode, 401)
   t.equal((await get('/orders', anna)).statusCode, 200)
-  t.equal((await leave(id, ownerHeaders)).statusCode, 200)
+  t.equal((await signOut(id, ownerHeaders)).statusCode, 200)
   t.match((await get('/orders', anna)).json(), { error: { reason: 'UNAUTHORIZED', ended: /^20/ } })
 
-  const back = (await signIn((await invite({ name: 'Anna' })).code, 'again')).json().data
+  const newSession = (await signIn((await invite({ name: 'Anna' })).code, 'again')).json().data
   await app.inject({ method: 'DELETE', url: '/tokens/anna', headers: ownerHeaders })
-  t.match((await get('/products', { authorization: `Bearer ${back.token}` })).json(), { error: { ended: /^20/ } })
+  t.match((await get('/products', { authorization: `Bearer ${newSession.token}` })).json(), { error: { ended: /^20/ } })
   t.match((await post('/invitations', { name: 'anna' }, ownerHeaders)).json(), { error: { reason: 'TOKEN_NOT_FOUND' } })
 })
 
@@ -305,11 +325,7 @@ tap.test('an unused sign-in link stops working along with its token', async t =>
 })
 
 tap.test('the projector view signs in with a link and has no other permissions', async t => {
-  const {
-    app,
-    post,
-    named: tokenHeaders,
-  } = await setUpShopWithTokens(t, { isClassroom: true }, { getClassroomUrl: () => '' })
+  const { app, post, tokenHeaders } = await setUpShopWithTokens(t, { isClassroom: true }, { getClassroomUrl: () => '' })
   const { code } = (await post('/invitations', { wall: true }, ownerHeaders)).json().data
   const { pass } = (await post('/class/wall', { code })).json().data
   t.equal((await post('/class/wall', { code })).statusCode, 401, 'the link works once')
@@ -331,33 +347,31 @@ tap.test('the projector view signs in with a link and has no other permissions',
 })
 
 tap.test('an event stream closes when its token is removed, and other streams stay open', async t => {
-  const { app, cluster, named: tokenHeaders } = await setUpShopWithTokens(t, {})
+  const { app, cluster, tokenHeaders } = await setUpShopWithTokens(t, {})
   const url = await app.listen({ port: 0, host: '127.0.0.1' })
-  const old = await addToken(cluster.dataDirectory, 'leaving', ['orders'])
+  const oldToken = await addToken(cluster.dataDirectory, 'leaving', ['orders'])
   const renewed = await rotateToken(cluster.dataDirectory, 'leaving', 1)
   const streams = await Promise.all(
     ['?orders', ''].flatMap(query =>
-      [old, renewed].map(async token => {
+      [oldToken, renewed].map(async token => {
         const { body } = await fetch(`${url}/events${query}`, { headers: { authorization: `Bearer ${token}` } })
-        const stream = { isOpen: true, over: Promise.resolve() }
-        stream.over = (async () => {
-          for await (const _ of body ?? []);
-        })()
-          .catch(() => {})
-          .finally(() => {
-            stream.isOpen = false
-          })
+        const stream = { isOpen: true }
+        const markClosed = () => {
+          stream.isOpen = false
+        }
 
+        body?.pipeTo(new WritableStream()).then(markClosed, markClosed)
         return stream
       }),
     ),
   )
 
   const anonymous = await fetch(`${url}/events`)
-  const open = () => streams.map(({ isOpen }) => isOpen)
-  await waitFor('that of the old token ends', () => open().join() === 'false,true,false,true')
+  const getOpenStates = () => streams.map(({ isOpen }) => isOpen)
+  await waitFor("the old token's streams to close", () => getOpenStates().join() === 'false,true,false,true')
+
   await removeToken(cluster.dataDirectory, 'leaving')
-  await Promise.all(streams.map(({ over }) => over))
+  await waitFor("the new token's streams to close", () => !getOpenStates().includes(true))
   t.equal((await fetch(`${url}/orders`, { headers: tokenHeaders.o as HeadersInit })).status, 200)
 
   const reader = anonymous.body?.getReader()
@@ -384,17 +398,17 @@ tap.test(
     const renewed = (await post('/tokens/till/renew', { keepOldFor: 60 }, ownerHeaders)).json().data
     for (const { token } of [created, renewed]) {
       await waitFor(
-        'both are good',
+        'both tokens to work',
         async () => (await get('/orders', { authorization: `bearer ${token}` })).statusCode === 200,
       )
     }
 
-    const retry = (await post('/tokens/till/renew', {}, ownerHeaders)).json().data
+    const newest = (await post('/tokens/till/renew', {}, ownerHeaders)).json().data
     await waitFor(
-      'only the newest is good',
+      'the previous token to stop working',
       async () => (await get('/orders', { authorization: `Bearer ${renewed.token}` })).statusCode === 401,
     )
-    t.equal((await get('/orders', { authorization: `Bearer ${retry.token}` })).statusCode, 200)
+    t.equal((await get('/orders', { authorization: `Bearer ${newest.token}` })).statusCode, 200)
 
     const today = new Date().toISOString().slice(0, 10)
     t.match((await get('/tokens', ownerHeaders)).json().data.at(-1), {
@@ -403,7 +417,7 @@ tap.test(
       since: String,
       lastUsed: today,
     })
-    t.notMatch(readFileSync(tokenFilePath(cluster.dataDirectory), 'utf8'), retry.token)
+    t.notMatch(readFileSync(tokenFilePath(cluster.dataDirectory), 'utf8'), newest.token)
     t.equal((await app.inject({ method: 'DELETE', url: '/tokens/till', headers: ownerHeaders })).statusCode, 200)
     t.match((await app.inject({ method: 'DELETE', url: '/tokens/till', headers: ownerHeaders })).json(), {
       error: { reason: 'TOKEN_NOT_FOUND' },

@@ -40,9 +40,9 @@ function setUpCache(limits: Partial<CacheLimits> = {}) {
   }
 
   const fill = async (index: number, product: Product) => {
-    const answer = look(product.name)
+    const result = look(product.name)
     catalog.lastRequest(product.name).respond({ index, data: product })
-    return answer
+    return result
   }
 
   return { clock, catalog, cache, look, fill }
@@ -58,9 +58,9 @@ tap.test('a product is fetched once and then served from the cache', async t => 
 
 tap.test('a nonexistent product is not cached', async t => {
   const { cache, catalog } = setUpCache()
-  const answer = cache.fetch('Yeti')
+  const result = cache.fetch('Yeti')
   catalog.lastRequest('Yeti').respond({ index: 10, data: null })
-  t.equal(await answer, null)
+  t.equal(await result, null)
   t.equal(cache.size, 0)
 })
 
@@ -242,10 +242,10 @@ tap.test('a deactivated product is not served again', async t => {
   cache.applyCommandResult({ type: 'withdraw', key: 'k', name: 'Tux' }, { index: 11, gone: tux(5) })
   t.equal(cache.get('Tux'), undefined)
 
-  const answer = look()
+  const result = look()
   t.equal(catalog.lastRequest('Tux').index, 11)
   catalog.lastRequest('Tux').respond({ index: 11, data: null })
-  t.equal(await answer, null)
+  t.equal(await result, null)
 
   cache.applyCommandResult({ type: 'product', key: 'k', name: 'Tux', price: 1 }, { index: 12, product: tux(5) })
   t.equal(cache.get('Tux'), json(tux(5)), 'until it is reactivated')
@@ -285,44 +285,44 @@ tap.test('a lookup by another spelling is no older than what was already served'
   )
 
   for (const behind of [null, named('Zoë', 9)]) {
-    const answer = look(spelling)
+    const result = look(spelling)
     catalog.lastRequest(spelling).respond({ index: 15, data: behind })
     await flushPromises()
     t.equal(catalog.lastRequest(spelling).index, 20, 'the catalog was behind')
 
     catalog.lastRequest(spelling).respond({ index: 20, data: named('Zoë', 0) })
-    t.equal(await answer, json(named('Zoë', 0)))
+    t.equal(await result, json(named('Zoë', 0)))
   }
 })
 
 tap.test('a fetch that is overtaken by a change is served but not cached', async t => {
   for (const overtake of ['feed', 'order'] as const) {
     const { cache, catalog, look } = setUpCache()
-    const answer = look()
+    const result = look()
     if (overtake === 'feed') cache.onChange({ index: 12, name: 'Tux' })
     else cache.applyCommandResult(buyTux, bought(12))
 
     catalog.lastRequest('Tux').respond({ index: 11, data: tux(5) })
-    t.equal(await answer, json(tux(5)), overtake)
+    t.equal(await result, json(tux(5)), overtake)
     t.equal(cache.get('Tux'), undefined, overtake)
   }
 })
 
 tap.test('a fetch that is older than an order result is served but does not replace the cache entry', async t => {
   const { cache, catalog, look } = setUpCache()
-  const answer = look()
+  const result = look()
   cache.applyCommandResult(buyTux, bought(12, 4))
   catalog.lastRequest('Tux').respond({ index: 11, data: tux(5) })
-  t.equal(await answer, json(tux(5)), 'it was requested before the order completed')
+  t.equal(await result, json(tux(5)), 'it was requested before the order completed')
   t.equal(cache.get('Tux'), json(tux(4)))
 })
 
 tap.test('a fetch that already includes the change that overtook it is cached', async t => {
   const { cache, catalog, look } = setUpCache()
-  const answer = look()
+  const result = look()
   cache.onChange({ index: 12, name: 'Tux' })
   catalog.lastRequest('Tux').respond({ index: 12, data: tux(4) })
-  await answer
+  await result
   t.equal(cache.get('Tux'), json(tux(4)))
 
   cache.onChange({ index: 12, name: 'Tux' })
@@ -370,8 +370,8 @@ tap.test('a cache miss does not wait for the catalog when an order result includ
   const { cache, catalog, fill, look } = setUpCache({ maxEntries: 1 })
 
   const missed = () => {
-    const answer = look()
-    return { answer, catalog: catalog.lastRequest('Tux') }
+    const result = look()
+    return { answer: result, catalog: catalog.lastRequest('Tux') }
   }
 
   const others = () => fill(10, { ...tux(1), name: 'Fox' })
@@ -490,11 +490,11 @@ tap.test('a page of products is as new as anything served, and later lookups are
 
 tap.test('a fetch from before the change feed connected is not cached', async t => {
   const { cache, catalog, look } = setUpCache()
-  const answer = look()
+  const result = look()
   cache.onFeedDisconnected()
   cache.onFeedConnected({ index: 20 })
   catalog.lastRequest('Tux').respond({ index: 19, data: tux(5) })
-  await answer
+  await result
   t.equal(cache.get('Tux'), undefined, 'a change at 20 may have been missed')
 })
 
@@ -563,7 +563,7 @@ tap.test('a restarted frontend serves no lookups until it knows what was acknowl
   const clock = new FakeClock()
   const catalog = new FakeCatalog()
   const cache = new ProductCache(new CatalogPool([catalog], clock, { lookupDeadlineMs: 1000 }), clock)
-  const answer = cache.fetch('Tux')
+  const result = cache.fetch('Tux')
   cache.applyCommandResult(buyTux, bought(31))
   await clock.advance(100)
   t.equal(catalog.requests.length, 0)
@@ -573,7 +573,7 @@ tap.test('a restarted frontend serves no lookups until it knows what was acknowl
   t.equal(catalog.lastRequest('Tux').index, 31, 'an order that passed through before counts as well')
 
   catalog.lastRequest('Tux').respond({ index: 31, data: tux(5) })
-  await answer
+  await result
   const again = new ProductCache(new CatalogPool([catalog], clock), clock)
   again.open(30)
 
@@ -595,11 +595,11 @@ tap.test('a lookup fails over to the next catalog until its deadline', async t =
   const cache = new ProductCache(new CatalogPool(catalogs, clock, { lookupDeadlineMs: 1000 }), clock)
   cache.open(1)
 
-  const answer = cache.fetch('Tux')
+  const result = cache.fetch('Tux')
   catalogs[0].lastRequest('Tux').fail(new ConnectionError('killed'))
   await flushPromises()
   catalogs[1].lastRequest('Tux').respond({ index: 1, data: tux(5) })
-  t.equal(await answer, json(tux(5)))
+  t.equal(await result, json(tux(5)))
 
   void cache.fetch('Fox')
   t.equal(catalogs[1].requests.length, 2, 'the catalog that responded is tried first')
@@ -625,7 +625,7 @@ tap.test('each catalog is tried once without delay, and a late failure does not 
   cache.open(1)
 
   const fail = async (index: 0 | 1 | 2, name: string) => {
-    catalogs[index].requests.find(asked => asked.name === name)?.fail(new ConnectionError('killed'))
+    catalogs[index].requests.find(request => request.name === name)?.fail(new ConnectionError('killed'))
     await flushPromises()
   }
 
@@ -670,7 +670,7 @@ tap.test('the starting index is confirmed by a majority', async t => {
     Object.entries(states).map(([name, state]) => [name, { status: async () => ({ name, ...state }) }]),
   ) as unknown as ReplicaClients<'status'>
   let index: number | null = null
-  const asked = fetchReadIndex(replicas, clock, new AbortController().signal).then(confirmed => {
+  const readIndexPromise = fetchReadIndex(replicas, clock, new AbortController().signal).then(confirmed => {
     index = confirmed
   })
   await clock.advance(50)
@@ -688,6 +688,6 @@ tap.test('the starting index is confirmed by a majority', async t => {
 
   Object.assign(states['order-3'], { lastIndex: 13, commitIndex: 12 })
   await clock.advance(50)
-  await asked
+  await readIndexPromise
   t.equal(index, 12)
 })

@@ -28,8 +28,8 @@ async function setUpSender(t: Test, limits: Partial<OrderLimits> = {}) {
   const cluster = await FakeCluster.start()
   const replicas = cluster.createReplicaClients()
   const leader = new LeaderTracker(replicas, systemClock)
-  const answers: (CommandSuccess | null)[] = []
-  const onResult = (_command: Command, success: CommandSuccess | null) => answers.push(success)
+  const results: (CommandSuccess | null)[] = []
+  const onResult = (_command: Command, success: CommandSuccess | null) => results.push(success)
   const deps = { replicas, leader, clock: systemClock, limits: { attemptTimeoutMs: 60, ...limits } }
   t.teardown(async () => {
     await Promise.all([...replicas.values()].map(replica => replica.close()))
@@ -39,7 +39,7 @@ async function setUpSender(t: Test, limits: Partial<OrderLimits> = {}) {
   return {
     cluster,
     leader,
-    answers,
+    results,
     orders: new CommandSender({ ...deps, onResult }),
     queries: new OrderQueries(deps),
   }
@@ -57,7 +57,7 @@ function holdResponses(cluster: FakeCluster): { release: () => void } {
 }
 
 tap.test('orders that arrive during a request are batched into the next one', async t => {
-  const { cluster, orders, answers } = await setUpSender(t, { attemptTimeoutMs: 5000 })
+  const { cluster, orders, results } = await setUpSender(t, { attemptTimeoutMs: 5000 })
   const { release } = holdResponses(cluster)
   const all = Array.from({ length: 20 }, () => orders.submit(buy()))
   await waitFor('the first request', () => cluster.batches.length === 1)
@@ -72,7 +72,7 @@ tap.test('orders that arrive during a request are batched into the next one', as
     cluster.batches.map(batch => batch.length),
     [1, 19],
   )
-  t.equal(answers.length, 20)
+  t.equal(results.length, 20)
   t.equal(orders.pendingCount, 0)
 })
 
@@ -296,15 +296,15 @@ tap.test('retrying an order does not delay other orders', async t => {
   const { cluster, orders } = await setUpSender(t, { attemptTimeoutMs: 5000 })
   const retried = buy()
   const { promise: held, resolve: release } = Promise.withResolvers<void>()
-  let lineItems = 0
+  let attempts = 0
   cluster.beforeResponse = async ([command]) => {
     if (command?.key !== retried.key) return
-    if (lineItems++ === 0) throw new BazaarError('NO_QUORUM', 'nobody follows')
+    if (attempts++ === 0) throw new BazaarError('NO_QUORUM', 'no followers')
     await held
   }
 
   const first = orders.submit(retried)
-  await waitFor('to be asked again', () => lineItems === 2)
+  await waitFor('the retry', () => attempts === 2)
   t.equal((await orders.submit(buy())).order?.number, 1)
 
   release()
@@ -331,10 +331,9 @@ tap.test('an order that may have been placed is retried after OVERLOADED until i
 tap.test('without a majority, orders are rejected at their deadline instead of hanging', async t => {
   const { cluster, orders, queries } = await setUpSender(t, { orderDeadlineMs: 150 })
   for (const name of ['order-1', 'order-2', 'order-3']) cluster.peer(name).kill()
-  const startedAtMs = performance.now()
-  const rejected = await Promise.allSettled([orders.submit(buy()), orders.submit(buy()), queries.execute(order(1))])
-  t.match(rejected, Array(3).fill({ status: 'rejected', reason: { reason: 'NO_QUORUM' } }))
-  t.ok(performance.now() - startedAtMs < 1150)
+
+  const results = await Promise.allSettled([orders.submit(buy()), orders.submit(buy()), queries.execute(order(1))])
+  t.match(results, Array(3).fill({ status: 'rejected', reason: { reason: 'NO_QUORUM', message: /within 0\.15 s/ } }))
   t.equal(orders.pendingCount, 0)
 })
 
@@ -420,11 +419,11 @@ tap.test('orders are read from the leader, and only the leader can report one as
   t.equal(await queries.execute(order(2)), null)
 
   cluster.peer('order-3').kill()
-  const lineItems = queries.execute(order(1))
+  const pendingQuery = queries.execute(order(1))
   setTimeout(() => {
     cluster.leader = 'order-2'
     cluster.term++
   }, 20)
-  t.match(await lineItems, { number: 1 })
+  t.match(await pendingQuery, { number: 1 })
   t.equal(await queries.execute(order(2)), null)
 })

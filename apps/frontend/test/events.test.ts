@@ -16,7 +16,7 @@ tap.test('the event stream reports product and cluster changes', async t => {
   let open = 0
 
   const listen = (headers = {}) => {
-    const asked = request({ port, path: '/events', agent: false, headers }, response => {
+    const clientRequest = request({ port, path: '/events', agent: false, headers }, response => {
       t.equal(response.headers['content-type'], 'text/event-stream')
       open++
       response.setEncoding('utf8').on('data', chunk => {
@@ -25,8 +25,8 @@ tap.test('the event stream reports product and cluster changes', async t => {
       response.on('error', () => undefined)
     })
 
-    asked.on('error', () => undefined).end()
-    return asked
+    clientRequest.on('error', () => undefined).end()
+    return clientRequest
   }
 
   const reader = listen()
@@ -94,10 +94,10 @@ tap.test('a request pipelined after an event stream is not executed', async t =>
 
 /** Creates a broadcaster with a fake clock and a catalog that responds when the test tells it to. */
 function setUpBroadcaster(clock = new FakeClock()) {
-  const asked: { index: number; answer: (reading: ReadResult<CatalogChange[]>) => void }[] = []
+  const reads: { index: number; resolve: (reading: ReadResult<CatalogChange[]>) => void }[] = []
 
   const changedSince = (index: number) => {
-    return new Promise<ReadResult<CatalogChange[]>>(answer => asked.push({ index, answer }))
+    return new Promise<ReadResult<CatalogChange[]>>(resolve => reads.push({ index, resolve }))
   }
 
   const events = new EventBroadcaster({ clock, changedSince, positions: new PositionMap() })
@@ -120,7 +120,7 @@ function setUpBroadcaster(clock = new FakeClock()) {
     return sink
   }
 
-  return { clock, events, asked, reader }
+  return { clock, events, reads, reader }
 }
 
 const tux = (index: number): CatalogChange => ({ index, name: 'Tux', price: 1, quantity: index })
@@ -137,8 +137,8 @@ tap.test('a slow subscriber is disconnected without affecting the others', async
   events.onChange({ index: 4 })
   t.same([slow.isCut, fast.isCut, events.subscriberCount], [true, false, 1])
 
-  const told = 'id: 3\nevent: product\ndata: {"name":"Tux","index":3,"price":1,"quantity":3}\n\n'
-  t.same(fast.written, ['retry: 1000\n\n', 'id: 0\n\n', told, ':\n\n'])
+  const expectedEvent = 'id: 3\nevent: product\ndata: {"name":"Tux","index":3,"price":1,"quantity":3}\n\n'
+  t.same(fast.written, ['retry: 1000\n\n', 'id: 0\n\n', expectedEvent, ':\n\n'])
   t.same(slow.written, ['retry: 1000\n\n', 'id: 0\n\n'])
 
   events.close()
@@ -179,7 +179,7 @@ tap.test(
     const { clock, events, reader } = setUpBroadcaster()
     const readers = Array.from({ length: 256 }, () => reader())
     for (const sink of readers) await events.subscribe(sink)
-    const names = Array.from({ length: 1000 }, (_, at) => `P${at}`)
+    const names = Array.from({ length: 1000 }, (_, i) => `P${i}`)
     let index = 0
     const latest = new Map<string, number>()
 
@@ -190,8 +190,8 @@ tap.test(
 
     for (const name of names) change(name)
     const written = readers[0]?.written as string[]
-    const known = new Map<string, number>()
-    let told = 0
+    const quantities = new Map<string, number>()
+    let lastEventId = 0
 
     for (let turn = 0; turn < 40; turn++) {
       // One product sells constantly and still gets its turn.
@@ -202,33 +202,33 @@ tap.test(
 
       for (const [, id, data] of text.matchAll(/^id: (\d+)\nevent: product\ndata: (.*)$/gm)) {
         const product = JSON.parse(data as string)
-        known.set(product.name, product.index)
-        told = Number(id)
-        const missed = [...latest].filter(([name, changed]) => changed <= told && !known.has(name))
-        if (missed.length > 0) t.fail(`after ${told} ${missed[0]} would be missed`)
+        quantities.set(product.name, product.index)
+        lastEventId = Number(id)
+        const missed = [...latest].filter(([name, changed]) => changed <= lastEventId && !quantities.has(name))
+        if (missed.length > 0) t.fail(`after ${lastEventId} ${missed[0]} would be missed`)
       }
     }
 
-    t.same(known, latest)
+    t.same(quantities, latest)
     events.close()
   },
 )
 
 tap.test('a resuming subscriber gets every product that has changed since', async t => {
-  const { clock, events, asked, reader } = setUpBroadcaster()
+  const { clock, events, reads, reader } = setUpBroadcaster()
   await events.subscribe(reader())
   const back = reader()
   const subscribed = events.subscribe(back, 7)
-  t.equal(asked[0]?.index, 7)
+  t.equal(reads[0]?.index, 7)
 
   // The catalog has responded, but the next change overtakes its response.
   events.onChange(tux(11))
   await clock.advance(0)
-  asked[0]?.answer({ index: 10, data: [{ ...tux(9), name: 'Fox' }] })
+  reads[0]?.resolve({ index: 10, data: [{ ...tux(9), name: 'Fox' }] })
   await clock.advance(200)
-  t.equal(asked[1]?.index, 10, 'changes broadcast in the meantime are included')
+  t.equal(reads[1]?.index, 10, 'changes broadcast in the meantime are included')
 
-  asked[1]?.answer({ index: 11, data: [tux(11)] })
+  reads[1]?.resolve({ index: 11, data: [tux(11)] })
   await subscribed
   t.same(back.told(), [9, 11])
 
@@ -239,17 +239,17 @@ tap.test('a resuming subscriber gets every product that has changed since', asyn
 })
 
 tap.test('changes made while the change feed is down are sent when it reconnects', async t => {
-  const { clock, events, asked, reader } = setUpBroadcaster()
+  const { clock, events, reads, reader } = setUpBroadcaster()
   const sink = reader()
   await events.subscribe(sink)
   events.onFeedConnected({ index: 5 })
-  t.equal(asked.length, 0, 'nothing was sent before the first feed')
+  t.equal(reads.length, 0, 'nothing was sent before the first feed')
 
   events.onFeedDisconnected()
   events.onFeedConnected({ index: 9 })
-  t.equal(asked[0]?.index, 5)
+  t.equal(reads[0]?.index, 5)
 
-  asked[0]?.answer({ index: 9, data: [tux(8)] })
+  reads[0]?.resolve({ index: 9, data: [tux(8)] })
   await flushPromises()
   await clock.advance(0)
   t.same(sink.told(), [8])
@@ -260,8 +260,8 @@ tap.test('order events require a token and start at the requested position', asy
   const { get } = await setUpFrontend(t)
   t.equal((await get('/events?orders')).statusCode, 401)
   for (const id of ['x', '-1', '1.5']) {
-    const answer = await get('/events?orders', { ...ownerHeaders, 'last-event-id': id })
-    t.match(answer.json(), { error: { code: 400, message: /Last-Event-ID must be an event ID/ } }, id)
+    const response = await get('/events?orders', { ...ownerHeaders, 'last-event-id': id })
+    t.match(response.json(), { error: { code: 400, message: /Last-Event-ID must be an event ID/ } }, id)
     t.match((await get(`/events?after=${id}`)).json(), { error: { message: /after must be an event ID/ } })
   }
 })
@@ -272,11 +272,11 @@ tap.test('a subscriber that starts at 0 gets every product and can resume after 
   const { port } = app.server.address() as { port: number }
 
   const read = async (path: string, headers: Record<string, string>, end: string): Promise<string> => {
-    const asked = request({ port, path, headers, agent: false }).end()
-    const [answer] = (await once(asked, 'response')) as [IncomingMessage]
+    const clientRequest = request({ port, path, headers, agent: false }).end()
+    const [response] = (await once(clientRequest, 'response')) as [IncomingMessage]
     let text = ''
 
-    for await (const chunk of answer.setEncoding('utf8')) {
+    for await (const chunk of response.setEncoding('utf8')) {
       text += chunk
       if (text.includes(end)) break
     }

@@ -194,11 +194,15 @@ tap.test('every kind of invalid request gets the right error', async t => {
     ],
   ]
 
-  for (const [what, asked, status, reason, message] of cases) {
-    const response = await asked
-    t.match(response.json(), { error: { code: status, reason, message } }, `${what}: ${response.body.slice(0, 120)}`)
+  for (const [description, pendingResponse, status, reason, message] of cases) {
+    const response = await pendingResponse
+    t.match(
+      response.json(),
+      { error: { code: status, reason, message } },
+      `${description}: ${response.body.slice(0, 120)}`,
+    )
     t.equal(response.statusCode, status)
-    t.equal(response.headers['cache-control'], 'no-store', what)
+    t.equal(response.headers['cache-control'], 'no-store', description)
   }
 
   for (const url of ['/orders', '//orders/']) {
@@ -219,9 +223,9 @@ tap.test('paths tolerate an extra slash, and names can contain reserved URL char
 
   t.equal((await post('/orders/', { name: 'Tux', quantity: 1 })).json().data.number, 1)
   for (const path of ['/orders/1/', '//orders//1']) t.equal((await get(path)).json().data.number, 1, path)
-  const found = await get(`/products//${encodeURIComponent(name)}/`)
-  t.match(found, { statusCode: 200, headers: { 'cache-control': 'no-store' } })
-  t.equal(found.json().data.name, name)
+  const response = await get(`/products//${encodeURIComponent(name)}/`)
+  t.match(response, { statusCode: 200, headers: { 'cache-control': 'no-store' } })
+  t.equal(response.json().data.name, name)
 
   await cluster.shop.execute({ type: 'product', key: 'slash', name: 'a/b', price: 2, quantity: 1 })
   t.match((await get('/products/a%2Fb')).json(), { data: { name: 'a/b', price: 2 } })
@@ -249,8 +253,8 @@ tap.test('a body is parsed as JSON regardless of content type, except from a cro
   for (const type of [...json, ...simple, ...broken]) t.equal(await order(`Content-Type: ${type}`), 200, type)
   t.equal(await order(), 200, 'no type')
 
-  const own = `Origin: http://127.0.0.1:${port}`
-  t.equal(await order(own), 200, 'a same-origin page')
+  const sameOrigin = `Origin: http://127.0.0.1:${port}`
+  t.equal(await order(sameOrigin), 200, 'a same-origin page')
   for (const crossOrigin of ['Origin: https://shop.example', 'Origin: null', 'Origin: http://127.0.0.1:1']) {
     t.equal(await order(crossOrigin, 'Content-Type: application/json; charset=utf8'), 200, crossOrigin)
     t.equal(await order(crossOrigin), 415, `${crossOrigin}, no type`)
@@ -286,8 +290,8 @@ tap.test(
     }
 
     t.same(numbers, [1, 1, 1])
-    const other = await post('/orders', { ...order, quantity: 2 }, { 'idempotency-key': 'abc' })
-    t.match(other.json(), { error: { code: 422, reason: 'KEY_REUSED' } })
+    const reused = await post('/orders', { ...order, quantity: 2 }, { 'idempotency-key': 'abc' })
+    t.match(reused.json(), { error: { code: 422, reason: 'KEY_REUSED' } })
   },
 )
 
@@ -419,9 +423,9 @@ tap.test('lookups recover with the catalog, and the cache recovers with the chan
   cluster.peer('catalog-1').kill()
   await waitFor('the end of the feed', async () => (await feed()) === 'down')
 
-  const asked = get('/products/Tux')
+  const pendingResponse = get('/products/Tux')
   await cluster.peer('catalog-1').start()
-  t.equal((await asked).headers['cache-status'], 'bazaar; fwd=miss')
+  t.equal((await pendingResponse).headers['cache-status'], 'bazaar; fwd=miss')
 
   await waitFor('the feed', async () => (await feed()) === 'up')
   await waitFor('a hit', async () => (await get('/products/Tux')).headers['cache-status'] === 'bazaar; hit')

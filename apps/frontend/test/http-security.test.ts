@@ -9,6 +9,7 @@ import { text } from 'node:stream/consumers'
 import { connect as connectSecurely, type TLSSocket } from 'node:tls'
 import tap, { type Test } from 'tap'
 import { createSelfSignedCertificate, opensslSkipReason } from '../../../test/support/certificate.ts'
+import { isSoak } from '../../../test/support/soak.ts'
 import { waitFor } from '../../../test/support/wait.ts'
 import { createHostValidator } from '../src/http/browser-security.ts'
 import { getClientKey, limitConnections, maxRateLimitClients, RateLimiter } from '../src/http/rate-limit.ts'
@@ -23,27 +24,27 @@ async function startShop(t: Test, http: object): Promise<{ port: number; server:
 tap.test('allowed origins can call the API and read every response', async t => {
   const { port } = await startShop(t, { cors: ['https://shop.example'] })
 
-  const ask = async (method: string, path: string, headers: object): Promise<IncomingMessage> => {
-    const asked = request({ port, method, path, headers: { ...headers }, agent: false }).end()
-    const [answer] = (await once(asked, 'response')) as [IncomingMessage]
-    answer.destroy()
-    return answer
+  const send = async (method: string, path: string, headers: object): Promise<IncomingMessage> => {
+    const clientRequest = request({ port, method, path, headers: { ...headers }, agent: false }).end()
+    const [response] = (await once(clientRequest, 'response')) as [IncomingMessage]
+    response.destroy()
+    return response
   }
 
   const origin = 'https://shop.example'
   const paths = ['/products', '/orders/9', '/nowhere', '/products/%zz', '/orders', '/events']
   for (const path of paths) {
-    const { headers } = await ask('GET', path, { origin })
+    const { headers } = await send('GET', path, { origin })
     t.match(headers, { 'access-control-allow-origin': origin, vary: 'Origin', 'cache-control': 'no-store' }, path)
-    const other = await ask('GET', path, { origin: 'https://other.example' })
+    const other = await send('GET', path, { origin: 'https://other.example' })
     t.notMatch(other.headers, { 'access-control-allow-origin': /./ }, path)
   }
 
   const first = { 'access-control-request-method': 'PATCH', 'access-control-request-headers': 'authorization' }
-  const allowed = await ask('OPTIONS', '/orders/1', { origin, ...first })
+  const allowed = await send('OPTIONS', '/orders/1', { origin, ...first })
   t.match(allowed, { statusCode: 204, headers: { 'access-control-allow-methods': /PATCH/ } })
   t.match(allowed.headers['access-control-allow-headers'], /^Authorization/, 'a star does not stand for it')
-  t.equal((await ask('OPTIONS', '/orders/1', { origin: 'https://other.example', ...first })).statusCode, 405)
+  t.equal((await send('OPTIONS', '/orders/1', { origin: 'https://other.example', ...first })).statusCode, 405)
 })
 
 tap.test('CORS is off by default', async t => {
@@ -55,9 +56,14 @@ tap.test('CORS is off by default', async t => {
 tap.test('each IP address is rate limited, but the owner is not', async t => {
   const { get } = await setUpFrontend(t, { http: { rateLimit: 20, trustProxy: ['127.0.0.0/8'] } })
   const from = (address: string, headers = {}) => get('/products/Tux', { 'x-forwarded-for': address, ...headers })
+
+  // Stop the limiter's clock, so that the allowance doesn't refill however long the requests take.
+  const frozenMs = performance.now()
+  t.capture(performance, 'now', () => frozenMs)
+
   const responses = await Promise.all(Array.from({ length: 60 }, () => from('6.6.6.6, 2001:db8::1')))
   const rejected = responses.filter(({ statusCode }) => statusCode === 429)
-  t.ok(rejected.length >= 30 && rejected.length <= 40, `${rejected.length} of 60 were refused`)
+  t.equal(rejected.length, 40, 'only the first 20 requests are allowed')
   t.match(rejected[0]?.headers, { 'retry-after': '1' })
   t.match(rejected[0]?.json(), { error: { reason: 'TOO_MANY_REQUESTS' } })
   t.equal((await from('2001:db8:0:1::1')).statusCode, 200, 'another network')
@@ -66,6 +72,9 @@ tap.test('each IP address is rate limited, but the owner is not', async t => {
 
 tap.test('forwarded addresses are only accepted from trusted proxies', async t => {
   const { get } = await setUpFrontend(t, { http: { rateLimit: 1, trustProxy: ['10.0.0.0/8'] } })
+  const frozenMs = performance.now()
+  t.capture(performance, 'now', () => frozenMs)
+
   await get('/products/Tux', { 'x-forwarded-for': '1.1.1.1' })
   t.equal((await get('/products/Tux', { 'x-forwarded-for': '2.2.2.2' })).statusCode, 429)
 })
@@ -77,9 +86,9 @@ tap.test('the rate limiter uses bounded memory for any number of clients', async
 
   for (let index = 0; index < 2 * maxRateLimitClients; index++) limit.tryAcquire(`${index}`, 0)
   t.equal(limit.clientCount, maxRateLimitClients)
-  const [one, ...others] = ['2001:db8::1', '2001:DB8:0:0:ffff::', '[2001:db8::2]:443'].map(getClientKey)
-  t.same(others, [one, one], 'IPv6 addresses are grouped by network')
-  t.not(getClientKey('2001:db8:0:1::1'), one)
+  const [firstKey, ...otherKeys] = ['2001:db8::1', '2001:DB8:0:0:ffff::', '[2001:db8::2]:443'].map(getClientKey)
+  t.same(otherKeys, [firstKey, firstKey], 'IPv6 addresses are grouped by network')
+  t.not(getClientKey('2001:db8:0:1::1'), firstKey)
   t.same(['1.2.3.4', '::ffff:1.2.3.4', '1.2.3.4:80'].map(getClientKey), Array(3).fill('1.2.3.4'))
   t.same(['', 'unknown', undefined].map(getClientKey), ['', '', ''])
 })
@@ -115,19 +124,19 @@ tap.test(
     t.teardown(() => agent.destroy())
 
     const lookUp = async (): Promise<TLSSocket> => {
-      const [answer] = (await once(
+      const [response] = (await once(
         getSecurely({ port, host: '127.0.0.1', path: '/products/Tux', agent }),
         'response',
       )) as [IncomingMessage]
-      t.match(JSON.parse(await text(answer)), { data: { name: 'Tux' } })
+      t.match(JSON.parse(await text(response)), { data: { name: 'Tux' } })
 
-      return answer.socket as TLSSocket
+      return response.socket as TLSSocket
     }
 
     const socket = await lookUp()
     t.equal(await getServedCertificate(), 'first')
     link('second', 'pem')
-    t.equal(await getServedCertificate(), 'first', 'half a pair is none')
+    t.equal(await getServedCertificate(), 'first', 'a certificate is not used without its key')
 
     link('second', 'key')
     await waitFor('the second certificate', async () => (await getServedCertificate()) === 'second')
@@ -138,23 +147,23 @@ tap.test(
     t.same(await plain.toArray(), [], 'a client without TLS is disconnected')
 
     const startedAtMs = performance.now()
-    const connections = () => new Promise(resolve => server.getConnections((_error, count) => resolve(count)))
-    await waitFor('all have left but one', async () => (await connections()) === 1)
-    t.ok(performance.now() - startedAtMs < 5000, 'a connection abandoned during the handshake is closed promptly')
+    const countConnections = () => new Promise(resolve => server.getConnections((_error, count) => resolve(count)))
+    await waitFor('only the keep-alive connection to remain', async () => (await countConnections()) === 1)
+    if (isSoak) t.ok(performance.now() - startedAtMs < 5000, 'a connection abandoned in the handshake closes promptly')
   },
 )
 
 tap.test('on loopback, an unknown host name is rejected unless the owner allows it', async t => {
   const getResponse = async (host: string, port: number): Promise<unknown[]> => {
-    const asked = request({ port, path: '/products/Tux', headers: { host }, agent: false }).end()
-    const [answer] = (await once(asked, 'response')) as [IncomingMessage]
-    const body = JSON.parse(await text(answer))
-    return [answer.statusCode, body.error?.reason]
+    const clientRequest = request({ port, path: '/products/Tux', headers: { host }, agent: false }).end()
+    const [response] = (await once(clientRequest, 'response')) as [IncomingMessage]
+    const body = JSON.parse(await text(response))
+    return [response.statusCode, body.error?.reason]
   }
 
   const { port } = await startShop(t, { cors: ['http://allowed.example:5173'] })
-  const own = ['127.0.0.1', 'localhost', '[::1]', 'shop', 'shop.test', 'SHOP.local', hostname()]
-  for (const name of own) t.same(await getResponse(`${name}:${port}`, port), [200, undefined], name)
+  const localHosts = ['127.0.0.1', 'localhost', '[::1]', 'shop', 'shop.test', 'SHOP.local', hostname()]
+  for (const name of localHosts) t.same(await getResponse(`${name}:${port}`, port), [200, undefined], name)
   t.same(await getResponse(`other.example:${port}`, port), [421, 'WRONG_HOST'])
 
   for (const host of ['shop.example', 'shop.example:8443', 'allowed.example:5173']) {

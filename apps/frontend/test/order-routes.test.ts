@@ -139,8 +139,8 @@ tap.test(
       get('/orders/2', { authorization: 'Bearer wrong' }),
     ]
 
-    for (const [at, response] of (await Promise.all(rejected)).entries()) {
-      t.match(response.json(), { error: { code: 401, reason: 'UNAUTHORIZED' } }, `request ${at}`)
+    for (const [index, response] of (await Promise.all(rejected)).entries()) {
+      t.match(response.json(), { error: { code: 401, reason: 'UNAUTHORIZED' } }, `request ${index}`)
       t.equal(response.headers['www-authenticate'], 'Bearer')
     }
 
@@ -158,7 +158,7 @@ tap.test('a shop that requires tokens rejects anonymous orders but still lists i
   t.equal((await get('/products/Tux')).statusCode, 200)
 })
 
-const texts = (count: number) => Object.fromEntries(Array.from({ length: count }, (_, at) => [`t${at}`, '']))
+const texts = (count: number) => Object.fromEntries(Array.from({ length: count }, (_, index) => [`t${index}`, '']))
 
 tap.test('the owner sees the private fields of an order, and If-Match guards changes', async t => {
   const { owner, get, patch } = await shop(t, { currency: 'EUR' }, 3)
@@ -227,39 +227,44 @@ tap.test('bidirectional control characters are stripped from text', async t => {
 
 tap.test('a rejected request explains the problem and includes the details', async t => {
   const { owner } = await shop(t)
-  const one = { name: 'Tux', quantity: 1 }
-  await owner.post('/orders', { lines: [one], hold: 60 }, 'used')
+  const line = { name: 'Tux', quantity: 1 }
+  await owner.post('/orders', { lines: [line], hold: 60 }, 'used')
   await owner.post('/orders', { name: 'Tux', quantity: 1, type: 'sell' })
 
   const post = (body: unknown, key?: string) => owner.post('/orders', body, key)
   const patch = (body: unknown, number: number | string = 1) => owner.patch(`/orders/${number}`, body)
-  const oneOf = 'body must have one of state, lines, hold, extras, refunded, packed, data'
+  const emptyChangeMessage = 'body must have one of state, lines, hold, extras, refunded, packed, data'
   const cases: [answer: ReturnType<typeof post>, status: number, reason: string, more: object][] = [
     [post({ lines: [] }), 400, 'INVALID', {}],
-    [post({ lines: Array(101).fill(one) }), 400, 'INVALID', { message: /lines .*100/ }],
+    [post({ lines: Array(101).fill(line) }), 400, 'INVALID', { message: /lines .*100/ }],
     [
       post({
         lines: [
-          { ...one, price },
-          { ...one, price: 1 },
+          { ...line, price },
+          { ...line, price: 1 },
         ],
       }),
       400,
       'INVALID',
       { message: /one price for Tux/ },
     ],
-    [post({ ...one, reference: '' }), 400, 'INVALID', { message: /^reference must be 1–255 characters .*, got ""/ }],
-    [post({ ...one, customer: 'a\nb' }), 400, 'INVALID', { message: /^customer must be 1–255 .*, got "a\\nb"/ }],
-    [post({ ...one, type: 'sell', reference: 'r' }), 400, 'INVALID', { message: /^reference must be omitted/ }],
-    [post({ ...one, data: { n: 1 } }), 400, 'INVALID', { message: 'data.n must be text, got 1' }],
-    [post({ ...one, data: texts(21) }), 400, 'INVALID', { message: /^data must be an object with at most 20 strings/ }],
-    [post({ lines: [{ ...one, quantity: 0 }] }), 400, 'INVALID', { message: /lines.*quantity must be .* got 0/ }],
-    [post({ lines: [{ ...one, price: -1 }] }), 400, 'INVALID', { message: /lines.*price must be .* got -1/ }],
-    [post({ lines: [{ ...one, returned: 1 }] }), 400, 'INVALID', { message: /returned is not a known field/ }],
-    [post({ lines: [one], ...one }), 400, 'INVALID', { message: /is not a known field/ }],
-    [post({ lines: [one], hold: 0 }), 400, 'INVALID', { message: 'hold must be 1..2592000, got 0' }],
-    [post({ ...one, hold: 2_592_001 }), 400, 'INVALID', { message: 'hold must be 1..2592000, got 2592001' }],
-    [post({ ...one, type: 'sell', hold: 60 }), 400, 'INVALID', { message: /^hold must be omitted/ }],
+    [post({ ...line, reference: '' }), 400, 'INVALID', { message: /^reference must be 1–255 characters .*, got ""/ }],
+    [post({ ...line, customer: 'a\nb' }), 400, 'INVALID', { message: /^customer must be 1–255 .*, got "a\\nb"/ }],
+    [post({ ...line, type: 'sell', reference: 'r' }), 400, 'INVALID', { message: /^reference must be omitted/ }],
+    [post({ ...line, data: { n: 1 } }), 400, 'INVALID', { message: 'data.n must be text, got 1' }],
+    [
+      post({ ...line, data: texts(21) }),
+      400,
+      'INVALID',
+      { message: /^data must be an object with at most 20 strings/ },
+    ],
+    [post({ lines: [{ ...line, quantity: 0 }] }), 400, 'INVALID', { message: /lines.*quantity must be .* got 0/ }],
+    [post({ lines: [{ ...line, price: -1 }] }), 400, 'INVALID', { message: /lines.*price must be .* got -1/ }],
+    [post({ lines: [{ ...line, returned: 1 }] }), 400, 'INVALID', { message: /returned is not a known field/ }],
+    [post({ lines: [line], ...line }), 400, 'INVALID', { message: /is not a known field/ }],
+    [post({ lines: [line], hold: 0 }), 400, 'INVALID', { message: 'hold must be 1..2592000, got 0' }],
+    [post({ ...line, hold: 2_592_001 }), 400, 'INVALID', { message: 'hold must be 1..2592000, got 2592001' }],
+    [post({ ...line, type: 'sell', hold: 60 }), 400, 'INVALID', { message: /^hold must be omitted/ }],
     [post(`{"lines":[{"name":"Tux","quantity":1,"quantity":2}]}`), 400, 'INVALID', { message: /duplicate fields/ }],
     [
       post(`{"lines":[{"name":"Tux","quantity":1}],"hold":1,"hold":9}`),
@@ -267,19 +272,19 @@ tap.test('a rejected request explains the problem and includes the details', asy
       'INVALID',
       { message: /duplicate fields/ },
     ],
-    [post({ lines: [one], hold: 61 }, 'used'), 422, 'KEY_REUSED', {}],
+    [post({ lines: [line], hold: 61 }, 'used'), 422, 'KEY_REUSED', {}],
     [post({ lines: [{ name: 'Yeti', quantity: 1 }] }), 404, 'PRODUCT_NOT_FOUND', { message: /"Yeti"/ }],
     [
-      post({ lines: [one, { name: 'Kite', quantity: 4 }] }),
+      post({ lines: [line, { name: 'Kite', quantity: 4 }] }),
       409,
       'OUT_OF_STOCK',
       { short: [{ name: 'Kite', stock: 3 }] },
     ],
     [post({ name: 'Kite', quantity: 4 }), 409, 'OUT_OF_STOCK', { short: [{ name: 'Kite', stock: 3 }] }],
-    [post({ lines: [{ ...one, price: 20 }] }), 409, 'PRICE_CHANGED', { prices: [{ name: 'Tux', price }] }],
-    [post({ ...one, price: 20 }), 409, 'PRICE_CHANGED', { prices: [{ name: 'Tux', price }] }],
-    [patch({}), 400, 'INVALID', { message: oneOf }],
-    [patch({ restock: false }), 400, 'INVALID', { message: oneOf }],
+    [post({ lines: [{ ...line, price: 20 }] }), 409, 'PRICE_CHANGED', { prices: [{ name: 'Tux', price }] }],
+    [post({ ...line, price: 20 }), 409, 'PRICE_CHANGED', { prices: [{ name: 'Tux', price }] }],
+    [patch({}), 400, 'INVALID', { message: emptyChangeMessage }],
+    [patch({ restock: false }), 400, 'INVALID', { message: emptyChangeMessage }],
     [
       patch({ state: 'placed', hold: 60 }),
       400,
@@ -312,9 +317,9 @@ tap.test('a rejected request explains the problem and includes the details', asy
     [patch({ state: 'cancelled' }, 2), 409, 'WRONG_STATE', { message: /order 2 is a buyback/ }],
   ]
 
-  for (const [asked, code, reason, more] of cases) {
-    const response = await asked
-    t.match(response.json(), { error: { code, reason, ...more } }, response.body.slice(0, 160))
+  for (const [pendingResponse, code, reason, expected] of cases) {
+    const response = await pendingResponse
+    t.match(response.json(), { error: { code, reason, ...expected } }, response.body.slice(0, 160))
     t.equal(response.statusCode, code)
   }
 
@@ -323,8 +328,8 @@ tap.test('a rejected request explains the problem and includes the details', asy
 
 tap.test('the order list is paginated', async t => {
   const { owner } = await shop(t)
-  for (const [at, hold] of [60, undefined, 60, undefined, 60].entries()) {
-    await owner.post('/orders', { lines: [{ name: 'Tux', quantity: 1 }], hold }, `cart-${at}`)
+  for (const [index, hold] of [60, undefined, 60, undefined, 60].entries()) {
+    await owner.post('/orders', { lines: [{ name: 'Tux', quantity: 1 }], hold }, `cart-${index}`)
   }
 
   const list = async (query: string) => {
@@ -365,9 +370,9 @@ tap.test('a response with an unknown outcome includes the idempotency key for a 
     owner.remove('/products/Tux'),
   ])
 
-  const own = created.map(({ headers }) => headers['idempotency-key'])
-  t.match(own, Array(created.length).fill(/^own-\d$/))
-  t.equal(new Set(own).size, created.length, 'each request gets its own key')
+  const generatedKeys = created.map(({ headers }) => headers['idempotency-key'])
+  t.match(generatedKeys, Array(created.length).fill(/^own-\d$/))
+  t.equal(new Set(generatedKeys).size, created.length, 'each request gets its own key')
 
   const given = await owner.post('/orders', { lines }, 'mine')
   t.same([given.statusCode, given.headers['idempotency-key']], [503, 'mine'])
@@ -391,10 +396,10 @@ tap.test('during an upgrade, the shop reports which requests must wait', async t
 
 tap.test('a new shop accepts a cart as soon as all its replicas support it', async t => {
   const { owner, cluster } = await shop(t, {}, 1)
-  let asked = 0
-  cluster.shop.formatPolicy.canUpgradeTo = () => ++asked > 2
+  let checkCount = 0
+  cluster.shop.formatPolicy.canUpgradeTo = () => ++checkCount > 2
   t.match((await owner.post('/orders', { lines: [{ name: 'Tux', quantity: 1 }] })).json(), { data: { number: 1 } })
-  t.equal(asked, 3)
+  t.equal(checkCount, 3)
 })
 
 tap.test('a product can be deactivated and reactivated', async t => {

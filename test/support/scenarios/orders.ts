@@ -26,21 +26,22 @@ import { waitFor } from '../wait.ts'
 import { type CommandOutcome, runCheckoutScenarios } from './checkout.ts'
 
 /**
- * What a shop lives through, on real processes, each time with the leader killed at the worst moment: while requests are
- * under way. One shop for all, with products of their own; its orders are in files, or in the database.
+ * Order scenarios on real processes, each with the leader killed while requests are in flight. They share one shop, but
+ * each has its own products. Orders are stored in files, or in PostgreSQL if `database` is given.
  */
 export async function runOrderScenarios(t: Test, database = ''): Promise<void> {
-  const data = mkdtempSync(join(tmpdir(), 'bazaar-orders-'))
-  t.teardown(() => rmSync(data, { recursive: true }))
-  const cluster = await startCluster({ data, database, restock: 0 })
+  const dataDirectory = mkdtempSync(join(tmpdir(), 'bazaar-orders-'))
+  t.teardown(() => rmSync(dataDirectory, { recursive: true }))
+  const cluster = await startCluster({ data: dataDirectory, database, restock: 0 })
+
   const checkout = createCheckoutClient(cluster.url, cluster.adminToken)
   const shop = new FrontendClient(cluster.url)
   t.teardown(() => Promise.all([shop.close(), checkout.close()]))
   t.teardown(() => cluster.stop())
   await waitForCartSupport(checkout)
 
-  /** Has a command carried out for a customer who has a connection of his own. */
-  async function outcomeOf(command: CheckoutCommand): Promise<CommandOutcome> {
+  /** Executes a command on a separate connection, as an individual customer would. */
+  async function executeCommand(command: CheckoutCommand): Promise<CommandOutcome> {
     const customer = createCheckoutClient(cluster.url, cluster.adminToken)
     const outcome: CommandOutcome = await customer.execute(command).catch((error: unknown) => {
       if (error instanceof BazaarError) return { reason: error.reason, details: error.details }
@@ -51,27 +52,35 @@ export async function runOrderScenarios(t: Test, database = ''): Promise<void> {
     return outcome
   }
 
-  /** Lines as `2 Tux`. */
-  const order = (key: string, lines: readonly string[], hold?: number): Promise<CommandOutcome> => {
-    const asked = lines.map(line => ({ name: line.slice(line.indexOf(' ') + 1), quantity: Number.parseInt(line, 10) }))
-    return outcomeOf({ type: 'order', key, lines: asked, ...(hold !== undefined && { hold }) })
+  /** Places an order, or reserves it for `hold` seconds. Lines are written like `2 Tux`. */
+  const placeOrder = (key: string, lines: readonly string[], hold?: number): Promise<CommandOutcome> => {
+    const lineItems = lines.map(line => ({
+      name: line.slice(line.indexOf(' ') + 1),
+      quantity: Number.parseInt(line, 10),
+    }))
+    return executeCommand({ type: 'order', key, lines: lineItems, ...(hold !== undefined && { hold }) })
   }
 
-  const change = (key: string, { number = 0 }: CommandOutcome, change: OrderChange): Promise<CommandOutcome> => {
-    return outcomeOf({ type: 'change', key, number, change })
+  const changeOrder = (
+    key: string,
+    { number = 0 }: CommandOutcome,
+    changeOrder: OrderChange,
+  ): Promise<CommandOutcome> => {
+    return executeCommand({ type: 'change', key, number, change: changeOrder })
   }
 
-  const pay = (key: string, order: CommandOutcome): Promise<CommandOutcome> => change(key, order, { state: 'placed' })
+  const pay = (key: string, order: CommandOutcome): Promise<CommandOutcome> =>
+    changeOrder(key, order, { state: 'placed' })
 
-  async function stocked(name: string, quantity: number): Promise<void> {
+  async function createStockedProduct(name: string, quantity: number): Promise<void> {
     await shop.putProduct(name, 9.5, cluster.adminToken)
     await shop.addStock(name, quantity, cluster.adminToken)
   }
 
-  const stockOf = async (name: string): Promise<number | undefined> => (await shop.product(name)).product?.quantity
+  const getStock = async (name: string): Promise<number | undefined> => (await shop.product(name)).product?.quantity
 
-  /** How many orders are held, placed, and so on by now. */
-  async function statesOf(orders: readonly CommandOutcome[]): Promise<Record<string, number>> {
+  /** Counts how many of the orders are currently in each state. */
+  async function countStates(orders: readonly CommandOutcome[]): Promise<Record<string, number>> {
     const states: Record<string, number> = {}
     for (const { number = 0 } of orders) {
       const { state } = await checkout.findOrder(number)
@@ -82,239 +91,254 @@ export async function runOrderScenarios(t: Test, database = ''): Promise<void> {
   }
 
   /** Resolves with the names of the leader and its followers once three replicas are up. */
-  function replicas(): Promise<{ leader: string; followers: string[] }> {
+  function waitForReplicas(): Promise<{ leader: string; followers: string[] }> {
     return waitFor('three replicas with one leader', async () => {
       const { processes } = await cluster.status()
-      const namesOf = (wanted: string) => processes.filter(({ role }) => role === wanted).map(({ name }) => name)
-      const [leader, ...others] = namesOf('leader')
-      const followers = namesOf('follower')
+      const getNamesByRole = (wantedRole: string) =>
+        processes.filter(({ role }) => role === wantedRole).map(({ name }) => name)
+      const [leader, ...otherLeaders] = getNamesByRole('leader')
+      const followers = getNamesByRole('follower')
 
-      return leader !== undefined && others.length === 0 && followers.length === 2 && { leader, followers }
+      return leader !== undefined && otherLeaders.length === 0 && followers.length === 2 && { leader, followers }
     })
   }
 
-  /** Sends requests, and kills the leader once it alone has written down what they change, before it can answer. */
-  async function killedUnderWay<T>(send: () => Promise<T>): Promise<T> {
-    let sent: Promise<T> | null = null
-    let isAnswered = false
+  /** Sends requests, and kills the leader when it's the only replica that has stored them, before it can respond. */
+  async function killLeaderDuring<T>(send: () => Promise<T>): Promise<T> {
+    let pending: Promise<T> | null = null
+    let isSettled = false
     for (;;) {
-      const { leader, followers } = await replicas()
-      const client = new OrderClient(socketPath(data, leader))
+      const { leader, followers } = await waitForReplicas()
+      const client = new OrderClient(socketPath(dataDirectory, leader))
+
       const { lastIndex } = await client.status()
+
       for (const follower of followers) await cluster.pause(follower)
-      sent ??= send().finally(() => {
-        isAnswered = true
+      pending ??= send().finally(() => {
+        isSettled = true
       })
 
-      const outcome = await waitFor('the leader has written it down', async () => {
+      const outcome = await waitFor('the leader to append the entry', async () => {
         const status = await client.status()
-        if (isAnswered || status.lastIndex > lastIndex) return 'written'
-        // On a busy machine another one may have been elected just before.
+        if (isSettled || status.lastIndex > lastIndex) return 'written'
+        // On a busy machine, another replica may have been elected just before the followers were paused.
         return status.role !== 'leader' && 'deposed'
       })
 
       await client.close()
       if (outcome === 'written') await cluster.kill(leader)
       for (const follower of followers) await cluster.resume(follower)
-      if (outcome === 'written') return sent
+      if (outcome === 'written') return pending
     }
   }
 
-  /** With the answer of the public REST, for whoever has this token. */
-  async function ask<Data>(method: string, path: string, body?: object, token = cluster.adminToken) {
+  /** Calls the public REST API and returns the response body. */
+  async function callApi<Data>(method: string, path: string, body?: object, token = cluster.adminToken) {
     const headers = { authorization: `Bearer ${token}` }
-    const answer = await fetch(`${cluster.url}${path}`, { method, headers, body: body ? JSON.stringify(body) : null })
-    return (await answer.json()) as { data?: Data; next?: string | null; total?: number; refund?: number }
+    const response = await fetch(`${cluster.url}${path}`, { method, headers, body: body ? JSON.stringify(body) : null })
+    return (await response.json()) as { data?: Data; next?: string | null; total?: number; refund?: number }
   }
 
-  await t.test('a history says whose token placed and paid an order', async t => {
-    await stocked('Samovar', 5)
-    const [till, anna] = await Promise.all(['till', 'anna'].map(name => addToken(data, name, ['orders'])))
-    const as = async (token: string, method: string, path: string, body?: object) =>
-      (await ask<{ number: number } & { by?: string }[]>(method, path, body, token)).data
-    await waitFor('the new tokens', async () => (await as(anna, 'GET', '/orders')) !== undefined)
+  await t.test("an order's history shows which tokens reserved it and paid for it", async t => {
+    await createStockedProduct('Samovar', 5)
+    const [register, anna] = await Promise.all(['till', 'anna'].map(name => addToken(dataDirectory, name, ['orders'])))
+    const callAs = async (token: string, method: string, path: string, body?: object) =>
+      (await callApi<{ number: number } & { by?: string }[]>(method, path, body, token)).data
+    await waitFor('the new tokens', async () => (await callAs(anna, 'GET', '/orders')) !== undefined)
 
-    const held = await as(till, 'POST', '/orders', { name: 'Samovar', quantity: 1, hold: 900 })
-    await as(anna, 'PATCH', `/orders/${held?.number}`, { state: 'placed' })
-    const history = await as(till, 'GET', `/page/orders/${held?.number}/history`)
+    const held = await callAs(register, 'POST', '/orders', { name: 'Samovar', quantity: 1, hold: 900 })
+    await callAs(anna, 'PATCH', `/orders/${held?.number}`, { state: 'placed' })
+    const history = await callAs(register, 'GET', `/page/orders/${held?.number}/history`)
     t.match(history, [
       { state: 'placed', by: 'anna' },
       { state: 'held', by: 'till' },
     ])
   })
 
-  await t.test('flash sale: 100 tickets, 2,000 buyers, 70 who pay', async t => {
-    await stocked('Ticket', 100)
-    await replicas()
-    let answered = 0
-    const buyers = Array.from({ length: 2000 }, async (_, at) => {
-      const answer = await order(`buyer-${at}`, ['1 Ticket'], 600)
-      answered++
-      return answer
+  await t.test('a flash sale of 100 tickets to 2,000 buyers sells only to the 70 who pay', async t => {
+    await createStockedProduct('Ticket', 100)
+    await waitForReplicas()
+
+    let responseCount = 0
+    const buyers = Array.from({ length: 2000 }, async (_, index) => {
+      const outcome = await placeOrder(`buyer-${index}`, ['1 Ticket'], 600)
+      responseCount++
+      return outcome
     })
-    await waitFor('the first answer', () => answered > 0)
+    await waitFor('the first response', () => responseCount > 0)
     await cluster.kill('leader')
 
-    const answers = await Promise.all(buyers)
-    const held = answers.filter(({ state }) => state === 'held')
+    const outcomes = await Promise.all(buyers)
+    const held = outcomes.filter(({ state }) => state === 'held')
     t.equal(held.length, 100)
-    t.equal(answers.filter(({ reason }) => reason === 'OUT_OF_STOCK').length, 1900)
+    t.equal(outcomes.filter(({ reason }) => reason === 'OUT_OF_STOCK').length, 1900)
 
     const paying = held.slice(0, 70)
-    const paid = await killedUnderWay(() => Promise.all(paying.map((order, at) => pay(`pays-${at}`, order))))
+    const paid = await killLeaderDuring(() => Promise.all(paying.map((order, index) => pay(`pays-${index}`, order))))
     t.ok(paid.every(({ state }) => state === 'placed'))
 
-    // So that nobody waits for ten minutes.
-    await Promise.all(held.slice(70).map((order, at) => change(`late-${at}`, order, { hold: 1 })))
-    await waitFor('30 tickets are back', async () => (await stockOf('Ticket')) === 30)
-    t.same(await statesOf(held), { placed: 70, expired: 30 })
+    // Shorten the remaining reservations, so that the test doesn't have to wait ten minutes.
+    await Promise.all(held.slice(70).map((order, index) => changeOrder(`late-${index}`, order, { hold: 1 })))
+    await waitFor('30 tickets to be released', async () => (await getStock('Ticket')) === 30)
+    t.same(await countStates(held), { placed: 70, expired: 30 })
   })
 
-  await t.test('a payment message that comes twice, with the leader killed between, is carried out once', async t => {
-    await stocked('Lamp', 10)
-    const held = await order('lamp', ['2 Lamp'], 600)
-    const first = await killedUnderWay(() => pay('lamp-paid', held))
+  await t.test('a duplicate payment notification is applied once, even if the leader dies in between', async t => {
+    await createStockedProduct('Lamp', 10)
+    const held = await placeOrder('lamp', ['2 Lamp'], 600)
+    const first = await killLeaderDuring(() => pay('lamp-paid', held))
     t.match(first, { state: 'placed', expiresAt: null })
 
-    await replicas()
+    await waitForReplicas()
     const [second] = await Promise.all([pay('lamp-paid', held), cluster.kill('leader')])
     t.strictSame([second, await pay('lamp-paid', held)], [first, first])
-    t.equal(await stockOf('Lamp'), 8)
+    t.equal(await getStock('Lamp'), 8)
   })
 
-  await t.test('of two late payers the first gets the last one, and the second hears that there is none', async t => {
-    await stocked('Kite 3', 2)
-    const holds = [await order('kite-1', ['1 Kite 3'], 1), await order('kite-2', ['1 Kite 3'], 1)] as const
-    await waitFor('both are expired', async () => (await stockOf('Kite 3')) === 2)
-    t.equal((await order('kite-3', ['1 Kite 3'])).state, 'placed')
-    t.equal((await killedUnderWay(() => pay('kite-paid-1', holds[0]))).state, 'placed')
+  await t.test('when two customers pay late, the first gets the last unit and the second is rejected', async t => {
+    await createStockedProduct('Kite 3', 2)
+    const reservations = [
+      await placeOrder('kite-1', ['1 Kite 3'], 1),
+      await placeOrder('kite-2', ['1 Kite 3'], 1),
+    ] as const
+    await waitFor('both reservations to expire', async () => (await getStock('Kite 3')) === 2)
+    t.equal((await placeOrder('kite-3', ['1 Kite 3'])).state, 'placed')
+    t.equal((await killLeaderDuring(() => pay('kite-paid-1', reservations[0]))).state, 'placed')
 
     const short = [{ name: 'Kite 3', stock: 0 }]
-    t.match(await pay('kite-paid-2', holds[1]), { reason: 'OUT_OF_STOCK', details: { short } })
-    t.same([await statesOf(holds), await stockOf('Kite 3')], [{ placed: 1, expired: 1 }, 0])
+    t.match(await pay('kite-paid-2', reservations[1]), { reason: 'OUT_OF_STOCK', details: { short } })
+    t.same([await countStates(reservations), await getStock('Kite 3')], [{ placed: 1, expired: 1 }, 0])
   })
 
-  await t.test('a basket with a gap takes nothing', async t => {
-    await stocked('Tux 4', 5)
+  await t.test('a cart with one sold-out item takes no stock at all', async t => {
+    await createStockedProduct('Tux 4', 5)
     await shop.putProduct('Kite 4', 12, cluster.adminToken)
-    await replicas()
-    const asked = Array.from({ length: 20 }, (_, at) => order(`gap-${at}`, ['1 Tux 4', '1 Kite 4']))
+    await waitForReplicas()
+
+    const pendingOrders = Array.from({ length: 20 }, (_, index) => placeOrder(`gap-${index}`, ['1 Tux 4', '1 Kite 4']))
     await cluster.kill('leader')
 
-    const refused = { reason: 'OUT_OF_STOCK', details: { short: [{ name: 'Kite 4', stock: 0 }] } }
-    t.match(await Promise.all(asked), Array(20).fill(refused))
-    t.equal(await stockOf('Tux 4'), 5)
+    const rejection = { reason: 'OUT_OF_STOCK', details: { short: [{ name: 'Kite 4', stock: 0 }] } }
+    t.match(await Promise.all(pendingOrders), Array(20).fill(rejection))
+    t.equal(await getStock('Tux 4'), 5)
   })
 
-  await t.test('a tea that gets another title stays one tea, with its stock', async t => {
-    const list = [{ name: 'TEA/1', title: 'Earl Grey', price: 4.5, quantity: 18 }]
-    // Titles need a format of the log that all replicas have to say they read.
-    await waitFor('the tea', async () => isDeepStrictEqual((await ask('PUT', '/products', list)).data, list))
-    const sold = Promise.all(Array.from({ length: 17 }, (_, at) => order(`tea-${at}`, ['1 TEA/1'])))
-    const renamed = list.map(tea => ({ ...tea, title: 'Earl Grey, loose' }))
-    const answer = await killedUnderWay(() => ask<{ quantity: number }[]>('PUT', '/products', renamed))
-    t.match(answer.data, [{ name: 'TEA/1', title: 'Earl Grey, loose' }])
+  await t.test('a product keeps its identity and stock when its title changes during sales', async t => {
+    const products = [{ name: 'TEA/1', title: 'Earl Grey', price: 4.5, quantity: 18 }]
+    // Titles need a newer log format, which is only enabled once every replica has reported that it supports it.
+    await waitFor('the product to be created', async () =>
+      isDeepStrictEqual((await callApi('PUT', '/products', products)).data, products),
+    )
+
+    const sold = Promise.all(Array.from({ length: 17 }, (_, index) => placeOrder(`tea-${index}`, ['1 TEA/1'])))
+    const renamed = products.map(tea => ({ ...tea, title: 'Earl Grey, loose' }))
+    const response = await killLeaderDuring(() => callApi<{ quantity: number }[]>('PUT', '/products', renamed))
+    t.match(response.data, [{ name: 'TEA/1', title: 'Earl Grey, loose' }])
     t.ok((await sold).every(({ state }) => state === 'placed'))
 
-    const { data } = await ask<Product[]>('GET', '/products')
+    const { data } = await callApi<Product[]>('GET', '/products')
     t.match(
       data?.filter(({ title = '' }) => title.startsWith('Earl')),
       [{ quantity: 1, onShelf: 1 }],
     )
   })
 
-  await t.test('the missing three: a history says who took them, when and why, and adds up', async t => {
-    await stocked('Mug', 40)
-    const anna = await addToken(data, 'anna-at-the-shelf', ['stock'])
+  await t.test("a product's history shows who removed stock, when, and why, and it adds up", async t => {
+    await createStockedProduct('Mug', 40)
+
+    const anna = await addToken(dataDirectory, 'anna-at-the-shelf', ['stock'])
     const damaged = { quantity: -3, reason: 'damaged' }
-    const taken = () =>
-      waitFor('the new token', async () => (await ask('POST', '/products/Mug/stock', damaged, anna)).data ?? null)
-    t.match(await killedUnderWay(taken), { quantity: 37 })
+    const removeStock = () =>
+      waitFor('the new token', async () => (await callApi('POST', '/products/Mug/stock', damaged, anna)).data ?? null)
 
-    const { data: history } = await ask<ProductChange[]>('GET', '/products/Mug/history?limit=1')
+    const startedAtMs = Date.now()
+    t.match(await killLeaderDuring(removeStock), { quantity: 37 })
+
+    const { data: history } = await callApi<ProductChange[]>('GET', '/products/Mug/history?limit=1')
     t.match(history, [{ by: 'anna-at-the-shelf', what: 'stocked', reason: 'damaged', change: -3, quantity: 37 }])
-    t.ok(Math.abs(Date.parse(history?.[0]?.at ?? '') - Date.now()) < 60_000, 'the minute')
+    const changedAtMs = Date.parse(history?.[0]?.at ?? '')
+    t.ok(changedAtMs >= startedAtMs && changedAtMs <= Date.now(), 'the time of the change')
 
-    for (const { name, quantity } of (await ask<Product[]>('GET', '/products')).data ?? []) {
-      const { data: changes = [], next } = await ask<ProductChange[]>(
+    for (const { name, quantity } of (await callApi<Product[]>('GET', '/products')).data ?? []) {
+      const { data: changes = [], next } = await callApi<ProductChange[]>(
         'GET',
         `/products/${encodeURIComponent(name)}/history?limit=1000`,
       )
 
-      // Of a flash sale only the newest.
-      const before = next === null ? 0 : (changes.at(-1)?.quantity ?? 0) - (changes.at(-1)?.change ?? 0)
-      t.equal(before + changes.reduce((sum, { change }) => sum + change, 0), quantity, name)
+      // For the flash sale, the page has only the newest changes, so start from the stock before the oldest of them.
+      const oldest = changes.at(-1)
+      const initialStock = next === null ? 0 : (oldest?.quantity ?? 0) - (oldest?.change ?? 0)
+      const totalChange = changes.reduce((sum, { change }) => sum + change, 0)
+      t.equal(initialStock + totalChange, quantity, name)
     }
   })
 
-  await t.test('an accountant reads the sales of a day, whose sum is that of its orders', async t => {
+  await t.test("the sales report's total is the sum of the day's orders", async t => {
     const today = new Date().toISOString().slice(0, 10)
-    const days = `from=${today}&to=${new Date(Date.now() + 24 * 60 * 60 * 1000).toISOString().slice(0, 10)}`
-    const sales = await ask<ProductSales[]>('GET', `/sales?${days}`)
-    const { data: orders = [] } = await ask<OrderDetails[]>('GET', '/orders?limit=1000')
+    const tomorrow = new Date(Date.now() + 24 * 60 * 60 * 1000).toISOString().slice(0, 10)
+    const dateRange = `from=${today}&to=${tomorrow}`
+
+    const sales = await callApi<ProductSales[]>('GET', `/sales?${dateRange}`)
+    const { data: orders = [] } = await callApi<OrderDetails[]>('GET', '/orders?limit=1000')
     const paid = orders.filter(({ paidAt }) => paidAt !== null)
-    t.equal(
-      sales.total,
-      sumLineItems(
-        paid.flatMap(({ lines }) => lines),
-        ({ quantity }) => quantity,
-      ),
-    )
+    const paidLines = paid.flatMap(({ lines }) => lines)
+    const expectedTotal = sumLineItems(paidLines, ({ quantity }) => quantity)
+    t.equal(sales.total, expectedTotal)
     t.equal(sales.data?.find(({ name }) => name === 'Ticket')?.sold, 70)
 
     const tea = paid.find(({ key }) => key === 'tea-1')
-    await killedUnderWay(() => change('tea-back', tea ?? {}, { lines: [{ name: 'TEA/1', returned: 1 }] }))
-    const later = await ask<ProductSales[]>('GET', `/sales?${days}`)
-    t.match(later, { total: sales.total, refund: 4.5 })
-    t.match(await ask('GET', '/sales?from=2020-01-01'), { data: [], total: 0 }, 'a day that is over')
+    await killLeaderDuring(() => changeOrder('tea-back', tea ?? {}, { lines: [{ name: 'TEA/1', returned: 1 }] }))
+    const salesAfterReturn = await callApi<ProductSales[]>('GET', `/sales?${dateRange}`)
+    t.match(salesAfterReturn, { total: sales.total, refund: 4.5 })
+    t.match(await callApi('GET', '/sales?from=2020-01-01'), { data: [], total: 0 }, 'a past date without sales')
   })
 
   const { setProduct } = checkout
   await runCheckoutScenarios(t, {
     cluster,
     shop,
-    executeCommand: outcomeOf,
+    executeCommand,
     setProduct,
-    createStockedProduct: stocked,
-    getStock: stockOf,
-    killLeaderDuring: killedUnderWay,
+    createStockedProduct,
+    getStock,
+    killLeaderDuring,
   })
 
-  await t.test('an ERP that slept gets every event about an order, each once, a broken return included', async t => {
-    await stocked('Vase', 10)
-    const awake = await readEvents(cluster, 0)
-    const sold = await killedUnderWay(() => order('vase-1', ['2 Vase']))
-    await waitFor('the sale', () => awake.events.some(({ data }) => data.key === 'vase-1'))
-    awake.stop()
+  await t.test('a subscriber that reconnects gets every order event once, including a damaged return', async t => {
+    await createStockedProduct('Vase', 10)
+    const firstStream = await readEvents(cluster, 0)
+    const sold = await killLeaderDuring(() => placeOrder('vase-1', ['2 Vase']))
+    await waitFor('the sale', () => firstStream.events.some(({ data }) => data.key === 'vase-1'))
+    firstStream.stop()
 
     const lines = [{ name: 'Vase', returned: 1 }]
-    const broken = await killedUnderWay(() => change('vase-back', sold, { lines, restock: false }))
-    t.match(broken, { state: 'placed', lines: [{ name: 'Vase', quantity: 2, returned: 1 }] })
-    t.equal(await stockOf('Vase'), 8)
+    const damagedReturn = await killLeaderDuring(() => changeOrder('vase-back', sold, { lines, restock: false }))
+    t.match(damagedReturn, { state: 'placed', lines: [{ name: 'Vase', quantity: 2, returned: 1 }] })
+    t.equal(await getStock('Vase'), 8)
 
-    await order('vase-2', ['1 Vase'])
-    const later = await readEvents(cluster, awake.events.at(-1)?.id ?? 0)
-    await waitFor('the last sale', () => later.events.some(({ data }) => data.key === 'vase-2'))
-    later.stop()
-    t.match(later.events, [{ data: broken }, { data: { key: 'vase-2' } }])
+    await placeOrder('vase-2', ['1 Vase'])
+    const secondStream = await readEvents(cluster, firstStream.events.at(-1)?.id ?? 0)
+    await waitFor('the last sale', () => secondStream.events.some(({ data }) => data.key === 'vase-2'))
+    secondStream.stop()
+    t.match(secondStream.events, [{ data: damagedReturn }, { data: { key: 'vase-2' } }])
 
     await waitForConvergence(cluster, { hasReservations: async () => false })
     const names = ['order-1', 'order-2', 'order-3']
-    t.equal(new Set(await hashReplicaLogs(data, names)).size, 1, 'three replicas have the same log')
+    t.equal(new Set(await hashReplicaLogs(dataDirectory, names)).size, 1, 'three replicas have the same log')
 
-    const log = readFileSync(replicaLogPath(data, 'order-1'), 'utf8').trimEnd().split('\n')
+    const log = readFileSync(replicaLogPath(dataDirectory, 'order-1'), 'utf8').trimEnd().split('\n')
     const entries = log.map(line => decodeLogLine(line)).filter(entry => toOrderRecord(entry) !== null)
     t.strictSame(
-      [...awake.events, ...later.events].map(({ id }) => id),
+      [...firstStream.events, ...secondStream.events].map(({ id }) => id),
       entries.map(({ index }) => index),
-      'every entry about an order, and once',
+      'every order entry is delivered exactly once',
     )
 
-    const latest = new Map<number, number>()
+    const latestIndexByOrder = new Map<number, number>()
     for (const entry of entries as (LogEntry & OrderLogEvent)[]) {
       const { index, number, before } = entry
-      if (before !== latest.get(number)) t.fail(`entry ${index} of order ${number} points to ${before}`)
-      latest.set(number, index)
+      if (before !== latestIndexByOrder.get(number)) t.fail(`entry ${index} of order ${number} points to ${before}`)
+      latestIndexByOrder.set(number, index)
     }
   })
 }
@@ -324,28 +348,29 @@ interface OrderEvent {
   data: OrderDetails
 }
 
-/** Reads the events about orders from behind an index of the log on, until it is stopped. */
+/** Collects the order events that follow the log index `after`, until it's stopped. */
 async function readEvents(cluster: Cluster, after: number) {
-  const stopping = new AbortController()
+  const controller = new AbortController()
   const headers = { authorization: `Bearer ${cluster.adminToken}`, 'last-event-id': String(after) }
-  const answer = await fetch(`${cluster.url}/events?orders`, { headers, signal: stopping.signal })
+  const response = await fetch(`${cluster.url}/events?orders`, { headers, signal: controller.signal })
   const events: OrderEvent[] = []
-  let text = ''
+  let buffered = ''
 
   const read = async (): Promise<void> => {
     const decoder = new TextDecoder()
-    for await (const chunk of answer.body as unknown as AsyncIterable<Uint8Array>) {
-      const parts = `${text}${decoder.decode(chunk, { stream: true })}`.split('\n\n')
-      text = parts.pop() as string
-      for (const part of parts) {
-        const event = /^id: (\d+)\nevent: order\ndata: (.+)$/.exec(part)
+    for await (const chunk of response.body as unknown as AsyncIterable<Uint8Array>) {
+      const blocks = `${buffered}${decoder.decode(chunk, { stream: true })}`.split('\n\n')
+      buffered = blocks.pop() as string
+      for (const block of blocks) {
+        const event = /^id: (\d+)\nevent: order\ndata: (.+)$/.exec(block)
         if (event !== null) events.push({ id: Number(event[1]), data: JSON.parse(event[2] as string) })
       }
     }
   }
 
   read().catch(error => {
-    if (!stopping.signal.aborted) throw error
+    if (!controller.signal.aborted) throw error
   })
-  return { events, stop: () => stopping.abort() }
+
+  return { events, stop: () => controller.abort() }
 }

@@ -1,55 +1,60 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { setTimeout as sleep } from 'node:timers/promises'
 import { BazaarClient } from '@bazaar/client'
 import { type Cluster, startCluster } from '@bazaar/cluster'
 import { BazaarError, type Extra, type OrderChange, type OrderDetails, sumAmounts } from '@bazaar/contract'
 import type { Test } from 'tap'
 import { createSeededRandom } from '../../../packages/lab/src/workload/seeded-random.ts'
+import { isSoak } from '../soak.ts'
 import { waitFor } from '../wait.ts'
 
 const dayMs = 24 * 60 * 60 * 1000
 
-/** Requests that are under way at a time. */
-const atOnce = 32
+/** How many requests are in flight at a time. */
+const concurrency = 32
 
-interface DatedShop {
+interface ShopWithClock {
   readonly cluster: Cluster
   readonly shop: BazaarClient
-  /** `2026-12-20` by the shop's clock. */
+  /** Returns the date on the shop's clock, such as `2026-12-20`. */
   today(): string
-  /** Lets a day pass at once. */
+  /** Moves the shop's clock forward by a day. */
   nextDay(): Promise<void>
 }
 
-/** A shop whose processes go by a clock that can be set. It is noon at first, so that no test runs across midnight. */
-async function openShop(t: Test, database = ''): Promise<DatedShop> {
-  const folder = mkdtempSync(join(tmpdir(), 'bazaar-after-payment-'))
-  t.teardown(() => rmSync(folder, { recursive: true }))
+/** Starts a shop whose processes use an adjustable clock. It starts at noon, so that no test runs across midnight. */
+async function startShopWithClock(t: Test, database = ''): Promise<ShopWithClock> {
+  const directory = mkdtempSync(join(tmpdir(), 'bazaar-after-payment-'))
+  t.teardown(() => rmSync(directory, { recursive: true }))
+
   let offsetMs = new Date().setHours(12, 0, 0, 0) - Date.now()
-  const place = join(folder, 'offset')
-  const write = () => writeFileSync(place, String(offsetMs))
-  write()
+  const offsetPath = join(directory, 'offset')
+  const writeOffset = () => writeFileSync(offsetPath, String(offsetMs))
+  writeOffset()
+
   writeFileSync(
-    join(folder, 'clock.mjs'),
+    join(directory, 'clock.mjs'),
     `import { readFileSync } from 'node:fs'
     const now = Date.now
-    const read = () => Number(readFileSync(${JSON.stringify(place)}, 'latin1')) || 0
+    const read = () => Number(readFileSync(${JSON.stringify(offsetPath)}, 'latin1')) || 0
     let offset = read()
     setInterval(() => { offset = read() || offset }, 20).unref()
     Date.now = () => now() + offset`,
   )
 
-  const node = process.execPath
-  const start = `#!/bin/sh\nexec '${node}' --import '${join(folder, 'clock.mjs')}' "$@"\n`
-  writeFileSync(join(folder, 'node'), start, { mode: 0o755 })
-  process.execPath = join(folder, 'node')
+  // The cluster spawns its processes with `process.execPath`, so point that to a wrapper that preloads the clock.
+  const nodePath = process.execPath
+  const wrapperScript = `#!/bin/sh\nexec '${nodePath}' --import '${join(directory, 'clock.mjs')}' "$@"\n`
+  writeFileSync(join(directory, 'node'), wrapperScript, { mode: 0o755 })
+  process.execPath = join(directory, 'node')
 
-  const starting = startCluster({ data: join(folder, 'data'), database, restock: 0 })
+  const starting = startCluster({ data: join(directory, 'data'), database, restock: 0 })
   const cluster = await starting.finally(() => {
-    process.execPath = node
+    process.execPath = nodePath
   })
-  const shop = new BazaarClient(cluster.url, { token: cluster.adminToken, connections: atOnce, timeoutMs: 60_000 })
+  const shop = new BazaarClient(cluster.url, { token: cluster.adminToken, connections: concurrency, timeoutMs: 60_000 })
   t.teardown(() => cluster.stop())
   t.teardown(() => shop.close())
 
@@ -59,176 +64,197 @@ async function openShop(t: Test, database = ''): Promise<DatedShop> {
     today: () => new Date(Date.now() + offsetMs).toLocaleDateString('sv'),
     async nextDay() {
       offsetMs += dayMs
-      write()
-      // Every replica goes by the new day then, whoever leads.
-      await new Promise(resolve => setTimeout(resolve, 100))
+      writeOffset()
+
+      // Each process polls the offset. Give them all time to see it, because any replica may become the leader.
+      await sleep(100)
     },
   }
 }
 
-/** Carries out so many things, some at a time. */
-async function each<T>(things: Iterable<T>, work: (thing: T) => Promise<void>): Promise<void> {
-  const waiting = things[Symbol.iterator]()
+/** Runs `work` on every item, with limited concurrency. */
+async function forEachConcurrently<T>(items: Iterable<T>, work: (thing: T) => Promise<void>): Promise<void> {
+  const iterator = items[Symbol.iterator]()
 
   const worker = async () => {
-    for (let next = waiting.next(); !next.done; next = waiting.next()) await work(next.value)
+    for (let next = iterator.next(); !next.done; next = iterator.next()) await work(next.value)
   }
 
-  await Promise.all(Array.from({ length: atOnce }, worker))
+  await Promise.all(Array.from({ length: concurrency }, worker))
 }
 
-const isRefused = (error: unknown, ...codes: number[]): error is BazaarError =>
+const isRejection = (error: unknown, ...codes: number[]): error is BazaarError =>
   error instanceof BazaarError && codes.includes(error.code)
 
-/** The work of a shop after the payment. The leader is killed in each story, while requests are under way. */
+/** Scenarios for what happens after payment. In each one, the leader is killed while requests are in flight. */
 export async function runPostPaymentScenarios(t: Test, database = ''): Promise<void> {
-  const dated = await openShop(t, database)
-  await t.test("the month's end: the books are those of the payment service, to the cent", t => monthsEnd(t, dated))
-  await t.test('two packers, and customers who change their minds', t => twoPackers(t, dated))
+  const shopWithClock = await startShopWithClock(t, database)
+  await t.test("the month-end sales report matches the payment provider's records to the cent", t =>
+    testMonthEnd(t, shopWithClock),
+  )
+  await t.test('two packers ship each order once while customers cancel', t => testTwoPackers(t, shopWithClock))
   if (database !== '') return
 
-  await t.test('the shelf is counted while the shop sells', t => countedShelf(t, dated))
-  await t.test('a till without a network pays at once for what it has sold', t => tillAlone(t, dated))
+  await t.test('an inventory count stays correct while the shop keeps selling', t =>
+    testInventoryCount(t, shopWithClock),
+  )
+  await t.test('a register that was offline settles its reservation in a single change', t =>
+    testOfflineRegister(t, shopWithClock),
+  )
 }
 
 interface Payment {
   readonly order: OrderDetails
-  /** When the customer was charged, by the payment service. */
+  /** The date on which the payment provider charged the customer. */
   readonly day: string
-  /** When the shop heard of it, or null where it could not deliver any more. */
-  heardOn: string | null
+  /** The date on which the shop confirmed the order, or null if it could no longer fulfill it. */
+  confirmedOn: string | null
   refunded: number
 }
 
-const checkoutsADay = process.env.BAZAAR_SOAK === '1' ? 667 : 200
+const checkoutsPerDay = isSoak ? 667 : 200
 
-/** So many customers of each day hear from their bank only after midnight, when their holds have ended. */
-const lateADay = 30
-const titles = ['Code TEN', 'Shipping', 'Tax']
+/** How many payments a day are only confirmed after midnight, when their reservations have expired. */
+const latePaymentsPerDay = 30
+const adjustmentTitles = ['Code TEN', 'Shipping', 'Tax']
 
-async function monthsEnd(t: Test, { cluster, shop, today, nextDay }: DatedShop): Promise<void> {
+async function testMonthEnd(t: Test, { cluster, shop, today, nextDay }: ShopWithClock): Promise<void> {
   const seed = Number(process.env.SEED ?? Date.now() % 1e9)
   t.comment(`SEED=${seed}`)
   const random = createSeededRandom(seed, 1)
-  const pick = (count: number) => Math.floor(random.next() * count)
+  const randomInt = (count: number) => Math.floor(random.next() * count)
+
   await shop.putProduct('Cup', { price: 19.99 })
   await shop.putProduct('Pen', { price: 0.35 })
   await Promise.all([shop.addStock('Cup', 6000), shop.addStock('Pen', 8000)])
 
   const payments: Payment[] = []
-  let late: Payment[] = []
+  let latePayments: Payment[] = []
 
-  /** Each message of the payment service comes twice. */
-  const hear = async (payment: Payment): Promise<void> => {
-    const heard = () => shop.paid(payment.order.number)
-    const answers = [await heard(), await heard()]
-    if (answers[0] !== answers[1]) t.fail(`order ${payment.order.number}: ${answers}`)
-    payment.heardOn = answers[0] === 'placed' ? today() : null
+  /** The payment provider sends every notification twice. */
+  const notifyShop = async (payment: Payment): Promise<void> => {
+    const notify = () => shop.paid(payment.order.number)
+    const outcomes = [await notify(), await notify()]
+    if (outcomes[0] !== outcomes[1]) t.fail(`order ${payment.order.number}: ${outcomes}`)
+    payment.confirmedOn = outcomes[0] === 'placed' ? today() : null
   }
 
-  const first = today()
+  const firstDay = today()
   for (let day = 1; day <= 3; day++) {
-    if (late.length > 0) {
-      const left = async () => (await shop.product(`Print ${day - 1}`)).product?.quantity
-      await waitFor('their holds have ended', async () => (await left()) === lateADay)
+    if (latePayments.length > 0) {
+      const getPrintStock = async () => (await shop.product(`Print ${day - 1}`)).product?.quantity
+      await waitFor(
+        "the previous day's reservations to expire",
+        async () => (await getPrintStock()) === latePaymentsPerDay,
+      )
 
-      // Somebody buys half of what they wanted, so that the last of them get their money back.
-      const order = await shop.orderBasket({ lines: [{ name: `Print ${day - 1}`, quantity: lateADay / 2 }] })
-      payments.push({ order, day: today(), heardOn: today(), refunded: 0 })
+      // Another customer buys half of the released units, so that half of the late payments have to be refunded.
+      const order = await shop.orderBasket({ lines: [{ name: `Print ${day - 1}`, quantity: latePaymentsPerDay / 2 }] })
+      payments.push({ order, day: today(), confirmedOn: today(), refunded: 0 })
     }
 
-    const heardLate = each(late, hear)
-    late = []
+    const lateNotifications = forEachConcurrently(latePayments, notifyShop)
+    latePayments = []
     await shop.putProduct(`Print ${day}`, { price: 45.5 })
-    await shop.addStock(`Print ${day}`, lateADay)
+    await shop.addStock(`Print ${day}`, latePaymentsPerDay)
 
-    const shopping = each(Array(checkoutsADay).keys(), async at => {
-      const isLate = at < lateADay && day < 3
-      const quantity = 1 + pick(3)
+    const shopping = forEachConcurrently(Array(checkoutsPerDay).keys(), async index => {
+      const isLate = index < latePaymentsPerDay && day < 3
+      const quantity = 1 + randomInt(3)
       const lines = [
         { name: 'Cup', quantity },
-        isLate ? { name: `Print ${day}`, quantity: 1 } : { name: 'Pen', quantity: 1 + pick(4) },
+        isLate ? { name: `Print ${day}`, quantity: 1 } : { name: 'Pen', quantity: 1 + randomInt(4) },
       ]
+
       const prices = [-sumAmounts([quantity * 2]), 4.9, sumAmounts([quantity * 0.07])]
-      const extras: Extra[] = titles.flatMap((title, place) =>
-        pick(2) === 0 ? [] : { title, price: prices[place] as number },
+      const extras: Extra[] = adjustmentTitles.flatMap((title, titleIndex) =>
+        randomInt(2) === 0 ? [] : { title, price: prices[titleIndex] as number },
       )
+
       const order = await shop.orderBasket({ lines, extras, hold: 2400 })
-      const payment: Payment = { order, day: today(), heardOn: null, refunded: 0 }
+      const payment: Payment = { order, day: today(), confirmedOn: null, refunded: 0 }
       payments.push(payment)
       if (isLate) {
-        late.push(payment)
+        latePayments.push(payment)
         return
       }
 
-      await hear(payment)
-      if (at % 7 !== 0) return
+      await notifyShop(payment)
+      if (index % 7 !== 0) return
 
-      // A part comes back, in exchange for another one or for money.
+      // Every seventh customer returns an item, for an exchange or a refund.
       await shop.changeOrder(order.number, { lines: [{ name: 'Cup', returned: 1 }] })
-      const isExchange = at % 2 === 0
+      const isExchange = index % 2 === 0
       payment.refunded = isExchange ? 0.5 : 10.01
 
-      // What the service says of parts comes in any order.
+      // Notifications of partial refunds arrive in any order.
       for (const refunded of [payment.refunded, 0.25, payment.refunded]) {
         await shop.changeOrder(order.number, { refunded })
       }
 
       if (!isExchange) return
 
-      const change = { lines: [{ name: 'Cup', quantity: 1 }], extras: [{ title: 'Exchange', price: -19.99 }] }
-      t.equal((await shop.orderBasket(change)).total, 0)
+      const exchange = { lines: [{ name: 'Cup', quantity: 1 }], extras: [{ title: 'Exchange', price: -19.99 }] }
+      t.equal((await shop.orderBasket(exchange)).total, 0)
     })
 
-    await waitFor('half of the day', () => payments.length > (day - 0.5) * checkoutsADay)
+    await waitFor("half of the day's checkouts", () => payments.length > (day - 0.5) * checkoutsPerDay)
     await cluster.kill('leader')
-    await Promise.all([shopping, heardLate])
+    await Promise.all([shopping, lateNotifications])
     if (day < 3) await nextDay()
   }
 
-  const totalOf = (some: readonly Payment[]) => sumAmounts(some.map(({ order }) => order.total))
-  const served = payments.filter(({ heardOn }) => heardOn !== null)
-  const refused = payments.filter(({ heardOn }) => heardOn === null)
-  const month = await shop.sales({ from: first, to: today() })
-  t.equal(month.charged, totalOf(served), `charged, with ${payments.length} payments and ${refused.length} refused`)
+  const sumTotals = (subset: readonly Payment[]) => sumAmounts(subset.map(({ order }) => order.total))
+  const fulfilled = payments.filter(({ confirmedOn }) => confirmedOn !== null)
+  const rejected = payments.filter(({ confirmedOn }) => confirmedOn === null)
+
+  const month = await shop.sales({ from: firstDay, to: today() })
+  t.equal(
+    month.charged,
+    sumTotals(fulfilled),
+    `charged, with ${payments.length} payments and ${rejected.length} rejected`,
+  )
   t.equal(month.refunded, sumAmounts(payments.map(({ refunded }) => refunded)), 'refunded')
 
   const extras = new Map(month.extras.map(({ title, total }) => [title, total]))
-  for (const title of titles) {
-    const prices = served.flatMap(({ order }) => (order.extras ?? []).filter(extra => extra.title === title))
+  for (const title of adjustmentTitles) {
+    const prices = fulfilled.flatMap(({ order }) => (order.extras ?? []).filter(extra => extra.title === title))
     t.equal(extras.get(title), sumAmounts(prices.map(({ price }) => price)), title)
   }
 
-  t.equal(refused.length, lateADay, 'half of those who were late were too late')
+  t.equal(rejected.length, latePaymentsPerDay, 'half of the late payments are rejected')
+
   for (const day of new Set(payments.map(({ day }) => day))) {
     const { charged } = await shop.sales({ from: day })
-    const ofDay = payments.filter(payment => payment.day === day)
-    const heardLater = ofDay.filter(({ heardOn }) => heardOn !== null && heardOn !== day)
-    const fromBefore = served.filter(payment => payment.heardOn === day && payment.day !== day)
-    const refusedOfDay = ofDay.filter(({ heardOn }) => heardOn === null)
-    const explained = [-totalOf(heardLater), totalOf(fromBefore), -totalOf(refusedOfDay)]
+    const dayPayments = payments.filter(payment => payment.day === day)
+    const confirmedLater = dayPayments.filter(({ confirmedOn }) => confirmedOn !== null && confirmedOn !== day)
+    const carriedOver = fulfilled.filter(payment => payment.confirmedOn === day && payment.day !== day)
+    const dayRejections = dayPayments.filter(({ confirmedOn }) => confirmedOn === null)
+
+    const differences = [-sumTotals(confirmedLater), sumTotals(carriedOver), -sumTotals(dayRejections)]
     t.equal(
       charged,
-      sumAmounts([totalOf(ofDay), ...explained]),
-      `${day}: heard later, from before, refused: ${explained}`,
+      sumAmounts([sumTotals(dayPayments), ...differences]),
+      `${day}: confirmed later, carried over, rejected: ${differences}`,
     )
   }
 }
 
-async function twoPackers(t: Test, { cluster, shop }: DatedShop): Promise<void> {
+async function testTwoPackers(t: Test, { cluster, shop }: ShopWithClock): Promise<void> {
   const count = 500
   await shop.putProduct('Box', { price: 5 })
   await shop.addStock('Box', count)
+
   const orders: OrderDetails[] = []
-  await each(Array(count).keys(), async () => {
+  await forEachConcurrently(Array(count).keys(), async () => {
     orders.push(await shop.orderBasket({ lines: [{ name: 'Box', quantity: 1 }], packed: false }))
   })
-  orders.sort((one, other) => one.number - other.number)
+  orders.sort((a, b) => a.number - b.number)
 
   const packedBy = new Map<number, string>()
-  const cancelled = new Set<number>()
+  const canceled = new Set<number>()
 
-  /** Takes the first order that nobody has begun, until there is none. */
+  /** Claims and ships the first unclaimed order, until there are none left. */
   const pack = async (packer: string): Promise<void> => {
     for (;;) {
       const { data } = await shop.orders({ packed: false, product: 'Box', limit: 100 })
@@ -238,101 +264,109 @@ async function twoPackers(t: Test, { cluster, shop }: DatedShop): Promise<void> 
       try {
         await shop.changeOrder(next.number, { data: { packer } }, { ifMatch: next.version as string })
         await shop.changeOrder(next.number, { packed: true })
-        if (packedBy.has(next.number)) t.fail(`${next.number} is packed twice`)
+        if (packedBy.has(next.number)) t.fail(`order ${next.number} was shipped twice`)
         packedBy.set(next.number, packer)
       } catch (error) {
-        // Somebody else has begun it, or it was cancelled.
-        if (!isRefused(error, 409, 412)) throw error
+        // The other packer claimed the order, or it was canceled.
+        if (!isRejection(error, 409, 412)) throw error
       }
     }
   }
 
-  /** Every fifth customer cancels at about the time at which the order is packed, as long as it is as he saw it. */
-  const regret = async (): Promise<void> => {
-    for (const [at, { number, version }] of orders.entries()) {
-      if (at % 5 !== 0) continue
+  /** Every fifth customer cancels at about the time their order is packed, provided that it hasn't changed. */
+  const cancelOrders = async (): Promise<void> => {
+    for (const [index, { number, version }] of orders.entries()) {
+      if (index % 5 !== 0) continue
 
-      // A packer has the order in his hands by now, or the next time but one.
-      await waitFor('its turn', () => packedBy.size + cancelled.size >= at - ((at / 5) % 4))
-      const cancelling = shop.changeOrder(number, { state: 'cancelled' }, { ifMatch: version as string })
-      const isCancelled = await cancelling.then(
-        () => true,
-        error => !isRefused(error, 412) && Promise.reject(error),
-      )
-      if (isCancelled) cancelled.add(number)
+      // Cancel zero to three orders ahead of the packers, so that some customers win the race and some lose it.
+      const headStart = (index / 5) % 4
+      await waitFor('the packers to get close to the order', () => packedBy.size + canceled.size >= index - headStart)
+
+      try {
+        await shop.changeOrder(number, { state: 'cancelled' }, { ifMatch: version as string })
+        canceled.add(number)
+      } catch (error) {
+        // A packer claimed the order first.
+        if (!isRejection(error, 412)) throw error
+      }
     }
   }
 
-  const regretting = regret()
+  const canceling = cancelOrders()
   const packing = Promise.all([pack('anna'), pack('ben')])
   for (const share of [0.2, 0.5]) {
-    await waitFor('some are packed', () => packedBy.size > share * count)
+    await waitFor('more orders to be shipped', () => packedBy.size > share * count)
     await cluster.kill('leader')
   }
 
-  await Promise.all([packing, regretting])
-  t.ok(cancelled.size > 0 && cancelled.size < count / 5, 'some customers were in time')
-  t.equal(packedBy.size + cancelled.size, count, `${packedBy.size} packed, ${cancelled.size} cancelled`)
-  t.same((await shop.orders({ packed: false })).data, [], 'none is left over')
-  await each(orders, async ({ number }) => {
+  await Promise.all([packing, canceling])
+  t.ok(canceled.size > 0 && canceled.size < count / 5, 'some customers canceled in time, but not all')
+  t.equal(packedBy.size + canceled.size, count, `${packedBy.size} shipped, ${canceled.size} canceled`)
+  t.same((await shop.orders({ packed: false })).data, [], 'no order is left to ship')
+
+  await forEachConcurrently(orders, async ({ number }) => {
     const order = await shop.findOrder(number)
-    const isRight = cancelled.has(number) ? order?.state === 'cancelled' && !order.packed : order?.packed === true
-    if (!isRight || (packedBy.has(number) && order?.data?.packer !== packedBy.get(number))) {
-      t.fail(JSON.stringify(order))
-    }
+    const hasExpectedState = canceled.has(number)
+      ? order?.state === 'cancelled' && !order.packed
+      : order?.packed === true
+    const hasExpectedPacker = !packedBy.has(number) || order?.data?.packer === packedBy.get(number)
+    if (!hasExpectedState || !hasExpectedPacker) t.fail(JSON.stringify(order))
   })
 }
 
-async function countedShelf(t: Test, { cluster, shop }: DatedShop): Promise<void> {
+async function testInventoryCount(t: Test, { cluster, shop }: ShopWithClock): Promise<void> {
   await shop.putProduct('Vase', { price: 30 })
   await shop.addStock('Vase', 10)
-  const order = (quantity: number, more: object) =>
-    shop.orderBasket({ lines: [{ name: 'Vase', quantity }], packed: false, ...more })
-  await order(3, { hold: 2400 })
 
-  const paid = await order(2, {})
-  // Only those who have a token are told what is on the shelf.
-  const vase = async () => (await shop.products()).find(({ name }) => name === 'Vase')
-  t.match(await vase(), { quantity: 5, onShelf: 10 })
+  const orderVases = (quantity: number, options: object) =>
+    shop.orderBasket({ lines: [{ name: 'Vase', quantity }], packed: false, ...options })
+  await orderVases(3, { hold: 2400 })
 
-  const sold = order(1, {})
+  const paid = await orderVases(2, {})
+  // Only authenticated clients see the on-hand count.
+  const getVase = async () => (await shop.products()).find(({ name }) => name === 'Vase')
+  t.match(await getVase(), { quantity: 5, onShelf: 10 })
+
+  const sold = orderVases(1, {})
   const counted = shop.addStock('Vase', { counted: 10, seen: 10 })
   await cluster.kill('leader')
   await Promise.all([sold, counted])
-  t.match(await vase(), { quantity: 4, onShelf: 10 }, 'all are there')
+  t.match(await getVase(), { quantity: 4, onShelf: 10 }, 'no unit is missing')
 
   await shop.addStock('Vase', { counted: 9, seen: 10 })
-  t.match(await vase(), { quantity: 3, onShelf: 9 }, 'one is missing')
+  t.match(await getVase(), { quantity: 3, onShelf: 9 }, 'one unit is missing')
+
   await shop.changeOrder(paid.number, { packed: true })
-  t.match(await vase(), { quantity: 3, onShelf: 7 }, 'what is packed has left the shelf')
+  t.match(await getVase(), { quantity: 3, onShelf: 7 }, 'shipped units are no longer on hand')
   await t.rejects(shop.addStock('Vase', -4), { reason: 'OUT_OF_STOCK', message: /held/ })
 }
 
-async function tillAlone(t: Test, { cluster, shop, today }: DatedShop): Promise<void> {
+async function testOfflineRegister(t: Test, { cluster, shop, today }: ShopWithClock): Promise<void> {
   await shop.putProduct('Badge', { price: 2 })
   await shop.addStock('Badge', 30)
-  const reserve = await shop.orderBasket({ lines: [{ name: 'Badge', quantity: 20 }], hold: 2400 })
+  const reservation = await shop.orderBasket({ lines: [{ name: 'Badge', quantity: 20 }], hold: 2400 })
+
   let bought = 0
-  let isOver = false
-  const others = each(Array(8).keys(), async () => {
-    while (!isOver) {
-      await shop.order({ name: 'Badge', quantity: 1 }).then(
-        () => bought++,
-        error => {
-          if (!isRefused(error, 409)) throw error
-        },
-      )
+  let isStopped = false
+  const onlineBuyers = forEachConcurrently(Array(8).keys(), async () => {
+    while (!isStopped) {
+      try {
+        await shop.order({ name: 'Badge', quantity: 1 })
+        bought++
+      } catch (error) {
+        if (!isRejection(error, 409)) throw error
+      }
     }
   })
 
-  await waitFor('the others have all that is free', () => bought === 10)
+  await waitFor('online buyers to take all available units', () => bought === 10)
   const sold: OrderChange = { state: 'placed', lines: [{ name: 'Badge', quantity: 13 }], data: { till: '2' } }
-  const [paid] = await Promise.all([shop.changeOrder(reserve.number, sold), cluster.kill('leader')])
+  const [paid] = await Promise.all([shop.changeOrder(reservation.number, sold), cluster.kill('leader')])
   t.match(paid, { state: 'placed', total: 26, data: { till: '2' } })
 
-  await waitFor('the others have what the till gave back', () => bought === 17)
-  isOver = true
-  await others
+  await waitFor('online buyers to take the units that the register released', () => bought === 17)
+  isStopped = true
+  await onlineBuyers
   t.equal((await shop.product('Badge')).product?.quantity, 0)
 
   const { data } = await shop.sales({ from: today() })

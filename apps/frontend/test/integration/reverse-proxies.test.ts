@@ -12,10 +12,10 @@ import { ownerHeaders, setUpFrontend } from '../fixtures/frontend.ts'
 
 /** Debian installs both proxies in directories that are only on root's PATH. */
 const env = { ...process.env, PATH: `${process.env.PATH}:/usr/sbin` }
-const without = (program: string) =>
-  spawnSync(program, ['-V'], { env }).error === undefined ? false : `there is no ${program}`
+const getSkipReason = (program: string) =>
+  spawnSync(program, ['-V'], { env }).error === undefined ? false : `${program} is not installed`
 
-const answerMaxMs = 15_000
+const responseTimeoutMs = 60_000
 
 /** Starts a proxy with its default settings, listening on a socket in its own directory. */
 async function start(t: Test, program: string, args: (directory: string, socket: string) => string[]): Promise<string> {
@@ -24,7 +24,7 @@ async function start(t: Test, program: string, args: (directory: string, socket:
   chmodSync(directory, 0o755)
   const socket = join(directory, 'socket')
   const child = spawn(program, args(directory, socket), { env, stdio: ['ignore', 'ignore', 'pipe'] })
-  const said = text(child.stderr)
+  const stderr = text(child.stderr)
   t.teardown(async () => {
     if (child.exitCode === null) {
       child.kill('SIGTERM')
@@ -35,7 +35,7 @@ async function start(t: Test, program: string, args: (directory: string, socket:
   })
 
   await waitFor(`${program}, or its end`, async () => child.exitCode !== null || (await isOpen(socket)))
-  return child.exitCode === null ? socket : Promise.reject(new Error(await said))
+  return child.exitCode === null ? socket : Promise.reject(new Error(await stderr))
 }
 
 async function isOpen(path: string): Promise<boolean> {
@@ -47,12 +47,20 @@ async function isOpen(path: string): Promise<boolean> {
 }
 
 async function open(socketPath: string, path: string, headers = {}, body?: object): Promise<IncomingMessage> {
-  const asked = request({ socketPath, path, headers, method: body === undefined ? 'GET' : 'POST', agent: false })
-  asked.end(body && JSON.stringify(body))
+  const clientRequest = request({
+    socketPath,
+    path,
+    headers,
+    method: body === undefined ? 'GET' : 'POST',
+    agent: false,
+  })
+  clientRequest.end(body && JSON.stringify(body))
 
   // A proxy that buffers an endless response never forwards its headers.
-  const [answer] = (await once(asked, 'response', { signal: AbortSignal.timeout(answerMaxMs) })) as [IncomingMessage]
-  return answer.setEncoding('utf8')
+  const [response] = (await once(clientRequest, 'response', { signal: AbortSignal.timeout(responseTimeoutMs) })) as [
+    IncomingMessage,
+  ]
+  return response.setEncoding('utf8')
 }
 
 async function shop(t: Test) {
@@ -63,7 +71,7 @@ async function shop(t: Test) {
 
 tap.test(
   'a caching proxy serves no stale stock and finds every existing order',
-  { skip: without('varnishd') },
+  { skip: getSkipReason('varnishd') },
   async t => {
     const { port } = await shop(t)
     const socket = await start(t, 'varnishd', (directory, listen) => [
@@ -71,8 +79,8 @@ tap.test(
     ])
 
     const read = async (path: string, body?: object) => {
-      const answer = await open(socket, path, {}, body)
-      return { status: answer.statusCode, ...JSON.parse(await text(answer)) }
+      const response = await open(socket, path, {}, body)
+      return { status: response.statusCode, ...JSON.parse(await text(response)) }
     }
 
     t.match(await read('/orders/1'), { status: 404 })
@@ -85,7 +93,7 @@ tap.test(
   },
 )
 
-tap.test('a reverse proxy forwards events immediately', { skip: without('nginx') }, async t => {
+tap.test('a reverse proxy forwards events immediately', { skip: getSkipReason('nginx') }, async t => {
   const { cluster, port } = await shop(t)
   const socket = await start(t, 'nginx', (directory, listen) => {
     const file = join(directory, 'nginx.conf')
@@ -102,9 +110,9 @@ tap.test('a reverse proxy forwards events immediately', { skip: without('nginx')
   })
 
   for (const path of ['/events?orders', '/events']) {
-    const answer = await open(socket, path, ownerHeaders)
+    const response = await open(socket, path, ownerHeaders)
     let received = ''
-    answer.on('data', chunk => {
+    response.on('data', chunk => {
       received += chunk
     })
     await waitFor(`${path}: where it begins`, () => /^id: \d+$/m.test(received))
@@ -114,6 +122,6 @@ tap.test('a reverse proxy forwards events immediately', { skip: without('nginx')
       await waitFor('the order', () => received.includes(`id: ${cluster.index}\nevent: product\ndata: {"name":"Tux"`))
     }
 
-    answer.destroy()
+    response.destroy()
   }
 })
