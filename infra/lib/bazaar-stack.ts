@@ -25,12 +25,12 @@ export class BazaarStack extends cdk.Stack {
 
     // A WaitCondition makes CloudFormation wait until the instance reports success, but it runs only once per resource
     // name. So its name includes a hash of the boot script, which changes with each commit.
-    const digest = createHash('sha256')
+    const scriptHash = createHash('sha256')
       .update(renderUserData(settings, withGenerationSuffix('', settings)))
       .digest('hex')
       .slice(0, 12)
     const readiness = new Construct(this, 'Opening')
-    const signalUrl = new cdk.CfnWaitConditionHandle(readiness, `Handle${digest}`).ref
+    const signalUrl = new cdk.CfnWaitConditionHandle(readiness, `Handle${scriptHash}`).ref
 
     const server = new ShopInstance(this, 'Machine', {
       ...settings,
@@ -39,7 +39,7 @@ export class BazaarStack extends cdk.Stack {
     const volume = new DataVolume(this, withGenerationSuffix('Data', settings), server.instance, settings.dataVolume)
 
     const waitProps = { handle: signalUrl, timeout: String(readyTimeoutSeconds), count: 1 }
-    const waitCondition = new cdk.CfnWaitCondition(readiness, `Sale${digest}`, waitProps)
+    const waitCondition = new cdk.CfnWaitCondition(readiness, `Sale${scriptHash}`, waitProps)
 
     // Start waiting for the success signal only when the instance, its IP address and its volume exist.
     for (const resource of [server.instance, server.elasticIp, volume.attachment])

@@ -27,6 +27,7 @@ type Cleanup = () => unknown
 
 /** Omitted settings have their default values, except that `port` defaults to 0 (any free port). */
 export interface ClusterOptions extends Partial<ClusterSettings> {
+  /** The data directory, named after the `--data` flag. */
   data: string
   onNotice?: (notice: SupervisorNotice) => void
   onOutput?: (chunk: Buffer) => void
@@ -37,6 +38,7 @@ export interface ClusterOptions extends Partial<ClusterSettings> {
 export interface Cluster extends LocalControl {
   /** The frontend's URL, such as `http://127.0.0.1:8080`. The port never changes while the cluster runs. */
   readonly url: string
+  /** The absolute path of the data directory. */
   readonly data: string
   readonly adminToken: string
   /** Who may order. `open`: anyone. `token`: only clients with a token. */
@@ -99,7 +101,7 @@ async function launch(dataDir: string, options: ClusterOptions, cleanups: Cleanu
 
   const isHealthy = (name: string) => probeHealth(socketPath(dataDir, name), '/health', probeTimeoutMs)
   const specs = buildTopology(settings, dataDir, nodes?.local.number).map(spec => withPublicPort(spec, publicPort))
-  const supervisor = new Supervisor(specs, { data: dataDir, onNotice, onOutput, isHealthy })
+  const supervisor = new Supervisor(specs, { dataDir, onNotice, onOutput, isHealthy })
 
   let control = createLocalControl(url, dataDir, supervisor)
   if (nodes !== null) {
@@ -110,7 +112,7 @@ async function launch(dataDir: string, options: ClusterOptions, cleanups: Cleanu
   }
 
   controlServer.serve(control)
-  // Cleanup runs in reverse order. The port closes first, so that new clients are refused instead of left waiting.
+  // Cleanup runs in reverse order. The port closes first, so that new clients are rejected instead of left waiting.
   cleanups.push(() => supervisor.stop(), publicPort.close)
   supervisor.start()
   if (options.onNotice) void watchLeader(supervisor, control, onNotice)

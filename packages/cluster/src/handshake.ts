@@ -18,12 +18,15 @@ import type { ClusterSettings } from './topology.ts'
 /** How many bytes at the end of a log are hashed to identify the shop. They contain random keys, so they're unique. */
 const logTailBytes = 4096
 
-/** What two nodes exchange when they connect. `run` is a random ID that changes each time the sender starts. */
+/** What two nodes exchange when they connect. The wire format fixes the member names. */
 export interface HandshakeMessage {
+  /** The sender's node name. */
   machine: string
+  /** A random ID that changes each time the sender starts. */
   run: string
   /** The flags of `up` that must be the same on all nodes. */
   options: Record<string, string>
+  /** A hash of the admin token, which must be the same on all nodes. */
   tokenDigest: string
   /** Identifies the shop: a hash of the log it had before it moved to several nodes, or `new`. Null if unknown. */
   origin: string | null
@@ -68,9 +71,9 @@ export function createHandshake(dataDir: string, nodes: ClusterNodes, settings: 
     const options = getSharedOptions(dataDir, settings)
     const origin =
       readJsonOrEmpty(nodeFilePath(dataDir)).origin ?? (findNonEmptyLog(dataDir) === undefined ? null : 'new')
-    const tokenDigest = hash('sha256', settings.adminToken || (await getOrCreateAdminToken(dataDir)))
+    const tokenHash = hash('sha256', settings.adminToken || (await getOrCreateAdminToken(dataDir)))
 
-    return { machine: nodes.local.name, run: runId, options, tokenDigest, origin }
+    return { machine: nodes.local.name, run: runId, options, tokenDigest: tokenHash, origin }
   }
 
   async function claimDataDirectory(): Promise<void> {

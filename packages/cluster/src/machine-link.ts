@@ -208,12 +208,12 @@ export class NodeLinks {
     }
   }
 
-  #notify(name: string, news: string): void {
-    const key = `${name} ${news}`
+  #notify(name: string, description: string): void {
+    const key = `${name} ${description}`
     if (this.#shownNotices.has(key) || this.#closed.signal.aborted) return
 
     this.#shownNotices.add(key)
-    this.#deps.onNotice({ type: 'machine', name, news })
+    this.#deps.onNotice({ type: 'node', name, description })
   }
 }
 

@@ -7,12 +7,12 @@ import type { ProcessSpec } from './topology.ts'
 
 export type SupervisorNotice =
   /** A process crashed. `lastError` is empty if a signal killed it. `log` is the path of its log file. */
-  | { type: 'died'; name: string; how: string; restartInMs: number; lastError: string; log: string }
+  | { type: 'died'; name: string; exitReason: string; restartInMs: number; lastError: string; log: string }
   /** A process that crashed is responding again. */
   | { type: 'up'; name: string; pid: number }
   | { type: 'leader'; name: string; term: number }
-  /** Another node has connected or is unreachable. `news` is a phrase such as "has stopped answering". */
-  | { type: 'machine'; name: string; news: string }
+  /** Another node has connected or is unreachable. `description` is a phrase such as "has stopped answering". */
+  | { type: 'node'; name: string; description: string }
 
 /** How long a process may take to stop before the supervisor kills it. A graceful shutdown can take 5 s. */
 export const shutdownGracePeriodMs = 6000
@@ -25,7 +25,7 @@ const restartBackoff: BackoffOptions = { initialMs: 100, maxMs: 5000 }
 export type ProcessState = 'starting' | 'up' | 'paused' | 'down'
 
 export interface ManagedProcessDeps {
-  data: string
+  dataDir: string
   /** The command that runs a process's JavaScript file, and the arguments that precede the file. */
   runner: readonly [string, ...string[]]
   env: NodeJS.ProcessEnv
@@ -150,7 +150,7 @@ export class ManagedProcess {
 
   #spawn(): void {
     this.#cancelRestart()
-    const { data: dataDir, runner, env, log } = this.#deps
+    const { dataDir, runner, env, log } = this.#deps
     const [program, ...runnerArgs] = runner
     const logSpawnError = (error: Error) => log.write(Buffer.from(`cannot start ${program}: ${error.message}\n`))
 
@@ -213,7 +213,14 @@ export class ManagedProcess {
     this.#errorAtLastCrash = log.lastError
     this.exitReason = describeExit(code, signal)
     const lastError = signal === null ? log.lastError : ''
-    onNotice({ type: 'died', name: this.name, how: this.exitReason, restartInMs: delayMs, lastError, log: log.path })
+    onNotice({
+      type: 'died',
+      name: this.name,
+      exitReason: this.exitReason,
+      restartInMs: delayMs,
+      lastError,
+      log: log.path,
+    })
 
     if (delayMs === 0) this.#spawn()
     else this.#restartTimer = setTimeout(() => this.#spawn(), delayMs)

@@ -19,23 +19,27 @@ export interface ClusterNodes {
 
 /** Returns null for a shop on a single server. Throws `WRONG_MACHINES` if the settings conflict. */
 export function resolveClusterNodes(settings: ClusterSettings): ClusterNodes | null {
-  const { machines, machine, clusterKey } = settings
-  if (machines.length === 0 && machine === '' && clusterKey === '') return null
-  if (machines.length === 0 || machine === '' || clusterKey === '') {
-    throwNodeConfigError('--machines, --machine and --cluster-key must be used together')
-  }
+  const { machines: addresses, machine: localName, clusterKey: keyPath } = settings
+  const isFlagSet = [addresses.length > 0, localName !== '', keyPath !== '']
+  if (!isFlagSet.includes(true)) return null
+  if (isFlagSet.includes(false)) throwNodeConfigError('--machines, --machine and --cluster-key must be used together')
 
-  const all = machines.map((address, index) => ({ ...parseNodeAddress(address), number: index + 1 }) as ClusterNode)
+  const all = addresses.map((address, index) => ({ ...parseNodeAddress(address), number: index + 1 }) as ClusterNode)
   assertValidNodeList(all)
   assertNoConflictingFlags(settings)
 
-  const local = all.find(({ name }) => name === machine)
+  const local = findLocalNode(all, localName)
+  const key = readClusterKey(keyPath)
+  return { local, all, deriveSecret: purpose => createHmac('sha256', key).update(purpose).digest() }
+}
+
+function findLocalNode(nodes: readonly ClusterNode[], localName: string): ClusterNode {
+  const local = nodes.find(({ name }) => name === localName)
   if (local === undefined) {
-    throwNodeConfigError(`--machine must be one of ${all.map(({ name }) => name).join(', ')}, got "${machine}"`)
+    throwNodeConfigError(`--machine must be one of ${nodes.map(({ name }) => name).join(', ')}, got "${localName}"`)
   }
 
-  const key = readClusterKey(clusterKey)
-  return { local, all, deriveSecret: purpose => createHmac('sha256', key).update(purpose).digest() }
+  return local
 }
 
 function assertValidNodeList(nodes: readonly ClusterNode[]): void {

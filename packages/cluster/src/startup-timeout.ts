@@ -8,7 +8,7 @@ export const baseReadyTimeoutMs = 30_000
 /** How much longer a shop may take for each MiB of its log, because each replica first reads the whole log. */
 const replayMsPerMiB = 200
 
-/** How many times longer than usual a start may take on a slow machine. */
+/** How many times longer than usual a start may take on a slow server. */
 const maxSlowdown = 10
 
 /** How long the shop may take to become ready. Grows with the size of the log that the replicas must replay. */
@@ -38,7 +38,8 @@ export function createStartupTimeout(timeoutMs: number, idleMs: number, getCpuTi
     const starting = processes.filter(({ state }) => state !== 'up')
     areAllUp = starting.length === 0
 
-    const cpuTimes = (areAllUp ? processes : starting).map(({ pid }) => (pid === null ? 0 : getCpuTimeMs(pid)))
+    const measuredProcesses = areAllUp ? processes : starting
+    const cpuTimes = measuredProcesses.map(({ pid }) => (pid === null ? 0 : getCpuTimeMs(pid)))
     const totalCpuMs = cpuTimes.reduce((sum, time) => sum + time, 0)
     const elapsedMs = now - startedAtMs
 

@@ -28,9 +28,10 @@ export interface ProcessStatus {
   machine?: string
 }
 
-/** What `bazaar status --json` prints. */
+/** What `bazaar status --json` prints. That output fixes the member names, here and in `ProcessStatus`. */
 export interface SupervisorStatus {
   url: string
+  /** The data directory. */
   data: string
   /** The supervisor's process ID. Sending it SIGTERM stops the shop. */
   pid: number

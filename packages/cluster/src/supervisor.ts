@@ -8,7 +8,7 @@ import { getServiceName, type ProcessSpec } from './topology.ts'
 
 export interface SupervisorOptions {
   /** The absolute path of the data directory, which is the working directory of every process. */
-  data: string
+  dataDir: string
   isHealthy(name: string): Promise<boolean>
   onNotice(notice: SupervisorNotice): void
   onOutput?: (chunk: Buffer) => void
@@ -21,8 +21,8 @@ export class Supervisor {
   isStopping = false
 
   /** Opens the log files, but starts no process yet. */
-  constructor(specs: readonly ProcessSpec[], { data, isHealthy, onNotice, onOutput }: SupervisorOptions) {
-    const logsDir = join(data, 'logs')
+  constructor(specs: readonly ProcessSpec[], { dataDir, isHealthy, onNotice, onOutput }: SupervisorOptions) {
+    const logsDir = join(dataDir, 'logs')
     mkdirSync(logsDir, { recursive: true, mode: 0o700 })
 
     const runner = getNodeCommand(process.execPath)
@@ -30,7 +30,7 @@ export class Supervisor {
     this.#logs = specs.map(spec => new ProcessOutput(join(logsDir, `${spec.name}.log`), onOutput))
     this.processes = specs.map((spec, index) => {
       const log = this.#logs[index] as ProcessOutput
-      return new ManagedProcess(spec, { data, runner, env, log, isHealthy, onNotice })
+      return new ManagedProcess(spec, { dataDir, runner, env, log, isHealthy, onNotice })
     })
   }
 

@@ -21,7 +21,7 @@ import { type BenchmarkResult, runBenchmark } from '../src/bench/experiment/benc
 import { buildBenchmarkReport, formatBenchmarkCsv } from '../src/bench/experiment/benchmark-report.ts'
 import type { BenchmarkTarget, openBenchmarkTarget } from '../src/bench/experiment/benchmark-target.ts'
 import { type GrowthResult, measureCatchUp, measureRestart } from '../src/bench/growth/growth.ts'
-import { evaluateGrowthTargets } from '../src/bench/growth/growth-report.ts'
+import { evaluateGrowthGoals } from '../src/bench/growth/growth-report.ts'
 import { type LinePlot, renderLinePlotSvg } from '../src/bench/line-plot.ts'
 import type { LoadGenerator } from '../src/bench/load-generator.ts'
 import { buildBenchmarkPlot, buildFailoverPlot } from '../src/bench/plots.ts'
@@ -578,7 +578,7 @@ const growth: GrowthResult = {
 }
 
 t.test('growth measurements are rated against their goals', async t => {
-  const ratings = Object.entries(evaluateGrowthTargets(growth))
+  const ratings = Object.entries(evaluateGrowthGoals(growth))
   t.strictSame(
     ratings.filter(([, { met }]) => !met).map(([name]) => name),
     ['growthQuery', 'growthStore', 'growthMeanwhile'],
@@ -603,14 +603,14 @@ t.test('growth measurements are rated against their goals', async t => {
     ratios: { growthStore: { value: 1300, goal: 600, better: 'below', met: false } },
   })
 
-  const smallShop = evaluateGrowthTargets({ ...growth, stored: 50_000 })
+  const smallShop = evaluateGrowthGoals({ ...growth, stored: 50_000 })
   const caughtUp = ['growthCatchUp', 'growthMeanwhile']
   t.notOk(
     caughtUp.some(name => name in smallShop),
     'catch-up speed is not rated with so few orders',
   )
 
-  const tenMillion = evaluateGrowthTargets({
+  const tenMillion = evaluateGrowthGoals({
     stored: 10_000_000,
     restartMs: 2000,
     memory: growth.memory,
@@ -623,10 +623,10 @@ t.test('growth measurements are rated against their goals', async t => {
   )
 
   const cpuHeavy = { ...growth.order, many: buildStats(1.05, 5000, 0.15) }
-  t.match(evaluateGrowthTargets({ ...growth, order: cpuHeavy }).growthOrderCpu, { value: 0.15 / 0.1 })
+  t.match(evaluateGrowthGoals({ ...growth, order: cpuHeavy }).growthOrderCpu, { value: 0.15 / 0.1 })
   t.match(buildLimitsReport(limits, growth).text, /fetched 1,001,234 orders in 8\.0 s, including startup/)
 
-  const unmeasured = evaluateGrowthTargets({
+  const unmeasured = evaluateGrowthGoals({
     ...growth,
     restartMs: Number.NaN,
     catchUp: { ...growth.catchUp, perSecond: Number.NaN },
@@ -759,7 +759,7 @@ function createCachingShopper(entriesMax: number): Shopper {
   return {
     ...shopper,
     async lookUp(name) {
-      const { wasHeld: hit } = touch(name)
+      const { wasCached: hit } = touch(name)
       return { ...(await shopper.lookUp(name)), hit }
     },
     async order(request, key) {
@@ -785,7 +785,7 @@ t.test('the model evicts the least recently used product', async t => {
     [null, null, null, 'b'],
   )
   t.strictSame(
-    steps.map(({ wasHeld }) => wasHeld),
+    steps.map(({ wasCached }) => wasCached),
     [false, false, true, false],
   )
   t.strictSame(steps.at(-1)?.held, ['c', 'a'])

@@ -107,7 +107,7 @@ export function createLocalTimeFormatter(zone: ShopTimeZone): (time: string) => 
   return time => format(Date.parse(time))
 }
 
-/** Limits the extra columns of the payments CSV. Each distinct discount title gets one, and there may be thousands. */
+/** Limits the payments CSV's adjustment columns. Each distinct discount title gets one, and there may be thousands. */
 const maxAddedColumns = 100
 
 /**
@@ -151,7 +151,7 @@ export function exportPaymentsCsv(
 function getAdjustmentCell({ extras, amount }: Payment, title: string): number | '' {
   if (amount < 0) return ''
 
-  const prices = extras.filter(extra => extra.title === title).map(({ price }) => price)
+  const prices = extras.filter(adjustment => adjustment.title === title).map(({ price }) => price)
   return prices.length === 0 ? '' : sumAmounts(prices)
 }
 

@@ -115,7 +115,9 @@ function isOpen(order: OrderLogEvent): boolean {
 
 function shouldDrop(entry: LogEntry, { cutoff, retainedOrders }: ArchivePlan): boolean {
   if (entry.index > cutoff.lastIndex) return false
-  return 'number' in entry ? !retainedOrders.has(entry.number) : droppedEntryTypes.has(entry.type)
+
+  const isOrderEntry = 'number' in entry
+  return isOrderEntry ? !retainedOrders.has(entry.number) : droppedEntryTypes.has(entry.type)
 }
 
 /** Tracks the orders that count toward a per-customer limit. Archiving one would let its customer exceed the limit. */
@@ -181,7 +183,8 @@ class CompactedLog {
   }
 
   keep({ index, term, crc: _crc, ...event }: LogEntry & { crc?: string }): void {
-    if (index <= this.#cutoff.lastIndex && 'number' in event) {
+    const isOrderEvent = 'number' in event
+    if (isOrderEvent && index <= this.#cutoff.lastIndex) {
       // Bring stock levels up to date first, so that they're correct when this order is replayed.
       for (const { name } of getStockChanges(event)) this.#writeStockAdjustment(term, name, event.at)
       this.#skipToOrder(term, event.number)

@@ -1,6 +1,7 @@
 import { maxChangesPerPage, type ProductChange } from '@bazaar/contract'
 import { withShopConnection } from '../shop-connection.ts'
 import {
+  alignLeft,
   booleanOption,
   dataOption,
   defineCommand,
@@ -36,5 +37,17 @@ function formatHistoryTable(changes: readonly ProductChange[]): string {
     return [time, what, signedChange, String(quantity), String(price), String(order), by, reason]
   })
 
-  return formatTextTable(['<time (UTC)', '<what', 'change', 'stock', 'price', 'order', '<who', '<why'], rows)
+  return formatTextTable(
+    [
+      alignLeft('time (UTC)'),
+      alignLeft('what'),
+      'change',
+      'stock',
+      'price',
+      'order',
+      alignLeft('who'),
+      alignLeft('why'),
+    ],
+    rows,
+  )
 }

@@ -11,7 +11,7 @@ import {
 import { createLocalTimeFormatter, escapeSpreadsheetText, formatCsv } from '@bazaar/products'
 import { fetchShopTimeZone, type ShopConnection, withShopConnection } from '../shop-connection.ts'
 import { booleanOption, defineCommand, stringOption } from '../terminal/command.ts'
-import { formatTextTable } from '../terminal/format.ts'
+import { alignLeft, formatTextTable } from '../terminal/format.ts'
 import {
   dataOption,
   parseChoiceOption,
@@ -112,10 +112,10 @@ function formatOrdersTable(orders: readonly OrderDetails[], zone: ShopTimeZone, 
 
   const headings = [
     'number',
-    `<time (${getTimeZoneName(zone)})`,
-    isShippingQueue ? '<note' : '<state',
+    alignLeft(`time (${getTimeZoneName(zone)})`),
+    isShippingQueue ? alignLeft('note') : alignLeft('state'),
     'total',
-    '<products',
+    alignLeft('products'),
   ]
   return formatTextTable(headings, rows)
 }

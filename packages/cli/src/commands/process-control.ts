@@ -109,7 +109,7 @@ function isRunning(pid: number): boolean {
 }
 
 /** Restarts every process, or every process on one cluster node, one at a time. */
-export async function performRollingRestart(cluster: ClusterControl, machine?: string): Promise<void> {
+export async function performRollingRestart(cluster: ClusterControl, nodeName?: string): Promise<void> {
   const status = await cluster.status()
   assertSafeToRestart(status)
 
@@ -117,11 +117,11 @@ export async function performRollingRestart(cluster: ClusterControl, machine?: s
     if (state === 'paused') await cluster.resume(name)
   }
 
-  if (status.machines === undefined) return restartInOrder(cluster, machine)
+  if (status.machines === undefined) return restartInOrder(cluster, nodeName)
 
   await withRestartLock(status.data, async () => {
     await waitForReplicasToCatchUp(cluster)
-    await restartInOrder(cluster, machine)
+    await restartInOrder(cluster, nodeName)
   })
 }
 
@@ -138,9 +138,9 @@ function assertSafeToRestart({ data: dataDirectory, machines, processes }: Super
 }
 
 /** Restarts the followers, then the leader, then everything else. That way, there's only one election. */
-async function restartInOrder(cluster: ClusterControl, machine: string | undefined): Promise<void> {
+async function restartInOrder(cluster: ClusterControl, nodeName: string | undefined): Promise<void> {
   const { processes, leader } = await cluster.status()
-  const selected = processes.filter(process => machine === undefined || process.machine === machine)
+  const selected = processes.filter(process => nodeName === undefined || process.machine === nodeName)
   const replicas = selected.filter(isReplica)
 
   const restartOrder = [

@@ -19,7 +19,7 @@ import {
 } from '../products/product-file.ts'
 import { fetchShopTimeZone, type ShopConnection, withShopConnection } from '../shop-connection.ts'
 import { booleanOption, CommandLineError, defineCommand, exitCodes, stringOption } from '../terminal/command.ts'
-import { formatTextTable } from '../terminal/format.ts'
+import { alignLeft, formatTextTable } from '../terminal/format.ts'
 import {
   dataOption,
   parseChoiceOption,
@@ -190,5 +190,5 @@ async function printLowStock(shop: ShopConnection, maxDays: number): Promise<voi
   const rows = lowStock.map(({ name, title = '', quantity, daysLeft }) => {
     return [name, title, String(quantity), quantity === 0 ? 'sold out' : String(Math.max(1, daysLeft))]
   })
-  console.log(formatTextTable(['<product', '<title', 'free', 'days left'], rows))
+  console.log(formatTextTable([alignLeft('product'), alignLeft('title'), 'free', 'days left'], rows))
 }

@@ -226,7 +226,8 @@ async function streamRestoredLog(
 }
 
 function describeRestoredOrders({ orders, lastOrderAt }: BackupLog): string {
-  const latest = lastOrderAt === 0 ? '' : ` (latest: ${new Date(lastOrderAt).toISOString()})`
+  const hasTimestamp = lastOrderAt !== 0
+  const latest = hasTimestamp ? ` (latest: ${new Date(lastOrderAt).toISOString()})` : ''
   return `restored ${orders} ${orders === 1 ? 'order' : 'orders'}${latest}`
 }
 

@@ -3,7 +3,7 @@ import { formatAmount, type Payment, toLocalDate } from '@bazaar/contract'
 import { escapeSpreadsheetText, exportPaymentsCsv, formatCsv } from '@bazaar/products'
 import { fetchShopTimeZone, type ShopConnection, withShopConnection } from '../shop-connection.ts'
 import { booleanOption, CommandLineError, defineCommand, stringOption } from '../terminal/command.ts'
-import { formatTextTable } from '../terminal/format.ts'
+import { alignLeft, formatTextTable } from '../terminal/format.ts'
 import { dataOption, rejectConflictingOptions, resolveOutputPath, writeOutput } from '../terminal/options.ts'
 
 const dayMs = 24 * 60 * 60 * 1000
@@ -112,7 +112,13 @@ function formatSalesTable(sales: Sales): string {
   })
   const adjustmentRows = listAdjustments(sales).map(({ title, total }) => [title, '', '', formatAmount(total), ''])
   const totalRow = ['product total', '', '', formatAmount(total), formatAmount(refund)]
-  const headings = ['<product', 'sold', 'returned', currency === null ? 'total' : `total ${currency}`, 'refund']
+  const headings = [
+    alignLeft('product'),
+    'sold',
+    'returned',
+    currency === null ? 'total' : `total ${currency}`,
+    'refund',
+  ]
 
   const summary = `sold ${period}: charged ${formatAmount(charged)}${refundSuffix}`
   return `${summary}\n\n${formatTextTable(headings, [...productRows, totalRow, ...adjustmentRows])}`

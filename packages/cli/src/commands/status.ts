@@ -1,6 +1,13 @@
 import { connectCluster, type ProcessStatus, type SupervisorStatus } from '@bazaar/cluster'
 import { remoteLeaderName } from '@bazaar/contract'
-import { booleanOption, dataOption, defineCommand, enterDataDirectory, formatTextTable } from '../terminal/index.ts'
+import {
+  alignLeft,
+  booleanOption,
+  dataOption,
+  defineCommand,
+  enterDataDirectory,
+  formatTextTable,
+} from '../terminal/index.ts'
 
 export const statusCommand = defineCommand({
   meta: { name: 'status', description: "Show the shop's processes and which replica is the leader." },
@@ -20,8 +27,18 @@ export function formatSupervisorStatus(status: SupervisorStatus): string {
     ...machines.filter(({ trouble }) => trouble !== null).map(({ name, trouble }) => `machine ${name} ${trouble}`),
   ]
 
-  const headings = ['<process', '<state', '<role', 'term', 'last', 'committed', 'applied', 'MiB', 'pid']
-  if (machines.length > 0) headings.unshift('<machine')
+  const headings = [
+    alignLeft('process'),
+    alignLeft('state'),
+    alignLeft('role'),
+    'term',
+    'last',
+    'committed',
+    'applied',
+    'MiB',
+    'pid',
+  ]
+  if (machines.length > 0) headings.unshift(alignLeft('machine'))
   const table = formatTextTable(headings, processes.map(formatProcessRow))
 
   return [summary, ...problems, '', table].join('\n')

@@ -2,7 +2,7 @@ import { rotateAdminToken } from '@bazaar/cluster'
 import { maxGracePeriodSeconds, ownerTokenName, type TokenPermission, tokenPermissions } from '@bazaar/contract'
 import { addToken, readTokens, readTokenUsage, removeToken, rotateToken } from '@bazaar/data-directory'
 import { CommandLineError, defineCommand, stringOption } from '../terminal/command.ts'
-import { formatTextTable } from '../terminal/format.ts'
+import { alignLeft, formatTextTable } from '../terminal/format.ts'
 import {
   dataOption,
   enterDataDirectory,
@@ -87,5 +87,8 @@ async function formatTokenTable(dataDirectory: string): Promise<string> {
     return [name, may.join(', '), createdOn, lastUsedByName[name] ?? 'never']
   })
 
-  return formatTextTable(['<name', '<may', '<since', '<last used'], [ownerRow, ...rows])
+  return formatTextTable(
+    [alignLeft('name'), alignLeft('may'), alignLeft('since'), alignLeft('last used')],
+    [ownerRow, ...rows],
+  )
 }

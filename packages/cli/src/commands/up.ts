@@ -78,7 +78,8 @@ export const upCommand = defineCommand({
     const dataDirectory = enterDataDirectory(await prepareDataDirectory(options.data))
     await saveColumnMappings(dataDirectory, columnOverrides)
 
-    const isDemo = process.stdout.isTTY && isLoopback(options.host) && options.machine === ''
+    const isSingleServer = options.machine === ''
+    const isDemo = process.stdout.isTTY && isLoopback(options.host) && isSingleServer
     await runShop({ ...options, isDemo, products: productFile?.products ?? null }, productFile?.notes ?? [])
   },
 })
@@ -144,7 +145,7 @@ async function runShop(options: ClusterSettings & { data: string }, productNotes
   let hasStarted = false
   const onNotice = (notice: SupervisorNotice) => {
     // Crashes during startup aren't printed here, because the final error message includes them.
-    if (signal.aborted || (!hasStarted && notice.type !== 'machine')) return
+    if (signal.aborted || (!hasStarted && notice.type !== 'node')) return
 
     const line = formatEvent(notice, performance.now())
     if (line !== null && canBufferOutput()) console.log(`${new Date().toISOString()} ${line}`)
@@ -163,7 +164,9 @@ async function runShop(options: ClusterSettings & { data: string }, productNotes
       throw error
     })
     if (process.env.NOTIFY_SOCKET !== undefined) spawnSync('systemd-notify', ['--ready'], { stdio: 'ignore' })
-    if (options.machine !== '' && cluster.standbyReason !== null) void printBannerWhenReady(cluster, options, signal)
+
+    const isWaitingForNodes = options.machine !== '' && cluster.standbyReason !== null
+    if (isWaitingForNodes) void printBannerWhenReady(cluster, options, signal)
 
     await shutdownRequested
     console.log('stopping; press Ctrl-C again to force')

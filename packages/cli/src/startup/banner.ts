@@ -92,7 +92,7 @@ async function printClassroomBanner(cluster: Cluster, { host, tlsCert }: BannerO
   const alternatives = otherUrls.length === 0 ? '' : `, or ${otherUrls.join(', ')}; choose one with --host`
 
   console.log(`ready ${url}`)
-  console.log(`  wall:   ${url}/class#code=${await createSignInCode(cluster, { wall: true })}`)
+  console.log(`  wall:   ${url}/class#code=${await createSignInCode(cluster, { isForProjector: true })}`)
   console.log('          the projector view; this link works once and allows killing processes')
   console.log(`  phones: ${phoneUrl}${alternatives}`)
   if (process.stdout.isTTY) console.log(`  page:   ${url}/shop#code=${await createSignInCode(cluster)}`)
@@ -111,11 +111,11 @@ async function hasOnlineStore(url: string): Promise<boolean> {
   return data.hasStore
 }
 
-/** Creates a one-time sign-in code for the owner or, with `wall`, for the projector view. */
-async function createSignInCode({ url, adminToken }: Cluster, { wall = false } = {}): Promise<string> {
+/** Creates a one-time sign-in code for the owner or for the projector view, which the API calls `wall`. */
+async function createSignInCode({ url, adminToken }: Cluster, { isForProjector = false } = {}): Promise<string> {
   const requester = new Requester(url, 1)
   const headers = { authorization: `Bearer ${adminToken}` }
-  const body = JSON.stringify({ validFor: maxGracePeriodSeconds, wall })
+  const body = JSON.stringify({ validFor: maxGracePeriodSeconds, wall: isForProjector })
   const response = await requester.call('POST', '/invitations', body, { headers }).finally(() => requester.close())
 
   return (response.body as { data: { code: string } }).data.code

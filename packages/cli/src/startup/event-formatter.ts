@@ -15,7 +15,7 @@ export function createEventFormatter(): (notice: SupervisorNotice, nowMs: number
 
   return (notice, nowMs) => {
     const { name } = notice
-    if (notice.type === 'machine') return `machine ${name} ${notice.news}`
+    if (notice.type === 'node') return `machine ${name} ${notice.description}`
     if (notice.type === 'leader') return `${name} is the leader (term ${notice.term})`
     if (notice.type === 'up') {
       return countRecentCrashes(name, nowMs) > maxReportedCrashes ? null : `${name} is back (pid ${notice.pid})`
@@ -25,7 +25,7 @@ export function createEventFormatter(): (notice: SupervisorNotice, nowMs: number
     crashes.set(name, { count, lastCrashMs: nowMs })
     if (count > maxReportedCrashes) return null
 
-    const crash = `${name} ${notice.how}`
+    const crash = `${name} ${notice.exitReason}`
     const lastError = notice.lastError === '' ? '' : `; last error: ${notice.lastError}`
     if (count === maxReportedCrashes)
       return `${crash} again; restarts will continue silently, see ${notice.log}${lastError}`

@@ -9,9 +9,9 @@ export async function describeSeedChanges(cluster: Cluster): Promise<string[]> {
   const changes = await fetchSeedChanges(cluster)
   if (changes === undefined) return []
 
-  const { added, repriced, overruled, unlisted, refused = [] } = changes
+  const { added, repriced, overruled, unlisted, refused: rejected = [] } = changes
   const sections: [label: string, items: string[]][] = [
-    [`skipped (a shop can have at most ${maxProducts} products)`, refused.map(quoteValue)],
+    [`skipped (a shop can have at most ${maxProducts} products)`, rejected.map(quoteValue)],
     ['new', added.map(quoteValue)],
     ['new prices', repriced.map(({ name, from, to }) => `${quoteValue(name)} ${from} → ${to}`)],
     [

@@ -69,13 +69,19 @@ export function roundDeep<Value>(value: Value): Value {
   return Object.fromEntries(Object.entries(value).map(([key, item]) => [key, roundDeep(item)])) as Value
 }
 
-/** A column is left-aligned if its heading starts with `<`, and right-aligned otherwise. */
+/** Columns are right-aligned, unless their heading comes from `alignLeft`. */
 export type Table = readonly [headings: readonly string[], rows: readonly (readonly string[])[]]
 
 const unsafeCharacters = new RegExp(`${unsafeCharacterPattern.source}+`, 'gu')
 
-const isLeftAligned = (heading: string): boolean => heading.startsWith('<')
-const stripAlignmentMarker = (heading: string): string => heading.replace(/^</, '')
+const leftAlignmentMarker = '<'
+
+/** Returns the heading for a left-aligned column. */
+export const alignLeft = (title: string): string => leftAlignmentMarker + title
+
+const isLeftAligned = (heading: string): boolean => heading.startsWith(leftAlignmentMarker)
+const stripAlignmentMarker = (heading: string): string =>
+  isLeftAligned(heading) ? heading.slice(leftAlignmentMarker.length) : heading
 
 export function formatTextTable(headings: Table[0], rows: Table[1]): string {
   // Cells may contain customer input, which must not be able to control the terminal.

@@ -275,7 +275,7 @@ t.test('stops reporting a process that keeps crashing', async t => {
   const crashNotice = (lastError: string, restartInMs: number): SupervisorNotice => ({
     type: 'died',
     name: 'order-1',
-    how: 'ended with status 1',
+    exitReason: 'ended with status 1',
     restartInMs,
     lastError,
     log: '/logs/order-1.log',

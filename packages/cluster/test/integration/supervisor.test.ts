@@ -51,7 +51,7 @@ function createSpec(dataDir: string, name: string, env: Record<string, string> =
 function createSupervisor(t: Test, dataDir: string, specs: ProcessSpec[]) {
   const notices: SupervisorNotice[] = []
   const isHealthy = (name: string) => probeHealth(socketPath(dataDir, name), '/health', 1000)
-  const supervisor = new Supervisor(specs, { data: dataDir, isHealthy, onNotice: notice => notices.push(notice) })
+  const supervisor = new Supervisor(specs, { dataDir, isHealthy, onNotice: notice => notices.push(notice) })
   t.teardown(() => supervisor.stop())
 
   return { supervisor, notices }
@@ -148,7 +148,13 @@ t.test('a killed process restarts at once, unless it is kept down', async t => {
 
   await order.kill(false)
   await eventually(t, 'it comes up again', () => order.state === 'up' && order.pid !== firstPid)
-  t.match(notices[0], { type: 'died', name: 'order-1', how: 'was killed by SIGKILL', restartInMs: 0, lastError: '' })
+  t.match(notices[0], {
+    type: 'died',
+    name: 'order-1',
+    exitReason: 'was killed by SIGKILL',
+    restartInMs: 0,
+    lastError: '',
+  })
 
   await eventually(t, 'the recovery is reported', () => notices.some(({ type }) => type === 'up'))
   await order.kill(false)
@@ -226,7 +232,7 @@ t.test('a crash loop backs off and reports the error', async t => {
     notices.map(notice => notice.type === 'died' && notice.restartInMs),
     [0, 100, 200],
   )
-  t.match(notices[2], { how: 'ended with status 3', lastError: 'simulated crash', log: /catalog-1\.log$/ })
+  t.match(notices[2], { exitReason: 'ended with status 3', lastError: 'simulated crash', log: /catalog-1\.log$/ })
 
   const catalog = supervisor.find('catalog-1')
   await eventually(t, 'it waits', () => catalog.state === 'down')
@@ -257,7 +263,7 @@ t.test('a process that fails to spawn is retried until it starts', async t => {
   writeFileSync(dataDir, 'not a directory')
   await order.kill(false)
   await eventually(t, 'it is tried again', () => notices.length > 2)
-  t.match(notices[1], { how: 'did not start', restartInMs: 100, lastError: /^cannot start .*: spawn ENOTDIR$/ })
+  t.match(notices[1], { exitReason: 'did not start', restartInMs: 100, lastError: /^cannot start .*: spawn ENOTDIR$/ })
 
   rmSync(dataDir)
   renameSync(movedDir, dataDir)
@@ -280,7 +286,7 @@ t.test('a supervisor that runs out of file descriptors restarts a process once s
        else takeAll()
      }
      const specs = [${JSON.stringify(createSpec(dataDir, 'order-1'))}]
-     const supervisor = new Supervisor(specs, { data: ${JSON.stringify(dataDir)}, isHealthy: async () => true, onNotice })
+     const supervisor = new Supervisor(specs, { dataDir: ${JSON.stringify(dataDir)}, isHealthy: async () => true, onNotice })
      supervisor.start()
      setTimeout(() => process.kill(supervisor.processes[0].pid, 'SIGKILL'), 0)`,
   )
@@ -436,7 +442,7 @@ t.test('nothing outlives a supervisor that was killed, not even a paused process
      const specs = ${JSON.stringify([createSpec(dataDir, 'order-1'), createSpec(dataDir, 'order-2')])}
      const healthy = new Set()
      const isHealthy = async name => { healthy.add(name); return true }
-     const supervisor = new Supervisor(specs, { data: ${JSON.stringify(dataDir)}, isHealthy, onNotice() {} })
+     const supervisor = new Supervisor(specs, { dataDir: ${JSON.stringify(dataDir)}, isHealthy, onNotice() {} })
      supervisor.start()
      setInterval(() => {
        if (!supervisor.processes.every(({ state }) => state === 'up')) return

@@ -16,6 +16,7 @@ import type { BenchOptions } from './bench-options.ts'
 import { addTemporaryStock, type BenchmarkTarget, openBenchmarkTarget } from './experiment/benchmark-target.ts'
 import { createLabReport, type LabReport } from './report.ts'
 
+/** One step of the trace. The JSON report fixes the member names. */
 export interface CacheReplacementStep {
   name: string
   /** What happened in this step: a lookup that was a cache `hit` or `miss`, or an `order` for the product. */
@@ -67,8 +68,8 @@ export async function traceCacheReplacement(
       throw new ConnectionError("can't tell cache hits from misses: the responses have no Cache-Status header")
     }
 
-    const { wasHeld, ...cacheState } = touchModel(name)
-    steps.push({ name, event: hit ? 'hit' : 'miss', expected: wasHeld ? 'hit' : 'miss', ...cacheState })
+    const { wasCached, ...cacheState } = touchModel(name)
+    steps.push({ name, event: hit ? 'hit' : 'miss', expected: wasCached ? 'hit' : 'miss', ...cacheState })
     progress.increment()
 
     const shouldOrder = random.next() < p && product.quantity > 0
@@ -93,12 +94,12 @@ async function fetchCacheCapacity(shopper: Shopper): Promise<number> {
 
 /** Models the frontend cache, which evicts the product that was least recently looked up or ordered. */
 export function createLruModel(capacity: number) {
-  let held: string[] = []
+  let cached: string[] = []
   return (name: string) => {
-    const wasHeld = held.includes(name)
-    const byRecency = [name, ...held.filter(heldName => heldName !== name)]
-    held = byRecency.slice(0, capacity)
-    return { wasHeld, held, evicted: byRecency[capacity] ?? null }
+    const wasCached = cached.includes(name)
+    const byRecency = [name, ...cached.filter(cachedName => cachedName !== name)]
+    cached = byRecency.slice(0, capacity)
+    return { wasCached, held: cached, evicted: byRecency[capacity] ?? null }
   }
 }
 

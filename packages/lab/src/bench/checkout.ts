@@ -1,4 +1,4 @@
-import { formatCount, progress, roundDeep } from '@bazaar/cli/terminal'
+import { alignLeft, formatCount, progress, roundDeep } from '@bazaar/cli/terminal'
 import { FrontendClient, type OrderList } from '@bazaar/client'
 import { withCleanup } from '../workload/cleanup.ts'
 import type { HttpConnection } from '../workload/http-connection.ts'
@@ -55,7 +55,7 @@ export function runCheckoutBenchmark(seconds: number): Promise<LabReport> {
     return createLabReport({
       sections: [
         `Bazaar bench · ${connections} connections, interleaved`,
-        formatLatencyTable(['<'], Object.entries(rows)),
+        formatLatencyTable([alignLeft('')], Object.entries(rows)),
         `reserving and paying takes two requests and reaches ${throughputRatio} times the throughput of plain orders\n` +
           `${formatCount(placed)} of ${formatCount(paid)} paid orders read back as placed`,
       ],

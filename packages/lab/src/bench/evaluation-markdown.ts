@@ -1,4 +1,12 @@
-import { formatCount, formatMarkdownTable, formatMean, formatMs, formatPercent, pluralize } from '@bazaar/cli/terminal'
+import {
+  alignLeft,
+  formatCount,
+  formatMarkdownTable,
+  formatMean,
+  formatMs,
+  formatPercent,
+  pluralize,
+} from '@bazaar/cli/terminal'
 import type { ChaosResult } from '../chaos/run-chaos.ts'
 import { summarizeLatencies } from '../workload/statistics.ts'
 import type { LimitsResult } from './baseline/limits.ts'
@@ -97,7 +105,7 @@ function renderBaselines({ loads: { lookups50, orders64, order5, order1 }, appen
 
   return [
     baselinesNote,
-    formatMarkdownTable(['<load', 'bare Fastify', 'bare chain', 'Bazaar'], rows),
+    formatMarkdownTable([alignLeft('load'), 'bare Fastify', 'bare chain', 'Bazaar'], rows),
     `**One client alone** waits for each hop and for the disk (${formatMs(append.p50)} ms to append and sync a line), so even the ` +
       `bare chain needs ${formatMs(order1.chain.p50)} ms and takes only ${formatCount(order1.chain.perSecond)} orders a second.`,
   ]

@@ -36,17 +36,17 @@ export function formatCpuContentionWarning(contention: number | null): string[] 
  * their children. Returns a function that reports their share of the CPU time so far (0 to 1), or null if it's unknown.
  */
 export function monitorCpuContention(daemons: readonly number[] = []): () => number | null {
-  const before = readMachineCpuTimes(daemons)
+  const before = readSystemCpuTimes(daemons)
   return () => {
-    const now = readMachineCpuTimes(daemons)
+    const now = readSystemCpuTimes(daemons)
     if (before === null || now === null) return null
     const total = now.total - before.total
     return total === 0 ? 0 : Math.max(0, (now.others - before.others) / total)
   }
 }
 
-/** Reads the whole machine's CPU time since boot, in ms, and how much of it other programs used. */
-function readMachineCpuTimes(daemons: readonly number[]): { total: number; others: number } | null {
+/** Reads the whole system's CPU time since boot, in ms, and how much of it other programs used. */
+function readSystemCpuTimes(daemons: readonly number[]): { total: number; others: number } | null {
   try {
     // The times in the first line of proc_stat(5): user, nice, system, idle, iowait, irq, softirq, steal.
     const times = readFileSync('/proc/stat', 'latin1').split(/\s+/, 9).slice(1)

@@ -41,6 +41,32 @@ const expectedRejections: readonly ErrorReason[] = [
 
 const customers = ['ann', 'bob', 'eve']
 
+/** Choices with their relative weights. Changing the order or a weight changes what a seed produces. */
+type WeightedChoices<Choice> = readonly (readonly [choice: Choice, weight: number])[]
+
+const actionWeights = [
+  ['lookup', 30],
+  ['query', 15],
+  ['plainOrder', 30],
+  ['cartOrder', 10],
+  ['change', 15],
+] as const
+
+const placedOrderChangeWeights = [
+  ['cancel', 15],
+  ['return', 15],
+] as const
+const reservationChangeWeights = [
+  ['pay', 40],
+  ['release', 10],
+  ['editLines', 10],
+  ['renew', 10],
+  ...placedOrderChangeWeights,
+] as const
+
+/** The share of changes that are sent twice, as when a payment provider redelivers a webhook. */
+const duplicateChangeShare = 0.2
+
 /**
  * Runs one client of the chaos test. It sends random lookups, orders, payments, cancellations, returns, and queries.
  * The seed determines the client's choices, but not their timing.
@@ -49,31 +75,67 @@ export async function runChaosClient(options: ChaosClientOptions): Promise<void>
   const { random, products, name } = options
   const recentOrders: OrderDetails[] = []
 
+  const placeOrder = async (command: CheckoutCommand) => {
+    const order = await execute(options, command)
+    if (order !== null) recentOrders.push(order)
+    if (recentOrders.length > maxRecentOrders) recentOrders.shift()
+  }
+
   for (let iteration = 0; !options.shouldStop(); iteration += 1) {
     const key = `${name}-${iteration}`
     const product = random.pick(products)
-    const roll = random.next()
 
-    if (roll < 0.3 && options.shouldSendLookups) {
-      await lookUp(options, product)
-    } else if (roll < 0.45) {
-      await queryOrder(options)
-    } else if (roll < 0.85 || recentOrders.length === 0) {
-      const command = roll < 0.75 ? createPlainOrder(random, key, product) : createCartOrder(random, key, products)
-      const order = await execute(options, command)
-      if (order !== null) recentOrders.push(order)
-      if (recentOrders.length > maxRecentOrders) recentOrders.shift()
-    } else {
-      const order = random.pick(recentOrders)
-      const change = pickOrderChange(random, order, product)
-      const command = { type: 'change', key, number: order.number, change } as const
-
-      // Some changes are sent twice, as when a payment provider redelivers a webhook.
-      const isSentTwice = random.next() < 0.2
-      await execute(options, command)
-      if (isSentTwice) await execute(options, command)
+    switch (pickAction(options, recentOrders)) {
+      case 'lookup':
+        await lookUp(options, product)
+        break
+      case 'query':
+        await queryOrder(options)
+        break
+      case 'plainOrder':
+        await placeOrder(createPlainOrder(random, key, product))
+        break
+      case 'cartOrder':
+        await placeOrder(createCartOrder(random, key, products))
+        break
+      case 'change':
+        await changeOrder(options, key, random.pick(recentOrders), product)
+        break
     }
   }
+}
+
+/** Picks the client's next action, and substitutes another for one that the client can't perform. */
+function pickAction({ random, shouldSendLookups }: ChaosClientOptions, recentOrders: readonly OrderDetails[]) {
+  const action = pickWeighted(random, actionWeights)
+  if (action === 'lookup' && !shouldSendLookups) return 'query'
+  if (action === 'change' && recentOrders.length === 0) return 'cartOrder'
+  return action
+}
+
+function pickWeighted<Choice>(random: SeededRandom, choices: WeightedChoices<Choice>): Choice {
+  const totalWeight = choices.reduce((sum, [, weight]) => sum + weight, 0)
+  let remaining = random.nextInt(totalWeight)
+  for (const [choice, weight] of choices) {
+    if (remaining < weight) return choice
+    remaining -= weight
+  }
+
+  throw new RangeError('pickWeighted needs at least one choice')
+}
+
+async function changeOrder(
+  options: ChaosClientOptions,
+  key: string,
+  order: OrderDetails,
+  product: string,
+): Promise<void> {
+  const change = pickOrderChange(options.random, order, product)
+  const command = { type: 'change', key, number: order.number, change } as const
+  const isSentTwice = options.random.next() < duplicateChangeShare
+
+  await execute(options, command)
+  if (isSentTwice) await execute(options, command)
 }
 
 function createPlainOrder(random: SeededRandom, key: string, name: string): CheckoutCommand {
@@ -94,19 +156,26 @@ function createCartOrder(random: SeededRandom, key: string, products: readonly s
 
 /** Picks a random change to an order, such as paying, canceling, or returning it. Some are deliberately invalid. */
 function pickOrderChange(random: SeededRandom, { state, lines }: OrderDetails, product: string): OrderChange {
-  // An order that is no longer reserved can only be canceled or returned, which are the rolls from 0.7 up.
-  const roll = state === 'held' ? random.next() : 0.7 + 0.3 * random.next()
-  if (roll < 0.4) return { state: 'placed' }
-  if (roll < 0.5) return { state: 'cancelled', ifState: 'held' }
-  if (roll < 0.6) {
-    const names = new Set([product, ...lines.map(({ name }) => name)])
-    return { lines: Array.from(names, name => ({ name, quantity: random.nextInt(maxQuantity + 1) })) }
-  }
-  if (roll < 0.7) return { hold: 1 }
+  const weights = state === 'held' ? reservationChangeWeights : placedOrderChangeWeights
 
-  const restock = random.next() < 0.5
-  if (roll < 0.85) return { state: 'cancelled', restock }
-  return { lines: lines.map(({ name, quantity }) => ({ name, returned: random.nextInt(quantity + 1) })), restock }
+  switch (pickWeighted(random, weights)) {
+    case 'pay':
+      return { state: 'placed' }
+    case 'release':
+      return { state: 'cancelled', ifState: 'held' }
+    case 'editLines': {
+      const names = new Set([product, ...lines.map(({ name }) => name)])
+      return { lines: Array.from(names, name => ({ name, quantity: random.nextInt(maxQuantity + 1) })) }
+    }
+    case 'renew':
+      return { hold: 1 }
+    case 'cancel':
+      return { state: 'cancelled', restock: random.next() < 0.5 }
+    case 'return': {
+      const restock = random.next() < 0.5
+      return { lines: lines.map(({ name, quantity }) => ({ name, returned: random.nextInt(quantity + 1) })), restock }
+    }
+  }
 }
 
 export async function setPerCustomerLimit(
@@ -165,7 +234,8 @@ function sendAndRecord(
   request: ShopCall['request'],
   send: () => Promise<ShopOutcome>,
 ) {
-  const kind = 'type' in request ? 'order' : 'query'
+  const isCommand = 'type' in request
+  const kind = isCommand ? 'order' : 'query'
   return retryUntilResponse(history, kind, request, async attempt => {
     let outcome: ShopOutcome | null = null
     try {

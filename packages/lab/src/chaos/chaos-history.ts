@@ -37,7 +37,7 @@ export class ChaosHistory {
   }
 
   /**
-   * Counts a failed request. Only two failures are expected: a broken connection while the frontend is down, and status
+   * Counts a failed request. Only two failures are expected: a lost connection while the frontend is down, and status
    * 503 for an order while the disk is full. Clients must not notice any other fault.
    */
   recordFailure(kind: ChaosRequestKind, request: unknown, error: unknown, invoked: number): void {

@@ -34,7 +34,7 @@ const maxSeconds = 24 * 3_600
 const maxClients = 100
 const maxFailovers = 10_000
 
-/** Parses the options of `bazaar chaos`. `canFailDisks` checks for strace, which simulates the disk faults. */
+/** Parses the options of `bazaar chaos`. `canInjectDiskFaults` checks for strace, which simulates the disk faults. */
 export function parseChaosOptions(
   args: Partial<ArgumentValues<typeof chaosArguments>>,
   canInjectDiskFaults = canInjectSyscallErrors,

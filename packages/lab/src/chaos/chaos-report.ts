@@ -1,4 +1,4 @@
-import { formatCount, formatMs, formatTextTable, pluralize, roundDeep } from '@bazaar/cli/terminal'
+import { alignLeft, formatCount, formatMs, formatTextTable, pluralize, roundDeep } from '@bazaar/cli/terminal'
 import { createLabReport, type LabReport } from '../bench/report.ts'
 import { summarizeLatencies } from '../workload/statistics.ts'
 import type { ChaosResult } from './run-chaos.ts'
@@ -29,7 +29,7 @@ export function buildChaosReport(result: ChaosResult): LabReport {
         `${pluralize(history.faults.length, 'fault')} · seed ${options.seed}`,
       `Client wait times (ms)\n\n${formatWaitTable(result)}`,
       ...formatFailoverSummary(result),
-      formatTextTable(['<check', '<result', '<'], checkRows),
+      formatTextTable([alignLeft('check'), alignLeft('result'), alignLeft('')], checkRows),
       ...(details.length === 0 ? [] : [details.join('\n')]),
       formatConclusion(result),
     ],
@@ -135,7 +135,16 @@ function formatWaitTable({ history, stallsMs, slowestLookupsMs }: ChaosResult): 
   const rows = groups.map(([label, group]) => [...label.split(' '), ...formatImpactCells(group)])
   rows.push(['all', '', ...formatImpactCells(impacts)])
 
-  const headings = ['<fault', '<target', 'count', 'order stall p50', 'p99', 'max', 'slowest lookup p50', 'max']
+  const headings = [
+    alignLeft('fault'),
+    alignLeft('target'),
+    'count',
+    'order stall p50',
+    'p99',
+    'max',
+    'slowest lookup p50',
+    'max',
+  ]
   return formatTextTable(headings, rows)
 }
 

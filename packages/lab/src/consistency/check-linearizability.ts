@@ -137,7 +137,8 @@ function formatCall({ client, invoked, returned, request, outcome }: ShopCall): 
 }
 
 function isRelatedToCall(entry: LogEntry, { request }: ShopCall): boolean {
-  if ('number' in request) return 'number' in entry && entry.number === request.number
+  const namesOrder = 'number' in request
+  if (namesOrder) return 'number' in entry && entry.number === request.number
 
   const identifiers = getProductNames(request)
   if ('key' in request) identifiers.push(request.key)

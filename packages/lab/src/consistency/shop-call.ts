@@ -6,6 +6,7 @@ import type { Command, ErrorDetails, ErrorReason, OrderDetails, OrderQuery, Prod
  */
 export interface ShopCall {
   readonly client: string
+  /** When the request was sent and when its response arrived, in the terms of the linearizability literature. */
   readonly invoked: number
   readonly returned: number | null
   /** The name of the frontend process that received the request. A restarted process has a new name. */

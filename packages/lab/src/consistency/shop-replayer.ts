@@ -49,7 +49,9 @@ export class ShopReplayer {
   /** Checks whether the shop in its current state would give the response that this call received. */
   isConsistentWith({ request, outcome }: ShopCall): boolean {
     if (outcome === null) return false
-    if (!('type' in request)) return this.#matchesQuery(request, outcome)
+
+    const isCommand = 'type' in request
+    if (!isCommand) return this.#matchesQuery(request, outcome)
 
     const decision = new CommandProcessor(this.#ledger, 0).process(request)
     if (decision.type === 'refuse') {
@@ -64,7 +66,8 @@ export class ShopReplayer {
   }
 
   #matchesQuery(query: OrderQuery, outcome: ShopOutcome): boolean {
-    if ('limit' in query) {
+    const isListQuery = 'limit' in query
+    if (isListQuery) {
       const { orders, next } = listOrders(this.#ledger, query, 'UTC')
       return (
         'orders' in outcome &&

@@ -22,6 +22,7 @@ export interface HttpResponse {
 /** The timeout for a whole response, in ms. It is longer than the shop's own timeout for an order. */
 export const httpResponseTimeoutMs = 15_000
 const maxResponseBytes = 1024 * 1024
+const lineTerminator = '\r\n'
 const headTerminator = '\r\n\r\n'
 
 /**
@@ -64,7 +65,8 @@ export class HttpConnection {
 
   #connect(): Socket {
     const { host, port, isSecure } = getConnectionTarget(this.#url)
-    const tlsOptions = { servername: isIP(host) === 0 ? host : '', rejectUnauthorized: !isLocalMachineAddress(host) }
+    const isHostName = isIP(host) === 0
+    const tlsOptions = { servername: isHostName ? host : '', rejectUnauthorized: !isLocalMachineAddress(host) }
     const socket = isSecure ? connectTls({ host, port, ...tlsOptions }) : connect({ host, port })
     this.#socket = socket.setNoDelay(true)
     socket.on('data', chunk => this.#receive(chunk))
@@ -89,19 +91,16 @@ export class HttpConnection {
 
   #receive(chunk: Buffer): void {
     const bytes = this.#received === null ? chunk : Buffer.concat([this.#received, chunk])
-    const headLength = bytes.indexOf(headTerminator)
-    const head = headLength === -1 ? null : bytes.toString('latin1', 0, headLength)
-    const body = head === null ? null : parseBody(head, bytes.subarray(headLength + headTerminator.length))
-    this.#received = body === null ? bytes : null
-
-    if (head !== null && body !== null) {
-      const cacheStatus = /\ncache-status: *([^\r]*)/i.exec(head)?.[1] ?? ''
-      const inFlight = this.#inFlight
-      this.#inFlight = null
-      inFlight?.resolve({ status: Number(head.slice(9, 12)), cacheStatus, body })
-    } else if (bytes.length > maxResponseBytes) {
-      this.#fail(`the response is larger than ${maxResponseBytes} bytes`)
+    const response = parseResponse(bytes)
+    if (response === null) {
+      this.#received = bytes
+      if (bytes.length > maxResponseBytes) this.#fail(`the response is larger than ${maxResponseBytes} bytes`)
+      return
     }
+
+    this.#received = null
+    this.#inFlight?.resolve(response)
+    this.#inFlight = null
   }
 
   #fail(reason: string): void {
@@ -132,6 +131,20 @@ export function getConnectionTarget({ protocol, hostname, port }: URL): {
   return { host: hostname.replace(/^\[(.*)\]$/, '$1'), port: Number(port || (isSecure ? 443 : 80)), isSecure }
 }
 
+/** Parses an HTTP response. Returns null while it's incomplete. */
+function parseResponse(bytes: Buffer): HttpResponse | null {
+  const headLength = bytes.indexOf(headTerminator)
+  if (headLength === -1) return null
+
+  const head = bytes.toString('latin1', 0, headLength)
+  const body = parseBody(head, bytes.subarray(headLength + headTerminator.length))
+  if (body === null) return null
+
+  const status = Number(head.slice('HTTP/1.1 '.length, 'HTTP/1.1 200'.length))
+  const cacheStatus = /\ncache-status: *([^\r]*)/i.exec(head)?.[1] ?? ''
+  return { status, cacheStatus, body }
+}
+
 /** Returns the body of an HTTP response, or null while `bytes` does not contain all of it yet. */
 function parseBody(head: string, bytes: Buffer): string | null {
   const length = /\ncontent-length: *(\d+)/i.exec(head)?.[1]
@@ -144,17 +157,24 @@ function decodeChunkedBody(bytes: Buffer): string | null {
   const chunks: Buffer[] = []
   let offset = 0
   for (;;) {
-    const lineEnd = bytes.indexOf('\r\n', offset)
-    const length = Number.parseInt(bytes.toString('latin1', offset, Math.max(offset, lineEnd)), 16)
+    // Each chunk starts with a line that gives its size in hexadecimal.
+    const sizeLineEnd = bytes.indexOf(lineTerminator, offset)
+    if (sizeLineEnd === -1) return null
+
+    const size = Number.parseInt(bytes.toString('latin1', offset, sizeLineEnd), 16)
+    if (Number.isNaN(size)) return null
 
     // The last chunk is empty. It's followed by optional trailers and an empty line.
-    if (length === 0) return bytes.includes(headTerminator, lineEnd) ? Buffer.concat(chunks).toString() : null
+    if (size === 0) {
+      const isComplete = bytes.includes(headTerminator, sizeLineEnd)
+      return isComplete ? Buffer.concat(chunks).toString() : null
+    }
 
-    const chunkStart = lineEnd + 2
-    // The negation also catches a length of NaN, which means that the chunk's size line is incomplete.
-    if (!(bytes.length >= chunkStart + length)) return null
+    const chunkStart = sizeLineEnd + lineTerminator.length
+    const chunkEnd = chunkStart + size
+    if (bytes.length < chunkEnd) return null
 
-    chunks.push(bytes.subarray(chunkStart, chunkStart + length))
-    offset = chunkStart + length + 2
+    chunks.push(bytes.subarray(chunkStart, chunkEnd))
+    offset = chunkEnd + lineTerminator.length
   }
 }

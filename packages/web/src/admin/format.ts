@@ -68,18 +68,21 @@ export function formatDateTime(timestamp: string | number | null): string {
 export const formatTimeOfDay = (timestamp: string | number | null): string =>
   timestamp === null ? '' : formatShortTime(new Date(timestamp).getTime())
 
-/** Returns a timestamp's date in the shop's time zone, such as `2026-12-21`, or '' if the timestamp is unknown. */
+/** The date of an order that was placed before the shop recorded timestamps. */
+const unknownDate = ''
+
+/** Returns a timestamp's date in the shop's time zone, such as `2026-12-21`, or `unknownDate` if there is none. */
 export const toShopDate = (timestamp: string | null): string =>
-  timestamp === null ? '' : toLocalDate(Date.parse(timestamp), shopTimeZone.value)
+  timestamp === null ? unknownDate : toLocalDate(Date.parse(timestamp), shopTimeZone.value)
 
 export function formatShortDate(date: string): string {
   if (date === today.value) return t('today')
-  return date === '' ? '' : formatAbbreviatedDate(date).replace(',', '')
+  return date === unknownDate ? '' : formatAbbreviatedDate(date).replace(',', '')
 }
 
 /** Formats a date such as `Yesterday, 20 December`. Dates in other years include the year. */
 export function formatLongDate(date: string): string {
-  if (date === '') return t('Before days were noted')
+  if (date === unknownDate) return t('Before days were noted')
 
   const daysAgo = (Date.parse(today.value) - Date.parse(date)) / dayMs
   const dayName = [t('Today'), t('Yesterday')][daysAgo] ?? formatWeekday(date)

@@ -19,12 +19,12 @@ export function OutboxNotices() {
   return (
     <div class="outbox" role="status">
       {shouldSummarize && (
-        <div class="refused unknown">
+        <div class="callout unknown">
           <NoticeMessage {...summarizePending(pending)} />
         </div>
       )}
       {shownSeparately.map(notice => (
-        <div key={notice.request.key} class={`refused ${getNoticeClass(notice)}`}>
+        <div key={notice.request.key} class={`callout ${getNoticeClass(notice)}`}>
           <NoticeMessage {...describeNotice(notice)} />
           {!isNoticePending(notice) && <Button class="bare" onClick={() => dismissNotice(notice)} label={t('Close')} />}
         </div>
@@ -83,7 +83,7 @@ function describeNotice({ state, request, orderNumber, error }: OutboxNotice): N
         title: t('Done, once: {what}.', { what }),
         detail: orderNumber === undefined ? '' : t('Order {number} is safe.', { number: orderNumber }),
       }
-    case 'refused':
+    case 'rejected':
       return { title: t('Not done: {what}.', { what }), detail: error ? getErrorMessages(error).join(' ') : '' }
     case 'too late':
       return { title: t('It is too late to ask whether this was done: {what}.', { what }), detail: howToCheck }

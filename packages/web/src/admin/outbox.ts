@@ -34,7 +34,7 @@ const unprocessedReasons = ['TOO_MANY_REQUESTS', 'UPGRADING', 'STANDBY']
 /** How many notices about finished requests are kept. Older ones disappear automatically. */
 const maxSettledNotices = 3
 
-/** A write request, in the form in which it's saved to session storage. */
+/** A write request, as it's saved to session storage. That stored format fixes the member names. */
 export interface OutboxRequest {
   /** The idempotency key. Every retry sends the same key, so the server applies the write only once. */
   key: string
@@ -56,7 +56,7 @@ export interface OutboxRequest {
 /** The status of a write request, as shown to the user. The notice is hidden while `state` is `sent`. */
 export interface OutboxNotice {
   request: OutboxRequest
-  state: 'sent' | 'slow' | 'doubt' | 'silent' | 'signed out' | 'done' | 'refused' | 'too late'
+  state: 'sent' | 'slow' | 'doubt' | 'silent' | 'signed out' | 'done' | 'rejected' | 'too late'
   orderNumber?: number
   error?: ApiRequestError
 }
@@ -67,7 +67,7 @@ export const outboxNotices = signal<readonly OutboxNotice[]>([])
 /** Called with the outcome of each request, even after a reload. `response` is null if the request was rejected. */
 export const settledListeners: ((request: OutboxRequest, response: unknown) => void)[] = []
 
-export const isNoticePending = ({ state }: OutboxNotice): boolean => !['done', 'refused', 'too late'].includes(state)
+export const isNoticePending = ({ state }: OutboxNotice): boolean => !['done', 'rejected', 'too late'].includes(state)
 
 /** Returns whether a request to this path, or to a path below it, is still waiting for its outcome. */
 export const hasPendingRequest = (path: string): boolean =>
@@ -130,7 +130,7 @@ async function sendWithNotices<T>(request: OutboxRequest): Promise<T> {
   } catch (error) {
     if (!(error instanceof ApiRequestError)) throw error
 
-    settle({ request, state: error.reason === 'TOO_LATE' ? 'too late' : 'refused', error }, null)
+    settle({ request, state: error.reason === 'TOO_LATE' ? 'too late' : 'rejected', error }, null)
     throw error
   } finally {
     clearTimeout(slowTimer)

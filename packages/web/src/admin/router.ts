@@ -1,11 +1,17 @@
 import { signal } from '@preact/signals'
 import { consumeUrlCredentials } from './shop-state.ts'
 
+/** Bookmarks rely on these fragments: `shop` is Register, `pack` is Ship, `day` is Sales, `start` is Home. */
 export const adminViews = ['shop', 'pack', 'orders', 'day', 'products', 'online', 'access', 'cluster', 'start'] as const
 export type AdminView = (typeof adminViews)[number]
 
+const defaultView: AdminView = 'shop'
+
 /** Former view names, which bookmarks may still use. */
-const viewAliases: Readonly<Record<string, AdminView>> = { people: 'access', state: 'cluster' }
+const viewAliases = new Map<string, AdminView>([
+  ['people', 'access'],
+  ['state', 'cluster'],
+])
 
 interface Route {
   view: AdminView
@@ -16,7 +22,7 @@ interface Route {
 }
 
 /** The current route, parsed from the URL's hash: `#orders/7` opens order 7. */
-export const route = signal<Route>({ view: 'shop', itemId: null, action: null })
+export const route = signal<Route>({ view: defaultView, itemId: null, action: null })
 
 /** The item ID that opens the "New product" panel. It can't clash with a SKU, because SKUs have no line breaks. */
 export const newProductId = '\n'
@@ -28,23 +34,30 @@ export function buildHref(view: AdminView, ...segments: readonly (string | numbe
 /** Opens an item's detail panel. Switching between items replaces the history entry, so Back returns to the list. */
 export function openPanel(itemId: string): void {
   const { view, itemId: openItemId } = route.value
-  if (openItemId === null) navigate(buildHref(view, itemId), 'pushState', view)
-  else navigate(buildHref(view, itemId), 'replaceState', history.state)
+  const href = buildHref(view, itemId)
+  const isPanelOpen = openItemId !== null
+
+  // A history entry's state names the view whose list is one step back. `closePanel` reads it.
+  if (isPanelOpen) history.replaceState(history.state, '', href)
+  else history.pushState(view, '', href)
+  syncRouteFromUrl()
 }
 
 /** Closes the detail panel. If the user opened it from the list, this works like the browser's Back button. */
 export function closePanel(): void {
   const { view } = route.value
-  if (history.state === view) history.back()
-  else navigate(buildHref(view), 'replaceState')
+  const wasOpenedFromList = history.state === view
+  if (wasOpenedFromList) {
+    history.back()
+    return
+  }
+
+  history.replaceState(null, '', buildHref(view))
+  syncRouteFromUrl()
 }
 
-export function navigate(
-  href: string,
-  historyMethod: 'pushState' | 'replaceState' = 'pushState',
-  state: AdminView | null = null,
-): void {
-  history[historyMethod](state, '', href)
+export function navigate(href: string): void {
+  history.pushState(null, '', href)
   syncRouteFromUrl()
 }
 
@@ -57,7 +70,7 @@ function syncRouteFromUrl(): void {
   consumeUrlCredentials()
 
   const [viewName = '', itemId, action] = location.hash.slice(1).split('/').map(safeDecode)
-  const view = adminViews.find(name => name === viewName) ?? viewAliases[viewName] ?? 'shop'
+  const view = adminViews.find(name => name === viewName) ?? viewAliases.get(viewName) ?? defaultView
   route.value = { view, itemId: itemId || null, action: action || null }
 }
 

@@ -57,9 +57,10 @@ export function describeLastFault(state: ClassroomState | null): string | null {
 /** A confirmed order. `receipt` is the server's signature, which proves that the order was confirmed. */
 type Purchase = { number: number; name: string; key: string; receipt: string; isLost?: boolean }
 
-/** What a student's phone keeps across reloads. */
+/** What a student's phone keeps across reloads. The names are fixed by the stored format. */
 interface StudentState {
   customer: number
+  /** The student's access token. */
   pass: string
   /** The confirmed orders, newest first. */
   orders: readonly Purchase[]
@@ -76,7 +77,7 @@ export const studentState = signal<StudentState>(loadStudentState())
 export const rejectedPurchase = signal<{ name: string; isSoldOut: boolean } | null>(null)
 
 /** The latest check for lost orders. `fault` describes the last fault before the check, such as "A was killed". */
-export const lastVerification = signal<{ newest: number; atMs: number; fault: string | null } | null>(null)
+export const lastVerification = signal<{ newestOrderNumber: number; atMs: number; fault: string | null } | null>(null)
 export const isVerifyingOrders = signal(false)
 
 /** Updates the student's state in local storage. Rereads it first, because another tab may have bought something. */
@@ -134,7 +135,7 @@ export async function verifyStudentOrders(): Promise<void> {
 
     const markIfLost = (order: Purchase) => (lost.has(order.number) ? { ...order, isLost: true } : order)
     updateStudentState(state => ({ orders: state.orders.map(markIfLost) }))
-    lastVerification.value = { newest: orders[0]?.number ?? 0, atMs: Date.now(), fault }
+    lastVerification.value = { newestOrderNumber: orders[0]?.number ?? 0, atMs: Date.now(), fault }
   }
 
   isVerifyingOrders.value = false

@@ -134,8 +134,8 @@ function ConfirmedOrders({ onChoose }: { onChoose: () => void }) {
 function explainDurability(number: number): string {
   if (!isClassroomConnected.value) return 'The shop is out of sight, and will be asked again.'
 
-  const { newest = 0, atMs = 0, fault = null } = lastVerification.value ?? {}
-  if (fault !== null && number <= newest) {
+  const { newestOrderNumber = 0, atMs = 0, fault = null } = lastVerification.value ?? {}
+  if (fault !== null && number <= newestOrderNumber) {
     return `The shop was asked again at ${timeFormatter.format(atMs)}, after ${fault}, and has it.`
   }
 

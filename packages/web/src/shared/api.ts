@@ -132,19 +132,27 @@ interface RequestOptions {
   authToken?: string | null
 }
 
+function buildHeaders({ body, idempotencyKey, ifMatch }: RequestOptions, authToken: string | null) {
+  const headers: Record<string, string> = { ...getAuthHeaders(authToken) }
+  if (idempotencyKey !== undefined) headers['idempotency-key'] = idempotencyKey
+  if (ifMatch !== undefined) headers['if-match'] = ifMatch
+  if (body !== undefined) headers['content-type'] = body instanceof Blob ? body.type : 'application/json'
+  return headers
+}
+
+function encodeBody(body: unknown): Blob | string | null {
+  if (body === undefined) return null
+  return body instanceof Blob ? body : JSON.stringify(body)
+}
+
 /** Sends a single request. A failure is returned as an `ApiRequestError`, not thrown. */
 export async function requestOnce<T>(
   method: string,
   path: string,
   options: RequestOptions = {},
 ): Promise<T | ApiRequestError> {
-  const { body, idempotencyKey, ifMatch, authToken = accessToken.value } = options
-  const headers = {
-    ...getAuthHeaders(authToken),
-    ...(idempotencyKey !== undefined && { 'idempotency-key': idempotencyKey }),
-    ...(ifMatch !== undefined && { 'if-match': ifMatch }),
-    ...(body !== undefined && { 'content-type': body instanceof Blob ? body.type : 'application/json' }),
-  }
+  const { body, authToken = accessToken.value } = options
+  const headers = buildHeaders(options, authToken)
 
   expectServerActivity()
   try {
@@ -152,7 +160,7 @@ export async function requestOnce<T>(
       method,
       headers,
       signal: AbortSignal.timeout(requestTimeoutMs),
-      ...(body !== undefined && { body: body instanceof Blob ? body : JSON.stringify(body) }),
+      body: encodeBody(body),
     })
 
     const responseBody = await response.json()

@@ -58,7 +58,7 @@ export function persistedSignal<Value>(name: string, initialValue: Value, storag
   return state
 }
 
-/** Sets an entry of a map that is held in a signal. A null value deletes the entry. */
+/** Sets an entry of a map that is stored in a signal. A null value deletes the entry. */
 export function setMapEntry<Key, Value>(map: Signal<ReadonlyMap<Key, Value>>, key: Key, value: Value | null): void {
   const updated = new Map(map.peek())
   if (value === null) updated.delete(key)

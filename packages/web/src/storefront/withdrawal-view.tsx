@@ -5,6 +5,7 @@ import { Button, TextField } from '../shared/ui/components.tsx'
 import { useAction } from '../shared/ui/hooks.ts'
 import { checkoutOrder, formatLongDateTime } from './order-status-view.tsx'
 
+/** The API's confirmation of a withdrawal, which fixes the member names. `at` is when the shop received it. */
 type Receipt = { number: number; name: string; at: string; isMailed: boolean }
 
 const receipt = signal<Receipt | null>(null)

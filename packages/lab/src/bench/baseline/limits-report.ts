@@ -1,6 +1,6 @@
-import { formatMean, formatMs, formatPercent, formatTextTable, roundDeep } from '@bazaar/cli/terminal'
+import { alignLeft, formatMean, formatMs, formatPercent, formatTextTable, roundDeep } from '@bazaar/cli/terminal'
 import type { GrowthResult } from '../growth/growth.ts'
-import { evaluateGrowthTargets, formatGrowthSections, getGrowthFailures } from '../growth/growth-report.ts'
+import { evaluateGrowthGoals, formatGrowthSections, getGrowthFailures } from '../growth/growth-report.ts'
 import type { LoadStats } from '../load-generator.ts'
 import { createLabReport, formatLatencyTable, type LabReport } from '../report.ts'
 import { formatCpuContentionWarning, formatSystemInfo, hasCpuContention } from '../system-info.ts'
@@ -43,7 +43,7 @@ function buildJson(limits: LimitsResult, growth: GrowthResult | null): object {
   const { lookups50, ...orderLoads } = loads
 
   return roundDeep({
-    ratios: { ...computeBaselineRatios(limits), ...(growth && evaluateGrowthTargets(growth)) },
+    ratios: { ...computeBaselineRatios(limits), ...(growth && evaluateGrowthGoals(growth)) },
     ...limits,
     // The `lean…` members are aliases for scripts that were written for earlier releases.
     loads: { ...loads, leanLookups50: lookups50, leanOrders64: loads.orders64 },
@@ -69,7 +69,7 @@ function formatLoadsTable({ loads, append }: LimitsResult): string {
     ['append + fdatasync, 200 bytes', 'disk', append],
   ]
 
-  return formatLatencyTable(['<request', '<server'], rows)
+  return formatLatencyTable([alignLeft('request'), alignLeft('server')], rows)
 }
 
 function formatBreakdownTable({ parts, loads }: LimitsResult): string {
@@ -85,7 +85,7 @@ function formatBreakdownTable({ parts, loads }: LimitsResult): string {
   ] as const
 
   const rows = phases.map(([phase, method, ms]) => [phase, method, formatMs(ms), formatPercent(ms / totalMs)])
-  return formatTextTable(['<phase', '<measured as', 'ms', 'share'], rows)
+  return formatTextTable([alignLeft('phase'), alignLeft('measured as'), 'ms', 'share'], rows)
 }
 
 function computeBaselineRatios({ loads, lookupAndOrder5, append }: LimitsResult): object {

@@ -1,4 +1,5 @@
 import {
+  alignLeft,
   formatCount,
   formatMs,
   formatTextTable,
@@ -161,7 +162,7 @@ export function buildComparisonTable({ loads }: ComparisonResult): Table {
   })
 
   const { reference, replicatedReference, onPostgres } = headings
-  return [['<orders a second', 'Bazaar', reference, '×', replicatedReference, '×', onPostgres, '×'], rows]
+  return [[alignLeft('orders a second'), 'Bazaar', reference, '×', replicatedReference, '×', onPostgres, '×'], rows]
 }
 
 export function buildComparisonReport(result: ComparisonResult): LabReport {
@@ -177,7 +178,7 @@ export function buildComparisonReport(result: ComparisonResult): LabReport {
     sections: [
       `Bazaar bench --against postgres · ${seconds} s per workload, interleaved · ${formatSystemInfo(machine)}`,
       formatTextTable(...buildComparisonTable(result)),
-      formatTextTable(['<median / p99, ms', 'Bazaar', ...Object.values(headings)], latencies),
+      formatTextTable([alignLeft('median / p99, ms'), 'Bazaar', ...Object.values(headings)], latencies),
       referenceServiceNote.replaceAll('. ', '.\n'),
     ],
     disturbance,

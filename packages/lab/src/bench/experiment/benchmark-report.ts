@@ -1,4 +1,12 @@
-import { formatCount, formatMs, formatPercent, formatTextTable, pluralize, roundDeep } from '@bazaar/cli/terminal'
+import {
+  alignLeft,
+  formatCount,
+  formatMs,
+  formatPercent,
+  formatTextTable,
+  pluralize,
+  roundDeep,
+} from '@bazaar/cli/terminal'
 import { maxTimerDelayMs } from '../../workload/experiment.ts'
 import { createLabReport, formatLatencyTable, type LabReport } from '../report.ts'
 import { formatSystemInfo } from '../system-info.ts'
@@ -54,7 +62,7 @@ function formatLookupAndOrderSection(runs: readonly BenchmarkRun[]): string {
 
   return (
     `Average time of a lookup and, with probability p, an order (ms)\n\n` +
-    `${formatLatencyTable(['p', '<cache'], rows, ['original (overseas)'])}\n` +
+    `${formatLatencyTable(['p', alignLeft('cache')], rows, ['original (overseas)'])}\n` +
     'original: the 2023 report, measured over the internet from a laptop to a shop in us-east-1\n' +
     '± 95 %: applies to this run only; another run may differ by more'
   )
@@ -62,7 +70,7 @@ function formatLookupAndOrderSection(runs: readonly BenchmarkRun[]): string {
 
 function formatRequestTable(runs: readonly BenchmarkRun[], request: 'lookup' | 'order'): string {
   const rows = runs.map(run => [String(run.p), run.cache, run[request]])
-  return formatLatencyTable(['p', '<cache'], rows)
+  return formatLatencyTable(['p', alignLeft('cache')], rows)
 }
 
 function collectFailures({ runs, warmUp, verified, stock }: BenchmarkResult): string[] {
@@ -80,7 +88,7 @@ function collectFailures({ runs, warmUp, verified, stock }: BenchmarkResult): st
 }
 
 function formatCountsTable(runs: readonly BenchmarkRun[], isOpenLoop: boolean): string {
-  const headings = ['p', '<cache', 'requests/s', 'hits', 'rejected', 'sold out', 'errors']
+  const headings = ['p', alignLeft('cache'), 'requests/s', 'hits', 'rejected', 'sold out', 'errors']
   if (isOpenLoop) headings.push('late', 'missed')
 
   const rows = runs.map(run => {

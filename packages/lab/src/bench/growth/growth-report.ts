@@ -1,4 +1,4 @@
-import { formatCount, formatTextTable, pluralize, type Table } from '@bazaar/cli/terminal'
+import { alignLeft, formatCount, formatTextTable, pluralize, type Table } from '@bazaar/cli/terminal'
 import { formatLatencyTable } from '../report.ts'
 import { formatCpuContentionWarning, hasCpuContention } from '../system-info.ts'
 import type { GrowthResult, LargeShopResult } from './growth.ts'
@@ -11,36 +11,48 @@ const maxOrdersForMemoryGoal = 1_000_000
 /** Catch-up speed is checked only with at least this many orders. With fewer, the replica's startup time dominates. */
 const minOrdersForCatchUpGoal = 100_000
 
+/** A measurement that is worse than its goal by more than this factor fails the benchmark. */
+const maxTimesWorse = 2
+
+/** The JSON report and the tables fix these values. Only `badlyMissed` fails the benchmark. */
+const verdicts = { met: 'met', narrowlyMissed: 'missed', badlyMissed: 'MISSED' } as const
+
 /** Rates each measurement against its performance goal. The keys are members of the JSON report. */
-export function evaluateGrowthTargets(result: GrowthResult | LargeShopResult): Record<string, Rating> {
-  const { stored, restartMs, memory } = result
-  const restartGoalSeconds = stored > maxOrdersForMemoryGoal ? 15 : 2.5
-  const sizeRatings = {
-    growthRestart: rateAgainstGoal('a replica’s restart, s', restartMs / 1000, 'below', restartGoalSeconds),
-    ...(stored <= maxOrdersForMemoryGoal && {
-      growthReplica: rateAgainstGoal('a replica’s memory, MiB', memory.replica, 'below', 150),
-      growthStore: rateAgainstGoal('the shop’s memory, MiB', memory.store, 'below', 600),
-    }),
-  }
-  if (!('order' in result)) return sizeRatings
+export function evaluateGrowthGoals(result: GrowthResult | LargeShopResult): Record<string, Rating> {
+  const hasLoadMeasurements = 'order' in result
+  if (!hasLoadMeasurements) return rateRestartAndMemory(result)
 
-  const { order, query, catchUp } = result
-  const catchUpThroughputRatio = catchUp.ordersPerSecond.meanwhile / catchUp.ordersPerSecond.without
+  return { ...rateSlowdown(result), ...rateRestartAndMemory(result), ...rateCatchUp(result) }
+}
 
+function rateSlowdown({ order, query }: GrowthResult): Record<string, Rating> {
   return {
     growthOrder: rateAgainstGoal('an order’s median, × a new shop’s', computeSlowdown(order, 'p50'), 'below', 1.1),
     growthOrderCpu: rateAgainstGoal('its processor time, ×', computeSlowdown(order, 'cpuMs'), 'below', 1.1),
     growthQuery: rateAgainstGoal('a query’s median, ×', computeSlowdown(query, 'p50'), 'below', 1.1),
-    ...sizeRatings,
-    ...(stored >= minOrdersForCatchUpGoal && {
-      growthCatchUp: rateAgainstGoal(
-        'orders a second that an empty replica copies',
-        catchUp.perSecond,
-        'above',
-        100_000,
-      ),
-      growthMeanwhile: rateAgainstGoal('clients’ orders meanwhile, ×', catchUpThroughputRatio, 'above', 0.8),
-    }),
+  }
+}
+
+function rateRestartAndMemory({ stored, restartMs, memory }: GrowthResult | LargeShopResult): Record<string, Rating> {
+  const isLargeShop = stored > maxOrdersForMemoryGoal
+  const restartGoalSeconds = isLargeShop ? 15 : 2.5
+  const growthRestart = rateAgainstGoal('a replica’s restart, s', restartMs / 1000, 'below', restartGoalSeconds)
+  if (isLargeShop) return { growthRestart }
+
+  return {
+    growthRestart,
+    growthReplica: rateAgainstGoal('a replica’s memory, MiB', memory.replica, 'below', 150),
+    growthStore: rateAgainstGoal('the shop’s memory, MiB', memory.store, 'below', 600),
+  }
+}
+
+function rateCatchUp({ stored, catchUp }: GrowthResult): Record<string, Rating> {
+  if (stored < minOrdersForCatchUpGoal) return {}
+
+  const throughputRatio = catchUp.ordersPerSecond.meanwhile / catchUp.ordersPerSecond.without
+  return {
+    growthCatchUp: rateAgainstGoal('orders a second that an empty replica copies', catchUp.perSecond, 'above', 100_000),
+    growthMeanwhile: rateAgainstGoal('clients’ orders meanwhile, ×', throughputRatio, 'above', 0.8),
   }
 }
 
@@ -49,33 +61,34 @@ function computeSlowdown({ none, many }: GrowthResult['order'], metric: 'p50' | 
   return (many[metric] ?? Number.NaN) / Number(none[metric])
 }
 
+/** The JSON report fixes the member names of a rating. `what` is its label. */
 function rateAgainstGoal(label: string, value: number, better: 'above' | 'below', goal: number) {
   const timesWorse = better === 'above' ? goal / value : value / goal
   return { what: label, value, goal, better, met: timesWorse <= 1, verdict: getVerdict(timesWorse) }
 }
 
-/** `MISSED` means that the value is more than twice as bad as its goal, or couldn't be measured (NaN). */
-function getVerdict(timesWorse: number): 'met' | 'missed' | 'MISSED' {
-  if (timesWorse <= 1) return 'met'
-  return timesWorse <= 2 ? 'missed' : 'MISSED'
+/** A value that couldn't be measured (NaN) counts as badly missed. */
+function getVerdict(timesWorse: number) {
+  if (timesWorse <= 1) return verdicts.met
+  return timesWorse <= maxTimesWorse ? verdicts.narrowlyMissed : verdicts.badlyMissed
 }
 
 export function buildGrowthTable(result: GrowthResult): Table {
   const format = (value: number) => (value >= 1000 ? formatCount(value) : String(Number(value.toFixed(2))))
-  const rows = Object.values(evaluateGrowthTargets(result)).map(({ what, value, goal, better, verdict }) => {
+  const rows = Object.values(evaluateGrowthGoals(result)).map(({ what, value, goal, better, verdict }) => {
     const operator = better === 'above' ? '≥' : '≤'
     return [what, format(value), `${operator}${format(goal)}, ${verdict}`]
   })
 
-  return [[`<with ${pluralize(result.stored, 'order')} stored`, 'measured', '<goal'], rows]
+  return [[alignLeft(`with ${pluralize(result.stored, 'order')} stored`), 'measured', alignLeft('goal')], rows]
 }
 
 /** Returns a message for each badly missed goal, unless other programs competed with the benchmark for the CPU. */
 export function getGrowthFailures(result: GrowthResult | LargeShopResult): string[] {
   if (hasCpuContention(result.disturbance)) return []
 
-  return Object.values(evaluateGrowthTargets(result))
-    .filter(({ verdict }) => verdict === 'MISSED')
+  return Object.values(evaluateGrowthGoals(result))
+    .filter(({ verdict }) => verdict === verdicts.badlyMissed)
     .map(({ what }) => `MISSED, over twice as bad as its goal with ${pluralize(result.stored, 'order')}: ${what}`)
 }
 
@@ -95,7 +108,7 @@ export function formatGrowthSections(result: GrowthResult): string[] {
   const catchUpSeconds = (catchUp.elapsedMs / 1000).toFixed(1)
 
   return [
-    formatLatencyTable(['<Growth, 5 connections', 'orders stored'], rows),
+    formatLatencyTable([alignLeft('Growth, 5 connections'), 'orders stored'], rows),
     `An empty replica fetched ${pluralize(catchUp.orders, 'order')} in ${catchUpSeconds} s, including startup.\n` +
       formatShopSizeNote(result),
     formatTextTable(...buildGrowthTable(result)),

@@ -23,7 +23,7 @@ import { getProductTitle, pollOnHandStock, products } from '../shop-state.ts'
 import { useBarcodeScanner } from '../ui/barcode-scanner.ts'
 import { getErrorMessages } from '../ui/form.tsx'
 import { focusNextRow } from './inline-edit.tsx'
-import { parseQuantityInput } from './number-input.ts'
+import { isParseError, parseQuantityInput } from './number-input.ts'
 import { getProductPath, saveStockCount } from './product-api.ts'
 import { ProductTitle, productSearchProps, useProductSearch } from './product-search.tsx'
 
@@ -168,7 +168,7 @@ function CountRow({ product }: { product: Product }) {
 function CountResult({ count }: { count: StockCount }) {
   const difference = getDiscrepancy(count)
   const parsed = parseQuantityInput(count.text)
-  if (difference === null) return <b>{typeof parsed === 'string' ? parsed : t('Type a whole number.')}</b>
+  if (difference === null) return <b>{isParseError(parsed) ? parsed : t('Type a whole number.')}</b>
 
   const expected = t('{units} expected', { units: formatInteger(count.seen) })
   const units = formatInteger(Math.abs(difference))

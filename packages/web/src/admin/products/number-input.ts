@@ -9,6 +9,8 @@ import { findProductByCode } from './product-search.tsx'
 /** A parsed number, or an error message if the input is invalid or ambiguous. */
 type NumberOrError = number | string
 
+export const isParseError = (parsed: NumberOrError | null): parsed is string => typeof parsed === 'string'
+
 /** Shorter input is always taken as a number, even if a product has it as its SKU. */
 const minSkuLength = 4
 const barcodePattern = /^\d{8,}$/
@@ -49,8 +51,8 @@ export function parseQuantityInput(text: string): NumberOrError {
 }
 
 export function requireValidNumber(parsed: NumberOrError): number {
-  if (typeof parsed === 'number') return parsed
-  throw new ApiRequestError('INVALID', parsed)
+  if (isParseError(parsed)) throw new ApiRequestError('INVALID', parsed)
+  return parsed
 }
 
 /** Returns the shop's currency in the form in which `parseAmount` reports it, or '' if the shop has none. */

@@ -85,7 +85,7 @@ export function ErrorAlert({ error }: { error: ApiRequestError | null }) {
   const unchangedNote = error.reason === 'CHANGED' ? t('You have changed nothing yet.') : t('Nothing has changed.')
   const outcome = shortages || priceChanges ? t('Nothing was taken from stock.') : unchangedNote
   return (
-    <div class="refused" role="alert">
+    <div class="callout" role="alert">
       {getErrorMessages(error).map(message => (
         <b key={message}>{message}</b>
       ))}
@@ -132,8 +132,9 @@ const describePriceChange = ({ name, price }: { name: string; price: number }): 
   t('{product} costs {price} now.', { product: getProductTitle(name), price: formatCurrency(price) })
 
 function describeError({ reason, status, message }: ApiRequestError): string {
-  // An error without a status was created in the browser, so its message is already translated.
-  if (status === 0) return message
+  // An error that was created in the browser already has a translated message.
+  const isLocalError = status === 0
+  if (isLocalError) return message
 
   const fallback =
     status >= 500

@@ -4,31 +4,27 @@ const guardDurationMs = 600
 /** How far the pointer may drift and still count as resting. A hand moves a little between two quick clicks. */
 const maxDriftPx = 12
 
+type ButtonSnapshot = { button: Element | null; label: string }
+
 /** Ignores clicks on a button that just appeared under a resting pointer, such as the second half of a double click. */
 export function installClickGuard(): void {
   let pointer = { x: -1, y: -1 }
-  let lastButton: Element | null = null
-  let lastLabel = ''
+  let lastSeen: ButtonSnapshot = { button: null, label: '' }
 
-  const guardButtonUnderPointer = (hasMoved: boolean) => {
-    const button = document.elementFromPoint(pointer.x, pointer.y)?.closest('button, .link') ?? null
-    // A count or a price that changes within the label doesn't make it a different button.
-    const labelWithoutDigits = (button?.ariaLabel ?? button?.textContent ?? '').replaceAll(/\d/g, '')
-    const isNewButton = button !== lastButton || labelWithoutDigits !== lastLabel
-    lastButton = button
-    lastLabel = labelWithoutDigits
-    if (button === null || hasMoved || !isNewButton) return
-
-    button.ariaDisabled = 'true'
-    setTimeout(() => {
-      button.ariaDisabled = null
-    }, guardDurationMs)
+  const guardButtonIfNew = () => {
+    const current = findButtonAt(pointer)
+    const isNew = current.button !== lastSeen.button || current.label !== lastSeen.label
+    lastSeen = current
+    if (isNew && current.button !== null) disableBriefly(current.button)
   }
 
   const trackPointer = (event: PointerEvent) => {
     const hasMoved = Math.hypot(event.clientX - pointer.x, event.clientY - pointer.y) > maxDriftPx
-    if (hasMoved) pointer = { x: event.clientX, y: event.clientY }
-    guardButtonUnderPointer(hasMoved)
+    if (!hasMoved) return guardButtonIfNew()
+
+    // The user moved here on purpose, so the button under the pointer needs no guard.
+    pointer = { x: event.clientX, y: event.clientY }
+    lastSeen = findButtonAt(pointer)
   }
 
   addEventListener('pointermove', trackPointer, true)
@@ -42,15 +38,30 @@ export function installClickGuard(): void {
     isCheckScheduled = true
     requestAnimationFrame(() => {
       isCheckScheduled = false
-      guardButtonUnderPointer(false)
+      guardButtonIfNew()
     })
   }).observe(document, { subtree: true, childList: true, characterData: true })
 
-  const blockGuardedClick = (event: Event) => {
-    if ((event.target as Element).closest('[aria-disabled=true]') === null) return
-    event.preventDefault()
-    event.stopImmediatePropagation()
-  }
-
   addEventListener('click', blockGuardedClick, true)
+}
+
+function findButtonAt({ x, y }: { x: number; y: number }): ButtonSnapshot {
+  const button = document.elementFromPoint(x, y)?.closest('button, .link') ?? null
+  const label = button?.ariaLabel ?? button?.textContent ?? ''
+
+  // A count or a price that changes within the label doesn't make it a different button.
+  return { button, label: label.replaceAll(/\d/g, '') }
+}
+
+function disableBriefly(button: Element): void {
+  button.ariaDisabled = 'true'
+  setTimeout(() => {
+    button.ariaDisabled = null
+  }, guardDurationMs)
+}
+
+function blockGuardedClick(event: Event): void {
+  if ((event.target as Element).closest('[aria-disabled=true]') === null) return
+  event.preventDefault()
+  event.stopImmediatePropagation()
 }

@@ -48,7 +48,7 @@ export const PageHeader = ({ title, subtitle, isLiveRegion = false, children }: 
 
 /** A message that needs the user's attention. With `isAlert`, screen readers announce it as soon as it appears. */
 export const Banner = ({ title, detail, isAlert }: Slots<'title' | 'detail'> & { isAlert?: boolean }) => (
-  <p class="refused" role={isAlert ? 'alert' : undefined}>
+  <p class="callout" role={isAlert ? 'alert' : undefined}>
     {title && <b>{title}</b>} {detail}
   </p>
 )
@@ -70,7 +70,7 @@ export function useShowMore<Row>(
 }
 
 export const UndoBanner = ({ onUndo, children }: { onUndo: () => unknown; children: ComponentChildren }) => (
-  <p class="refused done" role="status">
+  <p class="callout done" role="status">
     {children} <Button class="bare" onClick={onUndo} label={t('Undo')} />
   </p>
 )

@@ -2,7 +2,7 @@ import { useEffect, useState } from 'preact/hooks'
 import { dateLocale, t } from '../../../shared/i18n.ts'
 import type { StoreSettingsResponse } from '../../../shared/store-types.ts'
 import { Button, Input, PageHeader, TextField } from '../../../shared/ui/components.tsx'
-import { parsePriceInput } from '../../products/number-input.ts'
+import { isParseError, parsePriceInput } from '../../products/number-input.ts'
 import { externalUrl } from '../../shop-state.ts'
 import { Checkbox, Form } from '../../ui/form.tsx'
 import { formatCountries, parseCountries } from './countries.ts'
@@ -171,7 +171,7 @@ function getShippingMethodHint({ countries, price }: ShippingMethodDraft): strin
   if (unknown !== undefined) return `${t('“{unknown}” is no country that Stripe knows', { unknown })}.`
 
   const parsedPrice = parsePriceInput(price)
-  if (price !== '' && typeof parsedPrice === 'string') return parsedPrice
+  if (price !== '' && isParseError(parsedPrice)) return parsedPrice
   if (codes.length === 0) return t('Customers pick it up: they give no address.')
 
   const names = formatCountries(codes)

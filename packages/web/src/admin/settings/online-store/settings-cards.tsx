@@ -31,7 +31,7 @@ function SettingCard({ title, summary, error, editLabel, onSubmit, children }: S
     <section class="card">
       <h2>{title}</h2>
       {summary && <p>{summary}</p>}
-      {error && <p class="refused">{error}</p>}
+      {error && <p class="callout">{error}</p>}
       {summary && !isEditing ? (
         <Button onClick={() => setEditing(true)} label={editLabel} />
       ) : (

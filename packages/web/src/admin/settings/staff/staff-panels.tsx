@@ -20,7 +20,10 @@ export interface TokenListItem {
   isPerson: boolean
 }
 
-/** A device that someone is signed in on. `name` is null for the owner. */
+/**
+ * A device that someone is signed in on. The API fixes the member names: `name` is null for the owner, `since` is the
+ * sign-in time, and `isWall` marks the projector view.
+ */
 type Session = { id: string; name: string | null; since: string; device?: string; isWall?: boolean }
 type SessionsResponse = { data: Session[]; invitations: { name: string | null }[] }
 

@@ -15,6 +15,9 @@ const retryDelayMs = 20
 /** How long a client waits when it can't buy anything. */
 const idleDelayMs = 500
 
+/** Stands in for the time of a client's latest request until it has completed one. */
+const beforeFirstRequest = 0
+
 /** Test orders are recognized by this prefix of their idempotency keys. */
 const keyPrefix = 'load'
 export const isLoadTestOrder = ({ key }: Pick<OrderDetails, 'key'>): boolean =>
@@ -25,9 +28,12 @@ export const isLoadTestRunning = signal(false)
 /** The totals of all clients. This isn't a signal, because re-rendering after each order would slow the test down. */
 export const loadTestTotals = { acknowledged: 0, readBack: 0, lost: 0, longestWaitMs: 0 }
 
-/** For each client, the `performance.now()` at which it sent its latest completed request. */
-let lastSentAtMs: number[] = []
-export const haveAllClientsRecovered = (sinceMs: number): boolean => lastSentAtMs.every(sentAtMs => sentAtMs > sinceMs)
+/** For each running client, the `performance.now()` at which it sent its latest completed request. */
+const lastSentAtMs = new Map<number, number>()
+
+/** Whether every running client has completed a request that it sent after `sinceMs`. */
+export const haveAllClientsRecovered = (sinceMs: number): boolean =>
+  [...lastSentAtMs.values()].every(sentAtMs => sentAtMs > sinceMs)
 
 /** The idempotency keys of the confirmed orders that haven't been verified yet, by order number. */
 const unverifiedKeys = new Map<number, string>()
@@ -35,8 +41,10 @@ let verification: Promise<void> = Promise.resolve()
 
 export function startLoadTest(): void {
   isLoadTestRunning.value = true
-  lastSentAtMs = Array.from({ length: clientCount }, () => 0)
-  for (const client of lastSentAtMs.keys()) void runClient(client)
+  for (let clientId = 0; clientId < clientCount; clientId++) {
+    lastSentAtMs.set(clientId, beforeFirstRequest)
+    void runClient(clientId)
+  }
 }
 
 export async function stopLoadTest(): Promise<void> {
@@ -44,21 +52,28 @@ export async function stopLoadTest(): Promise<void> {
   await verifyLoadTestOrders()
 }
 
-/** Runs one client, which keeps buying a unit and returning it, so the stock stays the same. */
-async function runClient(client: number): Promise<void> {
+async function runClient(clientId: number): Promise<void> {
   while (isLoadTestRunning.value) {
-    const [bestStocked] = [...products.value.values()].sort((a, b) => b.quantity - a.quantity)
-    const didBuy = bestStocked !== undefined && (await placeOrder(client, bestStocked.name, 'buy'))
-    if (didBuy) await placeOrder(client, bestStocked.name, 'sell')
-    else await delay(idleDelayMs)
-
+    await buyAndReturnUnit(clientId)
     if (unverifiedKeys.size >= maxUnverifiedOrders) await verifyLoadTestOrders()
   }
 
-  lastSentAtMs[client] = Number.POSITIVE_INFINITY
+  lastSentAtMs.delete(clientId)
 }
 
-async function placeOrder(client: number, name: string, type: 'buy' | 'sell'): Promise<boolean> {
+/** Buys a unit of the best-stocked product and returns it, so the stock stays the same. Waits if it can't buy one. */
+async function buyAndReturnUnit(clientId: number): Promise<void> {
+  const [bestStocked] = [...products.value.values()].sort((a, b) => b.quantity - a.quantity)
+  if (bestStocked === undefined) return delay(idleDelayMs)
+
+  const didBuy = await placeOrder(clientId, bestStocked.name, 'buy')
+  if (!didBuy) return delay(idleDelayMs)
+
+  await placeOrder(clientId, bestStocked.name, 'sell')
+}
+
+/** Returns whether the shop confirmed the order. The API's order type for a return is `sell`. */
+async function placeOrder(clientId: number, name: string, type: 'buy' | 'sell'): Promise<boolean> {
   const options = {
     idempotencyKey: generateIdempotencyKey(keyPrefix),
     body: { name, quantity: 1, type },
@@ -73,7 +88,7 @@ async function placeOrder(client: number, name: string, type: 'buy' | 'sell'): P
     loadTestTotals.acknowledged++
   })
   loadTestTotals.longestWaitMs = Math.max(loadTestTotals.longestWaitMs, performance.now() - startedAtMs)
-  lastSentAtMs[client] = startedAtMs
+  lastSentAtMs.set(clientId, startedAtMs)
 
   return error === null
 }
